@@ -4,6 +4,7 @@
 #include "caf/raft/detail/field_kinds.hpp"
 #include "caf/raft/detail/ieee.hpp"
 #include "caf/raft/detail/record_bounds.hpp"
+#include "caf/raft/detail/type_lister.hpp"
 #include "caf/raft/stored_as.hpp"
 
 #include <algorithm>
@@ -226,9 +227,20 @@ public:
     // nop
   }
 
+  /// Reads nothing, and passes the members of an object to the lister.
+  field_reader(detail::type_lister<field_reader>& lister, bytes_view object)
+    : bounds_(left_),
+      lister_(&lister),
+      listed_(object) {
+    // nop
+  }
+
   template <class... Ts>
   void operator()(Ts&... xs) {
-    (get(xs), ...);
+    if (lister_ == nullptr)
+      (get(xs), ...);
+    else
+      (lister_->add_member(xs, listed_), ...);
   }
 
   /// Returns whether no member was truncated.
@@ -507,6 +519,8 @@ private:
   size_t records_left_ = SIZE_MAX;
   bool ok_ = true;
   bool skipped_ = false;
+  detail::type_lister<field_reader>* lister_ = nullptr;
+  bytes_view listed_;
 };
 
 /// Encodes a value by its `fields`.

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 
 namespace caf::raft {
 
@@ -100,8 +101,16 @@ public:
   /// Returns the last entry that a new machine has already applied; entries up
   /// to it are not applied again. Not zero only for machines that keep their
   /// state on a disk of their own and store this index in the same transaction
-  /// as the state.
+  /// as the state. A member whose log ends before this entry does not start,
+  /// unless it is new to a running cluster and gets a snapshot first.
   virtual index_t applied_index() const {
+    return {};
+  }
+
+  /// Returns a description of the types of its requests and of its state
+  /// (detail/type_tree.hpp). It is compared with that of the stored data, of
+  /// other members and of clients. Empty, as by default: nothing is compared.
+  virtual std::string describe_types() const {
     return {};
   }
 

@@ -52,6 +52,18 @@ bool is_decoded(F decode) {
   }
 }
 
+/// Describes a command, query or answer, under the name of the request.
+template <class T, class Request = T>
+type_tree describe_encoded() {
+  type_tree above;
+  if constexpr (uses_fields<codec<T>>)
+    type_lister<field_reader>{above}.add_new<T>();
+  else
+    above.parts.push_back({type_tree::any, {}});
+  above.parts[0].name = last_name(signature_of<Request>());
+  return std::move(above.parts[0]);
+}
+
 } // namespace detail
 
 /// Turns a class with typed commands and queries into a `state_machine`:
@@ -185,10 +197,25 @@ public:
   }
 
   index_t applied_index() const override {
-    if constexpr (requires { machine_.applied_index(); })
-      return machine_.applied_index();
+    // If a function without `const` were overlooked, the machine would get its
+    // commands twice.
+    if constexpr (detail::has_own_disk<Machine>)
+      return const_cast<Machine&>(machine_).applied_index();
     else
       return {};
+  }
+
+  std::string describe_types() const override {
+    detail::type_tree state{"state", {}};
+    if constexpr (saved_by_fields)
+      detail::type_lister<field_reader>{state}.add(
+        *std::make_unique<Machine>(*initial_));
+    return describe_with(std::move(state), commands{}, queries{});
+  }
+
+  /// As `describe_types`, without the state: for clients.
+  static std::string describe_requests() {
+    return describe_with({"state", {}}, commands{}, queries{});
   }
 
   bool quick() const override {
@@ -206,6 +233,19 @@ private:
   template <class M, class Q>
   static bytes answer(M& machine, const Q& x) {
     return codec<answer_type<Q>>::encode(machine.query(x));
+  }
+
+  template <class... Cs, class... Qs>
+  static std::string
+  describe_with(detail::type_tree state, list<Cs...>, list<Qs...>) {
+    return to_string(detail::type_tree{
+      "machine",
+      detail::last_name(detail::signature_of<Machine>()),
+      {{"commands", {}, {detail::describe_encoded<Cs>()...}},
+       std::move(state),
+       {"queries", {}, {detail::describe_encoded<Qs>()...}},
+       {"results", {}, {detail::describe_encoded<applied_type<Cs>, Cs>()...}},
+       {"answers", {}, {detail::describe_encoded<answer_type<Qs>, Qs>()...}}}});
   }
 
   /// The first release would take the bounds of nested records for data that it
@@ -294,6 +334,10 @@ public:
 
   static bool can_decode_command(bytes_view) {
     return false;
+  }
+
+  static std::string describe_requests() {
+    return {};
   }
 
   template <class F>

@@ -3,6 +3,7 @@
 #include <concepts>
 #include <cstddef>
 #include <exception>
+#include <memory>
 #include <type_traits>
 
 // Finds the members of a plain struct, so that an application does not have to
@@ -40,7 +41,7 @@ constexpr size_t count_members() {
 /// Calls `f` with all members of a plain struct, in order. If they were
 /// miscounted, for example because one is an array of C, this does not compile.
 template <class T, class F>
-void with_members(T& x, F& f) {
+constexpr void with_members(T& x, F& f) {
   constexpr auto count = count_members<T>();
   static_assert(count > 0 || std::is_empty_v<T>,
                 "fields cannot find the members of this struct: list them in a "
@@ -85,6 +86,55 @@ void with_members(T& x, F& f) {
     auto& [a, b, c, d, e, g, h, i, j, k, l, m] = x;
     f(a, b, c, d, e, g, h, i, j, k, l, m);
   }
+}
+
+/// The place of an object that is never constructed.
+template <class T>
+union place_for {
+  constexpr place_for() : nothing() {
+    // nop
+  }
+
+  constexpr ~place_for() {
+    // nop
+  }
+
+  char nothing;
+  T value;
+};
+
+template <class T>
+inline const place_for<T> place_of_sample{};
+
+struct member_address {
+  const void* value = nullptr;
+};
+
+template <class T>
+constexpr member_address address_of_member(size_t number) {
+  member_address result;
+  auto pick = [&](auto&... xs) {
+    size_t i = 0;
+    ((result.value = i++ == number ? std::addressof(xs) : result.value), ...);
+  };
+  with_members(place_of_sample<T>.value, pick);
+  return result;
+}
+
+/// Compilers write an address as the expression that leads to it.
+template <member_address Address>
+const char* signature_with() {
+  return __PRETTY_FUNCTION__;
+}
+
+/// Returns a text that ends with the name of a member of a plain struct; an
+/// empty one if its address is not known at compile time.
+template <class T, size_t Number>
+const char* member_signature() {
+  if constexpr (requires { signature_with<address_of_member<T>(Number)>(); })
+    return signature_with<address_of_member<T>(Number)>();
+  else
+    return "";
 }
 
 } // namespace caf::raft::detail

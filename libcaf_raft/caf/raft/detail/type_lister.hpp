@@ -1,0 +1,159 @@
+#pragma once
+
+#include "caf/raft/detail/field_kinds.hpp"
+#include "caf/raft/detail/members.hpp"
+#include "caf/raft/detail/type_tree.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <typeinfo>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace caf::raft::detail {
+
+/// Returns a text that ends with the name of the type.
+template <class T>
+const char* signature_of() {
+  return __PRETTY_FUNCTION__;
+}
+
+/// Describes how fields.hpp encodes types.
+/// @tparam Reader `field_reader`: the `fields` of an application need not take
+///                other archives, and must accept new objects with this one.
+template <class Reader>
+class type_lister {
+public:
+  /// @param to Gets a part for each call of `add`.
+  explicit type_lister(type_tree& to) : at_(&to) {
+    // nop
+  }
+
+  template <class T>
+  void add(T& x) {
+    auto* whole = std::exchange(at_, &at_->parts.emplace_back());
+    at_->kind = type_tree::any;
+    std::string_view type = signature_of<T>();
+    // A type that contains itself is described once.
+    auto is_open = std::find(open_.begin(), open_.end(), type) != open_.end();
+    open_.push_back(type);
+    try {
+      // The machine, its section and a unit take one level each.
+      if (!is_open && open_.size() + 3 < type_tree::max_depth)
+        describe(x);
+    } catch (...) {
+      // The type has an encoding of its own, or checks what it has read.
+      *at_ = {type_tree::any, {}};
+    }
+    open_.pop_back();
+    at_ = whole;
+  }
+
+  /// Adds what a `fields` has passed to its archive.
+  /// @param record The object of that `fields`.
+  /// @throws std::bad_cast if it is no member: the function must not go on, since
+  ///         it may take it for a count or a version that was read.
+  template <class T>
+  void add_member(T& x, bytes_view record) {
+    auto* place = reinterpret_cast<const std::byte*>(std::addressof(x));
+    if (std::less{}(place, record.data())
+        || std::greater{}(place, record.data() + record.size()))
+      throw std::bad_cast{};
+    add(x);
+  }
+
+  /// Adds a type by a new object of it.
+  template <class T>
+  void add_new() {
+    if constexpr (std::default_initializable<T>)
+      add(*std::make_unique<T>());
+    else
+      at_->parts.push_back({type_tree::any, {}});
+  }
+
+private:
+  template <class T>
+  void describe(T& x) {
+    constexpr auto kind = kind_of<T>();
+    if constexpr (kind == field_kind::boolean) {
+      at_->kind = "bool";
+    } else if constexpr (kind == field_kind::number) {
+      at_->kind = "integer";
+    } else if constexpr (kind == field_kind::floating) {
+      at_->kind = sizeof(T) == sizeof(float) ? "float" : "double";
+    } else if constexpr (kind == field_kind::text
+                         || kind == field_kind::raw_bytes
+                         || kind == field_kind::raw_array) {
+      at_->kind = "string";
+    } else if constexpr (kind == field_kind::sequence
+                         || kind == field_kind::array
+                         || kind == field_kind::keys
+                         || kind == field_kind::optional) {
+      at_->kind = kind == field_kind::optional ? "optional" : "list";
+      add_new<typename element_of<T>::type>();
+    } else if constexpr (kind == field_kind::variant) {
+      describe_variant(x);
+    } else if constexpr (kind == field_kind::converted) {
+      describe_converted(x);
+    } else if constexpr (kind == field_kind::record) {
+      describe_record(x);
+    }
+  }
+
+  void describe(std::monostate&) {
+    at_->kind = "nothing";
+  }
+
+  template <class... Ts>
+  void describe_variant(std::variant<Ts...>&) {
+    at_->kind = "variant";
+    ((add_new<Ts>(), at_->parts.back().name = last_name(signature_of<Ts>())),
+     ...);
+    // Compilers have different names for the other types.
+    for (auto& x : at_->parts)
+      if (x.kind != "struct")
+        x.name.clear();
+  }
+
+  template <class T>
+  void describe_converted(T& x) {
+    typename stored_as<T>::type stored = stored_as<T>::write(x);
+    describe(stored);
+    if constexpr (is_a<T, std::chrono::duration>)
+      at_->parts.push_back({std::to_string(T::period::num) + "s_by_"
+                              + std::to_string(T::period::den),
+                            {}});
+  }
+
+  template <class T>
+  void describe_record(T& x) {
+    Reader members{*this, std::as_bytes(std::span{std::addressof(x), 1})};
+    // Nothing could stop such a function.
+    if constexpr (requires {
+                    { fields(members, x) }
+                    noexcept;
+                  })
+      return;
+    list_members(members, x);
+    at_->kind = "struct";
+    if constexpr (plain_struct<T> && !has_fields<Reader, T>)
+      name_members<T>(std::make_index_sequence<count_members<T>()>{});
+  }
+
+  template <class T, size_t... Is>
+  void name_members(std::index_sequence<Is...>) {
+    ((at_->parts[Is].name = last_name(member_signature<T, Is>())), ...);
+  }
+
+  /// The type that is being described.
+  type_tree* at_;
+  /// The signatures of that type and of those that contain it.
+  std::vector<std::string_view> open_;
+};
+
+} // namespace caf::raft::detail

@@ -1,0 +1,187 @@
+#include "caf/raft/detail/type_tree.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace caf::raft::detail {
+
+namespace {
+
+/// Bytes above 127 are parts of letters in UTF-8.
+bool is_in_word(char x) {
+  return (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z')
+         || (x >= '0' && x <= '9') || x == '_' || (x & 0x80) != 0;
+}
+
+void write_lines(const type_tree& x, size_t depth, std::string& to) {
+  to += std::string(depth, ' ') + x.kind;
+  to += x.name.empty() ? "\n" : " " + x.name + "\n";
+  for (auto& part : x.parts)
+    write_lines(part, depth + 1, to);
+}
+
+bool has_named_part(const type_tree& x, const std::string& name) {
+  return !name.empty()
+         && std::any_of(x.parts.begin(), x.parts.end(),
+                        [&](auto& part) { return part.name == name; });
+}
+
+/// Names a part of a type for people, for example "field 2 (`who`) of ...".
+std::string place_of(const type_tree& whole, size_t part,
+                     const std::string& place_of_whole) {
+  static const std::map<std::string, std::string> words{
+    {"commands", "command {}"},    {"results", "the answer to command {}"},
+    {"queries", "query {}"},       {"answers", "the answer to query {}"},
+    {"state", "the state"},        {"struct", "field {}"},
+    {"variant", "alternative {}"}, {"list", "each element"},
+    {"optional", "the content"},
+  };
+  auto word = words.find(whole.kind);
+  auto result = word == words.end()
+                  ? "the unit"
+                  : fmt::format(fmt::runtime(word->second), part + 1);
+  if (auto& name = whole.parts[part].name; !name.empty())
+    result += " (`" + name + "`)";
+  return place_of_whole.empty() ? result : result + " of " + place_of_whole;
+}
+
+/// Returns the first conflict between the parts of two types of one kind.
+std::string conflict_in(const type_tree& ours, const type_tree& theirs,
+                        types_of source, const std::string& place) {
+  auto common = std::min(ours.parts.size(), theirs.parts.size());
+  for (size_t i = 0; i < common; ++i) {
+    auto& x = ours.parts[i];
+    auto& y = theirs.parts[i];
+    auto here = place_of(theirs, i, place);
+    // A name may change, but not to that of a neighbour.
+    if (x.name != y.name
+        && (has_named_part(ours, y.name) || has_named_part(theirs, x.name)))
+      return fmt::format("the order differs: this program has `{}` in place "
+                         "of {}",
+                         x.name.empty() ? x.kind : x.name, here);
+    if (x.kind == type_tree::any || y.kind == type_tree::any)
+      continue;
+    if (x.kind != y.kind)
+      return fmt::format("{} is `{}` there, but `{}` in this program", here,
+                         y.kind, x.kind);
+    if (auto result = conflict_in(x, y, source, here); !result.empty())
+      return result;
+  }
+  // An unknown command or alternative is noticed when it is read, but an
+  // unknown field is skipped.
+  if (source == types_of::stored_data && theirs.kind == "struct"
+      && common < theirs.parts.size())
+    return "this program lacks " + place_of(theirs, common, place);
+  return {};
+}
+
+/// Whether two machines have their own name in common, or that of a request.
+bool are_related(const type_tree& ours, const type_tree& theirs) {
+  auto common = std::min(ours.parts.size(), theirs.parts.size());
+  for (size_t i = 0; i < common; ++i)
+    for (auto& x : ours.parts[i].parts)
+      if (has_named_part(theirs.parts[i], x.name))
+        return true;
+  return ours.name == theirs.name;
+}
+
+bool counts(const type_tree& section, types_of source) {
+  if (source == types_of::published_group)
+    return section.kind != "state";
+  return section.kind == "commands" || section.kind == "state";
+}
+
+void add_missing(type_tree& to, const type_tree& earlier) {
+  if (to.kind != earlier.kind)
+    return;
+  for (size_t i = 0; i < earlier.parts.size(); ++i)
+    if (i < to.parts.size())
+      add_missing(to.parts[i], earlier.parts[i]);
+    else
+      to.parts.push_back(earlier.parts[i]);
+}
+
+} // namespace
+
+std::string to_string(const type_tree& x) {
+  std::string result;
+  write_lines(x, 0, result);
+  return result;
+}
+
+std::optional<type_tree> parse_types(std::string_view text) {
+  type_tree above;
+  // The type of the previous line, and those that contain it.
+  std::vector<type_tree*> open{&above};
+  auto take = [&](auto is_wanted) {
+    auto size = std::find_if_not(text.begin(), text.end(), is_wanted)
+                - text.begin();
+    return std::exchange(text, text.substr(size)).substr(0, size);
+  };
+  auto is_space = [](char x) { return x == ' '; };
+  while (!text.empty()) {
+    auto depth = take(is_space).size();
+    auto kind = take(is_in_word);
+    take(is_space);
+    auto name = take(is_in_word);
+    if (kind.empty() || !text.starts_with('\n') || depth >= open.size()
+        || depth > type_tree::max_depth)
+      return std::nullopt;
+    text.remove_prefix(1);
+    open.resize(depth + 1);
+    open.back()->parts.push_back({std::string{kind}, std::string{name}});
+    open.push_back(&open.back()->parts.back());
+  }
+  if (above.parts.size() != 1 || above.parts[0].kind != "machine")
+    return std::nullopt;
+  return std::move(above.parts[0]);
+}
+
+std::string last_name(std::string_view signature) {
+  std::string result;
+  auto depth = 0;
+  auto continues = false;
+  for (auto x : signature) {
+    depth += (x == '<' ? 1 : 0) - (x == '>' ? 1 : 0);
+    auto belongs = depth == 0 && is_in_word(x);
+    if (belongs)
+      result = continues ? result + x : std::string{x};
+    continues = belongs;
+  }
+  return result;
+}
+
+std::string type_conflict(std::string_view ours, std::string_view theirs,
+                          types_of source) {
+  auto x = parse_types(ours);
+  auto y = parse_types(theirs);
+  if (!x || !y)
+    return {};
+  if (!are_related(*x, *y))
+    return fmt::format("the state machine is `{}` there, but `{}` in this "
+                       "program. A machine and all of its requests cannot be "
+                       "renamed in one step",
+                       y->name, x->name);
+  for (size_t i = 0; i < std::min(x->parts.size(), y->parts.size()); ++i)
+    if (counts(x->parts[i], source))
+      if (auto found = conflict_in(x->parts[i], y->parts[i], source, {});
+          !found.empty())
+        return found
+               + ". Commands, queries, fields and alternatives may be renamed "
+                 "or added at the end, but keep their places and types";
+  return {};
+}
+
+std::string merge_types(std::string_view earlier, std::string_view later) {
+  auto x = parse_types(earlier);
+  auto y = parse_types(later);
+  if (!x || !y)
+    return std::string{later};
+  add_missing(*y, *x);
+  return to_string(*y);
+}
+
+} // namespace caf::raft::detail
