@@ -17,6 +17,7 @@ struct NodeMessage {
     introduce @3 :Introduce;
     introductionAnswer @4 :IntroductionAnswer;
     bootstrapped @5 :Bootstrapped;
+    machineTypes @6 :MachineTypes;
   }
 }
 
@@ -78,6 +79,9 @@ struct Welcome {
 
   acceptsUrgent @5 :Bool;
   # Whether the sender accepts connections whose `lane` is `urgent`.
+
+  acceptsTypes @6 :Bool;
+  # Whether the sender knows `MachineTypes`.
 }
 
 struct Refusal {
@@ -143,4 +147,15 @@ struct Bootstrapped {
 
   members @2 :Configuration;
   # That later configuration; missing if the initial one names the receiver.
+}
+
+struct MachineTypes {
+  # Describes the state machine of a group at the sender. Precedes the messages
+  # of that group on the connection for messages. Only if `Welcome` has
+  # `acceptsTypes`.
+
+  group @0 :UInt64;
+
+  description @1 :Text;
+  # In the format of detail/type_tree.hpp.
 }

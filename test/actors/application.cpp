@@ -461,6 +461,26 @@ TEST_CASE("members refuse what only a newer version of a client knows") {
   CHECK(*ask(it.group, add{1}) == 6);
 }
 
+TEST_CASE("a client with another state machine is refused") {
+  one_node<counter> it;
+  auto port = publish_group(it.group, 0, "127.0.0.1");
+  REQUIRE(port);
+  {
+    caf::actor_system_config cfg;
+    configure(cfg);
+    caf::actor_system sys{cfg};
+    remote_group<leases> group{sys, {fmt::format("127.0.0.1:{}", *port)}};
+    for (auto i = 0; i < 2; ++i) {
+      auto answer = ask(*group, acquire{"ada"});
+      REQUIRE_FALSE(answer);
+      CHECK(answer.error().code == errc::invalid_argument);
+      CHECK(answer.error().text.find("`counter` there, but `leases`")
+            != std::string::npos);
+    }
+  }
+  CHECK(*ask(it.group, total{}) == 0);
+}
+
 TEST_CASE("a command that its codec cannot decode does not reach the log") {
   one_node<newer_counter> it;
   CHECK(ask(it.group, unreadable{}).error().code == errc::invalid_argument);

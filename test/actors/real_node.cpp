@@ -44,6 +44,29 @@ public:
   }
 };
 
+/// Has one command of this kind.
+class described_machine final : public state_machine {
+public:
+  explicit described_machine(std::string kind) : kind_(std::move(kind)) {
+    // nop
+  }
+
+  bytes apply(index_t, bytes_view) override {
+    return {};
+  }
+
+  bytes query(bytes_view) override {
+    return {};
+  }
+
+  std::string describe_types() const override {
+    return "machine m\n commands\n  " + kind_ + "\n";
+  }
+
+private:
+  std::string kind_;
+};
+
 /// Takes its time to end.
 class lasting_machine final : public state_machine {
 public:
@@ -207,6 +230,18 @@ TEST_CASE_FIXTURE(
   CHECK(write(*group) == errc::none);
   CHECK(one->stop(std::chrono::seconds(60)));
   CHECK_FALSE(is_there);
+}
+
+TEST_CASE_FIXTURE(node_fixture, "a group with other types does not start") {
+  auto spawn_with = [](node& on, const char* kind, bool check_types = true) {
+    return on.spawn_group(
+      [&] { return std::make_unique<described_machine>(kind); },
+      {.check_types = check_types});
+  };
+  CHECK(write(*spawn_with(*start(), "integer")) == errc::none);
+  auto self = start();
+  CHECK(spawn_with(*self, "double").error().code == errc::invalid_argument);
+  CHECK(spawn_with(*self, "double", false));
 }
 
 TEST_CASE_FIXTURE(node_fixture, "a node keeps its directory after a chdir") {

@@ -250,6 +250,7 @@ std::vector<node_message> node_messages() {
               std::vector(wire::max_initial_members, longest_address)},
     bootstrapped{peer, cluster, small_configuration()},
     bootstrapped{peer, cluster, large},
+    machine_types{group_id{7}, "machine counter\n commands\n"},
     bootstrapped{peer, cluster, small_configuration(), large},
   };
   for (uint8_t i = 0; i <= 5; ++i)

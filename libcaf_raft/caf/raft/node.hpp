@@ -122,8 +122,9 @@ public:
   /// Starts this node's member of a group.
   /// @param make Creates the state machine. Called once, before this function
   ///             returns. The state machine then belongs to one actor.
-  /// @returns `invalid_argument` if the settings are invalid or the group is
-  ///          already running.
+  /// @returns `invalid_argument` if the settings are invalid, if the group is
+  ///          already running, or if the types of the state machine do not fit
+  ///          the stored data.
   result_of<group_actor> spawn_group(const machine_factory& make,
                                      settings cfg = settings{},
                                      group_id group = group_id{1});

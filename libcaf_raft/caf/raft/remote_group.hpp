@@ -57,9 +57,9 @@ inline constexpr timespan remote_request_timeout = std::chrono::seconds(5);
 namespace detail {
 
 /// Stands in for a member, in a process that is none.
-group_actor spawn_remote_client(actor_system& sys,
-                                std::vector<std::string> addresses,
-                                const remote_transport& by);
+group_actor
+spawn_remote_client(actor_system& sys, std::vector<std::string> addresses,
+                    const remote_transport& by, std::string types = {});
 
 } // namespace detail
 
@@ -72,7 +72,8 @@ group_actor spawn_remote_client(actor_system& sys,
 /// Requests go to the leader, or to a member that follows one. They wait while
 /// no such member can be reached. Queries are sent again if their answer may be
 /// lost, commands only if they were certainly not done: otherwise the result is
-/// `outcome_unknown`.
+/// `outcome_unknown`. Members whose state machine has other types get no
+/// requests; if there are no others, the result is `invalid_argument`.
 ///
 /// Besides commands and queries, the handle takes `get_members`, `get_state`
 /// (without indexes), `is_leader` (never), `leave` (ends the connections) and
@@ -89,7 +90,9 @@ public:
                         const remote_transport& by = &over_tcp)
     : handle_(spawn_at<group_state<Machine>>(
       sys, placement::io_thread,
-      detail::spawn_remote_client(sys, std::move(addresses), by))) {
+      detail::spawn_remote_client(
+        sys, std::move(addresses), by,
+        typed_machine<Machine>::describe_requests()))) {
     // nop
   }
 

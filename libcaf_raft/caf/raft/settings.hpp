@@ -126,6 +126,11 @@ struct settings {
   /// machines that ask for it (`entry_info`). `spawn_group` sets it to the
   /// system clock for these. If it is not set, the log has no times.
   std::function<wall_time()> wall_clock{};
+
+  /// Whether the types of the state machine are compared with those of the
+  /// stored data, of other members and of clients. Turn it off for a change that
+  /// is refused although your own `fields` can read the old data.
+  bool check_types = true;
 };
 
 /// Returns an error if the settings cannot work, for example if the heartbeat

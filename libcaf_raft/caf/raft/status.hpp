@@ -146,6 +146,8 @@ struct status {
   std::optional<certificate_status> certificate{};
   /// What `explain` needs besides.
   raft::symptoms symptoms;
+  /// See `state_machine::describe_types`; empty if types are not checked.
+  std::string types{};
 };
 
 } // namespace caf::raft

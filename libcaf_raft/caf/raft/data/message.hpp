@@ -304,6 +304,8 @@ struct welcome {
   /// Whether the member accepts connections for urgent messages. False for the
   /// first release.
   bool accepts_urgent = true;
+  /// Whether the member knows `machine_types`.
+  bool accepts_types = true;
 
   bool operator==(const welcome&) const = default;
 };
@@ -376,7 +378,17 @@ struct bootstrapped {
   bool operator==(const bootstrapped&) const = default;
 };
 
-using node_message = std::variant<hello, welcome, refusal, introduce,
-                                  introduction_answer, bootstrapped>;
+/// Describes the state machine of a group at the sender. Precedes the messages
+/// of that group on a connection.
+struct machine_types {
+  group_id group;
+  std::string description;
+
+  bool operator==(const machine_types&) const = default;
+};
+
+using node_message
+  = std::variant<hello, welcome, refusal, introduce, introduction_answer,
+                 bootstrapped, machine_types>;
 
 } // namespace caf::raft

@@ -29,6 +29,8 @@ struct remote_request {
   bytes payload;
   /// How long the client waits, in nanoseconds.
   timespan::rep time_left = 0;
+  /// With `look`: whether the answer should describe the state machine.
+  bool wants_types = false;
 };
 
 struct remote_answer {
@@ -44,6 +46,8 @@ struct remote_answer {
   /// After `look`: the leader of the term, and whether it is this member.
   uint64_t leader = 0;
   bool leads = false;
+  /// If it was wanted: see `status::types`.
+  std::string types{};
 };
 
 template <class T>

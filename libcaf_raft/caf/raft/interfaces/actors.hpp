@@ -178,6 +178,9 @@ using snapshotter_actor = handle<
 struct send_frame {
   wire::frame_ptr frame;
   lane by = lane::messages;
+  /// A `machine_types`: it is kept, and begins each later connection for
+  /// messages.
+  bool has_types = false;
 };
 
 /// A connection for messages has queued an urgent frame behind many bytes.
@@ -196,6 +199,7 @@ struct link_up {
   std::string tls_problem{};
   /// As in `welcome`.
   bool accepts_urgent = false;
+  bool accepts_types = false;
 };
 
 /// An outgoing connection was lost or could not be made.
@@ -429,6 +433,8 @@ struct peer_link_changed {
 struct add_group {
   group_id group;
   server_actor server;
+  /// The description of its state machine; empty if there is none.
+  std::string types{};
 };
 
 /// A group has stopped on this node.

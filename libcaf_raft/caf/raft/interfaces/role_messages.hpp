@@ -121,6 +121,9 @@ struct received {
   /// A heartbeat that has arrived before and is delivered again while a large
   /// message arrives.
   bool repeated = false;
+  /// The description of the sender's state machine, if this is the first message
+  /// of the group after it; otherwise null.
+  std::shared_ptr<const std::string> types{};
 };
 
 /// The state that one role passes to the next.

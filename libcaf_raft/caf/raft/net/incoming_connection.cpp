@@ -3,6 +3,7 @@
 #include "caf/raft/core/messages.hpp"
 #include "caf/raft/wire/codec.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -10,11 +11,17 @@ namespace caf::raft {
 
 namespace {
 
+/// Limits the descriptions of state machines on one connection, and how little
+/// each of them counts.
+constexpr size_t max_type_bytes = 64 << 20;
+constexpr size_t least_type_bytes = 256;
+
 /// Whether this message is allowed after the handshake.
 bool may_follow(const node_message& msg) {
   return std::holds_alternative<introduce>(msg)
          || std::holds_alternative<introduction_answer>(msg)
-         || std::holds_alternative<bootstrapped>(msg);
+         || std::holds_alternative<bootstrapped>(msg)
+         || std::holds_alternative<machine_types>(msg);
 }
 
 } // namespace
@@ -139,12 +146,24 @@ void incoming_connection::on_message(envelope& msg) {
   if (carries_ == lane::urgent)
     core::mark_as_overtaking(msg.body);
   heartbeats_.on_message(msg);
-  post(self_, i->second, received{std::move(msg.body), number_});
+  received result{std::move(msg.body), number_};
+  if (auto types = types_.extract(msg.group))
+    result.types = std::move(types.mapped());
+  post(self_, i->second, std::move(result));
 }
 
 void incoming_connection::on_message(node_message& msg) {
   heard_message_ = true;
+  if (auto* types = std::get_if<machine_types>(&msg))
+    return keep(*types);
   post(self_, owner_, node_message_received{from_, cluster_, std::move(msg)});
+}
+
+void incoming_connection::keep(machine_types& msg) {
+  type_bytes_ += std::max(msg.description.size(), least_type_bytes);
+  if (type_bytes_ > max_type_bytes)
+    return malformed("the descriptions of types are too large");
+  types_[msg.group] = std::make_shared<std::string>(std::move(msg.description));
 }
 
 void incoming_connection::repeat_heartbeats() {

@@ -8,6 +8,8 @@
 #include "caf/raft/wire/frame.hpp"
 
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -65,6 +67,7 @@ private:
   void on_hello_frame(const wire::received_frame& frame);
   void on_message(envelope& msg);
   void on_message(node_message& msg);
+  void keep(machine_types& msg);
   void repeat_heartbeats();
 
   void malformed(const std::string& reason);
@@ -88,6 +91,10 @@ private:
   route_table_ptr routes_;
   uint64_t number_ = 0;
   core::heartbeat_repeater heartbeats_;
+  /// Descriptions that wait for the first message of their group that has a
+  /// route, and the size of all that have arrived.
+  std::map<group_id, std::shared_ptr<const std::string>> types_;
+  size_t type_bytes_ = 0;
   /// Whether the latest bytes completed a message.
   bool heard_message_ = false;
 };

@@ -129,7 +129,8 @@ void outgoing_connection::on_welcome(const welcome& msg) {
                me_.carries,
                msg.max_body_size,
                *tls_problem,
-               msg.accepts_urgent});
+               msg.accepts_urgent,
+               msg.accepts_types});
 }
 
 // -- sending ------------------------------------------------------------------

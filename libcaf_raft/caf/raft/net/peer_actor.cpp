@@ -54,7 +54,9 @@ peer_actor::behavior_type peer_state::make_behavior() {
 }
 
 void peer_state::on(const send_frame& msg) {
-  if (!up_)
+  if (msg.has_types)
+    types_.push_back(msg);
+  if (!up_ || (msg.has_types && !accepts_types_))
     return;
   if (msg.by == lane::bulk && !outdated_ && bulk_.may_do(now(self_)))
     bulk_.send(msg, addresses_.current(), env_.me);
@@ -76,6 +78,10 @@ void peer_state::on(const link_up& msg) {
   up_ = true;
   seen_ = false;
   accepts_urgent_ = msg.accepts_urgent;
+  accepts_types_ = msg.accepts_types;
+  if (accepts_types_)
+    for (auto& x : types_)
+      post(self_, connection_, x);
   up_since_ = now(self_);
   addresses_.on_answer();
   post(self_, env_.owner,

@@ -69,6 +69,9 @@ private:
   side_connection bulk_;
   side_connection urgent_;
   bool accepts_urgent_ = false;
+  bool accepts_types_ = false;
+  /// The frames that describe the state machines of this node.
+  std::vector<send_frame> types_;
   time_point up_since_;
   time_point dialled_at_;
   /// The node said hello to us during this attempt, so another attempt follows

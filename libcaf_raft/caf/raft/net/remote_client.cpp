@@ -2,6 +2,7 @@
 
 #include "caf/raft/core/connections/listening.hpp"
 #include "caf/raft/data/deadline.hpp"
+#include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/node_address.hpp"
 #include "caf/raft/remote_group.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
@@ -42,9 +43,10 @@ remote_kind remote_kind_of(request_kind kind) {
 
 remote_client_state::remote_client_state(
   scheduled_actor* self, const std::vector<std::string>& addresses,
-  remote_dialer_actor dialer)
+  remote_dialer_actor dialer, std::string types)
   : self_(self),
     dialer_(std::move(dialer)),
+    types_(std::move(types)),
     subscribers_(self) {
   for (auto& x : addresses)
     add_endpoint(x, true);
@@ -110,6 +112,7 @@ void remote_client_state::look_at_members() {
 void remote_client_state::look_at(const endpoint& x) {
   remote_request question;
   question.id = x.number;
+  question.wants_types = !x.has_answered;
   post_as_sender(self_, x.gateway, to_remote_text(question));
 }
 
@@ -120,6 +123,7 @@ void remote_client_state::on(const remote_found& msg) {
   auto& x = i->second;
   x.is_dialed = false;
   x.problem = msg.reason;
+  x.has_answered = false;
   if (!msg.gateway) {
     x.pause = std::clamp(2 * x.pause, first_pause, longest_pause);
     x.next_dial = now(self_) + x.pause;
@@ -166,6 +170,12 @@ void remote_client_state::on_look(const remote_answer& x) {
                         [&](auto& y) { return y.second.number == x.id; });
   if (i == endpoints_.end() || !i->second.gateway)
     return;
+  auto& problem = i->second.problem;
+  if (!std::exchange(i->second.has_answered, true))
+    problem = detail::type_conflict(types_, x.types,
+                                    detail::types_of::published_group);
+  if (!problem.empty())
+    return send_requests();
   auto address = i->first;
   auto time = now(self_);
   requests_.seen(address, x, time);
@@ -251,6 +261,7 @@ void remote_client_state::add(batched_request& request,
 
 /// Sends what can be sent, and sets the timer.
 void remote_client_state::send_requests() {
+  refuse_if_no_member_fits();
   auto time = now(self_);
   for (auto& x : requests_.take(time))
     post_as_sender(self_, endpoints_.at(x.to).gateway,
@@ -261,6 +272,20 @@ void remote_client_state::send_requests() {
     return;
   armed_for_ = next;
   wake_at(self_, next, wake{++wake_generation_});
+}
+
+void remote_client_state::refuse_if_no_member_fits() {
+  std::string text;
+  for (auto& [address, x] : endpoints_) {
+    if (x.problem.empty())
+      return;
+    if (x.gateway)
+      text = "nothing was done, since the state machine at " + address
+             + " has other types: " + x.problem;
+  }
+  if (!text.empty())
+    for (auto& x : requests_.close())
+      answer(x.request, {{}, errc::invalid_argument, {}, {}, text, {}});
 }
 
 void remote_client_state::on(wake msg) {
@@ -328,7 +353,7 @@ void remote_client_state::on(const get_status& msg) {
   if (msg.connections)
     for (auto& [address, x] : endpoints_)
       about.connections.push_back(
-        {server_id{}, address, x.gateway != nullptr, x.problem});
+        {server_id{}, address, x.gateway && x.problem.empty(), x.problem});
   post(self_, msg.reply_to, std::move(result));
 }
 

@@ -25,9 +25,10 @@ public:
   using handle = remote_client_actor;
   static constexpr const char* name = "raft.remote_client";
 
+  /// @param types The description of the state machine that this process has.
   remote_client_state(scheduled_actor* self,
                       const std::vector<std::string>& addresses,
-                      remote_dialer_actor dialer);
+                      remote_dialer_actor dialer, std::string types = {});
 
   handle::behavior_type make_behavior();
 
@@ -49,9 +50,11 @@ private:
     /// None if there is no connection.
     strong_actor_ptr gateway;
     bool is_dialed = false;
-    /// Why there is no connection; empty if there is one, or before the first
-    /// attempt has ended.
+    /// Why there is no connection, or why the member's types do not fit; empty
+    /// if all is well, or before the first attempt has ended.
     std::string problem;
+    /// Whether the member has answered on this connection.
+    bool has_answered = false;
     /// When to try again after a failure, and how long to wait after the next.
     time_point next_dial;
     timespan pause{};
@@ -72,6 +75,7 @@ private:
   void know_members(const std::string& told_by, bytes_view members);
   void add(batched_request& request, const reply_address& to);
   void send_requests();
+  void refuse_if_no_member_fits();
   void end(const std::vector<core::remote_requests::ended>& requests);
   void answer(request_id id, outcome result);
   void refuse(request_id id, const client_actor& to) const;
@@ -80,6 +84,7 @@ private:
 
   scheduled_actor* self_;
   remote_dialer_actor dialer_;
+  std::string types_;
   std::map<std::string, endpoint> endpoints_;
   uint64_t last_endpoint_ = 0;
   core::remote_requests requests_;

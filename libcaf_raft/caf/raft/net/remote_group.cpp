@@ -36,11 +36,12 @@ result_of<uint16_t> publish_group(const published_group& group, uint16_t port,
 
 group_actor detail::spawn_remote_client(actor_system& sys,
                                         std::vector<std::string> addresses,
-                                        const remote_transport& by) {
+                                        const remote_transport& by,
+                                        std::string types) {
   auto dialer = spawn_at<remote_dialer_state>(
     sys, placement::io_thread, by(sys), lookup_function{&find_open_address});
-  return spawn_at<remote_client_state>(sys, placement::io_thread,
-                                       std::move(addresses), dialer);
+  return spawn_at<remote_client_state>(
+    sys, placement::io_thread, std::move(addresses), dialer, std::move(types));
 }
 
 } // namespace caf::raft

@@ -10,6 +10,7 @@
 #include "caf/raft/node/node_runtime.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
+#include "caf/raft/storage/type_files.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
 #include <caf/send.hpp>
@@ -220,6 +221,7 @@ private:
 struct node::impl {
   actor_system& sys;
   std::string address;
+  std::string data_dir;
   logger log;
   std::shared_ptr<tcp_transport> net;
   std::unique_ptr<node_runtime> parts;
@@ -322,6 +324,7 @@ result_of<std::unique_ptr<node>> node::start(actor_system& sys,
   auto result = std::make_unique<impl>(sys);
   auto stored = (*store)->groups();
   result->stored_groups.insert(stored.begin(), stored.end());
+  result->data_dir = cfg.data_dir;
   result->max_groups = cfg.max_groups;
   result->reserve_bytes = cfg.reserve_bytes;
   auto runtime = runtime_settings_of(cfg, rng());
@@ -378,17 +381,18 @@ result_of<group_actor> node::spawn_group(const machine_factory& make,
                                "node_settings::max_groups is {}",
                                group.value, stored.size(), impl_->max_groups)};
   impl_->warn_of_large_commands(cfg, group);
-  // The factory must be copyable, a unique_ptr is not.
-  auto machine = std::make_shared<std::unique_ptr<state_machine>>(make());
   group_settings setup;
   setup.group = group;
   setup.cfg = std::move(cfg);
-  setup.quick = (*machine)->quick();
-  setup.make = [machine] { return std::move(*machine); };
+  setup.machine = make();
+  if (auto ok = storage::keep_types(impl_->data_dir, group, setup.types(),
+                                    stored.contains(group));
+      !ok)
+    return ok.error();
   impl_->closed->expect_another();
   setup.machine_use
     = {nullptr, [closed = impl_->closed](std::nullptr_t) { closed->report(); }};
-  auto result = impl_->parts->add_group(setup);
+  auto result = impl_->parts->add_group(std::move(setup));
   impl_->groups.emplace(group, result);
   stored.insert(group);
   return group_actor{result};

@@ -189,6 +189,9 @@ void node_state::on(const raft::add_group& msg) {
   x.server = msg.server;
   known_.erase(msg.group);
   rebuild_routes();
+  // Before the server knows a peer, and can send anything.
+  if (!msg.types.empty())
+    peers_.announce({msg.group, msg.types});
   post(self_, msg.server, new_peers{peers_.table()});
   if (is_formed())
     post(self_, msg.server, formed{env_.cluster, env_.initial});

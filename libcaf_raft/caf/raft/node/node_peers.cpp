@@ -117,6 +117,12 @@ void node_peers::say(const hello& me) {
     post(self_, x.handle, new_hello{me});
 }
 
+void node_peers::announce(const machine_types& types) {
+  types_.push_back({.frame = wire::encode(types), .has_types = true});
+  for (auto& [id, x] : peers_)
+    post(self_, x.handle, types_.back());
+}
+
 void node_peers::stop_all() {
   for (auto& [id, x] : peers_)
     post(self_, x.handle, stop{});
@@ -146,6 +152,8 @@ void node_peers::add(server_id id, const std::vector<std::string>& addresses,
                       env_.net,
                       rng_(),
                       {addresses.begin() + 1, addresses.end()}});
+  for (auto& types : types_)
+    post(self_, handle, types);
   auto& x = peers_[id];
   x.handle = handle;
   x.addresses = addresses;

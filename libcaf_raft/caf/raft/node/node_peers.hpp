@@ -50,6 +50,9 @@ public:
   /// Gives all peers the hello to send from now on.
   void say(const hello& me);
 
+  /// Lets all peers, also later ones, describe a state machine of this node.
+  void announce(const machine_types& types);
+
   void stop_all();
 
   bool has(server_id id) const {
@@ -120,6 +123,7 @@ private:
   setup env_;
   std::mt19937_64 rng_;
   std::map<server_id, peer> peers_;
+  std::vector<send_frame> types_;
   /// The address that each member of a cluster reported last.
   std::map<server_id, std::string> last_seen_at_;
 };

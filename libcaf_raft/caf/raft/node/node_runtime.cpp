@@ -47,7 +47,7 @@ node_runtime::node_runtime(actor_system& sys,
   node_ = spawn_at<node_state>(sys_, cfg_.where.front, std::move(node));
 }
 
-server_actor node_runtime::add_group(const group_settings& cfg) {
+server_actor node_runtime::add_group(group_settings cfg) {
   auto setup = std::make_shared<server_setup>();
   setup->group = cfg.group;
   setup->cfg = cfg.cfg;
@@ -56,9 +56,16 @@ server_actor node_runtime::add_group(const group_settings& cfg) {
   setup->reader = reader_;
   setup->snapshotter = snapshotter_;
   setup->node = node_;
-  setup->make_machine = cfg.make;
+  auto types = cfg.types();
+  setup->types = types;
+  setup->applied_by_machine = cfg.machine->applied_index();
+  setup->applier_place = cfg.machine->quick() ? cfg_.where.front
+                                              : cfg_.where.applier;
+  // The factory must be copyable, a unique_ptr is not.
+  setup->make_machine
+    = [machine = std::make_shared<std::unique_ptr<state_machine>>(
+         std::move(cfg.machine))] { return std::move(*machine); };
   setup->machine_use = cfg.machine_use;
-  setup->applier_place = cfg.quick ? cfg_.where.front : cfg_.where.applier;
   setup->role_place = cfg_.where.front;
   setup->seed = rng_();
   setup->log_to = cfg_.log.of_group(cfg.group);
@@ -68,7 +75,7 @@ server_actor node_runtime::add_group(const group_settings& cfg) {
   setup->address = cfg_.address;
   auto result = spawn_at<server_state>(sys_, cfg_.where.front,
                                        std::move(setup));
-  post_from_outside(node_, raft::add_group{cfg.group, result});
+  post_from_outside(node_, raft::add_group{cfg.group, result, types});
   return result;
 }
 

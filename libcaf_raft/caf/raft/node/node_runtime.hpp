@@ -57,11 +57,14 @@ struct node_runtime_settings {
 struct group_settings {
   group_id group{1};
   settings cfg;
-  applier_state::machine_factory make;
-  /// What `state_machine::quick` returned.
-  bool quick = false;
+  std::unique_ptr<state_machine> machine;
   /// Released when the state machine was destroyed; may be null.
   std::shared_ptr<void> machine_use{};
+
+  /// Returns the description of the machine's types, if they are checked.
+  std::string types() const {
+    return cfg.check_types ? machine->describe_types() : std::string{};
+  }
 };
 
 /// The actors of one node, over any store and any transport. Both the real and
@@ -75,7 +78,7 @@ public:
                std::shared_ptr<transport> net, node_runtime_settings cfg);
 
   /// Spawns this node's member of a group.
-  server_actor add_group(const group_settings& cfg);
+  server_actor add_group(group_settings cfg);
 
   /// Stops listening, closes all connections and ends the actors.
   /// @param reply_to Gets `stopped` when everything that the groups have written

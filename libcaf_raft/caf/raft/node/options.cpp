@@ -69,7 +69,9 @@ void add_options(actor_system_config& cfg, settings& to) {
     .add(to.snapshot_bytes_per_second, "snapshot-bytes-per-second",
          "how fast a snapshot is sent")
     .add(to.request_timeout, "request-timeout",
-         "how long a request waits if it sets no time");
+         "how long a request waits if it sets no time")
+    .add(to.check_types, "check-types",
+         "refuse data, members and clients with other types");
 }
 
 } // namespace caf::raft

@@ -136,6 +136,8 @@ void applier_state::loaded() {
   post(self_, env_.snapshotter, dispose{std::move(loading_.to)});
   loading_ = {};
   be_at(*head);
+  // The machine has lost what it had applied after the snapshot.
+  known_to_machine_ = applied_;
   target_ = std::max(target_, applied_);
   while (!backlog_.empty() && backlog_.front().index() <= applied_) {
     backlog_bytes_ -= backlog_.front().record().size();

@@ -44,7 +44,7 @@ void remote_gateway_state::on(const std::string& text) {
   if (!from_remote_text(text, x) || x.kind > remote_kind::local_query)
     return;
   auto id = ++last_;
-  open_[id] = {self_->current_sender(), x.id, x.kind};
+  open_[id] = {self_->current_sender(), x.id, x.kind, x.wants_types};
   auto me = actor_cast<handle>(self_);
   if (x.kind == remote_kind::look)
     post(self_, group_, get_status{id, me});
@@ -70,6 +70,7 @@ void remote_gateway_state::on(const status_report& msg) {
   result.term = x.term.value;
   result.leader = x.leader.value;
   result.leads = x.role == role_name::leader;
+  result.types = x.types;
   if (x.members.value)
     result.content = wire::encode_configuration(*x.members.value);
   answer(msg.id, std::move(result));
@@ -81,6 +82,8 @@ void remote_gateway_state::answer(request_id id, remote_answer x) {
     return;
   x.id = i->second.id;
   x.kind = i->second.kind;
+  if (!i->second.wants_types)
+    x.types.clear();
   post_as_sender(self_, i->second.from, to_remote_text(x));
   open_.erase(i);
 }

@@ -26,6 +26,7 @@ private:
     strong_actor_ptr from;
     uint64_t id = 0;
     remote_kind kind = remote_kind::look;
+    bool wants_types = false;
   };
 
   void on(const std::string& text);

@@ -3,6 +3,7 @@
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/messages.hpp"
 #include "caf/raft/data/deadline.hpp"
+#include "caf/raft/detail/type_tree.hpp"
 
 #include <utility>
 #include <variant>
@@ -216,10 +217,29 @@ void server_state::on(received& msg) {
     return;
   if (msg.repeated && !may_be_repeated(msg.body))
     return;
+  if (msg.types)
+    compare_types(core::sender_of(msg.body), *msg.types);
+  if (!type_conflicts_.empty()
+      && type_conflicts_.contains(core::sender_of(msg.body)))
+    return;
   // Messages keep their order, also those that settle requests: a shutdown
   // notice concerns what was not answered before it.
   if (!roles_.hold(msg.body))
     on_peer_message(msg.body);
+}
+
+/// A member whose state machine would misread our data, or we its, is treated as
+/// if it were cut off.
+void server_state::compare_types(const member_identity& from,
+                                 const std::string& types) {
+  auto conflict = detail::type_conflict(env_.types, types,
+                                        detail::types_of::member);
+  if (conflict.empty())
+    return;
+  auto& text = type_conflicts_[from];
+  text = "the state machine of member " + to_string(from.id)
+         + " has other types, so its messages are ignored: " + conflict;
+  env_.log_to.error(text);
 }
 
 /// Returns whether to accept a heartbeat, or the answer to one, that is delivered
@@ -252,6 +272,7 @@ bool server_state::is_newest_connection(const member_identity& from,
     clients_.connection_lost(from.id);
     membership_.connection_lost(from.id);
     shutdown_.returned(from.id);
+    type_conflicts_.erase(from);
     forward_soon();
   }
   return order >= 0;
@@ -297,7 +318,11 @@ void server_state::dispatch(message& msg) {
     roles_.tell(std::move(x));
   };
   std::visit(overloaded{
-               [&](append_entries& x) { from_leader(x); },
+               [&](append_entries& x) {
+                 if (machine_needs_snapshot_ && !x.prev.index)
+                   return refuse_machine(index_t{});
+                 from_leader(x);
+               },
                [&](heartbeat& x) { from_leader(x); },
                [&](install_snapshot& x) { from_leader(x); },
                [this](propose& x) { forwarded_.add(x); },

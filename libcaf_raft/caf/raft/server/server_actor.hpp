@@ -95,6 +95,7 @@ private:
   leader_route route_to_leader() const;
   /// Whether this member is known to lead, and can still do so.
   bool leads_here() const;
+  void compare_types(const member_identity& from, const std::string& types);
   bool may_be_repeated(const message& msg) const;
   bool is_newest_connection(const member_identity& from, uint64_t number);
   void on_peer_message(message& msg);
@@ -115,8 +116,10 @@ private:
   void on(const snapshot_loaded& msg);
 
   /// Gives the state machine its initial state, and adapts the log to it.
-  /// @returns False if the log needs a snapshot that is missing.
+  /// @returns False if the log needs a snapshot that is missing, or if the state
+  ///          machine is ahead of it.
   bool begin_with_snapshot(role_handoff& first);
+  void refuse_machine(index_t log_end) const;
   void take_snapshot_if_due();
   void tell_role_of_snapshot();
 
@@ -135,6 +138,7 @@ private:
   void report(request_id id, const status& value);
   status status_without_role() const;
   bool lacks_group_state(const status& value) const;
+  std::string type_conflict_with(server_id id) const;
   void add_own_part(status& to) const;
   void add_symptoms(symptoms& to) const;
   group_event event(group_event::kind_t kind) const;
@@ -189,6 +193,8 @@ private:
   snapshot_head_ptr told_snapshot_;
   /// Whether the state machine is still loading a snapshot.
   bool loading_ = false;
+  /// The state machine has a state of its own disk, but the log is empty.
+  bool machine_needs_snapshot_ = false;
   bool log_too_old_reported_ = false;
   /// The newest term that had a leader, and how many there were.
   term_t led_term_;
@@ -218,6 +224,8 @@ private:
   /// incarnation; empty until there is one.
   std::optional<index_t> admitted_at_;
   moved_members moved_;
+  /// Why members are ignored until they connect again, for people.
+  std::map<member_identity, std::string> type_conflicts_;
   /// The index of the configuration that has removed this member.
   std::optional<index_t> removed_at_;
 };

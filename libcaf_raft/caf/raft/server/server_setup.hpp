@@ -23,6 +23,10 @@ struct server_setup {
   snapshotter_actor snapshotter;
   node_actor node;
   applier_state::machine_factory make_machine;
+  /// What that machine has returned as its `applied_index`.
+  index_t applied_by_machine;
+  /// The description of its types; empty if they are not checked.
+  std::string types;
   /// Released when the state machine was destroyed; may be null.
   std::shared_ptr<void> machine_use;
   /// Where the state machine runs, and where the server and its roles run.

@@ -1,3 +1,4 @@
+#include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/snapshots.hpp"
 #include "caf/raft/server/server_actor.hpp"
 
@@ -46,6 +47,16 @@ bool server_state::begin_with_snapshot(role_handoff& first) {
     env_.fatal(reason);
     return false;
   }
+  // Only entries that are durable here are applied. So a state that is ahead
+  // comes from another log, and a snapshot has to replace it.
+  auto end = std::max(state.log.last_index(),
+                      head ? head->last.index : index_t{});
+  machine_needs_snapshot_ = env_.applied_by_machine > end;
+  if (machine_needs_snapshot_
+      && (end || core::names(state.members(), env_.me))) {
+    refuse_machine(end);
+    return false;
+  }
   start_applying order{head, base, state.log.configuration_at(base.index),
                        state.log.last()};
   if (head) {
@@ -63,6 +74,18 @@ bool server_state::begin_with_snapshot(role_handoff& first) {
   first.released = std::max(first.released, state.commit_index);
   post(self_, applier_, std::move(order));
   return true;
+}
+
+void server_state::refuse_machine(index_t log_end) const {
+  env_.fatal(
+    {errc::storage_failed,
+     fmt::format("the state machine of group {} has applied entry {} "
+                 "(applied_index), but the log ends at entry {}: its state "
+                 "does not belong to this data directory. Restore the "
+                 "directory that it belongs to, or start the state machine "
+                 "with an empty state",
+                 env_.group.value, env_.applied_by_machine.value,
+                 log_end.value)});
 }
 
 // -- taking a snapshot --------------------------------------------------------
@@ -116,6 +139,7 @@ void server_state::on(const chunk_received& msg) {
 
 void server_state::on(const snapshot_installed& msg) {
   auto last = msg.head->last.index;
+  machine_needs_snapshot_ = false;
   commit_reached(last);
   membership_.jumped_to(last);
   if (!membership_.empty())

@@ -16,6 +16,11 @@ void server_state::on(const get_status& msg) {
 }
 
 void server_state::on(connections_reported& msg) {
+  for (auto& x : msg.connections)
+    if (auto text = type_conflict_with(x.id); x.connected && !text.empty()) {
+      x.connected = false;
+      x.problem = text;
+    }
   ask_for_report(reports_.ask(msg.question, std::move(msg.connections)));
 }
 
@@ -53,7 +58,18 @@ void server_state::on(const role_report& msg) {
   }
   if (value.waiting_for.empty() && lacks_group_state(value))
     value.waiting_for = "the state of the group has not arrived yet";
+  for (auto id : others_.connected())
+    if (!value.leader && value.waiting_for.empty())
+      value.waiting_for = type_conflict_with(id);
   report(msg.id, value);
+}
+
+/// @returns Empty if the member is not ignored.
+std::string server_state::type_conflict_with(server_id id) const {
+  for (auto& [member, text] : type_conflicts_)
+    if (member.id == id)
+      return text;
+  return {};
 }
 
 /// Returns whether only the entries or the snapshot of the leader are missing.
@@ -87,6 +103,7 @@ status server_state::status_without_role() const {
 /// Adds what only the server knows, and no role.
 void server_state::add_own_part(status& to) const {
   to.cluster = cluster_;
+  to.types = env_.types;
   to.trouble = disk_.problem;
   to.log_free_bytes = disk_.free_space;
   to.leader_changes = leader_changes_;

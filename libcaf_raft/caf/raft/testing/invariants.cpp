@@ -297,9 +297,9 @@ void invariants::on_applied(group_id id, server_id member, index_t index,
                             bytes_view command) {
   auto& group = groups_[id];
   auto& view = group.members[member];
-  if (index <= view.applied)
+  if (index <= view.last_in_state())
     complain(fmt::format("{} applies entry {} after entry {}", name(member),
-                         index.value, view.applied.value));
+                         index.value, view.last_in_state().value));
   auto before = std::exchange(view.applied, index);
   auto* disk = disks_[member];
   auto* log = disk->find(id);
@@ -318,10 +318,15 @@ void invariants::on_applied(group_id id, server_id member, index_t index,
       see_committed(group, *y, name(member));
 }
 
+void invariants::on_kept(group_id id, server_id member, index_t last) {
+  groups_[id].members[member].kept = last;
+}
+
 void invariants::on_loaded(group_id id, server_id member, index_t last) {
   auto& view = groups_[id].members[member];
   view.applied = std::max(view.applied, last);
   view.loaded = std::max(view.loaded, last);
+  view.kept = index_t{};
 }
 
 void invariants::see_committed(group_view& group, const entry& x,

@@ -6,6 +6,7 @@
 #include "caf/raft/testing/sim_disk.hpp"
 #include "caf/raft/testing/sim_network.hpp"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -109,6 +110,10 @@ public:
                      const bytes& answer_of_x, server_id y,
                      const bytes& answer_of_y);
 
+  /// The state machine of a member begins with the commands up to `last`, from a
+  /// disk of its own.
+  void on_kept(group_id id, server_id member, index_t last);
+
   /// The state machine of a member has loaded a snapshot that ends at `last`.
   void on_loaded(group_id id, server_id member, index_t last);
 
@@ -204,6 +209,14 @@ private:
     index_t applied;
     /// The last index of the newest snapshot that the state machine has loaded.
     index_t loaded;
+    /// The last command in the state that the machine has begun with; zero once
+    /// a snapshot has replaced that.
+    index_t kept;
+
+    index_t last_in_state() const {
+      return std::max(applied, kept);
+    }
+
     bool asked_clock = false;
     /// The time of the last command.
     wall_time time{};

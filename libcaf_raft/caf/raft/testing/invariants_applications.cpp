@@ -86,7 +86,7 @@ void invariants::on_heard(group_id id, server_id member, index_t before,
     complain(fmt::format("a subscriber of member {} gets entry {} after entry "
                          "{}, which is not the next command",
                          member.value, to_string(entry), before.value));
-  if (entry.index > group.members[member].applied)
+  if (entry.index > group.members[member].last_in_state())
     complain(fmt::format("a subscriber of member {} gets entry {} before it is "
                          "applied there",
                          member.value, to_string(entry)));

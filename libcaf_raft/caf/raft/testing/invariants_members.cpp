@@ -259,7 +259,7 @@ void invariants::on_done(group_id id, entry_id entry) {
 }
 
 void invariants::on_read(group_id id, server_id member, index_t must_see) {
-  auto applied = groups_[id].members[member].applied;
+  auto applied = groups_[id].members[member].last_in_state();
   if (applied < must_see)
     complain(fmt::format("{} answers a read after entry {}, but entry {} was "
                          "acknowledged before the read",
@@ -279,7 +279,7 @@ index_t invariants::ever_applied(group_id id, server_id member) const {
 
 void invariants::on_local_read(group_id id, server_id member,
                                index_t must_see) {
-  auto applied = groups_[id].members[member].applied;
+  auto applied = groups_[id].members[member].last_in_state();
   if (applied < must_see)
     complain(fmt::format("{} answers a local read after entry {}, but had "
                          "applied entry {} before",

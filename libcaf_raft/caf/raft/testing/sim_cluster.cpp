@@ -125,6 +125,7 @@ void sim_cluster::start(server_id id) {
   cfg.is_first_release = cfg_.make_first_machine && x.starts < id.value % 3;
   cfg.make_machine = cfg.is_first_release ? cfg_.make_first_machine
                                           : cfg_.make_machine;
+  cfg.make_machine_of = cfg_.make_machine_of;
   cfg.seed = rng_();
   cfg.log = cfg_.log;
   cfg.application = cfg_.application;
@@ -389,6 +390,10 @@ void sim_cluster::on_applied(server_id member, group_id group,
 void sim_cluster::on_answered(server_id member, group_id group, index_t index,
                               bytes_view answer) {
   rules_.on_answered(group, member, index, answer);
+}
+
+void sim_cluster::on_kept(server_id member, group_id group, index_t last) {
+  rules_.on_kept(group, member, last);
 }
 
 void sim_cluster::on_loaded(server_id member, group_id group) {

@@ -112,6 +112,9 @@ struct cluster_settings {
   log_sink log;
   /// Receives the events of the run.
   event_handler events;
+  /// If set, used instead of `make_machine`: for machines with a disk of their
+  /// own, or members with different versions.
+  machine_factory_of make_machine_of{};
 };
 
 /// A cluster of real members, each in its own actor system, on a simulated
@@ -421,6 +424,7 @@ private:
   void on_thrown(server_id member, group_id group, index_t index,
                  const std::string& error) override;
   void on_clock_asked(server_id member, group_id group) override;
+  void on_kept(server_id member, group_id group, index_t last) override;
   void on_loaded(server_id member, group_id group) override;
   void on_fatal(server_id member, const failure& why) override;
   void on_sent(uint64_t number, uint64_t connection, server_id to,

@@ -93,6 +93,7 @@ public:
         if (is_first_release_) {
           msg.answer.max_body_size = wire::unstated_body_size;
           msg.answer.accepts_urgent = false;
+          msg.answer.accepts_types = false;
         }
         connection_.on(msg);
       },

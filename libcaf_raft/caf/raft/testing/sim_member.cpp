@@ -159,6 +159,10 @@ public:
     return machine_->applied_index();
   }
 
+  std::string describe_types() const override {
+    return machine_->describe_types();
+  }
+
   bool quick() const override {
     return machine_->quick();
   }
@@ -217,13 +221,15 @@ sim_process::sim_process(sim_network& net, sim_disk& disk,
     group.cfg = cfg.cfg;
     if (group.cfg.wall_clock)
       group.cfg.wall_clock = [this] { return wall_clock(); };
-    group.quick = true;
-    group.make = [make = cfg.make_machine, to = link_, id, me = member_,
-                  seed = cfg.seed + id.value] {
-      return std::make_unique<watched_machine>(make, onlooker{to, me, id},
-                                               seed);
+    auto make = [&] {
+      return cfg.make_machine_of ? cfg.make_machine_of(member_, id)
+                                 : cfg.make_machine();
     };
-    groups_[id] = runtime_->add_group(group);
+    group.machine = std::make_unique<watched_machine>(
+      make, onlooker{link_, member_, id}, cfg.seed + id.value);
+    if (auto last = group.machine->applied_index())
+      owner.on_kept(member_, id, last);
+    groups_[id] = runtime_->add_group(std::move(group));
     clients_[id] = spawn_at<client>(sys_.system(), placement::scheduled, link_,
                                     member_, id);
     post_from_outside(groups_[id], subscribe{clients_[id]});

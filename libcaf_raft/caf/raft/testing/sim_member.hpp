@@ -60,6 +60,9 @@ public:
   /// Its state machine has read a clock.
   virtual void on_clock_asked(server_id member, group_id group) = 0;
 
+  /// Its state machine begins with the commands up to `last`.
+  virtual void on_kept(server_id member, group_id group, index_t last) = 0;
+
   /// Its state machine has loaded a snapshot.
   virtual void on_loaded(server_id member, group_id group) = 0;
 
@@ -72,6 +75,10 @@ public:
 /// @returns Destroyed when the process ends, before its actors; may be null.
 using application_start = std::function<std::shared_ptr<void>(
   server_id member, group_id id, const group_actor& group)>;
+
+/// Creates the state machine of a group at a member.
+using machine_factory_of
+  = std::function<std::unique_ptr<state_machine>(server_id, group_id)>;
 
 /// The settings for one start of a member.
 struct process_settings {
@@ -91,6 +98,8 @@ struct process_settings {
   std::shared_ptr<tls_policy> tls;
   /// Whether this member looks to the others as if it ran the first release.
   bool is_first_release = false;
+  /// If set, used instead of `make_machine`.
+  machine_factory_of make_machine_of;
 };
 
 /// The process of a member between a start and its end: all its real actors in

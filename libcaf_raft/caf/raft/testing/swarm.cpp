@@ -5,6 +5,7 @@
 #include "caf/raft/testing/swarm_applications.hpp"
 #include "caf/raft/testing/swarm_clients.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
+#include "caf/raft/testing/swarm_machines.hpp"
 #include "caf/raft/testing/swarm_readmission.hpp"
 #include "caf/raft/testing/swarm_recovery.hpp"
 #include "caf/raft/testing/swarm_relocation.hpp"
@@ -78,7 +79,8 @@ cluster_settings settings_of(const swarm_plan& plan,
 
 /// Runs the plan in a cluster whose members are down.
 swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
-                    const swarm_plan& plan, timespan duration) {
+                    swarm_machines& machines, const swarm_plan& plan,
+                    timespan duration) {
   auto begin = sim.now();
   std::deque<swarm_clients> clients;
   for (auto group : sim.groups())
@@ -118,6 +120,8 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
       demand_readmission(sim, faults.damaged());
     if (plan.ends_with_move)
       demand_relocation(sim, faults.damaged());
+    if (plan.applications.machines_on_disk)
+      machines.demand_all(faults.damaged());
   }
   swarm_report result;
   result.trace_hash = sim.trace_hash();
@@ -139,9 +143,14 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
 
 swarm_report run_swarm(const swarm_plan& plan, const swarm_options& options) {
   swarm_applications applications{plan.applications, plan.seed};
-  sim_cluster sim{settings_of(plan, options, applications)};
+  swarm_machines machines;
+  auto cfg = settings_of(plan, options, applications);
+  if (plan.applications.machines_on_disk)
+    machines.add_to(cfg);
+  sim_cluster sim{std::move(cfg)};
+  machines.begin(sim);
   try {
-    return run_in(sim, applications, plan, options.duration);
+    return run_in(sim, applications, machines, plan, options.duration);
   } catch (const std::exception& x) {
     sim.tell(run_failed{x.what()});
     throw;

@@ -301,6 +301,7 @@ void draw_applications(random_source& rng, swarm_plan& to) {
   x.two_releases = to.seed % 4 == 2;
   x.unknown_commands = to.seed % 8 == 3;
   x.updated_library = to.seed % 8 == 7;
+  x.machines_on_disk = to.seed % 16 == 12;
   // The first release accepts no larger commands, also not from the log.
   if (x.updated_library)
     to.workload.long_percent = 0;
@@ -407,7 +408,7 @@ std::string describe(const swarm_plan& plan) {
   for (auto x : plan.faults.kinds)
     result += fmt::format(" {}", to_string(x));
   auto& uses = plan.applications;
-  std::array<std::pair<bool, std::string_view>, 10> others{{
+  std::array<std::pair<bool, std::string_view>, 11> others{{
     {plan.cluster.real_files, "logs in real files"},
     {plan.cluster.tls != tls_mode::off, "TLS"},
     {group.wall_clock != nullptr, "times in the log"},
@@ -418,6 +419,7 @@ std::string describe(const swarm_plan& plan) {
     {uses.leader_works, "work of the leader"},
     {uses.remote_clients, "remote clients"},
     {uses.monitoring, "monitoring"},
+    {uses.machines_on_disk, "machines with disks"},
   }};
   for (auto& [is_used, name] : others)
     if (is_used)

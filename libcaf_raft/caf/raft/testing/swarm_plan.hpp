@@ -157,6 +157,8 @@ struct application_plan {
   /// Whether somebody asks all members for their status again and again, and
   /// for what `metrics_of` and `explain` make of it.
   bool monitoring = false;
+  /// Whether state machines have disks of their own (swarm_machines.hpp).
+  bool machines_on_disk = false;
 };
 
 /// Everything that a swarm run draws from its seed before it starts.

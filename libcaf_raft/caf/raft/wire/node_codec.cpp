@@ -72,6 +72,11 @@ size_t words_of(const bootstrapped& msg) {
   return msg.members ? result + words_of_configuration(*msg.members) : result;
 }
 
+size_t words_of(const machine_types& msg) {
+  return capnp::sizeInWords<schema::MachineTypes>()
+         + words_of_text(msg.description.size());
+}
+
 // -- one function per message -------------------------------------------------
 
 void write(NodeMessage::Builder to, const hello& msg) {
@@ -97,6 +102,7 @@ void write(NodeMessage::Builder to, const welcome& msg) {
   out.setIncarnation(msg.incarnation.value);
   out.setMaxBodySize(static_cast<uint32_t>(msg.max_body_size));
   out.setAcceptsUrgent(msg.accepts_urgent);
+  out.setAcceptsTypes(msg.accepts_types);
 }
 
 void write(NodeMessage::Builder to, const refusal& msg) {
@@ -126,6 +132,12 @@ void write(NodeMessage::Builder to, const bootstrapped& msg) {
   write_configuration(out.initInitial(), msg.initial);
   if (msg.members)
     write_configuration(out.initMembers(), *msg.members);
+}
+
+void write(NodeMessage::Builder to, const machine_types& msg) {
+  auto out = to.initMachineTypes();
+  out.setGroup(msg.group.value);
+  out.setDescription(text_of(msg.description));
 }
 
 hello read(member_identity, schema::Hello::Reader from) {
@@ -161,7 +173,8 @@ welcome read(member_identity, schema::Welcome::Reader from) {
           server_id{from.getId()},
           incarnation_t{from.getIncarnation()},
           stated != 0 ? stated : unstated_body_size,
-          from.getAcceptsUrgent()};
+          from.getAcceptsUrgent(),
+          from.getAcceptsTypes()};
 }
 
 refusal read(member_identity, schema::Refusal::Reader from) {
@@ -200,6 +213,12 @@ bootstrapped read(member_identity sender, schema::Bootstrapped::Reader from) {
   return result;
 }
 
+machine_types read(member_identity, schema::MachineTypes::Reader from) {
+  require(from.hasDescription(), "types without a description");
+  auto text = from.getDescription();
+  return {group_id{from.getGroup()}, {text.begin(), text.size()}};
+}
+
 node_message read(member_identity sender, NodeMessage::Reader from) {
   switch (from.which()) {
     case NodeMessage::HELLO:
@@ -216,6 +235,9 @@ node_message read(member_identity sender, NodeMessage::Reader from) {
     case NodeMessage::BOOTSTRAPPED:
       return read(sender,
                   required(from.hasBootstrapped(), from.getBootstrapped()));
+    case NodeMessage::MACHINE_TYPES:
+      return read(sender,
+                  required(from.hasMachineTypes(), from.getMachineTypes()));
   }
   throw malformed{"a message is of a kind that this version does not know"};
 }

@@ -1,0 +1,53 @@
+#include "caf/raft/storage/type_files.hpp"
+
+#include "fixture.hpp"
+
+#include <doctest/doctest.h>
+
+#include <filesystem>
+#include <fstream>
+
+using namespace caf::raft;
+
+namespace {
+
+struct typed_directory {
+  /// @returns The refusal; empty if there is none.
+  std::string start(const std::string& commands, bool has_data = true) {
+    auto types = commands.empty() ? "" : "machine m\n commands\n" + commands;
+    auto result = storage::keep_types(dir / ".", group_id{7}, types, has_data);
+    return result ? "" : result.error().text;
+  }
+
+  test::temp_dir dir;
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(typed_directory, "data without a description gets one") {
+  CHECK(start("  integer a\n").empty());
+  CHECK(start("  integer a\n  string b\n").empty());
+  CHECK(start("  integer a\n").empty());
+  for (auto i = 0; i < 2; ++i) {
+    auto refusal = start("  integer a\n  double b\n");
+    CHECK(refusal.find("7.types") != std::string::npos);
+    CHECK(refusal.find("command 2 (`b`) is `string`") != std::string::npos);
+  }
+}
+
+TEST_CASE_FIXTURE(typed_directory, "without data, types may change freely") {
+  CHECK(start("  integer a\n").empty());
+  CHECK(start("  double a\n", false).empty());
+  CHECK_FALSE(start("  integer a\n").empty());
+}
+
+TEST_CASE_FIXTURE(typed_directory, "a start without the check forgets types") {
+  CHECK(start("  integer a\n").empty());
+  CHECK(start("").empty());
+  CHECK(start("  double a\n").empty());
+}
+
+TEST_CASE_FIXTURE(typed_directory, "a damaged description is refused") {
+  std::ofstream{dir / "7.types"} << "machine m\n comm";
+  CHECK(start("  integer a\n").find("damaged") != std::string::npos);
+}
