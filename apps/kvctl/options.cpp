@@ -26,7 +26,7 @@ struct raw_options {
   std::string timeout;
   bool json = false;
   std::string subject;
-  /// Unlike an empty value, none means standard input.
+  /// May be empty, but not missing.
   std::optional<std::string> value;
   std::string file;
   bool if_absent = false;
@@ -112,7 +112,7 @@ void describe_put(CLI::App& app, raw_options& xs) {
   auto* value = app
                   .add_option_function<std::string>(
                     "VALUE", [&xs](const std::string& x) { xs.value = x; },
-                    "The value; - or none: read it from stdin")
+                    "The value; -: read it from stdin")
                   ->type_name("");
   add_value(app, "-f,--file", xs.file, "FILE", "Read the value from a file")
     ->excludes(value);
@@ -196,10 +196,8 @@ void describe_cluster(CLI::App& app, raw_options& xs, command_list& to) {
   leader.require_subcommand(0, 1);
   to.emplace_back(&leader, command_t::leader);
   auto& move = add_command(leader, xs, "move", "Let another member lead");
-  move
-    .add_option("ID", xs.subject,
-                "The new leader [the voter with the most entries]")
-    ->type_name("");
+  add_value(move, "ID", xs.subject, "",
+            "The new leader [the voter with the most entries]");
   to.emplace_back(&move, command_t::leader_move);
   auto& status = add_command(app, xs, "status",
                              "Show the state of the members at all endpoints");
@@ -294,10 +292,15 @@ std::vector<endpoint> parse_endpoints(const char* name, std::string_view list) {
 
 value_source make_source(const raw_options& xs, bool is_literal) {
   using kind = value_source::kind_t;
-  if (!xs.file.empty() && xs.file != "-")
-    return {kind::file, xs.file};
-  if (!xs.value || (*xs.value == "-" && !is_literal))
+  if (xs.file == "-" || (xs.value == "-" && !is_literal))
     return {kind::standard_input, {}};
+  if (!xs.file.empty())
+    return {kind::file, xs.file};
+  // This is what `put KEY $UNSET` looks like.
+  if (!xs.value)
+    throw CLI::ValidationError{
+      "VALUE is missing. Expected put KEY VALUE, with '' for an empty value "
+      "or - to read it from stdin"};
   return {kind::text, *xs.value};
 }
 
@@ -383,7 +386,8 @@ options make_options(const raw_options& xs, command_t command, bool is_literal,
       number("--timeout", xs.timeout, 1, one_day_ms));
   result.json = xs.json;
   result.subject = xs.subject;
-  result.value = make_source(xs, is_literal);
+  if (command == command_t::put)
+    result.value = make_source(xs, is_literal);
   result.only = make_condition(xs);
   if (!xs.consistency.empty()) {
     check_consistency(xs.consistency);

@@ -119,13 +119,21 @@ TEST_CASE("a value comes from the command line, a file or stdin") {
   CHECK(value({"put", "a", ""}) == value_source{source::text, ""});
   CHECK(value({"put", "a", "-5"}) == value_source{source::text, "-5"});
   CHECK(value({"put", "a", "[1,2]"}) == value_source{source::text, "[1,2]"});
-  CHECK(value({"put", "a"}) == value_source{source::standard_input, ""});
   CHECK(value({"put", "a", "-"}) == value_source{source::standard_input, ""});
   CHECK(value({"put", "a", "-f", "-"})
         == value_source{source::standard_input, ""});
   CHECK(value({"put", "a", "-f", "b"}) == value_source{source::file, "b"});
   CHECK(value({"put", "-f", "b", "a"}) == value_source{source::file, "b"});
   CHECK(refused({"put", "a", "b", "-f", "c"}) != "");
+}
+
+TEST_CASE("an unset variable in a change is refused") {
+  for (auto& args :
+       {words{"put", "a"}, words{"put", "--", "a"},
+        words{"put", "a", "--create"}, words{"put", "a", "--if-version", "7"}})
+    CHECK(refused(args).starts_with("VALUE is missing"));
+  CHECK(refused({"put", "a", "-f"}) != "");
+  CHECK(refused({"leader", "move", ""}).starts_with("ID: "));
 }
 
 TEST_CASE("after -- any key and value stands for itself") {

@@ -121,6 +121,7 @@ TEST_CASE("kvctl reads and writes while the leader is down") {
     value[i] = static_cast<char>(i * i >> 8);
   const std::string key = "a b/\n%\xff";
   CHECK(run(all, {"put", key, "-"}, value).status == 0);
+  check_failed(run(all, {"put", key}, "not meant for kvctl"), 2);
   CHECK(run(all, {"get", key}).out == value);
   CHECK(run(all, {"put", "empty", ""}).status == 0);
   auto shown = run(all, {"leader", "--json"});
@@ -204,7 +205,7 @@ TEST_CASE("a value that is too large is refused") {
   servers.start(1);
   servers.await_leader();
   // Larger than the buffers of the sockets: the answer comes before its end.
-  check_failed(run(address_of(servers.http_port(1)), {"put", "a"},
+  check_failed(run(address_of(servers.http_port(1)), {"put", "a", "-"},
                    std::string(32 << 20, 'x')),
                2);
 }
