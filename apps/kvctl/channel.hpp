@@ -19,6 +19,14 @@ using tls_context = std::shared_ptr<SSL_CTX>;
 /// @returns The context, or why there is none.
 std::variant<tls_context, std::string> open_tls(const tls_files& files);
 
+/// Why TLS has failed.
+struct tls_problem {
+  /// Empty if it has not.
+  std::string text{};
+  /// What helps; empty if that is not known.
+  std::string advice{};
+};
+
 /// Sends and receives over a connected socket, encrypted or not. Never blocks,
 /// and does not own the socket.
 class channel {
@@ -46,8 +54,7 @@ public:
   /// Like `::recv`.
   ssize_t receive(char* to, size_t size);
 
-  /// Why TLS has failed; empty if it has not.
-  const std::string& problem() const {
+  const tls_problem& problem() const {
     return problem_;
   }
 
@@ -64,12 +71,15 @@ private:
     }
   };
 
+  static int on_verdict(int is_valid, X509_STORE_CTX* check);
+
   ssize_t fail();
 
   int fd_;
+  std::string host_;
   /// Null without TLS.
   std::unique_ptr<SSL, free_session> session_;
-  std::string problem_;
+  tls_problem problem_;
   bool is_refused_ = false;
 };
 

@@ -49,7 +49,8 @@ std::string_view check_after(command_t command) {
 struct history {
   /// The last reason of each endpoint; empty: there is none.
   std::vector<std::string> reasons;
-  bool has_answer = false;
+  /// What helps if nothing was done.
+  std::string advice = name_members;
 };
 
 std::string joined(const std::vector<std::string>& reasons) {
@@ -70,9 +71,7 @@ std::string explain(outcome code, const reply& last, const history& past,
     case outcome::invalid:
       return reason_of(last);
     case outcome::not_done:
-      return fmt::format("not done: {}. {}", joined(past.reasons),
-                         past.has_answer ? "Repeating it is safe"
-                                         : name_members);
+      return fmt::format("not done: {}. {}", joined(past.reasons), past.advice);
     case outcome::unknown:
       return fmt::format("it may or may not have been done: {}. Check with {} "
                          "before you repeat it",
@@ -108,8 +107,10 @@ call_result call(const request& asked, const options& opts,
       break;
     past.reasons[next->endpoint] = to_string(to) + ": "
                                    + reason_of(result.answer);
-    past.has_answer = past.has_answer
-                      || result.answer.kind == reply::kind_t::answered;
+    if (result.answer.kind == reply::kind_t::answered)
+      past.advice = "Repeating it is safe";
+    else if (!result.answer.advice.empty())
+      past.advice = result.answer.advice;
   }
   result.end.code = plan.result();
   result.end.problem = explain(result.end.code, result.answer, past,
@@ -147,6 +148,9 @@ std::vector<member_status> ask_all(const options& opts, const environment& env,
     if (auto code = judge(asked.effect, replies[i]); code != outcome::done) {
       x.problem = reason_of(replies[i]);
       x.is_refused = code == outcome::invalid;
+      x.has_advice = !replies[i].advice.empty();
+      if (x.has_advice)
+        x.problem += ". " + replies[i].advice;
       continue;
     }
     auto status = json::parse(replies[i].body, nullptr, false);
@@ -163,12 +167,15 @@ bool has_status(const member_status& x) {
 }
 
 /// The result if no endpoint has told its status.
-/// @param problem The error message, unless one of them has refused to.
+/// @param problem The error message, unless one of them has a better one.
 command_result without_status(const std::vector<member_status>& members,
                               std::string problem) {
   for (auto& x : members)
     if (x.is_refused)
       return {outcome::invalid, x.endpoint + ": " + x.problem};
+  for (auto& x : members)
+    if (x.has_advice)
+      return {outcome::not_done, x.endpoint + ": " + x.problem};
   return {outcome::not_done, std::move(problem)};
 }
 

@@ -39,10 +39,12 @@ std::string text_of(int error) {
   return std::generic_category().message(error);
 }
 
-reply no_answer(reply::kind_t kind, std::string problem) {
+reply no_answer(reply::kind_t kind, std::string problem,
+                std::string advice = {}) {
   reply result;
   result.kind = kind;
   result.problem = std::move(problem);
+  result.advice = std::move(advice);
   return result;
 }
 
@@ -185,13 +187,12 @@ connection connect_to(const endpoint& to, milliseconds limit) {
 }
 
 /// Completes the handshake, if the connection has TLS.
-/// @returns Why that has failed; empty if it has not.
-std::string begin_tls(int fd, channel& by, steady::time_point until) {
+tls_problem begin_tls(int fd, channel& by, steady::time_point until) {
   while (auto events = by.shake_hands()) {
     if (events < 0)
       return by.problem();
     if (wait_for(fd, events, until) == 0)
-      return "no answer to TLS in time";
+      return {"no answer to TLS in time"};
   }
   return {};
 }
@@ -259,7 +260,7 @@ private:
     auto may_be_done = is_sent() && !channel_.is_refused();
     return no_answer(may_be_done ? reply::kind_t::lost
                                  : reply::kind_t::not_sent,
-                     std::move(problem));
+                     std::move(problem), channel_.problem().advice);
   }
 
   void send_some() {
@@ -301,8 +302,8 @@ private:
 
   /// Handles the end of the connection, which ends an answer without a length.
   reply at_end() {
-    if (!channel_.problem().empty())
-      return failed(channel_.problem());
+    if (!channel_.problem().text.empty())
+      return failed(channel_.problem().text);
     boost::beast::error_code error;
     if (parser_->got_some())
       parser_->put_eof(error);
@@ -345,8 +346,8 @@ reply send_request(const endpoint& to, const request& req,
   auto by = to.has_tls ? std::make_unique<channel>(socket.fd(), me.tls, to.host)
                        : std::make_unique<channel>(socket.fd());
   if (auto problem = begin_tls(socket.fd(), *by, begin + limits.connect);
-      !problem.empty())
-    return no_answer(reply::kind_t::not_sent, problem);
+      !problem.text.empty())
+    return no_answer(reply::kind_t::not_sent, problem.text, problem.advice);
   return exchange{socket.fd(), *by, wire_text(to, req, me.token), limits, until}
     .run();
 }

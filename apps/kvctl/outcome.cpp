@@ -58,6 +58,14 @@ std::string reason_of(const reply& x) {
                        x.status);
   if (x.status == 412 && x.version)
     return fmt::format("{} ({})", *message, *x.version);
+  if (x.status == 400 && message->ends_with("only https"))
+    return *message
+           + "; write https:// before the address in --endpoints or "
+             "KVCTL_ENDPOINTS";
+  if (x.status == 401)
+    return *message
+           + "; kvctl sends the first line of --token-file, or else "
+             "KVCTL_TOKEN";
   if (x.status == 413)
     return *message + "; kvnode's --max-value sets the limit";
   return *message;

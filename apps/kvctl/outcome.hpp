@@ -35,6 +35,8 @@ struct reply {
   kind_t kind = kind_t::not_sent;
   /// Why there is no answer.
   std::string problem = {};
+  /// What helps, if the cause is known.
+  std::string advice = {};
   unsigned status = 0;
   /// The number in the ETag of the answer.
   std::optional<uint64_t> version = {};

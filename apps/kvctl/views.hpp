@@ -46,6 +46,8 @@ struct member_status {
   std::string problem;
   /// Whether it has refused to answer, for example without a valid token.
   bool is_refused = false;
+  /// Whether `problem` also says what helps.
+  bool has_advice = false;
 };
 
 struct known_leader {

@@ -223,3 +223,14 @@ TEST_CASE("a member that refuses to tell its status is no reason to repeat") {
     CHECK(end.ends_with("|h:1: the reason"));
   }
 }
+
+TEST_CASE("a known cause replaces the advice to name other members") {
+  auto untrusted = not_sent();
+  untrusted.advice = "Trust it";
+  for (std::string command : {"list", "status", "leader", "explain"}) {
+    auto end = stage{{untrusted, not_sent()}}.run({command});
+    CAPTURE(end);
+    CHECK(end.starts_with("not done|"));
+    CHECK(end.ends_with(". Trust it"));
+  }
+}

@@ -2,6 +2,8 @@
 
 #include "process/support/testing.hpp"
 
+#include "caf/raft/net/certificate_authority.hpp"
+
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -74,6 +76,44 @@ void check_failed(const run_result& x, int status) {
   CHECK(x.out.empty());
   CHECK(x.err.starts_with("kvctl: "));
   CHECK(std::count(x.err.begin(), x.err.end(), '\n') == 1);
+}
+
+/// Checks that reading a key fails with a message that has this text.
+void check_cause(const std::string& endpoint, std::vector<std::string> options,
+                 const std::string& cause) {
+  options.insert(options.end(), {"get", "a"});
+  auto end = run(endpoint, options);
+  CAPTURE(end.err);
+  CAPTURE(cause);
+  CHECK(end.status > 1);
+  CHECK(end.err.find(cause) != end.err.npos);
+  CHECK(end.err.find("running members") == end.err.npos);
+}
+
+/// Runs a script of the shell in a directory; it must succeed.
+void prepare(const std::string& directory, const std::string& script) {
+  process shell{{.args = {"/bin/sh", "-ec", script},
+                 .environment = {},
+                 .directory = directory}};
+  auto end = shell.wait(seconds(60));
+  REQUIRE(end);
+  REQUIRE(end->code == 0);
+}
+
+/// Starts the only member, with TLS for its clients.
+/// @param name Its certificate and key, without `.crt` and `.key`.
+/// @returns Its endpoint.
+std::string serve_with(cluster& servers, const std::string& name,
+                       std::vector<std::string> args = {}) {
+  args.insert(args.end(),
+              {"--tls-cert", name + ".crt", "--tls-key", name + ".key"});
+  servers.kill_all();
+  servers.give_arguments(1, args);
+  servers.start(1);
+  await("the port", [&] {
+    return http_client{servers.http_port(1)}.get("/livez").status == 400;
+  });
+  return "https://" + address_of(servers.http_port(1));
 }
 
 /// Reads the beginning of each request and closes the connection.
@@ -208,4 +248,83 @@ TEST_CASE("a value that is too large is refused") {
   check_failed(run(address_of(servers.http_port(1)), {"put", "a", "-"},
                    std::string(32 << 20, 'x')),
                2);
+}
+
+TEST_CASE("kvctl names a wrong scheme, and a missing authority or token") {
+  cluster servers{{.members = 1, .secured = true}};
+  cluster plain{{.members = 1}};
+  servers.start(1);
+  plain.start(1);
+  servers.await_leader();
+  plain.await_leader();
+  auto member = address_of(servers.http_port(1));
+  check_cause(member, {}, "write https://");
+  check_cause("https://" + address_of(plain.http_port(1)), {}, "write http://");
+  check_cause("https://" + member, {}, "--tls-ca");
+  check_cause("https://" + member,
+              {"--tls-ca", servers.certificates() + "/ca.crt"}, "--token-file");
+}
+
+TEST_CASE("kvctl names the clock if a certificate is not valid at this time") {
+  using caf::raft::certificate_authority;
+  const caf::raft::wall_time now{std::chrono::system_clock::now()};
+  const std::chrono::hours day{24};
+  temporary_directory home;
+  auto file = [&](const std::string& name) { return home.path() + "/" + name; };
+  auto authority = certificate_authority::create(
+    certificate_authority::key_kind::p256, {now - day, now + day});
+  std::ofstream{file("ca.crt")} << authority.own().certificate;
+  auto issue = [&](const std::string& name, caf::raft::wall_time from) {
+    auto made = authority.issue(
+      {name, {"127.0.0.1"}, caf::raft::server_id{1}, {from, from + 2 * day}});
+    REQUIRE(made);
+    std::ofstream{file(name + ".crt")} << made->certificate;
+    std::ofstream{file(name + ".key")} << made->key;
+    return file(name);
+  };
+  auto invalid = {issue("past", now - 3 * day), issue("future", now + day)};
+  cluster servers{{.members = 1}};
+  for (auto& name : invalid)
+    check_cause(serve_with(servers, name), {"--tls-ca", file("ca.crt")},
+                "The clock of this machine");
+  auto member = serve_with(servers, issue("present", now - day),
+                           {"--tls-client-ca", file("ca.crt")});
+  check_cause(member, {"--tls-ca", file("ca.crt")}, "wants a certificate");
+  for (auto& name : invalid)
+    check_cause(member,
+                {"--tls-ca", file("ca.crt"), "--tls-cert", name + ".crt",
+                 "--tls-key", name + ".key"},
+                "clock of the member");
+}
+
+TEST_CASE("kvctl trusts an intermediate authority, and names a wrong host") {
+  if (!installed("/usr/bin/openssl"))
+    return;
+  temporary_directory home;
+  prepare(home.path(), R"(
+    issue() {
+      name=$1
+      shift
+      openssl req -x509 -newkey ed25519 -nodes -subj /CN=$name \
+        -keyout $name.key -out $name.crt "$@"
+    }
+    member() {
+      issue $1 -CA middle.crt -CAkey middle.key -addext subjectAltName=$2 \
+        -addext basicConstraints=CA:false
+    }
+    issue root
+    issue middle -CA root.crt -CAkey root.key
+    member right IP:127.0.0.1
+    member as_name DNS:127.0.0.1
+    member moved DNS:db1,IP:127.0.0.2)");
+  const std::vector<std::string> trust{"--tls-ca", home.path() + "/middle.crt"};
+  cluster servers{{.members = 1}};
+  CHECK(run(serve_with(servers, home.path() + "/right"),
+            {trust[0], trust[1], "put", "a", "1"})
+          .status
+        == 0);
+  check_cause(serve_with(servers, home.path() + "/as_name"), trust,
+              "127.0.0.1 as a DNS name");
+  check_cause(serve_with(servers, home.path() + "/moved"), trust,
+              "it has DNS:db1, IP Address:127.0.0.2");
 }
