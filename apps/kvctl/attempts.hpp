@@ -15,6 +15,9 @@ struct time_limits {
   /// Without any progress after that.
   std::chrono::milliseconds silence{};
   std::chrono::milliseconds total{};
+  /// If several endpoints are asked at once: how long to wait for the others
+  /// when one of them serves. None: as long as the other limits allow.
+  std::optional<std::chrono::milliseconds> grace{};
 };
 
 /// One time that a request is sent.

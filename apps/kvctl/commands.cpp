@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace kvctl {
@@ -29,6 +30,95 @@ constexpr milliseconds leader_interval{100};
 
 constexpr auto name_members
   = "Use --endpoints or KVCTL_ENDPOINTS to name running members";
+
+milliseconds since(std::chrono::steady_clock::time_point start,
+                   const environment& env) {
+  return std::chrono::duration_cast<milliseconds>(env.now() - start);
+}
+
+/// Returns limits that end within the time that is left.
+time_limits shortened(time_limits x, milliseconds left) {
+  x.connect = std::min(x.connect, left);
+  x.total = std::min(x.total, left);
+  return x;
+}
+
+// -- probes -------------------------------------------------------------------
+
+/// Succeeds at a member that knows a leader.
+constexpr auto ready_probe = "/health";
+
+/// Succeeds at any member that runs.
+constexpr auto live_probe = "/health?live";
+
+/// How long the endpoint whose turn it is has for a probe before the others get
+/// one, and at least how much later than them it may answer.
+constexpr milliseconds head_start{100};
+
+/// How much later than the others an endpoint may answer when all are asked, if
+/// --timeout does not allow more.
+constexpr milliseconds usual_grace{500};
+
+/// Finds out whether to pass over an endpoint because others are in better
+/// shape. Without that, a member that hangs would cost seconds, and leave the
+/// outcome of a change unknown.
+/// @param passed The time that the request has taken so far. A slow endpoint
+///               gets as much, in case that the quick ones are of no use.
+/// @returns Why the request is not sent there; `nullopt` if it is.
+std::optional<reply> pass_over(const attempt& next, milliseconds passed,
+                               const options& opts, const environment& env) {
+  if (opts.endpoints.size() == 1)
+    return std::nullopt;
+  auto needs_leader = opts.consistency != "local"
+                      && opts.command != command_t::member_list;
+  request probe{.target = needs_leader ? ready_probe : live_probe,
+                .is_probe = true};
+  // Most of the time stays for the request itself.
+  auto limit = std::min(next.limits.total / 4, status_limit);
+  auto first = std::min(limit, head_start);
+  if (is_served(
+        env.send(opts.endpoints[next.endpoint], probe, {first, first, first})))
+    return std::nullopt;
+  auto replies = env.send_to_all(
+    opts.endpoints, probe, {limit, limit, limit, std::max(head_start, passed)});
+  auto rank = [](const reply& x) {
+    return std::pair{is_served(x), x.kind == reply::kind_t::answered};
+  };
+  auto& own = replies[next.endpoint];
+  if (std::none_of(replies.begin(), replies.end(),
+                   [&](auto& x) { return rank(x) > rank(own); }))
+    return std::nullopt;
+  return reply{.kind = reply::kind_t::not_sent,
+               .problem = reason_of(own),
+               .advice = own.advice};
+}
+
+/// Sends a request to all endpoints at once, but does not wait for those that
+/// are silent while others answer a probe.
+std::vector<reply> send_to_running(const request& asked, milliseconds limit,
+                                   const options& opts,
+                                   const environment& env) {
+  limit = std::min(limit, opts.timeout);
+  time_limits limits{std::min(limit, status_limit), limit, limit};
+  if (opts.endpoints.size() == 1)
+    return env.send_to_all(opts.endpoints, asked, limits);
+  auto start = env.now();
+  limits.grace = std::min(std::max(usual_grace, opts.timeout / 20), limit / 2);
+  auto result = env.send_to_all(
+    opts.endpoints, {.target = live_probe, .is_probe = true}, limits);
+  std::vector<endpoint> running;
+  for (size_t i = 0; i < result.size(); ++i)
+    if (result[i].kind == reply::kind_t::answered)
+      running.push_back(opts.endpoints[i]);
+  limits.grace.reset();
+  auto replies = env.send_to_all(
+    running, asked, shortened(limits, opts.timeout - since(start, env)));
+  auto next = replies.begin();
+  for (auto& x : result)
+    if (x.kind == reply::kind_t::answered)
+      x = std::move(*next++);
+  return result;
+}
 
 // -- requests -----------------------------------------------------------------
 
@@ -84,7 +174,15 @@ struct call_result {
   command_result end;
   /// The last answer.
   reply answer;
+  /// The position of the endpoint that gave it.
+  size_t endpoint = 0;
 };
+
+/// Makes the endpoint at this position the first one.
+void move_to_front(std::vector<endpoint>& xs, size_t position) {
+  auto at = xs.begin() + static_cast<ptrdiff_t>(position);
+  std::rotate(xs.begin(), at, at + 1);
+}
 
 /// Sends a request to the endpoints in turn until it is done, or cannot be
 /// repeated.
@@ -95,13 +193,15 @@ call_result call(const request& asked, const options& opts,
   past.reasons.resize(opts.endpoints.size());
   call_result result;
   auto start = env.now();
-  auto passed = [&] {
-    return std::chrono::duration_cast<milliseconds>(env.now() - start);
-  };
-  while (auto next = plan.next(passed())) {
+  while (auto next = plan.next(since(start, env))) {
     env.pause(next->pause);
     auto& to = opts.endpoints[next->endpoint];
-    result.answer = env.send(to, asked, next->limits);
+    if (auto reason = pass_over(*next, since(start, env), opts, env))
+      result.answer = std::move(*reason);
+    else
+      result.answer = env.send(
+        to, asked, shortened(next->limits, opts.timeout - since(start, env)));
+    result.endpoint = next->endpoint;
     plan.add(result.answer);
     if (plan.result() == outcome::done)
       break;
@@ -137,10 +237,8 @@ constexpr report_kind explanation{"/explain", "findings", "explanation",
 /// Asks all endpoints at once.
 std::vector<member_status> ask_all(const options& opts, const environment& env,
                                    const report_kind& kind = status_report) {
-  auto limit = std::min(opts.timeout, kind.limit);
   request asked{.target = kind.target};
-  auto replies = env.send_to_all(opts.endpoints, asked,
-                                 {std::min(limit, status_limit), limit, limit});
+  auto replies = send_to_running(asked, kind.limit, opts, env);
   std::vector<member_status> result;
   for (size_t i = 0; i < replies.size(); ++i) {
     auto& x = result.emplace_back();
@@ -232,7 +330,7 @@ std::string json_lines(const json& items) {
   return result;
 }
 
-command_result list(const options& opts, const environment& env) {
+command_result list(options opts, const environment& env) {
   if (!opts.json && !env.print(list_heading()))
     return {outcome::not_done};
   std::string start;
@@ -240,6 +338,7 @@ command_result list(const options& opts, const environment& env) {
     auto found = call(page_request(opts, start, left), opts, env);
     if (found.end.code != outcome::done)
       return found.end;
+    move_to_front(opts.endpoints, found.endpoint);
     auto page = json::parse(found.answer.body);
     auto& items = page.at("items");
     if (!env.print(opts.json ? json_lines(items) : list_rows(page)))
@@ -260,11 +359,8 @@ std::vector<endpoint> leader_first(const options& opts,
   auto result = opts.endpoints;
   if (result.size() == 1)
     return result;
-  if (auto leader = find_leader(ask_all(opts, env));
-      leader && leader->endpoint) {
-    auto at = result.begin() + static_cast<ptrdiff_t>(*leader->endpoint);
-    std::rotate(result.begin(), at, at + 1);
-  }
+  if (auto leader = find_leader(ask_all(opts, env)); leader && leader->endpoint)
+    move_to_front(result, *leader->endpoint);
   return result;
 }
 

@@ -15,9 +15,10 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <functional>
+#include <condition_variable>
 #include <future>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <system_error>
 #include <thread>
@@ -334,6 +335,42 @@ private:
   std::optional<parser> parser_;
 };
 
+/// Collects the replies of several endpoints, each from its own thread.
+class reply_collector {
+public:
+  explicit reply_collector(size_t size)
+    : replies_(size, no_answer(reply::kind_t::lost, "no answer in time")),
+      missing_(size) {
+    // nop
+  }
+
+  void add(size_t position, reply x) {
+    std::lock_guard guard{mutex_};
+    is_served_ = is_served_ || is_served(x);
+    replies_[position] = std::move(x);
+    --missing_;
+    changed_.notify_one();
+  }
+
+  /// Waits for all replies, but at most for `grace` after the first endpoint
+  /// has served the request.
+  std::vector<reply> wait(std::optional<milliseconds> grace) {
+    std::unique_lock guard{mutex_};
+    changed_.wait(guard,
+                  [&] { return missing_ == 0 || (grace && is_served_); });
+    if (grace)
+      changed_.wait_for(guard, *grace, [&] { return missing_ == 0; });
+    return replies_;
+  }
+
+private:
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::vector<reply> replies_;
+  size_t missing_;
+  bool is_served_ = false;
+};
+
 } // namespace
 
 reply send_request(const endpoint& to, const request& req,
@@ -355,17 +392,18 @@ reply send_request(const endpoint& to, const request& req,
 std::vector<reply> send_to_all(const std::vector<endpoint>& to,
                                const request& req, const time_limits& limits,
                                const credentials& me) {
-  std::vector<std::future<reply>> pending;
-  pending.reserve(to.size());
-  for (auto& x : to)
-    pending.push_back(std::async(std::launch::async, &send_request,
-                                 std::cref(x), std::cref(req),
-                                 std::cref(limits), std::cref(me)));
-  std::vector<reply> result;
-  result.reserve(to.size());
-  for (auto& x : pending)
-    result.push_back(x.get());
-  return result;
+  auto replies = std::make_shared<reply_collector>(to.size());
+  for (size_t i = 0; i < to.size(); ++i) {
+    auto ask = [replies, i, member = to[i], req, limits, me] {
+      try {
+        replies->add(i, send_request(member, req, limits, me));
+      } catch (const std::exception& ex) {
+        replies->add(i, no_answer(reply::kind_t::lost, ex.what()));
+      }
+    };
+    std::thread{std::move(ask)}.detach();
+  }
+  return replies->wait(limits.grace);
 }
 
 } // namespace kvctl

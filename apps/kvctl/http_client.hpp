@@ -25,7 +25,8 @@ struct credentials {
 reply send_request(const endpoint& to, const request& req,
                    const time_limits& limits, const credentials& me);
 
-/// Sends a request to several endpoints at once.
+/// Sends a request to several endpoints at once. Threads that still wait at the
+/// end of `limits.grace` are left behind: end the process with `std::_Exit`.
 /// @returns Their replies, in the same order.
 std::vector<reply> send_to_all(const std::vector<endpoint>& to,
                                const request& req, const time_limits& limits,

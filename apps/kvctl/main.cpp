@@ -198,11 +198,12 @@ outcome run(const std::vector<std::string>& args) {
 int main(int argc, char** argv) {
   // The exit status must tell the outcome even if stdout is closed.
   std::signal(SIGPIPE, SIG_IGN);
+  auto code = outcome::unknown;
   try {
-    return static_cast<int>(
-      run(std::vector<std::string>{argv + 1, argv + argc}));
+    code = run(std::vector<std::string>{argv + 1, argv + argc});
   } catch (const std::exception& ex) {
     complain(ex.what());
-    return static_cast<int>(outcome::unknown);
   }
+  // Threads may still wait for silent endpoints, so OpenSSL must not clean up.
+  std::_Exit(static_cast<int>(code));
 }

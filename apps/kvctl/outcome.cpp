@@ -48,6 +48,10 @@ outcome judge(effect_t effect, const reply& x) {
   }
 }
 
+bool is_served(const reply& x) {
+  return x.kind == reply::kind_t::answered && x.status < 500;
+}
+
 std::string reason_of(const reply& x) {
   if (x.kind != reply::kind_t::answered)
     return x.problem;

@@ -46,6 +46,9 @@ struct reply {
 /// Decides what became of a request from its reply alone.
 outcome judge(effect_t effect, const reply& x);
 
+/// Whether this is an answer other than a failure of the server.
+bool is_served(const reply& x);
+
 /// Describes a reply that is not a success, for people.
 std::string reason_of(const reply& x);
 

@@ -103,7 +103,7 @@ std::string wire_text(const endpoint& to, const request& req,
   auto result
     = fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n",
                   req.method, req.target, to_string(to));
-  if (!token.empty())
+  if (!token.empty() && !req.is_probe)
     result += fmt::format("Authorization: Bearer {}\r\n", token);
   for (auto& [name, value] : req.headers)
     result += fmt::format("{}: {}\r\n", name, value);

@@ -27,6 +27,8 @@ struct request {
   std::vector<std::pair<std::string, std::string>> headers = {};
   std::string body = {};
   effect_t effect = effect_t::none;
+  /// Whether it only finds out if a member answers. It goes without the token.
+  bool is_probe = false;
 };
 
 /// Makes the request of a command; for `put` without the value, for `list` that

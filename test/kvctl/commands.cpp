@@ -4,7 +4,9 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <deque>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,9 +41,24 @@ public:
   bool takes_output = true;
   /// How long the endpoints had when all were asked at once.
   std::chrono::milliseconds patience{};
+  /// The ports of members that never answer, and of those without a leader.
+  std::set<uint16_t> silent;
+  std::set<uint16_t> leaderless;
+
+  /// The time that has passed.
+  std::chrono::steady_clock::duration passed() const {
+    return now_.time_since_epoch();
+  }
 
 private:
   reply send(const endpoint& to, const request& req) {
+    auto is_silent = silent.contains(to.port);
+    if (req.is_probe && !is_silent)
+      return leaderless.contains(to.port) && req.target == "/health"
+               ? refusal(503)
+               : success();
+    if (is_silent)
+      return lost();
     asked_.push_back(to_string(to) + " " + req.method + " " + req.target
                      + (req.body.empty() ? "" : " " + req.body));
     if (replies_.empty())
@@ -54,13 +71,22 @@ private:
   environment env() {
     environment result;
     result.send = [this](const endpoint& to, const request& req,
-                         const time_limits&) { return send(to, req); };
+                         const time_limits& limits) {
+      if (silent.contains(to.port))
+        now_ += std::min(limits.silence, limits.total);
+      return send(to, req);
+    };
     result.send_to_all = [this](const std::vector<endpoint>& to,
                                 const request& req, const time_limits& limits) {
       std::vector<reply> all;
       patience = limits.total;
       for (auto& x : to)
         all.push_back(send(x, req));
+      auto is_silent = [this](auto& x) { return silent.contains(x.port); };
+      auto is_cut_short = limits.grace
+                          && std::any_of(all.begin(), all.end(), &is_served);
+      if (std::any_of(to.begin(), to.end(), is_silent))
+        now_ += is_cut_short ? *limits.grace : limits.total;
       return all;
     };
     result.now = [this] { return now_; };
@@ -232,5 +258,62 @@ TEST_CASE("a known cause replaces the advice to name other members") {
     CAPTURE(end);
     CHECK(end.starts_with("not done|"));
     CHECK(end.ends_with(". Trust it"));
+  }
+}
+
+TEST_CASE("a silent endpoint costs no command a second") {
+  auto leads = status(2, "leader", "2");
+  auto members = success(R"({"members":[],"losses_survived":0})");
+  auto page = success(R"({"items":[],"next":"a"})");
+  std::vector<reply> pages(20, page);
+  pages.push_back(success(R"({"items":[],"next":null})"));
+  const std::vector<std::pair<words, std::vector<reply>>> all{
+    {{"get", "a"}, {success("v")}},
+    {{"put", "a", "v"}, {success()}},
+    {{"put", "a", "v"}, {refusal(429), success()}},
+    {{"del", "a"}, {success()}},
+    {{"list"}, pages},
+    {{"member", "list"}, {leads, members}},
+    {{"member", "remove", "1"}, {members}},
+    {{"leader"}, {leads}},
+    {{"leader", "move"}, {success()}},
+    {{"status", "--json"}, {leads}},
+    {{"explain"}, {success(R"({"id":2,"findings":[]})")}},
+  };
+  for (auto port : {uint16_t{1}, uint16_t{2}}) {
+    for (auto& command : all) {
+      CAPTURE(port);
+      CAPTURE(command.first.front());
+      stage x{command.second};
+      x.silent = {port};
+      CHECK(x.run(command.first).starts_with("done|"));
+      CHECK(x.passed() < 1s);
+    }
+  }
+}
+
+TEST_CASE("a member without a leader is asked only if none is better") {
+  auto asked = [](std::set<uint16_t> leaderless, const words& args) {
+    stage x{{success("v")}};
+    x.leaderless = std::move(leaderless);
+    x.run(args);
+    return x.asked();
+  };
+  CHECK(asked({1}, {"get", "a"}) == words{"h:2 GET /kv/a"});
+  CHECK(asked({1, 2}, {"get", "a"}) == words{"h:1 GET /kv/a"});
+  CHECK(asked({1}, {"get", "a", "--consistency", "local"})
+        == words{"h:1 GET /kv/a?consistency=local"});
+  stage electing{{success()}};
+  electing.silent = {1};
+  electing.leaderless = {2};
+  CHECK(electing.run({"del", "a"}) == "done||");
+}
+
+TEST_CASE("probes count towards the timeout") {
+  for (std::string command : {"list", "status", "explain"}) {
+    stage x{{}};
+    x.silent = {1, 2};
+    CHECK(x.run({command, "--timeout", "1000"}).starts_with("not done|"));
+    CHECK(x.passed() <= 1s);
   }
 }

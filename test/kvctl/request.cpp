@@ -36,6 +36,9 @@ TEST_CASE("a token goes into the header") {
            "Authorization: Bearer secret\r\n\r\n");
   CHECK(wire_text(to, {.target = "/kv/a"}).find("Authorization")
         == std::string::npos);
+  CHECK(wire_text(to, {.target = "/health", .is_probe = true}, "secret")
+          .find("secret")
+        == std::string::npos);
 }
 
 TEST_CASE("each command has its request") {

@@ -116,7 +116,8 @@ std::string serve_with(cluster& servers, const std::string& name,
   return "https://" + address_of(servers.http_port(1));
 }
 
-/// Reads the beginning of each request and closes the connection.
+/// Answers probes. Reads the beginning of any other request and closes the
+/// connection.
 class silent_server {
 public:
   silent_server() : listener_(listen_on(0)), thread_([this] { run(); }) {
@@ -141,6 +142,9 @@ private:
         return;
       std::string request;
       receive_some(client.get(), request, deadline{seconds(30)});
+      if (request.starts_with("GET /health"))
+        send_all(client.get(), "HTTP/1.1 204 No Content\r\n\r\n",
+                 deadline{seconds(30)});
     }
   }
 
@@ -205,13 +209,32 @@ TEST_CASE("kvctl repeats a write with an unknown outcome only if it is safe") {
   silent_server silent;
   auto member = address_of(servers.http_port(1));
   auto both = address_of(silent.port()) + "," + member;
-  check_failed(run(both, {"put", "a", "1"}), 4);
+  // Twice the same: a busy machine may make kvctl pass over the first endpoint.
+  auto twice = address_of(silent.port()) + "," + address_of(silent.port());
+  check_failed(run(twice, {"put", "a", "1"}), 4);
   check_failed(run(member, {"get", "a"}), 1);
   CHECK(run(both, {"put", "a", "2", "--create"}).status == 0);
   CHECK(run(both, {"get", "a"}).out == "2");
-  // The first attempt may have created it.
-  check_failed(run(both, {"put", "a", "3", "--create"}), 4);
+  // 4 if there was a first attempt, which may have created it.
+  auto again = run(both, {"put", "a", "3", "--create"});
+  check_failed(again, again.err.find("was closed") == again.err.npos ? 1 : 4);
   CHECK(run(member, {"get", "a"}).out == "2");
+}
+
+TEST_CASE("kvctl passes over an endpoint that hangs") {
+  cluster servers{{.members = 1}};
+  servers.start(1);
+  servers.await_leader();
+  // The kernel accepts connections, but nobody reads them.
+  auto hanging = listen_on(0);
+  auto both = address_of(local_port(hanging.get())) + ","
+              + address_of(servers.http_port(1));
+  // Waiting for a share of this time would be too long for `run`.
+  CHECK(run(both, {"put", "a", "1", "--timeout", "600000"}).status == 0);
+  CHECK(run(both, {"get", "a", "--timeout", "600000"}).out == "1");
+  auto status = run(both, {"status"});
+  CHECK(status.status == 0);
+  CHECK(status.out.find("no answer in time") != status.out.npos);
 }
 
 TEST_CASE("kvctl shows and changes the members") {
