@@ -270,8 +270,9 @@ ssize_t channel::fail() {
   if (code == SSL_ERROR_WANT_READ || code == SSL_ERROR_WANT_WRITE)
     return -1;
   auto reason = ERR_GET_REASON(ERR_peek_error());
-  is_refused_ = is_refused_ || is_about_certificate(reason);
-  if (problem_.text.empty())
+  is_refused_ = is_about_certificate(reason);
+  // Otherwise `on_verdict` has named the problem.
+  if (SSL_get_verify_result(session_.get()) == X509_V_OK)
     problem_ = {"TLS has failed: " + last_tls_error(system_error),
                 advice_for(reason)};
   ERR_clear_error();
