@@ -62,14 +62,18 @@ function show_options(lines, n, of_command,  i, group, is_long, name, text) {
 }
 
 # Prints a section about each command, and about each of its commands.
-function show_commands(arguments,  lines, n, i, group, words, names, count, help, size) {
+function show_commands(arguments,  lines, n, i, group, words, names, count, help, size,
+                       others) {
   n = read_help(arguments, lines)
   for (i = 1; i <= n; i++) {
     if (lines[i] ~ /^[A-Z][A-Za-z ]*:$/)
       group = lines[i]
     else if (group == "Commands:" && lines[i] ~ /^  [^ ]/) {
-      split(lines[i], words, " ")
-      names[++count] = words[1]
+      # Other names follow the first one, after commas.
+      split(lines[i], words, "  +")
+      names[++count] = words[2]
+      sub(/,.*/, "", names[count])
+      others[count] = substr(words[2], length(names[count]) + 3)
     }
   }
   for (i = 1; i <= count; i++) {
@@ -78,7 +82,7 @@ function show_commands(arguments,  lines, n, i, group, words, names, count, help
     sub(/^Usage: /, "", help[2])
     sub(/ \[OPTIONS\]/, "", help[2])
     print ".SS " escaped(help[2])
-    print escaped(help[1]) "."
+    print escaped(help[1]) "." (others[i] ? " Also: " others[i] "." : "")
     show_options(help, size, 1)
     show_commands(arguments " " names[i])
   }

@@ -228,9 +228,16 @@ struct report_kind {
   const char* name;
   /// How long to wait for it.
   milliseconds limit;
+  /// Whether the command fails unless every endpoint gives it.
+  bool needs_all = false;
 };
 
 constexpr report_kind status_report{"/status", "role", "status", status_limit};
+constexpr report_kind health_report{.target = "/health",
+                                    .field = "status",
+                                    .name = "health",
+                                    .limit = status_limit,
+                                    .needs_all = true};
 constexpr report_kind explanation{"/explain", "findings", "explanation",
                                   explanation_limit};
 
@@ -331,7 +338,8 @@ std::string json_lines(const json& items) {
 }
 
 command_result list(options opts, const environment& env) {
-  if (!opts.json && !env.print(list_heading()))
+  auto* rows_of = opts.with_values ? &value_rows : &list_rows;
+  if (!opts.json && !opts.with_values && !env.print(list_heading()))
     return {outcome::not_done};
   std::string start;
   for (auto left = opts.limit;;) {
@@ -341,7 +349,7 @@ command_result list(options opts, const environment& env) {
     move_to_front(opts.endpoints, found.endpoint);
     auto page = json::parse(found.answer.body);
     auto& items = page.at("items");
-    if (!env.print(opts.json ? json_lines(items) : list_rows(page)))
+    if (!env.print(opts.json ? json_lines(items) : rows_of(page)))
       return {outcome::not_done};
     auto next = next_of(page);
     if (!next || (opts.limit != 0 && items.size() >= left))
@@ -451,6 +459,10 @@ show_all(const options& opts, const environment& env, const report_kind& kind,
     all.push_back(std::move(one));
   }
   auto result = print_read(env, opts.json ? json_line(all) : text_of(members));
+  if (kind.needs_all
+      && !std::all_of(members.begin(), members.end(), &has_status))
+    return without_status(
+      members, "not all endpoints are healthy. kvctl explain says what helps");
   if (std::none_of(members.begin(), members.end(), &has_status))
     return without_status(members, fmt::format("no endpoint answered. {}",
                                                name_members));
@@ -479,10 +491,23 @@ command_result dispatch(const options& opts, std::string value,
       return move_leader(opts, env);
     case command_t::explain:
       return show_all(opts, env, explanation, &explanation_text);
+    case command_t::health:
+      return show_all(opts, env, health_report, &health_text);
     case command_t::status:
       break;
   }
   return show_all(opts, env, status_report, &status_text);
+}
+
+/// Names the timeout as a cause of a failure if it may be meant as seconds.
+command_result with_timeout_hint(command_result x, const options& opts) {
+  auto may_be_late = x.code == outcome::not_done || x.code == outcome::unknown;
+  if (may_be_late && !x.problem.empty() && opts.timeout_lacks_unit
+      && opts.timeout < std::chrono::seconds{1})
+    x.problem = fmt::format(
+      "--timeout {0} means {0} milliseconds, write {0}s for seconds; {1}",
+      opts.timeout.count(), x.problem);
+  return x;
 }
 
 } // namespace
@@ -490,7 +515,7 @@ command_result dispatch(const options& opts, std::string value,
 command_result run_command(const options& opts, std::string value,
                            const environment& env) {
   try {
-    return dispatch(opts, std::move(value), env);
+    return with_timeout_hint(dispatch(opts, std::move(value), env), opts);
   } catch (const json::exception&) {
     auto is_read = make_request(opts).effect == effect_t::none;
     return {is_read ? outcome::not_done : outcome::unknown,

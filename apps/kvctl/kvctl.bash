@@ -3,13 +3,15 @@
 # _kvctl_words KVCTL [COMMAND...]: prints what may follow the command.
 _kvctl_words() {
   "$@" --help 2>/dev/null \
-    | sed -nE 's/^  ([a-z]+) .*/\1/p; s/^  (-[a-z],)?(--[a-z-]+).*/\2/p' | tr '\n' ' '
+    | sed -nE 's/^  ([a-z]+(, [a-z]+)*) .*/\1/p; s/^  (-[a-z],)?(--[a-z-]+).*/\2/p' \
+    | tr -d , | tr '\n' ' '
 }
 
 _kvctl() {
   local current=${COMP_WORDS[COMP_CWORD]} word words command=("$1")
   case ${COMP_WORDS[COMP_CWORD - 1]} in
     --consistency) words="linearizable lease local" ;;
+    -o | --output) words="json text" ;;
     -f | --file | --token-file | --tls-ca | --tls-cert | --tls-key)
       mapfile -t COMPREPLY < <(compgen -f -- "$current")
       # Completes directories with a slash, and quotes spaces.
@@ -19,7 +21,7 @@ _kvctl() {
     *)
       words=$(_kvctl_words "${command[@]}")
       for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
-        if [[ $word != -* && " $words" == *" $word "* ]]; then
+        if [[ $word != -* && $word != help && " $words" == *" $word "* ]]; then
           command+=("$word")
           words=$(_kvctl_words "${command[@]}")
         fi

@@ -1,10 +1,13 @@
 #include "kvctl/options.hpp"
 
+#include "kvctl/hints.hpp"
+
 #include "kvnode/text.hpp"
 
 #include <CLI/CLI.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <optional>
@@ -25,7 +28,11 @@ struct raw_options {
   std::string endpoints;
   std::string timeout;
   bool json = false;
+  std::string output;
   std::string subject;
+  bool is_prefix = false;
+  /// The command that `help` is about.
+  std::vector<std::string> topic;
   /// May be empty, but not missing.
   std::optional<std::string> value;
   std::string file;
@@ -62,8 +69,9 @@ void describe_common(CLI::App& app, raw_options& xs) {
             "HTTP addresses of members, tried in turn, with https:// if they "
             "want TLS; by default those in KVCTL_ENDPOINTS, or 127.0.0.1:9121")
     ->group(group);
-  add_value(app, "--timeout", xs.timeout, "MS",
-            "How long each request may take, with all its repetitions [10000]")
+  add_value(app, "--timeout", xs.timeout, "TIME",
+            "How long each request may take, with all its repetitions: 500ms, "
+            "5s, 2m, or a number of milliseconds [10s]")
     ->group(group);
   add_value(app, "--token-file", xs.token_file, "FILE",
             "The token to send, on the first line; by default KVCTL_TOKEN")
@@ -80,6 +88,10 @@ void describe_common(CLI::App& app, raw_options& xs) {
             "Its key, if that is in another file; by default KVCTL_TLS_KEY")
     ->group(group);
   app.add_flag("--json", xs.json, "Print JSON")->group(group);
+  add_value(app, "-o,--output", xs.output, "FORMAT", "json or text [text]")
+    ->group(group);
+  // The name that etcdctl has for it. An empty group hides an option.
+  add_value(app, "-w,--write-out", xs.output, "FORMAT", "")->group("");
 }
 
 CLI::App& add_command(CLI::App& to, raw_options& xs, const char* name,
@@ -136,16 +148,25 @@ using command_list = std::vector<std::pair<const CLI::App*, command_t>>;
 void describe_keys(CLI::App& app, raw_options& xs, command_list& to) {
   auto& get = add_command(app, xs, "get", "Print the value of a key");
   add_subject(get, xs, "KEY", "The key");
+  auto* prefix = get.add_flag(
+    "--prefix", xs.is_prefix,
+    "Print all keys that begin with KEY, each followed by its value");
+  add_value(get, "--limit", xs.limit, "N", "At most this many keys")
+    ->needs(prefix);
   add_consistency(get, xs);
   to.emplace_back(&get, command_t::get);
   auto& put = add_command(app, xs, "put", "Write a value; prints its version");
+  put.alias("set");
   describe_put(put, xs);
   to.emplace_back(&put, command_t::put);
   auto& del = add_command(app, xs, "del", "Delete a key");
+  del.alias("delete")->alias("rm");
   add_subject(del, xs, "KEY", "The key");
   add_version(del, xs);
   to.emplace_back(&del, command_t::del);
   auto& list = add_command(app, xs, "list", "List keys in order");
+  list.alias("ls");
+  list.add_flag("--prefix")->group("");
   list.add_option("PREFIX", xs.subject, "Only keys that begin with this")
     ->type_name("");
   add_value(list, "--limit", xs.limit, "N", "At most this many keys");
@@ -167,8 +188,10 @@ void add_wait(CLI::App& app, raw_options& xs) {
 
 void describe_members(CLI::App& app, raw_options& xs, command_list& to) {
   auto& member = add_command(app, xs, "member", "Show and change the members");
-  member.require_subcommand(1);
+  member.alias("members")->require_subcommand(0, 1);
+  to.emplace_back(&member, command_t::member_list);
   auto& list = add_command(member, xs, "list", "List the members");
+  list.alias("ls");
   to.emplace_back(&list, command_t::member_list);
   auto& add = add_command(member, xs, "add", "Add a member");
   add_subject(add, xs, "HOST:PORT",
@@ -180,6 +203,7 @@ void describe_members(CLI::App& app, raw_options& xs, command_list& to) {
   to.emplace_back(&add, command_t::member_add);
   auto& remove = add_command(member, xs, "remove",
                              "Remove a member, which shuts itself down");
+  remove.alias("delete")->alias("del")->alias("rm");
   add_subject(remove, xs, "MEMBER", "Its id, or its HOST:PORT for peers");
   add_change_options(remove, xs);
   to.emplace_back(&remove, command_t::member_remove);
@@ -206,6 +230,18 @@ void describe_cluster(CLI::App& app, raw_options& xs, command_list& to) {
                               "Say what the members at all endpoints wait for, "
                               "and what helps");
   to.emplace_back(&explain, command_t::explain);
+  auto& health = add_command(
+    app, xs, "health", "Fail unless the members at all endpoints can serve");
+  to.emplace_back(&health, command_t::health);
+  auto& endpoint = add_command(
+    app, xs, "endpoint", "The names that etcdctl has for health and status");
+  endpoint.require_subcommand(1);
+  to.emplace_back(&add_command(endpoint, xs, "health",
+                               "The same as kvctl health"),
+                  command_t::health);
+  to.emplace_back(&add_command(endpoint, xs, "status",
+                               "The same as kvctl status"),
+                  command_t::status);
 }
 
 command_list describe(CLI::App& app, raw_options& xs) {
@@ -220,6 +256,10 @@ command_list describe(CLI::App& app, raw_options& xs) {
   describe_keys(app, xs, result);
   describe_members(app, xs, result);
   describe_cluster(app, xs, result);
+  add_command(app, xs, "help", "Print the help of kvctl or of a command")
+    .add_option("COMMAND", xs.topic, "The command")
+    ->type_name("");
+  add_command(app, xs, "version", "Print the version");
   app.footer(
     "Exit status: 0 done; 1 not found, or a condition does not hold; 2 "
     "invalid;\n3 not done, and safe to repeat; 4 it may or may not be "
@@ -246,6 +286,31 @@ uint64_t number(const char* name, const std::string& text, uint64_t least,
 
 uint64_t positive(const char* name, const std::string& text) {
   return number(name, text, 1, ~uint64_t{0});
+}
+
+/// Parses `500ms`, `5s`, `2m`, or a number of milliseconds.
+std::chrono::milliseconds parse_timeout(std::string_view text) {
+  constexpr std::pair<std::string_view, uint64_t> units[]{
+    {"", 1}, {"ms", 1}, {"s", 1000}, {"m", 60'000}};
+  auto digits = std::min(text.find_first_not_of("0123456789"), text.size());
+  auto count = kvnode::parse_number(text.substr(0, digits)).value_or(0);
+  for (auto [name, factor] : units)
+    if (text.substr(digits) == name && count > 0
+        && count <= one_day_ms / factor)
+      return std::chrono::milliseconds(count * factor);
+  refuse("--timeout", text,
+         "a whole number with a unit, such as 500ms, 5s or 2m, up to a day");
+}
+
+/// Whether a format of --output is JSON.
+bool is_json(std::string_view format) {
+  // CLI11 keeps the sign of -o=json.
+  if (format.starts_with('='))
+    format.remove_prefix(1);
+  if (format != "json" && format != "text" && format != "table"
+      && format != "simple")
+    refuse("--output", format, "json or text");
+  return format == "json";
 }
 
 /// Parses `HOST`, `HOST:PORT`, `http://HOST:PORT/` or `https://HOST:PORT/`.
@@ -281,8 +346,8 @@ std::vector<endpoint> parse_endpoints(const char* name, std::string_view list) {
     auto next = parse_endpoint(list.substr(0, end), usual_port);
     if (!next)
       refuse(name, list.substr(0, end),
-             "HOST:PORT, where a member serves HTTP, with IPv6 addresses in "
-             "brackets");
+             "HOST:PORT or https://HOST:PORT, where a member serves HTTP, with "
+             "IPv6 addresses in brackets");
     result.push_back(std::move(*next));
     if (end == list.size())
       return result;
@@ -372,8 +437,11 @@ void check_encryption(const tls_files& files,
 /// @param is_literal Whether the value stands for itself, even if it is `-`.
 options make_options(const raw_options& xs, command_t command, bool is_literal,
                      std::string_view usual_endpoints) {
+  if (xs.is_prefix)
+    command = command_t::list;
   check_subject(command, xs.subject);
   options result;
+  result.with_values = xs.is_prefix;
   result.command = command;
   if (!xs.endpoints.empty())
     result.endpoints = parse_endpoints("--endpoints", xs.endpoints);
@@ -382,9 +450,9 @@ options make_options(const raw_options& xs, command_t command, bool is_literal,
   else
     result.endpoints.push_back({"127.0.0.1", usual_port});
   if (!xs.timeout.empty())
-    result.timeout = std::chrono::milliseconds(
-      number("--timeout", xs.timeout, 1, one_day_ms));
-  result.json = xs.json;
+    result.timeout = parse_timeout(xs.timeout);
+  result.timeout_lacks_unit = kvnode::parse_number(xs.timeout).has_value();
+  result.json = (!xs.output.empty() && is_json(xs.output)) || xs.json;
   result.subject = xs.subject;
   if (command == command_t::put)
     result.value = make_source(xs, is_literal);
@@ -412,6 +480,81 @@ usage_error bad_usage(std::string text) {
   return {std::string{kvnode::trimmed(text)} + " (see --help)"};
 }
 
+// -- mistakes -----------------------------------------------------------------
+
+/// Returns the innermost command that was recognized.
+const CLI::App& last_command(const CLI::App& app) {
+  auto parsed = app.get_subcommands();
+  return parsed.empty() ? app : last_command(*parsed.back());
+}
+
+std::vector<std::string> commands_of(const CLI::App& app) {
+  std::vector<std::string> result;
+  for (auto* x : app.get_subcommands({}))
+    result.push_back(x->get_name());
+  return result;
+}
+
+std::vector<std::string> options_of(const CLI::App& app) {
+  std::vector<std::string> result;
+  for (auto* x : app.get_options())
+    for (auto& name : x->get_lnames())
+      result.push_back("--" + name);
+  return result;
+}
+
+std::string expected_commands(const CLI::App& app) {
+  return fmt::format("Expected one of {}", fmt::join(commands_of(app), ", "));
+}
+
+/// Says what is wrong with an argument that the parser has no place for.
+std::string unknown_argument(const CLI::App& at, std::string word) {
+  auto is_option = word.starts_with('-');
+  auto known = is_option ? options_of(at) : commands_of(at);
+  if (known.empty())
+    return fmt::format("'{}' is one argument too many for {}. A key or value "
+                       "with spaces needs quotes",
+                       word, at.get_name());
+  // Its value may be a secret.
+  if (is_option)
+    word = word.substr(0, word.find('='));
+  auto hint = hint_for(word, known);
+  if (hint.empty())
+    hint = is_option ? "A key or value that begins with a dash goes after --"
+                     : expected_commands(at);
+  return fmt::format("'{}' is not a command or option of {}. {}", word,
+                     at.get_name(), hint);
+}
+
+/// Describes an error of the parser.
+usage_error mistake_in(const CLI::App& app, const CLI::Error& error) {
+  auto& at = last_command(app);
+  // CLI11 reports what is missing, even if the cause is an unknown argument.
+  for (auto& x : app.remaining(true))
+    if (x != "--")
+      return bad_usage(unknown_argument(at, x));
+  if (at.get_require_subcommand_min() > 0)
+    return bad_usage("a command is missing. " + expected_commands(at));
+  return bad_usage(error.what());
+}
+
+/// Returns the arguments as CLI11 takes them: in reverse order, and with
+/// `--prefix=KEY` as a flag and a key.
+std::vector<std::string> for_parser(const std::vector<std::string>& args) {
+  constexpr std::string_view prefix = "--prefix=";
+  std::vector<std::string> result;
+  auto is_literal = false;
+  for (auto& x : args) {
+    is_literal = is_literal || x == "--";
+    if (!is_literal && x.starts_with(prefix))
+      result.insert(result.end(), {"--prefix", x.substr(prefix.size())});
+    else
+      result.push_back(x);
+  }
+  std::reverse(result.begin(), result.end());
+  return result;
+}
+
 } // namespace
 
 std::string to_string(const endpoint& x) {
@@ -433,9 +576,15 @@ parse_command_line(const std::vector<std::string>& args,
   for (auto i = args.begin(); i != mark; ++i)
     if (i->starts_with("--") && i->find('=') == i->size() - 1)
       return bad_usage(*i + " has no value");
-  std::vector<std::string> reversed{args.rbegin(), args.rend()};
+  auto reversed = for_parser(args);
   try {
     app.parse(reversed);
+    if (app.got_subcommand("version"))
+      return parse_command_line({"--version"}, {});
+    if (app.got_subcommand("help")) {
+      raw.topic.insert(raw.topic.begin(), "--help");
+      return parse_command_line(raw.topic, {});
+    }
     auto command = command_t::status;
     for (auto& [parser, wanted] : commands)
       if (parser->parsed())
@@ -445,14 +594,8 @@ parse_command_line(const std::vector<std::string>& args,
     return text_wanted{app.help()};
   } catch (const CLI::CallForVersion& ex) {
     return text_wanted{std::string{ex.what()} + "\n"};
-  } catch (const CLI::RequiredError& ex) {
-    // CLI11 reports what is missing, even if the cause is an unknown command.
-    for (auto& x : app.remaining(true))
-      if (x != "--")
-        return bad_usage(fmt::format("'{}' is not a command or option", x));
-    return bad_usage(ex.what());
   } catch (const CLI::Error& ex) {
-    return bad_usage(ex.what());
+    return mistake_in(app, ex);
   }
 }
 

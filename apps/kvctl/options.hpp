@@ -36,6 +36,7 @@ enum class command_t : uint8_t {
   leader_move,
   status,
   explain,
+  health,
 };
 
 /// A change does nothing unless its condition holds.
@@ -83,6 +84,8 @@ struct options {
   /// At least one.
   std::vector<endpoint> endpoints;
   std::chrono::milliseconds timeout{10'000};
+  /// Whether `timeout` was given without a unit.
+  bool timeout_lacks_unit = false;
   bool json = false;
   /// The key, the prefix of keys, or the member: its id or address. May be
   /// empty for `list` and `leader move`.
@@ -94,6 +97,8 @@ struct options {
   std::string consistency = "linearizable";
   /// The maximum number of keys to list; zero: all.
   uint64_t limit = 0;
+  /// Whether `list` prints keys and values instead of a table.
+  bool with_values = false;
   /// The id of a new member; zero: the next free one.
   uint64_t id = 0;
   /// Whether a new member stays a learner.

@@ -141,6 +141,8 @@ request make_request(const options& opts) {
               .effect = effect_t::each};
     case command_t::explain:
       return {.target = "/explain"};
+    case command_t::health:
+      return {.target = "/health"};
     case command_t::leader:
     case command_t::status:
       break;

@@ -143,6 +143,15 @@ std::string list_rows(const json& page) {
   return result;
 }
 
+std::string value_rows(const json& page) {
+  std::string result;
+  for (auto& x : page.at("items"))
+    result
+      += fmt::format("{}\n{}\n", escaped(key_of(x)),
+                     escaped(base64_decoded(x.at("value").get<std::string>())));
+  return result;
+}
+
 std::string members_table(const json& members) {
   std::vector<std::vector<std::string>> rows{{"ID", "ADDRESS", "VOTE"}};
   for (auto& x : members)
@@ -184,6 +193,13 @@ std::string status_text(const std::vector<member_status>& members) {
   if (auto leader = find_leader(members); leader && leader->endpoint)
     result += peers_table(members[*leader->endpoint].status);
   return result;
+}
+
+std::string health_text(const std::vector<member_status>& members) {
+  std::vector<std::vector<std::string>> rows{{"ENDPOINT", "HEALTHY", "NOTE"}};
+  for (auto& x : members)
+    rows.push_back({x.endpoint, x.status.is_null() ? "no" : "yes", x.problem});
+  return table(rows);
 }
 
 std::string explanation_text(const std::vector<member_status>& members) {

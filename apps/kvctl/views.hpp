@@ -33,6 +33,9 @@ std::string list_heading();
 /// One line for each key of a page of `GET /kv`.
 std::string list_rows(const json& page);
 
+/// Two lines for each key of a page of `GET /kv`: the key, then its value.
+std::string value_rows(const json& page);
+
 /// @param members A list as `GET /members` has it.
 std::string members_table(const json& members);
 
@@ -40,7 +43,7 @@ std::string members_table(const json& members);
 struct member_status {
   /// HOST:PORT
   std::string endpoint;
-  /// Its `/status` or `/explain`; null if it did not answer.
+  /// Its `/status`, `/explain` or `/health`; null if it did not answer.
   json status;
   /// Why it did not answer.
   std::string problem;
@@ -64,6 +67,9 @@ find_leader(const std::vector<member_status>& members);
 
 /// The state of all endpoints, and how far the leader's peers are.
 std::string status_text(const std::vector<member_status>& members);
+
+/// Whether the member at each endpoint can serve, or why not.
+std::string health_text(const std::vector<member_status>& members);
 
 /// What the members at all endpoints wait for, each with what helps below it.
 std::string explanation_text(const std::vector<member_status>& members);

@@ -317,3 +317,32 @@ TEST_CASE("probes count towards the timeout") {
     CHECK(x.passed() <= 1s);
   }
 }
+
+TEST_CASE("get with a prefix prints keys and values, a line for each") {
+  stage x{{success(R"({"items":[{"key":"a1","value":"eAp5"},)"
+                   R"({"key":"a2","value":""}],"next":null})")}};
+  CHECK(x.run({"get", "--prefix", "a"}) == "done|a1\nx\\ny\na2\n\n|");
+  CHECK(x.asked() == words{"h:1 GET /kv?limit=1000&prefix=a"});
+}
+
+TEST_CASE("health fails unless all endpoints can serve") {
+  auto healthy = success(R"({"status":"ok","leader":1})");
+  CHECK(stage{{healthy, healthy}}.run({"health"}).starts_with("done|"));
+  CHECK(stage{{healthy, refusal(503)}}
+          .run({"health"})
+          .starts_with("not done|ENDPOINT  HEALTHY  NOTE\n"
+                       "h:1       yes\n"
+                       "h:2       no       the reason\n|"));
+}
+
+TEST_CASE("a failure names a timeout that may be meant as seconds") {
+  auto is_named = [](const std::string& timeout, const reply& answer) {
+    auto end = stage{{answer}}.run({"del", "a", "--timeout", timeout});
+    return end.find("milliseconds") != end.npos;
+  };
+  CHECK(is_named("5", lost()));
+  CHECK(is_named("5", not_sent()));
+  CHECK_FALSE(is_named("5", refusal(404)));
+  CHECK_FALSE(is_named("5ms", lost()));
+  CHECK_FALSE(is_named("5000", lost()));
+}

@@ -82,6 +82,17 @@ TEST_CASE("each command is recognized") {
     {{"leader", "move", "2"}, command_t::leader_move},
     {{"status"}, command_t::status},
     {{"explain"}, command_t::explain},
+    {{"health"}, command_t::health},
+    {{"set", "a", "b"}, command_t::put},
+    {{"rm", "a"}, command_t::del},
+    {{"delete", "a"}, command_t::del},
+    {{"ls"}, command_t::list},
+    {{"members"}, command_t::member_list},
+    {{"members", "ls"}, command_t::member_list},
+    {{"member", "rm", "4"}, command_t::member_remove},
+    {{"member", "del", "4"}, command_t::member_remove},
+    {{"endpoint", "health"}, command_t::health},
+    {{"endpoint", "status"}, command_t::status},
   };
   for (auto& x : all) {
     CAPTURE(x.first.back());
@@ -137,7 +148,8 @@ TEST_CASE("an unset variable in a change is refused") {
 }
 
 TEST_CASE("after -- any key and value stands for itself") {
-  for (std::string text : {"--json", "-", "--", "-f", "get", "--a=", "a"}) {
+  for (std::string text :
+       {"--json", "-", "--", "-f", "get", "--a=", "--prefix=a", "a"}) {
     CAPTURE(text);
     auto x = parsed({"put", "--json", "--", text, text});
     CHECK(x.subject == text);
@@ -147,7 +159,8 @@ TEST_CASE("after -- any key and value stands for itself") {
 }
 
 TEST_CASE("keys may have the names of commands") {
-  for (std::string name : {"get", "list", "member", "leader", "move"}) {
+  for (std::string name :
+       {"get", "list", "member", "leader", "move", "help", "version", "rm"}) {
     CHECK(parsed({"get", name}).subject == name);
     CHECK(parsed({"put", name, name}).value.text == name);
     CHECK(parsed({"list", name}).subject == name);
@@ -189,7 +202,10 @@ TEST_CASE("invalid arguments are refused with one line") {
     {"del", "a", "--if-version"},
     {"list", "--limit", "0"},
     {"list", "a", "b"},
-    {"member"},
+    {"endpoint"},
+    {"del", "--prefix", "a"},
+    {"get", "a", "--limit", "2"},
+    {"get", "a", "-o", "yaml"},
     {"member", "status"},
     {"member", "add"},
     {"member", "add", "10.0.0.4"},
@@ -199,7 +215,9 @@ TEST_CASE("invalid arguments are refused with one line") {
     {"leader", "move", "me"},
     {"leader", "2"},
     {"status", "--timeout", "0"},
-    {"status", "--timeout", "5s"},
+    {"status", "--timeout", "5h"},
+    {"status", "--timeout", "s"},
+    {"status", "--timeout", "1441m"},
     {"status", "--endpoints", ""},
   };
   for (auto& args : mistakes) {
@@ -232,4 +250,56 @@ TEST_CASE("each command has a help text") {
     CHECK_MESSAGE(put.find(name) != put.npos, name);
   CHECK(told({"member", "add", "-h"}).find("--dry-run") != std::string::npos);
   CHECK(told({"--version"}).starts_with("kvctl "));
+  CHECK(told({"version"}) == told({"--version"}));
+  CHECK(told({"help"}) == all);
+  CHECK(told({"help", "put"}) == put);
+  CHECK(told({"help", "member", "add"}) == told({"member", "add", "-h"}));
+}
+
+TEST_CASE("options are understood as other tools spell them") {
+  for (auto& args :
+       {words{"-o", "json", "status"}, words{"status", "-o=json"},
+        words{"status", "--output=json"}, words{"status", "-w", "json"}})
+    CHECK(parsed(args).json);
+  CHECK_FALSE(parsed({"status", "--write-out=table"}).json);
+  for (auto& args :
+       {words{"get", "--prefix", "a"}, words{"get", "a", "--prefix"},
+        words{"get", "--prefix=a"}, words{"ls", "--prefix", "a"}}) {
+    auto x = parsed(args);
+    CHECK(x.command == command_t::list);
+    CHECK(x.subject == "a");
+    CHECK(x.with_values == (args.front() == "get"));
+  }
+  CHECK(parsed({"status", "--timeout", "50ms"}).timeout == 50ms);
+  CHECK(parsed({"status", "--timeout", "5s"}).timeout == 5s);
+  CHECK(parsed({"status", "--timeout", "2m"}).timeout == 2min);
+}
+
+TEST_CASE("a refusal suggests what may be meant") {
+  const std::vector<std::pair<words, std::string>> all{
+    {{}, "Expected one of get, put,"},
+    {{"fetch"}, "Expected one of get, put,"},
+    {{"member", "fetch"}, "Expected one of list, add,"},
+    {{"endpoint"}, "Expected one of health, status"},
+    {{"stauts"}, "Did you mean status?"},
+    {{"GET", "a"}, "Did you mean get?"},
+    {{"member", "promot", "4"}, "Did you mean promote?"},
+    {{"get", "a", "--endpoint", "h"}, "Did you mean --endpoints?"},
+    {{"kv", "get", "a"}, "Leave it out"},
+    {{"move-leader", "2"}, "leader move"},
+    {{"snapshot", "save", "file"}, "Backups"},
+    {{"del", "--prefix", "a"}, "deletes one key"},
+    {{"--cacert", "ca.crt", "status"}, "--tls-ca"},
+    {{"put", "a", "two", "words"}, "needs quotes"},
+    {{"put", "a", "-x"}, "goes after --"},
+    {{"status", "--token=secret"}, "--token-file"},
+    {{"status", "--token", "secret"}, "--token-file"},
+    {{"status", "--endpoints", "tcp://h:1"}, "https://"},
+  };
+  for (auto& x : all) {
+    auto text = refused(x.first);
+    CAPTURE(text);
+    CHECK(text.find(x.second) != text.npos);
+    CHECK(text.find("secret") == text.npos);
+  }
 }

@@ -193,6 +193,7 @@ TEST_CASE("kvctl reads and writes while the leader is down") {
   auto status = run(all, {"status"});
   CHECK(status.status == 0);
   CHECK(status.out.find("refused") != std::string::npos);
+  CHECK(run(all, {"endpoint", "health"}).status == 3);
   auto explained = run(all, {"explain"});
   CHECK(explained.status == 0);
   CHECK(explained.out.find("EXPLANATION") != std::string::npos);
@@ -232,6 +233,7 @@ TEST_CASE("kvctl passes over an endpoint that hangs") {
   // Waiting for a share of this time would be too long for `run`.
   CHECK(run(both, {"put", "a", "1", "--timeout", "600000"}).status == 0);
   CHECK(run(both, {"get", "a", "--timeout", "600000"}).out == "1");
+  CHECK(run(address_of(servers.http_port(1)), {"health"}).status == 0);
   auto status = run(both, {"status"});
   CHECK(status.status == 0);
   CHECK(status.out.find("no answer in time") != status.out.npos);
