@@ -482,12 +482,6 @@ usage_error bad_usage(std::string text) {
 
 // -- mistakes -----------------------------------------------------------------
 
-/// Returns the innermost command that was recognized.
-const CLI::App& last_command(const CLI::App& app) {
-  auto parsed = app.get_subcommands();
-  return parsed.empty() ? app : last_command(*parsed.back());
-}
-
 std::vector<std::string> commands_of(const CLI::App& app) {
   std::vector<std::string> result;
   for (auto* x : app.get_subcommands({}))
@@ -519,6 +513,9 @@ std::string unknown_argument(const CLI::App& at, std::string word) {
   if (is_option)
     word = word.substr(0, word.find('='));
   auto hint = hint_for(word, known);
+  for (auto* inner : at.get_subcommands())
+    if (is_option && inner->get_option_no_throw(word) != nullptr)
+      hint = "It goes after " + inner->get_name();
   if (hint.empty())
     hint = is_option ? "A key or value that begins with a dash goes after --"
                      : expected_commands(at);
@@ -527,15 +524,16 @@ std::string unknown_argument(const CLI::App& at, std::string word) {
 }
 
 /// Describes an error of the parser.
-usage_error mistake_in(const CLI::App& app, const CLI::Error& error) {
-  auto& at = last_command(app);
+std::string mistake_in(const CLI::App& app, const CLI::Error& error) {
   // CLI11 reports what is missing, even if the cause is an unknown argument.
-  for (auto& x : app.remaining(true))
+  for (auto& x : app.remaining())
     if (x != "--")
-      return bad_usage(unknown_argument(at, x));
-  if (at.get_require_subcommand_min() > 0)
-    return bad_usage("a command is missing. " + expected_commands(at));
-  return bad_usage(error.what());
+      return unknown_argument(app, x);
+  if (auto inner = app.get_subcommands(); !inner.empty())
+    return mistake_in(*inner.back(), error);
+  if (app.get_require_subcommand_min() > 0)
+    return "a command is missing. " + expected_commands(app);
+  return error.what();
 }
 
 /// Returns the arguments as CLI11 takes them: in reverse order, and with
@@ -595,7 +593,7 @@ parse_command_line(const std::vector<std::string>& args,
   } catch (const CLI::CallForVersion& ex) {
     return text_wanted{std::string{ex.what()} + "\n"};
   } catch (const CLI::Error& ex) {
-    return mistake_in(app, ex);
+    return bad_usage(mistake_in(app, ex));
   }
 }
 

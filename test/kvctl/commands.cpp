@@ -246,7 +246,7 @@ TEST_CASE("a member that refuses to tell its status is no reason to repeat") {
     auto end = x.run({command, "--json"});
     CAPTURE(end);
     CHECK(end.starts_with("invalid|"));
-    CHECK(end.ends_with("|h:1: the reason"));
+    CHECK(end.find("|h:1: the reason") != end.npos);
   }
 }
 

@@ -252,7 +252,7 @@ TEST_CASE("each command has a help text") {
   CHECK(told({"--version"}).starts_with("kvctl "));
   CHECK(told({"version"}) == told({"--version"}));
   CHECK(told({"help"}) == all);
-  CHECK(told({"help", "put"}) == put);
+  CHECK(told({"help", "get"}) == told({"get", "--help"}));
   CHECK(told({"help", "member", "add"}) == told({"member", "add", "-h"}));
 }
 
@@ -285,6 +285,7 @@ TEST_CASE("a refusal suggests what may be meant") {
     {{"GET", "a"}, "Did you mean get?"},
     {{"member", "promot", "4"}, "Did you mean promote?"},
     {{"get", "a", "--endpoint", "h"}, "Did you mean --endpoints?"},
+    {{"--limit", "2", "list"}, "It goes after list"},
     {{"kv", "get", "a"}, "Leave it out"},
     {{"move-leader", "2"}, "leader move"},
     {{"snapshot", "save", "file"}, "Backups"},
