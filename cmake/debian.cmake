@@ -29,7 +29,9 @@ install(CODE "
       COMMAND_ERROR_IS_FATAL ANY)
   endif()" COMPONENT development)
 
-# What cpack would take as it is: with Ninja it builds nothing.
+# cpack builds only what it packages. By itself it builds everything with Makefiles, and
+# nothing with Ninja: so it is told that this is Ninja, which need not be installed.
+set(CPACK_CMAKE_GENERATOR Ninja)
 add_custom_target(packaged)
 add_dependencies(packaged installed caf_raft_shared)
 cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
@@ -98,7 +100,7 @@ foreach(component development kvnode)
           COMPONENT ${component} EXCLUDE_FROM_ALL)
   install(FILES README.md CHANGELOG.md CONTRIBUTING.md LICENSE DESTINATION ${directory}
           COMPONENT ${component} EXCLUDE_FROM_ALL)
-  install(DIRECTORY docs schemas DESTINATION ${directory}
+  install(DIRECTORY docs monitoring schemas DESTINATION ${directory}
           COMPONENT ${component} EXCLUDE_FROM_ALL)
   install(DIRECTORY examples DESTINATION ${directory}
           COMPONENT ${component} EXCLUDE_FROM_ALL PATTERN CMakeLists.txt EXCLUDE)
