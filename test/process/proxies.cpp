@@ -11,17 +11,6 @@ using namespace harness;
 
 namespace {
 
-/// Returns the example for a proxy from docs/operations.md.
-std::string example(const std::string& language) {
-  std::ifstream in{TEST_SOURCE_DIR "/../docs/operations.md"};
-  std::string page{std::istreambuf_iterator<char>{in}, {}};
-  auto fence = "```" + language + "\n";
-  auto begin = page.find(fence);
-  REQUIRE(begin != page.npos);
-  begin += fence.size();
-  return page.substr(begin, page.find("```", begin) - begin);
-}
-
 void replace_port(std::string& in, int from, uint16_t to) {
   auto old = "127.0.0.1:" + std::to_string(from);
   auto at = in.find(old);
@@ -148,7 +137,7 @@ TEST_CASE_FIXTURE(proxied_member, "nginx does not repeat a write") {
                 "client_body_temp_path body;\nproxy_temp_path proxy;\n"
                 "fastcgi_temp_path fastcgi;\nuwsgi_temp_path uwsgi;\n"
                 "scgi_temp_path scgi;\n"
-                + example("nginx") + "}\n";
+                + operations_examples("nginx").front() + "}\n";
   start(config, {path, "-p", home.path(), "-c", "config", "-e", "stderr"});
   check_writes();
 }
@@ -157,7 +146,8 @@ TEST_CASE_FIXTURE(proxied_member, "HAProxy does not repeat a write") {
   const std::string path = "/usr/sbin/haproxy";
   if (!installed(path))
     return;
-  start(example("haproxy"), {path, "-db", "-n", "1000", "-f", "config"});
+  start(operations_examples("haproxy").front(),
+        {path, "-db", "-n", "1000", "-f", "config"});
   check_writes();
 }
 
@@ -166,7 +156,7 @@ TEST_CASE_FIXTURE(proxied_member,
   const std::string path = "/usr/sbin/haproxy";
   if (!installed(path))
     return;
-  auto config = example("haproxy");
+  auto config = operations_examples("haproxy").front();
   std::string check = "option httpchk GET /health";
   config.replace(config.find(check), check.size(), "option httpchk");
   start(config + "    http-check expect status 204\n",

@@ -65,6 +65,19 @@ bool installed(const std::string& path) {
   return false;
 }
 
+std::vector<std::string> operations_examples(const std::string& language) {
+  std::ifstream in{TEST_SOURCE_DIR "/../docs/operations.md"};
+  std::string page{std::istreambuf_iterator<char>{in}, {}};
+  auto fence = "```" + language + "\n";
+  std::vector<std::string> result;
+  for (auto at = page.find(fence); at != page.npos; at = page.find(fence, at)) {
+    at += fence.size();
+    result.push_back(page.substr(at, page.find("```", at) - at));
+  }
+  REQUIRE_FALSE(result.empty());
+  return result;
+}
+
 void check_with_promtool(const std::string& directory,
                          const std::string& arguments) {
   temporary_directory home;

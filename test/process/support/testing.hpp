@@ -32,6 +32,9 @@ private:
 /// Whether a program is installed. Prints a message if not.
 bool installed(const std::string& path);
 
+/// Returns the examples in a language from docs/operations.md; at least one.
+std::vector<std::string> operations_examples(const std::string& language);
+
 /// Prometheus' own tool.
 inline const std::string promtool = "/usr/bin/promtool";
 
