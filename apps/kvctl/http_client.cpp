@@ -15,9 +15,10 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <functional>
+#include <condition_variable>
 #include <future>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <system_error>
 #include <thread>
@@ -39,10 +40,12 @@ std::string text_of(int error) {
   return std::generic_category().message(error);
 }
 
-reply no_answer(reply::kind_t kind, std::string problem) {
+reply no_answer(reply::kind_t kind, std::string problem,
+                std::string advice = {}) {
   reply result;
   result.kind = kind;
   result.problem = std::move(problem);
+  result.advice = std::move(advice);
   return result;
 }
 
@@ -185,13 +188,12 @@ connection connect_to(const endpoint& to, milliseconds limit) {
 }
 
 /// Completes the handshake, if the connection has TLS.
-/// @returns Why that has failed; empty if it has not.
-std::string begin_tls(int fd, channel& by, steady::time_point until) {
+tls_problem begin_tls(int fd, channel& by, steady::time_point until) {
   while (auto events = by.shake_hands()) {
     if (events < 0)
       return by.problem();
     if (wait_for(fd, events, until) == 0)
-      return "no answer to TLS in time";
+      return {"no answer to TLS in time"};
   }
   return {};
 }
@@ -259,7 +261,7 @@ private:
     auto may_be_done = is_sent() && !channel_.is_refused();
     return no_answer(may_be_done ? reply::kind_t::lost
                                  : reply::kind_t::not_sent,
-                     std::move(problem));
+                     std::move(problem), channel_.problem().advice);
   }
 
   void send_some() {
@@ -301,8 +303,8 @@ private:
 
   /// Handles the end of the connection, which ends an answer without a length.
   reply at_end() {
-    if (!channel_.problem().empty())
-      return failed(channel_.problem());
+    if (!channel_.problem().text.empty())
+      return failed(channel_.problem().text);
     boost::beast::error_code error;
     if (parser_->got_some())
       parser_->put_eof(error);
@@ -333,6 +335,42 @@ private:
   std::optional<parser> parser_;
 };
 
+/// Collects the replies of several endpoints, each from its own thread.
+class reply_collector {
+public:
+  explicit reply_collector(size_t size)
+    : replies_(size, no_answer(reply::kind_t::lost, "no answer in time")),
+      missing_(size) {
+    // nop
+  }
+
+  void add(size_t position, reply x) {
+    std::lock_guard guard{mutex_};
+    is_served_ = is_served_ || is_served(x);
+    replies_[position] = std::move(x);
+    --missing_;
+    changed_.notify_one();
+  }
+
+  /// Waits for all replies, but at most for `grace` after the first endpoint
+  /// has served the request.
+  std::vector<reply> wait(std::optional<milliseconds> grace) {
+    std::unique_lock guard{mutex_};
+    changed_.wait(guard,
+                  [&] { return missing_ == 0 || (grace && is_served_); });
+    if (grace)
+      changed_.wait_for(guard, *grace, [&] { return missing_ == 0; });
+    return replies_;
+  }
+
+private:
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::vector<reply> replies_;
+  size_t missing_;
+  bool is_served_ = false;
+};
+
 } // namespace
 
 reply send_request(const endpoint& to, const request& req,
@@ -345,8 +383,8 @@ reply send_request(const endpoint& to, const request& req,
   auto by = to.has_tls ? std::make_unique<channel>(socket.fd(), me.tls, to.host)
                        : std::make_unique<channel>(socket.fd());
   if (auto problem = begin_tls(socket.fd(), *by, begin + limits.connect);
-      !problem.empty())
-    return no_answer(reply::kind_t::not_sent, problem);
+      !problem.text.empty())
+    return no_answer(reply::kind_t::not_sent, problem.text, problem.advice);
   return exchange{socket.fd(), *by, wire_text(to, req, me.token), limits, until}
     .run();
 }
@@ -354,17 +392,18 @@ reply send_request(const endpoint& to, const request& req,
 std::vector<reply> send_to_all(const std::vector<endpoint>& to,
                                const request& req, const time_limits& limits,
                                const credentials& me) {
-  std::vector<std::future<reply>> pending;
-  pending.reserve(to.size());
-  for (auto& x : to)
-    pending.push_back(std::async(std::launch::async, &send_request,
-                                 std::cref(x), std::cref(req),
-                                 std::cref(limits), std::cref(me)));
-  std::vector<reply> result;
-  result.reserve(to.size());
-  for (auto& x : pending)
-    result.push_back(x.get());
-  return result;
+  auto replies = std::make_shared<reply_collector>(to.size());
+  for (size_t i = 0; i < to.size(); ++i) {
+    auto ask = [replies, i, member = to[i], req, limits, me] {
+      try {
+        replies->add(i, send_request(member, req, limits, me));
+      } catch (const std::exception& ex) {
+        replies->add(i, no_answer(reply::kind_t::lost, ex.what()));
+      }
+    };
+    std::thread{std::move(ask)}.detach();
+  }
+  return replies->wait(limits.grace);
 }
 
 } // namespace kvctl

@@ -35,6 +35,8 @@ struct reply {
   kind_t kind = kind_t::not_sent;
   /// Why there is no answer.
   std::string problem = {};
+  /// What helps, if the cause is known.
+  std::string advice = {};
   unsigned status = 0;
   /// The number in the ETag of the answer.
   std::optional<uint64_t> version = {};
@@ -43,6 +45,9 @@ struct reply {
 
 /// Decides what became of a request from its reply alone.
 outcome judge(effect_t effect, const reply& x);
+
+/// Whether this is an answer other than a failure of the server.
+bool is_served(const reply& x);
 
 /// Describes a reply that is not a success, for people.
 std::string reason_of(const reply& x);
