@@ -7,6 +7,7 @@
 #include "contacts.js.hpp"
 #include "content_security_policy.txt.hpp"
 #include "dom.js.hpp"
+#include "draft.js.hpp"
 #include "findings.js.hpp"
 #include "icon.svg.hpp"
 #include "key_dialog.js.hpp"
@@ -67,6 +68,7 @@ console_files make_console_files() {
     {"cluster.js", embedded::cluster_js},
     {"contacts.js", embedded::contacts_js},
     {"dom.js", embedded::dom_js},
+    {"draft.js", embedded::draft_js},
     {"findings.js", embedded::findings_js},
     {"key_dialog.js", embedded::key_dialog_js},
     {"keys.js", embedded::keys_js},

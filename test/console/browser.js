@@ -2,7 +2,7 @@
 // as people do who have no mouse. Needs no package.
 
 import {spawn} from 'node:child_process';
-import {mkdtempSync, rmSync} from 'node:fs';
+import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 
@@ -16,6 +16,10 @@ export class Browser {
    *  @type {string[]} */
   errors = [];
 
+  /** What the browser has asked, such as "beforeunload". The answer is always yes.
+   *  @type {string[]} */
+  questions = [];
+
   #folder = mkdtempSync(join(tmpdir(), 'console-'));
   #process = spawn('chromium', [
     '--headless', '--no-sandbox', '--disable-gpu', '--remote-debugging-pipe',
@@ -28,6 +32,8 @@ export class Browser {
   #open = new Map;
   /** @type {(x: unknown) => void} */
   #onLoad = () => {};
+  /** @type {(name: string) => void} */
+  #onDownload = () => {};
 
   /** Starts the browser with one page. */
   static async start() {
@@ -64,6 +70,12 @@ export class Browser {
       open?.resolve(result);
     if (method === 'Page.loadEventFired')
       this.#onLoad(null);
+    if (method === 'Page.javascriptDialogOpening') {
+      this.questions.push(params.type);
+      this.send('Page.handleJavaScriptDialog', {accept: true});
+    }
+    if (method === 'Browser.downloadProgress' && params.state === 'completed')
+      this.#onDownload(params.guid);
     if (method === 'Runtime.exceptionThrown')
       this.errors.push(params.exceptionDetails.exception?.description);
     // Requests to members that are down fail, as they should.
@@ -171,6 +183,35 @@ export class Browser {
   async choose(name) {
     await this.reach(name);
     await this.press('Enter');
+  }
+
+  /**
+   * Chooses a control that saves a file, and returns its content.
+   * @param {string} name
+   */
+  async download(name) {
+    await this.send('Browser.setDownloadBehavior', {
+      behavior: 'allowAndName', downloadPath: this.#folder, eventsEnabled: true});
+    const saved = new Promise(resolve => { this.#onDownload = resolve; });
+    await this.choose(name);
+    return readFileSync(join(this.#folder, await saved));
+  }
+
+  /**
+   * Chooses a file in the only field for one.
+   * @param {Buffer} content
+   */
+  async upload(content) {
+    const path = join(this.#folder, 'upload');
+    writeFileSync(path, content);
+    const {result} = await this.send('Runtime.evaluate', {
+      expression: 'document.querySelector("input[type=file]")'});
+    await this.send('DOM.setFileInputFiles', {files: [path], objectId: result.objectId});
+  }
+
+  /** The text in a field. @param {string} id @returns {Promise<string>} */
+  typed(id) {
+    return this.run(`document.getElementById('${id}').value`);
   }
 
   /**

@@ -22,6 +22,7 @@ beforeEach(async () => {
 afterEach(() => {
   cluster.stop();
   assert.deepEqual(browser.errors.splice(0), []);
+  assert.deepEqual(browser.questions.splice(0), []);
 });
 
 const visit = (place = '') =>
@@ -61,15 +62,98 @@ test('keys that look like HTML are written, found, changed and deleted as text',
   assert.equal(await browser.run('document.title'), 'kvnode');
 });
 
-test('a key that has changed meanwhile is not overwritten', async () => {
+/** @param {string} key */
+const stored = key => cluster.keys.get(key)?.value;
+
+/** The dialog of a key has gone. */
+const closed = () => browser.sees(/^(?!.*Close)/s);
+
+test('an edit changes nothing else, in large text with any line ends and marks', async () => {
+  const value = `\ufeff{"a":"שלום\u200f",\r\n${'"b":"€€€€€€€€€€€€€€€€€€€€€€€€€€€€€",\r\n'.repeat(1000)}\n}`;
+  cluster.write('a', Buffer.from(value));
+  await visit('#keys');
+  await browser.sees('€€€');
+  await browser.choose('a');
+  await browser.sees('invisible characters, which are kept: U+FEFF and U+200F');
+  await browser.reach('Value');
+  await browser.type('\n!');
+  await browser.choose('Write');
+  await closed();
+  assert.equal(stored('a')?.toString(), `${value}\r\n!`);
+});
+
+test('a binary value is downloaded, and replaced only by a file', async () => {
+  const value = Buffer.from([0, 0xff, 13, 10]);
+  cluster.write('a', value);
+  await visit('#keys');
+  await browser.choose('a');
+  assert.deepEqual(await browser.download('Download'), value);
+  assert(await browser.run('document.querySelector("dialog .main").disabled'));
+  await browser.upload(Buffer.from([0xfe, 13]));
+  await browser.choose('Write');
+  await closed();
+  assert.deepEqual(stored('a'), Buffer.from([0xfe, 13]));
+});
+
+test('a key that has changed is overwritten only after it was shown', async () => {
   cluster.write('a', Buffer.from('old'));
   await visit('#keys');
-  await browser.sees('old');
-  cluster.write('a', Buffer.from('new'));
   await browser.choose('a');
+  await browser.reach('Value');
+  await browser.type(' mine');
+  for (const theirs of ['new', 'newer']) {
+    cluster.write('a', Buffer.from(theirs));
+    await browser.choose(theirs === 'new' ? 'Write' : 'Overwrite it');
+    await browser.sees(RegExp(`Not done: the key has changed.*\\n${theirs}\\n`, 's'));
+    assert.equal(stored('a')?.toString(), theirs);
+  }
+  cluster.write('a', null);
+  cluster.write('a/b', Buffer.from('another key'));
+  await browser.choose('Overwrite it');
+  await browser.sees('the key has been deleted');
+  await browser.choose('Create it again');
+  await closed();
+  assert.equal(stored('a')?.toString(), 'old mine');
+});
+
+test('typed text is kept until it is written or discarded', async () => {
+  cluster.write('a', Buffer.from('old'));
+  await visit('#keys');
+  await browser.choose('New key');
+  await browser.type('a');
+  await browser.reach('Value');
+  await browser.type('first');
   await browser.choose('Write');
-  await browser.sees('Not done: the key has changed');
-  assert.equal(cluster.keys.get('a')?.value.toString(), 'new');
+  await browser.sees('the key exists already');
+  await browser.press('Escape');
+  await browser.choose('a');
+  await browser.reach('Value');
+  await browser.type('er');
+  await browser.choose('Close');
+  await browser.choose('New key');
+  assert.deepEqual([await browser.typed('key'), await browser.typed('value')],
+                   ['a', 'first']);
+  await browser.choose('Discard my changes');
+  await browser.choose('Go on with a');
+  assert.equal(await browser.typed('value'), 'older');
+  await browser.press('Escape');
+  await browser.choose('New key');
+  assert.equal(await browser.typed('value'), '');
+  await browser.visit('about:blank');
+  assert.deepEqual(browser.questions.splice(0), ['beforeunload']);
+});
+
+test('a field keeps its text and the focus while the page changes', async () => {
+  await visit();
+  await browser.choose('Member 3');
+  await browser.reach('Or move it:');
+  await browser.type('there');
+  cluster.kill(3);
+  await browser.sees(/Close.*Member 3 does not answer/s);
+  await browser.type(':1');
+  await browser.press('Escape');
+  await browser.choose('Member 3');
+  assert.equal(await browser.typed('address'), 'there:1');
 });
 
 test('a change of the members is tried before it is made', async () => {

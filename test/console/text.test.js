@@ -19,15 +19,21 @@ test('bytes are shown on one line, and what is not visible is escaped', () => {
   assert.equal(text.escaped(bytes(0xff, 0x41, 0x5c, 0)), '\\xffA\\x5c\\x00');
 });
 
-test('only text that a field keeps as it is can be edited', () => {
-  const editable = (/** @type {string} */ x) => text.editableText(text.utf8(x));
-  assert.equal(editable('a\n\tb\\ <i>'), 'a\n\tb\\ <i>');
-  assert.equal(editable(''), '');
-  // Fields would turn this line end into another one.
-  assert.equal(editable('a\r\nb'), null);
-  assert.equal(editable('a\0'), null);
-  assert.equal(editable('x'.repeat(65537)), null);
-  assert.equal(text.editableText(bytes(0xff)), null);
+test('text is told from binary values, whatever its script and its line ends', () => {
+  for (const x of ['', 'a\n\tb\\ <i>', 'a\r\nb\r', '\ufeffa', 'שלום\u200f', '\x1b[31m\f',
+                   'x'.repeat(100_000)])
+    assert.equal(text.plainText(text.utf8(x)), x);
+  assert.equal(text.plainText(bytes(0x61, 0)), null);
+  assert.equal(text.plainText(bytes(0xff)), null);
+  assert.deepEqual(text.invisibles('a\r\n\t\u200f\u202e\u200f\x1b'),
+                   ['U+200F', 'U+202E', 'U+001B']);
+});
+
+test('the beginning of a text is text', () => {
+  for (let limit = 0; limit < 12; ++limit)
+    assert.equal(text.textOf(text.beginning(text.utf8('😀😀'), limit)),
+                 '😀'.repeat(Math.floor(limit / 4)));
+  assert.equal(text.beginning(new Uint8Array(9).fill(0x80), 5).length, 5);
 });
 
 test('keys of any bytes can be part of a path', () => {

@@ -20,12 +20,17 @@ export class Refused extends Error {
 
   /** Whether a change may have been done, or may be done later. */
   get isUnknown() {
-    return this.code === 'outcome_unknown' || this.status === 504;
+    // Without a code, the answer is that of a proxy, which may have passed the change on.
+    return this.code === 'outcome_unknown' || this.status === 504
+           || (this.status >= 500 && !this.code);
   }
 }
 
 /** Longer than a member takes to answer with its default settings. */
 const patience = 8000;
+
+/** A member lets a value arrive this slowly, in bytes for each millisecond. */
+const slowestUpload = 64;
 
 /**
  * @param {Response} response
@@ -34,7 +39,8 @@ const patience = 8000;
 async function refusal(response) {
   const body = await response.json().catch(() => ({}));
   return new Refused(response.status, String(body.error ?? ''),
-                     String(body.message ?? response.statusText));
+                     String(body.message ?? `the answer is ${response.status} ${
+                       response.statusText}`.trim()));
 }
 
 /**
@@ -106,6 +112,15 @@ export async function listKeys(prefix, start, isLocal) {
 }
 
 /**
+ * Returns the first key that begins like this: the key itself, if it exists.
+ * @param {Uint8Array} prefix
+ */
+export async function firstKey(prefix) {
+  const response = await ask(`kv?limit=1&prefix=${percentEncoded(prefix)}`);
+  return /** @type {Page} */ (await response.json()).items.at(0);
+}
+
+/**
  * Writes a key, if it still has the given version.
  * @param {Uint8Array} key
  * @param {Uint8Array} value
@@ -114,8 +129,9 @@ export async function listKeys(prefix, start, isLocal) {
 export async function writeKey(key, value, version) {
   const body = new Blob([/** @type {Uint8Array<ArrayBuffer>} */ (value)]);
   await ask(pathOf(key), {
-    method: 'PUT', body, headers: version ? {'If-Match': `"${version}"`}
-                                          : {'If-None-Match': '*'}});
+    method: 'PUT', body,
+    signal: AbortSignal.timeout(patience + Math.ceil(body.size / slowestUpload)),
+    headers: version ? {'If-Match': `"${version}"`} : {'If-None-Match': '*'}});
 }
 
 /**

@@ -13,22 +13,32 @@
 export function h(name, props = {}, ...children) {
   const [tag, ...classes] = name.split('.');
   const own = classes.length ? {class: classes.join(' '), ...props} : props;
-  return {tag, props: own, children: flat(children)};
+  const all = placed(children);
+  return {tag, props: own, children: [...all.values()], places: [...all.keys()]};
 }
 
 /**
- * @param {Child[]} children
- * @returns {Array<Tree | string>}
+ * Returns the children that are not empty, by where they stand in the nested lists. That
+ * does not change when others come and go, so a field stays the same field.
+ * @param {Child} child
+ * @param {string} [place]
+ * @param {Map<string, Tree | string>} [to]
  */
-function flat(children) {
-  return children.flatMap(x =>
-    Array.isArray(x) ? flat(x)
-    : x === null || x === undefined || x === false || x === '' ? []
-    : typeof x === 'number' ? [String(x)] : [x]);
+function placed(child, place = '', to = new Map) {
+  if (Array.isArray(child))
+    child.forEach((x, i) => placed(x, `${place}.${i}`, to));
+  else if (typeof child === 'number')
+    to.set(place, String(child));
+  else if (child)
+    to.set(place, child);
+  return to;
 }
 
 /** @type {WeakMap<Element, Record<string, unknown>>} */
 const drawn = new WeakMap();
+
+/** @type {WeakMap<Node, string>} */
+const placeOf = new WeakMap();
 
 /**
  * Replaces the children of an element.
@@ -36,17 +46,27 @@ const drawn = new WeakMap();
  * @param {Child[]} children
  */
 export function render(parent, ...children) {
-  const wanted = flat(children);
-  wanted.forEach((child, i) => {
-    const old = parent.childNodes[i];
+  fill(parent, h('', {}, children));
+}
+
+/**
+ * @param {Element} parent
+ * @param {Tree} wanted
+ */
+function fill(parent, {children, places}) {
+  for (const node of [...parent.childNodes])
+    if (!places.includes(placeOf.get(node) ?? ''))
+      node.remove();
+  children.forEach((child, i) => {
+    const here = parent.childNodes[i] ?? null;
+    const old = here && placeOf.get(here) === places[i] ? here : undefined;
     const next = update(old, child, parent);
+    placeOf.set(next, places[i]);
     if (!old)
-      parent.append(next);
+      parent.insertBefore(next, here);
     else if (next !== old)
       old.replaceWith(next);
   });
-  while (parent.childNodes.length > wanted.length)
-    parent.lastChild?.remove();
 }
 
 /**
@@ -67,7 +87,7 @@ function update(old, wanted, parent) {
                  && drawn.get(old)?.key === wanted.props.key;
   const element = isSame ? old : create(wanted.tag, parent);
   setProps(element, wanted.props);
-  render(element, wanted.children);
+  fill(element, wanted);
   return element;
 }
 
@@ -94,6 +114,9 @@ function setProps(element, props) {
     const value = props[name];
     if (value === before[name] || name === 'key')
       continue;
+    // Setting what was just typed would interrupt an input method.
+    if (name === 'value' && 'value' in element && element.value === value)
+      continue;
     if (name.startsWith('on') || name === 'value' || name === 'checked')
       Object.assign(element, {[name]: value ?? null});
     else if (value === undefined || value === null || value === false)
@@ -101,4 +124,16 @@ function setProps(element, props) {
     else
       element.setAttribute(name, value === true ? '' : String(value));
   }
+}
+
+/**
+ * Returns the attributes of a field whose text the caller keeps, and that the browser
+ * does not correct.
+ * @param {string} value
+ * @param {(text: string) => void} typed
+ */
+export function field(value, typed) {
+  return {value, autocomplete: 'off', autocapitalize: 'off', autocorrect: 'off',
+          spellcheck: 'false', oninput: (/** @type {Event} */ event) =>
+            typed(/** @type {HTMLInputElement} */ (event.target).value)};
 }

@@ -1,9 +1,13 @@
 // Shows, writes and deletes one key. Nothing is overwritten that was not shown:
-// every change names the version that it replaces.
+// every change names the version that it replaces. What was typed is kept until it is
+// written or discarded.
 
-import {deleteKey, Refused, writeKey} from './api.js';
-import {h} from './dom.js';
-import {byteSize, editableText, escaped, hexDump, number, utf8} from './text.js';
+import {deleteKey, firstKey, Refused, writeKey} from './api.js';
+import {field, h} from './dom.js';
+import {Draft, editableBytes} from './draft.js';
+import {pairOf} from './keys.js';
+import {beginning, byteSize, escaped, hexDump, invisibles, listed, number,
+        percentEncoded, plainText, shortened} from './text.js';
 
 /** @import {Child} from './types.d.ts' */
 /** @import {Pair} from './keys.js' */
@@ -17,21 +21,65 @@ const shownBytes = 4096;
  */
 export function failure(error) {
   if (!(error instanceof Refused))
-    return String(error);
-  if (error.status === 412)
-    return 'Not done: the key has changed since it was read. Close this and read '
-           + 'again.';
+    return `Not done: ${error}`;
   if (error.isUnknown)
-    return `Not known: ${error.message}. Read the keys again to see it.`;
+    return `Not known: ${error.message}. Try again: it is not done twice.`;
   return `Not done: ${error.message}.`;
 }
 
+/** @param {Uint8Array} x @param {Uint8Array} y */
+const isSame = (x, y) => x.length === y.length && x.every((byte, i) => byte === y[i]);
+
+/** @param {Pair | null} pair */
+const nameOf = pair => pair ? percentEncoded(pair.key) : '';
+
+/**
+ * Lets the browser save a value as a file.
+ * @param {Pair} pair
+ */
+function download({key, value}) {
+  const link = document.createElement('a');
+  link.href = URL.createObjectURL(new Blob(
+    [/** @type {Uint8Array<ArrayBuffer>} */ (value)], {type: 'application/octet-stream'}));
+  link.download = escaped(key).split('/').at(-1) || 'value';
+  link.click();
+  URL.revokeObjectURL(link.href);
+}
+
+/**
+ * @param {string} text
+ * @param {() => void} onclick
+ */
+const button = (text, onclick) => h('button', {type: 'button', onclick}, text);
+
+/** @param {Pair} pair */
+function sizeView(pair) {
+  return h('p.buttons', {},
+    h('span.quiet', {}, `${byteSize(pair.value.length)}, version ${number(pair.version)}`),
+    button('Download', () => download(pair)));
+}
+
+/**
+ * Shows the beginning of a value that is not in a field.
+ * @param {Uint8Array} value
+ */
+function excerpt(value) {
+  const text = plainText(beginning(value, shownBytes));
+  return [
+    value.length > shownBytes && h('p.quiet', {}, `The first ${byteSize(shownBytes)}:`),
+    text === null
+      ? h('pre.bytes', {tabindex: '0'}, hexDump(value.subarray(0, shownBytes)))
+      : h('pre.bytes.text', {tabindex: '0'}, text)];
+}
+
 export class KeyDialog {
-  /** The pair that is shown; null: a new one; undefined: the dialog is closed.
-   *  @type {Pair | null | undefined} */
-  #pair = undefined;
-  #problem = '';
-  #isBusy = false;
+  /** The one that is shown; null: the dialog is closed. @type {Draft | null} */
+  #draft = null;
+  /** That one, and those that are not written yet, by `nameOf` their pair.
+   *  @type {Map<string, Draft>} */
+  #drafts = new Map;
+  /** What the field does not show of the value. @type {string[]} */
+  #invisibles = [];
   #asksToDelete = false;
 
   /**
@@ -45,99 +93,196 @@ export class KeyDialog {
 
   /** @param {Pair | null} pair */
   open(pair) {
-    this.#pair = pair;
-    this.#problem = '';
+    this.#draft = this.#drafts.get(nameOf(pair)) ?? new Draft(pair);
+    this.#drafts.set(nameOf(pair), this.#draft);
+    this.#invisibles = invisibles(this.#draft.text ?? '');
     this.#asksToDelete = false;
     this.changed();
   }
 
   close() {
-    this.#pair = undefined;
+    if (this.#draft && !this.#draft.isChanged && !this.#draft.isBusy)
+      this.#forget(this.#draft);
+    this.#draft = null;
     this.changed();
   }
 
-  /** @param {() => Promise<void>} change */
-  async #carryOut(change) {
-    const pair = this.#pair;
-    this.#isBusy = true;
-    this.#problem = '';
+  /** @param {Draft} draft */
+  #forget(draft) {
+    this.#drafts.delete(nameOf(draft.pair));
+    // Unless another one was opened meanwhile.
+    if (this.#draft === draft)
+      this.#draft = null;
+    this.changed();
+  }
+
+  /**
+   * Writes or deletes a key that is still as it was shown.
+   * @param {Draft} draft
+   * @param {'write' | 'delete'} what
+   * @param {Pair | null} shown
+   */
+  async #carryOut(draft, what, shown) {
+    Object.assign(draft, {isBusy: true, problem: '', conflict: undefined});
+    this.#asksToDelete = false;
     this.changed();
     try {
-      await change();
-      // Unless another one was opened meanwhile.
-      if (this.#pair === pair)
-        this.#pair = undefined;
+      await change(draft, what === 'write' ? await draft.value() : null, shown);
     } catch (error) {
-      this.#problem = failure(error);
+      draft.problem = failure(error);
     }
-    this.#isBusy = false;
+    draft.isBusy = false;
+    if (!draft.problem)
+      this.#forget(draft);
     this.changed();
     this.written();
   }
 
-  /** @param {SubmitEvent} event */
-  async #save(event) {
+  /**
+   * @param {Draft} draft
+   * @param {SubmitEvent} event
+   */
+  #save(draft, event) {
     event.preventDefault();
-    const form = new FormData(/** @type {HTMLFormElement} */ (event.target));
-    const file = form.get('file');
-    const pair = this.#pair;
-    const key = pair ? pair.key : utf8(String(form.get('key')));
-    await this.#carryOut(async () => {
-      // Fields of forms have other line ends than their text.
-      const value = file instanceof File && file.size > 0
-        ? new Uint8Array(await file.arrayBuffer())
-        : utf8(String(form.get('value') ?? '').replaceAll('\r\n', '\n'));
-      await writeKey(key, value, pair?.version ?? 0);
-    });
+    // Not everything that fills a field says so.
+    const form = /** @type {HTMLFormElement} */ (event.target);
+    draft.name = String(new FormData(form).get('key') ?? '');
+    const text = form.querySelector('textarea')?.value;
+    if (text !== undefined)
+      draft.edit(text);
+    this.#carryOut(draft, 'write', draft.pair);
+  }
+
+  /** Whether something would be lost with the page. */
+  get hasChanges() {
+    return [...this.#drafts.values()].some(x => x.isChanged);
+  }
+
+  /**
+   * Names the keys whose dialogs were closed before their changes were made.
+   * @returns {Child}
+   */
+  unwritten() {
+    const all = [...this.#drafts.values()]
+      .filter(x => x !== this.#draft && (x.isChanged || x.problem));
+    return all.length === 0 ? null : h('p.unwritten.buttons', {}, 'Not written yet:',
+      all.map(x => h('button', {onclick: () => this.open(x.pair), 'aria-haspopup': 'dialog'},
+                     `Go on with ${shortened(escaped(x.key), 40) || 'the new key'}`)));
   }
 
   /** @returns {Child} */
   view() {
-    const pair = this.#pair;
-    if (pair === undefined)
+    const draft = this.#draft;
+    if (!draft)
       return null;
-    const text = pair ? editableText(pair.value) : '';
-    return h('form', {onsubmit: (/** @type {SubmitEvent} */ x) => this.#save(x)},
+    const {pair} = draft;
+    return h('form', {onsubmit: (/** @type {SubmitEvent} */ x) => this.#save(draft, x)},
       h('div.heading', {}, h('h2', {id: 'dialog-title'}, pair ? 'Key' : 'New key'),
-        h('button', {type: 'button', onclick: () => this.close()}, 'Close')),
-      pair ? this.#about(pair)
-        : [h('label', {for: 'key'}, 'Key'),
-           h('input', {id: 'key', name: 'key', required: true, autofocus: true,
-                       autocomplete: 'off', spellcheck: 'false'})],
-      text === null && pair ? this.#bytes(pair.value)
-        : [h('label', {for: 'value'}, 'Value'),
-           h('textarea', {id: 'value', name: 'value', rows: 8, spellcheck: 'false',
-                          value: text})],
-      h('label', {for: 'file'}, text === null ? 'Replace it by a file'
-                                              : 'Or take the value from a file'),
-      h('input', {id: 'file', name: 'file', type: 'file'}),
-      this.#problem && h('p.problem', {role: 'alert'}, this.#problem),
-      h('p.buttons', {},
-        h('button.main', {disabled: this.#isBusy}, 'Write'),
-        pair && h('button', {type: 'button', onclick: () => {
-          this.#asksToDelete = true;
-          this.changed();
-        }}, 'Delete'),
-        pair && this.#asksToDelete && h('button.danger', {
-          type: 'button', disabled: this.#isBusy, onclick: () =>
-            this.#carryOut(() => deleteKey(pair.key, pair.version))},
-        'Really delete it')));
+        button('Close', () => this.close())),
+      pair ? [h('p', {}, h('code.whole', {}, escaped(pair.key))), sizeView(pair)]
+        : this.#nameView(draft),
+      this.#valueView(draft), this.#fileView(draft),
+      draft.problem && h('p.problem', {role: 'alert'}, draft.problem),
+      draft.conflict && [sizeView(draft.conflict), excerpt(draft.conflict.value)],
+      this.#buttons(draft));
   }
 
-  /** @param {Pair} pair */
-  #about({key, value, version}) {
-    return [h('p', {}, h('code.whole', {}, escaped(key))),
-            h('p.quiet', {}, `${byteSize(value.length)}, version ${
-              number(version)}`)];
-  }
-
-  /** @param {Uint8Array} value */
-  #bytes(value) {
-    const isCut = value.length > shownBytes;
+  /** @param {Draft} draft */
+  #nameView(draft) {
     return [
-      h('p', {}, isCut ? `The first ${byteSize(shownBytes)}:`
-                       : 'The value is not plain text:'),
-      h('pre.bytes', {tabindex: '0'}, hexDump(value.subarray(0, shownBytes))),
-    ];
+      h('label', {for: 'key'}, 'Key'),
+      h('input', {id: 'key', name: 'key', required: true, autofocus: true,
+                  readonly: draft.isBusy, ...field(draft.name, name => {
+                    // What was found out is about another key.
+                    Object.assign(draft, {name, conflict: undefined, problem: ''});
+                    this.changed();
+                  })})];
   }
+
+  /** @param {Draft} draft */
+  #valueView(draft) {
+    const {pair, text, file, isBusy} = draft;
+    if (pair && text === null)
+      return [h('p', {}, pair.value.length > editableBytes
+        ? `Values above ${byteSize(editableBytes)} cannot be edited here.`
+        : 'The value is not text.'), excerpt(pair.value)];
+    return [
+      h('label', {for: 'value'}, 'Value'),
+      h('textarea', {id: 'value', name: 'value', rows: 8, readonly: isBusy,
+                     disabled: file !== null, ...field(text ?? '', typed => {
+                       draft.edit(typed);
+                       this.changed();
+                     })}),
+      this.#invisibles.length > 0 && h('p.quiet', {}, 'It has invisible characters, '
+        + `which are kept: ${shortened(listed(this.#invisibles), 80)}.`)];
+  }
+
+  /** @param {Draft} draft */
+  #fileView(draft) {
+    const choose = (/** @type {File | null} */ file) => {
+      draft.file = file;
+      this.changed();
+      document.getElementById('file')?.focus();
+    };
+    const {file, text, isBusy} = draft;
+    return file
+      ? h('p.buttons', {},
+          h('span', {}, 'The value will be the file ', h('code', {}, file.name),
+            `, ${byteSize(file.size)}.`),
+          h('button', {id: 'file', type: 'button', disabled: isBusy,
+                       onclick: () => choose(null)}, 'Do not use it'))
+      : [h('label', {for: 'file'}, text === null ? 'Replace it by a file'
+                                                 : 'Or take the value from a file'),
+         h('input', {id: 'file', name: 'file', type: 'file', disabled: isBusy,
+                     onchange: (/** @type {Event} */ x) => choose(
+                       /** @type {HTMLInputElement} */ (x.target).files?.[0] ?? null)})];
+  }
+
+  /** @param {Draft} draft */
+  #buttons(draft) {
+    const {pair, conflict, isBusy: disabled} = draft;
+    const newest = conflict === undefined ? pair : conflict;
+    const danger = (/** @type {string} */ text, /** @type {'write' | 'delete'} */ what) =>
+      h('button.danger', {type: 'button', disabled,
+                          onclick: () => this.#carryOut(draft, what, newest)}, text);
+    return h('p.buttons', {},
+      h('button.main', {disabled: disabled || (draft.text === null && !draft.file)},
+        'Write'),
+      conflict !== undefined && draft.isChanged
+        && danger(conflict ? 'Overwrite it' : 'Create it again', 'write'),
+      pair && newest && button('Delete', () => {
+        this.#asksToDelete = true;
+        this.changed();
+      }),
+      this.#asksToDelete && danger('Really delete it', 'delete'),
+      draft.isChanged && !disabled
+        && button('Discard my changes', () => this.#forget(draft)));
+  }
+}
+
+/**
+ * Makes a change, or notes in the draft what the key has instead of what was shown.
+ * @param {Draft} draft
+ * @param {Uint8Array | null} value Null deletes the key.
+ * @param {Pair | null} shown
+ */
+async function change(draft, value, shown) {
+  const {key} = draft;
+  const version = shown?.version ?? 0;
+  try {
+    return await (value ? writeKey(key, value, version) : deleteKey(key, version));
+  } catch (error) {
+    // Only a key that is gone gets 404.
+    if (!(error instanceof Refused && (error.status === 412 || error.code === 'not_found')))
+      throw error;
+  }
+  const item = await firstKey(key);
+  const found = item && isSame(pairOf(item).key, key) ? pairOf(item) : null;
+  // An earlier attempt, whose answer was lost, may have done it.
+  if (value ? found && isSame(found.value, value) : !found)
+    return;
+  draft.conflict = found;
+  draft.problem = !found ? 'Not done: the key has been deleted meanwhile.'
+    : shown ? 'Not done: the key has changed since it was read. This is its value now:'
+      : 'Not done: the key exists already. This is its value:';
 }

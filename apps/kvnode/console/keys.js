@@ -1,9 +1,9 @@
 // Lists keys, a page at a time.
 
 import {listKeys, Refused} from './api.js';
-import {h} from './dom.js';
+import {field, h} from './dom.js';
 import {table} from './table.js';
-import {byteSize, bytesOf, escaped, number, shortened, utf8} from './text.js';
+import {beginning, byteSize, bytesOf, escaped, number, shortened, utf8} from './text.js';
 
 /** @import {Item, Page} from './types.d.ts' */
 
@@ -106,9 +106,8 @@ export class Keys {
         this.load();
       }},
       h('label', {for: 'prefix'}, 'Begins with'),
-      h('input', {id: 'prefix', type: 'search', autocomplete: 'off',
-                  spellcheck: 'false', oninput: (/** @type {Event} */ event) =>
-          this.#search(/** @type {HTMLInputElement} */ (event.target).value)}),
+      h('input', {id: 'prefix', type: 'search',
+                  ...field(this.#prefix, text => this.#search(text))}),
       h('button', {}, 'Read again')),
       this.#problem && this.#problemView(this.#problem),
       this.#isLocal && h('p.note', {}, 'This is the copy of this member, which '
@@ -154,7 +153,7 @@ export class Keys {
     return [
       h('button.text', {onclick: () => this.open(pair), 'aria-haspopup': 'dialog'},
         h('code', {}, shortened(escaped(key), 100))),
-      h('code.value', {}, shortened(escaped(value.subarray(0, 400)), 100)),
+      h('code.value', {}, shortened(escaped(beginning(value, 404)), 100)),
       byteSize(value.length),
       number(version),
     ];

@@ -53,7 +53,7 @@ function draw() {
   for (const link of document.querySelectorAll('nav a'))
     link.setAttribute('aria-current',
                       link.getAttribute('href') === `#${place()}` ? 'page' : 'false');
-  render(main, place() === 'keys' ? keys.view()
+  render(main, place() === 'keys' ? [keyDialog.unwritten(), keys.view()]
     : place() === 'log' ? log.view()
       : cluster.members.length ? overview.view(cluster, past, found)
         : !contacts.needsToken
@@ -133,8 +133,17 @@ function enter() {
 window.addEventListener('hashchange', enter);
 // Escape closes a dialog without our help.
 dialog.addEventListener('close', () => {
+  // The event comes later: by then the next one may be open.
+  if (dialog.open)
+    return;
   memberDialog.close();
   keyDialog.close();
+});
+
+// The browser asks before it leaves a page with text that was not written.
+window.addEventListener('beforeunload', event => {
+  if (keyDialog.hasChanges)
+    event.preventDefault();
 });
 
 document.addEventListener('visibilitychange', () => contacts.resume());

@@ -64,6 +64,9 @@ export class MemberDialog {
   #id = undefined;
   /** @type {Plan | null} */
   #plan = null;
+  /** What was typed, by member and field. It outlasts the dialog.
+   *  @type {Map<string, string>} */
+  #typed = new Map;
 
   /**
    * @param {() => void} changed
@@ -108,6 +111,7 @@ export class MemberDialog {
 
   /** @param {Plan} plan */
   async #carryOut(plan) {
+    const typed = `${this.#id} address`;
     plan.step = 'busy';
     this.changed();
     try {
@@ -116,6 +120,7 @@ export class MemberDialog {
       else
         await moveLeadership(this.#id ?? 0);
       plan.step = 'done';
+      this.#typed.delete(typed);
     } catch (error) {
       plan.problem = sentenceOf(error);
       plan.step = 'tried';
@@ -179,9 +184,16 @@ export class MemberDialog {
       this.changed();
     }},
     h('label', {for: 'console'}, 'If its console is elsewhere:'),
-    h('input', {id: 'console', name: 'address', placeholder: 'HOST:PORT',
-                required: true, autocomplete: 'off', spellcheck: 'false'}),
-    h('button', {}, 'Use'));
+    this.#addressField('console'), h('button', {}, 'Use'));
+  }
+
+  /** @param {string} id */
+  #addressField(id) {
+    const name = `${this.#id} ${id}`;
+    return h('input', {
+      id, name: 'address', placeholder: 'HOST:PORT', required: true,
+      autofocus: this.#id === null,
+      ...field(this.#typed.get(name) ?? '', text => this.#typed.set(name, text))});
   }
 
   /** @param {MemberView} x */
@@ -223,9 +235,7 @@ export class MemberDialog {
       submit(String(form.get('address')).trim(), form.has('learner'));
     }},
     h('label', {for: 'address'}, label),
-    h('input', {id: 'address', name: 'address', placeholder: 'HOST:PORT',
-                autofocus: this.#id === null, required: true, autocomplete: 'off', spellcheck: 'false'}),
-    more, h('button', {}, button));
+    this.#addressField('address'), more, h('button', {}, button));
   }
 
   #newMember() {

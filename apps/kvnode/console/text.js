@@ -8,7 +8,8 @@ const decoder = new TextDecoder('utf-8', {fatal: true, ignoreBOM: true});
  * @param {string} text
  */
 export function bytesOf(text) {
-  return Uint8Array.from(atob(text), x => x.charCodeAt(0));
+  const decoded = atob(text);
+  return new Uint8Array(decoded.length).map((_, i) => decoded.charCodeAt(i));
 }
 
 /** @param {string} text */
@@ -64,14 +65,34 @@ export function escaped(bytes) {
 }
 
 /**
- * Returns the text that a text field shows and returns without a change; null
- * if it would change it.
+ * Returns the first bytes, at most `limit`, without half a character at their end.
+ * @param {Uint8Array} bytes
+ * @param {number} limit
+ */
+export function beginning(bytes, limit) {
+  const continues = (/** @type {number} */ at) => (bytes[at] & 0xc0) === 0x80;
+  const end = [0, 1, 2, 3].map(x => limit - x).find(x => !continues(x));
+  return bytes.subarray(0, end ?? limit);
+}
+
+/**
+ * Decodes text; null if the bytes are binary: not UTF-8, or with control characters that
+ * text files do not have.
  * @param {Uint8Array} bytes
  */
-export function editableText(bytes) {
-  const text = bytes.length > 65536 ? null : textOf(bytes);
-  const kept = text?.replace(/[\n\t\\]/g, '');
-  return kept === undefined || kept.search(hidden) >= 0 ? null : text;
+export function plainText(bytes) {
+  const usual = utf8('\t\n\v\f\r\x1b');
+  return bytes.some(x => x < 0x20 && !usual.includes(x)) ? null : textOf(bytes);
+}
+
+/**
+ * Names the characters of a text that a field does not show, such as "U+200F".
+ * @param {string} text
+ */
+export function invisibles(text) {
+  const found = new Set(text.match(/(?![\t\n\r])[\p{Cc}\p{Cf}\u2028\u2029]/gu));
+  return [...found].map(
+    x => `U+${x.codePointAt(0)?.toString(16).toUpperCase().padStart(4, '0')}`);
 }
 
 /**

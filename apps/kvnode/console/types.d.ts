@@ -6,6 +6,8 @@ export interface Tree {
   /** Attributes; functions are handlers of events, such as `onclick`. */
   props: Record<string, unknown>;
   children: Array<Tree | string>;
+  /** Where each child stood among all, including those that were left out. */
+  places: string[];
 }
 
 /** What an element may contain. Lists may be nested; what is empty is left out. */
