@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
-import {allIsWell, findings} from '../../apps/kvnode/console/findings.js';
+import {allIsWell, findings, whyNotAsked} from '../../apps/kvnode/console/findings.js';
 import {clusterOf, consoleAddress} from '../../apps/kvnode/console/cluster.js';
 import {History} from '../../apps/kvnode/console/measures.js';
 
@@ -72,6 +72,32 @@ class Example {
   said(history = new History) {
     return this.findings(history).map(x => `${x.text} ${x.help}`);
   }
+}
+
+/**
+ * What a member says of those that it cannot connect to.
+ * @param {string} code
+ * @param {number[]} ids
+ * @returns {Explained}
+ */
+const misses = (code, ids, reason = 'Connection refused') => ({
+  code, level: 'error', advice: 'Repair the network.', members: ids,
+  text: `Missing: ${ids.map(x => `member ${x} at h${x}:9021 (${reason})`).join(', ')}.`});
+
+/** @type {Explained} */
+const elects = {code: 'no_leader', level: 'info', members: [], text: 'No leader is known.',
+                advice: 'An election usually ends within 2.0 s.'};
+
+/** No member leads, and only these have ever answered the page. @param {number[]} ids */
+function leaderless(...ids) {
+  const all = new Example;
+  for (const [id, x] of all.contacts) {
+    Object.assign(x.status, {role: 'pre_candidate', leader: null, peers: undefined});
+    x.explained = [elects];
+    if (!ids.includes(id))
+      all.contacts.delete(id);
+  }
+  return all;
 }
 
 test('the consoles of others are as far apart as their ports for members', () => {
@@ -191,12 +217,79 @@ test('a machine that pauses again and again is not mistaken for a slow disk', ()
   assert.match(all.said(history)[0], /^Member 3 is slow because of its disk/);
 });
 
+/**
+ * Returns what a page has found about a member, second by second.
+ * @param {(all: Example, second: number) => void} measure
+ */
+function foundOverTime(measure) {
+  const all = new Example;
+  const history = new History;
+  return Array.from({length: 40}, (_, second) => {
+    measure(all, second);
+    all.show(history, (39 - second) * 1000);
+    return findings(all.cluster(), history, now).map(x => `${x.member} ${x.short}`).join();
+  });
+}
+
+/** Where in a pause a request arrives, from 0 to 1. @param {number} second */
+const phase = second => (0.5 + second * 0.618) % 1;
+
+/** @type {Record<string, (all: Example, ms: number) => void>} */
+const signs = {
+  disk: (all, ms) => { all.of(3).status.stages_us.log.store = {...stage, p50: ms * 1000}; },
+  network: (all, ms) => { all.seen(3).round_trip_us = ms * 1000; },
+};
+
+test('pauses of any length are never named as a slow disk or network', () => {
+  for (const show of Object.values(signs))
+    for (const pause of [50, 95, 200, 900])
+      for (const from of [0, 20]) {
+        const found = foundOverTime((all, second) => {
+          if (second < from)
+            return;
+          all.of(3).took = 5 + pause * phase(second - from);
+          if (from === 0 || second > from + 1)
+            show(all, pause / 2);
+        });
+        assert.doesNotMatch(found.join(), /disk|network/, `${pause} ms from ${from} s`);
+        assert.equal(found.at(-1), '3 slow machine');
+      }
+});
+
+test('a slow disk or network is never named as pauses', () => {
+  const slowDisk = foundOverTime((all, second) => {
+    signs.disk(all, 30);
+    // This page is busy, which delays all answers.
+    all.contacts.forEach(x => { x.took = 5 + 50 * phase(second) + x.status.id; });
+  });
+  assert.deepEqual([...new Set(slowDisk)], ['3 slow disk']);
+  for (const delay of /** @type {Array<(second: number) => number>} */ ([
+    () => 150, x => x < 20 ? 0 : 150, x => x < 30 ? 150 : 0, x => 100 + 100 * phase(x)])) {
+    const found = foundOverTime((all, second) => {
+      signs.network(all, delay(second));
+      // Before some requests, the browser asks whether it may send the token.
+      all.of(3).took = 5 + delay(second) * (second % 5 ? 1 : 2);
+    });
+    assert.doesNotMatch(found.join(), /machine/);
+    assert.equal(found[29], '3 slow network');
+  }
+});
+
 test('a leader that others follow is not down, though this page cannot ask it', () => {
   const all = new Example;
   all.loses(1, 9000);
   assert.deepEqual(all.findings(), []);
   assert.match(allIsWell(all.cluster()),
                /^Member 1 leads 3 members\. This page cannot ask member 1/);
+});
+
+test('a leader that was late for this page has not failed to answer itself', () => {
+  const all = new Example;
+  const history = new History;
+  all.of(1).at = now - 3000;
+  all.show(history, 1000);
+  all.of(1).at = now;
+  assert.deepEqual(all.said(history), []);
 });
 
 test('a member is not behind because a new leader does not know it yet', () => {
@@ -213,6 +306,95 @@ test('without a leader it is said whether one can be elected', () => {
   assert.match(all.said()[0], /^Member 1 led and does not answer\. The others elect/);
   all.loses(2, 9000);
   assert.match(all.said()[0], /^The cluster cannot serve: 1 of 3 voters answer, and it needs 2\. Start members 1 and 2/);
+});
+
+test('a page that is opened during an outage promises no election', () => {
+  const gone = leaderless(3);
+  gone.of(3).explained.push(misses('no_majority', [1, 2]));
+  assert.match(gone.said()[0], /^The cluster cannot serve: 1 of 3 .* Start members 1 and 2/);
+  assert.match(gone.said()[1], /^Member 1 does not answer\. It cannot be reached: Conn/);
+  const hang = leaderless(3);
+  hang.of(3).explained.push({...elects, code: 'vote_missing', members: [1, 2]});
+  assert.match(hang.said()[0], /^The cluster cannot serve: .* It waits for members 1 and 2/);
+  assert.match(hang.said()[1], /^Member 1 hangs/);
+  const apart = leaderless(1, 2, 3);
+  for (const [id, x] of apart.contacts)
+    x.explained.push(misses('no_majority', [1, 2, 3].filter(y => y !== id)));
+  assert.match(apart.said()[0], /the voters cannot reach each other/);
+  const stuck = leaderless(1, 2, 3);
+  for (const id of [1, 2])
+    stuck.of(id).explained.push({...elects, code: 'disk_stuck', advice: null});
+  assert.match(stuck.said()[0], /cannot store a vote/);
+  assert.match(leaderless(3).said()[0], /this page cannot ask members 1 and 2/);
+  for (const all of [gone, hang, apart, stuck])
+    assert.doesNotMatch(all.said().join(), /elect one|usually ends|last heard/);
+  assert.match(leaderless(2, 3).said()[0], /The members elect one/);
+});
+
+test('only voters are missed, and during a change also the previous ones', () => {
+  const all = leaderless(3);
+  all.of(3).explained = [misses('unreachable', [1, 2])];
+  all.of(3).status.members[0].voter = false;
+  assert.match(all.said()[0], /1 of 2 voters .* Start member 2 again/);
+  all.of(3).status.members.forEach(
+    x => Object.assign(x, {voter: x.id === 3, outgoing_voter: true}));
+  assert.match(all.said()[0], /1 of 3 voters .* Start members 1 and 2/);
+});
+
+test('a page without a connection does not say that the members are down', () => {
+  const all = new Example;
+  [1, 2, 3].forEach(id => all.loses(id, 9000));
+  assert.match(all.said()[0], /^No member answers this page\. .* no connection/);
+});
+
+test('certificates that are not trusted are not blamed on addresses or networks', () => {
+  const reason = 'cannot be reached with TLS: the certificate is not valid (unknown ca)';
+  const all = new Example;
+  all.seen(3).last_ack_ms = 9000;
+  all.of(1).explained = [misses('unreachable', [3], reason)];
+  all.of(3).explained = [misses('no_majority', [1, 2], reason), elects];
+  for (const isAsked of [true, false]) {
+    all.of(3).isUp = isAsked;
+    assert.deepEqual(all.findings().map(x => x.text),
+                     [`Member 3 runs, but is not connected: ${reason}.`]);
+    assert.match(all.said()[0], /an authority that the others trust/);
+  }
+  const alone = leaderless(3);
+  alone.of(3).explained = all.of(3).explained;
+  assert.match(alone.said()[0], /^Member 3 cannot serve: .* It waits for members 1 and 2/);
+  assert.match(alone.said()[1], /an authority that the others trust/);
+  assert.match(whyNotAsked(true), /^Probably this browser does not trust the authority/);
+  assert.doesNotMatch(whyNotAsked(false), /authority/);
+});
+
+test('a member that nobody has heard was not heard last', () => {
+  const all = new Example;
+  const history = new History;
+  all.contacts.delete(3);
+  Object.assign(all.seen(3), {match_index: 0, round_trip_us: null, last_ack_ms: 9000});
+  assert.match(all.said()[0], /^Member 3 does not answer\. The present leader has never/);
+  all.of(1).status.members[2].voter = false;
+  for (const since of [100, 9000]) {
+    all.seen(3).last_ack_ms = since;
+    assert.match(all.said(history).join(), /^Member 3 was added, but has not joined yet/);
+    assert.match(allIsWell(all.cluster()), /^2 members are up/);
+  }
+  // Before its start it was not paused.
+  Object.assign(all.seen(3), all.peer(3));
+  assert.deepEqual(all.said(history), []);
+});
+
+test('a member that was down when the page was opened was not paused', () => {
+  const all = new Example;
+  const history = new History;
+  all.contacts.delete(3);
+  all.seen(3).last_ack_ms = 9000;
+  all.of(1).explained = [misses('unreachable', [3])];
+  all.show(history, 2000);
+  all.of(1).explained = [];
+  all.show(history, 1000);
+  all.seen(3).last_ack_ms = 50;
+  assert.match(all.said(history)[0], /ago\. It could not be reached: Connection refused/);
 });
 
 test('what members explain is said once, unless it is known already', () => {

@@ -25,8 +25,13 @@
  * @property {Peer | null} peer What the leader says about it.
  * @property {boolean} leads
  * @property {'up' | 'down' | 'unknown'} state
+ * @property {boolean} isNew Whether it was added and has never taken part.
  * @property {number | null} silence For how long nobody has heard from it, in
- *   milliseconds.
+ *   milliseconds; null if that is not known.
+ * @property {boolean} wasHeard Whether it was heard when the silence began. If not,
+ *   that is when the leader began to listen.
+ * @property {string | null} refusal Why others cannot connect to it, such as
+ *   "Connection refused".
  * @property {number | null} behind How many entries of the leader it lacks.
  * @property {number | null} roundTrip From the leader and back, in milliseconds.
  * @property {number | null} acknowledges How long it usually takes to
@@ -87,17 +92,50 @@ export function newest(contacts) {
 }
 
 /**
+ * Returns whether a member says one of these things about another one.
+ * @param {{explained: Explained[]}} x
+ * @param {string[]} codes
+ * @param {number} id
+ */
+export const says = (x, codes, id) =>
+  x.explained.some(y => codes.includes(y.code) && y.members.includes(id));
+
+/** The codes with which a member names those that it cannot connect to. */
+export const noConnection = ['unreachable', 'leader_unreachable', 'no_majority'];
+
+/**
+ * @param {number} id
+ * @param {Contact[]} current Those that answer this page.
+ */
+function refusalOf(id, current) {
+  const reason = RegExp(`member ${id} at \\S+ \\((.+?)\\)(, member \\d|\\.$)`);
+  // The leader first.
+  return [...current].sort((x, y) => Number(!x.status.peers) - Number(!y.status.peers))
+    .flatMap(x => x.explained).filter(x => noConnection.includes(x.code))
+    .map(x => x.text.match(reason)?.[1]).find(x => x) ?? null;
+}
+
+/**
+ * @param {Member} member
  * @param {Contact | undefined} contact
  * @param {Peer | null} peer
+ * @param {Contact[]} current
  * @param {number} now
- * @returns {Pick<MemberView, 'state' | 'silence'>}
+ * @returns {Pick<MemberView, 'state' | 'isNew' | 'silence' | 'wasHeard'>}
  */
-function lifeOf(contact, peer, now) {
+function lifeOf({id, voter, incarnation}, contact, peer, current, now) {
   // It may answer this page, but the cluster needs the way to the leader.
   const silence = peer ? peer.last_ack_ms : contact ? now - contact.at : null;
-  // This page may just have no way to a member that never answered it.
-  return {silence, state: silence === null ? 'unknown'
-                          : silence < silent ? 'up' : 'down'};
+  const wasHeard = peer ? peer.match_index > 0 || Boolean(peer.round_trip_us)
+                        : contact !== undefined;
+  const isNew = !voter && !incarnation && !wasHeard && !contact;
+  // This page may just have no way to a member. So it counts what the others say.
+  const isMissed = !wasHeard && current.length > 0
+    && (current.every(x => says(x, noConnection, id))
+        || current.some(x => says(x, ['vote_missing'], id)));
+  return {isNew, silence, wasHeard,
+          state: isNew || isMissed ? 'down' : silence === null ? 'unknown'
+            : silence < silent ? 'up' : 'down'};
 }
 
 /** @param {number | null | undefined} us */
@@ -128,15 +166,15 @@ export function clusterOf(contacts, now) {
     const leads = member.id === leader;
     // A new leader does not know yet what the others have: that is 0.
     const stored = leads ? end : peer?.match_index || status?.last_index;
-    const life = lifeOf(contact, peer, now);
+    const life = lifeOf(member, contact, peer, current, now);
     const isFollowed = leads && (life.silence ?? 0) > forgotten
-      && current.some(x => x.status.leader === member.id
-                           && x.status.term === known?.term);
+      && current.some(x => x.status.leader === member.id && x.status.term === known?.term
+                           && !says(x, noConnection, member.id));
     return {
       id: member.id, member, status, explained: answer?.explained ?? [],
       answersFor: answer ? now - answer.since : 0,
       isStuck: answer?.explained.some(x => x.code === 'disk_stuck') ?? false,
-      peer, leads,
+      peer, leads, refusal: refusalOf(member.id, current),
       ...life,
       // Only this page does not hear from a leader that others follow.
       state: isFollowed ? 'unknown' : life.state,
@@ -152,12 +190,17 @@ export function clusterOf(contacts, now) {
 }
 
 /**
- * Returns how many voters the cluster needs, and how many of them are up. Those
- * that are not known to be down count as up.
+ * Returns the voters, how many of them the cluster needs, and how many are up. Those
+ * that are not known to be down count as up. During a change, the previous voters need a
+ * majority, too: the result is about those that are worse off.
  * @param {Cluster} cluster
+ * @param {(x: MemberView) => boolean} [isUp]
  */
-export function quorumOf(cluster) {
-  const voters = cluster.members.filter(x => x.member.voter);
-  return {voters: voters.length, needed: Math.floor(voters.length / 2) + 1,
-          up: voters.filter(x => x.state !== 'down').length};
+export function quorumOf({members}, isUp = x => x.state !== 'down') {
+  const [next, previous] = [members.filter(x => x.member.voter),
+                            members.filter(x => x.member.outgoing_voter)]
+    .map(voters => ({voters, needed: Math.floor(voters.length / 2) + 1,
+                     up: voters.filter(isUp).length}));
+  return previous.voters.length && previous.up - previous.needed < next.up - next.needed
+    ? previous : next;
 }

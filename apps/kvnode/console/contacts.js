@@ -45,9 +45,11 @@ export class Contacts {
 
   /** Forgets that nobody has answered: nobody was asked. */
   resume() {
-    this.#homeAt = performance.now();
+    if (this.all.get(this.home ?? 0)?.isUp ?? true)
+      this.#homeAt = performance.now();
     for (const contact of this.all.values())
-      contact.at = performance.now();
+      if (contact.isUp)
+        contact.at = performance.now();
   }
 
   /** Asks all members that are not being asked already. */

@@ -1,7 +1,7 @@
 // Says in sentences what is wrong, why, and what helps. Pure functions.
 
 import {quorumOf} from './cluster.js';
-import {findingOf} from './member_findings.js';
+import {findingOf, isRefused, isRunning} from './member_findings.js';
 import {capitalized, counted, members, number} from './text.js';
 
 /** @import {Cluster, MemberView} from './cluster.js' */
@@ -38,6 +38,11 @@ function explained(all, found) {
     x.code === 'requests_wait'
     && (isKnown(id) || explained.some(y => y !== x && y.level === 'error')
         || all.members.some(y => x.members.includes(y.id) && y.explained.some(waits)));
+  // A member that is paused or cut off misses the leader. If there is none, it was said.
+  const isEcho = (/** @type {MemberView} */ {id}, /** @type {Explained} */ x) =>
+    ['no_leader', 'vote_missing'].includes(x.code)
+      ? isKnown(id) || found.some(y => y.short === 'no leader')
+      : x.code === 'no_majority' && isKnown(id) && all.leading !== null;
   const said = new Set();
   // The leader knows most.
   return [...all.members].sort((x, y) => Number(y.leads) - Number(x.leads))
@@ -45,7 +50,7 @@ function explained(all, found) {
       const {id, leads} = member;
       const topic = `${x.code} ${x.members}`;
       if (said.has(topic) || (x.members.length && x.members.every(isKnown))
-          || isEffect(member, x))
+          || isEffect(member, x) || isEcho(member, x))
         return [];
       // All others are about the member that says them.
       const isShared = x.members.length > 0 || x.code === 'change_in_progress';
@@ -73,23 +78,50 @@ function withoutLeader(all) {
   const leader = all.members.find(x => x.leads);
   if (!all.isFormed || (leader && leader.state !== 'down'))
     return null;
+  const finding = (/** @type {string} */ text, /** @type {string} */ help) =>
+    ({level: /** @type {const} */ ('bad'), member: null, short: 'no leader', text, help});
+  if (all.members.every(x => !x.status))
+    return finding('No member answers this page.',
+                   'They are down, or this computer has no connection to them.');
   const {voters, needed, up} = quorumOf(all);
-  const finding = {level: /** @type {const} */ ('bad'), member: null,
-                   short: 'no leader'};
   if (up < needed) {
-    const missing = all.members.filter(x => x.state === 'down').map(x => x.id);
-    return {...finding,
-            text: `The cluster cannot serve: ${up} of ${voters} voters answer, `
-                  + `and it needs ${needed}.`,
-            help: `Start ${members(missing)} again.`};
+    const missing = voters.filter(x => x.state === 'down');
+    const names = members(missing.map(x => x.id));
+    // Those that refuse connections may be a working majority.
+    const who = missing.some(isRefused)
+      ? capitalized(members(all.members.filter(x => x.status).map(x => x.id)))
+      : 'The cluster';
+    return finding(
+      `${who} cannot serve: ${up} of ${voters.length} voters answer, and it needs `
+      + `${needed}.`,
+      missing.some(x => isRunning(x, all)) ? `It waits for ${names}.`
+        : `Start ${names} again, or repair the network.`);
   }
-  return {...finding,
-          text: leader
-            ? `Member ${leader.id} led and does not answer. The others elect a `
-              + 'new leader.'
-            : 'There is no leader. The members elect one.',
-          help: 'This takes some seconds. Requests wait, or are answered with '
-                + '503.'};
+  if (!hasMajority(all, x => x.state !== 'down' && !x.isStuck))
+    return finding('The cluster cannot serve: too many voters cannot store a vote.',
+                   'Look at their disks.');
+  const asked = all.members.filter(x => x.status && x.member.voter);
+  if (asked.length && asked.every(x => x.explained.some(y => y.code === 'no_majority')))
+    return finding('The cluster cannot serve: the voters cannot reach each other.',
+                   'No leader can be elected until they do.');
+  if (!hasMajority(all, x => x.state === 'up'))
+    return finding(
+      `No leader is known, and this page cannot ask ${members(
+        voters.filter(x => x.state === 'unknown').map(x => x.id))}.`,
+      'An election takes some seconds. If this lasts, too few voters work.');
+  return finding(
+    leader ? `Member ${leader.id} led and does not answer. The others elect a new leader.`
+           : 'There is no leader. The members elect one.',
+    'This takes some seconds. Requests wait, or are answered with 503.');
+}
+
+/**
+ * @param {Cluster} all
+ * @param {(x: MemberView) => boolean} counts
+ */
+function hasMajority(all, counts) {
+  const {needed, up} = quorumOf(all, counts);
+  return up >= needed;
 }
 
 /**
@@ -102,8 +134,8 @@ function unstable(history, now) {
   return count < 3 ? null : {
     level: 'slow', member: null, short: 'many elections',
     text: `There were ${number(count)} elections in the last minute.`,
-    help: 'Processes or machines pause, or the network loses messages. A longer '
-          + '--election-timeout helps.',
+    help: 'Unless leaders were stopped or handed over, processes or machines pause, or '
+          + 'the network loses messages. Then a longer --election-timeout helps.',
   };
 }
 
@@ -123,16 +155,29 @@ export function findings(all, history, now) {
 }
 
 /**
+ * Says why this page may get no answer from a member that runs. Browsers do not tell it.
+ * @param {boolean} isEncrypted Whether this page came with TLS.
+ */
+export function whyNotAsked(isEncrypted) {
+  return isEncrypted
+    ? 'Probably this browser does not trust the authority of the certificates: import '
+      + 'it (ca.crt), or open the console of each member once and accept its certificate. '
+      + 'If that does not open, the console is at another address.'
+    : 'The console may be at another address, or not open to this computer.';
+}
+
+/**
  * Sums up a cluster in which nothing is wrong.
  * @param {Cluster} all
  */
 export function allIsWell(all) {
-  const unknown = all.members.filter(x => x.state === 'unknown').map(x => x.id);
-  const count = counted(all.members.length, 'member');
-  const leads = `Member ${all.leader} leads ${count}.`;
-  return unknown.length
-    ? `${leads} This page cannot ask ${members(unknown)}: choose one below to `
-      + 'correct its address.'
-    : all.members.length === 1 ? 'The only member is up.'
-      : `${capitalized(count)} are up and up to date. Member ${all.leader} leads.`;
+  const started = all.members.filter(x => !x.isNew);
+  const unknown = started.filter(x => x.state === 'unknown').map(x => x.id);
+  const count = counted(started.length, 'member');
+  if (unknown.length)
+    return `Member ${all.leader} leads ${count}. This page cannot ask ${members(unknown)}.`;
+  if (started.length === 1)
+    return all.members.length === 1 ? 'The only member is up.'
+                                    : `Member ${all.leader} is up and leads.`;
+  return `${capitalized(count)} are up and up to date. Member ${all.leader} leads.`;
 }

@@ -38,7 +38,9 @@ const keys = new Keys(draw, pair => keyDialog.open(pair));
 const keyDialog = new KeyDialog(draw, () => keys.load());
 const log = new Log(draw);
 
-const current = () => clusterOf(contacts.all, performance.now());
+// Members that refuse the token are not silent: nothing is known about them.
+const current = () =>
+  clusterOf(contacts.needsToken ? new Map : contacts.all, performance.now());
 const homeStatus = () =>
   contacts.all.get(contacts.home ?? 0)?.status ?? null;
 
@@ -87,7 +89,9 @@ function lostHome() {
     next ? ['Keys, the log and changes go on at ',
             h('a', {href: contacts.addressOf(next.id) + location.hash},
               `member ${next.id}`), '.']
-         : 'No other member answers here either. This page goes on asking.');
+         : 'No other member answers here either. This page goes on asking.',
+    location.protocol === 'https:'
+    && ' If the member runs, load the page again: the browser may refuse its certificate.');
 }
 
 // -- speaking -----------------------------------------------------------------
@@ -110,10 +114,19 @@ function speak(found) {
 
 // -- time ---------------------------------------------------------------------
 
+/** Ticks are closer than this while the page runs, in milliseconds. */
+const longestTick = 1500;
+
 function tick() {
+  // About once a second, but not in step with the pauses of a machine: this page would
+  // always ask at the same moment of them.
+  setTimeout(tick, 800 + 400 * Math.random());
   if (document.hidden)
     return;
   const now = performance.now();
+  // It was this page that paused, not the members.
+  if (now - (past.points.at(-1)?.at ?? now) > longestTick)
+    contacts.resume();
   const cluster = current();
   past.add(contacts.all, cluster, now);
   speak(findings(cluster, past, now));
@@ -149,6 +162,6 @@ window.addEventListener('beforeunload', event => {
 document.addEventListener('visibilitychange', () => contacts.resume());
 
 contacts.ask();
-setInterval(tick, 1000);
+setTimeout(tick, 1000);
 if (place() === 'keys')
   keys.load();

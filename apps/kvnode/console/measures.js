@@ -84,6 +84,9 @@ export function median(xs) {
   return sorted.length ? sorted[Math.floor((sorted.length - 1) / 2)] : null;
 }
 
+/** @param {number[]} xs */
+export const mean = xs => xs.reduce((sum, x) => sum + x, 0) / (xs.length || 1);
+
 /** @typedef {Pick<Contact, 'at' | 'status' | 'took'>} Sample */
 
 /**
@@ -91,6 +94,7 @@ export function median(xs) {
  * @typedef {object} Outage
  * @property {number} end When that was seen last, in milliseconds.
  * @property {number} silence How long it lasted, in milliseconds.
+ * @property {string | null} refusal Why others could not connect to it.
  */
 
 /**
@@ -151,9 +155,14 @@ export class History {
     // Without an answer from any member, it is 0. That is no earlier term.
     set('term', cluster.term || null);
     this.#addRequests(set, now);
-    for (const {id, behind, roundTrip, isStuck, state, silence} of cluster.members) {
-      if (cluster.leading && state === 'down')
-        this.#outages.set(id, {end: now, silence: silence ?? 0});
+    for (const member of cluster.members) {
+      const {id, behind, roundTrip, isStuck, state, silence, refusal} = member;
+      if (cluster.leading && state === 'down' && !member.isNew && !member.leads) {
+        // At its end, the connection is there before the first answer.
+        const last = this.#outages.get(id);
+        const known = last && last.end > now - History.short ? last.refusal : null;
+        this.#outages.set(id, {end: now, silence: silence ?? 0, refusal: refusal ?? known});
+      }
       // Nothing is measured until it has stored something.
       set(`disk ${id}`, isStuck ? null : this.disk(id)?.mean);
       set(`behind ${id}`, behind);
@@ -243,18 +252,47 @@ export class History {
     return within(History.long) ?? joined([store ? {...store, sum: undefined} : null]);
   }
 
+  /** @param {number} id */
+  #answerTimes(id) {
+    return (this.#samples.get(id) ?? [])
+      .filter(x => x.at > this.#now - History.long)
+      .map(x => x.took);
+  }
+
   /**
-   * Returns how long a member takes to answer this page if it is slow, in milliseconds:
-   * a quarter of its answers took longer. One that is paused again and again gives some
-   * answers at once. Null if it has hardly answered yet.
+   * Returns how long a member takes to answer this page, in milliseconds; null if it has
+   * hardly answered yet. A quarter of its answers took longer than `slow`: one that is
+   * paused again and again gives some at once. `swing` is by how much an answer usually
+   * differs from the one before.
    * @param {number} id
    */
-  answerTime(id) {
-    const all = (this.#samples.get(id) ?? [])
-      .filter(x => x.at > this.#now - History.long)
-      .map(x => x.took)
-      .sort((a, b) => a - b);
-    return all.length < 3 ? null : all[Math.floor((all.length - 1) * 3 / 4)];
+  answers(id) {
+    const all = this.#answerTimes(id);
+    if (all.length < 3)
+      return null;
+    const swing = median(all.slice(1).map((x, i) => Math.abs(x - all[i]))) ?? 0;
+    all.sort((a, b) => a - b);
+    // The slowest may have waited for the connection.
+    return {quickest: all[0], usual: mean(all.slice(0, -1)),
+            slow: all[Math.floor((all.length - 1) * 3 / 4)], swing};
+  }
+
+  /**
+   * Returns how long the last few answers of a member took, in milliseconds.
+   * @param {number} id
+   */
+  newestAnswers(id) {
+    return this.#answerTimes(id).slice(-6);
+  }
+
+  /**
+   * Returns the longest round trip from the leader to a member in the time of `answers`,
+   * in milliseconds.
+   * @param {number} id
+   */
+  distance(id) {
+    return Math.max(0, ...this.points.filter(x => x.at > this.#now - History.long)
+      .map(x => x.values.get(`round trip ${id}`) ?? 0));
   }
 
   /**
@@ -267,8 +305,9 @@ export class History {
     const ago = this.#now - (found?.end ?? 0);
     if (!found || ago > 60_000)
       return null;
-    const {end, silence} = found;
-    return {ago, silence, hasRestarted: (this.#restarts.get(id) ?? 0) > end - silence};
+    const {end, silence, refusal} = found;
+    return {ago, silence, refusal,
+            hasRestarted: (this.#restarts.get(id) ?? 0) > end - silence};
   }
 
   /**

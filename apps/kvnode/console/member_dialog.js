@@ -2,7 +2,8 @@
 // first: the dialog shows what would come out of it.
 
 import {changeMembers, moveLeadership, Refused} from './api.js';
-import {h} from './dom.js';
+import {field, h} from './dom.js';
+import {whyNotAsked} from './findings.js';
 import {explanation, roleOf} from './overview.js';
 import {counted, listed, members, number} from './text.js';
 
@@ -171,7 +172,8 @@ export class MemberDialog {
           + `${counted(status.http.requests, 'request')} since its start`),
       ],
       !status && address && h('div', {}, h('dt', {}, 'Status'),
-        h('dd', {}, 'It does not answer this page at the address above.',
+        h('dd', {}, 'It does not answer this page at the address above. ',
+          x.state !== 'down' && whyNotAsked(address.startsWith('https:')),
           this.#addressForm(x.id))));
   }
 

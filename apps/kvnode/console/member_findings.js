@@ -1,7 +1,7 @@
 // Says what is wrong with one member, why, and what helps. Pure functions.
 
-import {quorumOf} from './cluster.js';
-import {History, median} from './measures.js';
+import {quorumOf, says} from './cluster.js';
+import {History, mean, median} from './measures.js';
 import {counted, duration} from './text.js';
 
 /** @import {Cluster, MemberView} from './cluster.js' */
@@ -57,6 +57,8 @@ function slowness(x, all, measure, least) {
 const compared = time =>
   time === null ? '' : `; the others need ${duration(time)}`;
 
+// -- members that do not answer -----------------------------------------------
+
 /** What the loss of a member means for the others. @param {Cluster} all */
 function spare(all) {
   const {needed, up} = quorumOf(all);
@@ -67,63 +69,167 @@ function spare(all) {
     : ' The others serve all requests.';
 }
 
+/** Whether a process answers at its address, but no connection comes of it.
+ *  @param {MemberView} x */
+export const isRefused = x => /\bTLS\b|certificate|^refused: /.test(x.refusal ?? '');
+
+/** @param {MemberView} x @param {Cluster} all */
+const isConnected = (x, all) =>
+  all.members.some(y => says(y, ['member_silent', 'vote_missing'], x.id));
+
+/**
+ * Returns whether a member that is down has a process, so that starting it does not help.
+ * @param {MemberView} x
+ * @param {Cluster} all
+ */
+export const isRunning = (x, all) => isRefused(x) || isConnected(x, all);
+
+/** @type {Rule} */
+function refused(x, all) {
+  if (x.state !== 'down' || !isRefused(x))
+    return null;
+  return about(x, 'bad', 'no connection', `runs, but is not connected: ${x.refusal}.`,
+    (/\bTLS\b|certificate/.test(x.refusal ?? '')
+      ? 'All members need valid certificates of an authority that the others trust '
+        + '(--tls-ca), the same --tls-peers, and right clocks.'
+      : 'Look at its log, its arguments and its data directory.') + spare(all));
+}
+
+/** @type {Rule} */
+function notStarted(x) {
+  if (!x.isNew)
+    return null;
+  return about(x, 'note', 'has not joined yet',
+    `was added, but has not joined yet${x.refusal ? ` (${x.refusal})` : ''}.`,
+    `Start it with --id ${x.id} --join. If it runs, check that the others can reach it `
+    + `at ${x.member.address}.`);
+}
+
+/** "for 9 s"; empty if that is not known. @param {MemberView} x */
+const forHowLong = ({silence, wasHeard}) =>
+  silence === null ? '' : ` for ${wasHeard ? '' : 'at least '}${duration(silence)}`;
+
 /** @type {Rule} */
 function cutOff(x, all) {
   // After a pause it answers this page before the leader has noticed.
   if (x.state !== 'down' || x.answersFor < 2500)
     return null;
   return about(x, 'bad', 'cut off from the leader',
-    `runs, but the leader has not heard from it for ${duration(x.silence ?? 0)}.`,
-    'The network between them is interrupted, or it does not let the ports for '
-    + `peers through.${spare(all)}`);
-}
-
-/**
- * Returns why another member cannot connect to this one, such as "Connection refused".
- * @param {MemberView} x
- * @param {Cluster} all
- */
-function refusalOf(x, all) {
-  const reason = RegExp(`member ${x.id} at \\S+ \\(([^)]+)\\)`);
-  return all.members.flatMap(y => y.explained)
-    .map(y => y.text.match(reason)?.[1]).find(y => y);
+    `runs, but the leader has not heard from it${forHowLong(x)}${
+      x.refusal ? `, and cannot reach it at ${x.member.address}: ${x.refusal}` : ''}.`,
+    'The network between them is interrupted or does not let the ports for peers '
+    + `through, or the member listens elsewhere.${spare(all)}`);
 }
 
 /** @type {Rule} */
 function down(x, all) {
   if (x.state !== 'down')
     return null;
-  const silence = duration(x.silence ?? 0);
-  const isConnected = all.members.some(y => y.explained.some(
-    z => z.code === 'member_silent' && z.members.includes(x.id)));
-  if (isConnected)
-    return about(x, 'bad', `no answer for ${silence}`,
-      `hangs: it is connected, but has not answered for ${silence}.`,
+  const short = `no answer${forHowLong(x)}`;
+  if (isConnected(x, all))
+    return about(x, 'bad', short,
+      `hangs: it is connected, but has not answered${forHowLong(x)}.`,
       'Its process or its machine is paused or overloaded, or the network to it loses '
       + `everything.${spare(all)}`);
-  const refusal = refusalOf(x, all);
-  return about(x, 'bad', `no answer for ${silence}`,
-    `does not answer. It was last heard ${silence} ago${
-      refusal ? `, and cannot be reached: ${refusal}` : ''}.`,
+  const heard = x.silence === null ? ''
+    : x.wasHeard ? ` It was last heard ${duration(x.silence)} ago.`
+      : ' The present leader has never heard from it.';
+  return about(x, 'bad', short,
+    `does not answer.${heard}${x.refusal ? ` It cannot be reached: ${x.refusal}.` : ''}`,
     'Start it again with the same arguments, or look at its log and its '
     + `network.${spare(all)}`);
+}
+
+// -- slow members -------------------------------------------------------------
+
+// The pauses of a machine are part of all times that are measured, also of those of its
+// disk and its network. The answers to this page tell them apart. These need no disk, and
+// a long way delays them all alike, while pauses delay each one by a different time.
+
+/** @param {MemberView} x @param {string} [sign] */
+const paused = (x, sign = 'it runs only now and then') =>
+  about(x, 'slow', 'slow machine', `is slow because of its machine: ${sign}.`,
+        'Its processor is probably busy or limited, or its process is paused again and '
+        + 'again. Look at what else runs there, and at its CPU quota.');
+
+/** Answers differ by less than this without a reason, in milliseconds. */
+const noise = 10;
+
+/**
+ * Returns by how much the answers of a member are later than those of all others, in
+ * milliseconds.
+ * @param {MemberView} x
+ * @param {Cluster} all
+ * @param {(id: number) => number | undefined} measure
+ */
+const lateness = (x, all, measure) => (measure(x.id) ?? 0)
+  - Math.max(0, ...all.members.filter(y => y !== x).map(y => measure(y.id) ?? 0));
+
+/**
+ * Returns whether the answers of a member show pauses that explain a time: they are
+ * late, each by another time, and some come almost at once.
+ * @param {MemberView} x
+ * @param {Cluster} all
+ * @param {History} history
+ * @param {number} time In milliseconds.
+ */
+function pauses(x, all, history, time) {
+  const late = lateness(x, all, id => history.answers(id)?.usual);
+  return late >= Math.max(noise, time / 5)
+    && (history.answers(x.id)?.swing ?? 0) >= Math.max(noise / 2, time / 10)
+    && lateness(x, all, id => history.answers(id)?.quickest) < late / 2;
+}
+
+/**
+ * Returns whether the newest answers of a member look like pauses that explain a time.
+ * They may have just begun, or this page has just been opened.
+ * @param {MemberView} x
+ * @param {Cluster} all
+ * @param {History} history
+ * @param {number} time In milliseconds.
+ */
+function mayPause(x, all, history, time) {
+  const own = history.newestAnswers(x.id);
+  // With a token, some answers take two round trips. Few answers may be alike by chance.
+  const typical = own.length < 6 ? Math.max(...own) : mean(own);
+  const isSteady = own.length >= 3 && typical < 2 * Math.min(...own);
+  return !isSteady && lateness(x, all, id => mean(history.newestAnswers(id)))
+                      >= Math.max(noise, time / 8);
+}
+
+/**
+ * Returns the finding of a rule, unless pauses may be why a member is slow.
+ * @param {Finding} finding
+ * @param {number} time What the rule has measured, in milliseconds.
+ * @param {MemberView} x
+ * @param {Cluster} all
+ * @param {History} history
+ */
+function unlessPaused(finding, time, x, all, history) {
+  if (pauses(x, all, history, time))
+    return paused(x);
+  // The leader measures all but the disk, so its own pauses count as well.
+  if (finding.cause !== 'disk'
+      && all.members.some(y => y.leads && pauses(y, all, history, time)))
+    return null;
+  if (mayPause(x, all, history, time))
+    return about(x, 'slow', 'slow', 'is slow.',
+                 'This page needs some more seconds to tell why.');
+  return finding;
 }
 
 /** @type {Rule} */
 function slowAnswers(x, all, history) {
   const others = all.members.filter(y => y.id !== x.id);
-  const own = history.answerTime(x.id) ?? 0;
+  const own = history.answers(x.id)?.slow ?? 0;
   // The slowest of them: the page reaches the member that serves it faster than others.
-  const usual = Math.max(...others.map(y => history.answerTime(y.id) ?? 0));
+  const usual = Math.max(...others.map(y => history.answers(y.id)?.slow ?? 0));
   // From far away, every answer takes long.
-  const distance = x.roundTrip ?? Math.max(...others.map(y => y.roundTrip ?? 0));
-  if (own < 100 || usual <= 0 || own < 4 * Math.max(usual, distance))
-    return null;
-  return about(x, 'slow', 'slow machine',
-    `is slow because of its machine: it answers this page after ${duration(own)}${
-      compared(usual)}.`,
-    'Its processor is probably busy, or its process is paused again and again. Look at '
-    + 'what else runs there.');
+  const distance = Math.max(...(x.leads ? others : [x]).map(y => history.distance(y.id)));
+  if (own >= 100 && usual > 0 && own >= 4 * Math.max(usual, distance))
+    return paused(x, `it answers this page after ${duration(own)}${compared(usual)}`);
+  // Pauses of this length matter even if nothing else shows them.
+  return usual > 0 && pauses(x, all, history, Math.max(200, distance)) ? paused(x) : null;
 }
 
 /** @type {Rule} */
@@ -138,7 +244,7 @@ function slowDisk(x, all, history) {
   const wasPaused = (history.outage(x.id)?.ago ?? Infinity) < History.long;
   if (!slow || wasPaused)
     return null;
-  return about(x, 'slow', 'slow disk',
+  const finding = about(x, 'slow', 'slow disk',
     `is slow because of its disk: storing a write takes ${duration(slow.own)}`
     + `${compared(slow.others)}.`,
     'Look for other programs that use this disk, or move the data directory to '
@@ -146,18 +252,25 @@ function slowDisk(x, all, history) {
     + (x.leads ? 'It leads, so writes wait for it: let another member lead.'
                : 'Requests at this member wait for it, those at others do not.'),
     'disk');
+  return unlessPaused(finding, slow.own, x, all, history);
 }
 
 /** @type {Rule} */
-function slowNetwork(x, all) {
+function slowNetwork(x, all, history) {
   const slow = slowness(x, all, y => y.roundTrip, 20);
   if (!slow)
     return null;
-  return about(x, 'slow', 'slow network',
+  if (!x.status)
+    return about(x, 'slow', 'slow answers',
+      `takes ${duration(slow.own)} to answer the leader${compared(slow.others)}.`,
+      'It is far away, its network is slow, or its machine runs only now and then. This '
+      + 'page cannot ask it: open its own console.', 'network');
+  const finding = about(x, 'slow', 'slow network',
     'is slow because of its network: from the leader and back takes '
     + `${duration(slow.own)}${compared(slow.others)}.`,
     'It may just be far away. If not, look at the network of its machine.',
     'network');
+  return unlessPaused(finding, slow.own, x, all, history);
 }
 
 /** @type {Rule} */
@@ -166,12 +279,15 @@ function slowProcess(x, all, history) {
   // Without writes, the time is that of the last ones.
   if (!slow || x.isStuck || !history.points.at(-1)?.values.get('write rate'))
     return null;
-  return about(x, 'slow', 'slow writes',
+  const finding = about(x, 'slow', 'slow writes',
     `takes ${duration(slow.own)} to acknowledge a write${compared(slow.others)}.`,
     x.status ? 'Its network is fast, so its disk or its processor is busy.'
              : 'Its network is fast. This page cannot ask it about its disk: open '
                + 'its own console.');
+  return unlessPaused(finding, slow.own, x, all, history);
 }
+
+// -- the log and the past -----------------------------------------------------
 
 /** @type {Rule} */
 function behind(x, _all, history) {
@@ -193,19 +309,20 @@ function wasSilent(x, _all, history) {
   const outage = history.outage(x.id);
   if (!outage || x.explained.some(y => y.level === 'error'))
     return null;
-  const {ago, silence, hasRestarted} = outage;
+  const {ago, silence, refusal, hasRestarted} = outage;
   return hasRestarted
     ? about(x, 'note', 'has started again', `started again ${
       duration(ago)} ago, after ${duration(silence)} without an answer.`, '')
     : about(x, 'slow', `was silent for ${duration(silence)}`,
       `did not answer the leader for ${duration(silence)}, until ${duration(ago)} ago.`,
-      'Its process or its machine was paused or overloaded, or the network between them '
-      + 'was interrupted.');
+      refusal ? `It could not be reached: ${refusal}.`
+        : 'Its process or its machine was paused or overloaded, or the network between '
+          + 'them was interrupted.');
 }
 
 /** The first one that applies explains the others. */
-const rules = [cutOff, down, slowAnswers, slowDisk, slowNetwork, slowProcess, behind,
-               wasSilent];
+const rules = [refused, notStarted, cutOff, down, slowAnswers, slowDisk, slowNetwork,
+               slowProcess, behind, wasSilent];
 
 /**
  * Returns what is wrong with a member; null if nothing is.

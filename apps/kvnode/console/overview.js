@@ -2,7 +2,7 @@
 
 import {chartView, shownTime} from './chart.js';
 import {h} from './dom.js';
-import {allIsWell} from './findings.js';
+import {allIsWell, whyNotAsked} from './findings.js';
 import {table} from './table.js';
 import {counted, duration, number} from './text.js';
 
@@ -39,6 +39,9 @@ export function summary(found, cluster) {
   if (!first || first.level === 'note')
     return h('section.summary.good', {'aria-label': 'Summary'},
              h('p.first', {}, sign('good'), h('span', {}, allIsWell(cluster))),
+             cluster.members.some(x => x.state === 'unknown')
+             && h('p', {}, whyNotAsked(location.protocol === 'https:'),
+                  ' Choose a member below to see or correct that address.'),
              found.map(x => h('p', {}, x.text, ' ', x.help)));
   return h(`section.summary.${first.level}`, {'aria-label': 'Summary'},
     explanation(first),
@@ -55,7 +58,7 @@ function stateOf(x, finding) {
     return [sign(finding.level), ' ', finding.short];
   if (x.state === 'unknown')
     return [sign('note'), ' cannot be asked from here'];
-  return [sign('good'), x.leads ? ' up' : ' up to date'];
+  return [sign('good'), x.leads || x.behind === null ? ' up' : ' up to date'];
 }
 
 /** @param {MemberView} x */

@@ -22,6 +22,8 @@ export interface Member {
   id: number;
   address: string;
   voter: boolean;
+  /** Absent until the member has started. */
+  incarnation?: string;
   promote?: boolean;
   leave?: boolean;
   outgoing_voter?: boolean;
