@@ -174,6 +174,30 @@ TEST_CASE("a certificate is renewed in time, and connections are encrypted") {
   CHECK(codes_of(x) == "not_encrypted 3");
 }
 
+TEST_CASE("certificates are not blamed on the network") {
+  for (auto x : {healthy(), leading(), electing()}) {
+    lose(x, 2), lose(x, 3);
+    auto advises = [&](std::string_view word) {
+      return explain(x).at(0).advice.find(word) != std::string::npos;
+    };
+    CHECK(!advises("authority"));
+    for (auto& link : x.symptoms.connections) {
+      CHECK(advises("network"));
+      link.problem = "cannot be reached with TLS: it has refused us";
+      CHECK(advises("authority"));
+    }
+    CHECK(!advises("network"));
+  }
+}
+
+TEST_CASE("no election is promised without a majority") {
+  auto x = electing(role_name::follower);
+  lose(x, 2);
+  CHECK(explain(x).back().advice.starts_with("An election usually ends"));
+  lose(x, 3);
+  CHECK(explain(x).back().advice.empty());
+}
+
 TEST_CASE("there is no leader because too few voters can be reached") {
   check({
     {electing(), [](status& x) { lose(x, 2), lose(x, 3); },

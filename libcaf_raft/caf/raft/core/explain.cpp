@@ -99,6 +99,21 @@ std::string with_problems(const status& x, const ids& xs) {
   return fmt::format("{}", fmt::join(result, ", "));
 }
 
+/// Returns what helps against lost connections: `usual`, unless TLS refuses
+/// some of them.
+std::string help_with(const status& x, const ids& xs, std::string usual) {
+  auto is_refused = [&](server_id id) {
+    return connection_to(x, id)->problem.find("with TLS") != std::string::npos;
+  };
+  if (std::none_of(xs.begin(), xs.end(), is_refused))
+    return usual;
+  std::string result = "All members need valid certificates of an authority "
+                       "that the others trust, the same TLS mode, and right "
+                       "clocks.";
+  return std::all_of(xs.begin(), xs.end(), is_refused) ? result
+                                                       : result + " " + usual;
+}
+
 // -- a process that is not a member -------------------------------------------
 
 void remote(const status& x, findings& to) {
@@ -178,23 +193,26 @@ void connections(const status& x, findings& to) {
                   fmt::format("No leader can be elected here: too many voters "
                               "are unreachable. Missing: {}.",
                               with_problems(x, away)),
-                  "Start these members with their directories, or repair the "
-                  "network between them and this one.",
+                  help_with(x, away,
+                            "Start these members with their directories, or "
+                            "repair the network between them and this one."),
                   away});
   } else if (x.leader && contains(away, x.leader)) {
     to.push_back({"leader_unreachable", error,
                   fmt::format("Requests at this member wait, since it cannot "
                               "reach the leader. Missing: {}.",
                               with_problems(x, away)),
-                  "Send requests to another member, and repair the network "
-                  "between this one and the leader.",
+                  help_with(x, away,
+                            "Send requests to another member, and repair the "
+                            "network between this one and the leader."),
                   away});
   } else {
     to.push_back(
       {"unreachable", warning,
        fmt::format("This member cannot reach {}.", with_problems(x, away)),
-       "Start what is down, and repair the network. To replace a "
-       "member that is lost for good, change the members.",
+       help_with(x, away,
+                 "Start what is down, and repair the network. To replace a "
+                 "member that is lost for good, change the members."),
        away});
   }
 }
@@ -247,13 +265,14 @@ void no_leader(const status& x, findings& to) {
                 ? "waits for one, since it has no vote"
               : asks ? "asks the others for their votes"
                      : "asks for votes unless it hears from one";
+  auto advice = fmt::format("An election usually ends within {}. If it does "
+                            "not, look at the other findings, also at the "
+                            "other members.",
+                            text_of(2 * x.symptoms.election_timeout));
   to.push_back({"no_leader", info,
                 fmt::format("No leader is known in term {}. This member {}.",
                             x.term.value, does),
-                fmt::format("An election usually ends within {}. If it does "
-                            "not, look at the other findings, also at the "
-                            "other members.",
-                            text_of(2 * x.symptoms.election_timeout))});
+                may_have_majority(x) ? advice : ""});
 }
 
 struct refusal_text {
