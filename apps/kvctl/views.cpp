@@ -80,14 +80,20 @@ void add_findings(const member_status& x,
   }
 }
 
+std::string last_answer(const json& peer) {
+  // Until the first answer, the time counts from when the leader began to ask.
+  auto has_answered = peer.at("match_index") != 0
+                      || !peer.value("round_trip_us", json{}).is_null();
+  return has_answered ? cell(peer.at("last_ack_ms")) + " ms ago" : "none yet";
+}
+
 /// How far the other members are, as the leader knows; empty without others.
 std::string peers_table(const json& leader) {
   std::vector<std::vector<std::string>> rows{
     {"PEER", "STORED", "STATE", "LAST ANSWER"}};
   for (auto& x : leader.at("peers"))
     rows.push_back({cell(x.at("id")), cell(x.at("match_index")),
-                    cell(x.at("state")),
-                    cell(x.at("last_ack_ms")) + " ms ago"});
+                    cell(x.at("state")), last_answer(x)});
   return rows.size() == 1 ? "" : "\n" + table(rows);
 }
 

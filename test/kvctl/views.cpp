@@ -123,3 +123,11 @@ TEST_CASE("the status has a row for each endpoint, and the leader's peers") {
        "PEER  STORED  STATE      LAST ANSWER\n"
        "2     7       replicate  12 ms ago\n");
 }
+
+TEST_CASE("a peer that has never answered has no last answer") {
+  auto x = leader;
+  x.status["peers"][0]["match_index"] = 0;
+  CHECK(status_text({x}).ends_with(" none yet\n"));
+  x.status["peers"][0]["round_trip_us"] = 200;
+  CHECK(status_text({x}).ends_with(" 12 ms ago\n"));
+}
