@@ -2,7 +2,8 @@
 // first: the dialog shows what would come out of it.
 
 import {changeMembers, moveLeadership, Refused} from './api.js';
-import {h} from './dom.js';
+import {field, h} from './dom.js';
+import {whyNotAsked} from './findings.js';
 import {explanation, roleOf} from './overview.js';
 import {counted, listed, members, number} from './text.js';
 
@@ -64,6 +65,9 @@ export class MemberDialog {
   #id = undefined;
   /** @type {Plan | null} */
   #plan = null;
+  /** What was typed, by member and field. It outlasts the dialog.
+   *  @type {Map<string, string>} */
+  #typed = new Map;
 
   /**
    * @param {() => void} changed
@@ -108,6 +112,7 @@ export class MemberDialog {
 
   /** @param {Plan} plan */
   async #carryOut(plan) {
+    const typed = `${this.#id} address`;
     plan.step = 'busy';
     this.changed();
     try {
@@ -116,6 +121,7 @@ export class MemberDialog {
       else
         await moveLeadership(this.#id ?? 0);
       plan.step = 'done';
+      this.#typed.delete(typed);
     } catch (error) {
       plan.problem = sentenceOf(error);
       plan.step = 'tried';
@@ -166,7 +172,8 @@ export class MemberDialog {
           + `${counted(status.http.requests, 'request')} since its start`),
       ],
       !status && address && h('div', {}, h('dt', {}, 'Status'),
-        h('dd', {}, 'It does not answer this page at the address above.',
+        h('dd', {}, 'It does not answer this page at the address above. ',
+          x.state !== 'down' && whyNotAsked(address.startsWith('https:')),
           this.#addressForm(x.id))));
   }
 
@@ -179,9 +186,16 @@ export class MemberDialog {
       this.changed();
     }},
     h('label', {for: 'console'}, 'If its console is elsewhere:'),
-    h('input', {id: 'console', name: 'address', placeholder: 'HOST:PORT',
-                required: true, autocomplete: 'off', spellcheck: 'false'}),
-    h('button', {}, 'Use'));
+    this.#addressField('console'), h('button', {}, 'Use'));
+  }
+
+  /** @param {string} id */
+  #addressField(id) {
+    const name = `${this.#id} ${id}`;
+    return h('input', {
+      id, name: 'address', placeholder: 'HOST:PORT', required: true,
+      autofocus: this.#id === null,
+      ...field(this.#typed.get(name) ?? '', text => this.#typed.set(name, text))});
   }
 
   /** @param {MemberView} x */
@@ -223,9 +237,7 @@ export class MemberDialog {
       submit(String(form.get('address')).trim(), form.has('learner'));
     }},
     h('label', {for: 'address'}, label),
-    h('input', {id: 'address', name: 'address', placeholder: 'HOST:PORT',
-                autofocus: this.#id === null, required: true, autocomplete: 'off', spellcheck: 'false'}),
-    more, h('button', {}, button));
+    this.#addressField('address'), more, h('button', {}, button));
   }
 
   #newMember() {
