@@ -22,6 +22,13 @@ namespace http = boost::beast::http;
 
 using beast_parser = http::request_parser<http::string_body>;
 
+/// What each chunk needs besides its content: a size of up to 16 digits, and
+/// two line ends.
+constexpr size_t chunk_overhead = 20;
+
+/// About how much memory a header line takes besides its text.
+constexpr size_t line_overhead = 100;
+
 std::string_view view(boost::beast::string_view x) {
   return {x.data(), x.size()};
 }
@@ -56,6 +63,27 @@ bool is_health_check(const http::request<http::string_body>& x) {
              || method == http::verb::options);
 }
 
+/// Whether the line with the size of a chunk has a control character, or ends
+/// within quotes. Beast accepts both, but a proxy may see the end of the line
+/// elsewhere, and then takes a part of the body for another request.
+/// @param text Begins with that line or with the end of the previous chunk.
+bool has_invalid_chunk_line(std::string_view text) {
+  if (text.starts_with("\r\n"))
+    text.remove_prefix(2);
+  auto is_quoted = false;
+  auto is_escaped = false;
+  for (auto c : text) {
+    if (c == '\r')
+      return is_quoted;
+    if ((static_cast<uint8_t>(c) < ' ' && c != '\t') || c == '\x7f')
+      return true;
+    if (c == '"' && !is_escaped)
+      is_quoted = !is_quoted;
+    is_escaped = c == '\\' && !is_escaped;
+  }
+  return false;
+}
+
 } // namespace
 
 /// The header fields that kvnode uses. They are read before the body, since
@@ -64,16 +92,19 @@ class header_fields {
 public:
   explicit header_fields(const http::request<http::string_body>& from)
     : keep_alive(from.keep_alive()) {
-    for (auto& x : from)
+    for (auto& x : from) {
+      ++num_lines;
       if (x.name() == http::field::unknown)
         take(x.name_string(), view(x.value()));
       else
         take(x.name(), view(x.value()));
+    }
     // HTTP/1.0 has no chunks, so the framing cannot be trusted (RFC 9112, 6.1).
     if (from.version() == 10 && transfer_encoding)
       keep_alive = false;
   }
 
+  size_t num_lines = 0;
   std::optional<std::string_view> host;
   size_t num_hosts = 0;
   std::optional<std::string_view> if_match;
@@ -142,9 +173,14 @@ private:
 
   /// Joins a list that is spread over several header lines (RFC 9110, 5.3).
   void add(std::optional<std::string_view>& to, std::string_view value) {
-    if (to)
-      value = joined_.emplace_front(fmt::format("{}, {}", *to, value));
-    to = value;
+    if (!to) {
+      to = value;
+      return;
+    }
+    auto list = std::find_if(joined_.begin(), joined_.end(),
+                             [&](auto& x) { return x.data() == to->data(); });
+    auto& text = list != joined_.end() ? *list : joined_.emplace_front(*to);
+    to = text.append(", ").append(value);
   }
 
   std::forward_list<std::string> joined_;
@@ -155,6 +191,12 @@ struct http_parser::impl {
   std::optional<beast_parser> reader;
   std::optional<header_fields> header;
   http_answer refusal;
+  // Beast limits only what it gets in one call, and forgets what it has
+  // consumed. These count all parts of the present request.
+  size_t header_size = 0;
+  size_t header_lines = 0;
+  /// Chunk extensions and the trailer.
+  size_t extras_size = 0;
 
   explicit impl(limits x) : bounds(x) {
     restart();
@@ -162,6 +204,9 @@ struct http_parser::impl {
 
   void restart() {
     header.reset();
+    header_size = 0;
+    header_lines = 0;
+    extras_size = 0;
     reader.emplace();
     reader->header_limit(static_cast<uint32_t>(bounds.max_header));
     reader->body_limit(bounds.max_body);
@@ -192,6 +237,7 @@ struct http_parser::impl {
   /// @returns The error answer if the request is invalid.
   std::optional<http_answer> check_header() {
     auto& x = header.emplace(message());
+    header_lines = x.num_lines;
     // RFC 9112, 3.2
     if (x.num_hosts > 1)
       return bad_request("more than one Host header");
@@ -216,28 +262,95 @@ struct http_parser::impl {
     return std::nullopt;
   }
 
-  state_t put(std::string_view from, size_t& consumed) {
-    while (!reader->is_done() && consumed < from.size()) {
-      // Parse the header alone first, since Beast adds a trailer to it.
-      reader->eager(header.has_value());
-      boost::beast::error_code ec;
-      auto rest = from.substr(consumed);
-      consumed
-        += reader->put(boost::asio::const_buffer{rest.data(), rest.size()}, ec);
-      if (ec && ec != http::error::need_more)
-        return fail(ec);
-      if (reader->is_header_done() && !header)
-        if (auto error = check_header())
-          return fail(std::move(*error));
-      if (ec)
-        break;
+  /// Gives Beast some input, and removes what it has consumed.
+  /// @param most How much it may look at.
+  boost::beast::error_code put(std::string_view& from, size_t most) {
+    boost::beast::error_code result;
+    boost::asio::const_buffer input{from.data(), std::min(from.size(), most)};
+    from.remove_prefix(reader->put(input, result));
+    return result;
+  }
+
+  /// Parses the header alone, since Beast adds a trailer to it.
+  state_t put_header(std::string_view& from) {
+    auto room = bounds.max_header - header_size;
+    auto text = from.substr(0, room);
+    auto before = from.size();
+    auto error = put(from, room);
+    auto consumed = text.substr(0, before - from.size());
+    header_size += consumed.size();
+    if (!error) {
+      auto answer = check_header();
+      return answer ? fail(std::move(*answer)) : state_t::incomplete;
     }
-    if (reader->is_done())
-      return state_t::complete;
-    // Limit the extensions of a chunk.
-    if (from.size() - consumed > 2 * bounds.max_header)
+    if (error != http::error::need_more && error != http::error::header_limit)
+      return fail(error);
+    if (error == http::error::need_more && text.size() < room) {
+      header_lines += static_cast<size_t>(std::ranges::count(consumed, '\n'));
+      return state_t::incomplete;
+    }
+    auto is_in_target = message().target().empty()
+                        && text.find('\n') == text.npos
+                        && text.find(' ') != text.npos;
+    if (!is_in_target)
       return fail(http::error::header_limit);
+    return fail(error_answer(414, "uri_too_long",
+                             fmt::format("the first line is longer than {} "
+                                         "bytes",
+                                         bounds.max_header)));
+  }
+
+  /// Parses a body in chunks. With each call, Beast takes either content or
+  /// what stands between two contents.
+  state_t put_chunks(std::string_view& from) {
+    while (!reader->is_done() && !from.empty()) {
+      auto room = bounds.max_header - extras_size + chunk_overhead;
+      auto text = from.substr(0, room);
+      auto before = from.size();
+      auto body_size = message().body().size();
+      auto error = put(from, room);
+      if (error && error != http::error::need_more)
+        return fail(error);
+      if (message().body().size() > body_size)
+        continue;
+      if (has_invalid_chunk_line(text))
+        return fail(http::error::bad_chunk_extension);
+      if (error && text.size() < room)
+        break;
+      if (error)
+        return fail(bad_request(fmt::format(
+          "the chunk extensions and the trailer are larger than {} bytes",
+          bounds.max_header)));
+      auto consumed = before - from.size();
+      extras_size += consumed - std::min(consumed, chunk_overhead);
+    }
     return state_t::incomplete;
+  }
+
+  state_t put_body(std::string_view& from) {
+    if (reader->chunked())
+      return put_chunks(from);
+    auto error = put(from, from.size());
+    return error ? fail(error) : state_t::incomplete;
+  }
+
+  /// Removes what it has consumed from the input.
+  state_t feed(std::string_view& from) {
+    if (!reader->got_some()) {
+      // Ignore empty lines before a request (RFC 9112, 2.2).
+      for (; from.starts_with("\r\n"); from.remove_prefix(2))
+        header_size += 2;
+      if (header_size >= bounds.max_header)
+        return fail(http::error::header_limit);
+      if (from.empty() || from == "\r")
+        return state_t::incomplete;
+    }
+    auto result = header ? state_t::incomplete : put_header(from);
+    if (result != state_t::broken && header && !reader->is_done()
+        && !from.empty())
+      result = put_body(from);
+    return result != state_t::broken && reader->is_done() ? state_t::complete
+                                                          : result;
   }
 };
 
@@ -251,17 +364,9 @@ http_parser::~http_parser() {
 }
 
 http_parser::progress http_parser::feed(std::string_view arrived) {
-  size_t skipped = 0;
-  // Ignore empty lines before a request (RFC 9112, 2.2).
-  if (!impl_->reader->got_some())
-    while (arrived.substr(skipped).starts_with("\r\n"))
-      skipped += 2;
-  auto rest = arrived.substr(skipped);
-  if (rest.empty() || (rest == "\r" && !impl_->reader->got_some()))
-    return {state_t::incomplete, skipped};
-  size_t consumed = 0;
-  auto state = impl_->put(rest, consumed);
-  return {state, skipped + consumed};
+  auto rest = arrived;
+  auto state = impl_->feed(rest);
+  return {state, arrived.size() - rest.size()};
 }
 
 http_request http_parser::request() const {
@@ -306,6 +411,10 @@ bool http_parser::awaits_continue() const {
 
 bool http_parser::has_header() const {
   return impl_->header && !impl_->reader->is_done();
+}
+
+size_t http_parser::header_bytes() const {
+  return impl_->header_size + impl_->header_lines * line_overhead;
 }
 
 size_t http_parser::body_bytes() const {

@@ -10,8 +10,9 @@ namespace kvnode {
 class http_parser {
 public:
   struct limits {
-    /// Approximate limit of the request line and the header together, in bytes:
-    /// enough for two keys, percent-encoded.
+    /// Limit of the request line and the header together, in bytes: enough for
+    /// two keys, percent-encoded. Also that of all chunk extensions and the
+    /// trailer together.
     size_t max_header = 32 << 10;
     size_t max_body = 1 << 20;
   };
@@ -61,6 +62,10 @@ public:
 
   /// Whether the header of a request has arrived, but not all of its body.
   bool has_header() const;
+
+  /// Returns about how much memory the header of the present request takes, as
+  /// far as it was consumed.
+  size_t header_bytes() const;
 
   /// Returns the memory that the body of an incomplete request needs: the
   /// announced size, or for chunks what has arrived. Zero without a header.

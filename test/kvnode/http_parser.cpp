@@ -258,6 +258,13 @@ TEST_CASE("a list may be spread over several header lines") {
         == requests{"PUT / [] if-match \"1\", \"2\", \"3\" partial"});
 }
 
+TEST_CASE("lists that are spread over the same lines stay apart") {
+  CHECK(parse("PUT / HTTP/1.0\r\nIf-Match: a\r\nIf-None-Match: b\r\n"
+              "If-Match: c\r\nIf-None-Match: d\r\nIf-Match: e\r\n\r\n")
+          .requests
+        == requests{"PUT / [] if-match a, c, e if-none-match b, d close 1.0"});
+}
+
 TEST_CASE("transfer codings other than chunked are refused") {
   auto put = "PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: "s;
   auto body = "\r\n\r\n1\r\na\r\n0\r\n\r\n"s;
@@ -276,19 +283,78 @@ TEST_CASE("an HTTP/1.0 request with chunks closes the connection") {
 }
 
 TEST_CASE("a header has at most 32 KiB") {
-  auto with = [](size_t size) {
-    return "GET / HTTP/1.1\r\nHost: x\r\nName: " + std::string(size, 'x')
-           + "\r\n\r\n";
+  auto of_size = [](size_t size) {
+    auto start = "GET / HTTP/1.1\r\nHost: x\r\nName: "s;
+    return start + std::string(size - start.size() - 4, 'x') + "\r\n\r\n";
   };
   for (size_t piece : {1, 1000, 1000000}) {
-    CHECK(parse(with(32000), piece).requests.size() == 1);
-    CHECK(parse(with(40000), piece).refused == 400);
-    CHECK(parse("GET /" + std::string(40000, 'x'), piece).refused == 400);
-    // A header that never ends.
-    CHECK(
-      parse("GET / HTTP/1.1\r\nHost: x\r\n" + std::string(40000, 'x'), piece)
-        .refused
-      == 400);
+    CHECK(parse(of_size(32768) + of_size(32768), piece).requests.size() == 2);
+    CHECK(parse(of_size(32769), piece).refused == 400);
+    CHECK(parse("GET /" + std::string(40000, 'x'), piece).refused == 414);
+  }
+}
+
+TEST_CASE("each limit counts all parts, however the input is cut") {
+  http_parser::limits bounds{200, 1000};
+  auto times = [](size_t count, std::string_view text) {
+    std::string result;
+    for (size_t i = 0; i < count; ++i)
+      result += text;
+    return result;
+  };
+  auto get = "GET / HTTP/1.1\r\nHost: x\r\n"s;
+  auto put = "PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"
+             "1\r\nx\r\n"s;
+  auto extended = "1;" + times(60, "e") + "\r\nx\r\n";
+  struct row {
+    std::string text;
+    unsigned refused;
+  };
+  for (auto& x : {
+         row{get + times(20, "Name: x\r\n"), 400},
+         row{get + "Name: x" + times(50, "\r\n x"), 400},
+         row{get + times(200, "x"), 400},
+         row{times(120, "\r\n"), 400},
+         row{times(90, "\r\n") + get + "\r\n", 400},
+         row{times(220, "G"), 400},
+         row{"GET /" + times(220, "x"), 414},
+         row{"GET /?" + times(220, "x") + " HTTP/1.1\r\n\r\n", 414},
+         row{"GET /" + times(120, "x") + " HTTP/1.0\r\n"
+               + times(12, "Name: x\r\n") + "\r\n",
+             400},
+         row{put + "1;" + times(250, "e"), 400},
+         row{put + "1;" + times(250, "e") + "\r\nx\r\n0\r\n\r\n", 400},
+         row{put + times(250, "0"), 400},
+         row{put + times(5, extended), 400},
+         row{put + "0\r\n" + times(30, "Name: x\r\n"), 400},
+         row{put + "0\r\n" + times(30, "Name: x\r\n") + "\r\n", 400},
+         row{put + times(3, extended) + "0\r\nName: " + times(100, "x"), 400},
+         // Within the limits, which begin anew with each request.
+         row{times(2, get + times(19, "Name: x\r\n") + "\r\n"), 0},
+         row{times(2, put + times(3, extended) + "0\r\nName: x\r\n\r\n"), 0},
+         row{times(2, put + times(60, "1\r\nx\r\n") + "0\r\n\r\n"), 0},
+         row{times(2, put + "12c\r\n" + times(300, "\n") + "\r\n0\r\n\r\n"), 0},
+       }) {
+    CAPTURE(x.text);
+    for (size_t piece = 1; piece <= x.text.size(); ++piece) {
+      CAPTURE(piece);
+      auto seen = parse(x.text, piece, bounds);
+      REQUIRE(seen.refused == x.refused);
+      REQUIRE(seen.requests.size() == (x.refused == 0 ? 2 : 0));
+    }
+  }
+}
+
+TEST_CASE("many short header lines count with the memory that they take") {
+  for (auto end : {"", "\r\n"}) {
+    feeder to;
+    std::string text = "PUT / HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n";
+    for (int i = 0; i < 1000; ++i)
+      text += "a:\r\n";
+    to.feed(text + end);
+    CHECK(to.parser().header_bytes() > 100'000);
+    to.parser().next();
+    CHECK(to.parser().header_bytes() == 0);
   }
 }
 
@@ -310,11 +376,25 @@ TEST_CASE("the size of a body is checked before memory is allocated for it") {
   CHECK(parse(chunked + "1ffffffffffffffff\r\n", 1, bounds).refused == 400);
 }
 
-TEST_CASE("the extensions of a chunk are bounded") {
-  auto text
-    = "PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1;"
-      + std::string(100000, 'x');
-  CHECK(parse(text, 1000).refused == 400);
+TEST_CASE("a chunk extension has no control characters, even in quotes") {
+  auto refused = [](const std::string& extension, unsigned status) {
+    CAPTURE(extension);
+    auto put = "PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"s;
+    for (auto& body : {"1" + extension + "\r\nx\r\n0\r\n\r\n",
+                       "1\r\nx\r\n1" + extension + "\r\nx\r\n0\r\n\r\n",
+                       "1\r\nx\r\n0" + extension + "\r\n\r\n"})
+      for (size_t piece : {1, 3, 1000}) {
+        auto seen = parse(put + body, piece);
+        CHECK(seen.refused == status);
+        CHECK(seen.requests.size() == (status == 0 ? 1 : 0));
+      }
+  };
+  for (auto good : {";a=\"b c\"", ";a=\"\t\xff\"", R"(;a="\"";b="\\")"})
+    refused(good, 0);
+  for (auto& bad : {";a=\"\n\""s, ";a=\"\\\n\""s, ";a=\"\r\""s, ";a=\"\r\n\""s,
+                    ";a=\"\0\""s, ";a=\"\x7f\""s, ";a=\""s, R"(;a="\")"s,
+                    ";a\n"s, "\n"s})
+    refused(bad, 400);
 }
 
 TEST_CASE("a client that waits for 100 Continue is recognized") {
