@@ -70,6 +70,10 @@ public:
   /// still arriving, or wait for the first step of their request.
   std::atomic<size_t> pending_bytes = 0;
 
+  /// The memory of all other input that waits: pipelined requests, and the
+  /// headers of incomplete ones. A few kilobytes of each client do not count.
+  std::atomic<size_t> waiting_bytes = 0;
+
 private:
   std::vector<http_tally> tallies_;
 };

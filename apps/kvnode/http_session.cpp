@@ -19,6 +19,11 @@ constexpr raft::timespan max_headstart = std::chrono::milliseconds(100);
 /// clients are idle most of the time.
 constexpr size_t max_spare_bytes = 2 << 10;
 
+/// How much waiting input and how many unread answers a client may have however
+/// much the others have, in bytes. So ordinary clients are served while others
+/// reach the limits.
+constexpr size_t guaranteed_bytes = 4 << 10;
+
 void free_if_empty(std::string& buffer) {
   if (buffer.empty() && buffer.capacity() > max_spare_bytes)
     buffer.shrink_to_fit();
@@ -54,7 +59,7 @@ bool changes_something(const plan& todo) {
          || std::holds_alternative<ask_change>(todo.first);
 }
 
-http_answer refusal_of_body() {
+http_answer refusal_for_memory() {
   return error_answer(429, "overloaded",
                       "other requests that are arriving take too much memory; "
                       "nothing was done");
@@ -70,7 +75,8 @@ http_session::http_session(const http_settings& cfg, http_statistics& all,
     owner_(owner),
     parser_(cfg.limits),
     held_(all.unread_bytes),
-    pending_(all.pending_bytes) {
+    pending_(all.pending_bytes),
+    waiting_share_(all.waiting_bytes) {
   // nop
 }
 
@@ -88,6 +94,7 @@ void http_session::receive(std::string_view arrived) {
     waiting_ += arrived;
     take_waiting();
   }
+  limit_waiting();
 }
 
 void http_session::end_input() {
@@ -98,9 +105,12 @@ void http_session::end_input() {
 }
 
 bool http_session::wants_input() const {
-  return !all_arrived_
-         && (phase_ != phase_t::open
-             || waiting_.size() <= cfg_.max_waiting_bytes);
+  if (all_arrived_)
+    return false;
+  if (phase_ != phase_t::open || wants_more())
+    return true;
+  return waiting_.size() <= cfg_.max_waiting_bytes
+         && all_.waiting_bytes <= cfg_.max_all_waiting_bytes / 2;
 }
 
 /// Whether it is time for the complete requests in `waiting_`.
@@ -170,8 +180,13 @@ bool http_session::may_take_more() const {
   // turn would delay all other clients.
   return phase_ == phase_t::open && !held_request_
          && taken_ < cfg_.max_open_requests
-         && queue_.size() < cfg_.max_open_requests
-         && unsent().size() < cfg_.max_unread_bytes;
+         && queue_.size() < cfg_.max_open_requests && has_room_for_answers();
+}
+
+bool http_session::has_room_for_answers() const {
+  return unsent().size() < cfg_.max_unread_bytes
+         && (unsent().size() + queue_.held_bytes() < guaranteed_bytes
+             || all_.unread_bytes <= cfg_.max_held_bytes);
 }
 
 /// Whether no complete request is waiting.
@@ -202,7 +217,7 @@ void http_session::check_header() {
   if (!is_stranger && !is_forbidden(todo)) {
     if (is_first && reserve_body())
       return;
-    todo.first = refusal_of_body();
+    todo.first = refusal_for_memory();
   }
   // The body is not received, so no other request can follow.
   request.keep_alive = false;
@@ -220,6 +235,24 @@ bool http_session::reserve_body() {
   return pending_.others() + kept < cfg_.max_pending_bytes;
 }
 
+/// Returns this client's part of `http_statistics::waiting_bytes`.
+size_t http_session::waiting_bytes() const {
+  auto all = (waiting_.empty() ? 0 : waiting_.capacity())
+             + parser_.header_bytes();
+  return all - std::min(all, guaranteed_bytes);
+}
+
+/// Refuses the next request if this client's waiting input has grown, and that
+/// of all clients takes too much memory.
+void http_session::limit_waiting() {
+  auto wanted = waiting_bytes();
+  if (wanted <= waiting_share_.get())
+    return;
+  waiting_share_.set(wanted);
+  if (all_.waiting_bytes > cfg_.max_all_waiting_bytes)
+    refuse(refusal_for_memory());
+}
+
 void http_session::begin(const http_request& request, plan todo) {
   ++taken_;
   ++own_.requests;
@@ -228,7 +261,7 @@ void http_session::begin(const http_request& request, plan todo) {
                               "other clients have too many unread answers");
   // Values that arrive in one piece were not checked before.
   if (todo.then.kept_bytes > 0 && pending_.others() >= cfg_.max_pending_bytes)
-    todo.first = refusal_of_body();
+    todo.first = refusal_for_memory();
   if (!std::holds_alternative<http_answer>(todo.first))
     has_changed_ = changes_something(todo);
   answer_form form{request.method == http_method::head, !request.keep_alive,
@@ -370,6 +403,7 @@ void http_session::settle(raft::request_id id, const http_answer& answer) {
 
 bool http_session::go_on() {
   take_waiting();
+  limit_waiting();
   if (phase_ == phase_t::open && all_arrived_ && wants_more())
     phase_ = phase_t::closing;
   invite_body();
@@ -405,11 +439,13 @@ void http_session::set_deadline(time_point& deadline, bool applies,
 time_point http_session::end_turn() {
   taken_ = 0;
   held_.set(unsent().size() + queue_.held_bytes());
-  if (phase_ != phase_t::open && (parser_.in_request() || held_request_)) {
-    // This request is not handled any more, so free its body.
+  if (phase_ != phase_t::open) {
+    // These requests are not handled any more, so free their memory.
     held_request_.reset();
+    waiting_.clear();
     parser_.next();
   }
+  waiting_share_.set(waiting_bytes());
   auto held = held_request_ ? parser_.request().body.size() : 0;
   pending_.set(parser_.body_bytes() + held + queue_.kept_bytes());
   free_if_empty(answers_);

@@ -178,10 +178,13 @@ private:
   bool must_wait(const plan& todo) const;
   void take_held();
   bool may_take_more() const;
+  bool has_room_for_answers() const;
   bool wants_more() const;
   bool is_receiving() const;
   void check_header();
   bool reserve_body();
+  size_t waiting_bytes() const;
+  void limit_waiting();
   void begin(const http_request& request, plan todo);
   void invite_body();
 
@@ -208,6 +211,8 @@ private:
   share held_;
   /// The same of `http_statistics::pending_bytes`.
   share pending_;
+  /// The same of `http_statistics::waiting_bytes`.
+  share waiting_share_;
   /// What to do for the complete request in the parser, which waits for the
   /// answers to earlier ones.
   std::optional<plan> held_request_;

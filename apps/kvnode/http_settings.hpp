@@ -76,7 +76,8 @@ struct http_settings {
   size_t max_unread_bytes = 1 << 20;
 
   /// While the unread bytes of all clients exceed this limit, requests that may
-  /// have a large answer are refused.
+  /// have a large answer are refused, and those of clients with unread answers
+  /// wait.
   size_t max_held_bytes = 256 << 20;
 
   /// While the other request bodies that the group has not got yet take this much
@@ -86,6 +87,11 @@ struct http_settings {
   /// While the waiting requests of a connection exceed this limit, nothing is
   /// read from it.
   size_t max_waiting_bytes = 256 << 10;
+
+  /// Limit of `http_statistics::waiting_bytes`. Above half of it, nothing is
+  /// read from connections with waiting requests. Above all of it, connections
+  /// that add to it are refused.
+  size_t max_all_waiting_bytes = 64 << 20;
 };
 
 } // namespace kvnode

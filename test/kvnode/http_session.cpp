@@ -303,6 +303,65 @@ TEST_CASE_FIXTURE(session_fixture, "nothing is read while many requests wait") {
 }
 
 TEST_CASE_FIXTURE(session_fixture,
+                  "nothing is read ahead while many requests of all wait") {
+  std::string many;
+  while (many.size() < 20'000)
+    many += get("/kv/a");
+  receive(many);
+  take();
+  CHECK(all.waiting_bytes.load() > 10'000);
+  CHECK(session.wants_input());
+  all.waiting_bytes += cfg.max_all_waiting_bytes / 2;
+  CHECK_FALSE(session.wants_input());
+  // What was accepted is answered, even beyond the limit.
+  all.waiting_bytes += cfg.max_all_waiting_bytes / 2;
+  for (size_t i = 0; i < asked.size(); ++i) {
+    reply(i, not_found());
+    REQUIRE(is(take(), 404));
+  }
+  CHECK(many.size() == asked.size() * get("/kv/a").size());
+  CHECK(session.wants_input());
+  CHECK(all.waiting_bytes.load() == cfg.max_all_waiting_bytes);
+}
+
+TEST_CASE("the waiting input of all clients is limited") {
+  std::string requests;
+  std::string lines;
+  for (int i = 0; i < 500; ++i) {
+    requests += options;
+    lines += "a:\r\n";
+  }
+  std::string line(10'000, 'x');
+  for (auto& text : {requests, "GET /" + line, "GET / HTTP/1.1\r\n" + lines,
+                     put("Content-Length: 1\r\n" + lines),
+                     put("Transfer-Encoding: chunked\r\n") + "1;" + line}) {
+    CAPTURE(text.substr(0, 60));
+    session_fixture client;
+    auto others = client.cfg.max_all_waiting_bytes;
+    client.all.waiting_bytes = others;
+    // An ordinary request may still arrive in pieces.
+    for (auto c : std::string_view{options})
+      client.receive({&c, 1});
+    CHECK(is(client.take(), 204));
+    client.receive(text);
+    auto answers = client.take();
+    CHECK(is(answers.substr(answers.rfind("HTTP/1.1 ")), 429));
+    CHECK(client.session.is_lingering());
+    CHECK(client.all.waiting_bytes.load() == others);
+  }
+}
+
+TEST_CASE_FIXTURE(session_fixture,
+                  "answers that need no token are limited for all clients") {
+  all.unread_bytes = cfg.max_held_bytes + 1;
+  receive(get("/?main.js") + get("/?main.js") + get("/?main.js"));
+  take(0);
+  CHECK(all.totals().requests == 1);
+  take();
+  CHECK(all.totals().requests == 3);
+}
+
+TEST_CASE_FIXTURE(session_fixture,
                   "requests that are answered at once leave time for others") {
   std::string many;
   for (size_t i = 0; i < 2 * cfg.max_open_requests + 1; ++i)
