@@ -39,6 +39,8 @@ void http_connection::on_event(uint32_t events) {
 
 void http_connection::on_alarm() {
   worker_.look_at_clock();
+  if (!is_closed() && handshake_deadline() <= now())
+    close();
   session_.expire();
   worker_.changed(*this);
 }
@@ -86,7 +88,18 @@ void http_connection::end_turn() {
     wanted |= EPOLLOUT;
   if (wanted != std::exchange(watched_, wanted))
     worker_.loop().change(stream_->fd(), wanted, *this);
-  worker_.loop().set_alarm(*this, session_.end_turn());
+  auto next = std::min(session_.end_turn(), handshake_deadline());
+  worker_.loop().set_alarm(*this, next);
+}
+
+/// Starts the time for a handshake when it is first seen.
+/// @returns `max()` if there is no handshake.
+raft::time_point http_connection::handshake_deadline() {
+  if (!stream_->is_in_handshake())
+    return raft::time_point::max();
+  handshake_by_ = std::min(handshake_by_,
+                           now() + worker_.settings().handshake_timeout);
+  return handshake_by_;
 }
 
 void http_connection::send() {

@@ -69,6 +69,7 @@ private:
 
   size_t receive();
   void send();
+  raft::time_point handshake_deadline();
   void close();
 
   http_worker& worker_;
@@ -80,6 +81,8 @@ private:
   /// What became of the last attempts to read and to write.
   state reading_ = state::done;
   state writing_ = state::done;
+  /// `max()` until a handshake begins.
+  raft::time_point handshake_by_ = raft::time_point::max();
   /// Whether the sending side is closed.
   bool has_finished_ = false;
 };

@@ -47,6 +47,9 @@ struct http_settings {
   /// longer is too busy to serve, which a load balancer has to know soon.
   raft::timespan status_timeout = std::chrono::milliseconds(350);
 
+  /// How long a client may take for the handshake of TLS.
+  raft::timespan handshake_timeout = std::chrono::seconds(10);
+
   /// Limit from the first byte of a request to its last.
   raft::timespan receive_timeout = std::chrono::seconds(30);
 

@@ -56,6 +56,11 @@ public:
 
   /// Tells the client that nothing more will be sent.
   virtual void finish() = 0;
+
+  /// Whether the client has to finish a handshake before it can send requests.
+  virtual bool is_in_handshake() const {
+    return false;
+  }
 };
 
 /// Makes a stream for a socket that was accepted.

@@ -28,7 +28,8 @@ public:
              std::shared_ptr<raft::tls_context> certificate)
     : carrier_(open_plain_stream(std::move(socket))),
       mode_(mode),
-      certificate_(std::move(certificate)) {
+      certificate_(std::move(certificate)),
+      is_in_handshake_(mode == tls_mode::required) {
     // nop
   }
 
@@ -40,7 +41,14 @@ public:
     if (certificate_)
       if (auto result = choose(); result != state::done)
         return {result, 0};
-    return session_ ? decrypt(to) : carrier_->read(to);
+    if (!session_)
+      return carrier_->read(to);
+    auto result = decrypt(to);
+    // Only once: OpenSSL also counts an update of the keys as a handshake.
+    if (is_in_handshake_)
+      is_in_handshake_ = result.bytes == 0
+                         && SSL_is_init_finished(session_.get()) != 1;
+    return result;
   }
 
   transfer write(std::string_view bytes) override {
@@ -54,6 +62,10 @@ public:
     if (session_ && SSL_is_init_finished(session_.get()) == 1)
       SSL_shutdown(session_.get());
     carrier_->finish();
+  }
+
+  bool is_in_handshake() const override {
+    return is_in_handshake_;
   }
 
 private:
@@ -73,7 +85,8 @@ private:
       return errno == EAGAIN || errno == EINTR ? state::awaits_input
                                                : state::broken;
     auto certificate = std::exchange(certificate_, nullptr);
-    if (first == first_byte_of_tls)
+    is_in_handshake_ = first == first_byte_of_tls;
+    if (is_in_handshake_)
       return begin_session(*certificate) ? state::done : state::broken;
     return mode_ == tls_mode::required ? state::not_encrypted : state::done;
   }
@@ -142,6 +155,7 @@ private:
   tls_mode mode_;
   /// Null when `choose` has decided.
   std::shared_ptr<raft::tls_context> certificate_;
+  bool is_in_handshake_;
   /// Null without TLS.
   raft::openssl_ptr<SSL> session_;
   /// How much was encrypted with the present key.

@@ -3,6 +3,8 @@
 
 #include "kvnode/tls_stream.hpp"
 
+#include "kvnode/support/http_fixture.hpp"
+
 #include <caf/raft/bytes.hpp>
 #include <caf/raft/net/certificate_authority.hpp>
 #include <caf/raft/net/tls_session.hpp>
@@ -213,4 +215,37 @@ TEST_CASE("nonsense after the first byte ends a connection") {
   connected to{tls_mode::optional, some_certificate()};
   to.send(std::string(100, '\x16'));
   to.read(state::broken);
+}
+
+TEST_CASE("a handshake lasts until the client can send requests") {
+  auto certificate = some_certificate();
+  for (auto mode : {tls_mode::optional, tls_mode::required}) {
+    connected to{mode, certificate};
+    CHECK(to.server->is_in_handshake() == (mode == tls_mode::required));
+    tls_client client{to, *certificate};
+    CHECK_FALSE(to.server->is_in_handshake());
+    connected slow{mode, certificate};
+    slow.send("\x16");
+    slow.read(state::awaits_input);
+    CHECK(slow.server->is_in_handshake());
+    connected plain{mode, certificate};
+    plain.send("G");
+    plain.read(mode == tls_mode::required ? state::not_encrypted
+                                          : state::awaits_input);
+    CHECK_FALSE(plain.server->is_in_handshake());
+  }
+}
+
+TEST_CASE("a client that does not finish its handshake is dropped") {
+  http_settings cfg;
+  cfg.handshake_timeout = std::chrono::milliseconds(20);
+  cfg.open_stream = make_stream_opener(tls_mode::optional, some_certificate());
+  kvnode::testing::http_fixture server{cfg};
+  auto plain = server.connect();
+  auto slow = server.connect();
+  server.await_connections(2);
+  slow.send("\x16\x03\x01");
+  server.await_connections(1);
+  CHECK(plain.ask(kvnode::testing::request("OPTIONS", "/"))
+          .starts_with("HTTP/1.1 204"));
 }
