@@ -8,6 +8,7 @@
 
 #include <caf/raft/net/plain_text.hpp>
 
+#include <boost/algorithm/string/predicate.hpp>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -392,25 +393,13 @@ plan handle(const entry& found, const call& x, const route_options& options) {
   return result;
 }
 
-/// Removes the scheme and the authority, which proxies may send.
-std::string_view path_and_query(std::string_view target) {
-  auto scheme = target.find("://");
-  if (target.starts_with('/') || scheme == target.npos)
-    return target;
-  auto path = target.find('/', scheme + 3);
-  return path == target.npos ? std::string_view{"/"} : target.substr(path);
-}
-
 plan find_plan(const http_request& request, const route_options& options) {
-  if (request.method == http_method::options && request.target == "*")
-    return options_of(all);
   if (request.is_partial && request.method != http_method::get)
     return bad_request("partial writes (Content-Range) are not supported");
-  auto target = path_and_query(request.target);
+  auto target = request.target;
   auto mark = std::min(target.find('?'), target.size());
-  auto path = target.substr(0, mark);
-  if (!path.starts_with('/'))
-    return bad_request("the request target is not a path");
+  // An absolute target may have no path.
+  auto path = mark == 0 ? "/" : target.substr(0, mark);
   auto query
     = query_string::parse(target.substr(std::min(mark + 1, target.size())));
   if (!query)
@@ -433,10 +422,30 @@ plan find_plan(const http_request& request, const route_options& options) {
   return result;
 }
 
+/// The same for a target that is no path. Proxies may send a whole URL, whose
+/// host counts instead of the Host header (RFC 9112, 3.2.2).
+plan find_plan_for_url(http_request request, const route_options& options) {
+  auto url = request.target;
+  if (request.method == http_method::options && url == "*")
+    return options_of(all);
+  if (!boost::istarts_with(url, "http://")
+      && !boost::istarts_with(url, "https://"))
+    return bad_request("the request target is not a path");
+  url.remove_prefix(url.find("://") + 3);
+  auto host = url.substr(0, url.find_first_of("/?"));
+  if (host.empty() || !is_host(host))
+    return bad_request("the host in the request target is not valid");
+  request.host = host;
+  request.target = url.substr(host.size());
+  return find_plan(request, options);
+}
+
 } // namespace
 
 plan route(const http_request& request, const route_options& options) {
-  auto result = find_plan(request, options);
+  auto result = request.target.starts_with('/')
+                  ? find_plan(request, options)
+                  : find_plan_for_url(request, options);
   if (auto* page = find_origin(request, options.origins))
     result.then.cors = page->header;
   return result;

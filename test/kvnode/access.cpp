@@ -274,3 +274,12 @@ TEST_CASE("the console of another member may send its token with reads") {
            "Access-Control-Allow-Methods: GET\r\n"
            "Access-Control-Allow-Headers: Authorization\r\n");
 }
+
+TEST_CASE("the host of an absolute target counts instead of the header") {
+  auto request = request_of(put, "http://db1/kv/a");
+  request.host = "db2";
+  request.origin = "http://db1";
+  CHECK(refusal_of(route(request, {})) == 0);
+  request.origin = "http://db2";
+  CHECK(refusal_of(route(request, {})) == 403);
+}

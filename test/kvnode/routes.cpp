@@ -256,6 +256,16 @@ TEST_CASE("absolute request targets are accepted, other forms are refused") {
   check({
     {"GET http://127.0.0.1:1/kv/a?local=true", "local get a"},
     {"GET http://127.0.0.1:1", "404"},
+    {"GET HTTPS://[::1]:1/kv/a", "get a"},
+    // The host ends where the query begins.
+    {"GET http://x?u=/kv/s", "404"},
+    {"GET http://x#/kv/s", "400"},
+    {"GET http://x\\/kv/s", "400"},
+    {"GET http://u@x/kv/s", "400"},
+    {"GET http:///kv/s", "400"},
+    {"GET ftp://x/kv/s", "400"},
+    {"GET x?u=http://y/kv/s", "400"},
+    {"GET ?u=http://y/kv/s", "400"},
     {"GET *", "400"},
     {"GET 127.0.0.1:1", "400"},
     {"GET /a?b=c?d", "get a"},
