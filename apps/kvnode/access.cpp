@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <variant>
 
 namespace kvnode {
@@ -96,8 +97,27 @@ http_answer refuse_keys(std::string_view prefix) {
 
 allowed_origin allow_origin(const std::string& origin) {
   return {origin, fmt::format("Access-Control-Allow-Origin: {}\r\n"
-                              "Access-Control-Expose-Headers: ETag\r\n{}",
-                              origin, origin == "*" ? "" : "Vary: Origin\r\n")};
+                              "Access-Control-Expose-Headers: ETag\r\n"
+                              "Vary: Origin\r\n",
+                              origin)};
+}
+
+std::optional<std::string> normalized_origin(std::string_view origin) {
+  auto text = boost::to_lower_copy(std::string{origin});
+  auto is_https = text.starts_with("https://");
+  if (!is_https && !text.starts_with("http://"))
+    return std::nullopt;
+  auto host = std::string_view{text}.substr(text.find("://") + 3);
+  auto name = name_in(host);
+  if (name.empty() || !is_host(host))
+    return std::nullopt;
+  auto digits = host.substr(std::min(name.size() + 1, host.size()));
+  uint64_t default_port = is_https ? 443 : 80;
+  auto port = digits.empty() ? default_port : parse_number(digits);
+  if (!port || *port > UINT16_MAX)
+    return std::nullopt;
+  auto result = (is_https ? "https://" : "http://") + name;
+  return *port == default_port ? result : fmt::format("{}:{}", result, *port);
 }
 
 const allowed_origin* find_origin(const http_request& from,
@@ -119,14 +139,15 @@ bool is_foreign(const http_request& from, const origin_rules& rules,
   if (!from.origin)
     return from.is_cross_origin;
   auto host = from.host.value_or("");
-  auto mark = from.origin->find("://");
+  auto origin = normalized_origin(*from.origin);
   // "null": a page from a file, or one that hides its origin.
-  if (mark == from.origin->npos
-      || !boost::iequals(from.origin->substr(mark + 3), host))
+  if (!origin)
+    return true;
+  auto scheme = origin->substr(0, origin->find(':'));
+  if (origin != normalized_origin(fmt::format("{}://{}", scheme, host)))
     return true;
   // Anyone on the way to the client can send it a page that is not encrypted.
-  if (rules.is_encrypted
-      && !boost::iequals(from.origin->substr(0, mark), "https"))
+  if (rules.is_encrypted && scheme != "https")
     return true;
   auto name = name_in(host);
   return !needs_token && !rules.is_encrypted && !is_own_by_nature(name)

@@ -47,6 +47,11 @@ struct allowed_origin {
 
 allowed_origin allow_origin(const std::string& origin);
 
+/// Returns an origin as browsers write it: in lower case, and without the
+/// default port of its scheme.
+/// @returns `nullopt` if it is not `http[s]://HOST[:PORT]`.
+std::optional<std::string> normalized_origin(std::string_view origin);
+
 struct origin_rules {
   std::vector<allowed_origin> allowed{};
   /// Names of the members, in lower case. IP addresses and names without a dot
@@ -60,6 +65,12 @@ struct origin_rules {
 /// Returns the entry for the page that sends a request; null if there is none.
 const allowed_origin* find_origin(const http_request& from,
                                   const origin_rules& rules);
+
+/// Returns the header lines of answers that are not for an allowed origin.
+/// Caches must not give these to one that is.
+inline std::string_view header_for_others(const origin_rules& rules) {
+  return rules.allowed.empty() ? "" : "Vary: Origin\r\n";
+}
 
 /// Whether a request comes from a page that this member has not served. Only
 /// browsers say which page it is.

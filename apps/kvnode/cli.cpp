@@ -1,5 +1,6 @@
 #include "kvnode/cli.hpp"
 
+#include "kvnode/access.hpp"
 #include "kvnode/member_routes.hpp"
 #include "kvnode/option_values.hpp"
 #include "kvnode/option_variables.hpp"
@@ -428,16 +429,13 @@ raft::result_of<std::vector<std::string>>
 parse_origins(const std::vector<std::string>& lists) {
   std::vector<std::string> result;
   for (auto& x : split(lists)) {
-    std::string origin{trimmed(x)};
-    auto mark = origin.find("://");
-    auto host = mark == origin.npos ? "" : origin.substr(mark + 3);
-    auto is_http = origin.starts_with("http://")
-                   || origin.starts_with("https://");
-    if (origin != "*" && (!is_http || host.empty() || !is_host(host)))
+    auto text = trimmed(x);
+    auto origin = text == "*" ? std::string{text} : normalized_origin(text);
+    if (!origin)
       return bad(fmt::format("--allow-origin: '{}' is not valid. Expected an "
                              "origin such as https://app.example.com, or *",
-                             origin));
-    result.push_back(std::move(origin));
+                             text));
+    result.push_back(std::move(*origin));
   }
   return result;
 }

@@ -266,6 +266,8 @@ void http_session::begin(const http_request& request, plan todo) {
     has_changed_ = changes_something(todo);
   answer_form form{request.method == http_method::head, !request.keep_alive,
                    request.http_1_0, todo.then.cors};
+  if (form.header.empty())
+    form.header = header_for_others(cfg_.routes.origins);
   if (form.last)
     phase_ = phase_t::closing;
   auto limit = is_urgent(todo)
@@ -282,7 +284,9 @@ void http_session::refuse(const http_answer& answer) {
   if (phase_ != phase_t::open)
     return;
   phase_ = phase_t::closing;
-  settle(queue_.open({}, {false, true, false}, time_point::max()), answer);
+  answer_form form{.last = true,
+                   .header = header_for_others(cfg_.routes.origins)};
+  settle(queue_.open({}, form, time_point::max()), answer);
 }
 
 /// Sends "100 Continue" if the client waits for it. Clients read in order, so

@@ -191,6 +191,9 @@ TEST_CASE("pages may write only at the member that they come from") {
          row{"http://db1:9121", "db1:9121", false, false},
          row{"https://db1.example.com", "DB1.example.com", false, false},
          row{"https://app.example.com", "db1.example.com", false, false},
+         // Some proxies add the default port.
+         row{"https://db1", "db1:443", false, false},
+         row{"https://db1", "db1:80", true, true},
          row{"http://evil.example", "localhost:9121", true, true},
          row{"http://localhost:8000", "localhost:9121", true, true},
          row{"http://127.0.0.1:9121", "localhost:9121", true, true},

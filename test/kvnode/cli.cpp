@@ -206,6 +206,8 @@ TEST_CASE("invalid arguments are refused with one line") {
     {"--tokens", ""},
     {"--allow-origin", "app.example.com"},
     {"--allow-origin", "https://"},
+    {"--allow-origin", "https://:443"},
+    {"--allow-origin", "https://a:65536"},
     {"--allow-origin", "https://app.example.com/page"},
   };
   for (auto& line : mistakes) {
@@ -248,6 +250,14 @@ TEST_CASE("origins are a list") {
   CHECK(parsed({"--allow-origin", "https://a.b,http://localhost:8000"}).origins
         == words{"https://a.b", "http://localhost:8000"});
   CHECK(parsed({"--allow-origin", "*"}).origins == words{"*"});
+}
+
+TEST_CASE("origins are taken as browsers send them") {
+  CHECK(parsed({"--allow-origin", "HTTPS://App.Example.com:443,http://a:80,"
+                                  "http://a:443,https://a:080,http://[::A]:"})
+          .origins
+        == words{"https://app.example.com", "http://a", "http://a:443",
+                 "https://a:80", "http://[::a]"});
 }
 
 TEST_CASE("an error names both --election-timeout and --heartbeat") {

@@ -581,3 +581,25 @@ TEST_CASE("only checks of the member's state need an answer soon") {
   for (auto target : {"/metrics", "/explain", "/livez", "/health?live"})
     CHECK(time_for(target) == cfg.request_timeout);
 }
+
+TEST_CASE("if some origins are allowed, every answer depends on the origin") {
+  for (std::string allowed : {"", "*", "http://a"})
+    for (auto origin : {"", "Origin: http://a\r\n", "Origin: http://b\r\n"})
+      for (auto line : {"GET /kv/a", "GET /?main.js", "OPTIONS /kv/a",
+                        "BREW /kv/a", "GET x", "nonsense"}) {
+        auto text = fmt::format("{} HTTP/1.1\r\nHost: x\r\n{}\r\n", line,
+                                origin);
+        CAPTURE(allowed);
+        CAPTURE(text);
+        session_fixture client;
+        if (!allowed.empty())
+          client.cfg.routes.origins.allowed = {allow_origin(allowed)};
+        client.receive(text);
+        if (!client.asked.empty())
+          client.reply(0, not_found());
+        auto answer = client.take();
+        auto at = answer.find("\r\nVary: Origin\r\n");
+        CHECK((at == answer.npos) == allowed.empty());
+        CHECK(at == answer.rfind("\r\nVary: Origin\r\n"));
+      }
+}
