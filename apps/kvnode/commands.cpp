@@ -5,6 +5,7 @@
 #include "kvnode/tokens.hpp"
 
 #include <caf/raft/net/certificate_authority.hpp>
+#include <caf/raft/net/plain_text.hpp>
 #include <caf/raft/net/watched_files.hpp>
 #include <caf/raft/node_address.hpp>
 
@@ -226,6 +227,7 @@ struct token_options {
   std::string name;
   std::string role = "read";
   std::string prefix;
+  std::string hash;
   std::string file;
 };
 
@@ -237,36 +239,42 @@ bool is_utf16(const std::string& name) {
   return std::find(first, last, '\0') != last;
 }
 
-/// Whether the last line of a file has no end, as some editors leave it.
-bool ends_within_line(const std::string& name) {
-  auto text = raft::read_file(name);
-  return text && !text->ends_with('\n');
+/// Appends a line to a file of tokens, which need not exist.
+raft::result_of<raft::done> add_line(const std::string& file,
+                                     std::string line) {
+  if (is_utf16(file))
+    return refused(file + " is UTF-16. Save it as UTF-8 before");
+  if (auto text = raft::read_file(file)) {
+    // Members would not take the new token. And with a line end, a line that is
+    // cut off could become valid.
+    if (auto known = parse_tokens(*text); !known)
+      return refused(fmt::format("{}, {}", file, known.error().text));
+    // Some editors save the last line without its end.
+    if (!text->ends_with('\n'))
+      line.insert(0, "\n");
+  }
+  return write_text(file, line, for_group_to_read, 0);
 }
 
 text_result make_token(const token_options& opts) {
-  if (opts.name.find_first_of(" \t") != opts.name.npos)
+  if (opts.name.empty() || opts.name.find_first_of(" \t\n#") != opts.name.npos
+      || raft::plain_text(opts.name) != opts.name)
     return refused(
       fmt::format("'{}' is not a valid name. Expected one word", opts.name));
-  auto token = draw_token();
-  token_entry entry{opts.name, *find_role(opts.role), hash_of(token),
-                    opts.prefix};
-  auto line = line_of(entry) + "\n";
-  // Checks the name, too.
-  if (auto parsed = parse_tokens(line); !parsed || *parsed != token_list{entry})
-    return refused(parsed
-                     ? fmt::format("'{}' is not a valid name. Expected one "
-                                   "word",
-                                   opts.name)
-                     : parsed.error().text);
+  auto token = opts.hash.empty() ? draw_token() : "";
+  auto hash = opts.hash.empty() ? hash_of(token) : parse_hash(opts.hash);
+  if (!hash)
+    return refused("--hash: expected 64 hexadecimal digits");
+  auto line = line_of({opts.name, *find_role(opts.role), *hash, opts.prefix})
+              + "\n";
+  if (auto parsed = parse_tokens(line); !parsed)
+    return refused(parsed.error().text);
+  auto output = token.empty() ? "" : token + "\n";
   if (opts.file.empty())
-    return token + "\n" + line;
-  if (is_utf16(opts.file))
-    return refused(opts.file + " is UTF-16. Save it as UTF-8 before");
-  if (ends_within_line(opts.file))
-    line.insert(0, "\n");
-  if (auto ok = write_text(opts.file, line, for_group_to_read, 0); !ok)
+    return output + line;
+  if (auto ok = add_line(opts.file, line); !ok)
     return ok.error();
-  return token + "\n";
+  return output;
 }
 
 void describe_token(CLI::App& app, token_options& xs) {
@@ -282,6 +290,11 @@ void describe_token(CLI::App& app, token_options& xs) {
                 "Only for keys that begin with this, and for nothing else")
     ->type_name("KEYS")
     ->transform(text_of("the beginning of keys"));
+  app
+    .add_option("--hash", xs.hash,
+                "Make only the line, for an existing token with this SHA-256")
+    ->type_name("HEX")
+    ->transform(text_of("64 hexadecimal digits"));
   app
     .add_option("--add", xs.file,
                 "Append the line to this file, and print only the token")

@@ -7,9 +7,11 @@
 #include <openssl/rand.h>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <charconv>
+#include <span>
 #include <stdexcept>
 #include <utility>
 
@@ -26,6 +28,9 @@ constexpr std::string_view token_prefix = "kvnode_";
 
 constexpr size_t random_bytes = 32;
 
+/// The check is against accidents: whoever can write the file can add tokens.
+constexpr size_t check_bytes = 4;
+
 std::string hex(const unsigned char* data, size_t size) {
   std::string result;
   for (size_t i = 0; i < size; ++i)
@@ -33,22 +38,20 @@ std::string hex(const unsigned char* data, size_t size) {
   return result;
 }
 
-std::optional<token_hash> parse_hash(std::string_view text) {
-  token_hash result{};
-  if (text.size() != 2 * result.size())
-    return std::nullopt;
-  for (size_t i = 0; i < result.size(); ++i) {
-    auto* digits = text.data() + 2 * i;
-    auto [end, error] = std::from_chars(digits, digits + 2, result[i], 16);
-    if (error != std::errc{} || end != digits + 2)
-      return std::nullopt;
-  }
-  return result;
+/// Returns the check of a line.
+/// @param text The words before it, with one space between them.
+std::string check_of(std::string_view text) {
+  return "check=" + hex(hash_of(text).data(), check_bytes);
 }
 
-std::vector<std::string_view> words_of(std::string_view line) {
-  std::vector<std::string_view> result;
-  line = line.substr(0, line.find('#'));
+raft::failure invalid_line(std::string_view text) {
+  return {raft::errc::invalid_argument, std::string{text}};
+}
+
+using word_list = std::vector<std::string_view>;
+
+word_list words_of(std::string_view line) {
+  word_list result;
   while (!(line = trimmed(line)).empty()) {
     result.push_back(line.substr(0, line.find_first_of(" \t")));
     line.remove_prefix(result.back().size());
@@ -56,26 +59,72 @@ std::vector<std::string_view> words_of(std::string_view line) {
   return result;
 }
 
-/// @returns The entry, or what is wrong with the line.
 raft::result_of<token_entry>
-parse_entry(const std::vector<std::string_view>& words) {
-  auto invalid = [](std::string_view text) {
-    return raft::failure{raft::errc::invalid_argument, std::string{text}};
-  };
-  if (words.size() < 3 || words.size() > 4)
-    return invalid("expected NAME ROLE HASH [PREFIX]");
-  auto role = find_role(words[1]);
+make_entry(std::string_view name, std::string_view role_name,
+           std::string_view digits, std::string_view keys) {
+  auto role = find_role(role_name);
   if (!role)
-    return invalid("the role is not read, write or admin");
-  auto hash = parse_hash(words[2]);
+    return invalid_line("the role is not read, write or admin");
+  auto hash = parse_hash(digits);
   if (!hash)
-    return invalid("the hash does not have 64 hexadecimal digits");
-  auto prefix = percent_decoded(words.size() == 4 ? words[3] : "");
+    return invalid_line("the hash does not have 64 hexadecimal digits");
+  auto prefix = percent_decoded(keys);
   if (!prefix)
-    return invalid("a % is not followed by two hexadecimal digits");
+    return invalid_line("a % is not followed by two hexadecimal digits");
   if (*role == token_role::admin && !prefix->empty())
-    return invalid("a token for some keys cannot have the role admin");
-  return token_entry{std::string{words[0]}, *role, *hash, std::move(*prefix)};
+    return invalid_line("a token for some keys cannot have the role admin");
+  return token_entry{std::string{name}, *role, *hash, std::move(*prefix)};
+}
+
+/// Parses what `line_of` writes.
+raft::result_of<token_entry> parse_checked(const word_list& words) {
+  auto text = fmt::format("{}", fmt::join(words.begin(), words.end() - 1, " "));
+  if (words.size() < 4 || words.back() != check_of(text))
+    return invalid_line("it is cut off or was changed. Expected NAME role=ROLE "
+                        "[keys=PREFIX] sha256=HASH check=CHECK, as `kvnode "
+                        "token` prints it");
+  auto value_of = [&](std::string_view label) {
+    for (auto x : std::span{words}.subspan(1))
+      if (x.starts_with(label))
+        return x.substr(label.size());
+    return std::string_view{};
+  };
+  auto result = make_entry(words[0], value_of("role="), value_of("sha256="),
+                           value_of("keys="));
+  // A field that we do not know could restrict the token.
+  if (result && words_of(line_of(*result)) != words)
+    return invalid_line("it has unknown fields");
+  return result;
+}
+
+/// Parses `NAME ROLE HASH [PREFIX]`, which older versions write. Without the
+/// end of its prefix such a line is still valid, and for more keys.
+/// @param has_end Whether a line end or a comment follows.
+raft::result_of<token_entry>
+parse_unchecked(const word_list& words, bool has_end) {
+  if (words.size() < 3 || words.size() > 4)
+    return invalid_line("expected NAME ROLE HASH [PREFIX]");
+  auto result = make_entry(words[0], words[1], words[2],
+                           words.size() == 4 ? words[3] : "");
+  if (result && !has_end && result->role != token_role::admin)
+    return invalid_line("it has no line end, so its prefix may be cut off. Add "
+                        "one if the line is complete");
+  return result;
+}
+
+/// @param line Is neither empty nor a comment, and includes its end, if any.
+raft::result_of<token_entry> parse_line(std::string_view line) {
+  auto words = words_of(line);
+  auto comment = std::find_if(words.begin(), words.end(),
+                              [](auto x) { return x.find('#') != x.npos; });
+  auto has_comment = comment != words.end();
+  // Otherwise a slip of the finger would remove a prefix, or its end.
+  if (has_comment && (*comment != "#" || comment + 1 == words.end()))
+    return invalid_line("a # must stand between spaces, before a comment");
+  words.erase(comment, words.end());
+  if (words.size() > 1 && find_role(words[1]))
+    return parse_unchecked(words, has_comment || line.ends_with('\n'));
+  return parse_checked(words);
 }
 
 /// Encodes everything that has a meaning in a line.
@@ -115,15 +164,27 @@ token_hash hash_of(std::string_view token) {
   return result;
 }
 
+std::optional<token_hash> parse_hash(std::string_view text) {
+  token_hash result{};
+  if (text.size() != 2 * result.size())
+    return std::nullopt;
+  for (size_t i = 0; i < result.size(); ++i) {
+    auto* digits = text.data() + 2 * i;
+    auto [end, error] = std::from_chars(digits, digits + 2, result[i], 16);
+    if (error != std::errc{} || end != digits + 2)
+      return std::nullopt;
+  }
+  return result;
+}
+
 raft::result_of<token_list> parse_tokens(std::string_view text) {
   token_list result;
   for (size_t number = 1; !text.empty(); ++number) {
-    auto line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
-    auto words = words_of(line);
-    if (words.empty())
+    auto line = text.substr(0, std::min(text.find('\n'), text.size()) + 1);
+    text.remove_prefix(line.size());
+    if (auto content = trimmed(line); content.empty() || content[0] == '#')
       continue;
-    auto entry = parse_entry(words);
+    auto entry = parse_line(line);
     if (!entry)
       return raft::failure{raft::errc::invalid_argument,
                            fmt::format("line {}: {}", number,
@@ -134,11 +195,11 @@ raft::result_of<token_list> parse_tokens(std::string_view text) {
 }
 
 std::string line_of(const token_entry& entry) {
-  auto result = fmt::format("{} {} {}", entry.name, to_string(entry.role),
-                            hex(entry.hash.data(), entry.hash.size()));
+  auto result = fmt::format("{} role={}", entry.name, to_string(entry.role));
   if (!entry.prefix.empty())
-    result += " " + encoded_prefix(entry.prefix);
-  return result;
+    result += " keys=" + encoded_prefix(entry.prefix);
+  result += " sha256=" + hex(entry.hash.data(), entry.hash.size());
+  return result + " " + check_of(result);
 }
 
 const token_entry* find_token(const token_list& all, std::string_view token) {

@@ -31,6 +31,9 @@ using token_hash = std::array<unsigned char, 32>;
 /// random bits, so nobody can guess it, however fast.
 token_hash hash_of(std::string_view token);
 
+/// Parses 64 hexadecimal digits.
+std::optional<token_hash> parse_hash(std::string_view text);
+
 /// A line of the file.
 struct token_entry {
   /// For people, without white space.
@@ -45,11 +48,13 @@ struct token_entry {
 
 using token_list = std::vector<token_entry>;
 
-/// Parses `NAME ROLE HASH [PREFIX]` in each line, and comments after `#`.
+/// Parses the lines of `line_of`, those of older versions, and comments.
 /// @returns `invalid_argument` with the number of the first invalid line.
 raft::result_of<token_list> parse_tokens(std::string_view text);
 
-/// Returns the line of a token for the file, without a line end.
+/// Returns the line of a token for the file, without a line end. It ends with a
+/// check of all before. No part of it is a valid line, neither for us nor for
+/// older versions, which expect the name of a role as the second word.
 std::string line_of(const token_entry& entry);
 
 /// Finds a token by its hash. Takes the same time whichever it is, or none.

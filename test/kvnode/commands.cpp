@@ -122,6 +122,22 @@ TEST_CASE("a token is added on a line of its own") {
   CHECK(!run_command({"token", "b", "--add", other.name()}));
 }
 
+TEST_CASE("no token is added after a line that may be cut off") {
+  auto text = "a write " + std::string(64, '0') + " bil";
+  temporary_file file{text};
+  CHECK(!run_command({"token", "b", "--add", file.name()}));
+  CHECK(*caf::raft::read_file(file.name()) == text);
+}
+
+TEST_CASE("an existing token gets a line by its hash") {
+  std::string digits(64, 'a');
+  auto tokens = parse_tokens(
+    run({"token", "a", "--role", "write", "--prefix", "b", "--hash", digits}));
+  REQUIRE(tokens);
+  CHECK(*tokens
+        == token_list{{"a", token_role::write, *parse_hash(digits), "b"}});
+}
+
 TEST_CASE("invalid commands are refused with one line") {
   for (auto& args : std::vector<std::vector<std::string>>{
          {"certs", "--days", "0"},
@@ -131,6 +147,9 @@ TEST_CASE("invalid commands are refused with one line") {
          {"token", "a", "b"},
          {"token", "two words"},
          {"token", "#a"},
+         {"token", "a#b"},
+         {"token", "a\xc2\xa0z"},
+         {"token", "a", "--hash", "abc"},
          {"token", "a", "--role", "none"},
          {"token", "a", "--role", "admin", "--prefix", "b"},
          {"token", "a", "--add", "/no/such/directory/file"},

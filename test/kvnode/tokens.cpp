@@ -5,6 +5,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -26,13 +27,28 @@ std::string problem_in(std::string_view text) {
   return result ? "" : result.error().text;
 }
 
+const std::string hash_of_abc
+  = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
+
+const token_list some_tokens{
+  {"ops", token_role::admin, hash_of("a")},
+  {"r", token_role::read, hash_of("b")},
+  {"bill", token_role::write, hash_of("c"), "billing/"},
+};
+
+std::string file_of(const token_list& all) {
+  std::string result;
+  for (auto& x : all)
+    result += line_of(x) + "\n";
+  return result;
+}
+
 } // namespace
 
 TEST_CASE("a token is stored as its SHA-256") {
   // FIPS 180-2, appendix B.1.
   CHECK(line_of(entry_of("abc", token_role::read))
-        == "test read "
-           "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
+        == "test role=read sha256=" + hash_of_abc + " check=9bdf4531");
 }
 
 TEST_CASE("a line of the file is read as it was written") {
@@ -50,7 +66,7 @@ TEST_CASE("a line of the file is read as it was written") {
 }
 
 TEST_CASE("an invalid line is refused with its number") {
-  auto hash = line_of(entry_of("a", token_role::read)).substr(10);
+  auto& hash = hash_of_abc;
   struct row {
     std::string line;
     const char* problem;
@@ -58,18 +74,88 @@ TEST_CASE("an invalid line is refused with its number") {
   for (auto& x : {
          row{"a read", "expected NAME ROLE HASH [PREFIX]"},
          row{"a read " + hash + " b c", "expected NAME ROLE HASH [PREFIX]"},
-         row{"a none " + hash, "the role is not"},
-         row{"a reader " + hash, "the role is not"},
+         row{"a none " + hash, "Expected NAME role=ROLE"},
+         row{"a role=read sha256=" + hash, "cut off or was changed"},
+         row{"a role=read until=1 sha256=" + hash + " check=481461fc",
+             "unknown fields"},
+         row{"a read " + hash + " b#c", "a # must stand between spaces"},
+         row{"a read " + hash + " #b", "a # must stand between spaces"},
+         row{"a read " + hash + "#b", "a # must stand between spaces"},
+         row{"a read " + hash + " #", "a # must stand between spaces"},
          row{"a read " + hash.substr(1), "64 hexadecimal digits"},
          row{"a read " + hash.substr(1) + "x", "64 hexadecimal digits"},
          row{"a read " + hash + " %x", "two hexadecimal digits"},
          row{"a admin " + hash + " b", "cannot have the role admin"},
        }) {
     CAPTURE(x.line);
-    auto problem = problem_in("\n" + x.line);
+    auto problem = problem_in("\n" + x.line + "\n");
     CHECK(problem.starts_with("line 2: "));
     CHECK(problem.find(x.problem) != problem.npos);
   }
+}
+
+TEST_CASE("a file that is cut off within a line is refused") {
+  auto whole = file_of(some_tokens);
+  for (size_t size = 1; size < whole.size(); ++size)
+    for (auto end : {"", "\n"}) {
+      auto text = whole.substr(0, size) + end;
+      CAPTURE(text);
+      auto read = parse_tokens(text);
+      REQUIRE(static_cast<bool>(read)
+              == (whole[size - 1] == '\n' || whole[size] == '\n'));
+      if (read)
+        CHECK(whole.starts_with(file_of(*read)));
+    }
+}
+
+TEST_CASE("a file with a typing error is refused, or means the same") {
+  auto whole = file_of(some_tokens);
+  auto check = [&](size_t at, size_t removed, const std::string& typed) {
+    auto text = std::string{whole}.replace(at, removed, typed);
+    auto read = parse_tokens(text);
+    if (!read || text == whole)
+      return;
+    CAPTURE(text);
+    auto line = std::count(whole.data(), whole.data() + at, '\n');
+    auto expected = some_tokens;
+    if (typed == "#" && (at == 0 || whole[at - 1] == '\n'))
+      // This is how a token is withdrawn.
+      expected.erase(expected.begin() + line);
+    else
+      REQUIRE(typed.find_first_not_of(" \t\r\n") == typed.npos);
+    REQUIRE(*read == expected);
+  };
+  for (size_t at = 0; at < whole.size(); ++at) {
+    check(at, 1, "");
+    for (char c : "\t\n\r #%=/059abfAFxz\xff") {
+      check(at, 0, {c});
+      check(at, 1, {c});
+    }
+  }
+}
+
+TEST_CASE("older versions take no part of a line for a token") {
+  for (auto& x : some_tokens) {
+    auto line = line_of(x);
+    // They expect a role as the second word.
+    auto rest = line.substr(line.find(' ') + 1);
+    for (size_t size = 0; size <= rest.size(); ++size)
+      CHECK(!find_role(rest.substr(0, std::min(size, rest.find(' ')))));
+  }
+}
+
+TEST_CASE("lines of older versions are read unless they may be cut off") {
+  auto line = "test write " + hash_of_abc + " a%20b/";
+  for (auto end : {"\n", "\r\n", " # a comment"}) {
+    auto read = parse_tokens(line + end);
+    REQUIRE(read);
+    CHECK(*read == token_list{entry_of("abc", token_role::write, "a b/")});
+  }
+  for (size_t size = 1; size <= line.size(); ++size)
+    CHECK(!parse_tokens(line.substr(0, size)));
+  CHECK(parse_tokens("test read " + hash_of_abc + "\n"));
+  // This role has no prefix that could be missing.
+  CHECK(parse_tokens("test admin " + hash_of_abc));
 }
 
 TEST_CASE("a token is found by its hash") {
