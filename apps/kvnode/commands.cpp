@@ -325,6 +325,13 @@ bool is_command(std::string_view argument) {
   return argument == "certs" || argument == "token";
 }
 
+void protect_output(int fd, std::string_view text) {
+  struct stat file {};
+  if (begins_with_token(text) && ::fstat(fd, &file) == 0
+      && S_ISREG(file.st_mode) && file.st_size == 0)
+    ::fchmod(fd, file.st_mode & for_owner_only);
+}
+
 text_result run_command(const std::vector<std::string>& args) {
   if (args.front() == "certs") {
     CLI::App app{

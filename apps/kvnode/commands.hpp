@@ -21,4 +21,8 @@ bool is_command(std::string_view argument);
 /// @returns The text to print, or `invalid_argument` with one line.
 raft::result_of<std::string> run_command(const std::vector<std::string>& args);
 
+/// Call this before printing the result of a command. If that is a token, and
+/// goes to an empty file as after `>FILE`, only the owner may read the file.
+void protect_output(int fd, std::string_view text);
+
 } // namespace kvnode

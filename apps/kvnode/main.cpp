@@ -451,6 +451,7 @@ int run(const std::vector<std::string>& args, const sigset_t& signals) {
       auto done = run_command(args);
       if (!done)
         return complain(done.error().text);
+      protect_output(STDOUT_FILENO, *done);
       fmt::print("{}", *done);
       return EXIT_SUCCESS;
     }

@@ -218,6 +218,10 @@ std::string draw_token() {
   return std::string{token_prefix} + hex(random.data(), random.size());
 }
 
+bool begins_with_token(std::string_view text) {
+  return text.starts_with(token_prefix);
+}
+
 // -- the file -----------------------------------------------------------------
 
 token_file::token_file(token_list tokens)

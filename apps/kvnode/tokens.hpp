@@ -63,6 +63,9 @@ const token_entry* find_token(const token_list& all, std::string_view token);
 /// Draws a new token from the system's random numbers.
 std::string draw_token();
 
+/// Whether a text begins like a token of `draw_token`.
+bool begins_with_token(std::string_view text);
+
 /// The tokens of a file, which is read again when it changes. `current` can be
 /// called from any thread.
 class token_file {

@@ -8,6 +8,7 @@
 
 #include <doctest/doctest.h>
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -136,6 +137,20 @@ TEST_CASE("an existing token gets a line by its hash") {
   REQUIRE(tokens);
   CHECK(*tokens
         == token_list{{"a", token_role::write, *parse_hash(digits), "b"}});
+}
+
+TEST_CASE("a new file that gets a token is for its owner only") {
+  auto is_protected = [](const std::string& content, const std::string& text) {
+    temporary_file file{content};
+    ::chmod(file.name().c_str(), 0644);
+    auto fd = ::open(file.name().c_str(), O_WRONLY | O_CLOEXEC);
+    protect_output(fd, text);
+    ::close(fd);
+    return is_secret(file.name());
+  };
+  CHECK(is_protected("", run({"token", "a"})));
+  CHECK_FALSE(is_protected("", run({"token", "--help"})));
+  CHECK_FALSE(is_protected("the log of a script\n", run({"token", "a"})));
 }
 
 TEST_CASE("invalid commands are refused with one line") {
