@@ -100,8 +100,8 @@ raft::result_of<token_entry> parse_checked(const word_list& words) {
 /// Parses `NAME ROLE HASH [PREFIX]`, which older versions write. Without the
 /// end of its prefix such a line is still valid, and for more keys.
 /// @param has_end Whether a line end or a comment follows.
-raft::result_of<token_entry>
-parse_unchecked(const word_list& words, bool has_end) {
+raft::result_of<token_entry> parse_unchecked(const word_list& words,
+                                             bool has_end) {
   if (words.size() < 3 || words.size() > 4)
     return invalid_line("expected NAME ROLE HASH [PREFIX]");
   auto result = make_entry(words[0], words[1], words[2],

@@ -379,7 +379,8 @@ TEST_CASE("the size of a body is checked before memory is allocated for it") {
 TEST_CASE("a chunk extension has no control characters, even in quotes") {
   auto refused = [](const std::string& extension, unsigned status) {
     CAPTURE(extension);
-    auto put = "PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"s;
+    auto put
+      = "PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"s;
     for (auto& body : {"1" + extension + "\r\nx\r\n0\r\n\r\n",
                        "1\r\nx\r\n1" + extension + "\r\nx\r\n0\r\n\r\n",
                        "1\r\nx\r\n0" + extension + "\r\n\r\n"})
@@ -391,9 +392,9 @@ TEST_CASE("a chunk extension has no control characters, even in quotes") {
   };
   for (auto good : {";a=\"b c\"", ";a=\"\t\xff\"", R"(;a="\"";b="\\")"})
     refused(good, 0);
-  for (auto& bad : {";a=\"\n\""s, ";a=\"\\\n\""s, ";a=\"\r\""s, ";a=\"\r\n\""s,
-                    ";a=\"\0\""s, ";a=\"\x7f\""s, ";a=\""s, R"(;a="\")"s,
-                    ";a\n"s, "\n"s})
+  for (auto& bad :
+       {";a=\"\n\""s, ";a=\"\\\n\""s, ";a=\"\r\""s, ";a=\"\r\n\""s,
+        ";a=\"\0\""s, ";a=\"\x7f\""s, ";a=\""s, R"(;a="\")"s, ";a\n"s, "\n"s})
     refused(bad, 400);
 }
 
