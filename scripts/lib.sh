@@ -10,6 +10,8 @@ cd -- "$root"
 
 # Requests to members must not go through the user's proxy.
 export no_proxy=127.0.0.1,localhost
+# They have no load balancer to wait for when they stop.
+export KVNODE_SHUTDOWN_DELAY=${KVNODE_SHUTDOWN_DELAY:-0}
 
 if command -v ninja >/dev/null; then
   export CMAKE_GENERATOR=${CMAKE_GENERATOR:-Ninja}

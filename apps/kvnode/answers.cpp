@@ -211,9 +211,14 @@ http_answer of_status(const reply_plan& plan, const raft::status& status,
         result.version = status.members.index;
       return checked(plan, std::move(result));
     }
-    case answer_kind::health:
-      return plan.verbose ? with_certificate(of_health(status), status)
-                          : of_health(status);
+    case answer_kind::health: {
+      auto result = plan.is_stopping
+                      ? error_answer(503, "stopping",
+                                     "this member is shutting down")
+                      : of_health(status);
+      return plan.verbose ? with_certificate(std::move(result), status)
+                          : result;
+    }
     case answer_kind::live:
       return json_answer(R"({"status":"live"})");
     case answer_kind::explanation:

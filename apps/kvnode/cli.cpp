@@ -57,6 +57,8 @@ struct raw_options {
   /// Zero: not given.
   uint64_t request_timeout = 0;
   uint64_t max_value = 1 << 20;
+  uint64_t shutdown_delay = options{}.shutdown_delay
+                            / std::chrono::milliseconds(1);
   std::string dialect = "none";
   std::string log_level = "info";
   std::string log_format = "text";
@@ -202,6 +204,13 @@ void describe_http(CLI::App& app, raw_options& xs) {
                 "Maximum size of a value; use the same for all members")
     ->type_name("BYTES")
     ->transform(number_between(1, uint64_t{64} << 20))
+    ->capture_default_str();
+  app
+    .add_option("--shutdown-delay", xs.shutdown_delay,
+                "After SIGTERM, serve for this time while /readyz says 503, so "
+                "that load balancers can turn to other members")
+    ->type_name("MS")
+    ->transform(number_between(0, one_day_ms))
     ->capture_default_str();
   app
     .add_option("--dialect", xs.dialect,
@@ -526,6 +535,7 @@ raft::result_of<parsed_options> make_options(const raw_options& xs) {
   result.http_threads = xs.http_threads != 0 ? xs.http_threads
                                              : usual_http_threads();
   result.max_value = xs.max_value;
+  result.shutdown_delay = std::chrono::milliseconds(xs.shutdown_delay);
   result.ckite = xs.dialect == "ckite";
   result.level = level_of(xs.log_level);
   result.format = xs.log_format == "json" ? log_format::json : log_format::text;

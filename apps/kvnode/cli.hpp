@@ -9,6 +9,7 @@
 #include <caf/raft/settings.hpp>
 #include <caf/raft/tls.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <variant>
@@ -28,6 +29,8 @@ struct options {
   /// As in `http_settings`.
   size_t http_threads = 1;
   size_t max_value = 1 << 20;
+  /// How long the member still serves after SIGTERM.
+  std::chrono::milliseconds shutdown_delay{2500};
   bool ckite = false;
   raft::log_level level = raft::log_level::info;
   log_format format = log_format::text;

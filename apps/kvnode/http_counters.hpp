@@ -74,6 +74,9 @@ public:
   /// headers of incomplete ones. A few kilobytes of each client do not count.
   std::atomic<size_t> waiting_bytes = 0;
 
+  /// Set by `http_server::announce_shutdown`.
+  std::atomic<bool> is_stopping = false;
+
 private:
   std::vector<http_tally> tallies_;
 };

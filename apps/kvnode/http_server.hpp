@@ -35,6 +35,12 @@ public:
   http_server(const http_server&) = delete;
   http_server& operator=(const http_server&) = delete;
 
+  /// Sends clients to other members, but goes on serving them: health checks
+  /// fail, and a connection ends with its next answer from the group.
+  void announce_shutdown() {
+    env_.statistics.is_stopping = true;
+  }
+
   /// Answers the requests that have arrived, accepts no others, and ends the
   /// connections. If called again: at once. Does not wait.
   void finish();

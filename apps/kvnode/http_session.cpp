@@ -95,6 +95,10 @@ void http_session::receive(std::string_view arrived) {
     take_waiting();
   }
   limit_waiting();
+  // Between requests a client can move to another member without losing one.
+  if (all_.is_stopping && wants_more() && !is_receiving()
+      && queue_.end_with_last())
+    phase_ = phase_t::closing;
 }
 
 void http_session::end_input() {
@@ -274,6 +278,8 @@ void http_session::begin(const http_request& request, plan todo) {
                  ? std::min(cfg_.request_timeout, cfg_.status_timeout)
                  : cfg_.request_timeout;
   todo.then.method = request.method;
+  if (todo.then.kind == answer_kind::health)
+    todo.then.is_stopping = all_.is_stopping;
   todo.then.arrived = arrived_;
   todo.then.taken = todo.then.timed ? owner_.look_at_clock() : owner_.now();
   auto deadline = todo.then.taken + limit;

@@ -8,6 +8,7 @@
 #include "kvnode/log_text.hpp"
 #include "kvnode/program_output.hpp"
 #include "kvnode/service_manager.hpp"
+#include "kvnode/shutdown_delay.hpp"
 #include "kvnode/text.hpp"
 #include "kvnode/tls_stream.hpp"
 
@@ -33,6 +34,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <future>
 #include <memory>
 #include <mutex>
@@ -49,6 +51,8 @@ using namespace std::chrono_literals;
 
 /// Time for a clean shutdown. The process has to exit within ten seconds.
 constexpr auto stop_limit = 9500ms;
+/// The least that is left of it after a long `--shutdown-delay`.
+constexpr auto least_stop_limit = 7s;
 constexpr auto node_stop_limit = 7s;
 constexpr auto http_stop_limit = 500ms;
 
@@ -155,9 +159,9 @@ bool has_terminal() {
 /// Waits for a signal that stops the process, at most for `limit`. SIGHUP
 /// counts only if the process has a terminal: there it means that the terminal
 /// was closed; elsewhere it asks for new log files, which does not concern us.
-/// @returns Whether the process has to stop.
-bool await_end(const sigset_t& signals, bool on_terminal,
-               std::optional<std::chrono::milliseconds> limit = {}) {
+/// @returns The signal; zero if there was none.
+int await_end(const sigset_t& signals, bool on_terminal,
+              std::optional<std::chrono::milliseconds> limit = {}) {
   auto until = std::chrono::steady_clock::now() + limit.value_or(0ms);
   for (;;) {
     int signal = 0;
@@ -167,12 +171,12 @@ bool await_end(const sigset_t& signals, bool on_terminal,
       timespec time{left / 1s, left % 1s / 1ns};
       signal = sigtimedwait(&signals, nullptr, &time);
       if (signal < 0 && errno == EAGAIN)
-        return false;
+        return 0;
     } else {
       sigwait(&signals, &signal);
     }
     if (signal > 0 && (signal != SIGHUP || on_terminal))
-      return true;
+      return signal;
   }
 }
 
@@ -189,9 +193,9 @@ size_t raise_file_limit() {
 /// Exits when the time for a clean shutdown is over; acknowledged writes are on
 /// disk. Further signals change nothing: a terminal and a Procfile runner may
 /// both send one.
-void limit_stop() {
-  std::thread watch{[] {
-    std::this_thread::sleep_for(stop_limit);
+void limit_stop(raft::timespan limit) {
+  std::thread watch{[limit] {
+    std::this_thread::sleep_for(limit);
     complain(
       "shutdown timed out; exiting now. Acknowledged writes are on disk");
     output().flush(last_lines_limit);
@@ -273,12 +277,16 @@ void refresh(const client_files& files, log_output& log) {
                                            files.tokens->current()->size()));
 }
 
-void stop(raft::node& node, http_server& http) {
+/// @param passed The time since the signal.
+void stop(raft::node& node, http_server& http, raft::timespan passed) {
+  auto limit = std::max<raft::timespan>(stop_limit - passed, least_stop_limit);
+  limit_stop(limit);
   // Stop accepting requests. Those that have arrived must reach the group
   // before it stops, since it answers what it has.
   http.finish();
   http.await_taken(http_stop_limit);
-  if (!node.stop(node_stop_limit))
+  if (!node.stop(
+        std::min<raft::timespan>(node_stop_limit, limit - 3 * http_stop_limit)))
     complain("the member did not shut down cleanly");
   // Send the remaining answers.
   if (http.await_end(http_stop_limit))
@@ -328,23 +336,44 @@ std::future<raft::status> ask_status(caf::actor_system& sys,
 
 /// Waits until the process has to stop. Meanwhile tells the service manager's
 /// watchdog that the I/O thread answers and that the log makes progress.
-void serve(const service_manager& manager, caf::actor_system& sys,
-           const raft::group_actor& group, const sigset_t& signals,
-           bool on_terminal) {
+/// @returns The signal.
+int serve(const service_manager& manager, caf::actor_system& sys,
+          const raft::group_actor& group, const sigset_t& signals,
+          bool on_terminal) {
   auto limit = manager.watchdog();
-  if (!limit) {
-    await_end(signals, on_terminal);
-    return;
-  }
+  if (!limit)
+    return await_end(signals, on_terminal);
   auto interval = std::chrono::ceil<std::chrono::milliseconds>(*limit / 4);
   auto asked = ask_status(sys, group);
-  while (!await_end(signals, on_terminal, interval)) {
+  for (;;) {
+    if (auto signal = await_end(signals, on_terminal, interval))
+      return signal;
     if (asked.wait_for(0s) != std::future_status::ready)
       continue;
     if (log_makes_progress(asked.get(), *limit / 2))
       manager.notify("WATCHDOG=1");
     asked = ask_status(sys, group);
   }
+}
+
+/// Transfers leadership if this member leads. Does not wait for the outcome: if
+/// it fails, the shutdown tries again.
+void hand_over(caf::actor_system& sys, const raft::group_actor& group) {
+  auto asked = ask_status(sys, group);
+  if (asked.wait_for(http_stop_limit) == std::future_status::ready
+      && asked.get().role == raft::role_name::leader)
+    raft::post_from_outside(group, raft::transfer_leadership{});
+}
+
+/// Returns the names of what a member needs for itself alone.
+std::vector<std::string> resources_of(const options& opts) {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  auto directory = fs::absolute(opts.node.data_dir, ignored);
+  std::vector result{fs::weakly_canonical(directory, ignored).string()};
+  if (opts.http_port != 0)
+    result.push_back(fmt::format("{}:{}", opts.http_host, opts.http_port));
+  return result;
 }
 
 int cannot_serve(const std::vector<std::string>& addresses,
@@ -369,8 +398,8 @@ void warn_of_reach(log_output& log, const options& opts,
 
 /// Sets what this process does when the member logs, is removed or fails.
 void handle_events(raft::node_settings& node, log_output& log) {
-  // A removed member shuts down cleanly.
-  node.on_removed = [](raft::group_id) { kill(getpid(), SIGTERM); };
+  // A removed member shuts down cleanly, and at once: it cannot serve.
+  node.on_removed = [](raft::group_id) { kill(getpid(), SIGINT); };
   node.log_lines = [&log](const raft::log_line& x) { log.say(x); };
   node.on_fatal = [](const raft::failure&) {
     output().flush(last_lines_limit);
@@ -397,14 +426,20 @@ int run(options opts, const sigset_t& signals) {
     return complain(files.error().text);
   auto content = std::make_shared<kv_content>();
   auto http_cfg = make_http_settings(opts, *files, content, raise_file_limit());
-  auto host = await_host(
-    {[host = opts.http_host, port = opts.http_port] {
-       return find_host(host, port);
-     },
-     [&](auto limit) { return await_end(signals, on_terminal, limit); },
-     [](auto& reason) {
-       complain(fmt::format("--host: {}. Retrying", reason));
-     }});
+  auto await_signal = [&](std::chrono::milliseconds limit) {
+    return await_end(signals, on_terminal, limit) != 0;
+  };
+  shutdown_delay delay{resources_of(opts), await_signal};
+  if (!delay.await_predecessors(stop_limit))
+    return EXIT_SUCCESS;
+  auto host
+    = await_host({[host = opts.http_host, port = opts.http_port] {
+                    return find_host(host, port);
+                  },
+                  await_signal,
+                  [](auto& reason) {
+                    complain(fmt::format("--host: {}. Retrying", reason));
+                  }});
   if (!host)
     return EXIT_SUCCESS;
   if (!*host)
@@ -438,10 +473,20 @@ int run(options opts, const sigset_t& signals) {
   // longer than systemd waits for a service, and must not depend on the order
   // in which machines are started.
   manager.notify("READY=1\nSTATUS=" + on_one_line(news));
-  serve(manager, sys, *group, signals, on_terminal);
-  limit_stop();
+  auto signal = serve(manager, sys, *group, signals, on_terminal);
+  auto since = std::chrono::steady_clock::now();
   manager.notify("STOPPING=1");
-  stop(**node, http);
+  // The other signals come from people, who do not want to wait.
+  if (signal == SIGTERM && opts.shutdown_delay > 0ms) {
+    http.announce_shutdown();
+    log.say({raft::log_level::info,
+             {},
+             fmt::format("shutting down in {} ms, or at the next signal",
+                         opts.shutdown_delay.count())});
+    hand_over(sys, *group);
+    delay.wait(opts.shutdown_delay);
+  }
+  stop(**node, http, std::chrono::steady_clock::now() - since);
   return EXIT_SUCCESS;
 }
 

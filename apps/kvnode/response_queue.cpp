@@ -55,9 +55,11 @@ void response_queue::settle(raft::request_id id, const http_answer& answer,
   }
 }
 
-void response_queue::end_with_last() {
-  if (!slots_.empty() && !slots_.back().settled)
-    slots_.back().form.last = true;
+bool response_queue::end_with_last() {
+  if (slots_.empty() || slots_.back().settled)
+    return false;
+  slots_.back().form.last = true;
+  return true;
 }
 
 std::vector<raft::request_id> response_queue::late(raft::time_point now) const {

@@ -31,7 +31,8 @@ public:
 
   /// Marks the last request as the last one of the connection, unless it is
   /// already answered: its answer will say `Connection: close`.
-  void end_with_last();
+  /// @returns Whether it was marked.
+  bool end_with_last();
 
   /// Returns the unanswered requests whose deadline has passed.
   std::vector<raft::request_id> late(raft::time_point now) const;

@@ -114,6 +114,8 @@ struct reply_plan {
   bool timed = false;
   /// Health: whether to add details.
   bool verbose = false;
+  /// Health: whether the member is about to shut down.
+  bool is_stopping = false;
   /// Whether the client has shown a valid token. Some requests need none.
   bool has_token = false;
   /// Header lines for the page of another origin that has asked. Points into

@@ -246,6 +246,11 @@ TEST_CASE("a certificate encrypts all connections unless options say less") {
   CHECK(x.node.tls.peers == tls_mode::optional);
 }
 
+TEST_CASE("a member serves for two seconds after SIGTERM unless it is told") {
+  CHECK(parsed({}).shutdown_delay >= std::chrono::seconds(2));
+  CHECK(parsed({"--shutdown-delay", "0"}).shutdown_delay.count() == 0);
+}
+
 TEST_CASE("origins are a list") {
   CHECK(parsed({"--allow-origin", "https://a.b,http://localhost:8000"}).origins
         == words{"https://a.b", "http://localhost:8000"});
@@ -367,6 +372,7 @@ TEST_CASE("--help lists all options, and --version prints the version") {
                       "--snapshot-entries",
                       "--request-timeout",
                       "--max-value",
+                      "--shutdown-delay",
                       "--config",
                       "--dialect",
                       "--log-level",

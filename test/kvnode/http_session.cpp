@@ -558,6 +558,27 @@ TEST_CASE_FIXTURE(session_fixture,
 }
 
 TEST_CASE_FIXTURE(session_fixture,
+                  "before a shutdown clients are served and then sent away") {
+  all.is_stopping = true;
+  receive(get("/kv/a") + "GET /kv/b");
+  reply(0, not_found());
+  CHECK(take().find("Connection: close") == std::string::npos);
+  receive(" HTTP/1.1\r\nHost: x\r\n\r\n" + get("/livez") + get("/readyz"));
+  raft::status_report healthy;
+  healthy.value.leader = raft::server_id{1};
+  reply(1, not_found());
+  CHECK(is(take(), 404));
+  session.on(asked.at(2).id, healthy);
+  CHECK(is(take(), 200));
+  session.on(asked.at(3).id, healthy);
+  auto last = take();
+  CHECK(is(last, 503));
+  CHECK(last.find("\"stopping\"") != last.npos);
+  CHECK(last.find("Retry-After: 1\r\nConnection: close\r\n") != last.npos);
+  CHECK(session.is_lingering());
+}
+
+TEST_CASE_FIXTURE(session_fixture,
                   "metrics need the status of the member first") {
   receive(get("/metrics"));
   take();

@@ -102,6 +102,57 @@ TEST_CASE("every signal to stop ends a member cleanly and loses no write") {
   }
 }
 
+TEST_CASE("after SIGTERM a leader hands over and serves, but is not ready") {
+  cluster servers{{.args = {"--shutdown-delay", "600000"}}};
+  servers.start_all();
+  auto leader = servers.await_leader();
+  // Only a member that has answered can take over.
+  write_until_done(servers, "a", "1", leader);
+  servers.process(leader).send(SIGTERM);
+  await("another leader", [&] {
+    auto now = servers.leader();
+    return now && *now != leader;
+  });
+  write_until_done(servers, "a", "2", leader % 3 + 1);
+  CHECK(servers.client(leader).get("/readyz").status == 503);
+  CHECK(servers.client(leader).get("/livez").status == 200);
+  auto answer = read_until_answered(servers, leader, "a");
+  CHECK(answer.body == "2");
+  CHECK(answer.header("connection") == "close");
+  // The second signal.
+  CHECK(servers.stop(leader).code == 0);
+}
+
+TEST_CASE("the shutdown delay ends") {
+  cluster servers{{.members = 1}};
+  auto start = [&](const std::string& delay) {
+    servers.give_arguments(1, {"--shutdown-delay", delay});
+    servers.start(1);
+    servers.await_leader();
+  };
+  auto& member = servers.process(1);
+  SUBCASE("by itself") {
+    start("20");
+    member.send(SIGTERM);
+  }
+  SUBCASE("at once after Ctrl-C") {
+    start("600000");
+    member.send(SIGINT);
+  }
+  SUBCASE("when the member is started again") {
+    start("600000");
+    member.send(SIGTERM);
+    await("the delay",
+          [&] { return servers.client(1).get("/readyz").status == 503; });
+    process successor{servers.command_of(1)};
+    await("the successor",
+          [&] { return servers.client(1).get("/readyz").status == 200; });
+  }
+  auto end = member.wait(seconds(10));
+  REQUIRE(end);
+  CHECK(end->code == 0);
+}
+
 TEST_CASE("clients see no failure when the leader stops") {
   // With the default timing: an election would take longer than a second.
   cluster servers;

@@ -33,6 +33,9 @@ std::vector<std::string> environment_with(const command& cmd) {
   auto result = cmd.environment;
   for (auto var = environ; *var != nullptr; ++var)
     result.emplace_back(*var);
+  // No load balancer needs it. Older programs ignore the variable, but would
+  // refuse the option.
+  result.emplace_back("KVNODE_SHUTDOWN_DELAY=0");
   return result;
 }
 
