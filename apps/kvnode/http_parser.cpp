@@ -234,61 +234,44 @@ struct http_parser::impl {
   }
 
   /// Checks the header, which is complete.
-  /// @returns The error answer if the request is invalid.
-  std::optional<http_answer> check_header() {
+  /// @returns `broken` if the request is invalid, otherwise `incomplete`.
+  state_t check_header() {
     auto& x = header.emplace(message());
     header_lines = x.num_lines;
     // RFC 9112, 3.2
     if (x.num_hosts > 1)
-      return bad_request("more than one Host header");
+      return fail(bad_request("more than one Host header"));
     if (!x.host && message().version() == 11 && !is_health_check(message()))
-      return bad_request("missing Host header");
+      return fail(bad_request("missing Host header"));
     if (x.host && !is_host(*x.host))
-      return bad_request(fmt::format("the Host header is not valid: '{}'. "
-                                     "Expected HOST or HOST:PORT",
-                                     *x.host));
+      return fail(bad_request(fmt::format("the Host header is not valid: '{}'. "
+                                          "Expected HOST or HOST:PORT",
+                                          *x.host)));
     if (!x.transfer_encoding)
-      return std::nullopt;
+      return state_t::incomplete;
     // The end of a body without chunks is unknown: the bytes after it would be
     // taken for a request.
     if (!reader->chunked())
-      return bad_request("the last transfer coding is not 'chunked'");
+      return fail(bad_request("the last transfer coding is not 'chunked'"));
     auto& coding = *x.transfer_encoding;
     if (!boost::beast::iequals({coding.data(), coding.size()}, "chunked"))
-      return error_answer(501, "not_implemented",
-                          fmt::format("the transfer coding '{}' is not "
-                                      "supported. Expected 'chunked' alone",
-                                      coding));
-    return std::nullopt;
+      return fail(
+        error_answer(501, "not_implemented",
+                     fmt::format("the transfer coding '{}' is not "
+                                 "supported. Expected 'chunked' alone",
+                                 coding)));
+    return state_t::incomplete;
   }
 
-  /// Gives Beast some input, and removes what it has consumed.
-  /// @param most How much it may look at.
-  boost::beast::error_code put(std::string_view& from, size_t most) {
-    boost::beast::error_code result;
-    boost::asio::const_buffer input{from.data(), std::min(from.size(), most)};
-    from.remove_prefix(reader->put(input, result));
-    return result;
+  /// @returns How many bytes Beast has consumed.
+  size_t put(std::string_view text, boost::beast::error_code& error) {
+    return reader->put(boost::asio::const_buffer{text.data(), text.size()},
+                       error);
   }
 
-  /// Parses the header alone, since Beast adds a trailer to it.
-  state_t put_header(std::string_view& from) {
-    auto room = bounds.max_header - header_size;
-    auto text = from.substr(0, room);
-    auto before = from.size();
-    auto error = put(from, room);
-    auto consumed = text.substr(0, before - from.size());
-    header_size += consumed.size();
-    if (!error) {
-      auto answer = check_header();
-      return answer ? fail(std::move(*answer)) : state_t::incomplete;
-    }
-    if (error != http::error::need_more && error != http::error::header_limit)
-      return fail(error);
-    if (error == http::error::need_more && text.size() < room) {
-      header_lines += static_cast<size_t>(std::ranges::count(consumed, '\n'));
-      return state_t::incomplete;
-    }
+  /// Refuses a header that has not ended within its limit.
+  /// @param text Its last part.
+  state_t fail_as_too_large(std::string_view text) {
     auto is_in_target = message().target().empty()
                         && text.find('\n') == text.npos
                         && text.find(' ') != text.npos;
@@ -300,15 +283,35 @@ struct http_parser::impl {
                                          bounds.max_header)));
   }
 
+  /// Parses the header alone, since Beast adds a trailer to it.
+  state_t put_header(std::string_view& from) {
+    auto room = bounds.max_header - header_size;
+    auto text = from.substr(0, room);
+    boost::beast::error_code error;
+    auto consumed = put(text, error);
+    from.remove_prefix(consumed);
+    header_size += consumed;
+    if (!error)
+      return check_header();
+    if (error != http::error::need_more && error != http::error::header_limit)
+      return fail(error);
+    if (error == http::error::header_limit || text.size() == room)
+      return fail_as_too_large(text);
+    header_lines += static_cast<size_t>(
+      std::ranges::count(text.substr(0, consumed), '\n'));
+    return state_t::incomplete;
+  }
+
   /// Parses a body in chunks. With each call, Beast takes either content or
   /// what stands between two contents.
   state_t put_chunks(std::string_view& from) {
     while (!reader->is_done() && !from.empty()) {
       auto room = bounds.max_header - extras_size + chunk_overhead;
       auto text = from.substr(0, room);
-      auto before = from.size();
       auto body_size = message().body().size();
-      auto error = put(from, room);
+      boost::beast::error_code error;
+      auto consumed = put(text, error);
+      from.remove_prefix(consumed);
       if (error && error != http::error::need_more)
         return fail(error);
       if (message().body().size() > body_size)
@@ -321,7 +324,6 @@ struct http_parser::impl {
         return fail(bad_request(fmt::format(
           "the chunk extensions and the trailer are larger than {} bytes",
           bounds.max_header)));
-      auto consumed = before - from.size();
       extras_size += consumed - std::min(consumed, chunk_overhead);
     }
     return state_t::incomplete;
@@ -330,7 +332,8 @@ struct http_parser::impl {
   state_t put_body(std::string_view& from) {
     if (reader->chunked())
       return put_chunks(from);
-    auto error = put(from, from.size());
+    boost::beast::error_code error;
+    from.remove_prefix(put(from, error));
     return error ? fail(error) : state_t::incomplete;
   }
 
