@@ -1,5 +1,6 @@
 #include "kvnode/cli.hpp"
 
+#include "kvnode/access.hpp"
 #include "kvnode/member_routes.hpp"
 #include "kvnode/option_values.hpp"
 #include "kvnode/option_variables.hpp"
@@ -56,6 +57,8 @@ struct raw_options {
   /// Zero: not given.
   uint64_t request_timeout = 0;
   uint64_t max_value = 1 << 20;
+  uint64_t shutdown_delay = options{}.shutdown_delay
+                            / std::chrono::milliseconds(1);
   std::string dialect = "none";
   std::string log_level = "info";
   std::string log_format = "text";
@@ -201,6 +204,13 @@ void describe_http(CLI::App& app, raw_options& xs) {
                 "Maximum size of a value; use the same for all members")
     ->type_name("BYTES")
     ->transform(number_between(1, uint64_t{64} << 20))
+    ->capture_default_str();
+  app
+    .add_option("--shutdown-delay", xs.shutdown_delay,
+                "After SIGTERM, serve for this time while /readyz says 503, so "
+                "that load balancers can turn to other members")
+    ->type_name("MS")
+    ->transform(number_between(0, one_day_ms))
     ->capture_default_str();
   app
     .add_option("--dialect", xs.dialect,
@@ -428,16 +438,13 @@ raft::result_of<std::vector<std::string>>
 parse_origins(const std::vector<std::string>& lists) {
   std::vector<std::string> result;
   for (auto& x : split(lists)) {
-    std::string origin{trimmed(x)};
-    auto mark = origin.find("://");
-    auto host = mark == origin.npos ? "" : origin.substr(mark + 3);
-    auto is_http = origin.starts_with("http://")
-                   || origin.starts_with("https://");
-    if (origin != "*" && (!is_http || host.empty() || !is_host(host)))
+    auto text = trimmed(x);
+    auto origin = text == "*" ? std::string{text} : normalized_origin(text);
+    if (!origin)
       return bad(fmt::format("--allow-origin: '{}' is not valid. Expected an "
                              "origin such as https://app.example.com, or *",
-                             origin));
-    result.push_back(std::move(origin));
+                             text));
+    result.push_back(std::move(*origin));
   }
   return result;
 }
@@ -528,6 +535,7 @@ raft::result_of<parsed_options> make_options(const raw_options& xs) {
   result.http_threads = xs.http_threads != 0 ? xs.http_threads
                                              : usual_http_threads();
   result.max_value = xs.max_value;
+  result.shutdown_delay = std::chrono::milliseconds(xs.shutdown_delay);
   result.ckite = xs.dialect == "ckite";
   result.level = level_of(xs.log_level);
   result.format = xs.log_format == "json" ? log_format::json : log_format::text;

@@ -70,6 +70,13 @@ public:
   /// still arriving, or wait for the first step of their request.
   std::atomic<size_t> pending_bytes = 0;
 
+  /// The memory of all other input that waits: pipelined requests, and the
+  /// headers of incomplete ones. A few kilobytes of each client do not count.
+  std::atomic<size_t> waiting_bytes = 0;
+
+  /// Set by `http_server::announce_shutdown`.
+  std::atomic<bool> is_stopping = false;
+
 private:
   std::vector<http_tally> tallies_;
 };

@@ -47,6 +47,9 @@ struct http_settings {
   /// longer is too busy to serve, which a load balancer has to know soon.
   raft::timespan status_timeout = std::chrono::milliseconds(350);
 
+  /// How long a client may take for the handshake of TLS.
+  raft::timespan handshake_timeout = std::chrono::seconds(10);
+
   /// Limit from the first byte of a request to its last.
   raft::timespan receive_timeout = std::chrono::seconds(30);
 
@@ -76,7 +79,8 @@ struct http_settings {
   size_t max_unread_bytes = 1 << 20;
 
   /// While the unread bytes of all clients exceed this limit, requests that may
-  /// have a large answer are refused.
+  /// have a large answer are refused, and those of clients with unread answers
+  /// wait.
   size_t max_held_bytes = 256 << 20;
 
   /// While the other request bodies that the group has not got yet take this much
@@ -86,6 +90,11 @@ struct http_settings {
   /// While the waiting requests of a connection exceed this limit, nothing is
   /// read from it.
   size_t max_waiting_bytes = 256 << 10;
+
+  /// Limit of `http_statistics::waiting_bytes`. Above half of it, nothing is
+  /// read from connections with waiting requests. Above all of it, connections
+  /// that add to it are refused.
+  size_t max_all_waiting_bytes = 64 << 20;
 };
 
 } // namespace kvnode

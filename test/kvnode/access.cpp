@@ -191,6 +191,9 @@ TEST_CASE("pages may write only at the member that they come from") {
          row{"http://db1:9121", "db1:9121", false, false},
          row{"https://db1.example.com", "DB1.example.com", false, false},
          row{"https://app.example.com", "db1.example.com", false, false},
+         // Some proxies add the default port.
+         row{"https://db1", "db1:443", false, false},
+         row{"https://db1", "db1:80", true, true},
          row{"http://evil.example", "localhost:9121", true, true},
          row{"http://localhost:8000", "localhost:9121", true, true},
          row{"http://127.0.0.1:9121", "localhost:9121", true, true},
@@ -273,4 +276,13 @@ TEST_CASE("the console of another member may send its token with reads") {
         == "Access-Control-Allow-Origin: *\r\n"
            "Access-Control-Allow-Methods: GET\r\n"
            "Access-Control-Allow-Headers: Authorization\r\n");
+}
+
+TEST_CASE("the host of an absolute target counts instead of the header") {
+  auto request = request_of(put, "http://db1/kv/a");
+  request.host = "db2";
+  request.origin = "http://db1";
+  CHECK(refusal_of(route(request, {})) == 0);
+  request.origin = "http://db2";
+  CHECK(refusal_of(route(request, {})) == 403);
 }

@@ -8,6 +8,7 @@
 
 #include <doctest/doctest.h>
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -122,6 +123,36 @@ TEST_CASE("a token is added on a line of its own") {
   CHECK(!run_command({"token", "b", "--add", other.name()}));
 }
 
+TEST_CASE("no token is added after a line that may be cut off") {
+  auto text = "a write " + std::string(64, '0') + " bil";
+  temporary_file file{text};
+  CHECK(!run_command({"token", "b", "--add", file.name()}));
+  CHECK(*caf::raft::read_file(file.name()) == text);
+}
+
+TEST_CASE("an existing token gets a line by its hash") {
+  std::string digits(64, 'a');
+  auto tokens = parse_tokens(
+    run({"token", "a", "--role", "write", "--prefix", "b", "--hash", digits}));
+  REQUIRE(tokens);
+  CHECK(*tokens
+        == token_list{{"a", token_role::write, *parse_hash(digits), "b"}});
+}
+
+TEST_CASE("a new file that gets a token is for its owner only") {
+  auto is_protected = [](const std::string& content, const std::string& text) {
+    temporary_file file{content};
+    ::chmod(file.name().c_str(), 0644);
+    auto fd = ::open(file.name().c_str(), O_WRONLY | O_CLOEXEC);
+    protect_output(fd, text);
+    ::close(fd);
+    return is_secret(file.name());
+  };
+  CHECK(is_protected("", run({"token", "a"})));
+  CHECK_FALSE(is_protected("", run({"token", "--help"})));
+  CHECK_FALSE(is_protected("the log of a script\n", run({"token", "a"})));
+}
+
 TEST_CASE("invalid commands are refused with one line") {
   for (auto& args : std::vector<std::vector<std::string>>{
          {"certs", "--days", "0"},
@@ -131,6 +162,9 @@ TEST_CASE("invalid commands are refused with one line") {
          {"token", "a", "b"},
          {"token", "two words"},
          {"token", "#a"},
+         {"token", "a#b"},
+         {"token", "a\xc2\xa0z"},
+         {"token", "a", "--hash", "abc"},
          {"token", "a", "--role", "none"},
          {"token", "a", "--role", "admin", "--prefix", "b"},
          {"token", "a", "--add", "/no/such/directory/file"},

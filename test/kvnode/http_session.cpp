@@ -303,6 +303,65 @@ TEST_CASE_FIXTURE(session_fixture, "nothing is read while many requests wait") {
 }
 
 TEST_CASE_FIXTURE(session_fixture,
+                  "nothing is read ahead while many requests of all wait") {
+  std::string many;
+  while (many.size() < 20'000)
+    many += get("/kv/a");
+  receive(many);
+  take();
+  CHECK(all.waiting_bytes.load() > 10'000);
+  CHECK(session.wants_input());
+  all.waiting_bytes += cfg.max_all_waiting_bytes / 2;
+  CHECK_FALSE(session.wants_input());
+  // What was accepted is answered, even beyond the limit.
+  all.waiting_bytes += cfg.max_all_waiting_bytes / 2;
+  for (size_t i = 0; i < asked.size(); ++i) {
+    reply(i, not_found());
+    REQUIRE(is(take(), 404));
+  }
+  CHECK(many.size() == asked.size() * get("/kv/a").size());
+  CHECK(session.wants_input());
+  CHECK(all.waiting_bytes.load() == cfg.max_all_waiting_bytes);
+}
+
+TEST_CASE("the waiting input of all clients is limited") {
+  std::string requests;
+  std::string lines;
+  for (int i = 0; i < 500; ++i) {
+    requests += options;
+    lines += "a:\r\n";
+  }
+  std::string line(10'000, 'x');
+  for (auto& text : {requests, "GET /" + line, "GET / HTTP/1.1\r\n" + lines,
+                     put("Content-Length: 1\r\n" + lines),
+                     put("Transfer-Encoding: chunked\r\n") + "1;" + line}) {
+    CAPTURE(text.substr(0, 60));
+    session_fixture client;
+    auto others = client.cfg.max_all_waiting_bytes;
+    client.all.waiting_bytes = others;
+    // An ordinary request may still arrive in pieces.
+    for (auto c : std::string_view{options})
+      client.receive({&c, 1});
+    CHECK(is(client.take(), 204));
+    client.receive(text);
+    auto answers = client.take();
+    CHECK(is(answers.substr(answers.rfind("HTTP/1.1 ")), 429));
+    CHECK(client.session.is_lingering());
+    CHECK(client.all.waiting_bytes.load() == others);
+  }
+}
+
+TEST_CASE_FIXTURE(session_fixture,
+                  "answers that need no token are limited for all clients") {
+  all.unread_bytes = cfg.max_held_bytes + 1;
+  receive(get("/?main.js") + get("/?main.js") + get("/?main.js"));
+  take(0);
+  CHECK(all.totals().requests == 1);
+  take();
+  CHECK(all.totals().requests == 3);
+}
+
+TEST_CASE_FIXTURE(session_fixture,
                   "requests that are answered at once leave time for others") {
   std::string many;
   for (size_t i = 0; i < 2 * cfg.max_open_requests + 1; ++i)
@@ -499,6 +558,27 @@ TEST_CASE_FIXTURE(session_fixture,
 }
 
 TEST_CASE_FIXTURE(session_fixture,
+                  "before a shutdown clients are served and then sent away") {
+  all.is_stopping = true;
+  receive(get("/kv/a") + "GET /kv/b");
+  reply(0, not_found());
+  CHECK(take().find("Connection: close") == std::string::npos);
+  receive(" HTTP/1.1\r\nHost: x\r\n\r\n" + get("/livez") + get("/readyz"));
+  raft::status_report healthy;
+  healthy.value.leader = raft::server_id{1};
+  reply(1, not_found());
+  CHECK(is(take(), 404));
+  session.on(asked.at(2).id, healthy);
+  CHECK(is(take(), 200));
+  session.on(asked.at(3).id, healthy);
+  auto last = take();
+  CHECK(is(last, 503));
+  CHECK(last.find("\"stopping\"") != last.npos);
+  CHECK(last.find("Retry-After: 1\r\nConnection: close\r\n") != last.npos);
+  CHECK(session.is_lingering());
+}
+
+TEST_CASE_FIXTURE(session_fixture,
                   "metrics need the status of the member first") {
   receive(get("/metrics"));
   take();
@@ -521,4 +601,26 @@ TEST_CASE("only checks of the member's state need an answer soon") {
     CHECK(time_for(target) == cfg.status_timeout);
   for (auto target : {"/metrics", "/explain", "/livez", "/health?live"})
     CHECK(time_for(target) == cfg.request_timeout);
+}
+
+TEST_CASE("if some origins are allowed, every answer depends on the origin") {
+  for (std::string allowed : {"", "*", "http://a"})
+    for (auto origin : {"", "Origin: http://a\r\n", "Origin: http://b\r\n"})
+      for (auto line : {"GET /kv/a", "GET /?main.js", "OPTIONS /kv/a",
+                        "BREW /kv/a", "GET x", "nonsense"}) {
+        auto text = fmt::format("{} HTTP/1.1\r\nHost: x\r\n{}\r\n", line,
+                                origin);
+        CAPTURE(allowed);
+        CAPTURE(text);
+        session_fixture client;
+        if (!allowed.empty())
+          client.cfg.routes.origins.allowed = {allow_origin(allowed)};
+        client.receive(text);
+        if (!client.asked.empty())
+          client.reply(0, not_found());
+        auto answer = client.take();
+        auto at = answer.find("\r\nVary: Origin\r\n");
+        CHECK((at == answer.npos) == allowed.empty());
+        CHECK(at == answer.rfind("\r\nVary: Origin\r\n"));
+      }
 }
