@@ -6,6 +6,8 @@
 
 #include <doctest/doctest.h>
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <cerrno>
@@ -199,6 +201,21 @@ TEST_CASE("a host name is resolved") {
   CHECK(both.address.starts_with("localhost:"));
   auto out = both.connect_and_admit();
   post_from_outside(out, stop{});
+}
+
+TEST_CASE("an idle connection survives two lost keep-alive probes") {
+  tcp_socket connection{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  watch_liveness(connection.fd());
+  auto option = [&](int name) {
+    int value = 0;
+    socklen_t size = sizeof(value);
+    REQUIRE(getsockopt(connection.fd(), IPPROTO_TCP, name, &value, &size) == 0);
+    return value;
+  };
+  // Linux ends it after the user timeout, however many probes it has sent.
+  auto third_unanswered = option(TCP_KEEPIDLE) + 3 * option(TCP_KEEPINTVL);
+  CHECK(option(TCP_USER_TIMEOUT) >= third_unanswered * 1000);
+  CHECK(option(TCP_KEEPCNT) >= 3);
 }
 
 TEST_CASE("an address may be an IPv6 address") {

@@ -18,13 +18,13 @@ namespace caf::raft {
 
 namespace {
 
-/// Data that was not acknowledged for this long ends the connection.
-constexpr int unacknowledged_limit_ms = 3000;
-
-/// A silent connection is probed after this many seconds, then every second, up
-/// to `probes` times.
-constexpr int seconds_to_probe = 3;
+/// A silent connection is probed at this interval, up to `probes` times.
+constexpr int seconds_to_probe = 1;
 constexpr int probes = 3;
+
+/// Data that was not acknowledged for this long ends the connection. So does
+/// this much silence, whatever the number of probes: all must fit in.
+constexpr int unacknowledged_limit_ms = (probes + 1) * seconds_to_probe * 1000;
 
 std::string error_text() {
   return std::generic_category().message(errno);
@@ -250,7 +250,7 @@ void watch_liveness(int fd) {
   set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
 #ifdef TCP_KEEPIDLE
   set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, seconds_to_probe);
-  set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, 1);
+  set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, seconds_to_probe);
   set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, probes);
 #endif
 #ifdef TCP_USER_TIMEOUT
