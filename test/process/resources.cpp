@@ -1,8 +1,13 @@
-// The memory that a member uses.
+// The memory and the files that a member uses.
 
 #include "process/support/testing.hpp"
 
 #include <fmt/format.h>
+
+#include <fcntl.h>
+
+#include <filesystem>
+#include <fstream>
 
 using namespace harness;
 
@@ -39,4 +44,33 @@ TEST_CASE("overwriting the same keys does not increase memory") {
                         before[i] / 1024, writes, after[i] / 1024));
     CHECK(after[i] < before[i] + before[i] / 4 + (8 << 20));
   }
+}
+
+TEST_CASE("no file or socket would be inherited by another program") {
+  cluster servers{{.members = 2, .secured = true}};
+  servers.start_all();
+  servers.await_leader();
+  auto client = servers.client(1);
+  REQUIRE(client.put("/kv/a", "b").status == 204);
+  REQUIRE(client.send({"POST", "/snapshot", ""}).status == 200);
+  namespace fs = std::filesystem;
+  auto member = fs::path{"/proc"} / std::to_string(servers.process(1).pid());
+  size_t checked = 0;
+  for (auto& x : fs::directory_iterator{member / "fd"}) {
+    auto number = x.path().filename();
+    std::error_code closed;
+    auto target = fs::read_symlink(x, closed);
+    // The member has inherited some itself.
+    if (target == "/dev/null" || target == fs::read_symlink(member / "fd/1")
+        || target == fs::read_symlink("/proc/self/fd" / number, closed))
+      continue;
+    std::ifstream info{member / "fdinfo" / number};
+    std::string word;
+    int flags = 0;
+    if (!(info >> word >> word >> word >> std::oct >> flags))
+      continue;
+    ++checked;
+    CHECK_MESSAGE((flags & O_CLOEXEC) != 0, target.string());
+  }
+  CHECK(checked > 10);
 }

@@ -7,8 +7,7 @@
 #include <sys/stat.h>
 
 #include <cerrno>
-#include <fstream>
-#include <iterator>
+#include <cstdio>
 #include <system_error>
 #include <utility>
 
@@ -56,9 +55,14 @@ watched_files::refresh(const std::function<result_of<done>()>& use) {
 
 result_of<std::string> read_file(const std::string& name) {
   errno = 0;
-  std::ifstream from{name};
-  std::string saved{std::istreambuf_iterator<char>{from}, {}};
+  // With "e", programs that this process starts meanwhile do not inherit it.
+  auto* from = std::fopen(name.c_str(), "re");
+  std::string saved;
+  for (int c = 0; from != nullptr && (c = std::fgetc(from)) != EOF;)
+    saved += static_cast<char>(c);
   auto code = errno;
+  if (from != nullptr)
+    std::fclose(from);
   auto result = plain_text(saved);
   if (!result.empty())
     return result;

@@ -2,6 +2,8 @@
 
 #include "caf/raft/storage/storage_error.hpp"
 
+#include <fcntl.h>
+
 #include <cstring>
 
 namespace caf::raft::storage::lmdb {
@@ -56,6 +58,10 @@ environment environment::open(const std::string& path, const options& xs) {
   check(mdb_env_set_mapsize(env, xs.map_size), "set the map size");
   check(mdb_env_set_maxdbs(env, xs.max_tables), "set the number of tables");
   check(mdb_env_open(env, path.c_str(), xs.flags, 0600), "open " + path);
+  // LMDB lets programs that this process starts inherit the data file.
+  mdb_filehandle_t data = -1;
+  check(mdb_env_get_fd(env, &data), "inspect the environment");
+  ::fcntl(data, F_SETFD, FD_CLOEXEC);
   return result;
 }
 

@@ -4,8 +4,8 @@
 #include "caf/raft/storage/sealed.hpp"
 
 #include <charconv>
+#include <cstdio>
 #include <cstring>
-#include <fstream>
 #include <vector>
 
 namespace caf::raft::storage {
@@ -97,9 +97,11 @@ std::optional<snapshot_name> parse_as(snapshot_state state,
 
 uint64_t this_boot() {
   // A random UUID: hexadecimal digits and dashes. Half of it is enough.
-  std::ifstream in{"/proc/sys/kernel/random/boot_id"};
-  std::string text;
-  in >> text;
+  std::string text(36, '\0');
+  if (auto* in = std::fopen("/proc/sys/kernel/random/boot_id", "re")) {
+    text.resize(std::fread(text.data(), 1, text.size(), in));
+    std::fclose(in);
+  }
   std::erase(text, '-');
   uint64_t result = 0;
   auto digits = std::string_view{text}.substr(0, 16);
