@@ -44,7 +44,27 @@ constexpr mode_t for_owner_only = 0600;
 /// For a service that runs as another user.
 constexpr mode_t for_group_to_read = 0640;
 
-/// Appends a text to a file.
+/// Makes a file or the names in a directory durable. Pipes and terminals have
+/// nothing to flush.
+bool flush_descriptor(int fd) {
+  return ::fsync(fd) == 0 || errno == EINVAL;
+}
+
+/// Makes the name of a file or directory durable.
+raft::result_of<raft::done> flush_name(const std::string& name) {
+  auto parent = std::filesystem::absolute(name).parent_path();
+  auto fd = ::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  // One may be allowed to write to a directory, but not to open it.
+  auto ok = fd < 0 ? errno == EACCES : flush_descriptor(fd);
+  auto reason = std::generic_category().message(errno);
+  if (fd >= 0)
+    ::close(fd);
+  if (!ok)
+    return refused(fmt::format("cannot flush {}: {}", parent.string(), reason));
+  return raft::done{};
+}
+
+/// Appends a text to a file, and makes both durable.
 /// @param flags Further flags of `open`.
 raft::result_of<raft::done> write_text(const std::string& name,
                                        std::string_view text, mode_t mode,
@@ -58,15 +78,16 @@ raft::result_of<raft::done> write_text(const std::string& name,
   if (fd < 0)
     return problem();
   auto written = ::write(fd, text.data(), text.size());
-  auto ok = written == static_cast<ssize_t>(text.size());
+  auto ok = written == static_cast<ssize_t>(text.size())
+            && flush_descriptor(fd);
   // Closing can report an error of the file system, too.
   if (::close(fd) != 0 || !ok)
     return problem();
-  return raft::done{};
+  return flush_name(name);
 }
 
-/// Replaces a file in one step: a member that reads it at the same time sees all
-/// of the old one or all of the new one.
+/// Replaces a file in one step: a member that reads it at the same time, or after
+/// a power failure, sees all of the old one or all of the new one.
 raft::result_of<raft::done> replace_file(const std::string& name,
                                          const std::string& text, mode_t mode) {
   auto next = name + ".new";
@@ -75,6 +96,18 @@ raft::result_of<raft::done> replace_file(const std::string& name,
   if (std::rename(next.c_str(), name.c_str()) != 0)
     return refused(fmt::format("cannot replace {}: {}", name,
                                std::generic_category().message(errno)));
+  return flush_name(name);
+}
+
+/// Creates a directory and those above it, durably. If that fails, so does the
+/// first write in it, with the reason.
+raft::result_of<raft::done> make_directory(const std::string& name) {
+  std::filesystem::path path;
+  std::error_code code;
+  for (auto& part : std::filesystem::path{name})
+    if (std::filesystem::create_directory(path /= part, code))
+      if (auto ok = flush_name(path); !ok)
+        return ok;
   return raft::done{};
 }
 
@@ -159,8 +192,8 @@ text_result make_certificates(const certs_options& opts) {
       return refused("--cluster: " + address.error().text);
     members.push_back(host_in(*address));
   }
-  std::error_code code;
-  std::filesystem::create_directories(opts.directory, code);
+  if (auto ok = make_directory(opts.directory); !ok)
+    return ok.error();
   auto authority = open_authority(opts.directory);
   if (!authority)
     return authority.error();

@@ -4,6 +4,7 @@
 #include "process/support/testing.hpp"
 
 #include <csignal>
+#include <fstream>
 
 using namespace harness;
 
@@ -163,4 +164,30 @@ TEST_CASE("no write is lost when a file reaches its size limit") {
   servers.start(1);
   servers.await_leader();
   CHECK(read_until_answered(servers, 1, "a").body == "kept");
+}
+
+TEST_CASE("certificates and tokens are flushed before anyone relies on them") {
+  temporary_directory home;
+  auto directory = home.path() + "/certs";
+  faulty_disk disk{directory, home.path() + "/disk"};
+  auto succeeds = [&](std::vector<std::string> args) {
+    args.insert(args.begin(), KVNODE_PATH);
+    process child{{args, disk.environment(), home.path()}};
+    auto end = child.wait(seconds(20));
+    REQUIRE(end);
+    return end->code == 0;
+  };
+  auto key = [&] {
+    std::ifstream in{directory + "/member-1.key"};
+    return std::string{std::istreambuf_iterator<char>{in}, {}};
+  };
+  REQUIRE(succeeds({"certs"}));
+  REQUIRE(succeeds({"token", "a", "--add", "certs/tokens"}));
+  CHECK(disk.lose_power(4) == 0);
+  auto before = key();
+  CHECK(!before.empty());
+  disk.set(DISK_SYNC_FAILS);
+  CHECK(!succeeds({"certs"}));
+  CHECK((key() == before));
+  CHECK(!succeeds({"token", "b", "--add", "certs/tokens"}));
 }
