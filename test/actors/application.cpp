@@ -18,19 +18,24 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(application::earlier)
 
 #include "caf/raft/all.hpp"
 #include "caf/raft/compat/metric_registry.hpp"
+#include "caf/raft/net/tcp_socket.hpp"
 #include "caf/raft/remote_group.hpp"
 #include "caf/raft/testing/sim_cluster.hpp"
 #ifdef TEST_CAF_OPENSSL
 #  include "caf/raft/remote_tls.hpp"
+
+#  include <caf/openssl/session.hpp>
 #endif
 
 #include <caf/all.hpp>
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <array>
 #include <chrono>
 #include <cmath>
 #include <cstdlib>
@@ -483,6 +488,35 @@ void configure_without_certificate(caf::actor_system_config& cfg) {
   cfg.load<caf::openssl::manager>();
 }
 
+/// Fails a handshake while two of CAF's sessions on the same thread wait for
+/// input, and checks that they go on.
+void fail_beside_other_sessions(caf::actor_system& sys) {
+  auto connected_sockets = [] {
+    std::array<int, 2> ends{};
+    REQUIRE(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data())
+            == 0);
+    return std::array{tcp_socket{ends[0]}, tcp_socket{ends[1]}};
+  };
+  auto can_read = [](caf::openssl::session& from, const tcp_socket& socket) {
+    size_t size = 0;
+    char byte = 0;
+    return from.read_some(size, socket.fd(), &byte, 1)
+           != caf::openssl::rw_state::failure;
+  };
+  auto ends = connected_sockets();
+  auto client = caf::openssl::make_session(sys, ends[0].fd(), false);
+  auto server = caf::openssl::make_session(sys, ends[1].fd(), true);
+  REQUIRE((client && server));
+  for (int i = 0; i < 3; ++i)
+    REQUIRE((can_read(*client, ends[0]) && can_read(*server, ends[1])));
+  for (auto* session : {client.get(), server.get()}) {
+    auto health_check = connected_sockets();
+    ::shutdown(health_check[0].fd(), SHUT_WR);
+    REQUIRE(!caf::openssl::make_session(sys, health_check[1].fd(), true));
+    CHECK(can_read(*session, ends[session == client.get() ? 0 : 1]));
+  }
+}
+
 } // namespace
 
 TEST_CASE("a published group can be used over TLS, with certificates only") {
@@ -499,6 +533,7 @@ TEST_CASE("a published group can be used over TLS, with certificates only") {
     auto port = publish_group(it.group, 0, "127.0.0.1", &over_tls);
     REQUIRE(port);
     count_remotely(*port, &configure_with_certificate, &over_tls);
+    fail_beside_other_sessions(it.sys);
   }
   std::filesystem::remove("remote_tls_key.pem");
   std::filesystem::remove("remote_tls_certificate.pem");

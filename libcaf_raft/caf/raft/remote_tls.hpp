@@ -14,6 +14,14 @@
 
 namespace caf::raft {
 
+namespace detail {
+
+/// Keeps the errors of one TLS connection from ending others. Applies to all
+/// connections of OpenSSL that this process makes from now on.
+void isolate_tls_errors();
+
+} // namespace detail
+
 /// Loads CAF's OpenSSL module with a certificate. Call it after `configure`.
 /// @param files CAF reads them again for each connection. If one is missing then,
 ///              or the key does not fit the certificate, CAF throws, which ends a
@@ -36,6 +44,7 @@ inline io::middleman_actor over_tls(actor_system& sys) {
   auto& manager = sys.openssl_manager();
   if (!manager.authentication_enabled())
     return {};
+  detail::isolate_tls_errors();
   return manager.actor_handle();
 }
 

@@ -74,6 +74,8 @@ void tls_session::close() {
     return;
   ERR_clear_error();
   SSL_shutdown(session_.get());
+  // Others on this thread would take our errors for theirs.
+  ERR_clear_error();
 }
 
 bytes tls_session::take_output() {
