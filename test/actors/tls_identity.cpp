@@ -76,6 +76,22 @@ TEST_CASE("a certificate without a member belongs to those at its hosts") {
   }
 }
 
+TEST_CASE("a name in the wrong field of a certificate is pointed out") {
+  auto hosts = [](std::vector<std::string> xs) {
+    return certificate_names{.hosts = std::move(xs)};
+  };
+  auto says = [](const certificate_names& names, const std::string& address,
+                 std::string_view part) {
+    return identity_problem(names, server_id{2}, address).find(part)
+           != std::string::npos;
+  };
+  CHECK(says(hosts({"10.0.0.2"}), "10.0.0.2:1", "as a DNS name"));
+  CHECK(says(hosts({"db2", "0:0:0:0:0:0:0:1"}), "[::1]:1", "Expected IP:::1"));
+  CHECK(!says(hosts({"10.0.0.3"}), "10.0.0.2:1", "DNS"));
+  CHECK(!says(hosts({"db3"}), "db2:1", "DNS"));
+  CHECK(says(hosts({}), "db2:1", "common name"));
+}
+
 TEST_CASE("the certificate of a member is good for clients and for servers") {
   auto problem_with = [](bool is_for_servers, bool is_for_clients) {
     auto names = of_members({2});

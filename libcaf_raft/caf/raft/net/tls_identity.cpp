@@ -112,6 +112,21 @@ std::string list_names(const certificate_names& names) {
   return result.empty() ? "nobody" : fmt::format("{}", fmt::join(result, ", "));
 }
 
+/// Explains why a certificate that seems to name this host does not.
+std::string hint_for(const certificate_names& names, const std::string& host) {
+  if (!names.members.empty())
+    return {};
+  if (names.hosts.empty() && names.addresses.empty())
+    return ": only its subjectAltName counts, not its common name";
+  auto is_host = [&](auto& x) { return usual_ip(x) == usual_ip(host); };
+  if (usual_ip(host)
+      && std::any_of(names.hosts.begin(), names.hosts.end(), is_host))
+    return ": it has that address as a DNS name, which does not count. "
+           "Expected IP:"
+           + host + " in its subjectAltName";
+  return {};
+}
+
 } // namespace
 
 certificate_names names_in(X509* certificate) {
@@ -141,8 +156,9 @@ std::string identity_problem(const certificate_names& names, server_id id,
                         != names.members.end();
   if (is_named)
     return {};
-  return fmt::format("the certificate is for {}, not for member {} at {}",
-                     list_names(names), id.value, address);
+  return fmt::format("the certificate is for {}, not for member {} at {}{}",
+                     list_names(names), id.value, address,
+                     hint_for(names, host_of(address)));
 }
 
 } // namespace caf::raft
