@@ -1,6 +1,8 @@
 #include "caf/raft/net/tls_context.hpp"
 
 #include "caf/raft/net/certificate_watch.hpp"
+#include "caf/raft/net/pem.hpp"
+#include "caf/raft/net/tls_session.hpp"
 #include "tls_support.hpp"
 
 #include <doctest/doctest.h>
@@ -52,7 +54,84 @@ std::string problem_of(const tls_texts& texts, tls_purpose purpose) {
   return result ? "" : result.error().text;
 }
 
+/// Makes a key on a curve, or one of RSA that is too short at any security level.
+openssl_ptr<EVP_PKEY> key_of_kind(const std::string& kind) {
+  return openssl_ptr<EVP_PKEY>{
+    kind == "short RSA"
+      ? EVP_PKEY_Q_keygen(nullptr, nullptr, "RSA", size_t{768})
+      : EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", kind.c_str())};
+}
+
+/// Gives a certificate a new key, and an `extendedKeyUsage` unless that is empty.
+/// @param signer Null: the new key.
+issued_certificate altered(const std::string& pem, const std::string& kind,
+                           const std::string& usage, EVP_PKEY* signer) {
+  auto all = certificates_in(pem, "certificate");
+  REQUIRE(all);
+  auto* x = all->front().get();
+  auto key = key_of_kind(kind);
+  REQUIRE(X509_set_pubkey(x, key.get()) == 1);
+  if (!usage.empty()) {
+    openssl_ptr<X509_EXTENSION> extension{
+      X509V3_EXT_conf_nid(nullptr, nullptr, NID_ext_key_usage, usage.c_str())};
+    REQUIRE(X509_add_ext(x, extension.get(), -1) == 1);
+  }
+  REQUIRE(X509_sign(x, signer != nullptr ? signer : key.get(), EVP_sha256())
+          > 0);
+  return {pem_of(x), pem_of(key.get())};
+}
+
+/// Returns the certificate of member 1, followed by that of its authority.
+tls_texts chain_with(const std::string& own_key,
+                     const std::string& authority_key,
+                     const std::string& authority_usage) {
+  auto root = altered(test_authority{}.certificate(1).authority, authority_key,
+                      authority_usage, nullptr);
+  auto authority = certificate_authority::load(root);
+  REQUIRE(authority);
+  auto usual = authority->issue({"test", {}, server_id{1}, years(2020, 2100)});
+  REQUIRE(usual);
+  auto signer = key_in(root.key);
+  REQUIRE(signer);
+  auto own = altered(usual->certificate, own_key, "", signer->get());
+  return {own.certificate + root.certificate, own.key, root.certificate};
+}
+
 } // namespace
+
+TEST_CASE("a certificate with which no handshake succeeds is refused") {
+  struct row {
+    std::string own_key;
+    std::string authority_key;
+    std::string authority_usage;
+    bool is_for_members;
+    bool is_for_clients;
+  };
+  for (auto& x : std::vector<row>{
+         {"P-256", "P-256", "", true, true},
+         {"P-521", "P-384", "serverAuth,clientAuth", true, true},
+         {"secp256k1", "P-256", "", false, false},
+         {"P-224", "P-256", "", false, false},
+         {"short RSA", "P-256", "", false, false},
+         {"P-256", "short RSA", "", false, false},
+         {"P-256", "P-256", "clientAuth", false, false},
+         {"P-256", "P-256", "serverAuth", false, true},
+       }) {
+    INFO(x.own_key, ", ", x.authority_key, ", ", x.authority_usage);
+    auto texts = chain_with(x.own_key, x.authority_key, x.authority_usage);
+    for (auto purpose : {tls_purpose::members, tls_purpose::clients}) {
+      auto works = purpose == tls_purpose::members ? x.is_for_members
+                                                   : x.is_for_clients;
+      auto problem = problem_of(texts, purpose);
+      CAPTURE(problem);
+      CHECK(works ? problem.empty() : problem.starts_with("no connection can"));
+      auto running = tls_context::make(test_authority{}.certificate(1),
+                                       purpose);
+      REQUIRE(running);
+      CHECK(static_cast<bool>((*running)->replace(texts)) == works);
+    }
+  }
+}
 
 TEST_CASE("a certificate that cannot be used is refused with the reason") {
   test_authority authority;
@@ -217,4 +296,56 @@ TEST_CASE("the log warns once a day before a certificate expires") {
   CHECK(lines[3].starts_with("error: the certificate has expired"));
   watch.check(end + std::chrono::hours(23));
   CHECK(lines.size() == 4);
+}
+
+TEST_CASE(
+  "the log names the clock if a certificate is not valid at this time") {
+  test_authority authority;
+  std::vector<std::string> errors;
+  logger log{[&](log_level level, std::string_view line) {
+               if (level == log_level::error)
+                 errors.emplace_back(line);
+             },
+             {}};
+  certificate_watch watch{
+    authority.context(authority.certificate(1, {}, years(2030, 2031))), log};
+  watch.check(year(2040));
+  watch.check(year(2001));
+  watch.check(year(2030));
+  REQUIRE(errors.size() == 2);
+  CHECK(errors[0].find("clock of this machine says 2040") != std::string::npos);
+  CHECK(errors[1].find("not valid before 2030") != std::string::npos);
+  CHECK(errors[1].find("clock of this machine says 2001") != std::string::npos);
+}
+
+TEST_CASE(
+  "both ends name the clock if a certificate is not valid at this time") {
+  test_authority authority;
+  auto valid = authority.context(authority.certificate(1));
+  for (auto period : {years(2020, 2021), years(2098, 2099)}) {
+    auto other = authority.context(authority.certificate(2, {}, period));
+    tls_session client{valid->current().get(), tls_session::end_t::client};
+    tls_session server{other->current().get(), tls_session::end_t::server};
+    for (auto* to : {&server, &client, &server}) {
+      to->feed((to == &server ? client : server).take_output());
+      to->next();
+    }
+    CHECK(client.problem().find("clock") != std::string::npos);
+    CHECK(server.problem().find("clock") != std::string::npos);
+  }
+}
+
+TEST_CASE("a valid certificate is not replaced by one of another time") {
+  test_authority authority;
+  auto expired = authority.certificate(1, {}, years(2020, 2021));
+  auto early = authority.certificate(1, {}, years(2098, 2099));
+  auto context = authority.context(expired);
+  // Perhaps the clock is wrong, and nothing is lost.
+  CHECK(context->replace(early));
+  CHECK(context->replace(authority.certificate(1)));
+  for (auto& texts : {expired, early}) {
+    auto refused = context->replace(texts);
+    REQUIRE(!refused);
+    CHECK(refused.error().text.find("clock") != std::string::npos);
+  }
 }

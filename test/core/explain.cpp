@@ -169,6 +169,10 @@ TEST_CASE("a certificate is renewed in time, and connections are encrypted") {
   CHECK(with(29 * 24h) == "certificate_expires");
   CHECK(explain(x)[0].text.find("in 29 days") != std::string::npos);
   CHECK(with(-1h) == "certificate_expired");
+  CHECK(explain(x)[0].advice.find("clock") != std::string::npos);
+  CHECK(with(365 * 24h).empty());
+  CHECK(with(366 * 24h) == "certificate_not_yet_valid");
+  CHECK(explain(x)[0].advice.find("Check the clock") != std::string::npos);
   x = healthy();
   x.symptoms.connections[1].tls_problem = "it does not use TLS";
   CHECK(codes_of(x) == "not_encrypted 3");

@@ -2,11 +2,14 @@
 
 #include "kvnode/commands.hpp"
 
+#include <caf/raft/net/pem.hpp>
+
 #include <doctest/doctest.h>
 
 #include <unistd.h>
 
 #include <filesystem>
+#include <fstream>
 #include <string>
 #include <vector>
 
@@ -43,12 +46,17 @@ struct certificates_fixture {
     }
   }
 
-  client_files open(const std::string& peers) const {
-    auto parsed = parse_command_line(
-      {"--cluster", "a:1,b:2", "--tls-cert", path + "/own.crt", "--tls-key",
-       path + "/own.key", "--tls-ca", path + "/ca.crt", "--tls-peers", peers});
+  raft::result_of<client_files> try_with(std::vector<std::string> args) const {
+    args.insert(args.end(),
+                {"--cluster", "a:1,b:2", "--tls-cert", path + "/own.crt",
+                 "--tls-key", path + "/own.key", "--tls-ca", path + "/ca.crt"});
+    auto parsed = parse_command_line(args);
     REQUIRE(parsed);
-    auto result = open_client_files(std::get<options>(*parsed));
+    return open_client_files(std::get<options>(*parsed));
+  }
+
+  client_files open(const std::string& peers) const {
+    auto result = try_with({"--tls-peers", peers});
     REQUIRE(result);
     return *result;
   }
@@ -96,4 +104,34 @@ TEST_CASE_FIXTURE(certificates_fixture,
   install("strange/member-2");
   CHECK(problem_after_refresh(*files.certificate).empty());
   CHECK(files.certificate->names().members == std::vector{raft::server_id{2}});
+}
+
+TEST_CASE_FIXTURE(certificates_fixture,
+                  "clients are not served with the certificate of a client") {
+  auto files = open("off");
+  install("ours/client");
+  CHECK(problem_after_refresh(*files.certificate).find("not for servers")
+        != std::string::npos);
+  auto refused = try_with({"--tls-peers", "off"});
+  REQUIRE(!refused);
+  CHECK(refused.error().text.find("not for servers") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(certificates_fixture,
+                  "an authority of clients needs a key that is long enough") {
+  auto authority = path + "/clients.crt";
+  fs::copy_file(path + "/strange/ca.crt", authority);
+  auto files = try_with({"--tls-client-ca", authority});
+  REQUIRE(files);
+  auto all = raft::certificates_in(*raft::read_file(authority), "authority");
+  REQUIRE(all);
+  auto* weak = all->front().get();
+  raft::openssl_ptr<EVP_PKEY> key{
+    EVP_PKEY_Q_keygen(nullptr, nullptr, "RSA", size_t{768})};
+  REQUIRE(X509_set_pubkey(weak, key.get()) == 1);
+  REQUIRE(X509_sign(weak, key.get(), EVP_sha256()) > 0);
+  std::ofstream{authority} << raft::pem_of(weak);
+  CHECK(problem_after_refresh(*files->certificate).find("too short")
+        != std::string::npos);
+  CHECK(!try_with({"--tls-client-ca", authority}));
 }

@@ -205,12 +205,22 @@ void certificate(const status& x, findings& to) {
   if (!x.certificate)
     return;
   auto left = x.certificate->left;
-  constexpr auto advice = "Replace its file and that of its key. The member "
-                          "notices that by itself.";
-  if (left <= timespan{})
+  auto early = left - x.certificate->lifetime;
+  constexpr auto advice = "If the clock of this machine is right, replace the "
+                          "file and that of its key. The member notices that "
+                          "by itself.";
+  if (early > timespan{})
+    to.push_back({"certificate_not_yet_valid", error,
+                  fmt::format("The certificate of this member becomes valid in "
+                              "{}. New connections with TLS are refused.",
+                              core::text_of_time(early)),
+                  "Check the clock of this machine, and that of the one that "
+                  "issued the certificate."});
+  else if (left <= timespan{})
     to.push_back({"certificate_expired", error,
-                  "The certificate of this member has expired. New connections "
-                  "with TLS are refused.",
+                  fmt::format("The certificate of this member expired {} "
+                              "ago. New connections with TLS are refused.",
+                              core::text_of_time(-left)),
                   advice});
   else if (core::should_renew(x.certificate->lifetime, left))
     to.push_back({"certificate_expires", warning,

@@ -34,22 +34,31 @@ void certificate_watch::check(wall_time now) {
                           "valid until {}",
                           date_text(certificate_->period().until)));
   }
-  if (now >= next_warning_)
+  // The clock may have been set back.
+  if (now >= next_warning_ || now + warning_interval < next_warning_)
     warn(now);
 }
 
 void certificate_watch::warn(wall_time now) {
-  auto x = status_of(certificate_->period(), now);
-  if (!core::should_renew(x.lifetime, x.left))
+  auto period = certificate_->period();
+  auto x = status_of(period, now);
+  auto is_early = now < period.from;
+  if (!is_early && !core::should_renew(x.lifetime, x.left))
     return;
   next_warning_ = now + warning_interval;
   // The end is reported when it comes, not up to a day later.
   if (now < x.expires)
     next_warning_ = std::min(next_warning_, x.expires);
-  if (x.left <= timespan{})
-    log_.error(fmt::format("the certificate has expired at {}: new connections "
-                           "are refused until its file is replaced",
-                           date_text(x.expires)));
+  if (is_early)
+    log_.error(fmt::format("the certificate is not valid before {}, and the "
+                           "clock of this machine says {}: new connections are "
+                           "refused. Check this clock and that of the issuer",
+                           date_text(period.from), date_text(now)));
+  else if (x.left <= timespan{})
+    log_.error(fmt::format("the certificate has expired at {}, and the clock "
+                           "of this machine says {}: new connections are "
+                           "refused. If the clock is right, replace the file",
+                           date_text(x.expires), date_text(now)));
   else
     log_.warning(fmt::format("the certificate expires in {}, at {}: replace "
                              "its file before",

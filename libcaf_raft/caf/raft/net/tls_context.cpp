@@ -2,6 +2,7 @@
 
 #include "caf/raft/detail/absolute_name.hpp"
 #include "caf/raft/net/pem.hpp"
+#include "caf/raft/net/tls_session.hpp"
 
 #include <fmt/format.h>
 
@@ -16,6 +17,14 @@ namespace {
 
 failure unusable(std::string text) {
   return {errc::invalid_argument, std::move(text)};
+}
+
+failure cannot_work(const std::string& reason) {
+  return unusable(fmt::format(
+    "no connection can be made with this certificate ({}). It and its "
+    "authorities must allow this use, be signed with SHA-256 or better, and "
+    "have keys of RSA with at least 2048 bits, P-256, P-384, P-521 or Ed25519",
+    reason));
 }
 
 // -- files --------------------------------------------------------------------
@@ -59,7 +68,24 @@ certificate_period period_of_all(const certificate_list& xs) {
   return result;
 }
 
+/// Says why a certificate should not replace the present one at this time;
+/// empty if it may.
+std::string time_problem(const certificate_period& present,
+                         const certificate_period& next) {
+  wall_time now{std::chrono::system_clock::now()};
+  if (now < present.from || now >= present.until)
+    return {};
+  if (now < next.from)
+    return "by the clock of this machine it is not valid yet; it will be used "
+           "as soon as it is";
+  return now < next.until ? "" : "by the clock of this machine it has expired";
+}
+
 // -- the context --------------------------------------------------------------
+
+std::shared_ptr<SSL_CTX> new_context() {
+  return {SSL_CTX_new(TLS_method()), &SSL_CTX_free};
+}
 
 void set_protocol(SSL_CTX* to, bool others_have_certificates) {
   SSL_CTX_set_min_proto_version(to, TLS1_3_VERSION);
@@ -75,12 +101,13 @@ void set_protocol(SSL_CTX* to, bool others_have_certificates) {
 /// @param own The certificate, then its chain.
 result_of<done> set_certificate(SSL_CTX* to, const certificate_list& own,
                                 EVP_PKEY* key) {
-  auto ok = SSL_CTX_use_certificate(to, own.front().get()) == 1
-            && SSL_CTX_use_PrivateKey(to, key) == 1
-            && SSL_CTX_check_private_key(to) == 1;
+  auto ok = SSL_CTX_use_certificate(to, own.front().get()) == 1;
   for (auto i = own.begin() + 1; ok && i != own.end(); ++i)
     ok = SSL_CTX_add1_chain_cert(to, i->get()) == 1;
   if (!ok)
+    return cannot_work(openssl_error());
+  if (SSL_CTX_use_PrivateKey(to, key) != 1
+      || SSL_CTX_check_private_key(to) != 1)
     return unusable("the certificate and the key do not match: "
                     + openssl_error());
   return done{};
@@ -129,10 +156,42 @@ result_of<certificate_period> check_as_member(SSL_CTX* context, X509* own) {
   return result;
 }
 
+/// Makes a connection in memory, whatever the time. Only that shows all that
+/// OpenSSL demands of purposes, keys and signatures.
+result_of<done> try_handshake(SSL_CTX* of_client, SSL_CTX* of_server) {
+  auto* checks = SSL_CTX_get0_param(of_client);
+  X509_VERIFY_PARAM_set_flags(checks, X509_V_FLAG_NO_CHECK_TIME);
+  tls_session client{of_client, tls_session::end_t::client};
+  tls_session server{of_server, tls_session::end_t::server};
+  // The sessions have their own copies.
+  X509_VERIFY_PARAM_clear_flags(checks, X509_V_FLAG_NO_CHECK_TIME);
+  for (auto *from = &client, *to = &server;; std::swap(from, to)) {
+    auto sent = from->take_output();
+    if (sent.empty())
+      return done{};
+    to->feed(sent);
+    to->next();
+    if (!to->problem().empty())
+      return cannot_work(to->problem());
+  }
+}
+
+/// Connects as a client that trusts whoever has issued our certificate.
+/// @pre The context asks clients for no certificate.
+result_of<done> try_as_client(SSL_CTX* context, const std::string& own) {
+  auto client = new_context();
+  if (client == nullptr)
+    return unusable("cannot use TLS: " + openssl_error());
+  auto ok = set_authority(client.get(), own);
+  return ok ? try_handshake(client.get(), context) : ok;
+}
+
 } // namespace
 
 result_of<tls_context::loaded> tls_context::load(const tls_texts& texts,
                                                  tls_purpose purpose) {
+  // Errors that the application has left would be reported as ours.
+  ERR_clear_error();
   auto own = certificates_in(texts.certificate, "certificate");
   if (!own)
     return own.error();
@@ -140,14 +199,17 @@ result_of<tls_context::loaded> tls_context::load(const tls_texts& texts,
   if (!key)
     return key.error();
   loaded result;
-  result.context = std::shared_ptr<SSL_CTX>{SSL_CTX_new(TLS_method()),
-                                            &SSL_CTX_free};
+  result.names = names_in(own->front().get());
+  result.context = new_context();
   auto* context = result.context.get();
   if (context == nullptr)
     return unusable("cannot use TLS: " + openssl_error());
   set_protocol(context, !texts.authority.empty());
   if (auto ok = set_certificate(context, *own, key->get()); !ok)
     return ok.error();
+  if (purpose == tls_purpose::clients && result.names.is_for_servers)
+    if (auto ok = try_as_client(context, texts.certificate); !ok)
+      return ok.error();
   if (!texts.authority.empty())
     if (auto ok = set_authority(context, texts.authority); !ok)
       return ok.error();
@@ -157,8 +219,10 @@ result_of<tls_context::loaded> tls_context::load(const tls_texts& texts,
     if (!period)
       return period.error();
     result.period = *period;
+    if (result.names.is_for_servers && result.names.is_for_clients)
+      if (auto ok = try_handshake(context, context); !ok)
+        return ok.error();
   }
-  result.names = names_in(own->front().get());
   return result;
 }
 
@@ -213,7 +277,9 @@ result_of<done> tls_context::replace(const tls_texts& texts) {
   auto next = load(texts, purpose_);
   if (!next)
     return next.error();
-  auto problem = problem_of_ ? problem_of_(texts, next->names) : std::string{};
+  auto problem = time_problem(period(), next->period);
+  if (problem.empty() && problem_of_)
+    problem = problem_of_(texts, next->names);
   if (!problem.empty())
     return unusable(std::move(problem));
   std::lock_guard guard{mutex_};

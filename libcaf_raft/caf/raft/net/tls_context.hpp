@@ -52,8 +52,9 @@ public:
   /// Reads the files. Their names may be relative to the present working
   /// directory.
   /// @returns `invalid_argument` with the reason if they do not exist, do not
-  ///          fit together, or members would not trust this certificate. One
-  ///          that has expired is no error.
+  ///          fit together, members would not trust this certificate, or a
+  ///          handshake with it fails. One that has expired is no error, nor is
+  ///          one for servers or clients alone: see `names`.
   static result_of<std::shared_ptr<tls_context>> open(const tls_files& files,
                                                       tls_purpose purpose);
 
@@ -84,7 +85,8 @@ public:
   ///          If the files cannot be used, the former certificate stays.
   result_of<bool> refresh();
 
-  /// Replaces the certificate, unless the new one cannot be used.
+  /// Replaces the certificate, unless the new one cannot be used, or is not
+  /// valid at this time while the present one is.
   result_of<done> replace(const tls_texts& texts);
 
 private:

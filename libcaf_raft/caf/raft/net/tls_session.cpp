@@ -108,6 +108,13 @@ void tls_session::fail() {
     problem_ = "it has refused us: " + reason.substr(at + alert.size());
   else
     problem_ = reason;
+  if (verdict == X509_V_ERR_CERT_NOT_YET_VALID
+      || verdict == X509_V_ERR_CERT_HAS_EXPIRED
+      || reason.ends_with("certificate expired"))
+    problem_ += "; check its dates, and the clocks of both machines";
+  // The alert for one that is not valid yet, among others.
+  else if (reason.ends_with("bad certificate"))
+    problem_ += "; its log says why. Perhaps a clock is wrong";
 }
 
 } // namespace caf::raft
