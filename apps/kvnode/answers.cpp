@@ -3,6 +3,7 @@
 #include "kvnode/explanation.hpp"
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <chrono>
@@ -187,8 +188,11 @@ http_answer of_health(const raft::status& status) {
     return error_answer(503, "trouble", status.trouble);
   if (!status.leader)
     return error_answer(503, "no_leader", "this member knows no leader");
-  return json_answer(
-    fmt::format(R"({{"status":"ok","leader":{}}})", status.leader.value));
+  nlohmann::ordered_json result{{"status", "ok"},
+                                {"leader", status.leader.value}};
+  if (!status.symptoms.list_problem.empty())
+    result["warning"] = status.symptoms.list_problem;
+  return json_answer(result.dump());
 }
 
 /// Adds the certificate, also to an error: that it has expired may be why there

@@ -380,3 +380,24 @@ TEST_CASE("a replaced disk does not get the initial configuration") {
   REQUIRE(answer);
   CHECK(answer->verdict == lost_directory);
 }
+
+TEST_CASE("a list contradicts a cluster that never had its last members") {
+  auto problem = list_problem(addresses, conf({1}));
+  CHECK(problem.find("has 1 member and runs without member 2 at host2:9021, "
+                     "member 3 at host3:9021,")
+        != std::string::npos);
+  CHECK(list_problem(addresses, conf({1, 2})).find("without member 3 ")
+        != std::string::npos);
+}
+
+TEST_CASE("a list that changes have outdated contradicts nothing") {
+  auto shrunk = conf({1});
+  shrunk.removed = ids({2, 3});
+  auto moved = conf({1, 2, 3});
+  moved.members[1].address = "elsewhere:1";
+  // Ids may be skipped, but the list needs an entry for each.
+  auto with_gap = conf({1, 3});
+  for (auto& x :
+       {conf({1, 2, 3, 4}), conf({1, 2}, {}, {3}), shrunk, moved, with_gap})
+    CHECK(list_problem(addresses, x).empty());
+}

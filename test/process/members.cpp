@@ -179,6 +179,68 @@ TEST_CASE("a cluster that grew from one member readmits it after a loss") {
   CHECK(servers.client(1).get("/kv/a").body == "1");
 }
 
+TEST_CASE("with the id of its cluster, member 1 founds no second one") {
+  cluster servers{{.members = 3, .joining = 2, .args = quick_timing()}};
+  servers.start_all();
+  for (size_t id = 2; id <= 3; ++id)
+    insist(servers, 1, {"POST", "/members", member_json(servers, id).dump()});
+  await_voters(servers, 2, {1, 2, 3});
+  CHECK(servers.client(1).put("/kv/a", "1").status == 204);
+  auto id = servers.status(1)->at("cluster_id").get<std::string>();
+  servers.give_arguments(1, {"--cluster-id", id});
+  servers.kill_all();
+  servers.wipe(1);
+  // It is alone in its list, does not listen first, and nobody else is up.
+  servers.start(1);
+  await("member 1 to wait", [&] {
+    return servers.log_of(1).find("waiting for a member of cluster " + id)
+           != std::string::npos;
+  });
+  servers.start(2);
+  servers.start(3);
+  await_voters(servers, 1, {1, 2, 3});
+  CHECK(servers.client(1).get("/kv/a").body == "1");
+}
+
+TEST_CASE(
+  "a member says so while its list has members that its cluster lacks") {
+  cluster servers{{.members = 2, .joining = 1, .args = quick_timing()}};
+  servers.start(1);
+  servers.await_leader();
+  auto health = [&] {
+    return json::parse(insist(servers, 1, {"GET", "/health", ""}).body);
+  };
+  CHECK(!health().contains("warning"));
+  servers.kill(1);
+  auto kvnode = servers.command_of(1);
+  auto start_and_expect = [&](const std::string& list,
+                              const std::string& text) {
+    kvnode.args[4] = list;
+    process child{kvnode};
+    CHECK(health().value("warning", "").find(text) != std::string::npos);
+    CHECK(servers.client(1).get("/explain").body.find("wrong_member_list")
+          != std::string::npos);
+    await("a line in the log",
+          [&] { return servers.log_of(1).find(text) != std::string::npos; });
+    return child;
+  };
+  kvnode.args.insert(kvnode.args.end(), {"--listen", address_of(servers, 1)});
+  start_and_expect("0.0.0.0:" + std::to_string(servers.raft_port(1)),
+                   "stands for all interfaces");
+  auto first = start_and_expect(servers.list(2), "runs without member 2");
+  // The advice helps.
+  servers.start(2);
+  insist(servers, 1, {"POST", "/members", member_json(servers, 2).dump()});
+  await_voters(servers, 1, {1, 2});
+  CHECK(!health().contains("warning"));
+  // The list may also name members that have left.
+  insist(servers, 1, {"DELETE", "/members/2", ""});
+  await_voters(servers, 1, {1});
+  first.kill();
+  first = process{kvnode};
+  CHECK(!health().contains("warning"));
+}
+
 TEST_CASE("a member that lost its directory becomes a voter again") {
   cluster servers{{.members = 3, .args = quick_timing()}};
   servers.start_all();

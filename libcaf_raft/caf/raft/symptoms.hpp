@@ -91,6 +91,9 @@ struct symptoms {
   /// Learners that fall behind faster than they catch up, so that they are not
   /// promoted.
   std::vector<server_id> slow_learners;
+  /// How `node_settings::members` contradicts the cluster and what helps, for
+  /// people; empty if it does not. Only a leader is sure to know all members.
+  std::string list_problem{};
 };
 
 } // namespace caf::raft

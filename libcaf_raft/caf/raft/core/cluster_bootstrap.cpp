@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 namespace caf::raft::core {
 
 namespace {
@@ -291,6 +293,26 @@ answer_unformed(member_identity self, const configuration& initial,
     fmt::format("{} belongs to a running cluster, of which {} is a member: its "
                 "leader will admit it",
                 here, sender)};
+}
+
+std::string list_problem(const std::vector<std::string>& list,
+                         const configuration& members) {
+  auto last = members.members.back().id;
+  for (auto id : members.removed)
+    last = std::max(last, id);
+  std::vector<std::string> unknown;
+  for (auto id = last.value + 1; id <= list.size(); ++id)
+    unknown.push_back(named(server_id{id}, list[id - 1]));
+  if (unknown.empty())
+    return {};
+  auto count = members.members.size();
+  return fmt::format(
+    "the cluster in this data directory has {} member{} and runs without {}, "
+    "which the list of members (--cluster) names: that list counts only at the "
+    "first start. To keep the data, add the missing members, and start each "
+    "with --join and an empty data directory. To begin anew, stop all members "
+    "and empty their data directories",
+    count, count == 1 ? "" : "s", fmt::join(unknown, ", "));
 }
 
 namespace {

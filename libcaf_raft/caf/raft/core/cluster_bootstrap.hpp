@@ -121,6 +121,14 @@ std::optional<introduction_answer>
 answer_unformed(member_identity self, const configuration& initial,
                 const configuration& members, const introduce& msg);
 
+/// Compares the list that a member was started with to the members that it has
+/// stored. A list may well be outdated, since members come, go and move. But if
+/// it goes on beyond all ids that the cluster has ever had, it was meant for
+/// another cluster, or names members that nobody has added.
+/// @returns That and what helps, for the operator; otherwise nothing.
+std::string list_problem(const std::vector<std::string>& list,
+                         const configuration& members);
+
 /// Checks whether to accept a connection (docs/membership.md, "Who is let in").
 /// The versions must match, so must the id that the sender expects here, and
 /// the cluster ids, if both have one. The sender need not be in our

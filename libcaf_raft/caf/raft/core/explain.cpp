@@ -144,6 +144,14 @@ void outside(const status& x, findings& to) {
        fmt::format("This member cannot serve yet: {}.", x.waiting_for)});
 }
 
+void member_list(const status& x, findings& to) {
+  if (!x.symptoms.list_problem.empty())
+    to.push_back(
+      {"wrong_member_list", warning,
+       fmt::format("This member serves, but {}.", x.symptoms.list_problem),
+       "If the list is what is wrong, correct it and restart this member."});
+}
+
 // -- the disk -----------------------------------------------------------------
 
 void disk(const status& x, findings& to) {
@@ -480,7 +488,7 @@ void state_machine(const status& x, findings& to) {
 constexpr rule rules[]
   = {&outside,        &disk,          &certificate, &connections, &no_leader,
      &refused_votes,  &missing_votes, &requests,    &transfer,    &followers,
-     &member_changes, &state_machine, &encryption};
+     &member_changes, &state_machine, &encryption,  &member_list};
 
 } // namespace
 

@@ -2,6 +2,7 @@
 
 #include "caf/raft/assert.hpp"
 #include "caf/raft/compat/scheduler.hpp"
+#include "caf/raft/core/cluster_bootstrap.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/net/certificate_watch.hpp"
 #include "caf/raft/net/countdown.hpp"
@@ -135,6 +136,17 @@ void warn_of_wildcards(const node_settings& cfg, const logger& log) {
                     x));
 }
 
+/// Says what follows if a member announces a wildcard; empty for other addresses.
+std::string wildcard_problem(const std::string& address) {
+  if (!is_wildcard(address))
+    return {};
+  return fmt::format(
+    "the list of members (--cluster) has this member at {}, which stands for "
+    "all interfaces: no member on another machine can connect to it. Put "
+    "the address of this machine there, and the wildcard in --listen",
+    address);
+}
+
 storage::store_settings disk_of(const node_settings& cfg,
                                 incarnation_t incarnation) {
   storage::store_settings result;
@@ -162,6 +174,12 @@ node_runtime_settings runtime_settings_of(const node_settings& cfg,
   result.bootstrap_wait = cfg.bootstrap_wait;
   result.is_listening = false;
   result.expected_cluster = cfg.cluster;
+  result.list_problem = [list = cfg.members,
+                         otherwise = wildcard_problem(result.address)](
+                          const configuration& members) {
+    auto problem = core::list_problem(list, members);
+    return problem.empty() ? otherwise : problem;
+  };
   result.seed = seed;
   result.where = {placement::io_thread, placement::detached,
                   placement::detached, placement::detached,
@@ -312,7 +330,8 @@ result_of<std::unique_ptr<node>> node::start(actor_system& sys,
   if (cfg.cluster && identity.cluster && cfg.cluster != identity.cluster)
     return failure{errc::wrong_cluster,
                    fmt::format("the data directory {} belongs to cluster {}, "
-                               "not to {}",
+                               "not to {}. Correct the cluster id, or, if "
+                               "that data is not needed, empty the directory",
                                cfg.data_dir, to_string(identity.cluster),
                                to_string(cfg.cluster))};
   auto snapshots = storage::snapshot_files::open(

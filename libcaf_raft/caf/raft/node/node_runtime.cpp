@@ -65,6 +65,7 @@ server_actor node_runtime::add_group(const group_settings& cfg) {
   setup->fatal = cfg_.fatal;
   setup->removed = cfg_.removed;
   setup->certificate = cfg_.certificate;
+  setup->list_problem = cfg_.list_problem;
   setup->address = cfg_.address;
   auto result = spawn_at<server_state>(sys_, cfg_.where.front,
                                        std::move(setup));

@@ -51,6 +51,8 @@ struct node_runtime_settings {
   std::function<void(group_id)> removed;
   /// Returns the present certificate; null if there is none.
   std::function<certificate_status()> certificate;
+  /// Returns `symptoms::list_problem` for these members; may be null.
+  std::function<std::string(const configuration&)> list_problem;
 };
 
 /// Settings of this node's member of one group.

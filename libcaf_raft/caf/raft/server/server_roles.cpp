@@ -108,6 +108,9 @@ void server_state::on(const leader_known& msg) {
     ++leader_changes_;
   env_.log_to.info("member " + to_string(msg.leader) + " leads term "
                    + to_string(roles_.term()));
+  if (env_.list_problem && msg.leader == env_.me.id)
+    if (auto problem = env_.list_problem(*newest_); !problem.empty())
+      env_.log_to.warning(problem);
   leader_changed();
 }
 

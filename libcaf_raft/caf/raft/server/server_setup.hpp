@@ -38,6 +38,8 @@ struct server_setup {
   std::function<void(group_id)> removed;
   /// Returns the present certificate of the node; null if it has none.
   std::function<certificate_status()> certificate;
+  /// Returns `symptoms::list_problem` for these members; may be null.
+  std::function<std::string(const configuration&)> list_problem;
 };
 
 } // namespace caf::raft

@@ -95,6 +95,8 @@ void server_state::add_own_part(status& to) const {
   to.snapshot = snapshots_.describe(now(self_));
   if (env_.certificate)
     to.certificate = env_.certificate();
+  if (env_.list_problem && to.role == role_name::leader)
+    to.symptoms.list_problem = env_.list_problem(*to.members.value);
   add_symptoms(to.symptoms);
 }
 

@@ -105,7 +105,9 @@ void lmdb_store::load_identity(const transaction& txn) {
   owner_ = decode_identity(required(txn, main_, identity_key), settings_.codec);
   if (owner_.id != settings_.id)
     throw damage("it belongs to server " + to_string(owner_.id) + ", not to "
-                 + to_string(settings_.id));
+                 + to_string(settings_.id)
+                 + ". Correct the id, or, if that data is not needed, empty "
+                   "the directory");
   auto writer = decode_commit(required(txn, main_, commit_key));
   if (writer != txn.id())
     throw damage("it is damaged: LMDB opened commit " + std::to_string(txn.id())
