@@ -145,6 +145,18 @@ TEST_CASE("a member waits until the name in --host has an address") {
   x.await_end();
 }
 
+TEST_CASE("a name may be listed twice with the same address") {
+  if (!can_have_hosts())
+    return;
+  auto list = "n1:" + std::to_string(free_port());
+  named_member x{1,
+                 list,
+                 {"127.0.0.1 n1", "127.0.0.1 localhost n1"},
+                 {"--host", "n1", "--listen", list}};
+  await("the member to serve", [&] { return x.is_healthy(); });
+  x.await_end();
+}
+
 TEST_CASE("a cluster forms if each member's own name resolves to loopback") {
   // As on machines that Debian's installer has set up, but with one address.
   auto address = outer_address();

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <memory>
@@ -162,8 +163,10 @@ look_up_address(const std::string& address) {
   if (!found)
     return found.error();
   std::vector<std::string> result;
+  // /etc/hosts may list an address twice, but only one socket can listen there.
   for (auto& x : *found)
-    result.push_back(to_string(x));
+    if (std::find(result.begin(), result.end(), to_string(x)) == result.end())
+      result.push_back(to_string(x));
   return result;
 }
 

@@ -56,7 +56,7 @@ result_of<host_and_port> split_address(const std::string& address);
 result_of<socket_address> numeric_address(const std::string& address);
 
 /// Resolves `HOST:PORT`, where HOST may be a name. May block for many seconds.
-/// @returns At least one numeric address.
+/// @returns At least one numeric address, each once.
 result_of<std::vector<std::string>> look_up_address(const std::string& address);
 
 /// Numeric `HOST:PORT`, IPv6 in brackets.
