@@ -55,6 +55,10 @@ constexpr auto http_stop_limit = 500ms;
 /// How long the process waits at exit for a reader of its last log lines.
 constexpr auto last_lines_limit = 250ms;
 
+const char* variable(const char* name) {
+  return std::getenv(name);
+}
+
 // -- output -------------------------------------------------------------------
 
 /// How all lines are written. Set before other threads start.
@@ -63,8 +67,16 @@ log_text& style() {
   return result;
 }
 
-std::string notice(raft::log_level level, std::string_view text) {
-  return style().notice(level, text, std::chrono::system_clock::now());
+/// Adds the priority if the line goes to systemd's journal.
+std::string with_priority(int fd, raft::log_level level, std::string line) {
+  line.insert(0, journal_prefix(&variable, fd, level));
+  return line;
+}
+
+std::string notice(raft::log_level level, std::string_view text,
+                   int fd = STDERR_FILENO) {
+  return with_priority(
+    fd, level, style().notice(level, text, std::chrono::system_clock::now()));
 }
 
 /// Shared by all threads and never destroyed, so it works until the process
@@ -97,7 +109,9 @@ public:
   void say(const raft::log_line& x) {
     if (x.level > level_)
       return;
-    auto line = style().line(x, std::chrono::system_clock::now());
+    auto line
+      = with_priority(STDERR_FILENO, x.level,
+                      style().line(x, std::chrono::system_clock::now()));
     std::lock_guard guard{mutex_};
     if (running_ || x.level == raft::log_level::error)
       output().write(STDERR_FILENO, std::move(line));
@@ -120,10 +134,6 @@ private:
 };
 
 // -- the process --------------------------------------------------------------
-
-const char* variable(const char* name) {
-  return std::getenv(name);
-}
 
 /// Blocks the signals that stop the process, and ignores others that would end
 /// it without a transfer of leadership. Threads inherit the mask, so call it
@@ -347,6 +357,17 @@ void serve(const service_manager& manager, caf::actor_system& sys,
   }
 }
 
+/// Keeps the service manager waiting until the result is destroyed. Reading the
+/// log may take minutes; all other steps of the start have its usual time limit.
+std::unique_ptr<raft::repeated_task>
+ask_for_time(const service_manager& manager) {
+  auto ask = [&manager] {
+    manager.notify("EXTEND_TIMEOUT_USEC=30000000\nSTATUS=reading the log");
+  };
+  ask();
+  return std::make_unique<raft::repeated_task>(5s, ask);
+}
+
 int cannot_serve(const std::vector<std::string>& addresses,
                  const raft::failure& why) {
   return complain(fmt::format("cannot serve HTTP on {}: {}",
@@ -402,8 +423,10 @@ int run(options opts, const sigset_t& signals) {
        return find_host(host, port);
      },
      [&](auto limit) { return await_end(signals, on_terminal, limit); },
-     [](auto& reason) {
-       complain(fmt::format("--host: {}. Retrying", reason));
+     [&](auto& reason) {
+       auto text = fmt::format("--host: {}. Retrying", reason);
+       complain(text);
+       manager.notify("STATUS=" + on_one_line(text));
      }});
   if (!host)
     return EXIT_SUCCESS;
@@ -418,6 +441,7 @@ int run(options opts, const sigset_t& signals) {
   caf::actor_system_config cfg;
   raft::configure(cfg);
   caf::actor_system sys{cfg};
+  auto patience = ask_for_time(manager);
   auto node = raft::node::start(sys, opts.node);
   if (!node)
     return complain(node.error().text);
@@ -425,6 +449,7 @@ int run(options opts, const sigset_t& signals) {
   if (!group)
     return complain(group.error().text);
   ask_status(sys, *group).wait();
+  patience.reset();
   raft::repeated_task watch{raft::file_check_interval,
                             [&] { refresh(*files, log); }};
   // Connections wait in the backlog until they are accepted.
@@ -432,7 +457,8 @@ int run(options opts, const sigset_t& signals) {
     return cannot_serve(listener->addresses(), ok.error());
   http_server http{sys, *group, http_cfg, listener->release()};
   auto news = describe_member(opts, address, (*node)->address());
-  output().write(STDOUT_FILENO, notice(raft::log_level::info, news));
+  output().write(STDOUT_FILENO,
+                 notice(raft::log_level::info, news, STDOUT_FILENO));
   log.begin();
   // Not only when there is a leader: the first start of a cluster may take
   // longer than systemd waits for a service, and must not depend on the order

@@ -2,7 +2,10 @@
 
 #include "kvnode/text.hpp"
 
+#include <fmt/format.h>
+
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/time.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -53,6 +56,25 @@ void service_manager::notify(std::string_view message) const {
                   reinterpret_cast<const sockaddr*>(&to),
                   static_cast<socklen_t>(size));
   ::close(fd);
+}
+
+std::string_view journal_prefix(const environment& variables, int fd,
+                                raft::log_level level) {
+  auto journal = value_of(variables, "JOURNAL_STREAM");
+  struct stat found {};
+  if (journal.empty() || ::fstat(fd, &found) != 0
+      || journal != fmt::format("{}:{}", found.st_dev, found.st_ino))
+    return {};
+  switch (level) {
+    case raft::log_level::error:
+      return "<3>";
+    case raft::log_level::warning:
+      return "<4>";
+    case raft::log_level::info:
+      return "<6>";
+    default:
+      return "<7>";
+  }
 }
 
 bool log_makes_progress(const raft::status& from, raft::timespan limit) {

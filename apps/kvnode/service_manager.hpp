@@ -2,6 +2,7 @@
 
 #include "kvnode/environment.hpp"
 
+#include <caf/raft/log.hpp>
 #include <caf/raft/status.hpp>
 #include <caf/raft/time.hpp>
 
@@ -37,6 +38,13 @@ private:
   std::string socket_;
   std::optional<raft::timespan> watchdog_;
 };
+
+/// Returns what a line begins with so that systemd's journal knows its priority:
+/// `<3>` for an error. Empty unless `fd` leads to the journal.
+/// @param variables Has JOURNAL_STREAM, which child processes of a service also
+///                  get if their output goes elsewhere.
+std::string_view journal_prefix(const environment& variables, int fd,
+                                raft::log_level level);
 
 /// Whether the log of a member makes progress: whether it has stored something
 /// within `limit`, or has nothing to store. A full disk does not count as a

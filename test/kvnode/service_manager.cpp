@@ -3,10 +3,12 @@
 #include <doctest/doctest.h>
 
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <map>
 #include <string>
@@ -106,4 +108,23 @@ TEST_CASE("a log that stores nothing makes no progress, unless it is full") {
   CHECK_FALSE(log_makes_progress(x, 1s));
   x.trouble = "the disk is full";
   CHECK(log_makes_progress(x, 1s));
+}
+
+TEST_CASE("only lines for the journal begin with their priority") {
+  using enum raft::log_level;
+  std::array<int, 2> ends{};
+  REQUIRE(socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()) == 0);
+  struct stat journal {};
+  REQUIRE(fstat(ends[0], &journal) == 0);
+  auto service
+    = environment_of({{"JOURNAL_STREAM", std::to_string(journal.st_dev) + ":"
+                                           + std::to_string(journal.st_ino)}});
+  CHECK(journal_prefix(service, ends[0], error) == "<3>");
+  CHECK(journal_prefix(service, ends[0], warning) == "<4>");
+  CHECK(journal_prefix(service, ends[0], info) == "<6>");
+  CHECK(journal_prefix(service, ends[0], debug) == "<7>");
+  CHECK(journal_prefix(service, ends[1], error).empty());
+  CHECK(journal_prefix(environment_of({}), ends[0], error).empty());
+  for (auto fd : ends)
+    close(fd);
 }

@@ -1,6 +1,7 @@
 // Members that find each other by name. Each has its own /etc/hosts and no name
 // server.
 
+#include "process/support/service_socket.hpp"
 #include "process/support/testing.hpp"
 
 #include <arpa/inet.h>
@@ -60,7 +61,9 @@ struct named_member {
       list,        "--port", std::to_string(port), "--bootstrap-wait",
       "0"};
     args.insert(args.end(), further_args.begin(), further_args.end());
-    member = process{with_hosts(home.path(), args)};
+    auto kvnode = with_hosts(home.path(), args);
+    kvnode.environment.push_back("NOTIFY_SOCKET=" + systemd.path());
+    member = process{kvnode};
   }
 
   void add_host(const std::string& line) {
@@ -85,6 +88,7 @@ struct named_member {
   }
 
   temporary_directory home;
+  service_socket systemd{home.path()};
   uint16_t port = free_port();
   process member;
 };
@@ -117,6 +121,7 @@ TEST_CASE("a member waits until its name has an address") {
   named_member x{1, list, {"127.0.0.1 localhost"}};
   await("the member to log that",
         [&] { return x.says("other members cannot connect yet"); });
+  await("the start", [&] { return x.systemd.has("READY=1"); });
   CHECK_FALSE(x.is_healthy());
   SUBCASE("until there is one") {
     x.add_host("127.0.0.1 n1");
@@ -135,6 +140,8 @@ TEST_CASE("a member waits until the name in --host has an address") {
   named_member x{1, list, {"127.0.0.1 localhost"}, {"--host", "n1"}};
   await("the member to log that",
         [&] { return x.says("kvnode: --host: no address for 'n1'"); });
+  await("systemd to be told",
+        [&] { return x.systemd.has("STATUS=--host: no address for 'n1'"); });
   SUBCASE("until there is one") {
     x.add_host("127.0.0.1 n1");
     await("the member to serve", [&] { return x.is_healthy(); });

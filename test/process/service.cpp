@@ -1,52 +1,17 @@
 // kvnode as a service: notifications for systemd, variables, logs in JSON.
 
+#include "process/support/service_socket.hpp"
 #include "process/support/testing.hpp"
 
-#include <sys/socket.h>
-#include <sys/un.h>
+#include <fmt/format.h>
 
-#include <algorithm>
+#include <sys/stat.h>
+
 #include <fstream>
+#include <set>
 #include <string>
-#include <string_view>
 
 using namespace harness;
-
-namespace {
-
-/// Stands in for systemd: gets the notifications of one process.
-class service_socket {
-public:
-  explicit service_socket(const std::string& directory)
-    : path_(directory + "/notify"),
-      fd_(socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) {
-    sockaddr_un at{};
-    at.sun_family = AF_UNIX;
-    std::copy(path_.begin(), path_.end(), at.sun_path);
-    REQUIRE(bind(fd_.get(), reinterpret_cast<sockaddr*>(&at), sizeof(at)) == 0);
-  }
-
-  /// Whether a message that begins like this has arrived since the last call.
-  bool has(std::string_view beginning) {
-    auto result = false;
-    char text[1024];
-    for (auto n = recv(fd_.get(), text, sizeof(text), 0); n >= 0;
-         n = recv(fd_.get(), text, sizeof(text), 0))
-      result |= std::string_view{text, static_cast<size_t>(n)}.starts_with(
-        beginning);
-    return result;
-  }
-
-  const std::string& path() const {
-    return path_;
-  }
-
-private:
-  std::string path_;
-  file_descriptor fd_;
-};
-
-} // namespace
 
 TEST_CASE("systemd hears when a member is ready, alive and stopping") {
   temporary_directory home;
@@ -106,4 +71,48 @@ TEST_CASE("a member is configured by variables and logs in JSON") {
   }
   CHECK(count > 2);
   CHECK(of_group > 0);
+}
+
+TEST_CASE("systemd is asked for more time while the log is read") {
+  temporary_directory home;
+  service_socket systemd{home.path()};
+  cluster servers{{.members = 1, .faulty_disks = true}};
+  auto kvnode = servers.command_of(1);
+  kvnode.environment.push_back("NOTIFY_SOCKET=" + systemd.path());
+  servers.disk(1).set(DISK_HANGS);
+  process child{kvnode};
+  await("the request", [&] { return systemd.has("EXTEND_TIMEOUT_USEC="); });
+  servers.disk(1).set(DISK_WELL);
+  await("the start", [&] { return systemd.has("READY=1"); });
+  // Everything else that it may wait for has a limit.
+  std::ifstream in{TEST_SOURCE_DIR "/../packaging/debian/kvnode.service"};
+  std::string unit{std::istreambuf_iterator<char>{in}, {}};
+  CHECK(unit.find("\nTimeoutStartSec=30\n") != unit.npos);
+}
+
+TEST_CASE("each line for the journal begins with its priority") {
+  cluster servers{{.members = 1}};
+  auto kvnode = servers.command_of(1);
+  // For a warning.
+  kvnode.args[4] += fmt::format(",127.0.0.1:{}", free_port());
+  servers.start(1);
+  servers.await_leader();
+  servers.kill(1);
+  std::ofstream{kvnode.log, std::ios::trunc};
+  struct stat journal {};
+  REQUIRE(stat(kvnode.log.c_str(), &journal) == 0);
+  kvnode.environment.push_back(
+    fmt::format("JOURNAL_STREAM={}:{}", journal.st_dev, journal.st_ino));
+  process child{kvnode};
+  await("a warning", [&] {
+    return servers.log_of(1).find(" warning ") != std::string::npos;
+  });
+  // For an error: the port is in use.
+  REQUIRE(process{kvnode}.wait(seconds(15)));
+  child.kill();
+  std::ifstream in{kvnode.log};
+  std::set<std::string> priorities;
+  for (std::string line; std::getline(in, line);)
+    priorities.insert(line.substr(0, 3));
+  CHECK(priorities == std::set<std::string>{"<3>", "<4>", "<6>"});
 }
