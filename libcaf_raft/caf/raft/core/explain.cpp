@@ -159,6 +159,14 @@ void outside(const status& x, findings& to) {
        fmt::format("This member cannot serve yet: {}.", x.waiting_for)});
 }
 
+void member_list(const status& x, findings& to) {
+  if (!x.symptoms.list_problem.empty())
+    to.push_back(
+      {"wrong_member_list", warning,
+       fmt::format("This member serves, but {}.", x.symptoms.list_problem),
+       "If the list is what is wrong, correct it and restart this member."});
+}
+
 // -- the disk -----------------------------------------------------------------
 
 void disk(const status& x, findings& to) {
@@ -223,12 +231,22 @@ void certificate(const status& x, findings& to) {
   if (!x.certificate)
     return;
   auto left = x.certificate->left;
-  constexpr auto advice = "Replace its file and that of its key. The member "
-                          "notices that by itself.";
-  if (left <= timespan{})
+  auto early = left - x.certificate->lifetime;
+  constexpr auto advice = "If the clock of this machine is right, replace the "
+                          "file and that of its key. The member notices that "
+                          "by itself.";
+  if (early > timespan{})
+    to.push_back({"certificate_not_yet_valid", error,
+                  fmt::format("The certificate of this member becomes valid in "
+                              "{}. New connections with TLS are refused.",
+                              core::text_of_time(early)),
+                  "Check the clock of this machine, and that of the one that "
+                  "issued the certificate."});
+  else if (left <= timespan{})
     to.push_back({"certificate_expired", error,
-                  "The certificate of this member has expired. New connections "
-                  "with TLS are refused.",
+                  fmt::format("The certificate of this member expired {} "
+                              "ago. New connections with TLS are refused.",
+                              core::text_of_time(-left)),
                   advice});
   else if (core::should_renew(x.certificate->lifetime, left))
     to.push_back({"certificate_expires", warning,
@@ -489,7 +507,7 @@ void state_machine(const status& x, findings& to) {
 constexpr rule rules[]
   = {&outside,        &disk,          &certificate, &connections, &no_leader,
      &refused_votes,  &missing_votes, &requests,    &transfer,    &followers,
-     &member_changes, &state_machine, &encryption};
+     &member_changes, &state_machine, &encryption,  &member_list};
 
 } // namespace
 

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <memory>
@@ -18,13 +19,13 @@ namespace caf::raft {
 
 namespace {
 
-/// Data that was not acknowledged for this long ends the connection.
-constexpr int unacknowledged_limit_ms = 3000;
-
-/// A silent connection is probed after this many seconds, then every second, up
-/// to `probes` times.
-constexpr int seconds_to_probe = 3;
+/// A silent connection is probed at this interval, up to `probes` times.
+constexpr int seconds_to_probe = 1;
 constexpr int probes = 3;
+
+/// Data that was not acknowledged for this long ends the connection. So does
+/// this much silence, whatever the number of probes: all must fit in.
+constexpr int unacknowledged_limit_ms = (probes + 1) * seconds_to_probe * 1000;
 
 std::string error_text() {
   return std::generic_category().message(errno);
@@ -162,8 +163,10 @@ look_up_address(const std::string& address) {
   if (!found)
     return found.error();
   std::vector<std::string> result;
+  // /etc/hosts may list an address twice, but only one socket can listen there.
   for (auto& x : *found)
-    result.push_back(to_string(x));
+    if (std::find(result.begin(), result.end(), to_string(x)) == result.end())
+      result.push_back(to_string(x));
   return result;
 }
 
@@ -250,7 +253,7 @@ void watch_liveness(int fd) {
   set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
 #ifdef TCP_KEEPIDLE
   set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, seconds_to_probe);
-  set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, 1);
+  set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, seconds_to_probe);
   set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, probes);
 #endif
 #ifdef TCP_USER_TIMEOUT
