@@ -397,6 +397,29 @@ ask_for_time(const service_manager& manager) {
   return std::make_unique<raft::repeated_task>(5s, ask);
 }
 
+/// Waits until `--host` has an address; empty if a signal came first.
+auto await_http_host(const options& opts, const service_manager& manager,
+                     const shutdown_delay::signal_waiter& await_signal) {
+  auto find = [host = opts.http_host, port = opts.http_port] {
+    return find_host(host, port);
+  };
+  auto report = [&](auto& reason) {
+    auto text = fmt::format("--host: {}. Retrying", reason);
+    complain(text);
+    manager.notify("STATUS=" + on_one_line(text));
+  };
+  return await_host({find, await_signal, report});
+}
+
+void announce_shutdown(const options& opts, http_server& http,
+                       log_output& log) {
+  http.announce_shutdown();
+  log.say({raft::log_level::info,
+           {},
+           fmt::format("shutting down in {} ms, or at the next signal",
+                       opts.shutdown_delay.count())});
+}
+
 int cannot_serve(const std::vector<std::string>& addresses,
                  const raft::failure& why) {
   return complain(fmt::format("cannot serve HTTP on {}: {}",
@@ -453,16 +476,7 @@ int run(options opts, const sigset_t& signals) {
   shutdown_delay delay{resources_of(opts), await_signal};
   if (!delay.await_predecessors(stop_limit))
     return EXIT_SUCCESS;
-  auto host = await_host({[host = opts.http_host, port = opts.http_port] {
-                            return find_host(host, port);
-                          },
-                          await_signal,
-                          [&](auto& reason) {
-                            auto text = fmt::format("--host: {}. Retrying",
-                                                    reason);
-                            complain(text);
-                            manager.notify("STATUS=" + on_one_line(text));
-                          }});
+  auto host = await_http_host(opts, manager, await_signal);
   if (!host)
     return EXIT_SUCCESS;
   if (!*host)
@@ -504,11 +518,7 @@ int run(options opts, const sigset_t& signals) {
   manager.notify("STOPPING=1");
   // The other signals come from people, who do not want to wait.
   if (signal == SIGTERM && opts.shutdown_delay > 0ms) {
-    http.announce_shutdown();
-    log.say({raft::log_level::info,
-             {},
-             fmt::format("shutting down in {} ms, or at the next signal",
-                         opts.shutdown_delay.count())});
+    announce_shutdown(opts, http, log);
     hand_over(sys, *group);
     delay.wait(opts.shutdown_delay);
   }
