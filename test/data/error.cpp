@@ -6,7 +6,9 @@
 #include <set>
 #include <stdexcept>
 #include <string>
+#include <type_traits>
 #include <utility>
+#include <vector>
 
 using namespace caf::raft;
 
@@ -52,4 +54,17 @@ TEST_CASE("a value that cannot be copied can be moved out of a result") {
   CHECK(*taken == 5);
   auto taken_at_once = result_of{std::make_unique<int>(6)}.value();
   CHECK(*taken_at_once == 6);
+}
+
+TEST_CASE("what is taken from a temporary result outlives it") {
+  using result = result_of<std::vector<int>>;
+  static_assert(!std::is_reference_v<decltype(*std::declval<result>())>);
+  static_assert(!std::is_reference_v<decltype(std::declval<result>().value())>);
+  static_assert(!std::is_reference_v<decltype(std::declval<result>().error())>);
+  auto sum = 0;
+  for (auto& x : *result{std::vector{1, 2, 3}})
+    sum += x;
+  CHECK(sum == 6);
+  const auto& text = result{failure{errc::rejected, "not now"}}.error().text;
+  CHECK(text == "not now");
 }

@@ -73,17 +73,21 @@ public:
 
   /// Returns the value.
   /// @throws std::runtime_error with the text of the error if there is none.
-  T& operator*() {
+  T& operator*() & {
     return value_in(state_);
   }
 
-  const T& operator*() const {
+  const T& operator*() const& {
     return value_in(state_);
   }
 
-  /// As above. Moves the value out of a temporary result:
+  /// As above. Moves the value out of a temporary result, which it outlives:
   ///
-  ///     auto node = node::start(sys, me).value();
+  ///     for (auto& x : *ask(group, all_jobs{}))
+  T operator*() && {
+    return std::move(value_in(state_));
+  }
+
   T value() && {
     return std::move(value_in(state_));
   }
@@ -92,6 +96,8 @@ public:
     return value_in(state_);
   }
 
+  /// Points into the result: do not keep a reference to a member of a
+  /// temporary one, and do not loop over such a member.
   T* operator->() {
     return &value_in(state_);
   }
@@ -101,7 +107,11 @@ public:
   }
 
   /// @pre `*this` holds no value.
-  const failure& error() const {
+  const failure& error() const& {
+    return std::get<1>(state_);
+  }
+
+  failure error() && {
     return std::get<1>(state_);
   }
 
