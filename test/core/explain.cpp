@@ -260,6 +260,19 @@ TEST_CASE("requests wait for the leader") {
   });
 }
 
+TEST_CASE("requests wait for the state machine") {
+  check({
+    {leading(), [](status& x) { x.symptoms.query_runs = 900ms; }, ""},
+    {leading(), [](status& x) { x.symptoms.query_runs = 1s; }, "machine_slow"},
+    {leading(),
+     [](status& x) {
+       x.symptoms.oldest_request = 2s;
+       x.applied_index = x.commit_index - 1;
+     },
+     "machine_slow; requests_wait"},
+  });
+}
+
 TEST_CASE("the leader tells which members are down, slow or behind") {
   check({
     {leading(), [](status& x) { lose(x, 3), x.peers[1].last_ack = 9s; },

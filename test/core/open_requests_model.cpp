@@ -279,7 +279,8 @@ private:
     REQUIRE(told_.insert(client).second);
     auto is_query = must_see_.count(client) == 1;
     if (is_query) {
-      REQUIRE((x.code == errc::none || x.code == errc::no_leader));
+      REQUIRE((x.code == errc::none || x.code == errc::no_leader
+               || x.code == errc::overloaded));
     } else if (x.code == errc::none) {
       ++done;
       REQUIRE(as_text(x.answer) == std::to_string(client));

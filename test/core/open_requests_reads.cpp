@@ -130,8 +130,10 @@ TEST_CASE("a read keeps its read index when the role ends") {
   CHECK(x.ready.size() == 1);
 }
 
-TEST_CASE("a query that times out is reported as not done at every stage") {
+TEST_CASE("a query that times out lacks a leader only until it is confirmed") {
   requests_fixture x;
+  auto expected = errc::no_leader;
+  auto gets_entries = true;
   x.query(1);
   SUBCASE("waiting for a leader") {
     // nop
@@ -141,16 +143,24 @@ TEST_CASE("a query that times out is reported as not done at every stage") {
   }
   SUBCASE("waiting for its index to be applied") {
     x.confirm(x.open.request_read_index(), index_t{4});
+    expected = errc::overloaded;
+  }
+  SUBCASE("waiting for entries that do not come") {
+    x.confirm(x.open.request_read_index(), index_t{4});
+    gets_entries = false;
   }
   SUBCASE("waiting for the state machine") {
     x.apply({at(4, 2)});
     auto ready = x.confirm(x.open.request_read_index(), index_t{4});
     REQUIRE(ready.size() == 1);
-    CHECK(x.expire(5s).size() == 1);
+    CHECK(x.expire(5s) == endings{{1, errc::overloaded, {}, ""}});
+    CHECK(x.open.busy_for(t0 + 6s) == 6s);
     CHECK(!x.open.answered(ready[0].id));
+    CHECK(x.open.busy_for(t0 + 6s) == 0s);
     return;
   }
-  CHECK(x.expire(5s) == endings{{1, errc::no_leader, {}, ""}});
+  CHECK(endings_of(x.open.expire(t0 + 5s, gets_entries))
+        == endings{{1, expected, {}, ""}});
   CHECK(x.open.empty());
 }
 

@@ -185,3 +185,15 @@ TEST_CASE("too many open requests are refused") {
   CHECK(all.close().size() == remote_requests::max_open);
   CHECK(all.add(remote_kind::query, {}, t0 + 5s));
 }
+
+TEST_CASE("a query that was too slow at a member is not sent again") {
+  two_members x;
+  auto id = x.add(remote_kind::query);
+  auto attempt = x.take().content.id;
+  SUBCASE("refused at once") {
+    CHECK(!x.all.answered(attempt, errc::overloaded, t0 + 10ms));
+  }
+  SUBCASE("after most of its time") {
+    CHECK(x.all.answered(attempt, errc::overloaded, t0 + 4s) == id);
+  }
+}

@@ -77,6 +77,8 @@ struct symptoms {
   std::optional<timespan> log_waits;
   /// How long the oldest open request of this member's clients has waited.
   timespan oldest_request{};
+  /// For how long the state machine has had queries without answering one.
+  timespan query_runs{};
   /// A snapshot is being taken, or was requested and has to wait.
   bool takes_snapshot = false;
   /// Why the last attempt to take a snapshot failed, for people. Empty if it

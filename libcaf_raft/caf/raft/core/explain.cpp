@@ -324,6 +324,20 @@ void missing_votes(const status& x, findings& to) {
 
 // -- requests -----------------------------------------------------------------
 
+void slow_machine(const status& x, findings& to) {
+  auto has_query = is_long(x, x.symptoms.query_runs);
+  auto has_commands = x.leader && x.applied_index < x.commit_index
+                      && x.commit_index == x.last_index && !x.symptoms.log_waits
+                      && is_long(x, x.symptoms.oldest_request);
+  if (takes_part(x) && (has_query || has_commands))
+    to.push_back(
+      {"machine_slow", warning,
+       fmt::format("The state machine is busy with {}, and all "
+                   "requests wait for it.",
+                   has_query ? "a query that takes long" : "commands"),
+       "Make it faster, or divide the work into smaller requests."});
+}
+
 void requests(const status& x, findings& to) {
   auto& waits = x.symptoms.oldest_request;
   if (!takes_part(x) || !x.leader || !is_long(x, waits))
@@ -468,9 +482,9 @@ void state_machine(const status& x, findings& to) {
 
 /// Causes come before their effects.
 constexpr rule rules[]
-  = {&outside,        &disk,          &certificate, &connections, &no_leader,
-     &refused_votes,  &missing_votes, &requests,    &transfer,    &followers,
-     &member_changes, &state_machine, &encryption};
+  = {&outside,       &disk,           &certificate,   &connections, &no_leader,
+     &refused_votes, &missing_votes,  &slow_machine,  &requests,    &transfer,
+     &followers,     &member_changes, &state_machine, &encryption};
 
 } // namespace
 

@@ -13,6 +13,13 @@ namespace {
 constexpr auto too_early_text
   = "no leader has confirmed the state of this member since it started";
 
+constexpr auto late_read_text
+  = "the state machine of this member has not answered the query in time: it "
+    "is slow, or still has commands to apply";
+
+constexpr auto busy_text = ". A query takes long, and the state machine does "
+                           "nothing else meanwhile";
+
 std::string text_of(errc code) {
   switch (code) {
     case errc::no_leader:
@@ -214,8 +221,15 @@ void client_requests::answered(queries_answered& msg) {
   send_batches();
 }
 
-void client_requests::expire(time_point now) {
-  answer_all(open_.expire(now));
+void client_requests::expire(time_point now, bool gets_entries) {
+  auto is_busy = open_.busy_for(now) >= cfg_.election_timeout;
+  for (auto& x : open_.expire(now, gets_entries)) {
+    auto text = x.is_late_read ? late_read_text : text_of(x.code);
+    if (is_busy && (x.is_late_read || x.code == errc::outcome_unknown))
+      text += busy_text;
+    answer(std::move(x), text);
+  }
+  send_batches();
 }
 
 void client_requests::close() {

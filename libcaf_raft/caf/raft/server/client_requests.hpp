@@ -89,7 +89,8 @@ public:
   /// Returns how long the stages of all answered requests took.
   std::vector<stage_status> stages() const;
 
-  void expire(time_point now);
+  /// @param gets_entries See `open_requests::expire`.
+  void expire(time_point now, bool gets_entries);
 
   /// Answers all clients: the member stops.
   void close();

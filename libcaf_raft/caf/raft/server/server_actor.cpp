@@ -481,7 +481,7 @@ void server_state::on(wake msg) {
     return;
   armed_for_.reset();
   auto time = now(self_);
-  clients_.expire(time);
+  clients_.expire(time, roles_.leader().id() && disk_.problem.empty());
   leadership_.expire(time);
   membership_.expire(time);
   snapshots_.expire(time);

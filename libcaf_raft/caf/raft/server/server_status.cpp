@@ -106,6 +106,7 @@ void server_state::add_symptoms(symptoms& to) const {
   to.votes = votes_.describe(time);
   if (auto oldest = clients_.requests().oldest())
     to.oldest_request = time - *oldest;
+  to.query_runs = clients_.requests().busy_for(time);
   to.takes_snapshot = snapshots_.is_under_way();
   to.snapshot_problem = snapshots_.problem();
 }

@@ -48,6 +48,7 @@ request_id open_requests::add_local_query(size_t client, time_point deadline) {
     return {};
   auto& query = add(running_queries_, client, {}, deadline);
   query.stage = request_stage::running;
+  busy_since_ = busy_since_.value_or(now_);
   return query.id;
 }
 
@@ -371,15 +372,18 @@ std::vector<query_request> open_requests::take_ready_queries() {
     auto i = confirmed_queries_.begin();
     result.push_back({i->id, take_payload(*i)});
     move(i, request_stage::running, running_queries_, running_queries_.end());
+    busy_since_ = busy_since_.value_or(now_);
   }
   return result;
 }
 
 std::optional<ended_request> open_requests::answered(request_id id) {
+  std::optional<ended_request> result;
   auto i = by_id_.find(id);
-  if (i == by_id_.end() || i->second->stage != request_stage::running)
-    return std::nullopt;
-  return finish(i->second, errc::none);
+  if (i != by_id_.end() && i->second->stage == request_stage::running)
+    result = finish(i->second, errc::none);
+  busy_since_ = running_queries_.empty() ? std::nullopt : std::optional{now_};
+  return result;
 }
 
 // -- deadlines ----------------------------------------------------------------
@@ -405,11 +409,17 @@ open_requests::refuse_at(const request_list& queue) const {
   return first.at.arrived + (first.deadline - first.at.arrived) / 2;
 }
 
-std::vector<ended_request> open_requests::expire(time_point now) {
+std::vector<ended_request> open_requests::expire(time_point now,
+                                                 bool gets_entries) {
   now_ = now;
   std::vector<ended_request> result;
-  while (auto id = deadlines_.due(now))
-    result.push_back(give_up(by_id_.at(*id)));
+  while (auto id = deadlines_.due(now)) {
+    auto i = by_id_.at(*id);
+    auto is_late = i->stage == request_stage::running
+                   || (i->stage == request_stage::confirmed && gets_entries);
+    result.push_back(is_late ? finish(i, errc::overloaded) : give_up(i));
+    result.back().is_late_read = is_late;
+  }
   for (auto* queue : {&small_, &large_})
     for (auto when = refuse_at(*queue); when && *when <= now;
          when = refuse_at(*queue))

@@ -42,6 +42,8 @@ struct ended_request {
   bytes answer{};
   /// Set if the request was answered.
   stage_times times{};
+  /// A query or barrier whose time was up while it waited for this member.
+  bool is_late_read = false;
 };
 
 /// The open requests of a member's clients. They outlive tenures: no role keeps
@@ -69,8 +71,9 @@ struct ended_request {
 /// A query is *waiting* for a leader, *asked* until the leader has confirmed a
 /// read index (§6.4), *confirmed* until that index is applied here, and
 /// *running* while the state machine works on it. A barrier ends before that.
-/// Neither changes anything, so the leader is asked again when in doubt, and both
-/// end as `no_leader` if their time is up, at whatever stage.
+/// Neither changes anything, so the leader is asked again when in doubt. If their
+/// time is up, they end as `no_leader` until they are confirmed, and as
+/// `overloaded` when they only wait for this member.
 ///
 /// Each attempt to send something has its own number, and numbers start at
 /// random in each run of the process. So an answer to an earlier run matches
@@ -120,6 +123,12 @@ public:
   /// When the oldest open request arrived, or one that is hardly younger; empty
   /// if there is none.
   std::optional<time_point> oldest() const;
+
+  /// For how long the state machine has had queries without answering one, even
+  /// if their time is up. Zero if it has none.
+  timespan busy_for(time_point now) const {
+    return now - busy_since_.value_or(now);
+  }
 
   /// The size of the payloads that are kept.
   size_t size_in_bytes() const {
@@ -227,7 +236,9 @@ public:
   /// When to call `expire`, and then to send what waits.
   std::optional<time_point> next_deadline() const;
 
-  std::vector<ended_request> expire(time_point now);
+  /// @param gets_entries Whether this member has a leader and can store its
+  ///                     entries. If not, a confirmed query lacks a leader, too.
+  std::vector<ended_request> expire(time_point now, bool gets_entries = true);
 
   /// Ends all requests, because the member stops.
   std::vector<ended_request> close();
@@ -321,6 +332,7 @@ private:
   size_t bytes_ = 0;
   /// The last entry that the state machine has applied.
   index_t applied_;
+  std::optional<time_point> busy_since_;
 
   // -- commands ---------------------------------------------------------------
 

@@ -97,6 +97,7 @@ std::vector<remote_requests::order> remote_requests::take(time_point now) {
       continue;
     }
     x.sent_to = *member;
+    x.sent_at = now;
     x.attempts.push_back(++last_attempt_);
     attempts_[last_attempt_] = *i;
     // The member should answer first, since it knows more.
@@ -116,7 +117,11 @@ request_id remote_requests::answered(uint64_t attempt, errc code,
     return {};
   auto id = i->second;
   auto& x = open_.at(id);
-  if (!is_repeated(code)) {
+  // Another attempt would have less time than this one, and keep the state
+  // machine busy once more.
+  auto is_too_slow = x.kind != remote_kind::command && code == errc::overloaded
+                     && now - x.sent_at > x.deadline - now;
+  if (!is_repeated(code) || is_too_slow) {
     erase(id);
     return id;
   }

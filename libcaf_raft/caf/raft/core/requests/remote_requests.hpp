@@ -108,6 +108,8 @@ private:
     std::vector<uint64_t> attempts;
     /// A member has refused it; do not send it before this time.
     time_point not_before;
+    /// When it was sent last.
+    time_point sent_at;
   };
 
   const std::string* best_member(time_point now) const;
