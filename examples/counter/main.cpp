@@ -24,7 +24,7 @@ struct counter {
     return sum += x.amount;
   }
 
-  int64_t query(const total&) {
+  int64_t query(const total&) const {
     return sum;
   }
 

@@ -2,6 +2,7 @@
 
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/detail/machine_rules.hpp"
+#include "caf/raft/detail/query_guard.hpp"
 #include "caf/raft/detail/whole_state.hpp"
 #include "caf/raft/fields.hpp"
 #include "caf/raft/state_machine.hpp"
@@ -62,7 +63,7 @@ bool is_decoded(F decode) {
 ///       using queries = caf::raft::list<total>;
 ///
 ///       int64_t apply(caf::raft::index_t, const add&);
-///       int64_t query(const total&);
+///       int64_t query(const total&) const;
 ///     };
 ///
 /// `apply` can also take a `const caf::raft::entry_info&`, which tells the term
@@ -198,14 +199,32 @@ public:
       return false;
   }
 
+  /// Undoes and reports what queries that are not const change, if the state is
+  /// one that is saved at once.
+  void guard_queries(const logger& log) {
+    if (saved_by_fields || has_save<Machine>)
+      guard_.emplace(log);
+  }
+
+  Machine& machine() {
+    return machine_;
+  }
+
 private:
   static constexpr bool saved_by_fields
     = has_state_fields<Machine> && !has_view<Machine> && !has_save<Machine>;
 
   /// A template, since a machine without queries has no function `query`.
   template <class M, class Q>
-  static bytes answer(M& machine, const Q& x) {
-    return codec<answer_type<Q>>::encode(machine.query(x));
+  bytes answer(M& machine, const Q& x) {
+    auto run = [&](auto& self) {
+      return codec<answer_type<Q>>::encode(self.query(x));
+    };
+    if constexpr (detail::queries_constantly<M, Q>())
+      return run(std::as_const(machine));
+    else
+      return guard_ ? guard_->run(*this, [&] { return run(machine); })
+                    : run(machine);
   }
 
   /// The first release would take the bounds of nested records for data that it
@@ -261,6 +280,7 @@ private:
   /// What a snapshot does not have, such as the arguments of the constructor,
   /// keeps these values.
   std::optional<Machine> initial_;
+  std::optional<detail::query_guard> guard_;
 };
 
 /// Replaces a class that cannot be a state machine, so that the compiler

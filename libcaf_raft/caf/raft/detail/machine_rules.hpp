@@ -139,6 +139,16 @@ struct query_answer_of {
     std::declval<const Q&>()))>;
 };
 
+/// Whether a query has a function that is const.
+template <class Machine, class Q>
+constexpr bool queries_constantly() {
+  if constexpr (queries<const Machine, Q>)
+    return std::is_same_v<typename query_answer_of<const Machine, Q>::type,
+                          typename query_answer_of<Machine, Q>::type>;
+  else
+    return false;
+}
+
 template <class Machine, class C>
 concept answers_command
   = !applies<Machine, C> || requires(Machine & machine, const C& x) {
@@ -164,6 +174,9 @@ struct calls<list<Cs...>, list<Qs...>> {
   static constexpr bool uses_time = (!applies_at_index<Machine, Cs> || ...);
   template <class Machine>
   static constexpr bool all_queried = (queries<Machine, Qs> && ...);
+  template <class Machine>
+  static constexpr bool all_constant
+    = (queries_constantly<Machine, Qs>() && ...);
   template <class Machine>
   static constexpr bool all_answered = (answers_command<Machine, Cs> && ...)
                                        && (answers_query<Machine, Qs> && ...);
@@ -295,6 +308,10 @@ template <class Machine>
 inline constexpr bool uses_time
   = fit<Machine>::calls::template uses_time<Machine>;
 
+template <class Machine>
+inline constexpr bool has_constant_queries
+  = fit<Machine>::calls::template all_constant<Machine>;
+
 /// Creates a state machine that needs no arguments.
 template <class Machine>
 Machine make_default() {
@@ -328,8 +345,8 @@ private:
                 "apply(caf::raft::index_t, const T&), or with const "
                 "caf::raft::entry_info&, for each type T in its commands");
   static_assert(fit::all_queried,
-                "a state machine needs a public function query(const T&) for "
-                "each type T in its queries");
+                "a state machine needs a public function query(const T&) "
+                "const for each type T in its queries");
   static_assert(fit::all_answered,
                 "apply must return a value, and so must query: the answer to "
                 "the client, for example true");
