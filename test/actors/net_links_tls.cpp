@@ -143,7 +143,7 @@ TEST_CASE_FIXTURE(two_members,
 
 TEST_CASE_FIXTURE(two_members, "an expired certificate is refused") {
   auto expired = authority.policy(
-    tls_mode::required, authority.certificate(2, {}, years(2020, 2021)));
+    tls_mode::required, authority.certificate(2, {}, years(2018, 2019)));
   connection both{one, expired};
   CHECK(contains(down_of(both).reason, "expired"));
   connection other_way{expired, two};

@@ -2,12 +2,16 @@
 #include "caf/raft/testing/machine_trial.hpp"
 #include "caf/raft/testing/same_everywhere.hpp"
 #include "caf/raft/typed_machine.hpp"
+#include "caf/raft/while_leading.hpp"
 
 #include <doctest/doctest.h>
 
 #include <chrono>
 #include <ctime>
+#include <map>
+#include <random>
 #include <stdexcept>
+#include <unordered_set>
 #include <variant>
 
 using namespace caf::raft;
@@ -180,6 +184,79 @@ struct account {
   uint64_t money = 0;
 };
 
+struct count_of {
+  uint64_t owner = 0;
+};
+
+/// Its second query inserts what it does not find.
+template <bool HasSnapshots>
+struct tally {
+  using commands = list<acquire>;
+  using queries = list<holder, count_of>;
+  static constexpr bool snapshots = HasSnapshots;
+
+  size_t apply(index_t, const acquire& x) {
+    ++counts[x.owner];
+    return counts.size();
+  }
+
+  size_t query(const holder&) const {
+    return counts.size();
+  }
+
+  uint64_t query(const count_of& x) {
+    return counts[x.owner];
+  }
+
+  std::map<uint64_t, uint64_t> counts;
+};
+
+enum class flaw { hash_order, random_answer, random_state, forgotten_member };
+
+/// Has a hash table, whether that is its flaw or not.
+template <flaw Flaw>
+struct pool {
+  using commands = list<acquire>;
+  using queries = list<holder>;
+
+  uint64_t apply(index_t index, const acquire&) {
+    auto& jobs = queues[0];
+    jobs.insert(index.value * 7919 % 1009);
+    if (Flaw == flaw::random_state)
+      token = std::random_device{}();
+    if (Flaw == flaw::random_answer && jobs.size() > 100)
+      return std::random_device{}();
+    if (Flaw == flaw::forgotten_member)
+      return ++unlisted;
+    return Flaw == flaw::hash_order ? *jobs.begin() : 0;
+  }
+
+  size_t query(const holder&) const {
+    return queues.size();
+  }
+
+  template <class Archive>
+  friend void fields(Archive& ar, pool& x) {
+    ar(x.queues, x.token);
+  }
+
+  std::map<int, std::unordered_set<uint64_t>> queues;
+  uint64_t token = 0;
+  uint64_t unlisted = 0;
+};
+
+/// @returns The violated invariant; empty if there is none.
+template <class Machine>
+std::string trial() {
+  try {
+    try_machine<Machine>(
+      1, [] { return acquire{1}; }, holder{});
+  } catch (const invariant_violated& x) {
+    return x.what();
+  }
+  return {};
+}
+
 /// Runs a cluster and restarts one of its members.
 /// @returns The violated invariant; empty if there is none.
 template <class Machine>
@@ -252,10 +329,17 @@ TEST_CASE("a trial sends commands of several types, and shows their answers") {
 TEST_CASE("the time of a command is the same everywhere and never goes back, "
           "whoever leads") {
   for (uint64_t seed = 1; seed <= 5; ++seed) {
-    auto x = try_machine<chronicle>(
-      seed, [] { return acquire{}; }, holder{});
+    using machine = typed_machine<chronicle>;
+    cluster_settings cfg;
+    cfg.members = 5;
+    cfg.seed = seed;
+    cfg.max_clock_offset = 1000s;
+    cfg.use<chronicle>();
+    auto x = try_commands(
+      cfg, [] { return machine::encode_command(acquire{}); },
+      machine::encode_query(holder{}));
     CHECK(x.done > 0);
-    CHECK((x.answer > wall_time{}));
+    CHECK(x.answer != to_fields(wall_time{}));
   }
 }
 
@@ -315,7 +399,80 @@ TEST_CASE("a state machine that throws is detected, and the command is shown") {
   CHECK(has(found, "nobody owns it. The command is acquire{"));
 }
 
-TEST_CASE("only state machines see the simulated clock") {
+TEST_CASE("a trial runs queries, and names one that changes the state") {
+  auto found = trial<tally<true>>();
+  CAPTURE(found);
+  CHECK(has(found, "a query changes the state"));
+  CHECK(has(found, "The query is count_of{0}"));
+  auto without_snapshots = trial<tally<false>>();
+  CAPTURE(without_snapshots);
+  CHECK(has(without_snapshots, "The query count_of{0} changes the state"));
+}
+
+TEST_CASE("a difference is put down to its cause, and to no other") {
+  std::string found;
+  std::string cause;
+  SUBCASE("the order of a hash table") {
+    found = trial<pool<flaw::hash_order>>();
+    cause = "hash table";
+  }
+  SUBCASE("a random answer") {
+    found = run<pool<flaw::random_answer>>();
+    cause = "random number";
+  }
+  SUBCASE("a random number in the state that no answer shows") {
+    found = run<pool<flaw::random_state>>();
+    cause = "random number";
+    CHECK(has(found, "have different states"));
+  }
+  SUBCASE("a member that is not in the snapshot") {
+    found = run<pool<flaw::forgotten_member>>();
+    cause = "whole state";
+  }
+  CAPTURE(found);
+  for (auto* x : {"hash table", "random number", "whole state", "a clock"})
+    CHECK(has(found, x) == (x == cause));
+}
+
+TEST_CASE("actors and clients see the time that entries get") {
+  using std::chrono::system_clock;
+  wall_time started;
+  wall_time worked;
+  wall_time sent;
+  wall_time of_entry;
+  cluster_settings cfg;
+  cfg.use<chronicle>();
+  cfg.application = [&](server_id, group_id, const group_actor& member) {
+    started = system_clock::now();
+    while_leading(member, [&, &sys = member.home_system()](term_t) {
+      worked = system_clock::now();
+      CHECK(std::time(nullptr) == worked.time_since_epoch() / 1s);
+      CHECK((std::chrono::steady_clock::now() == sys.clock().now()));
+      return caf::actor{};
+    });
+    return nullptr;
+  };
+  sim_cluster sim{cfg};
+  auto is_now = [&](wall_time x) {
+    return std::chrono::abs(x - sim.wall_clock()) < 200ms;
+  };
+  sim.start_all();
+  CHECK(is_now(started));
+  REQUIRE(sim.run_until([&] { return worked != wall_time{}; }, 10s));
+  CHECK(is_now(worked));
+  sim.at(sim.now(), [&] {
+    sent = system_clock::now();
+    sim.submit(sim.leader(), group, request_kind::command,
+               typed_machine<chronicle>::encode_command(acquire{}), 1s,
+               [&](const outcome& x) { from_fields(x.answer, of_entry); });
+  });
+  sim.run_for(50ms);
+  CHECK(is_now(sent));
+  CHECK(is_now(of_entry));
+  CHECK_FALSE(is_now(system_clock::now()));
+}
+
+TEST_CASE("a state machine sees its clock only within a scope") {
   using clock = std::chrono::steady_clock;
   auto before = clock::now();
   machine_clock other{1};

@@ -25,6 +25,16 @@
 
 namespace caf::raft::testing {
 
+namespace {
+
+/// Tells `ask` and others that they cannot wait for the actors of this system.
+actor_system_config& mark_as_simulated(actor_system_config& cfg) {
+  cfg.content.emplace("raft-simulation", config_value{true});
+  return cfg;
+}
+
+} // namespace
+
 #if CAF_MAJOR_VERSION >= 1
 
 // Has a name, since g++ warns of members of unnamed types in joined files.
@@ -136,7 +146,7 @@ private:
 } // namespace caf_1
 
 struct virtual_system::impl {
-  impl() : sys(cfg, inside) {
+  impl() : sys(mark_as_simulated(cfg), inside) {
     // An actor of CAF is waiting for its first turn.
     inside.jobs->run_all();
   }
@@ -185,7 +195,7 @@ namespace {
 
 actor_system_config& configure_testing(actor_system_config& cfg) {
   cfg.set("scheduler.policy", caf::atom("testing"));
-  return cfg;
+  return mark_as_simulated(cfg);
 }
 
 } // namespace

@@ -2,11 +2,14 @@
 
 #include "caf/raft/client.hpp"
 #include "caf/raft/state_machine.hpp"
+#include "caf/raft/testing/machine_probe.hpp"
 #include "caf/raft/testing/machine_text.hpp"
 #include "caf/raft/testing/sim_disk.hpp"
 #include "caf/raft/testing/sim_network.hpp"
 
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -50,6 +53,7 @@ namespace caf::raft::testing {
 ///   even before a restart;
 /// - the time of a command (`entry_info`) is the same everywhere, and never
 ///   earlier than that of the commands before it;
+/// - a query does not change the state of an application's state machine;
 /// - the status of a member keeps its promises, and its counters never decrease;
 /// - the work of two leaders (`while_leading`) does not overlap;
 /// - subscribers (`subscribe_applied`) get every applied command, in order and
@@ -67,6 +71,13 @@ public:
   /// Sets how later messages format commands and answers.
   void set_text(machine_text text) {
     text_ = std::move(text);
+  }
+
+  /// Sets how the reason is found if state machines differ.
+  void set_machine(std::function<std::unique_ptr<state_machine>()> make,
+                   machine_probe probe) {
+    make_machine_ = std::move(make);
+    probe_ = std::move(probe);
   }
 
   /// Starts to check this disk.
@@ -103,6 +114,16 @@ public:
   /// The state machine of a member has read a clock. The violation text names
   /// this as the likely cause if state machines diverge.
   void on_clock_asked(group_id id, server_id member);
+
+  /// Keeps a command for `find_flaw`.
+  void on_command(group_id id, const entry_info& entry, bytes_view command);
+
+  /// The state machine of a member has run a query.
+  void on_queried(group_id id, server_id member, const observed_query& seen);
+
+  /// Compares the states of two members at their last queries, if they had
+  /// applied the same commands then.
+  void compare_states(group_id id, server_id x, server_id y);
 
   /// The state machines of two members gave different answers to a query.
   void on_difference(group_id id, const bytes& query, server_id x,
@@ -205,6 +226,9 @@ private:
     /// The last index of the newest snapshot that the state machine has loaded.
     index_t loaded;
     bool asked_clock = false;
+    /// The state at the last query, and the number of commands in it.
+    std::optional<bytes> state;
+    size_t commands_in_state = 0;
     /// The time of the last command.
     wall_time time{};
     /// The newest term in a status, before restarts, too.
@@ -251,6 +275,7 @@ private:
     index_t acknowledged;
     /// Whose work has begun last, and in which term.
     std::pair<term_t, server_id> working;
+    machine_input input;
   };
 
   void see_term(group_view& group, term_t term);
@@ -303,6 +328,8 @@ private:
   bool any_wiped_ = false;
   std::optional<std::string> violation_;
   machine_text text_;
+  std::function<std::unique_ptr<state_machine>()> make_machine_;
+  machine_probe probe_;
 };
 
 } // namespace caf::raft::testing

@@ -1,13 +1,28 @@
 #include "caf/raft/testing/invariants.hpp"
 
+#include "caf/raft/server/applier_actor.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 
 // Compares the answers of state machines and looks for the reason if they
 // differ.
 
 namespace caf::raft::testing {
+
+namespace {
+
+constexpr auto const_advice
+  = "Declare `query` const, and change the state only "
+    "in `apply`";
+
+constexpr auto clock_hint
+  = ". They read a clock, which differs between "
+    "members. Let clients put the time into the command";
+
+} // namespace
 
 void invariants::on_answered(group_id id, server_id member, index_t index,
                              bytes_view answer) {
@@ -47,6 +62,40 @@ void invariants::on_difference(group_id id, const bytes& query, server_id x,
                        text_.query(query), reason_to_differ(id, x, y)));
 }
 
+void invariants::on_command(group_id id, const entry_info& entry,
+                            bytes_view command) {
+  auto& known = groups_[id].input.commands;
+  if (probe_.compares_states && !known.contains(entry.index))
+    known[entry.index] = {entry, {command.begin(), command.end()}};
+}
+
+void invariants::on_queried(group_id id, server_id member,
+                            const observed_query& seen) {
+  auto& input = groups_[id].input;
+  input.add_query(seen.query);
+  auto& view = groups_[id].members[member];
+  view.state = seen.after;
+  view.commands_in_state = static_cast<size_t>(std::distance(
+    input.commands.begin(), input.commands.upper_bound(view.applied)));
+  if (seen.before != seen.after)
+    complain(fmt::format("a query changes the state of member {}: only this "
+                         "member runs it, so the members differ from then on. "
+                         "The query is {}. {}",
+                         member.value, text_.query(seen.query), const_advice));
+}
+
+void invariants::compare_states(group_id id, server_id x, server_id y) {
+  auto& one = groups_[id].members[x];
+  auto& other = groups_[id].members[y];
+  if (one.state && other.state && one.state != other.state
+      && one.commands_in_state == other.commands_in_state)
+    complain(fmt::format("the state machines of members {} and {} have "
+                         "different states: their snapshots differ after the "
+                         "same {} commands{}",
+                         x.value, y.value, one.commands_in_state,
+                         reason_to_differ(id, x, y)));
+}
+
 void invariants::on_thrown(group_id id, server_id member, index_t index,
                            const std::string& error) {
   complain(fmt::format("the state machine of member {} throws at entry {}, so "
@@ -72,17 +121,42 @@ void invariants::on_clock_asked(group_id id, server_id member) {
 /// @returns Text to append to the violation; empty if no reason is known.
 std::string invariants::reason_to_differ(group_id id, server_id x,
                                          server_id y) {
+  machine_flaw flaw;
+  if (probe_.compares_states && !violation_)
+    thrown_by(
+      [&] { flaw = find_flaw(make_machine_, probe_, groups_[id].input); });
+  switch (flaw.kind) {
+    case machine_flaw::kind_t::random:
+      return ". Two new state machines differ after the same commands, so they "
+             "depend on a random number, an address or a global variable. Let "
+             "clients put such values into the command";
+    case machine_flaw::kind_t::clock:
+      return clock_hint;
+    case machine_flaw::kind_t::query:
+      return fmt::format(". The query {} changes the state, and only one "
+                         "member runs it. {}",
+                         text_.query(flaw.query), const_advice);
+    case machine_flaw::kind_t::hash_order:
+      return ". They depend on the order of a hash table, which differs "
+             "between members. Use std::map or std::set in place of an "
+             "unordered container, or sort its elements";
+    case machine_flaw::kind_t::unknown:
+      break;
+  }
   auto& members = groups_[id].members;
+  std::string result;
   if (members[x].asked_clock || members[y].asked_clock)
-    return ". They read a clock, which differs between members. Let clients "
-           "put the time into the command";
+    result = clock_hint;
   auto has_loaded = members[x].loaded ? x : y;
   if (auto last = members[has_loaded].loaded)
-    return fmt::format(
+    result += fmt::format(
       ". Member {} has loaded a snapshot up to entry {}. Does the snapshot "
-      "contain the whole state?",
-      has_loaded.value, last.value);
-  return {};
+      "contain the whole state?{}",
+      has_loaded.value, last.value,
+      probe_.reorder ? ""
+                     : " Does anything depend on the order of a hash table, "
+                       "which loading changes?");
+  return result;
 }
 
 } // namespace caf::raft::testing

@@ -4,11 +4,13 @@
 #include <sys/time.h>
 #include <time.h>
 
+#include <chrono>
+#include <optional>
 #include <utility>
 
 // The functions at the end of this file replace those of the C library in
-// programs that link the simulation. Outside of a `machine_clock::scope` they
-// behave the same.
+// programs that link the simulation. Without a `machine_clock::scope` or a
+// `simulated_time` they behave the same.
 
 namespace caf::raft::testing {
 
@@ -25,6 +27,8 @@ constexpr uint64_t last_day = second * 3600 * 24 * 365 * 100;
 
 constinit thread_local machine_clock* shown = nullptr;
 
+constinit thread_local const simulated_time* shown_time = nullptr;
+
 int look_at_real_clock(clockid_t clock, timespec* to) {
   using function = int (*)(clockid_t, timespec*);
   static const auto next
@@ -32,10 +36,32 @@ int look_at_real_clock(clockid_t clock, timespec* to) {
   return next(clock, to);
 }
 
+/// @returns Nanoseconds; `nullopt` if the real clock is shown.
+std::optional<uint64_t> look_at_simulated_clock(clockid_t clock) {
+  if (shown != nullptr)
+    return first_day + shown->look();
+  if (shown_time == nullptr)
+    return std::nullopt;
+  switch (clock) {
+    case CLOCK_REALTIME:
+    case CLOCK_REALTIME_COARSE:
+    case CLOCK_TAI:
+      return timespan{shown_time->wall.time_since_epoch()}.count();
+    case CLOCK_MONOTONIC:
+    case CLOCK_MONOTONIC_COARSE:
+    case CLOCK_MONOTONIC_RAW:
+    case CLOCK_BOOTTIME:
+      return timespan{shown_time->steady.time_since_epoch()}.count();
+    default:
+      return std::nullopt;
+  }
+}
+
 int look_at_clock(clockid_t clock, timespec* to) {
-  if (shown == nullptr)
+  auto simulated = look_at_simulated_clock(clock);
+  if (!simulated)
     return look_at_real_clock(clock, to);
-  auto now = first_day + shown->look();
+  auto now = *simulated;
   to->tv_sec = static_cast<time_t>(now / second);
   to->tv_nsec = static_cast<long>(now % second);
   return 0;
@@ -60,6 +86,21 @@ uint64_t machine_clock::look() {
   time_ += uint64_t{1} << bits;
   ++looks_;
   return time_;
+}
+
+wall_time date_of(time_point moment) {
+  return wall_time{timespan{first_day} + moment.time_since_epoch()};
+}
+
+simulated_time::simulated_time(time_point steady_now, wall_time wall_now)
+  : steady(steady_now),
+    wall(wall_now),
+    before_(std::exchange(shown_time, this)) {
+  // nop
+}
+
+simulated_time::~simulated_time() {
+  shown_time = before_;
 }
 
 } // namespace caf::raft::testing

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "caf/raft/time.hpp"
+
 #include <cstdint>
 
 namespace caf::raft::testing {
@@ -43,6 +45,29 @@ private:
   uint64_t draw_;
   uint64_t time_ = 0;
   uint64_t looks_ = 0;
+};
+
+/// Returns the date of a moment of a simulation, which begins in 2020.
+wall_time date_of(time_point moment);
+
+/// Shows virtual time to `std::chrono`, `time` and `gettimeofday` in this
+/// thread until it is destroyed. A `machine_clock` takes precedence.
+class simulated_time {
+public:
+  /// @param steady_now For clocks that have no date, such as `steady_clock`.
+  simulated_time(time_point steady_now, wall_time wall_now);
+
+  ~simulated_time();
+
+  simulated_time(const simulated_time&) = delete;
+
+  simulated_time& operator=(const simulated_time&) = delete;
+
+  const time_point steady;
+  const wall_time wall;
+
+private:
+  const simulated_time* before_;
 };
 
 } // namespace caf::raft::testing

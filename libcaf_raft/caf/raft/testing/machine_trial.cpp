@@ -1,5 +1,6 @@
 #include "caf/raft/testing/machine_trial.hpp"
 
+#include "caf/raft/testing/machine_clock.hpp"
 #include "caf/raft/testing/same_everywhere.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
 
@@ -29,9 +30,12 @@ try_commands(const cluster_settings& cfg, const std::function<bytes()>& next,
              const std::function<void(const bytes&, const bytes&)>& answered) {
   constexpr group_id group{1};
   machine_trial<bytes> result;
-  sim_cluster sim{cfg};
+  auto probed = cfg;
+  probed.probe.compares_states = true;
+  sim_cluster sim{std::move(probed)};
   swarm_faults faults{sim, survivable_faults(cfg.seed)};
   auto submit_to = [&](server_id id) {
+    simulated_time shown{sim.now(), sim.wall_clock()};
     auto command = next();
     auto note = [&, command](const outcome& x) {
       result.done += x.code == errc::none ? 1 : 0;
@@ -42,9 +46,22 @@ try_commands(const cluster_settings& cfg, const std::function<bytes()>& next,
     sim.submit(id, group, request_kind::command, std::move(command),
                std::chrono::seconds(1), note);
   };
+  auto queries = cfg.probe.queries;
+  queries.insert(queries.begin(), query);
+  size_t asked = 0;
+  // As in production, each query runs at a single member.
+  auto ask_one = [&] {
+    auto ids = sim.ids();
+    auto id = ids[sim.rng()() % ids.size()];
+    if (sim.is_up(id))
+      sim.submit(id, group, request_kind::query,
+                 queries[asked++ % queries.size()], std::chrono::seconds(1),
+                 [](const outcome&) { /* nop */ });
+  };
   sim.start_all();
   faults.start();
   for (auto i = 0; i < 200; ++i) {
+    ask_one();
     for (auto id : sim.ids())
       if (sim.is_up(id))
         submit_to(id);

@@ -27,12 +27,13 @@ struct machine_trial {
 
 /// Sends commands to all members of a simulated cluster for 20 seconds, while
 /// faults of all kinds happen that leave a majority of the disks intact. Then
-/// the cluster recovers and answers a query.
+/// the cluster recovers and answers a query. Single members also get that query
+/// during the run, and those of `cluster_settings::probe`.
 /// @param next Returns the next encoded command.
 /// @param answered If set, called with each command that was done, and with its
 ///                 answer.
-/// @throws invariant_violated if an invariant is violated, or if members answer
-///         a command or the query differently.
+/// @throws invariant_violated if an invariant is violated, if a query changes
+///         the state, or if the answers or the states of members differ.
 machine_trial<bytes>
 try_commands(const cluster_settings& cfg, const std::function<bytes()>& next,
              const bytes& query,

@@ -48,6 +48,10 @@ bytes same_everywhere(sim_cluster& sim, group_id group, const bytes& query,
       end_run(sim);
     }
   }
+  for (auto id : members)
+    sim.rules().compare_states(group, members.front(), id);
+  if (sim.rules().violation())
+    end_run(sim);
   return found->empty() ? bytes{} : found->begin()->second;
 }
 

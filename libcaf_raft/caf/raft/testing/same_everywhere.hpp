@@ -9,7 +9,8 @@ namespace caf::raft::testing {
 /// Sends the same linearizable query to the state machines of some members and
 /// checks that the answers are equal. Call it when the cluster is healthy and
 /// no command is open. (Answers to *commands* are always compared; this finds
-/// differences in the state that they do not show.)
+/// differences in the state that they do not show.) With
+/// `machine_probe::compares_states`, their snapshots must be equal, too.
 /// @param query For the state machine.
 /// @param limit The longest time to wait, in virtual time.
 /// @returns The answer.

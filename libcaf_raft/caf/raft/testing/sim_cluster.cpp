@@ -56,6 +56,10 @@ sim_cluster::sim_cluster(cluster_settings cfg)
     traffic_(std::make_unique<sent_once>()),
     net_(rng_) {
   rules_.set_text(cfg_.text);
+  // Two versions of a state machine may save the same state differently.
+  if (cfg_.make_first_machine)
+    cfg_.probe.compares_states = false;
+  rules_.set_machine(cfg_.make_machine, cfg_.probe);
   net_.conditions() = cfg_.network;
   net_.observe(this);
   net_.advance_to(now_);
@@ -141,6 +145,9 @@ void sim_cluster::start(server_id id) {
         - static_cast<int64_t>(cfg_.max_drift_ppm);
   }
   cfg.now = x.clock.own(now_);
+  auto offset = cfg.now - now_;
+  cfg.date_lag = offset - offset % std::max(cfg_.max_clock_offset, timespan{1});
+  cfg.shows_states = cfg_.probe.compares_states;
   net_.reset_silent(id);
   x.views.clear();
   x.disk_busy_until.reset();
@@ -384,6 +391,12 @@ void sim_cluster::on_applied(server_id member, group_id group,
   mix(entry.index.value);
   rules_.on_applied(group, member, entry.index, command);
   rules_.on_time(group, member, entry);
+  rules_.on_command(group, entry, command);
+}
+
+void sim_cluster::on_queried(server_id member, group_id group,
+                             const observed_query& query) {
+  rules_.on_queried(group, member, query);
 }
 
 void sim_cluster::on_answered(server_id member, group_id group, index_t index,

@@ -74,6 +74,7 @@ struct cluster_settings {
   template <class Machine>
   void note_type() {
     text = text_of_machine<Machine>();
+    probe = probe_of_machine<Machine>();
     // Each member gets a clock of its own in place of this one.
     if (raft::detail::uses_time<Machine>)
       group.wall_clock = [] { return wall_time{}; };
@@ -112,6 +113,11 @@ struct cluster_settings {
   log_sink log;
   /// Receives the events of the run.
   event_handler events;
+  /// Set by `use`.
+  machine_probe probe{};
+  /// How far the date of a member can be ahead of `sim_cluster::wall_clock` when
+  /// it starts; at most 1,000 s.
+  timespan max_clock_offset = std::chrono::milliseconds(100);
 };
 
 /// A cluster of real members, each in its own actor system, on a simulated
@@ -305,7 +311,11 @@ public:
     return now_;
   }
 
-  /// Calls `f` at this time.
+  /// The present date. That of the members, and so the time of their entries,
+  /// differs by their offsets, drift and jumps.
+  wall_time wall_clock() const;
+
+  /// Calls `f` at this time. Like actors, it sees virtual time in `std::chrono`.
   void at(time_point when, action f);
 
   /// Calls `f` after this many more messages were handled.
@@ -421,6 +431,8 @@ private:
   void on_thrown(server_id member, group_id group, index_t index,
                  const std::string& error) override;
   void on_clock_asked(server_id member, group_id group) override;
+  void on_queried(server_id member, group_id group,
+                  const observed_query& query) override;
   void on_loaded(server_id member, group_id group) override;
   void on_fatal(server_id member, const failure& why) override;
   void on_sent(uint64_t number, uint64_t connection, server_id to,

@@ -1,5 +1,7 @@
 #include "caf/raft/testing/sim_cluster.hpp"
 
+#include "caf/raft/testing/machine_clock.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -94,6 +96,10 @@ void sim_cluster::mix(uint64_t x) {
 
 // -- time ---------------------------------------------------------------------
 
+wall_time sim_cluster::wall_clock() const {
+  return date_of(now_);
+}
+
 std::optional<time_point> sim_cluster::next_event() const {
   auto result = net_.next_event();
   auto add = [&](time_point x) {
@@ -150,6 +156,7 @@ void sim_cluster::act(std::multimap<Key, action>& from, Key now) {
   while (!from.empty() && from.begin()->first <= now) {
     auto f = std::move(from.begin()->second);
     from.erase(from.begin());
+    simulated_time shown{now_, wall_clock()};
     f();
   }
 }

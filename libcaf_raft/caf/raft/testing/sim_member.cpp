@@ -81,6 +81,11 @@ struct onlooker {
       (*owner)->on_clock_asked(member, group);
   }
 
+  void on_queried(const observed_query& query) const {
+    if (*owner != nullptr)
+      (*owner)->on_queried(member, group, query);
+  }
+
   void on_loaded() const {
     if (*owner != nullptr)
       (*owner)->on_loaded(member, group);
@@ -113,13 +118,40 @@ private:
   onlooker onlooker_;
 };
 
+/// Tells a state machine's wrapper for how long a view exists.
+class watched_view : public state_view {
+public:
+  watched_view(std::unique_ptr<state_view> view, bool& exists)
+    : view_(std::move(view)),
+      exists_(exists) {
+    exists_ = true;
+  }
+
+  ~watched_view() override {
+    exists_ = false;
+  }
+
+  bool read(bytes& to, size_t wanted) override {
+    return view_->read(to, wanted);
+  }
+
+  std::optional<uint64_t> size_for_first_release() const override {
+    return view_->size_for_first_release();
+  }
+
+private:
+  std::unique_ptr<state_view> view_;
+  bool& exists_;
+};
+
 /// Wraps a state machine: observes it and gives it its own clock.
 class watched_machine : public state_machine {
 public:
   watched_machine(const node::machine_factory& make, onlooker observer,
-                  uint64_t seed)
+                  uint64_t seed, bool shows_states)
     : clock_(seed),
-      onlooker_(std::move(observer)) {
+      onlooker_(std::move(observer)),
+      shows_states_(shows_states) {
     machine_clock::scope shown{clock_};
     machine_ = make();
   }
@@ -141,11 +173,23 @@ public:
   }
 
   bytes query(bytes_view request) override {
-    return watch([&] { return machine_->query(request); });
+    auto run = [&] { return machine_->query(request); };
+    if (!shows_states_)
+      return watch(run);
+    auto before = state();
+    bytes result;
+    auto why = thrown_by([&] { result = watch(run); });
+    onlooker_.on_queried({request, std::move(before), state()});
+    if (why)
+      throw std::runtime_error(*why);
+    return result;
   }
 
   std::unique_ptr<state_view> view() override {
-    return machine_->view();
+    auto result = machine_->view();
+    if (result)
+      result = std::make_unique<watched_view>(std::move(result), has_view_);
+    return result;
   }
 
   std::unique_ptr<state_loader> loader() override {
@@ -164,6 +208,11 @@ public:
   }
 
 private:
+  /// There can only be one view at a time.
+  std::optional<bytes> state() {
+    return has_view_ ? std::nullopt : state_of(*machine_);
+  }
+
   template <class F>
   bytes watch(F f) {
     auto before = clock_.looks();
@@ -177,6 +226,8 @@ private:
   machine_clock clock_;
   std::unique_ptr<state_machine> machine_;
   onlooker onlooker_;
+  bool shows_states_;
+  bool has_view_ = false;
 };
 
 } // namespace
@@ -186,7 +237,7 @@ sim_process::sim_process(sim_network& net, sim_disk& disk,
   : link_(std::make_shared<process_listener*>(&owner)),
     net_(net),
     member_(cfg.member),
-    sys_(cfg.now),
+    sys_(cfg.now, cfg.date_lag),
     transport_(std::make_shared<sim_transport>(net, sys_, cfg.member, cfg.tls,
                                                cfg.is_first_release)) {
   node_runtime_settings parts;
@@ -216,28 +267,24 @@ sim_process::sim_process(sim_network& net, sim_disk& disk,
     group.group = id;
     group.cfg = cfg.cfg;
     if (group.cfg.wall_clock)
-      group.cfg.wall_clock = [this] { return wall_clock(); };
+      group.cfg.wall_clock = [this] { return sys_.wall_clock(); };
     group.quick = true;
     group.make = [make = cfg.make_machine, to = link_, id, me = member_,
-                  seed = cfg.seed + id.value] {
-      return std::make_unique<watched_machine>(make, onlooker{to, me, id},
-                                               seed);
+                  seed = cfg.seed + id.value, shows = cfg.shows_states] {
+      return std::make_unique<watched_machine>(make, onlooker{to, me, id}, seed,
+                                               shows);
     };
     groups_[id] = runtime_->add_group(group);
     clients_[id] = spawn_at<client>(sys_.system(), placement::scheduled, link_,
                                     member_, id);
     post_from_outside(groups_[id], subscribe{clients_[id]});
-    if (cfg.application)
+    if (cfg.application) {
+      simulated_time shown{sys_.now(), sys_.wall_clock()};
       applications_.push_back(cfg.application(member_, id, groups_[id]));
+    }
   }
   auto ok = transport_->listen(parts.address, runtime_->node());
   CAF_RAFT_ASSERT(ok);
-}
-
-/// Begins in 2020, and runs and jumps like the other clock of this member.
-wall_time sim_process::wall_clock() const {
-  return wall_time{std::chrono::seconds(1'600'000'000)
-                   + sys_.now().time_since_epoch()};
 }
 
 sim_process::~sim_process() {

@@ -2,6 +2,7 @@
 
 #include "caf/raft/client.hpp"
 #include "caf/raft/node.hpp"
+#include "caf/raft/testing/machine_probe.hpp"
 #include "caf/raft/testing/sim_disk.hpp"
 #include "caf/raft/testing/sim_network.hpp"
 #include "caf/raft/testing/sim_system.hpp"
@@ -60,6 +61,11 @@ public:
   /// Its state machine has read a clock.
   virtual void on_clock_asked(server_id member, group_id group) = 0;
 
+  /// Its state machine has run a query.
+  virtual void on_queried(server_id, group_id, const observed_query&) {
+    // nop
+  }
+
   /// Its state machine has loaded a snapshot.
   virtual void on_loaded(server_id member, group_id group) = 0;
 
@@ -91,6 +97,10 @@ struct process_settings {
   std::shared_ptr<tls_policy> tls;
   /// Whether this member looks to the others as if it ran the first release.
   bool is_first_release = false;
+  /// See `sim_system`.
+  timespan date_lag{};
+  /// Whether the listener gets the states of the state machine.
+  bool shows_states = false;
 };
 
 /// The process of a member between a start and its end: all its real actors in
@@ -149,8 +159,6 @@ public:
 
 private:
   class client;
-
-  wall_time wall_clock() const;
 
   /// The way back to the listener. The pointer inside is null after the process
   /// has ended. Shared with actors that may outlive it.

@@ -1,5 +1,7 @@
 #include "caf/raft/testing/sim_system.hpp"
 
+#include "caf/raft/testing/machine_clock.hpp"
+
 #include <caf/actor.hpp>
 #include <caf/actor_registry.hpp>
 #include <caf/exit_reason.hpp>
@@ -38,7 +40,9 @@ time_point drifting_clock::simulated(time_point x) const {
 
 // -- sim_system ---------------------------------------------------------------
 
-sim_system::sim_system(time_point start) : sys_(start) {
+sim_system::sim_system(time_point start, timespan date_lag)
+  : sys_(start),
+    date_lag_(date_lag) {
   // nop
 }
 
@@ -96,6 +100,10 @@ time_point sim_system::now() const {
   return sys_.now();
 }
 
+wall_time sim_system::wall_clock() const {
+  return date_of(now() - date_lag_);
+}
+
 void sim_system::advance_to(time_point value) {
   if (value > sys_.now())
     sys_.set_now(value);
@@ -144,6 +152,7 @@ void sim_system::run(size_t index) {
   if (index != 0)
     sys_.move_to_front(index);
   note(sys_.job(0));
+  simulated_time shown{now(), wall_clock()};
   sys_.run_first();
 }
 

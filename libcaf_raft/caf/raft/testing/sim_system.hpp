@@ -39,7 +39,9 @@ struct drifting_clock {
 /// at a time, on virtual time.
 class sim_system {
 public:
-  explicit sim_system(time_point start);
+  /// @param date_lag How far the date of this system lags behind `date_of` its
+  ///                 time.
+  explicit sim_system(time_point start, timespan date_lag = {});
 
   /// Ends all actors, without letting virtual time pass.
   ~sim_system();
@@ -93,6 +95,9 @@ public:
   /// The time that the actors see.
   time_point now() const;
 
+  /// The date that the actors see. Runs and jumps like `now`.
+  wall_time wall_clock() const;
+
   /// Advances the clock; never moves it back. Fires no timers.
   void advance_to(time_point value);
 
@@ -116,6 +121,7 @@ private:
   void kill_all();
 
   virtual_system sys_;
+  timespan date_lag_;
   std::vector<const scheduled_actor*> held_;
   /// The actors that have run, so that the destructor can end them, and whether
   /// an id is among them.

@@ -106,6 +106,7 @@ network_conditions draw_network(random_source& rng) {
 
 cluster_settings draw_cluster(random_source& rng, uint64_t seed) {
   cluster_settings result;
+  result.max_clock_offset = std::chrono::seconds(1000);
   result.seed = seed;
   result.members = draw_members(rng);
   result.group = draw_settings(rng);
