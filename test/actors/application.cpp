@@ -31,17 +31,21 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(application::earlier)
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cmath>
 #include <cstdlib>
 #include <filesystem>
+#include <functional>
 #include <future>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <stdexcept>
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 namespace application {
 
@@ -161,7 +165,8 @@ struct moody_counter {
 template <class Machine>
 struct one_node {
   /// @param prepare Changes the configuration of the actor system.
-  explicit one_node(void (*prepare)(caf::actor_system_config&) = &configure)
+  explicit one_node(void (*prepare)(caf::actor_system_config&) = &configure,
+                    bool has_log = false)
     : sys{configured(cfg, prepare)} {
     node_settings me;
     me.members = {"127.0.0.1:0"};
@@ -170,6 +175,8 @@ struct one_node {
     me.reserve_bytes = 16 << 20;
     me.journal_bytes = 0;
     me.map_bytes = size_t{1} << 30;
+    if (has_log)
+      me.log = [this](log_level, std::string_view line) { note(line); };
     auto started = node::start(sys, me);
     REQUIRE_MESSAGE(started, (started ? "" : started.error().text));
     here = std::move(*started);
@@ -206,6 +213,23 @@ struct one_node {
     return result;
   }
 
+  void note(std::string_view line) {
+    std::unique_lock guard{log_mutex};
+    log += line;
+    auto task = std::exchange(at_next_line, nullptr);
+    guard.unlock();
+    if (task)
+      task();
+  }
+
+  bool has_logged(std::string_view part) {
+    std::lock_guard guard{log_mutex};
+    return log.find(part) != std::string::npos;
+  }
+
+  std::mutex log_mutex;
+  std::string log;
+  std::function<void()> at_next_line;
   std::string dir = std::filesystem::temp_directory_path()
                     / ("caf_raft_application_" + std::to_string(getpid()));
   caf::actor_system_config cfg;
@@ -563,6 +587,174 @@ TEST_CASE(
   std::move(response).receive(
     [](int64_t) {}, [&](const caf::error& why) { code = code_of(why); });
   CHECK(code != errc::rejected);
+}
+
+namespace {
+
+bool has(const std::string& text, std::string_view part) {
+  return text.find(part) != std::string::npos;
+}
+
+/// Runs a task of the test in its command and in its query, which is not const.
+template <bool IsQuick>
+struct errand {
+  using commands = list<add>;
+  using queries = list<total>;
+  static constexpr bool quick = IsQuick;
+  static constexpr bool snapshots = true;
+
+  int64_t apply(index_t, const add&) {
+    return query(total{});
+  }
+
+  int64_t query(const total&) {
+    if (task)
+      task();
+    return ++calls;
+  }
+
+  static inline std::function<void()> task;
+  int64_t calls = 0;
+};
+
+} // namespace
+
+TEST_CASE("whatever would block a thread of the node refuses at once") {
+  one_node<errand<false>> it{&configure, true};
+  auto quick = *it.here->spawn_group<errand<true>>({}, group_id{2});
+  REQUIRE(ask(quick, total{}));
+  std::promise<std::vector<failure>> tried;
+  auto try_all = [&] {
+    auto error_of = [](const auto& x) { return x ? failure{} : x.error(); };
+    std::vector<failure> found{
+      error_of(ask(it.group, total{})),
+      error_of(publish_group(it.group, 0, "127.0.0.1")),
+      error_of(it.here->spawn_group<counter>({}, group_id{3})),
+      error_of(node::start(it.sys, {.members = {}}))};
+    CHECK_FALSE(it.here->stop(60s));
+    // It does not block.
+    remote_group<counter> other{it.sys, {}};
+    tried.set_value(found);
+  };
+  SUBCASE("in the function of while_leading") {
+    while_leading(
+      it.group,
+      [&](term_t) {
+        try_all();
+        return caf::actor{};
+      },
+      100ms);
+  }
+  SUBCASE("in a state machine") {
+    errand<false>::task = try_all;
+    CHECK(ask(it.group, add{}));
+  }
+  SUBCASE("in a quick state machine") {
+    errand<true>::task = try_all;
+    CHECK(ask(quick, total{}));
+  }
+  SUBCASE("in the log function") {
+    std::unique_lock guard{it.log_mutex};
+    it.at_next_line = try_all;
+    guard.unlock();
+    CHECK(ask(it.group, make_snapshot{}));
+  }
+  for (auto& x : tried.get_future().get()) {
+    CHECK(x.code == errc::rejected);
+    CHECK(has(x.text, "a thread of your own"));
+  }
+  errand<false>::task = errand<true>::task = nullptr;
+  CHECK(ask(it.group, add{}));
+  CHECK(it.here->stop(60s));
+}
+
+TEST_CASE("the I/O thread of a process without a node cannot ask, either") {
+  std::promise<errc> code;
+  caf::actor_system_config cfg;
+  configure(cfg);
+  caf::actor_system sys{cfg};
+  remote_group<counter> group{sys, {}};
+  sys.middleman().backend().post(
+    [&] { code.set_value(ask(*group, total{}).error().code); });
+  CHECK(code.get_future().get() == errc::rejected);
+}
+
+TEST_CASE(
+  "a node that is destroyed on the I/O thread stops in the background") {
+  std::promise<timespan> took;
+  one_node<counter> it;
+  REQUIRE(ask(it.group, add{1}));
+  it.self->monitor(it.group);
+  it.sys.middleman().backend().post([&] {
+    auto begin = std::chrono::steady_clock::now();
+    it.here.reset();
+    took.set_value(std::chrono::steady_clock::now() - begin);
+  });
+  // Waiting for itself would take all the time that a destructor has.
+  CHECK((took.get_future().get() < 5s));
+  it.self->receive([](const caf::down_msg&) {});
+}
+
+TEST_CASE("nothing waits in the simulation") {
+  std::vector<failure> found;
+  auto try_all = [&](const group_of<counter>& group) {
+    found.push_back(ask(group, total{}).error());
+    found.push_back(publish_group(group, 0, "127.0.0.1").error());
+  };
+  testing::cluster_settings cfg;
+  cfg.members = 1;
+  cfg.use<counter>();
+  cfg.application = [&](server_id, group_id, const group_actor& member) {
+    auto group = typed_group<counter>(member);
+    try_all(group);
+    CHECK_THROWS_AS(remote_group<counter>(group.home_system(), {}),
+                    std::runtime_error);
+    while_leading(group, [&, group](term_t) {
+      try_all(group);
+      return caf::actor{};
+    });
+    return nullptr;
+  };
+  testing::sim_cluster sim{cfg};
+  sim.start_all();
+  CHECK(sim.run_until([&] { return found.size() == 4; }, 10s));
+  for (auto& x : found)
+    CHECK(has(x.text, "sim_cluster::submit"));
+}
+
+TEST_CASE("a node warns of queries that are not const, and undoes their "
+          "changes") {
+  one_node<counter> it{&configure, true};
+  CHECK_FALSE(it.has_logged("is not const"));
+  auto group = *it.here->spawn_group<errand<true>>({}, group_id{2});
+  CHECK(it.has_logged("group 2 is not const"));
+  CHECK(*ask(group, total{}) == 1);
+  CHECK(*ask(group, total{}) == 1);
+  CHECK(it.has_logged("a query has changed the state"));
+}
+
+TEST_CASE("a query that takes long is named as the reason why requests fail") {
+  one_node<counter> it;
+  settings cfg;
+  cfg.heartbeat_interval = 10ms;
+  cfg.election_timeout = 100ms;
+  cfg.request_timeout = 300ms;
+  auto group = *it.here->spawn_group<errand<false>>(cfg, group_id{2});
+  while (!ask(group, add{}))
+    ; // The first leader may need more time than a request has.
+  std::promise<void> released;
+  errand<false>::task = [over = released.get_future().share()] { over.wait(); };
+  auto query = ask(group, local{}, total{});
+  auto write = ask(group, add{});
+  auto findings = explain(*ask(group, get_state{}));
+  released.set_value();
+  CHECK(it.here->stop(60s));
+  errand<false>::task = nullptr;
+  CHECK(query.error().code == errc::overloaded);
+  CHECK_FALSE(has(query.error().text, "leader"));
+  CHECK(write.error().code == errc::outcome_unknown);
+  CHECK(has(write.error().text, "A query takes long"));
+  CHECK(std::ranges::count(findings, "machine_slow", &finding::code) == 1);
 }
 
 TEST_CASE(

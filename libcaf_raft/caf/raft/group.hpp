@@ -7,6 +7,7 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -103,6 +104,15 @@ using answer_to =
   typename answer_in<typename response_type<typename Handle::signatures,
                                             Ts...>::delegated_type>::type;
 
+/// Whether a node depends on this thread, which is therefore not to wait for a
+/// node or a group.
+extern constinit thread_local bool is_node_thread;
+
+/// Fails if a function that waits for the actors of `sys` was called where they
+/// cannot run meanwhile, or where it would stall a node.
+/// @param function Its name, for the text of the error.
+result_of<done> may_wait(actor_system& sys, std::string_view function);
+
 } // namespace detail
 
 /// Sends a request to a group and waits for the answer:
@@ -111,7 +121,8 @@ using answer_to =
 ///
 /// Blocks the thread until the group answers, which takes little longer than
 /// `settings::request_timeout` at most. So it is for `main` and for threads of
-/// your own: actors use `request`, and the I/O thread would wait for itself.
+/// your own: actors use `request`. It is `rejected` at once on the I/O thread,
+/// in a state machine, in the `log` function and in the simulation.
 /// @param request A message that the handle takes, such as `add{5}`; or `local`
 ///                and a query.
 /// @returns The answer, or why there is none.
@@ -120,15 +131,19 @@ requires detail::answers<Handle, Ts...>
   result_of<detail::answer_to<Handle, Ts...>>
   ask(const Handle& group, const Ts&... request) {
   using answer = detail::answer_to<Handle, Ts...>;
+  if (auto ok = detail::may_wait(group.home_system(), "ask"); !ok)
+    return ok.error();
   result_of<answer> result{failure{}};
-  auto fail = [&](const caf::error& why) { result = failure_of(why); };
-  scoped_actor self{group.home_system()};
-  auto response = detail::request_from(self, group, request...);
-  if constexpr (std::is_same_v<answer, done>)
-    std::move(response).receive([&] { result = done{}; }, fail);
-  else
-    std::move(response).receive([&](answer& x) { result = std::move(x); },
-                                fail);
+  if constexpr (detail::registration_of<Ts...>::is_complete) {
+    auto fail = [&](const caf::error& why) { result = failure_of(why); };
+    scoped_actor self{group.home_system()};
+    auto response = detail::request_from(self, group, request...);
+    if constexpr (std::is_same_v<answer, done>)
+      std::move(response).receive([&] { result = done{}; }, fail);
+    else
+      std::move(response).receive([&](answer& x) { result = std::move(x); },
+                                  fail);
+  }
   return result;
 }
 
@@ -206,13 +221,13 @@ private:
   template <class Answer>
   static void deliver_answer(response_promise& promise, outcome& x) {
     Answer value{};
-    if (detail::is_decoded(
+    if (!detail::is_decoded(
           [&] { return codec<Answer>::decode(x.answer, value); }))
-      promise.deliver(std::move(value));
-    else
       promise.deliver(
         make_group_error(errc::invalid_argument,
                          "the answer of the state machine cannot be decoded"));
+    else if constexpr (detail::registration_of<Answer>::is_complete)
+      promise.deliver(std::move(value));
   }
 
   template <class Command>

@@ -99,6 +99,9 @@ concept returns_typed_machine
 
 /// The part of one process in a cluster: identity, disk, connections, and any
 /// number of groups. Call it from one thread; its actors run on their own.
+///
+/// On the I/O thread, in a state machine and in the `log` function, `start` and
+/// `spawn_group` are `rejected`, and `stop` only says so on stderr.
 class node {
 public:
   /// Opens the directory, binds the address and starts the actors. If the name
@@ -111,7 +114,8 @@ public:
   static result_of<std::unique_ptr<node>> start(actor_system& sys,
                                                 node_settings cfg);
 
-  /// Stops everything that is still running.
+  /// Stops everything that is still running. Where `stop` would refuse, returns
+  /// at once and lets another thread do it.
   ~node();
 
   node(const node&) = delete;
@@ -164,9 +168,9 @@ public:
 private:
   struct impl;
 
-  template <class Machine>
+  template <class Machine, class F>
   result_of<group_of<Machine>>
-  spawn_typed(const machine_factory& make, settings cfg, group_id group) {
+  spawn_typed(const F& make, settings cfg, group_id group) {
     if (!detail::has_known_messages<Machine>())
       return failure{errc::invalid_argument,
                      "CAF does not know all messages of the state machine: use "
@@ -176,7 +180,14 @@ private:
       cfg.wall_clock = [] {
         return wall_time{std::chrono::system_clock::now()};
       };
-    auto member = spawn_group(make, std::move(cfg), group);
+    machine_factory make_guarded = [&] {
+      auto result = make();
+      if constexpr (detail::fit<Machine>::compiles
+                    && !detail::has_constant_queries<Machine>)
+        result->guard_queries(warn_of_changing_queries(group));
+      return result;
+    };
+    auto member = spawn_group(make_guarded, std::move(cfg), group);
     if (!member)
       return member.error();
     // A warning of the compiler would be hidden, since it comes from an installed
@@ -187,6 +198,9 @@ private:
   }
 
   void warn_of_growing_log(group_id group) const;
+
+  /// @returns The log of the group.
+  logger warn_of_changing_queries(group_id group) const;
 
   explicit node(std::unique_ptr<impl> ptr);
 

@@ -43,7 +43,8 @@ using published_group
 /// The port is closed when the group ends at this member.
 /// @param port      Zero: one that is free.
 /// @param interface The numeric address to listen at; empty: all of them.
-/// @returns The port, or the reason why it cannot be opened. Blocks until then.
+/// @returns The port, or the reason why it cannot be opened. Blocks until then,
+///          and is `rejected` wherever `ask` is.
 result_of<uint16_t> publish_group(const published_group& group, uint16_t port,
                                   const std::string& interface = {},
                                   const remote_transport& by = &over_tcp);

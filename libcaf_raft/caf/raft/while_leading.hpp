@@ -23,7 +23,7 @@ using leadership_source
 
 /// Spawns the actor that works while this member leads. The term is that of the
 /// leadership. Called on the I/O thread, so it must not block, and must not
-/// throw. Lives until the group ends.
+/// throw: `ask` is `rejected` here. Lives until the group ends.
 using leader_work = std::function<actor(term_t)>;
 
 /// The default lease of `while_leading`. Shorter than the default

@@ -6,6 +6,7 @@
 #include "caf/raft/compat.hpp"
 
 #include <caf/init_global_meta_objects.hpp>
+#include <caf/make_message.hpp>
 
 namespace caf::raft {
 
@@ -29,11 +30,41 @@ void init_types() {
 #endif
 }
 
+/// Whether a message of this type compiles.
+template <class T>
+constexpr bool is_registered() {
+  using sent = caf::detail::strip_and_convert_t<T>;
+#if CAF_MAJOR_VERSION >= 1
+  return caf::detail::is_complete<type_id<sent>>;
+#else
+  using stored = typename unbox_message_element<sent>::type;
+  return is_serializable_or_whitelisted<stored>::value;
+#endif
+}
+
+/// Reports missing registrations with one error for each source file, in place
+/// of hundreds of CAF. Use it only in the bodies of function templates: they
+/// are compiled last, so `CAF_RAFT_REGISTER` may come after their callers.
+template <bool IsComplete>
+struct registration {
+  static_assert(IsComplete,
+                "CAF does not know the commands, queries or answers of this "
+                "state machine: write CAF_RAFT_REGISTER(its_class) after the "
+                "class, outside of any namespace");
+  static constexpr bool is_complete = IsComplete;
+};
+
+template <class... Ts>
+using registration_of = registration<(is_registered<Ts>() && ...)>;
+
 /// Returns whether CAF can send messages of this type.
 template <class T>
 bool is_message_type() {
 #if CAF_MAJOR_VERSION >= 1
-  return caf::detail::global_meta_object_or_null(type_id_v<T>) != nullptr;
+  if constexpr (registration_of<T>::is_complete)
+    return caf::detail::global_meta_object_or_null(type_id_v<T>) != nullptr;
+  else
+    return false;
 #else
   return true;
 #endif

@@ -20,6 +20,8 @@ result_of<uint16_t> publish_group(const published_group& group, uint16_t port,
                                   const std::string& interface,
                                   const remote_transport& by) {
   auto& sys = group.home_system();
+  if (auto ok = detail::may_wait(sys, "publish_group"); !ok)
+    return ok.error();
   auto middleman = by(sys);
   if (!middleman)
     return failure{errc::invalid_argument, "TLS needs a certificate"};
@@ -37,6 +39,10 @@ result_of<uint16_t> publish_group(const published_group& group, uint16_t port,
 group_actor detail::spawn_remote_client(actor_system& sys,
                                         std::vector<std::string> addresses,
                                         const remote_transport& by) {
+  if (!sys.has_middleman())
+    throw_failure({errc::invalid_argument,
+                   "a remote_group needs CAF's middleman: call "
+                   "caf::raft::configure, or use sim_remote in a simulation"});
   auto dialer = spawn_at<remote_dialer_state>(
     sys, placement::io_thread, by(sys), lookup_function{&find_open_address});
   return spawn_at<remote_client_state>(sys, placement::io_thread,

@@ -22,6 +22,7 @@
 #include <map>
 #include <random>
 #include <set>
+#include <utility>
 
 namespace caf::raft {
 
@@ -149,8 +150,25 @@ storage::store_settings disk_of(const node_settings& cfg,
   return result;
 }
 
+/// Keeps the application from waiting on this thread until the end of a scope.
+struct node_thread_scope {
+  ~node_thread_scope() {
+    detail::is_node_thread = before;
+  }
+
+  bool before = std::exchange(detail::is_node_thread, true);
+};
+
 logger logger_of(const node_settings& cfg) {
-  return cfg.log_lines ? logger{cfg.log_lines, {}} : logger{cfg.log, {}};
+  log_line_sink sink = [log = cfg.log,
+                        log_lines = cfg.log_lines](const log_line& x) {
+    node_thread_scope scope;
+    if (log_lines)
+      log_lines(x);
+    else if (log)
+      log(x.level, x.text);
+  };
+  return {std::move(sink), {}};
 }
 
 node_runtime_settings runtime_settings_of(const node_settings& cfg,
@@ -289,6 +307,8 @@ void configure(actor_system_config& cfg) {
 
 result_of<std::unique_ptr<node>> node::start(actor_system& sys,
                                              node_settings cfg) {
+  if (auto ok = detail::may_wait(sys, "node::start"); !ok)
+    return ok.error();
   if (!sys.has_middleman())
     return failure{errc::invalid_argument,
                    "the actor system has no middleman: call "
@@ -337,6 +357,8 @@ result_of<std::unique_ptr<node>> node::start(actor_system& sys,
   result->parts = std::make_unique<node_runtime>(
     sys, watch_closing(std::move(*store), result->closed),
     std::move(*snapshots), result->net, std::move(runtime));
+  // It must not wait for a group of another actor system, either.
+  sys.middleman().backend().post([] { detail::is_node_thread = true; });
   auto listening = result->net->listen(address, result->parts->node());
   if (!listening) {
     result->stop(std::chrono::seconds(1));
@@ -351,11 +373,20 @@ node::node(std::unique_ptr<impl> ptr) : impl_(std::move(ptr)) {
 }
 
 node::~node() {
-  impl_->stop(std::chrono::seconds(5));
+  auto& sys = impl_->sys;
+  auto end = [self = impl_.release()] {
+    std::unique_ptr<impl>(self)->stop(std::chrono::seconds(5));
+  };
+  if (detail::may_wait(sys, "~node"))
+    end();
+  else
+    sys.spawn<detached>(end); // The actor system waits for it.
 }
 
 result_of<group_actor> node::spawn_group(const machine_factory& make,
                                          settings cfg, group_id group) {
+  if (auto ok = detail::may_wait(impl_->sys, "spawn_group"); !ok)
+    return ok.error();
   if (auto ok = validate(cfg); !ok)
     return ok.error();
   cfg.election_timeout = std::min(cfg.election_timeout, longest_wait);
@@ -384,7 +415,11 @@ result_of<group_actor> node::spawn_group(const machine_factory& make,
   setup.group = group;
   setup.cfg = std::move(cfg);
   setup.quick = (*machine)->quick();
-  setup.make = [machine] { return std::move(*machine); };
+  // Called on the thread that the state machine runs on from then on.
+  setup.make = [machine] {
+    detail::is_node_thread = true;
+    return std::move(*machine);
+  };
   impl_->closed->expect_another();
   setup.machine_use
     = {nullptr, [closed = impl_->closed](std::nullptr_t) { closed->report(); }};
@@ -395,7 +430,11 @@ result_of<group_actor> node::spawn_group(const machine_factory& make,
 }
 
 bool node::stop(timespan limit) {
-  return impl_->stop(limit);
+  auto ok = detail::may_wait(impl_->sys, "node::stop");
+  // Not to the log, whose function may be the caller.
+  if (!ok)
+    detail::write_last_words("caf_raft: " + ok.error().text);
+  return ok && impl_->stop(limit);
 }
 
 const std::string& node::address() const {
@@ -408,6 +447,16 @@ void node::warn_of_growing_log(group_id group) const {
     "limit. List its state in a friend `fields`, or set `static constexpr bool "
     "snapshots = false` if this is intended",
     group.value));
+}
+
+logger node::warn_of_changing_queries(group_id group) const {
+  auto result = impl_->log.of_group(group);
+  result.warning(fmt::format(
+    "a query of the state machine of group {} is not const. If it changes the "
+    "state, as operator[] of a map does, the members can differ. Declare it as "
+    "`query(const T&) const`",
+    group.value));
+  return result;
 }
 
 bool node::impl::stop(timespan limit) {

@@ -1,6 +1,30 @@
 #include "caf/raft/group.hpp"
 
+#include <thread>
+
 namespace caf::raft {
+
+constinit thread_local bool detail::is_node_thread = false;
+
+result_of<done> detail::may_wait(actor_system& sys, std::string_view function) {
+  auto refuse = [&](const char* text) {
+    return failure{errc::rejected, std::string{function} + text};
+  };
+  auto is_io_thread = sys.has_middleman()
+                      && sys.middleman().backend().thread_id()
+                           == std::this_thread::get_id();
+  if (is_io_thread || is_node_thread)
+    return refuse(" would block a thread that the node needs: it was called on "
+                  "the I/O thread (as the function of while_leading is), in a "
+                  "state machine or in the log function. Nothing was done. "
+                  "Call it from main or a thread of your own; for requests, "
+                  "spawn an actor that uses `request`");
+  if (!sys.has_middleman()
+      && content(sys.config()).count("raft-simulation") > 0)
+    return refuse(" would block the only thread of the simulation. Nothing was "
+                  "done. Use `request` in an actor, or sim_cluster::submit");
+  return done{};
+}
 
 errc code_of(const caf::error& err) {
   // The group has ended without reading the request.
