@@ -80,7 +80,18 @@ add_test(NAME compile_errors
                  -D INCLUDE=${PROJECT_SOURCE_DIR}/libcaf_raft
                  -D FILE=${CMAKE_CURRENT_SOURCE_DIR}/compile_errors/machines.cpp
                  -P ${CMAKE_CURRENT_SOURCE_DIR}/compile_errors.cmake)
-set_tests_properties(compile_errors PROPERTIES LABELS unit TIMEOUT 300)
+set(caf_includes "$<TARGET_PROPERTY:caf_raft_actors,INCLUDE_DIRECTORIES>")
+add_test(NAME compile_errors/unregistered
+         COMMAND ${CMAKE_COMMAND} -D COMPILER=${CMAKE_CXX_COMPILER}
+                 -D "INCLUDE=${caf_includes}" -D LINES=50
+                 -D FILE=${CMAKE_CURRENT_SOURCE_DIR}/compile_errors/unregistered.cpp
+                 -P ${CMAKE_CURRENT_SOURCE_DIR}/compile_errors.cmake)
+add_test(NAME compile_errors/optimized
+         COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -O3 -Wall -Wextra -Werror
+                 -I${PROJECT_SOURCE_DIR}/libcaf_raft -S -o optimized.s
+                 ${CMAKE_CURRENT_SOURCE_DIR}/compile_errors/optimized.cpp)
+set_tests_properties(compile_errors compile_errors/unregistered
+                     compile_errors/optimized PROPERTIES LABELS unit TIMEOUT 300)
 caf_raft_add_test_program(kvnode kvnode_lib)
 # The HTTP server must behave the same on the node's thread and on others.
 foreach(name http_limits http_server http_two_steps)

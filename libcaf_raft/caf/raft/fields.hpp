@@ -152,8 +152,10 @@ private:
       key(copy);
       result.emplace_back(key.take(), i);
     }
-    std::sort(result.begin(), result.end(),
-              [](auto& x, auto& y) { return x.first < y.first; });
+    // As text, since g++ 12 with -O3 warns wrongly of comparing the vectors.
+    std::sort(result.begin(), result.end(), [](auto& x, auto& y) {
+      return as_text(x.first) < as_text(y.first);
+    });
     return result;
   }
 
