@@ -99,6 +99,9 @@ concept returns_typed_machine
 
 /// The part of one process in a cluster: identity, disk, connections, and any
 /// number of groups. Call it from one thread; its actors run on their own.
+///
+/// On the I/O thread and in the `log` function, `start` and `spawn_group` are
+/// `rejected`. There and in a state machine, `stop` only says so on stderr.
 class node {
 public:
   /// Opens the directory, binds the address and starts the actors. If the name
@@ -111,7 +114,8 @@ public:
   static result_of<std::unique_ptr<node>> start(actor_system& sys,
                                                 node_settings cfg);
 
-  /// Stops everything that is still running.
+  /// Stops everything that is still running. Where `stop` would refuse, returns
+  /// at once and lets another thread do it.
   ~node();
 
   node(const node&) = delete;
@@ -165,9 +169,9 @@ public:
 private:
   struct impl;
 
-  template <class Machine>
+  template <class Machine, class F>
   result_of<group_of<Machine>>
-  spawn_typed(const machine_factory& make, settings cfg, group_id group) {
+  spawn_typed(const F& make, settings cfg, group_id group) {
     if (!detail::has_known_messages<Machine>())
       return failure{errc::invalid_argument,
                      "CAF does not know all messages of the state machine: use "
@@ -177,17 +181,31 @@ private:
       cfg.wall_clock = [] {
         return wall_time{std::chrono::system_clock::now()};
       };
-    auto member = spawn_group(make, std::move(cfg), group);
+    machine_factory make_guarded = [&] {
+      auto result = make();
+      if constexpr (detail::fit<Machine>::compiles
+                    && !detail::has_constant_queries<Machine>)
+        result->guard_queries(warn_of_changing_queries(group));
+      return result;
+    };
+    auto member = spawn_group(make_guarded, std::move(cfg), group);
     if (!member)
       return member.error();
     // A warning of the compiler would be hidden, since it comes from an installed
     // header; at the call of an application it would end builds with -Werror.
     if constexpr (detail::grows_silently<Machine>)
       warn_of_growing_log(group);
-    return typed_group<Machine>(*member);
+    auto result = typed_group<Machine>(*member);
+    note_handle(group, result.id());
+    return result;
   }
 
+  void note_handle(group_id group, actor_id handle);
+
   void warn_of_growing_log(group_id group) const;
+
+  /// @returns The log of the group.
+  logger warn_of_changing_queries(group_id group) const;
 
   explicit node(std::unique_ptr<impl> ptr);
 

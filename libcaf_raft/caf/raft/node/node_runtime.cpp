@@ -62,9 +62,13 @@ server_actor node_runtime::add_group(group_settings cfg) {
   setup->applier_place = cfg.machine->quick() ? cfg_.where.front
                                               : cfg_.where.applier;
   // The factory must be copyable, a unique_ptr is not.
-  setup->make_machine
-    = [machine = std::make_shared<std::unique_ptr<state_machine>>(
-         std::move(cfg.machine))] { return std::move(*machine); };
+  auto machine
+    = std::make_shared<decltype(cfg.machine)>(std::move(cfg.machine));
+  setup->make_machine = [machine, begin = cfg.on_machine_thread] {
+    if (begin)
+      begin();
+    return std::move(*machine);
+  };
   setup->machine_use = cfg.machine_use;
   setup->role_place = cfg_.where.front;
   setup->seed = rng_();

@@ -62,6 +62,8 @@ struct group_settings {
   std::unique_ptr<state_machine> machine;
   /// Released when the state machine was destroyed; may be null.
   std::shared_ptr<void> machine_use{};
+  /// If set, called on the thread of the state machine before anything else.
+  std::function<void()> on_machine_thread{};
 
   /// Returns the description of the machine's types, if they are checked.
   std::string types() const {

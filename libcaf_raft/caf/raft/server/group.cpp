@@ -1,6 +1,44 @@
 #include "caf/raft/group.hpp"
 
+#include <thread>
+
 namespace caf::raft {
+
+constinit thread_local bool detail::is_node_thread = false;
+
+namespace {
+
+/// Null unless this thread is that of a state machine.
+thread_local std::shared_ptr<const detail::handle_id> own_handle;
+
+} // namespace
+
+void detail::note_machine_thread(std::shared_ptr<const handle_id> handle) {
+  own_handle = std::move(handle);
+}
+
+result_of<done> detail::may_wait(actor_system& sys, std::string_view function,
+                                 actor_id awaited) {
+  auto refuse = [&](const char* text) {
+    return failure{errc::rejected, std::string{function} + text};
+  };
+  auto is_io_thread = sys.has_middleman()
+                      && sys.middleman().backend().thread_id()
+                           == std::this_thread::get_id();
+  auto awaits_itself = own_handle && awaited != 0
+                       && (awaited == all_groups || awaited == *own_handle);
+  if (is_io_thread || is_node_thread || awaits_itself)
+    return refuse(" would block a thread that the node needs: it was called on "
+                  "the I/O thread (as the function of while_leading is), in a "
+                  "state machine or in the log function. Nothing was done. "
+                  "Call it from main or a thread of your own; for requests, "
+                  "spawn an actor that uses `request`");
+  if (!sys.has_middleman()
+      && content(sys.config()).count("raft-simulation") > 0)
+    return refuse(" would block the only thread of the simulation. Nothing was "
+                  "done. Use `request` in an actor, or sim_cluster::submit");
+  return done{};
+}
 
 errc code_of(const caf::error& err) {
   // The group has ended without reading the request.

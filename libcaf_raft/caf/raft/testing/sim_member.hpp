@@ -2,6 +2,7 @@
 
 #include "caf/raft/client.hpp"
 #include "caf/raft/node.hpp"
+#include "caf/raft/testing/machine_probe.hpp"
 #include "caf/raft/testing/sim_disk.hpp"
 #include "caf/raft/testing/sim_network.hpp"
 #include "caf/raft/testing/sim_system.hpp"
@@ -62,6 +63,10 @@ public:
 
   /// Its state machine begins with the commands up to `last`.
   virtual void on_kept(server_id member, group_id group, index_t last) = 0;
+  /// Its state machine has run a query.
+  virtual void on_queried(server_id, group_id, const observed_query&) {
+    // nop
+  }
 
   /// Its state machine has loaded a snapshot.
   virtual void on_loaded(server_id member, group_id group) = 0;
@@ -100,6 +105,10 @@ struct process_settings {
   bool is_first_release = false;
   /// If set, used instead of `make_machine`.
   machine_factory_of make_machine_of;
+  /// See `sim_system`.
+  timespan date_lag{};
+  /// Whether the listener gets the states of the state machine.
+  bool shows_states = false;
 };
 
 /// The process of a member between a start and its end: all its real actors in
@@ -158,8 +167,6 @@ public:
 
 private:
   class client;
-
-  wall_time wall_clock() const;
 
   /// The way back to the listener. The pointer inside is null after the process
   /// has ended. Shared with actors that may outlive it.
