@@ -352,3 +352,19 @@ TEST_CASE("a demoted voter has to catch up again before it is promoted") {
   catch_all_up(x, {2, 3});
   CHECK_FALSE(step(x));
 }
+
+TEST_CASE("an introduction does not outlast the process that made it") {
+  auto x = lead_all(conf({1, 2, 3}));
+  on_unformed_member(x, {server_id{3}, incarnation_t{77}},
+                     make_member(3).address);
+  SUBCASE("the connection to it ends") {
+    on_peer_reset(x, server_id{3});
+  }
+  SUBCASE("the named incarnation answers") {
+    on_incarnation(x, member_sender(3), t0, cfg);
+  }
+  // Much later, member 3 is down for a restart.
+  auto later = t0 + 1000 * cfg.election_timeout;
+  peer(x, 2).heard(later);
+  CHECK_FALSE(step(x, later));
+}

@@ -188,6 +188,7 @@ void sent_less(leader& self, server_id peer, const append_range& range,
 void on_peer_reset(leader& self, server_id peer) {
   if (auto i = self.peers.find(peer); i != self.peers.end())
     i->second.reset();
+  self.unformed.erase(peer);
 }
 
 void ask_stalled(leader& self, time_point now, const settings& cfg) {

@@ -76,7 +76,8 @@ struct leader {
   // Used by core/leader_membership:
   std::map<server_id, departing_member> leaving;
   std::map<server_id, catch_up> catching_up;
-  /// The incarnations of unformed members that have introduced themselves.
+  /// The incarnations of unformed members that have introduced themselves. Each
+  /// is forgotten with the connection to it, and when the named one answers.
   std::map<server_id, incarnation_t> unformed;
   /// Members that answer in another incarnation than the configuration names,
   /// and since when.
@@ -193,7 +194,8 @@ bool update_commit(leader& self);
 /// to be committed (§3.6.2), and no read index is given out (§6.4).
 bool has_committed(const leader& self);
 
-/// Messages to this member were lost, or there is a new connection to it.
+/// Messages to this member were lost, or there is a new connection to it. That
+/// may reach another process than the one that has introduced itself.
 void on_peer_reset(leader& self, server_id peer);
 
 // -- heartbeats, reads, check-quorum ------------------------------------------

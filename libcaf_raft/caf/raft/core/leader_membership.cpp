@@ -248,6 +248,7 @@ void on_incarnation(leader& self, const member_identity& from, time_point now,
   auto* known = find_member(self.state.members(), from.id);
   if (known == nullptr || known->incarnation == from.incarnation) {
     self.other_incarnations.erase(from.id);
+    self.unformed.erase(from.id);
     return;
   }
   auto [i, is_new] = self.other_incarnations.try_emplace(from.id,

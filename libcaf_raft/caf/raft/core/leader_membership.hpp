@@ -51,14 +51,15 @@ std::optional<configuration> next_configuration(leader& self, time_point now,
 entry_id append_configuration(leader& self, configuration_ptr conf,
                               bytes_view encoded, time_point now);
 
-/// An unformed member has introduced itself to a node of this cluster: it is
-/// new, or has lost its directory.
+/// An unformed member has introduced itself, and our connection to that member
+/// reaches it: it is new, or has lost its directory.
 void on_unformed_member(leader& self, const member_identity& from,
                         const std::string& address);
 
 /// A member has answered. If it does so in another incarnation than the
 /// configuration names for an election timeout, it has lost its directory, and
 /// another group of its node has readmitted it. This group has to do the same.
+/// An answer of the named incarnation shows that the directory is not lost.
 void on_incarnation(leader& self, const member_identity& from, time_point now,
                     const settings& cfg);
 

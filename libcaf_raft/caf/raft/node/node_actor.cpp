@@ -165,10 +165,13 @@ void node_state::on(const peer_link_changed& msg) {
   tell_links();
   if (!msg.connected)
     return keep_peers();
-  if (bootstrap_)
+  if (bootstrap_) {
     introduce_ourselves(msg.remote);
-  else if (!msg.cluster)
+  } else if (!msg.cluster) {
+    // Its introduction may have arrived before we could reach it.
+    report_unformed(msg.id);
     send_initial_configuration(msg.remote);
+  }
 }
 
 std::optional<refusal> node_state::check(const hello& msg) const {

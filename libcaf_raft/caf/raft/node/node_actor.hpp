@@ -107,6 +107,7 @@ private:
   void on(const node_message_received& envelope, const bootstrapped& msg);
 
   void introduce_ourselves(const member_identity& to);
+  void report_unformed(server_id id);
   void answer_introduction(const introduce& msg);
   void send_initial_configuration(const member_identity& to);
   void bootstrap_if_complete();

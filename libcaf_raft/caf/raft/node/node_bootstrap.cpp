@@ -28,7 +28,7 @@ void node_state::on(const node_message_received& envelope,
   if (envelope.cluster)
     return;
   if (is_formed()) {
-    tell_servers(member_seen{msg.from, msg.address, true});
+    report_unformed(msg.from.id);
     return answer_introduction(msg);
   }
   if (!bootstrap_)
@@ -129,6 +129,16 @@ void node_state::introduce_ourselves(const member_identity& to) {
                     "that it had last, or restart this member if the present "
                     "one is right",
                     describe(to.id)));
+}
+
+/// Tells the groups of a member without a cluster, if it is the process that
+/// our own connection to that member reaches. Any other one only claims its id
+/// and address.
+void node_state::report_unformed(server_id id) {
+  auto reached = peers_.remote(id);
+  for (auto& x : inbound_.hellos())
+    if (!x.cluster && reached == member_identity{x.id, x.incarnation})
+      tell_servers(member_seen{*reached, x.address, true});
 }
 
 /// Answers a member without a cluster; we belong to one.
