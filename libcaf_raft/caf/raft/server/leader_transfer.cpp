@@ -17,6 +17,9 @@ void leader_state::on(const begin_transfer& msg) {
   // which one can take over. A client need not wait for that.
   if (!msg.id && !core::has_committed(leader_))
     return;
+  // A transfer that is under way serves the shutdown, too.
+  if (!msg.id && leader_.transfer_in_progress)
+    return;
   auto to = core::begin_transfer(leader_, msg.to, context_.now(),
                                  context_.cfg());
   if (!to) {

@@ -70,6 +70,11 @@ void leadership_waiters::leader_is(server_id leader, server_id self) {
   });
 }
 
+bool leadership_waiters::awaits_successor() const {
+  return std::any_of(waiters_.begin(), waiters_.end(),
+                     [](auto& x) { return x.is_asked; });
+}
+
 std::optional<time_point> leadership_waiters::next_deadline() const {
   std::optional<time_point> result;
   for (auto& x : waiters_)

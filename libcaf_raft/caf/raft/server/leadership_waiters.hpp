@@ -42,6 +42,9 @@ public:
   /// A leader is known: answers all clients that wait for it.
   void leader_is(server_id leader, server_id self);
 
+  /// Whether a client waits for the end of a transfer that it has asked for.
+  bool awaits_successor() const;
+
   std::optional<time_point> next_deadline() const;
 
   void expire(time_point now);

@@ -28,6 +28,10 @@ void member_shutdown::begin_as_removed(time_point deadline) {
   deadline_ = deadline;
 }
 
+void member_shutdown::end_by(time_point limit) {
+  deadline_ = std::min(*deadline_, limit);
+}
+
 std::vector<stop_listener> member_shutdown::finish() {
   deadline_.reset();
   unacknowledged_.clear();
@@ -48,7 +52,7 @@ bool member_shutdown::announce(const std::set<server_id>& to,
   if (std::exchange(is_announced_, true))
     return false;
   unacknowledged_ = to;
-  deadline_ = std::min(*deadline_, deadline);
+  end_by(deadline);
   return true;
 }
 

@@ -40,6 +40,10 @@ public:
     return deadline_;
   }
 
+  /// Shortens the time that is left, unless this member leads again.
+  /// @pre `is_under_way()`
+  void end_by(time_point limit);
+
   /// The shutdown is over.
   /// @returns Who is told; nobody if the member was only removed.
   std::vector<stop_listener> finish();
@@ -47,7 +51,7 @@ public:
   // -- leadership -------------------------------------------------------------
 
   void tenure_begins() {
-    leads_to_the_end_ = false;
+    has_no_successor_ = false;
   }
 
   /// This member leads. It must transfer leadership before it stops. A shutdown
@@ -56,13 +60,13 @@ public:
   /// @pre `is_under_way()`
   void leads();
 
-  /// No other member can take over: this leader stops without a transfer.
+  /// No other member can take over: this leader steps down without a transfer.
   void nobody_takes_over() {
-    leads_to_the_end_ = true;
+    has_no_successor_ = true;
   }
 
-  bool leads_to_the_end() const {
-    return leads_to_the_end_;
+  bool has_no_successor() const {
+    return has_no_successor_;
   }
 
   // -- notices ----------------------------------------------------------------
@@ -103,7 +107,7 @@ private:
   /// The deadline as requested, without the shorter limit for notices.
   time_point last_deadline_;
 
-  bool leads_to_the_end_ = false;
+  bool has_no_successor_ = false;
 
   bool is_announced_ = false;
   std::set<server_id> unacknowledged_;

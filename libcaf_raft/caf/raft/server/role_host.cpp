@@ -117,8 +117,7 @@ core::term_verdict role_host::check_term(message& msg) {
   auto result = core::check_term(term_, tenure_, msg, is_alive);
   if (result == core::term_verdict::newer_term) {
     wanted_term_ = std::max(wanted_term_, core::term_of(msg));
-    is_ending_ = true;
-    tell(end_role{});
+    end();
     held_.push_front(std::move(msg));
   }
   return result;

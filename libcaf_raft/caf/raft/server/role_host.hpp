@@ -28,10 +28,10 @@ struct next_tenure {
 /// Runs the roles of a member, one for each tenure, and decides which messages
 /// of other members reach them.
 ///
-/// A tenure begins with `start`. It ends by itself, or because `check_term` has
-/// seen a newer term. Either way the role sends `role_ended`, from which
-/// `ended` tells how the next tenure begins. Messages that arrive between the
-/// two wait for the next role.
+/// A tenure begins with `start`. It ends by itself or with `end`, for example
+/// when `check_term` has seen a newer term. Either way the role sends
+/// `role_ended`, from which `ended` tells how the next tenure begins. Messages
+/// that arrive between the two wait for the next role.
 class role_host {
 public:
   /// @param env  Must outlive this object.
@@ -52,7 +52,7 @@ public:
     return static_cast<bool>(role_);
   }
 
-  /// Whether a newer term has ended the tenure, and the next one has not begun.
+  /// Whether `end` was called, and the next tenure has not begun.
   bool is_ending() const {
     return is_ending_;
   }
@@ -99,6 +99,12 @@ public:
   /// @pre There is no role.
   void start(next_tenure next, const snapshot_head_ptr& snapshot,
              const member_connections& others, uint64_t draw);
+
+  /// Ends the present tenure. The next role is a follower.
+  void end() {
+    is_ending_ = true;
+    tell(end_role{});
+  }
 
   /// The role has ended and returned its state.
   /// @pre `is_present(msg.tenure)`

@@ -23,19 +23,26 @@ void server_state::transfer_before_stop() {
 }
 
 /// Finishes the shutdown when no client waits here and the other members have
-/// acknowledged the shutdown notice. A leader first transfers leadership,
-/// unless no other member can lead.
+/// acknowledged the shutdown notice. A leader first transfers leadership, or
+/// steps down if no other member can lead.
 void server_state::continue_stop() {
   if (!shutdown_.is_under_way())
     return;
   auto is_late = now(self_) >= *shutdown_.deadline();
   auto is_free = !roles_.is_ending() && clients_.requests().empty()
-                 && membership_.empty();
-  if (is_late
-      || (is_free
-          && (roles_.leads() ? shutdown_.leads_to_the_end()
-                             : announce_shutdown())))
-    finish();
+                 && membership_.empty()
+                 && (roles_.leader().id() || !leadership_.awaits_successor());
+  if (is_late || (is_free && !roles_.leads() && announce_shutdown()))
+    return finish();
+  if (!is_free || !roles_.leads() || !shutdown_.has_no_successor())
+    return;
+  if (others_.connected().empty())
+    return finish();
+  // Only a member that does not lead can send the notice. It must not be elected
+  // again for requests that arrive meanwhile.
+  roles_.end();
+  shutdown_.end_by(now(self_) + env_.cfg.election_timeout);
+  arm();
 }
 
 /// Sends the shutdown notice to all connected members, once.
