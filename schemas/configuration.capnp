@@ -38,4 +38,7 @@ struct Member {
 
   leave @4 :Bool;
   # The voter is removed together with the next promotion.
+
+  returns @5 :Bool;
+  # A learner with `promote` that was a voter, and replaces none with `leave`.
 }

@@ -258,3 +258,39 @@ TEST_CASE(
   CHECK(text_of(stays) == "1 2 3 4?");
   CHECK(text_of(demoted_for_loss(from, server_id{2})) == "1 2~! 3 4?");
 }
+
+TEST_CASE(
+  "a voter that lost its directory during a replacement stays a voter") {
+  auto plan = *target_of(conf({1, 2, 3}),
+                         {change_kind::set, {named(1), named(2), named(4)}});
+  REQUIRE(text_of(plan) == "1 2 3! 4?");
+  change give_up{change_kind::remove, {named(4)}};
+  auto all_ready = [](server_id) { return true; };
+  auto all_but_4 = [](server_id id) { return id != server_id{4}; };
+  SUBCASE("it was to leave, and the plan is given up") {
+    auto lost = demoted_for_loss(plan, server_id{3});
+    CHECK(text_of(*target_of(lost, give_up)) == "1 2 3?");
+    CHECK(text_of(*target_of(lost, {change_kind::demote, {named(4)}}))
+          == "1 2 3? 4~");
+  }
+  SUBCASE("it was to leave, and is promoted") {
+    auto lost = demoted_for_loss(plan, server_id{3});
+    auto kept = *target_of(lost, {change_kind::promote, {named(3)}});
+    CHECK(text_of(promoted(kept, all_ready)) == "1 2 3 4");
+  }
+  SUBCASE("it was to stay, and does not wait for the new member") {
+    auto lost = demoted_for_loss(plan, server_id{2});
+    CHECK(text_of(promoted(lost, all_but_4)) == "1 2 3! 4?");
+    CHECK(text_of(promoted(lost, all_ready)) == "1 2 4");
+  }
+  SUBCASE("it was to stay, and does not replace the one that was to leave") {
+    auto lost = demoted_for_loss(plan, server_id{2});
+    CHECK(text_of(promoted(*target_of(lost, give_up), all_ready)) == "1 2 3");
+  }
+  SUBCASE("a later plan waits for it") {
+    auto lost = demoted_for_loss(plan, server_id{2});
+    auto next = *target_of(lost, {change_kind::set, {named(1), named(2)}});
+    CHECK(text_of(next) == "1 2? 3!");
+    CHECK(text_of(promoted(next, all_ready)) == "1 2");
+  }
+}

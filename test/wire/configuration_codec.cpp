@@ -68,6 +68,16 @@ TEST_CASE("decoding returns the encoded configuration") {
   }
 }
 
+TEST_CASE("the marks of a plan are encoded") {
+  for (auto mark : {&member::promote, &member::leave, &member::returns}) {
+    auto x = typical();
+    x.members[0].*mark = true;
+    auto decoded = decode_configuration(encode_configuration(x));
+    REQUIRE(decoded);
+    CHECK(**decoded == x);
+  }
+}
+
 TEST_CASE("a configuration can be decoded from any address") {
   auto encoded = encode_configuration(typical());
   for (size_t shift = 0; shift < 8; ++shift) {

@@ -34,6 +34,9 @@ struct member {
   /// Whether a voter leaves with the next promotion: one joint change makes all
   /// members with `promote` voters and removes those with `leave`.
   bool leave = false;
+  /// Whether a learner with `promote` is a voter that lost its directory while
+  /// others were to leave. It replaces none of them, and is promoted by itself.
+  bool returns = false;
 
   bool operator==(const member&) const = default;
 };

@@ -95,6 +95,24 @@ result_of<done> check_address(const configuration& conf, server_id id,
   return done{};
 }
 
+bool has_leaving_member(const configuration& conf) {
+  return std::any_of(conf.members.begin(), conf.members.end(),
+                     [](auto& x) { return x.leave; });
+}
+
+/// Keeps a member that was to leave. Only voters are marked so: a learner has
+/// lost its directory since, and gets its vote back.
+void keep(const configuration& conf, member& x) {
+  if (std::exchange(x.leave, false) && !is_voter(conf, x.id))
+    x.promote = x.returns = true;
+}
+
+void make_voter(configuration& conf, member& x) {
+  insert_voter(conf, x.id);
+  x.promote = false;
+  x.returns = false;
+}
+
 // -- one function for each kind of change -------------------------------------
 
 /// Adds a member, or changes an existing one to what is wanted.
@@ -129,7 +147,7 @@ result_of<done> put(configuration& conf, wanted_member x) {
                         one);
     return done{};
   }
-  known->leave = false;
+  keep(conf, *known);
   if (x.voter && !is_voter(conf, x.id))
     known->promote = true;
   return done{};
@@ -150,7 +168,10 @@ result_of<done> promote(configuration& conf, const wanted_member& x) {
   auto found = find_wanted(conf, x);
   if (!found)
     return found.error();
-  (*found)->promote = !is_voter(conf, (*found)->id);
+  if (is_voter(conf, (*found)->id))
+    return done{};
+  keep(conf, **found);
+  (*found)->promote = true;
   return done{};
 }
 
@@ -158,6 +179,7 @@ void make_learner(configuration& conf, member& x) {
   std::erase(conf.voters, x.id);
   x.promote = false;
   x.leave = false;
+  x.returns = false;
 }
 
 result_of<done> demote(configuration& conf, const wanted_member& x) {
@@ -192,6 +214,8 @@ result_of<done> replace(configuration& conf,
       return failure{errc::invalid_argument,
                      fmt::format("member {} is named twice", id.value)};
     listed.push_back(id);
+    // The new plan waits for it, as for a new member.
+    find(conf, id)->returns = false;
     if (!x.voter)
       make_learner(conf, *find(conf, id));
   }
@@ -261,11 +285,11 @@ result_of<configuration> target_of(const configuration& from,
   if (result.members.size() > max_members)
     return rejected(
       fmt::format("a group can have at most {} members", max_members));
-  // No member is to be promoted any more, so none has to leave for it.
+  // No new member is to be promoted any more, so none has to leave for it.
   if (std::none_of(result.members.begin(), result.members.end(),
-                   [](auto& x) { return x.promote; }))
+                   [](auto& x) { return x.promote && !x.returns; }))
     for (auto& x : result.members)
-      x.leave = false;
+      keep(result, x);
   return result;
 }
 
@@ -307,20 +331,21 @@ configuration promoted(const configuration& conf,
   auto leaves = [](const member& x) { return x.leave; };
   auto waits = [&](const member& x) { return x.promote && !ready(x.id); };
   auto& xs = conf.members;
-  auto somebody_leaves = std::any_of(xs.begin(), xs.end(), leaves);
-  // Members leave in one joint change with all promotions.
-  if (somebody_leaves && std::any_of(xs.begin(), xs.end(), waits))
-    return conf;
   auto result = conf;
+  for (auto& x : result.members)
+    if (x.returns && ready(x.id))
+      make_voter(result, x);
+  // Members leave in one joint change with all other promotions.
+  if (has_leaving_member(conf) && std::any_of(xs.begin(), xs.end(), waits))
+    return result;
   auto anybody_comes = false;
   for (auto& x : result.members)
     if (x.promote && ready(x.id)) {
-      x.promote = false;
-      insert_voter(result, x.id);
+      make_voter(result, x);
       anybody_comes = true;
     }
   if (!anybody_comes)
-    return conf;
+    return result;
   std::erase_if(result.members, leaves);
   std::erase_if(result.voters, [&](server_id id) {
     return find_member(result, id) == nullptr;
@@ -356,6 +381,7 @@ configuration demoted_for_loss(configuration conf, server_id id) {
   make_learner(conf, *x);
   x->promote = !leaves;
   x->leave = leaves;
+  x->returns = !leaves && has_leaving_member(conf);
   return conf;
 }
 

@@ -50,7 +50,7 @@ size_t losses_survived(const configuration& conf);
 
 /// Returns `conf` with the learners that have caught up as voters, and without
 /// the members that leave. While members are to leave, all learners are
-/// promoted together.
+/// promoted together, except for those with `member::returns`.
 /// @param ready Whether a learner has caught up.
 /// @returns Equal to `conf` if no learner is promoted. Then no member leaves, either.
 configuration promoted(const configuration& conf,
@@ -68,7 +68,8 @@ configuration with_incarnation(configuration conf, server_id id,
                                incarnation_t incarnation);
 
 /// Returns `conf` with a voter that lost its directory as a learner. It is to
-/// be promoted again, unless it is about to leave.
+/// be promoted again, unless it is about to leave: then only if that plan is
+/// given up.
 configuration demoted_for_loss(configuration conf, server_id id);
 
 } // namespace caf::raft::core

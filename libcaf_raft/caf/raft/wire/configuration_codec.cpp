@@ -33,9 +33,12 @@ std::vector<server_id> read(id_list::Reader from) {
 member read(schema::Member::Reader from) {
   require(from.getId() != 0, "a server id is zero");
   require(from.hasAddress(), "a member has no address");
-  return {server_id{from.getId()}, read_address(from.getAddress()),
-          incarnation_t{from.getIncarnation()}, from.getPromote(),
-          from.getLeave()};
+  return {server_id{from.getId()},
+          read_address(from.getAddress()),
+          incarnation_t{from.getIncarnation()},
+          from.getPromote(),
+          from.getLeave(),
+          from.getReturns()};
 }
 
 /// Whether `ids` are ascending and each belongs to a member.
@@ -89,6 +92,7 @@ void write_configuration(schema::Configuration::Builder to,
     out.setIncarnation(x.incarnation.value);
     out.setPromote(x.promote);
     out.setLeave(x.leave);
+    out.setReturns(x.returns);
   }
   write(to.initVoters(conf.voters.size()), conf.voters);
   write(to.initOutgoing(conf.outgoing.size()), conf.outgoing);
