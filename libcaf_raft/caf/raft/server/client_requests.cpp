@@ -22,8 +22,8 @@ std::string text_of(errc code) {
       return "too many requests are waiting at this member or at the leader; "
              "nothing was done";
     case errc::no_space:
-      return "the command does not fit into the free space that the leader has "
-             "reserved on its disk; nothing was done";
+      return "the disk of this member or of the leader has no space for the "
+             "command; nothing was done";
     case errc::outcome_unknown:
       return "the outcome was not known in time; the request may or may not "
              "have been executed";
@@ -128,8 +128,10 @@ void client_requests::forward_commands(const leader_route& route) {
     for (auto& x : commands)
       if (is_too_large(x))
         appended({{x.id, errc::too_large, {}}});
+      else if (route.lacks_space)
+        appended({{x.id, errc::no_space, {}}});
     std::erase_if(commands, is_too_large);
-    if (!commands.empty())
+    if (!commands.empty() && !route.lacks_space)
       send(route, propose{me_, route.term, std::move(commands)});
   }
 }

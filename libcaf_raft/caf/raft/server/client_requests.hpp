@@ -22,6 +22,9 @@ struct leader_route {
   peer_actor peer;
   /// The largest message body that the peer accepts.
   size_t max_body_size = accepted_body_size;
+  /// The leader is a peer, and the disk here is full. This member could not
+  /// store new entries, and so not learn their outcome: it forwards no writes.
+  bool lacks_space = false;
 
   explicit operator bool() const {
     return role || peer;

@@ -23,6 +23,15 @@ void membership_requests::add(const change_members& msg, time_point deadline) {
 void membership_requests::forward(const leader_route& route) {
   if (!route || hold_until_)
     return;
+  std::erase_if(waiters_, [&](const waiter& x) {
+    if (!route.lacks_space || x.state != state_t::waiting
+        || x.order.what.dry_run)
+      return false;
+    answer(
+      x, errc::no_space,
+      "the disk of this member is full; nothing was done. Ask another member");
+    return true;
+  });
   for (auto& x : waiters_) {
     if (x.state != state_t::waiting)
       continue;

@@ -173,6 +173,7 @@ leader_route server_state::route_to_leader() const {
     result.peer = others_.find_connected(leader.id());
   if (result.peer)
     result.max_body_size = others_.accepted_bodies().at(leader.id());
+  result.lacks_space = result.peer && !disk_.problem.empty();
   return result;
 }
 

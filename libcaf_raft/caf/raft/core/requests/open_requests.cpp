@@ -162,8 +162,8 @@ std::optional<ended_request> open_requests::appended(request_id id, errc code,
   if (found == by_id_.end() || found->second->stage != request_stage::sent)
     return std::nullopt;
   auto i = found->second;
-  // One that is too large may not have left this member.
-  if (is_forwarded(*i) && code != errc::too_large)
+  // With these codes, it may not have left this member.
+  if (is_forwarded(*i) && code != errc::too_large && code != errc::no_space)
     window_to(i->sent_to.leader).answered(i->size, i->at.sent, now_);
   if (code == errc::no_leader) {
     take_back(i);
