@@ -55,6 +55,10 @@ struct Envelope {
     changeResult @20 :Members.ChangeResult;
     removalNotice @21 :Members.RemovalNotice;
   }
+
+  unheard @22 :Bool;
+  # With a heartbeat: the leader has not heard from this follower for an
+  # election timeout. The bit is free here; Heartbeat would grow by a word.
 }
 
 struct RequestVote {

@@ -187,6 +187,11 @@ http_answer of_health(const raft::status& status) {
     return error_answer(503, "trouble", status.trouble);
   if (!status.leader)
     return error_answer(503, "no_leader", "this member knows no leader");
+  if (status.symptoms.is_leader_unreachable)
+    return error_answer(
+      503, "leader_unreachable",
+      fmt::format("this member cannot reach the leader, member {}",
+                  status.leader.value));
   return json_answer(
     fmt::format(R"({{"status":"ok","leader":{}}})", status.leader.value));
 }

@@ -188,6 +188,7 @@ std::string status_json(const raft::status& from, const http_counters& counts) {
   result["incarnation"] = fmt::format("{:016x}", from.incarnation.value);
   result["waiting_for"] = text_or_null(from.waiting_for);
   result["trouble"] = text_or_null(from.trouble);
+  result["leader_unreachable"] = from.symptoms.is_leader_unreachable;
   result["stages_us"] = stages_view(from);
   result["http"] = {{"connections", counts.connections},
                     {"requests", counts.requests}};

@@ -123,3 +123,43 @@ TEST_CASE("a member without a cluster names whom it cannot reach") {
   CHECK(missing == std::vector{server_id{2}, server_id{3}});
   CHECK(sim.explanation_of(server_id{1}).front().code == "no_cluster");
 }
+
+TEST_CASE("a member that the leader does not hear names the leader") {
+  asked_cluster sim{seeded(7)};
+  sim.start_all();
+  auto leader = sim.await_leader();
+  server_id follower{leader.value % 3 + 1};
+  sim.write(follower);
+  sim.network().cut(follower, leader);
+  CHECK(sim.await(follower, "leader_unreachable") == std::vector{leader});
+}
+
+TEST_CASE("a learner notices that its leader is silent") {
+  asked_cluster sim{seeded(8)};
+  sim.start_all();
+  auto leader = sim.await_leader();
+  server_id learner{leader.value % 3 + 1};
+  sim.change(leader, one, {change_kind::demote, {{learner, {}}}, {}, false},
+             false, 5s, [](const members_changed&) { /* nop */ });
+  sim.run_for(1s);
+  sim.network().cut(leader, learner);
+  CHECK(sim.await(learner, "leader_unreachable") == std::vector{leader});
+}
+
+TEST_CASE("the leader stays reachable when idle, and over a reconnect") {
+  asked_cluster sim{seeded(9)};
+  sim.start_all();
+  auto leader = sim.await_leader();
+  server_id follower{leader.value % 3 + 1};
+  sim.write(follower);
+  size_t unreachable = 0;
+  for (auto i = 1; i <= 1000; ++i) {
+    if (i % 200 == 0)
+      sim.network().break_connections(follower, leader);
+    sim.ask_status(follower, one, [&](const status& x) {
+      unreachable += x.symptoms.is_leader_unreachable ? 1 : 0;
+    });
+    sim.run_for(10ms);
+  }
+  CHECK(unreachable == 0);
+}

@@ -247,6 +247,14 @@ TEST_CASE("requests wait for the leader") {
     {healthy(), [](status& x) { x.symptoms.oldest_request = 900ms; }, ""},
     {healthy(), wait, "requests_wait 2"},
     {healthy(), [](status& x) { lose(x, 2); }, "leader_unreachable 2"},
+    {healthy(), [](status& x) { x.symptoms.is_leader_unreachable = true; },
+     "leader_unreachable 2"},
+    {healthy(),
+     [](status& x) {
+       lose(x, 2);
+       x.symptoms.is_leader_unreachable = true;
+     },
+     "leader_unreachable 2"},
     {leading(), wait, "requests_wait"},
     {leading(),
      [=](status& x) {

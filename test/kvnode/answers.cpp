@@ -235,6 +235,7 @@ TEST_CASE("the status has all documented fields") {
   CHECK(all["incarnation"] == "00000000000000ff");
   CHECK(all["waiting_for"].is_null());
   CHECK(all["trouble"].is_null());
+  CHECK(all["leader_unreachable"] == false);
   auto& queue = all["stages_us"]["write"]["queue"];
   CHECK(queue["sum"] == 2100.0);
   CHECK(queue["below"].size() == latency_bounds);
@@ -300,6 +301,10 @@ TEST_CASE("a member is healthy if it knows a leader and can serve") {
   full.trouble = "the disk is full";
   CHECK(health(full).status == 503);
   CHECK(parsed(health(full))["message"] == "the disk is full");
+  auto cut_off = good;
+  cut_off.symptoms.is_leader_unreachable = true;
+  CHECK(health(cut_off).status == 503);
+  CHECK(parsed(health(cut_off))["error"] == "leader_unreachable");
   auto waiting = good;
   waiting.waiting_for = "member 2";
   CHECK(parsed(health(waiting))["message"] == "member 2");

@@ -98,6 +98,19 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(partition_fixture,
+                  "a follower that cannot send is not ready") {
+  auto answers = [&](int status) {
+    return servers.client(other).get("/readyz").status == status;
+  };
+  for (auto cut : cuts) {
+    servers.network().set_outgoing(other, cut);
+    await("the follower to notice", [&] { return answers(503); });
+    heal();
+    await("the follower to be ready", [&] { return answers(200); });
+  }
+}
+
+TEST_CASE_FIXTURE(partition_fixture,
                   "a follower that cannot send does not disturb the leader") {
   auto before = term(leader);
   servers.network().set_outgoing(other, path::stalled);

@@ -191,7 +191,7 @@ std::vector<message> group_messages() {
     heartbeat{peer, term, tenure, round_t{12}, index_t{9}, index_t{11},
               incarnation_t{8}},
     heartbeat{peer, last_term, last_tenure, round_t{top}, last_index,
-              last_index, incarnation_t{top}},
+              last_index, incarnation_t{top}, true},
     heartbeat_result{peer, term, tenure, round_t{12}},
     heartbeat_result{peer, last_term, last_tenure, round_t{top}},
     commit_notice{peer, term, tenure, index_t{9}},

@@ -91,6 +91,13 @@ struct symptoms {
   /// Learners that fall behind faster than they catch up, so that they are not
   /// promoted.
   std::vector<server_id> slow_learners;
+
+  // Only set on other members:
+
+  /// Another member leads, but for an election timeout this one has had no
+  /// connection to it, has not heard from it, or was not heard there. Requests
+  /// at this member wait.
+  bool is_leader_unreachable = false;
 };
 
 } // namespace caf::raft

@@ -166,6 +166,10 @@ void disk(const status& x, findings& to) {
 
 // -- connections --------------------------------------------------------------
 
+constexpr auto leader_unreachable_advice
+  = "Send requests to another member, and repair the network between this one "
+    "and the leader.";
+
 void connections(const status& x, findings& to) {
   auto away = unreachable(x);
   if (away.empty())
@@ -186,9 +190,7 @@ void connections(const status& x, findings& to) {
                   fmt::format("Requests at this member wait, since it cannot "
                               "reach the leader. Missing: {}.",
                               with_problems(x, away)),
-                  "Send requests to another member, and repair the network "
-                  "between this one and the leader.",
-                  away});
+                  leader_unreachable_advice, away});
   } else {
     to.push_back(
       {"unreachable", warning,
@@ -197,6 +199,19 @@ void connections(const status& x, findings& to) {
        "member that is lost for good, change the members.",
        away});
   }
+}
+
+/// For the cases that `connections` cannot see.
+void leader_contact(const status& x, findings& to) {
+  if (x.symptoms.is_leader_unreachable && !contains(unreachable(x), x.leader))
+    to.push_back({"leader_unreachable",
+                  error,
+                  fmt::format("Requests at this member wait, since it cannot "
+                              "reach the leader: member {} does not get its "
+                              "messages, or does not answer.",
+                              x.leader.value),
+                  leader_unreachable_advice,
+                  {x.leader}});
 }
 
 // -- encryption ---------------------------------------------------------------
@@ -468,9 +483,9 @@ void state_machine(const status& x, findings& to) {
 
 /// Causes come before their effects.
 constexpr rule rules[]
-  = {&outside,        &disk,          &certificate, &connections, &no_leader,
-     &refused_votes,  &missing_votes, &requests,    &transfer,    &followers,
-     &member_changes, &state_machine, &encryption};
+  = {&outside,   &disk,           &certificate,   &connections, &leader_contact,
+     &no_leader, &refused_votes,  &missing_votes, &requests,    &transfer,
+     &followers, &member_changes, &state_machine, &encryption};
 
 } // namespace
 

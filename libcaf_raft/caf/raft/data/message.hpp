@@ -102,6 +102,9 @@ struct heartbeat {
   /// incarnation in which it did.
   index_t acknowledged{};
   incarnation_t incarnation{};
+  /// The leader has not heard from this follower for an election timeout. Only
+  /// for its status: the rules do not depend on it. Older leaders never set it.
+  bool unheard = false;
 
   bool operator==(const heartbeat&) const = default;
 };

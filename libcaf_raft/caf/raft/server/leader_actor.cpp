@@ -462,7 +462,7 @@ void leader_state::on(const peer_changed& msg) {
   if (runs_first_release(msg.id) != had_first_version)
     senders_.erase(msg.id);
   pump(msg.id);
-  context_.send(msg.id, core::heartbeat_for(leader_, msg.id));
+  context_.send(msg.id, heartbeat_for(msg.id));
 }
 
 void leader_state::on(const report_role& msg) {

@@ -133,6 +133,7 @@ private:
   void on_heartbeat_due();
   void ask_for_reads();
   void heartbeat_round();
+  heartbeat heartbeat_for(server_id peer) const;
   void tell(core::read_queue::confirmed_reads reads);
 
   // -- transfer of leadership (leader_transfer.cpp) ---------------------------

@@ -15,14 +15,22 @@ public:
 
   /// The leader is known.
   /// @param is_reachable Whether it is this member or a connected one.
-  void found(server_id id, bool is_reachable) {
+  void found(server_id id, bool is_reachable, time_point now) {
     id_ = id;
     is_silent_ = !is_reachable;
+    reached_ = is_reachable ? now : time_point::min();
   }
 
   /// The next tenure begins.
   void forget() {
     id_ = server_id{};
+    is_unheard_ = false;
+  }
+
+  /// A heartbeat says whether the leader hears this member. Call it before
+  /// `heard`.
+  void set_unheard(bool value) {
+    is_unheard_ = value;
   }
 
   /// A message of the leader has arrived, perhaps before the role has named it.
@@ -32,6 +40,9 @@ public:
   /// @returns Whether this ends its silence.
   bool heard(time_point now, bool is_connected) {
     heard_ = now;
+    // On a new connection the leader cannot have heard us yet.
+    if (is_connected && (is_silent_ || !is_unheard_))
+      reached_ = now;
     if (!is_silent_ || !is_connected)
       return false;
     is_silent_ = false;
@@ -54,10 +65,19 @@ public:
     return id_ && id_ != asking && now < heard_ + timeout;
   }
 
+  /// Whether messages have not passed in both directions within `timeout`. A
+  /// connection that is replaced sooner goes unnoticed.
+  bool is_unreachable(time_point now, timespan timeout) const {
+    return id_ && now >= reached_ + timeout;
+  }
+
 private:
   server_id id_;
   time_point heard_;
+  /// When messages last passed in both directions.
+  time_point reached_;
   bool is_silent_ = false;
+  bool is_unheard_ = false;
 };
 
 } // namespace caf::raft

@@ -35,8 +35,15 @@ void leader_state::on_heartbeat_due() {
 void leader_state::heartbeat_round() {
   core::ask_all(leader_, context_.now());
   for (auto& [id, unused] : leader_.peers)
-    context_.send(id, core::heartbeat_for(leader_, id));
+    context_.send(id, heartbeat_for(id));
   tell(core::take_confirmed_reads(leader_));
+}
+
+heartbeat leader_state::heartbeat_for(server_id peer) const {
+  auto result = core::heartbeat_for(leader_, peer);
+  result.unheard = !core::was_heard(leader_, peer, context_.now(),
+                                    context_.cfg());
+  return result;
 }
 
 /// Starts a heartbeat round for the waiting reads, or sets a timer for it.
@@ -48,7 +55,7 @@ void leader_state::ask_for_reads() {
     // There may be a thousand such rounds a second, and no read is confirmed by
     // a heartbeat that overtakes others.
     for (auto id : core::ask_quorum(leader_, now))
-      context_.send(id, core::heartbeat_for(leader_, id), lane::messages);
+      context_.send(id, heartbeat_for(id), lane::messages);
     tell(core::take_confirmed_reads(leader_));
   }
   set_batch_timer(core::next_round_at(leader_), now);

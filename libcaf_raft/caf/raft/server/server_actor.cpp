@@ -299,7 +299,10 @@ void server_state::dispatch(message& msg) {
   };
   std::visit(overloaded{
                [&](append_entries& x) { from_leader(x); },
-               [&](heartbeat& x) { from_leader(x); },
+               [&](heartbeat& x) {
+                 roles_.leader().set_unheard(x.unheard);
+                 from_leader(x);
+               },
                [&](install_snapshot& x) { from_leader(x); },
                [this](propose& x) { forwarded_.add(x); },
                [this](read_index& x) { forwarded_.add(x); },

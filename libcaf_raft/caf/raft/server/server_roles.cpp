@@ -102,7 +102,8 @@ void server_state::on(const leader_known& msg) {
   if (!roles_.is_present(msg.tenure) || leader.id() == msg.leader)
     return;
   leader.found(msg.leader,
-               msg.leader == env_.me.id || others_.is_connected(msg.leader));
+               msg.leader == env_.me.id || others_.is_connected(msg.leader),
+               now(self_));
   // After a failed pre-vote, the same leader is found again.
   if (std::exchange(led_term_, roles_.term()) != roles_.term())
     ++leader_changes_;

@@ -51,6 +51,9 @@ void server_state::on(const role_report& msg) {
     value.peers.clear();
     value.leader_uptime.reset();
   }
+  if (value.leader && value.leader != env_.me.id)
+    value.symptoms.is_leader_unreachable
+      = roles_.leader().is_unreachable(now(self_), env_.cfg.election_timeout);
   if (value.waiting_for.empty() && lacks_group_state(value))
     value.waiting_for = "the state of the group has not arrived yet";
   report(msg.id, value);

@@ -107,14 +107,15 @@ append_result read(const origin& in, schema::AppendResult::Reader from) {
     from.getSuccess(), index_t{from.getIndex()}, read_entry_id(from.getHint())};
 }
 
-heartbeat read(const origin& in, schema::Heartbeat::Reader from) {
+heartbeat read(const origin& in, schema::Heartbeat::Reader from, bool unheard) {
   return {in.from,
           term_t{from.getTerm()},
           tenure_id{from.getTenure()},
           round_t{from.getRound()},
           index_t{from.getCommit()},
           index_t{from.getAcknowledged()},
-          incarnation_t{from.getIncarnation()}};
+          incarnation_t{from.getIncarnation()},
+          unheard};
 }
 
 heartbeat_result read(const origin& in, schema::HeartbeatResult::Reader from) {
@@ -264,7 +265,8 @@ message read(const origin& in, Envelope::Reader from) {
     case Envelope::APPEND_RESULT:
       return read(in, required(from.hasAppendResult(), from.getAppendResult()));
     case Envelope::HEARTBEAT:
-      return read(in, required(from.hasHeartbeat(), from.getHeartbeat()));
+      return read(in, required(from.hasHeartbeat(), from.getHeartbeat()),
+                  from.getUnheard());
     case Envelope::HEARTBEAT_RESULT:
       return read(in, required(from.hasHeartbeatResult(),
                                from.getHeartbeatResult()));

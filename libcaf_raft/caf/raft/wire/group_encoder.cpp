@@ -115,6 +115,7 @@ void write(Envelope::Builder to, const append_result& msg) {
 }
 
 void write(Envelope::Builder to, const heartbeat& msg) {
+  to.setUnheard(msg.unheard);
   auto out = to.initHeartbeat();
   out.setTerm(msg.term.value);
   out.setTenure(msg.tenure.value);
