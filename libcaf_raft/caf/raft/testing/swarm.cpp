@@ -5,6 +5,7 @@
 #include "caf/raft/testing/swarm_applications.hpp"
 #include "caf/raft/testing/swarm_clients.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
+#include "caf/raft/testing/swarm_incidents.hpp"
 #include "caf/raft/testing/swarm_readmission.hpp"
 #include "caf/raft/testing/swarm_recovery.hpp"
 #include "caf/raft/testing/swarm_relocation.hpp"
@@ -118,6 +119,8 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
       demand_readmission(sim, faults.damaged());
     if (plan.ends_with_move)
       demand_relocation(sim, faults.damaged());
+    if (faults.damaged().empty())
+      run_incident(sim, plan.ends_with);
   }
   swarm_report result;
   result.trace_hash = sim.trace_hash();

@@ -311,6 +311,13 @@ void draw_applications(random_source& rng, swarm_plan& to) {
     to.faults.kinds.push_back(fault_kind::other_tls);
 }
 
+void draw_incident(swarm_plan& to) {
+  random_source rng{to.seed * 0xa0761d6478bd642f};
+  constexpr auto kinds = static_cast<uint64_t>(incident::full_follower);
+  if (chance(rng, 30) && !to.ends_with_move && !to.ends_with_readmission)
+    to.ends_with = static_cast<incident>(1 + rng() % kinds);
+}
+
 } // namespace
 
 settings draw_other_settings(random_source& rng, const settings& usual) {
@@ -379,6 +386,7 @@ swarm_plan draw_plan(uint64_t seed) {
   if (chance(latest, 30))
     result.workload.barrier_percent = 10 + latest() % 91;
   result.ends_with_move = seed % 8 == 1;
+  draw_incident(result);
   return result;
 }
 

@@ -159,6 +159,22 @@ struct application_plan {
   bool monitoring = false;
 };
 
+/// What an operator does to the cluster after it has recovered
+/// (swarm_incidents.hpp).
+enum class incident : uint8_t {
+  none,
+  /// A second process with the id of a member runs for a while.
+  second_process,
+  /// The leader is stopped while it transfers leadership.
+  stop_in_transfer,
+  /// A voter loses its directory during a replacement that is then given up.
+  plan_given_up,
+  /// The messages of a member do not reach the leader.
+  unheard_member,
+  /// A follower with a full disk is asked to write.
+  full_follower,
+};
+
 /// Everything that a swarm run draws from its seed before it starts.
 struct swarm_plan {
   uint64_t seed = 0;
@@ -173,6 +189,7 @@ struct swarm_plan {
   bool ends_with_readmission = false;
   /// Whether a member is moved at the end (swarm_relocation.hpp).
   bool ends_with_move = false;
+  incident ends_with = incident::none;
   fault_plan faults;
   workload_plan workload;
   application_plan applications;
