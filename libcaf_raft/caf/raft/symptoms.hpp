@@ -96,6 +96,13 @@ struct symptoms {
   /// How `node_settings::members` contradicts the cluster and what helps, for
   /// people; empty if it does not. Only a leader is sure to know all members.
   std::string list_problem{};
+
+  // Only set on other members:
+
+  /// Another member leads, but for an election timeout this one has had no
+  /// connection to it, has not heard from it, or was not heard there. Requests
+  /// at this member wait.
+  bool is_leader_unreachable = false;
 };
 
 } // namespace caf::raft

@@ -174,6 +174,7 @@ leader_route server_state::route_to_leader() const {
     result.peer = others_.find_connected(leader.id());
   if (result.peer)
     result.max_body_size = others_.accepted_bodies().at(leader.id());
+  result.lacks_space = result.peer && !disk_.problem.empty();
   return result;
 }
 
@@ -323,7 +324,10 @@ void server_state::dispatch(message& msg) {
                    return refuse_machine(index_t{});
                  from_leader(x);
                },
-               [&](heartbeat& x) { from_leader(x); },
+               [&](heartbeat& x) {
+                 roles_.leader().set_unheard(x.unheard);
+                 from_leader(x);
+               },
                [&](install_snapshot& x) { from_leader(x); },
                [this](propose& x) { forwarded_.add(x); },
                [this](read_index& x) { forwarded_.add(x); },

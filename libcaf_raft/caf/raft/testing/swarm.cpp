@@ -5,6 +5,7 @@
 #include "caf/raft/testing/swarm_applications.hpp"
 #include "caf/raft/testing/swarm_clients.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
+#include "caf/raft/testing/swarm_incidents.hpp"
 #include "caf/raft/testing/swarm_machines.hpp"
 #include "caf/raft/testing/swarm_readmission.hpp"
 #include "caf/raft/testing/swarm_recovery.hpp"
@@ -122,6 +123,8 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
       demand_relocation(sim, faults.damaged());
     if (plan.applications.machines_on_disk)
       machines.demand_all(faults.damaged());
+    else if (faults.damaged().empty())
+      run_incident(sim, plan.ends_with);
   }
   swarm_report result;
   result.trace_hash = sim.trace_hash();
