@@ -19,6 +19,32 @@ constexpr milliseconds usual_answer_time{5500};
 
 } // namespace
 
+missing_replies::missing_replies(size_t num_endpoints) {
+  for (size_t i = 0; i < num_endpoints; ++i)
+    last_progress_[i] = time_point::min();
+}
+
+void missing_replies::note_progress(size_t position, time_point now) {
+  last_progress_[position] = now;
+}
+
+void missing_replies::note_reply(size_t position, const reply& x,
+                                 time_point now) {
+  last_progress_.erase(position);
+  if (!first_served_ && is_served(x))
+    first_served_ = now;
+}
+
+std::optional<missing_replies::time_point>
+missing_replies::end_of(milliseconds grace) const {
+  if (!first_served_)
+    return std::nullopt;
+  auto begin = *first_served_;
+  for (auto& [position, time] : last_progress_)
+    begin = std::max(begin, time);
+  return begin + grace;
+}
+
 attempts::attempts(size_t num_endpoints, effect_t effect, milliseconds timeout)
   : num_endpoints_(num_endpoints),
     effect_(effect),

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <map>
 #include <optional>
 
 namespace kvctl {
@@ -15,9 +16,43 @@ struct time_limits {
   /// Without any progress after that.
   std::chrono::milliseconds silence{};
   std::chrono::milliseconds total{};
-  /// If several endpoints are asked at once: how long to wait for the others
-  /// when one of them serves. None: as long as the other limits allow.
+  /// If several endpoints are asked at once: how long the others may be without
+  /// progress when one of them serves. None: as long as the other limits allow.
   std::optional<std::chrono::milliseconds> grace{};
+  /// The position of one of them that is asked `head_start` earlier. Once it
+  /// serves, the others are neither asked nor waited for.
+  std::optional<size_t> favorite{};
+  std::chrono::milliseconds head_start{};
+};
+
+/// Decides how long to wait for endpoints that were asked at once, by
+/// `time_limits::grace`. Knows no clock.
+class missing_replies {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  explicit missing_replies(size_t num_endpoints);
+
+  /// An endpoint has accepted the connection, or continued its handshake.
+  void note_progress(size_t position, time_point now);
+
+  void note_reply(size_t position, const reply& x, time_point now);
+
+  bool contains(size_t position) const {
+    return last_progress_.contains(position);
+  }
+
+  bool empty() const {
+    return last_progress_.empty();
+  }
+
+  /// @returns When to give up; `nullopt` while no endpoint has served.
+  std::optional<time_point> end_of(std::chrono::milliseconds grace) const;
+
+private:
+  /// By the positions of the endpoints without a reply.
+  std::map<size_t, time_point> last_progress_;
+  std::optional<time_point> first_served_;
 };
 
 /// One time that a request is sent.

@@ -28,6 +28,9 @@ constexpr milliseconds explanation_limit{6000};
 /// How often `leader` asks while there is none.
 constexpr milliseconds leader_interval{100};
 
+/// The longest --timeout without a unit that was probably meant as seconds.
+constexpr milliseconds most_likely_seconds{60};
+
 constexpr auto name_members
   = "Use --endpoints or KVCTL_ENDPOINTS to name running members";
 
@@ -59,38 +62,48 @@ constexpr milliseconds head_start{100};
 /// --timeout does not allow more.
 constexpr milliseconds usual_grace{500};
 
-/// Finds out whether to pass over an endpoint because others are in better
-/// shape. Without that, a member that hangs would cost seconds, and leave the
-/// outcome of a change unknown.
+/// With a shorter --timeout, a probe could take the time that the request needs.
+constexpr milliseconds least_timeout_for_probes{1000};
+
+bool uses_probes(const options& opts) {
+  return opts.endpoints.size() > 1 && opts.timeout >= least_timeout_for_probes;
+}
+
+/// Finds out which endpoints are in shape for a request. Without that, a member
+/// that hangs would cost seconds, and leave the outcome of a change unknown.
 /// @param passed The time that the request has taken so far. A slow endpoint
 ///               gets as much, in case that the quick ones are of no use.
-/// @returns Why the request is not sent there; `nullopt` if it is.
-std::optional<reply> pass_over(const attempt& next, milliseconds passed,
-                               const options& opts, const environment& env) {
-  if (opts.endpoints.size() == 1)
-    return std::nullopt;
+std::vector<reply> probe(const attempt& next, milliseconds passed,
+                         const options& opts, const environment& env) {
   auto needs_leader = opts.consistency != "local"
                       && opts.command != command_t::member_list;
-  request probe{.target = needs_leader ? ready_probe : live_probe,
-                .is_probe = true};
   // Most of the time stays for the request itself.
   auto limit = std::min(next.limits.total / 4, status_limit);
-  auto first = std::min(limit, head_start);
-  if (is_served(
-        env.send(opts.endpoints[next.endpoint], probe, {first, first, first})))
-    return std::nullopt;
-  auto replies = env.send_to_all(
-    opts.endpoints, probe, {limit, limit, limit, std::max(head_start, passed)});
+  return env.send_to_all(opts.endpoints,
+                         {.target = needs_leader ? ready_probe : live_probe,
+                          .is_probe = true},
+                         {.connect = limit,
+                          .silence = limit,
+                          .total = limit,
+                          .grace = std::max(head_start, passed),
+                          .favorite = next.endpoint,
+                          .head_start = std::min(limit, head_start)});
+}
+
+/// Decides whether to pass over an endpoint because others are in better shape.
+/// @param probed The replies to a probe; empty if there was none.
+/// @returns Why the request is not sent there; `nullopt` if it is.
+std::optional<reply> pass_over(size_t position,
+                               const std::vector<reply>& probed) {
   auto rank = [](const reply& x) {
     return std::pair{is_served(x), x.kind == reply::kind_t::answered};
   };
-  auto& own = replies[next.endpoint];
-  if (std::none_of(replies.begin(), replies.end(),
-                   [&](auto& x) { return rank(x) > rank(own); }))
+  if (std::none_of(probed.begin(), probed.end(),
+                   [&](auto& x) { return rank(x) > rank(probed[position]); }))
     return std::nullopt;
   return reply{.kind = reply::kind_t::not_sent,
-               .problem = reason_of(own),
-               .advice = own.advice};
+               .problem = reason_of(probed[position]),
+               .advice = probed[position].advice};
 }
 
 /// Sends a request to all endpoints at once, but does not wait for those that
@@ -100,7 +113,7 @@ std::vector<reply> send_to_running(const request& asked, milliseconds limit,
                                    const environment& env) {
   limit = std::min(limit, opts.timeout);
   time_limits limits{std::min(limit, status_limit), limit, limit};
-  if (opts.endpoints.size() == 1)
+  if (!uses_probes(opts))
     return env.send_to_all(opts.endpoints, asked, limits);
   auto start = env.now();
   limits.grace = std::min(std::max(usual_grace, opts.timeout / 20), limit / 2);
@@ -185,22 +198,30 @@ void move_to_front(std::vector<endpoint>& xs, size_t position) {
 }
 
 /// Sends a request to the endpoints in turn until it is done, or cannot be
-/// repeated.
+/// repeated. It probes them once, and again after each failure.
+/// @param has_served Whether the first endpoint has just served, which saves
+///                   the first probe.
 call_result call(const request& asked, const options& opts,
-                 const environment& env) {
+                 const environment& env, bool has_served = false) {
   attempts plan{opts.endpoints.size(), asked.effect, opts.timeout};
   history past;
   past.reasons.resize(opts.endpoints.size());
   call_result result;
+  std::vector<reply> probed;
   auto start = env.now();
   while (auto next = plan.next(since(start, env))) {
     env.pause(next->pause);
     auto& to = opts.endpoints[next->endpoint];
-    if (auto reason = pass_over(*next, since(start, env), opts, env))
+    if (probed.empty() && uses_probes(opts)
+        && !std::exchange(has_served, false))
+      probed = probe(*next, since(start, env), opts, env);
+    if (auto reason = pass_over(next->endpoint, probed)) {
       result.answer = std::move(*reason);
-    else
+    } else {
       result.answer = env.send(
         to, asked, shortened(next->limits, opts.timeout - since(start, env)));
+      probed.clear();
+    }
     result.endpoint = next->endpoint;
     plan.add(result.answer);
     if (plan.result() == outcome::done)
@@ -343,7 +364,8 @@ command_result list(options opts, const environment& env) {
     return {outcome::not_done};
   std::string start;
   for (auto left = opts.limit;;) {
-    auto found = call(page_request(opts, start, left), opts, env);
+    auto found = call(page_request(opts, start, left), opts, env,
+                      !start.empty());
     if (found.end.code != outcome::done)
       return found.end;
     move_to_front(opts.endpoints, found.endpoint);
@@ -361,22 +383,22 @@ command_result list(options opts, const environment& env) {
 
 // -- members ------------------------------------------------------------------
 
-/// Returns the endpoints, beginning with the leader if it is one of them.
-std::vector<endpoint> leader_first(const options& opts,
-                                   const environment& env) {
-  auto result = opts.endpoints;
-  if (result.size() == 1)
-    return result;
-  if (auto leader = find_leader(ask_all(opts, env)); leader && leader->endpoint)
-    move_to_front(result, *leader->endpoint);
-  return result;
+/// Makes the leader the first endpoint.
+/// @returns False if it is not known to be one of several.
+bool put_leader_first(options& opts, const environment& env) {
+  if (opts.endpoints.size() == 1)
+    return false;
+  auto leader = find_leader(ask_all(opts, env));
+  if (!leader || !leader->endpoint)
+    return false;
+  move_to_front(opts.endpoints, *leader->endpoint);
+  return true;
 }
 
-command_result list_members(const options& opts, const environment& env) {
+command_result list_members(options opts, const environment& env) {
   // Others may have an older configuration.
-  auto ordered = opts;
-  ordered.endpoints = leader_first(opts, env);
-  auto found = call(make_request(ordered), ordered, env);
+  auto has_served = put_leader_first(opts, env);
+  auto found = call(make_request(opts), opts, env, has_served);
   if (found.end.code != outcome::done)
     return found.end;
   auto body = json::parse(found.answer.body);
@@ -503,7 +525,7 @@ command_result dispatch(const options& opts, std::string value,
 command_result with_timeout_hint(command_result x, const options& opts) {
   auto may_be_late = x.code == outcome::not_done || x.code == outcome::unknown;
   if (may_be_late && !x.problem.empty() && opts.timeout_lacks_unit
-      && opts.timeout < std::chrono::seconds{1})
+      && opts.timeout <= most_likely_seconds)
     x.problem = fmt::format(
       "--timeout {0} means {0} milliseconds, write {0}s for seconds; {1}",
       opts.timeout.count(), x.problem);

@@ -35,6 +35,7 @@ constexpr usual_guess usual_guesses[] = {
   {" --prefix --recurse --recursive -r ",
    "Only get and list take a prefix; del deletes one key"},
   {" --host --port --url --addr --server -e -p ", "Use --endpoints HOST:PORT"},
+  {" --cluster ", "Leave it out, and name all members with --endpoints"},
   {" --cacert --ca --ca-file --insecure --insecure-skip-tls-verify -k ",
    "Name the authority with --tls-ca FILE"},
   {" --cert --key ", "Use --tls-cert FILE and --tls-key FILE"},

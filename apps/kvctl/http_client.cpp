@@ -9,6 +9,8 @@
 #include <fmt/format.h>
 
 #include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -17,6 +19,7 @@
 #include <cerrno>
 #include <condition_variable>
 #include <future>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -79,10 +82,10 @@ struct addresses {
   std::unique_ptr<addrinfo, free_addresses> first;
 };
 
-addresses look_up(const std::string& host, const std::string& port) {
+addresses look_up(const std::string& host, const std::string& port, int flags) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_NUMERICSERV;
+  hints.ai_flags = AI_NUMERICSERV | flags;
   addrinfo* first = nullptr;
   addresses result;
   result.error = getaddrinfo(host.c_str(), port.c_str(), &hints, &first);
@@ -91,12 +94,15 @@ addresses look_up(const std::string& host, const std::string& port) {
   return result;
 }
 
-/// Looks up a host on a thread of its own, since the system cannot cancel that.
+/// Looks up a name on a thread of its own, since the system cannot cancel that.
 /// @returns `nullopt` if it takes too long.
 std::optional<addresses> look_up(const endpoint& x, steady::time_point until) {
+  if (auto numeric = look_up(x.host, std::to_string(x.port), AI_NUMERICHOST);
+      numeric.error == 0)
+    return numeric;
   std::packaged_task<addresses()> task{
     [host = x.host, port = std::to_string(x.port)] {
-      return look_up(host, port);
+      return look_up(host, port, 0);
     }};
   auto result = task.get_future();
   std::thread{std::move(task)}.detach();
@@ -104,6 +110,8 @@ std::optional<addresses> look_up(const endpoint& x, steady::time_point until) {
     return std::nullopt;
   return result.get();
 }
+
+} // namespace
 
 /// A socket, or the reason why there is none.
 class connection {
@@ -115,8 +123,12 @@ public:
   explicit connection(const addrinfo& to)
     : fd_(::socket(to.ai_family, to.ai_socktype | SOCK_NONBLOCK | SOCK_CLOEXEC,
                    to.ai_protocol)) {
+    // Otherwise a request would wait a round trip after the handshake of TLS.
+    int on = 1;
     if (fd_ < 0)
       problem_ = text_of(errno);
+    else
+      ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   }
 
   connection(connection&& other) noexcept
@@ -164,6 +176,14 @@ private:
   std::string problem_;
 };
 
+/// A connection that is ready for a request.
+struct open_connection {
+  connection socket;
+  std::unique_ptr<channel> by;
+};
+
+namespace {
+
 /// Connects to the first address of an endpoint that accepts.
 connection connect_to(const endpoint& to, milliseconds limit) {
   auto until = steady::now() + limit;
@@ -188,12 +208,14 @@ connection connect_to(const endpoint& to, milliseconds limit) {
 }
 
 /// Completes the handshake, if the connection has TLS.
-tls_problem begin_tls(int fd, channel& by, steady::time_point until) {
+tls_problem begin_tls(int fd, channel& by, steady::time_point until,
+                      const std::function<void()>& on_progress) {
   while (auto events = by.shake_hands()) {
     if (events < 0)
       return by.problem();
     if (wait_for(fd, events, until) == 0)
       return {"no answer to TLS in time"};
+    on_progress();
   }
   return {};
 }
@@ -242,6 +264,12 @@ public:
       if (auto result = parse())
         return std::move(*result);
     }
+  }
+
+  /// Whether another request can follow the one that has run.
+  bool leaves_open() const {
+    return is_sent() && received_.empty() && parser_->is_done()
+           && parser_->keep_alive();
   }
 
 private:
@@ -338,72 +366,149 @@ private:
 /// Collects the replies of several endpoints, each from its own thread.
 class reply_collector {
 public:
-  explicit reply_collector(size_t size)
-    : replies_(size, no_answer(reply::kind_t::lost, "no answer in time")),
+  reply_collector(size_t size, const time_limits& limits)
+    : limits_(limits),
+      replies_(size, no_answer(reply::kind_t::lost, "no answer in time")),
       missing_(size) {
     // nop
   }
 
-  void add(size_t position, reply x) {
-    std::lock_guard guard{mutex_};
-    is_served_ = is_served_ || is_served(x);
-    replies_[position] = std::move(x);
-    --missing_;
-    changed_.notify_one();
+  /// Waits until the head start of the favorite is over.
+  /// @returns Whether to ask this endpoint.
+  bool await_turn(size_t position) {
+    if (!limits_.favorite || position == *limits_.favorite)
+      return true;
+    std::unique_lock guard{mutex_};
+    changed_.wait_for(guard, limits_.head_start,
+                      [&] { return !missing_.contains(*limits_.favorite); });
+    return !has_favorite_served();
   }
 
-  /// Waits for all replies, but at most for `grace` after the first endpoint
-  /// has served the request.
-  std::vector<reply> wait(std::optional<milliseconds> grace) {
+  void note_progress(size_t position) {
+    std::lock_guard guard{mutex_};
+    missing_.note_progress(position, steady::now());
+  }
+
+  void add(size_t position, reply x) {
+    std::lock_guard guard{mutex_};
+    missing_.note_reply(position, x, steady::now());
+    replies_[position] = std::move(x);
+    changed_.notify_all();
+  }
+
+  /// Waits for the replies, as long as the limits say.
+  std::vector<reply> wait() {
     std::unique_lock guard{mutex_};
-    changed_.wait(guard,
-                  [&] { return missing_ == 0 || (grace && is_served_); });
-    if (grace)
-      changed_.wait_for(guard, *grace, [&] { return missing_ == 0; });
+    while (!missing_.empty() && !has_favorite_served()) {
+      auto end = limits_.grace ? missing_.end_of(*limits_.grace) : std::nullopt;
+      if (!end)
+        changed_.wait(guard);
+      else if (steady::now() < *end)
+        changed_.wait_until(guard, *end);
+      else
+        break;
+    }
     return replies_;
   }
 
 private:
+  bool has_favorite_served() const {
+    return limits_.favorite && is_served(replies_[*limits_.favorite]);
+  }
+
+  time_limits limits_;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::vector<reply> replies_;
-  size_t missing_;
-  bool is_served_ = false;
+  missing_replies missing_;
 };
 
 } // namespace
 
-reply send_request(const endpoint& to, const request& req,
-                   const time_limits& limits, const credentials& me) {
-  auto begin = steady::now();
-  auto until = begin + limits.total;
-  auto socket = connect_to(to, limits.connect);
-  if (!socket.problem().empty())
-    return no_answer(reply::kind_t::not_sent, socket.problem());
-  auto by = to.has_tls ? std::make_unique<channel>(socket.fd(), me.tls, to.host)
-                       : std::make_unique<channel>(socket.fd());
-  if (auto problem = begin_tls(socket.fd(), *by, begin + limits.connect);
-      !problem.text.empty())
-    return no_answer(reply::kind_t::not_sent, problem.text, problem.advice);
-  return exchange{socket.fd(), *by, wire_text(to, req, me.token), limits, until}
-    .run();
+/// The connections that probes have left open, one for each endpoint.
+class http_client::pool {
+public:
+  void keep(const endpoint& to, open_connection x) {
+    std::lock_guard guard{mutex_};
+    all_.insert_or_assign(key_of(to), std::move(x));
+  }
+
+  /// @returns `nullopt` if there is none, or if the member has closed it.
+  std::optional<open_connection> take(const endpoint& to) {
+    std::lock_guard guard{mutex_};
+    auto found = all_.extract(key_of(to));
+    if (found.empty())
+      return std::nullopt;
+    pollfd entry{found.mapped().socket.fd(), POLLIN, 0};
+    if (::poll(&entry, 1, 0) != 0)
+      return std::nullopt;
+    return std::move(found.mapped());
+  }
+
+private:
+  static std::string key_of(const endpoint& x) {
+    return (x.has_tls ? "https://" : "http://") + to_string(x);
+  }
+
+  std::mutex mutex_;
+  std::map<std::string, open_connection> all_;
+};
+
+http_client::http_client(credentials me)
+  : me_(std::move(me)),
+    idle_(std::make_shared<pool>()) {
+  // nop
 }
 
-std::vector<reply> send_to_all(const std::vector<endpoint>& to,
-                               const request& req, const time_limits& limits,
-                               const credentials& me) {
-  auto replies = std::make_shared<reply_collector>(to.size());
+reply http_client::send(const endpoint& to, const request& req,
+                        const time_limits& limits) const {
+  return send(to, req, limits, [] {});
+}
+
+reply http_client::send(const endpoint& to, const request& req,
+                        const time_limits& limits,
+                        const std::function<void()>& on_progress) const {
+  auto begin = steady::now();
+  auto open = idle_->take(to);
+  if (!open) {
+    auto socket = connect_to(to, limits.connect);
+    if (!socket.problem().empty())
+      return no_answer(reply::kind_t::not_sent, socket.problem());
+    on_progress();
+    auto by = to.has_tls
+                ? std::make_unique<channel>(socket.fd(), me_.tls, to.host)
+                : std::make_unique<channel>(socket.fd());
+    if (auto problem = begin_tls(socket.fd(), *by, begin + limits.connect,
+                                 on_progress);
+        !problem.text.empty())
+      return no_answer(reply::kind_t::not_sent, problem.text, problem.advice);
+    open = open_connection{std::move(socket), std::move(by)};
+  }
+  exchange once{open->socket.fd(), *open->by, wire_text(to, req, me_.token),
+                limits, begin + limits.total};
+  auto result = once.run();
+  if (req.is_probe && once.leaves_open())
+    idle_->keep(to, std::move(*open));
+  return result;
+}
+
+std::vector<reply> http_client::send_to_all(const std::vector<endpoint>& to,
+                                            const request& req,
+                                            const time_limits& limits) const {
+  auto replies = std::make_shared<reply_collector>(to.size(), limits);
   for (size_t i = 0; i < to.size(); ++i) {
-    auto ask = [replies, i, member = to[i], req, limits, me] {
+    auto ask = [self = *this, replies, i, member = to[i], req, limits] {
       try {
-        replies->add(i, send_request(member, req, limits, me));
+        if (replies->await_turn(i))
+          replies->add(i, self.send(member, req, limits,
+                                    [&] { replies->note_progress(i); }));
       } catch (const std::exception& ex) {
         replies->add(i, no_answer(reply::kind_t::lost, ex.what()));
       }
     };
     std::thread{std::move(ask)}.detach();
   }
-  return replies->wait(limits.grace);
+  return replies->wait();
 }
 
 } // namespace kvctl

@@ -6,6 +6,8 @@
 #include "kvctl/outcome.hpp"
 #include "kvctl/request.hpp"
 
+#include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -19,17 +21,33 @@ struct credentials {
   tls_context tls{};
 };
 
-/// Sends a request once, over a new connection, and waits for the answer. A
-/// reply is `not_sent` as long as the kernel has not taken the whole request:
-/// the member then cannot carry it out.
-reply send_request(const endpoint& to, const request& req,
-                   const time_limits& limits, const credentials& me);
+/// Sends requests. Its copies share the connections that probes leave open.
+class http_client {
+public:
+  explicit http_client(credentials me);
 
-/// Sends a request to several endpoints at once. Threads that still wait at the
-/// end of `limits.grace` are left behind: end the process with `std::_Exit`.
-/// @returns Their replies, in the same order.
-std::vector<reply> send_to_all(const std::vector<endpoint>& to,
-                               const request& req, const time_limits& limits,
-                               const credentials& me);
+  /// Sends a request once and waits for the answer. A reply is `not_sent` as
+  /// long as the kernel has not taken the whole request: the member then cannot
+  /// carry it out.
+  reply send(const endpoint& to, const request& req,
+             const time_limits& limits) const;
+
+  /// Sends a request to several endpoints at once. Threads that still wait when
+  /// this returns are left behind: end the process with `std::_Exit`.
+  /// @returns Their replies, in the same order.
+  std::vector<reply> send_to_all(const std::vector<endpoint>& to,
+                                 const request& req,
+                                 const time_limits& limits) const;
+
+private:
+  class pool;
+
+  /// @param on_progress Called after each step of a new connection.
+  reply send(const endpoint& to, const request& req, const time_limits& limits,
+             const std::function<void()>& on_progress) const;
+
+  credentials me_;
+  std::shared_ptr<pool> idle_;
+};
 
 } // namespace kvctl

@@ -138,16 +138,17 @@ std::string open_credentials(const options& opts, credentials& to) {
   return {};
 }
 
-/// @param me Must outlive the result.
 environment make_environment(const credentials& me) {
+  http_client client{me};
   environment result;
-  result.send = [&](const endpoint& to, const request& asked,
-                    const time_limits& limits) {
-    return send_request(to, asked, limits, me);
+  result.send = [client](const endpoint& to, const request& asked,
+                         const time_limits& limits) {
+    return client.send(to, asked, limits);
   };
-  result.send_to_all = [&](const std::vector<endpoint>& to,
-                           const request& asked, const time_limits& limits) {
-    return send_to_all(to, asked, limits, me);
+  result.send_to_all = [client](const std::vector<endpoint>& to,
+                                const request& asked,
+                                const time_limits& limits) {
+    return client.send_to_all(to, asked, limits);
   };
   result.now = [] { return std::chrono::steady_clock::now(); };
   result.pause = [](std::chrono::milliseconds x) {

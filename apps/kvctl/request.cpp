@@ -100,9 +100,10 @@ request page_request(const options& opts, std::string_view start,
 
 std::string wire_text(const endpoint& to, const request& req,
                       std::string_view token) {
-  auto result
-    = fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n",
-                  req.method, req.target, to_string(to));
+  auto result = fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n", req.method,
+                            req.target, to_string(to));
+  if (!req.is_probe)
+    result += "Connection: close\r\n";
   if (!token.empty() && !req.is_probe)
     result += fmt::format("Authorization: Bearer {}\r\n", token);
   for (auto& [name, value] : req.headers)

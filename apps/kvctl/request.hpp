@@ -27,7 +27,8 @@ struct request {
   std::vector<std::pair<std::string, std::string>> headers = {};
   std::string body = {};
   effect_t effect = effect_t::none;
-  /// Whether it only finds out if a member answers. It goes without the token.
+  /// Whether it only finds out if a member answers. It goes without the token,
+  /// and leaves its connection open for the next request.
   bool is_probe = false;
 };
 

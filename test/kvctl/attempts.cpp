@@ -120,3 +120,17 @@ TEST_CASE("a write that cannot be repeated waits for its answer to the end") {
   CHECK(only->limits.connect == 10s);
   CHECK(only->limits.silence == 30s);
 }
+
+TEST_CASE("an endpoint that makes progress is not taken for silent") {
+  const missing_replies::time_point start{1h};
+  missing_replies missing{4};
+  missing.note_reply(0, refusal(503), start);
+  CHECK_FALSE(missing.end_of(500ms).has_value());
+  missing.note_reply(1, success(), start + 10ms);
+  CHECK((missing.end_of(500ms) == start + 510ms));
+  missing.note_progress(2, start + 400ms);
+  CHECK((missing.end_of(500ms) == start + 900ms));
+  // The silent one gains nothing from that.
+  missing.note_reply(2, success(), start + 600ms);
+  CHECK((missing.end_of(500ms) == start + 510ms));
+}

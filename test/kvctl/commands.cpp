@@ -41,6 +41,8 @@ public:
   bool takes_output = true;
   /// How long the endpoints had when all were asked at once.
   std::chrono::milliseconds patience{};
+  /// How often endpoints were probed, one or all at once.
+  int probes = 0;
   /// The ports of members that never answer, and of those without a leader.
   std::set<uint16_t> silent;
   std::set<uint16_t> leaderless;
@@ -74,6 +76,7 @@ private:
                          const time_limits& limits) {
       if (silent.contains(to.port))
         now_ += std::min(limits.silence, limits.total);
+      probes += req.is_probe ? 1 : 0;
       return send(to, req);
     };
     result.send_to_all = [this](const std::vector<endpoint>& to,
@@ -82,6 +85,10 @@ private:
       patience = limits.total;
       for (auto& x : to)
         all.push_back(send(x, req));
+      probes += req.is_probe ? 1 : 0;
+      if (limits.favorite && is_served(all[*limits.favorite]))
+        return all;
+      now_ += limits.head_start;
       auto is_silent = [this](auto& x) { return silent.contains(x.port); };
       auto is_cut_short = limits.grace
                           && std::any_of(all.begin(), all.end(), &is_served);
@@ -288,6 +295,9 @@ TEST_CASE("a silent endpoint costs no command a second") {
       x.silent = {port};
       CHECK(x.run(command.first).starts_with("done|"));
       CHECK(x.passed() < 1s);
+      // Only a failure needs another probe.
+      if (command.second.front().status != 429)
+        CHECK(x.probes == 1);
     }
   }
 }
@@ -307,6 +317,15 @@ TEST_CASE("a member without a leader is asked only if none is better") {
   electing.silent = {1};
   electing.leaderless = {2};
   CHECK(electing.run({"del", "a"}) == "done||");
+}
+
+TEST_CASE("a short timeout is left to the request") {
+  for (std::string command : {"list", "status", "health"}) {
+    stage x{{}};
+    x.run({command, "--timeout", "400"});
+    CHECK(x.probes == 0);
+    CHECK(x.asked().size() == 2);
+  }
 }
 
 TEST_CASE("probes count towards the timeout") {
@@ -344,5 +363,6 @@ TEST_CASE("a failure names a timeout that may be meant as seconds") {
   CHECK(is_named("5", not_sent()));
   CHECK_FALSE(is_named("5", refusal(404)));
   CHECK_FALSE(is_named("5ms", lost()));
+  CHECK_FALSE(is_named("400", lost()));
   CHECK_FALSE(is_named("5000", lost()));
 }

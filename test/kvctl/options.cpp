@@ -281,6 +281,7 @@ TEST_CASE("a refusal suggests what may be meant") {
     {{"fetch"}, "Expected one of get, put,"},
     {{"member", "fetch"}, "Expected one of list, add,"},
     {{"endpoint"}, "Expected one of health, status"},
+    {{"endpoint", "health", "--cluster"}, "all members with --endpoints"},
     {{"stauts"}, "Did you mean status?"},
     {{"GET", "a"}, "Did you mean get?"},
     {{"member", "promot", "4"}, "Did you mean promote?"},

@@ -143,7 +143,8 @@ private:
       std::string request;
       receive_some(client.get(), request, deadline{seconds(30)});
       if (request.starts_with("GET /health"))
-        send_all(client.get(), "HTTP/1.1 204 No Content\r\n\r\n",
+        send_all(client.get(),
+                 "HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n",
                  deadline{seconds(30)});
     }
   }
