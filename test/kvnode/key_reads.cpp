@@ -41,9 +41,10 @@ struct reading_server {
       encode(command{command::op_t::put, key, raft::as_bytes(value), {}}));
   }
 
-  static void answer(const held_request& request, raft::errc code) {
+  static void answer(const held_request& request, raft::errc code,
+                     const std::string& text = {}) {
     raft::outcome_batch reply;
-    reply.outcomes.push_back({request.id, code, {}, {}, {}, {}});
+    reply.outcomes.push_back({request.id, code, {}, {}, text, {}});
     raft::post_from_outside(request.reply_to, std::move(reply));
   }
 };
@@ -81,6 +82,19 @@ TEST_CASE("a read fails if the group cannot confirm that it may be answered") {
     auto refused = client.answer();
     CHECK(refused.starts_with("HTTP/1.1 503 "));
     CHECK(refused.find("old") == std::string::npos);
+  }
+}
+
+TEST_CASE("a read that fails has the reason that the group gives") {
+  reading_server server;
+  auto client = server.http.connect();
+  client.send(request("GET", "/kv/a") + request("GET", "/kv?prefix=a"));
+  for (auto& x : server.http.await_held(2))
+    server.answer(x, raft::errc::overloaded, "the machine is slow");
+  for (int i = 0; i < 2; ++i) {
+    auto refused = client.answer();
+    CHECK(refused.starts_with("HTTP/1.1 429 "));
+    CHECK(refused.find("the machine is slow") != std::string::npos);
   }
 }
 
