@@ -233,11 +233,18 @@ struct http_parser::impl {
       bad_request("not a valid HTTP/1.1 request: " + error.message()));
   }
 
+  state_t fail_for_lines() {
+    return fail(bad_request(fmt::format("the header has more than {} lines",
+                                        bounds.max_header_lines)));
+  }
+
   /// Checks the header, which is complete.
   /// @returns `broken` if the request is invalid, otherwise `incomplete`.
   state_t check_header() {
     auto& x = header.emplace(message());
     header_lines = x.num_lines;
+    if (header_lines > bounds.max_header_lines)
+      return fail_for_lines();
     // RFC 9112, 3.2
     if (x.num_hosts > 1)
       return fail(bad_request("more than one Host header"));
@@ -299,6 +306,9 @@ struct http_parser::impl {
       return fail_as_too_large(text);
     header_lines += static_cast<size_t>(
       std::ranges::count(text.substr(0, consumed), '\n'));
+    // One of them is the request line.
+    if (header_lines > bounds.max_header_lines + 1)
+      return fail_for_lines();
     return state_t::incomplete;
   }
 

@@ -15,6 +15,9 @@ public:
     /// trailer together.
     size_t max_header = 32 << 10;
     size_t max_body = 1 << 20;
+    /// Limit of the lines after the request line. Short ones take much more
+    /// memory than traffic.
+    size_t max_header_lines = 256;
   };
 
   enum class state_t : uint8_t {

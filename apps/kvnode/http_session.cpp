@@ -24,6 +24,10 @@ constexpr size_t max_spare_bytes = 2 << 10;
 /// reach the limits.
 constexpr size_t guaranteed_bytes = 4 << 10;
 
+/// Incomplete headers that take more memory than this, in bytes, get only half
+/// of the limit for waiting input. The rest stays for ordinary clients.
+constexpr size_t large_header_bytes = 16 << 10;
+
 void free_if_empty(std::string& buffer) {
   if (buffer.empty() && buffer.capacity() > max_spare_bytes)
     buffer.shrink_to_fit();
@@ -154,6 +158,10 @@ size_t http_session::take_requests(std::string_view from) {
         held_request_ = std::move(todo);
         break;
       }
+      // `receive` cannot mark an answer that is written at once.
+      if (all_.is_stopping && rest.empty()
+          && std::holds_alternative<http_answer>(todo.first))
+        request.keep_alive = false;
       begin(request, std::move(todo));
       parser_.next();
     }
@@ -253,7 +261,10 @@ void http_session::limit_waiting() {
   if (wanted <= waiting_share_.get())
     return;
   waiting_share_.set(wanted);
-  if (all_.waiting_bytes > cfg_.max_all_waiting_bytes)
+  auto is_large = is_receiving()
+                  && parser_.header_bytes() + waiting_.size()
+                       > large_header_bytes;
+  if (all_.waiting_bytes > cfg_.max_all_waiting_bytes / (is_large ? 2 : 1))
     refuse(refusal_for_memory());
 }
 

@@ -92,8 +92,8 @@ struct http_settings {
   size_t max_waiting_bytes = 256 << 10;
 
   /// Limit of `http_statistics::waiting_bytes`. Above half of it, nothing is
-  /// read from connections with waiting requests. Above all of it, connections
-  /// that add to it are refused.
+  /// read from connections with waiting requests, and large incomplete headers
+  /// are refused. Above all of it, all connections that add to it are.
   size_t max_all_waiting_bytes = 64 << 20;
 };
 

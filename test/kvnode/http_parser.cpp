@@ -345,14 +345,27 @@ TEST_CASE("each limit counts all parts, however the input is cut") {
   }
 }
 
+TEST_CASE("the number of header lines is limited") {
+  std::string text = "GET / HTTP/1.1\r\nHost: x\r\n";
+  for (int i = 1; i < 256; ++i)
+    text += "a:\r\n";
+  for (size_t piece : {1u, 7u, 10'000u}) {
+    CAPTURE(piece);
+    CHECK(parse(text + "\r\n", piece, {}).requests.size() == 1);
+    CHECK(parse(text + "a:\r\n\r\n", piece, {}).refused == 400);
+  }
+  // Lines that were parsed count before the header is complete.
+  CHECK(parse(text + "a:\r\na:\r\nb", 10'000, {}).refused == 400);
+}
+
 TEST_CASE("many short header lines count with the memory that they take") {
   for (auto end : {"", "\r\n"}) {
     feeder to;
     std::string text = "PUT / HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n";
-    for (int i = 0; i < 1000; ++i)
+    for (int i = 0; i < 200; ++i)
       text += "a:\r\n";
     to.feed(text + end);
-    CHECK(to.parser().header_bytes() > 100'000);
+    CHECK(to.parser().header_bytes() > 20'000);
     to.parser().next();
     CHECK(to.parser().header_bytes() == 0);
   }

@@ -329,7 +329,7 @@ TEST_CASE("the waiting input of all clients is limited") {
   std::string lines;
   for (int i = 0; i < 500; ++i) {
     requests += options;
-    lines += "a:\r\n";
+    lines += i < 200 ? "a:\r\n" : "";
   }
   std::string line(10'000, 'x');
   for (auto& text : {requests, "GET /" + line, "GET / HTTP/1.1\r\n" + lines,
@@ -349,6 +349,29 @@ TEST_CASE("the waiting input of all clients is limited") {
     CHECK(client.session.is_lingering());
     CHECK(client.all.waiting_bytes.load() == others);
   }
+}
+
+TEST_CASE("large headers leave room for the waiting input of others") {
+  auto is_refused = [](const std::string& text) {
+    session_fixture client;
+    client.all.waiting_bytes = client.cfg.max_all_waiting_bytes / 2;
+    client.receive(text);
+    for (size_t i = 0; i < client.asked.size(); ++i) {
+      client.reply(i, not_found());
+      client.session.go_on();
+    }
+    return client.take().find(" 429 ") != std::string::npos;
+  };
+  auto with_cookie = [](size_t size) {
+    return put("Content-Length: 1\r\nCookie: " + std::string(size, 'c')
+               + "\r\n");
+  };
+  std::string reads;
+  while (reads.size() < 30'000)
+    reads += get("/kv/a");
+  CHECK(is_refused(with_cookie(30'000)));
+  CHECK_FALSE(is_refused(with_cookie(5'500)));
+  CHECK_FALSE(is_refused(reads));
 }
 
 TEST_CASE_FIXTURE(session_fixture,
@@ -575,6 +598,18 @@ TEST_CASE_FIXTURE(session_fixture,
   CHECK(is(last, 503));
   CHECK(last.find("\"stopping\"") != last.npos);
   CHECK(last.find("Retry-After: 1\r\nConnection: close\r\n") != last.npos);
+  CHECK(session.is_lingering());
+}
+
+TEST_CASE_FIXTURE(session_fixture,
+                  "an answer without the group announces a shutdown, too") {
+  all.is_stopping = true;
+  receive(options + get("/"));
+  auto both = take();
+  auto second = both.rfind("HTTP/1.1 ");
+  REQUIRE(second > 0);
+  CHECK(both.find("Connection: close") > second);
+  CHECK(both.find("Connection: close") != both.npos);
   CHECK(session.is_lingering());
 }
 
