@@ -287,6 +287,15 @@ void refresh(const client_files& files, log_output& log) {
                                            files.tokens->current()->size()));
 }
 
+/// Logs the tokens that the member starts without.
+void report_left_out(const options& opts, const client_files& files,
+                     log_output& log) {
+  if (!files.tokens)
+    return;
+  for (auto& x : files.tokens->left_out())
+    log.say({raft::log_level::error, {}, opts.tokens + ", " + x});
+}
+
 /// @param passed The time since the signal.
 void stop(raft::node& node, http_server& http, raft::timespan passed) {
   auto limit = std::max<raft::timespan>(stop_limit - passed, least_stop_limit);
@@ -468,6 +477,7 @@ int run(options opts, const sigset_t& signals) {
   auto files = open_client_files(opts);
   if (!files)
     return complain(files.error().text);
+  report_left_out(opts, *files, log);
   auto content = std::make_shared<kv_content>();
   auto http_cfg = make_http_settings(opts, *files, content, raise_file_limit());
   auto await_signal = [&](std::chrono::milliseconds limit) {

@@ -97,34 +97,39 @@ raft::result_of<token_entry> parse_checked(const word_list& words) {
   return result;
 }
 
-/// Parses `NAME ROLE HASH [PREFIX]`, which older versions write. Without the
-/// end of its prefix such a line is still valid, and for more keys.
-/// @param has_end Whether a line end or a comment follows.
-raft::result_of<token_entry> parse_unchecked(const word_list& words,
-                                             bool has_end) {
+/// Parses `NAME ROLE HASH [PREFIX]`, which older versions write.
+raft::result_of<token_entry> parse_unchecked(const word_list& words) {
   if (words.size() < 3 || words.size() > 4)
     return invalid_line("expected NAME ROLE HASH [PREFIX]");
-  auto result = make_entry(words[0], words[1], words[2],
-                           words.size() == 4 ? words[3] : "");
-  if (result && !has_end && result->role != token_role::admin)
-    return invalid_line("it has no line end, so its prefix may be cut off. Add "
-                        "one if the line is complete");
-  return result;
+  return make_entry(words[0], words[1], words[2],
+                    words.size() == 4 ? words[3] : "");
 }
 
-/// @param line Is neither empty nor a comment, and includes its end, if any.
-raft::result_of<token_entry> parse_line(std::string_view line) {
-  auto words = words_of(line);
-  auto comment = std::find_if(words.begin(), words.end(),
-                              [](auto x) { return x.find('#') != x.npos; });
-  auto has_comment = comment != words.end();
-  // Otherwise a slip of the finger would remove a prefix, or its end.
-  if (has_comment && (*comment != "#" || comment + 1 == words.end()))
-    return invalid_line("a # must stand between spaces, before a comment");
-  words.erase(comment, words.end());
-  if (words.size() > 1 && find_role(words[1]))
-    return parse_unchecked(words, has_comment || line.ends_with('\n'));
-  return parse_checked(words);
+bool is_unchecked(const word_list& words) {
+  return words.size() > 1 && find_role(words[1]);
+}
+
+/// Says why a valid line may have lost its prefix, or the end of it, and what
+/// helps. Without a check, such a line is still valid, and for more keys.
+/// @param line Includes its end, if any.
+/// @param words Those before the comment.
+/// @returns An empty text if there is no doubt.
+std::string_view doubt_about(std::string_view line, const word_list& words) {
+  if (!is_unchecked(words) || find_role(words[1]) == token_role::admin)
+    return {};
+  auto sign = line.find('#');
+  if (sign == line.npos)
+    return line.ends_with('\n') ? ""
+                                : "it has no line end, so its prefix may be "
+                                  "cut off. Add one if the line is complete";
+  auto follows_space = line[sign - 1] == ' ' || line[sign - 1] == '\t';
+  auto comment = words_of(line.substr(sign));
+  auto has_prefix = words.size() == 4;
+  if (follows_space
+      && (has_prefix || (comment[0] == "#" && comment.size() > 1)))
+    return {};
+  return "a # must stand between spaces, before a comment, or it may hide a "
+         "prefix. In a prefix, write %23 for it";
 }
 
 /// Encodes everything that has a meaning in a line.
@@ -177,20 +182,36 @@ std::optional<token_hash> parse_hash(std::string_view text) {
   return result;
 }
 
-raft::result_of<token_list> parse_tokens(std::string_view text) {
+raft::result_of<token_list> parse_tokens(std::string_view text,
+                                         std::vector<std::string>* left_out) {
   token_list result;
+  std::vector<token_hash> doubtful;
   for (size_t number = 1; !text.empty(); ++number) {
     auto line = text.substr(0, std::min(text.find('\n'), text.size()) + 1);
     text.remove_prefix(line.size());
-    if (auto content = trimmed(line); content.empty() || content[0] == '#')
+    auto words = words_of(line.substr(0, line.find('#')));
+    if (words.empty())
       continue;
-    auto entry = parse_line(line);
+    auto with_number = [number](std::string_view problem) {
+      return fmt::format("line {}: {}", number, problem);
+    };
+    auto entry = is_unchecked(words) ? parse_unchecked(words)
+                                     : parse_checked(words);
     if (!entry)
-      return raft::failure{raft::errc::invalid_argument,
-                           fmt::format("line {}: {}", number,
-                                       entry.error().text)};
+      return invalid_line(with_number(entry.error().text));
+    if (auto doubt = doubt_about(line, words); !doubt.empty()) {
+      if (left_out == nullptr)
+        return invalid_line(with_number(doubt));
+      left_out->push_back(fmt::format("{}. Until then, the token of {} is "
+                                      "refused",
+                                      with_number(doubt), entry->name));
+      doubtful.push_back(entry->hash);
+    }
     result.push_back(std::move(*entry));
   }
+  // Another line with the same hash could give more rights.
+  for (auto& hash : doubtful)
+    std::erase_if(result, [&](auto& x) { return x.hash == hash; });
   return result;
 }
 
@@ -235,7 +256,7 @@ token_file::open(const std::string& name) {
   result->name_ = name;
   // Before it is read, so that no later change is missed.
   result->file_ = raft::watched_files{{name}};
-  if (auto ok = result->read(); !ok)
+  if (auto ok = result->read(&result->left_out_); !ok)
     return ok.error();
   return result;
 }
@@ -245,15 +266,16 @@ std::shared_ptr<const token_list> token_file::current() const {
   return tokens_;
 }
 
-raft::result_of<raft::done> token_file::read() {
+raft::result_of<raft::done>
+token_file::read(std::vector<std::string>* left_out) {
   auto text = raft::read_file(name_);
   if (!text)
     return text.error();
-  auto tokens = parse_tokens(*text);
+  auto tokens = parse_tokens(*text, left_out);
   if (!tokens)
     return raft::failure{raft::errc::invalid_argument,
                          fmt::format("{}, {}", name_, tokens.error().text)};
-  if (tokens->empty())
+  if (tokens->empty() && (left_out == nullptr || left_out->empty()))
     return raft::failure{raft::errc::invalid_argument,
                          fmt::format("there are no tokens in {}", name_)};
   auto next = std::make_shared<const token_list>(std::move(*tokens));
@@ -263,7 +285,7 @@ raft::result_of<raft::done> token_file::read() {
 }
 
 raft::result_of<bool> token_file::refresh() {
-  return file_.refresh([this] { return read(); });
+  return file_.refresh([this] { return read(nullptr); });
 }
 
 } // namespace kvnode

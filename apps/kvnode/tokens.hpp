@@ -49,8 +49,12 @@ struct token_entry {
 using token_list = std::vector<token_entry>;
 
 /// Parses the lines of `line_of`, those of older versions, and comments.
+/// @param left_out If set, an older line that may hide a prefix is not invalid:
+///                 its token is left out, and this gets a message about it.
 /// @returns `invalid_argument` with the number of the first invalid line.
-raft::result_of<token_list> parse_tokens(std::string_view text);
+raft::result_of<token_list>
+parse_tokens(std::string_view text,
+             std::vector<std::string>* left_out = nullptr);
 
 /// Returns the line of a token for the file, without a line end. It ends with a
 /// check of all before. No part of it is a valid line, neither for us nor for
@@ -80,14 +84,20 @@ public:
 
   std::shared_ptr<const token_list> current() const;
 
+  /// A message for each token that `open` has left out: see `parse_tokens`.
+  const std::vector<std::string>& left_out() const {
+    return left_out_;
+  }
+
   /// Reads the file again if it has changed: see `watched_files::refresh`. If
-  /// `open` would refuse it, the former tokens stay.
+  /// `open` would refuse it or leave out a token, the former tokens stay.
   raft::result_of<bool> refresh();
 
 private:
-  raft::result_of<raft::done> read();
+  raft::result_of<raft::done> read(std::vector<std::string>* left_out);
 
   std::string name_;
+  std::vector<std::string> left_out_;
   raft::watched_files file_{std::vector<std::string>{}};
   mutable std::mutex mutex_;
   std::shared_ptr<const token_list> tokens_;

@@ -121,7 +121,12 @@ TEST_CASE("a file with a typing error is refused, or means the same") {
     if (typed == "#" && (at == 0 || whole[at - 1] == '\n'))
       // This is how a token is withdrawn.
       expected.erase(expected.begin() + line);
-    else
+    else if (typed == "#" && whole[at] == '\n' && removed == 1)
+      // The next line becomes a comment.
+      std::erase_if(expected, [&](auto& x) {
+        return whole.substr(at + 1).starts_with(line_of(x));
+      });
+    else if (typed != "#" || whole[at] != '\n')
       REQUIRE(typed.find_first_not_of(" \t\r\n") == typed.npos);
     REQUIRE(*read == expected);
   };
@@ -156,6 +161,41 @@ TEST_CASE("lines of older versions are read unless they may be cut off") {
   CHECK(parse_tokens("test read " + hash_of_abc + "\n"));
   // This role has no prefix that could be missing.
   CHECK(parse_tokens("test admin " + hash_of_abc));
+}
+
+TEST_CASE("a comment may have any form where it cannot hide a prefix") {
+  auto checked = line_of(entry_of("abc", token_role::write, "b/"));
+  auto admin = "a admin " + hash_of_abc;
+  for (auto& line : {checked, admin, "a write " + hash_of_abc + " b/"}) {
+    for (auto comment : {" #ops team", "\t#", " ## x", " #\r\n"}) {
+      CAPTURE(line + comment);
+      auto read = parse_tokens(line + comment);
+      REQUIRE(read);
+      CHECK(*read == *parse_tokens(line + "\n"));
+    }
+  }
+  CHECK(parse_tokens(checked + "#x"));
+  CHECK(parse_tokens(admin + "#x"));
+}
+
+TEST_CASE("a line that may hide a prefix costs its token at the start") {
+  auto old = "old write " + hash_of_abc;
+  auto others = file_of(some_tokens);
+  for (auto end : {"", " b/", " #b\n", "#b\n", " b#c\n", " ## x\n", " #\n"}) {
+    // An earlier line for the same token must not take effect instead.
+    for (auto& before : {std::string{}, others, others + old + "\n"}) {
+      CAPTURE(before + old + end);
+      temporary_file file{before + old + end};
+      auto opened = token_file::open(file.name());
+      REQUIRE(opened);
+      CHECK(*(*opened)->current()
+            == (before.empty() ? token_list{} : some_tokens));
+      REQUIRE((*opened)->left_out().size() == 1);
+      CHECK((*opened)->left_out()[0].ends_with("token of old is refused"));
+    }
+  }
+  temporary_file damaged{others.substr(0, others.size() - 2)};
+  CHECK(!token_file::open(damaged.name()));
 }
 
 TEST_CASE("a token is found by its hash") {
@@ -203,7 +243,9 @@ TEST_CASE("the tokens follow their file") {
   CHECK(find_token(*tokens.current(), "a") == nullptr);
   CHECK(find_token(*tokens.current(), "b") != nullptr);
   // A file that is not valid, or has no tokens, changes nothing.
+  auto doubtful = file_of(some_tokens) + "old read " + hash_of_abc;
   for (auto [text, expected] : {std::pair{"nonsense", "line 1"},
+                                std::pair{doubtful.c_str(), "no line end"},
                                 std::pair{"# nobody\n", "no tokens"}}) {
     CHECK(replace(text));
     auto problem = tokens.refresh();
