@@ -420,6 +420,14 @@ auto await_http_host(const options& opts, const service_manager& manager,
   return await_host({find, await_signal, report});
 }
 
+void report_predecessor() {
+  output().write(STDERR_FILENO,
+                 notice(raft::log_level::info,
+                        "waiting for the end of the kvnode that has this data "
+                        "directory or HTTP address",
+                        STDERR_FILENO));
+}
+
 void announce_shutdown(const options& opts, http_server& http,
                        log_output& log) {
   http.announce_shutdown();
@@ -484,7 +492,7 @@ int run(options opts, const sigset_t& signals) {
     return await_end(signals, on_terminal, limit) != 0;
   };
   shutdown_delay delay{resources_of(opts), await_signal};
-  if (!delay.await_predecessors(stop_limit))
+  if (!delay.await_predecessors(stop_limit, &report_predecessor))
     return EXIT_SUCCESS;
   auto host = await_http_host(opts, manager, await_signal);
   if (!host)

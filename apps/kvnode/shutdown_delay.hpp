@@ -2,6 +2,8 @@
 
 #include <caf/raft/net/tcp_socket.hpp>
 
+#include <unistd.h>
+
 #include <chrono>
 #include <functional>
 #include <string>
@@ -25,24 +27,33 @@ public:
 
   /// The object must outlive everything that holds the resources.
   /// @param resources Names of what only one process can have at a time.
-  shutdown_delay(std::vector<std::string> resources,
-                 signal_waiter await_signal);
+  /// @param trusted The users whose processes count as predecessors and
+  ///                successors. Anybody can use such sockets.
+  shutdown_delay(std::vector<std::string> resources, signal_waiter await_signal,
+                 std::vector<uid_t> trusted = {0, ::geteuid()});
 
   /// Ends the delay of other processes that have one of the resources, and waits
-  /// until they have released it, at most for `limit`.
+  /// until they have released it, at most for `limit` in all.
+  /// @param on_wait Called before the wait, if there is one.
   /// @returns False if a signal came first.
-  bool await_predecessors(std::chrono::milliseconds limit) const;
+  bool await_predecessors(std::chrono::milliseconds limit,
+                          const std::function<void()>& on_wait) const;
 
   /// Waits until this time has passed, a signal comes, or a successor starts.
   void wait(std::chrono::milliseconds delay);
 
 private:
-  bool await_event(const std::vector<raft::tcp_socket>& sockets,
-                   std::chrono::milliseconds limit) const;
+  bool is_trusted(const raft::tcp_socket& connection) const;
+  bool accept_successor();
+  bool await(const std::function<bool()>& condition,
+             std::chrono::milliseconds limit) const;
 
   std::vector<std::string> resources_;
   signal_waiter await_signal_;
+  std::vector<uid_t> trusted_;
   std::vector<raft::tcp_socket> listeners_;
+  /// Stays open for as long as we hold the resources.
+  raft::tcp_socket successor_;
 };
 
 } // namespace kvnode
