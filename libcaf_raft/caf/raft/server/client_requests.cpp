@@ -117,6 +117,8 @@ void client_requests::forward(const leader_route& route) {
 }
 
 void client_requests::forward_commands(const leader_route& route) {
+  if (route.lacks_space)
+    return answer_all(open_.refuse_commands(errc::no_space));
   auto limits = cfg_;
   wire::fit_batches(limits, route.max_body_size);
   auto is_too_large = [&](const proposal& x) {
@@ -135,10 +137,8 @@ void client_requests::forward_commands(const leader_route& route) {
     for (auto& x : commands)
       if (is_too_large(x))
         appended({{x.id, errc::too_large, {}}});
-      else if (route.lacks_space)
-        appended({{x.id, errc::no_space, {}}});
     std::erase_if(commands, is_too_large);
-    if (!commands.empty() && !route.lacks_space)
+    if (!commands.empty())
       send(route, propose{me_, route.term, std::move(commands)});
   }
 }

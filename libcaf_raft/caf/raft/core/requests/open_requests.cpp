@@ -109,6 +109,14 @@ std::vector<proposal> open_requests::take_commands(leader_of_term to,
   return result;
 }
 
+std::vector<ended_request> open_requests::refuse_commands(errc code) {
+  std::vector<ended_request> result;
+  for (auto* queue : {&small_, &large_})
+    while (!queue->empty())
+      result.push_back(finish(queue->begin(), code));
+  return result;
+}
+
 /// Returns the list at whose end a new command waits.
 open_requests::request_list& open_requests::queue_for(size_t size,
                                                       uint64_t source) {
@@ -163,8 +171,8 @@ std::optional<ended_request> open_requests::appended(request_id id, errc code,
   if (found == by_id_.end() || found->second->stage != request_stage::sent)
     return std::nullopt;
   auto i = found->second;
-  // With these codes, it may not have left this member.
-  if (is_forwarded(*i) && code != errc::too_large && code != errc::no_space)
+  // One that is too large may not have left this member.
+  if (is_forwarded(*i) && code != errc::too_large)
     window_to(i->sent_to.leader).answered(i->size, i->at.sent, now_);
   if (code == errc::no_leader) {
     take_back(i);

@@ -159,6 +159,9 @@ public:
   std::vector<proposal> take_commands(leader_of_term to, size_t max_count,
                                       size_t max_bytes);
 
+  /// Ends all waiting commands instead of sending them.
+  std::vector<ended_request> refuse_commands(errc code);
+
   /// Starts one attempt to get a read index for all queries that have none.
   /// @returns The number of this attempt; none if the leader need not be asked,
   ///          or not yet.
