@@ -221,6 +221,26 @@ TEST_CASE("a voter that lost its directory becomes a learner to be promoted") {
   CHECK(names(later, {server_id{3}, incarnation_t{77}}));
 }
 
+TEST_CASE("no voter leaves for one that returns, unless the plan says so") {
+  auto all = [](server_id) { return true; };
+  auto third = [](server_id id) { return id == server_id{3}; };
+  change plan{change_kind::set, {named(1), named(3), named(4)}};
+  auto lost = demoted_for_loss(conf({1, 2, 3}), server_id{3});
+  SUBCASE("the directory is lost before the plan") {
+  }
+  SUBCASE("the plan is repeated after the loss") {
+    lost = demoted_for_loss(*target_of(conf({1, 2, 3}), plan), server_id{3});
+  }
+  auto planned = *target_of(lost, plan);
+  CHECK(text_of(promoted(planned, third)) == "1 2! 3 4?");
+  CHECK(text_of(promoted(planned, all)) == "1 3 4");
+  auto given_up = *target_of(planned, {change_kind::remove, {named(4)}});
+  CHECK(text_of(promoted(given_up, all)) == "1 2 3");
+  auto smaller = *target_of(lost, {change_kind::set, {named(1), named(3)}});
+  CHECK(text_of(smaller) == "1 2! 3?");
+  CHECK(text_of(promoted(smaller, all)) == "1 3");
+}
+
 TEST_CASE("voters that were to leave stay if their successors are removed") {
   auto from = conf({1, 2, 3}, {}, {4, 5});
   for (auto id : {3, 4})

@@ -34,8 +34,8 @@ struct member {
   /// Whether a voter leaves with the next promotion: one joint change makes all
   /// members with `promote` voters and removes those with `leave`.
   bool leave = false;
-  /// Whether a learner with `promote` is a voter that lost its directory while
-  /// others were to leave. It replaces none of them, and is promoted by itself.
+  /// Whether a learner with `promote` is a voter that lost its directory. It
+  /// replaces no member that is to leave, and is promoted by itself.
   bool returns = false;
 
   bool operator==(const member&) const = default;

@@ -100,6 +100,10 @@ bool has_leaving_member(const configuration& conf) {
                      [](auto& x) { return x.leave; });
 }
 
+bool is_new_voter(const member& x) {
+  return x.promote && !x.returns;
+}
+
 /// Keeps a member that was to leave. Only voters are marked so: a learner has
 /// lost its directory since, and gets its vote back.
 void keep(const configuration& conf, member& x) {
@@ -214,14 +218,19 @@ result_of<done> replace(configuration& conf,
       return failure{errc::invalid_argument,
                      fmt::format("member {} is named twice", id.value)};
     listed.push_back(id);
-    // The new plan waits for it, as for a new member.
-    find(conf, id)->returns = false;
     if (!x.voter)
       make_learner(conf, *find(conf, id));
   }
   auto is_listed = [&](server_id id) {
     return std::find(listed.begin(), listed.end(), id) != listed.end();
   };
+  auto has_unlisted_voter = !std::all_of(conf.voters.begin(), conf.voters.end(),
+                                         is_listed);
+  // Without new members, those that return take their part.
+  if (std::none_of(conf.members.begin(), conf.members.end(),
+                   [&](auto& x) { return is_new_voter(x) && is_listed(x.id); }))
+    for (auto& x : conf.members)
+      x.returns = x.returns && !has_unlisted_voter;
   // Voters stay until the members that replace them have caught up.
   auto waits
     = std::any_of(conf.members.begin(), conf.members.end(),
@@ -286,8 +295,7 @@ result_of<configuration> target_of(const configuration& from,
     return rejected(
       fmt::format("a group can have at most {} members", max_members));
   // No new member is to be promoted any more, so none has to leave for it.
-  if (std::none_of(result.members.begin(), result.members.end(),
-                   [](auto& x) { return x.promote && !x.returns; }))
+  if (std::none_of(result.members.begin(), result.members.end(), &is_new_voter))
     for (auto& x : result.members)
       keep(result, x);
   return result;
@@ -381,7 +389,7 @@ configuration demoted_for_loss(configuration conf, server_id id) {
   make_learner(conf, *x);
   x->promote = !leaves;
   x->leave = leaves;
-  x->returns = !leaves && has_leaving_member(conf);
+  x->returns = !leaves;
   return conf;
 }
 
