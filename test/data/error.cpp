@@ -54,6 +54,9 @@ TEST_CASE("a value that cannot be copied can be moved out of a result") {
   CHECK(*taken == 5);
   auto taken_at_once = result_of{std::make_unique<int>(6)}.value();
   CHECK(*taken_at_once == 6);
+  // Clang would warn if this moved a temporary.
+  auto moved = std::move(*result_of{std::make_unique<int>(7)});
+  CHECK(*moved == 7);
 }
 
 TEST_CASE("what is taken from a temporary result outlives it") {

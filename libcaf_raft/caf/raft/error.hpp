@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -81,13 +82,21 @@ public:
     return value_in(state_);
   }
 
-  /// As above. Moves the value out of a temporary result, which it outlives:
+  /// As above. Moves an answer out of a temporary result, which it outlives:
   ///
   ///     for (auto& x : *ask(group, all_jobs{}))
-  T operator*() && {
-    return std::move(value_in(state_));
+  decltype(auto) operator*() && {
+    // Programs move nodes and handles out themselves, and clang warns of
+    // `std::move` on a value.
+    if constexpr (!std::is_copy_constructible_v<T> || requires {
+                    typename T::signatures;
+                  })
+      return value_in(state_);
+    else
+      return T(std::move(value_in(state_)));
   }
 
+  /// Moves the value out of a temporary result.
   T value() && {
     return std::move(value_in(state_));
   }
