@@ -68,6 +68,15 @@ public:
     return out_.size();
   }
 
+  /// Changes the order of all hash tables in a value, for tests. The `fields` of
+  /// an application need not take an archive of the tests.
+  template <class T>
+  static void reorder_tables(T& x) {
+    field_writer out;
+    out.reorders_ = true;
+    out(x);
+  }
+
 private:
   template <class T>
   void put(T& x) {
@@ -132,6 +141,11 @@ private:
   template <class T>
   void put_keys(T& xs) {
     word(xs.size());
+    if constexpr (requires { xs.rehash(xs.bucket_count()); })
+      if (reorders_) {
+        auto is_sparse = xs.bucket_count() > 8 * (xs.size() + 1);
+        xs.rehash(is_sparse ? 0 : 2 * xs.bucket_count() + 1);
+      }
     if constexpr (detail::keyed_table<T>) {
       for (auto& [key, place] : sorted(xs))
         put_entry<T>(*place);
@@ -218,6 +232,7 @@ private:
 
   bytes out_;
   std::vector<record_bounds> records_;
+  bool reorders_ = false;
 };
 
 class field_reader {

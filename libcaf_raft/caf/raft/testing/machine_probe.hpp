@@ -71,46 +71,6 @@ find_flaw(const std::function<std::unique_ptr<state_machine>()>& make,
 
 namespace detail {
 
-/// An archive for `fields` that changes the order of hash tables.
-class table_shuffler {
-public:
-  template <class... Ts>
-  void operator()(Ts&... xs) {
-    (visit(xs), ...);
-  }
-
-private:
-  template <class T>
-  void visit(T& x) {
-    using raft::detail::field_kind;
-    constexpr auto kind = raft::detail::kind_of<T>();
-    if constexpr (kind == field_kind::sequence || kind == field_kind::array) {
-      for (auto& element : x)
-        visit(element);
-    } else if constexpr (kind == field_kind::keys) {
-      visit_keys(x);
-    } else if constexpr (kind == field_kind::optional) {
-      if (x)
-        visit(*x);
-    } else if constexpr (kind == field_kind::variant) {
-      std::visit(*this, x);
-    } else if constexpr (kind == field_kind::record) {
-      raft::detail::list_members(*this, x);
-    }
-  }
-
-  template <class T>
-  void visit_keys(T& xs) {
-    if constexpr (raft::detail::keyed_map<T>)
-      for (auto& x : xs)
-        visit(x.second);
-    if constexpr (raft::detail::keyed_table<T>) {
-      auto is_sparse = xs.bucket_count() > 8 * (xs.size() + 1);
-      xs.rehash(is_sparse ? 0 : 2 * xs.bucket_count() + 1);
-    }
-  }
-};
-
 template <class Machine, class... Qs>
 std::vector<bytes> default_queries(raft::list<Qs...>) {
   std::vector<bytes> result;
@@ -139,7 +99,7 @@ machine_probe probe_of_machine() {
                   Machine> && !has_save<Machine> && !has_view<Machine>)
     result.reorder = [](state_machine& x) {
       if (auto* typed = dynamic_cast<machine*>(&x))
-        detail::table_shuffler{}(typed->machine());
+        field_writer::reorder_tables(typed->machine());
     };
   return result;
 }
