@@ -6,9 +6,9 @@
 #include <doctest/doctest.h>
 
 #include <chrono>
+#include <cstdlib>
 #include <map>
 #include <optional>
-#include <stdexcept>
 #include <string>
 #include <unordered_map>
 #include <variant>
@@ -124,6 +124,7 @@ void fields(Archive& ar, counted& x) {
   x.xs.resize(count);
 }
 
+/// Relies on values that were read.
 struct checked {
   int64_t amount = 0;
 };
@@ -132,7 +133,7 @@ template <class Archive>
 void fields(Archive& ar, checked& x) {
   ar(x.amount);
   if (x.amount == 0)
-    throw std::invalid_argument("no amount");
+    std::abort();
 }
 
 struct encoded {
@@ -209,9 +210,10 @@ TEST_CASE("the description of a machine does not change") {
   CHECK(to_string(detail::parse_types(text).value()) == text);
 }
 
-TEST_CASE("a `fields` that does more than list members matches every type") {
+TEST_CASE("a `fields` runs only until it calls its archive") {
   CHECK(change<counted, double>().empty());
-  CHECK(change<double, checked>().empty());
+  CHECK(change<checked, box<int>>().empty());
+  CHECK_FALSE(change<checked, box<double>>().empty());
 }
 
 TEST_CASE("what the manual allows is no conflict") {
@@ -220,6 +222,9 @@ TEST_CASE("what the manual allows is no conflict") {
   CHECK(conflict(with<add>(), with<add, subtract>()).empty());
   CHECK(conflict(with<add>(), with<longer>()).empty());
   CHECK(conflict(with<add>(), with<renamed>()).empty());
+  CHECK(conflict(with<box<int>>(), with<box<int>, box<add>>()).empty());
+  CHECK(
+    conflict(with<box<int>, box<add>>(), with<checked, box<add>>()).empty());
   CHECK(change<std::vector<add>, std::vector<longer>>().empty());
   CHECK(change<std::variant<add>, std::variant<add, bool>>().empty());
   CHECK(change<std::array<int, 2>, std::array<int, 3>>().empty());
@@ -250,6 +255,11 @@ TEST_CASE("a new order is a conflict, also among equal types") {
         == "the order differs: this program has `subtract` in place of command "
            "1 (`add`)");
   CHECK_FALSE(conflict(with<add, subtract>(), with<subtract>()).empty());
+  CHECK_FALSE(
+    conflict(with<box<add>, box<subtract>>(), with<box<subtract>, box<add>>())
+      .empty());
+  CHECK_FALSE(
+    change<std::pair<add, subtract>, std::pair<subtract, add>>().empty());
   CHECK_FALSE(change<add, swapped>().empty());
   CHECK_FALSE(change<add, inserted>().empty());
   CHECK_FALSE(

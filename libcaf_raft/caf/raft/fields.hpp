@@ -257,7 +257,7 @@ public:
     if (lister_ == nullptr)
       (get(xs), ...);
     else
-      (lister_->add_member(xs, listed_), ...);
+      lister_->add_members(listed_, xs...);
   }
 
   /// Returns whether no member was truncated.

@@ -61,7 +61,7 @@ type_tree describe_encoded() {
     type_lister<field_reader>{above}.add_new<T>();
   else
     above.parts.push_back({type_tree::any, {}});
-  above.parts[0].name = last_name(signature_of<Request>());
+  above.parts[0].signature = signature_of<Request>();
   return std::move(above.parts[0]);
 }
 
@@ -257,14 +257,18 @@ private:
   template <class... Cs, class... Qs>
   static std::string
   describe_with(detail::type_tree state, list<Cs...>, list<Qs...>) {
-    return to_string(detail::type_tree{
+    detail::type_tree result{
       "machine",
       detail::last_name(detail::signature_of<Machine>()),
       {{"commands", {}, {detail::describe_encoded<Cs>()...}},
        std::move(state),
        {"queries", {}, {detail::describe_encoded<Qs>()...}},
        {"results", {}, {detail::describe_encoded<applied_type<Cs>, Cs>()...}},
-       {"answers", {}, {detail::describe_encoded<answer_type<Qs>, Qs>()...}}}});
+       {"answers", {}, {detail::describe_encoded<answer_type<Qs>, Qs>()...}}}};
+    for (auto& section : result.parts)
+      if (section.kind != "state")
+        detail::name_by_types(section.parts);
+    return to_string(result);
   }
 
   /// The first release would take the bounds of nested records for data that it

@@ -104,7 +104,7 @@ union place_for {
 };
 
 template <class T>
-inline const place_for<T> place_of_sample{};
+inline place_for<T> place_of_sample{};
 
 struct member_address {
   const void* value = nullptr;

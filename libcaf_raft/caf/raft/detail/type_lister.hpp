@@ -10,7 +10,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <typeinfo>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -39,6 +38,9 @@ public:
     auto* whole = std::exchange(at_, &at_->parts.emplace_back());
     at_->kind = type_tree::any;
     std::string_view type = signature_of<T>();
+    // Compilers differ in their names for the other types.
+    if (std::is_enum_v<T> || kind_of<T>() == field_kind::record)
+      at_->signature = type;
     // A type that contains itself is described once.
     auto is_open = std::find(open_.begin(), open_.end(), type) != open_.end();
     open_.push_back(type);
@@ -47,24 +49,28 @@ public:
       if (!is_open && open_.size() + 3 < type_tree::max_depth)
         describe(x);
     } catch (...) {
-      // The type has an encoding of its own, or checks what it has read.
+      // A constructor or `stored_as` of the application has thrown.
       *at_ = {type_tree::any, {}};
     }
     open_.pop_back();
     at_ = whole;
   }
 
-  /// Adds what a `fields` has passed to its archive.
+  /// Adds what a `fields` has passed to its archive, and ends that function by
+  /// an exception: the rest of it may rely on values that were read.
   /// @param record The object of that `fields`.
-  /// @throws std::bad_cast if it is no member: the function must not go on, since
-  ///         it may take it for a count or a version that was read.
-  template <class T>
-  void add_member(T& x, bytes_view record) {
-    auto* place = reinterpret_cast<const std::byte*>(std::addressof(x));
-    if (std::less{}(place, record.data())
-        || std::greater{}(place, record.data() + record.size()))
-      throw std::bad_cast{};
-    add(x);
+  template <class... Ts>
+  void add_members(bytes_view record, Ts&... xs) {
+    [[maybe_unused]] auto is_member = [&](const void* x) {
+      return !std::less<const void*>{}(x, record.data())
+             && !std::less<const void*>{}(record.data() + record.size(), x);
+    };
+    // Anything else, such as a count, is part of an encoding of its own.
+    if ((is_member(std::addressof(xs)) && ...)) {
+      at_->kind = "struct";
+      (add(xs), ...);
+    }
+    throw listed{};
   }
 
   /// Adds a type by a new object of it.
@@ -77,6 +83,8 @@ public:
   }
 
 private:
+  struct listed {};
+
   template <class T>
   void describe(T& x) {
     constexpr auto kind = kind_of<T>();
@@ -112,12 +120,8 @@ private:
   template <class... Ts>
   void describe_variant(std::variant<Ts...>&) {
     at_->kind = "variant";
-    ((add_new<Ts>(), at_->parts.back().name = last_name(signature_of<Ts>())),
-     ...);
-    // Compilers have different names for the other types.
-    for (auto& x : at_->parts)
-      if (x.kind != "struct")
-        x.name.clear();
+    (add_new<Ts>(), ...);
+    name_by_types(at_->parts);
   }
 
   template <class T>
@@ -139,8 +143,12 @@ private:
                     noexcept;
                   })
       return;
-    list_members(members, x);
-    at_->kind = "struct";
+    try {
+      list_members(members, x);
+      at_->kind = "struct";
+    } catch (const listed&) {
+      name_by_types(at_->parts);
+    }
     if constexpr (plain_struct<T> && !has_fields<Reader, T>)
       name_members<T>(std::make_index_sequence<count_members<T>()>{});
   }

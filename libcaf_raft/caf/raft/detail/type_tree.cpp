@@ -16,6 +16,17 @@ bool is_in_word(char x) {
          || (x >= '0' && x <= '9') || x == '_' || (x & 0x80) != 0;
 }
 
+/// Joins the identifiers of the type at the end of a signature.
+std::string full_name(std::string_view signature) {
+  std::string result;
+  for (auto x : signature.substr(signature.find('=') + 1))
+    if (is_in_word(x))
+      result += x;
+    else if (!result.empty() && result.back() != '_')
+      result += '_';
+  return result.substr(0, result.find_last_not_of('_') + 1);
+}
+
 void write_lines(const type_tree& x, size_t depth, std::string& to) {
   to += std::string(depth, ' ') + x.kind;
   to += x.name.empty() ? "\n" : " " + x.name + "\n";
@@ -152,6 +163,15 @@ std::string last_name(std::string_view signature) {
     continues = belongs;
   }
   return result;
+}
+
+void name_by_types(std::vector<type_tree>& neighbours) {
+  std::map<std::string, size_t> uses;
+  for (auto& x : neighbours)
+    ++uses[x.name = last_name(x.signature)];
+  for (auto& x : neighbours)
+    if (!x.name.empty() && uses[x.name] > 1)
+      x.name = full_name(x.signature);
 }
 
 std::string type_conflict(std::string_view ours, std::string_view theirs,

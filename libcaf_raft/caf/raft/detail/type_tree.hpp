@@ -38,6 +38,8 @@ struct type_tree {
   /// The name of the member, or else of the type; empty if it is not known.
   std::string name;
   std::vector<type_tree> parts{};
+  /// For `name_by_types`; not part of the text.
+  std::string_view signature{};
 };
 
 std::string to_string(const type_tree& x);
@@ -47,6 +49,10 @@ std::optional<type_tree> parse_types(std::string_view text);
 
 /// Returns the last identifier of a C++ signature outside of angle brackets.
 std::string last_name(std::string_view signature);
+
+/// Names types by their signatures: by the last identifier, or by all of them
+/// where neighbours share the last one.
+void name_by_types(std::vector<type_tree>& neighbours);
 
 /// Where the other description comes from.
 enum class types_of : uint8_t {
