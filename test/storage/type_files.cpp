@@ -47,6 +47,12 @@ TEST_CASE_FIXTURE(typed_directory, "a start without the check forgets types") {
   CHECK(start("  double a\n").empty());
 }
 
+TEST_CASE_FIXTURE(typed_directory, "a full disk does not prevent the start") {
+  std::filesystem::create_symlink("/dev/full", dir / "7.types.new");
+  CHECK(start("  integer a\n").empty());
+  CHECK_FALSE(std::filesystem::exists(dir / "7.types"));
+}
+
 TEST_CASE_FIXTURE(typed_directory, "a damaged description is refused") {
   std::ofstream{dir / "7.types"} << "machine m\n comm";
   CHECK(start("  integer a\n").find("damaged") != std::string::npos);

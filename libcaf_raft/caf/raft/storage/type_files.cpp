@@ -35,7 +35,7 @@ void replace_whole(const std::string& path, const std::string& text) {
 
 result_of<done> keep_types(const std::string& directory, group_id group,
                            const std::string& types, bool has_data) {
-  return guarded([&]() -> result_of<done> {
+  auto result = guarded([&]() -> result_of<done> {
     auto path = fmt::format("{}/{}.types", directory, group.value);
     auto found = read_whole(path);
     auto stored = has_data && !types.empty() ? found : std::string{};
@@ -60,6 +60,8 @@ result_of<done> keep_types(const std::string& directory, group_id group,
     sync_directory(directory);
     return done{};
   });
+  // A full disk must not keep a member from starting. The next start tries again.
+  return result || result.error().code != errc::no_space ? result : done{};
 }
 
 } // namespace caf::raft::storage

@@ -8,7 +8,8 @@
 namespace caf::raft::storage {
 
 /// Compares the types of a group's state machine with the description that is
-/// kept beside its data, and durably replaces that by one that covers both.
+/// kept beside its data. Durably replaces that by one that covers both, unless
+/// the disk is full.
 /// @param directory The data directory; this process must have locked it.
 /// @param types     See `state_machine::describe_types`. If empty, the stored
 ///                  description is removed: it could become wrong.
