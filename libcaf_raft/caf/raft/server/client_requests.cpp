@@ -14,8 +14,8 @@ constexpr auto too_early_text
   = "no leader has confirmed the state of this member since it started";
 
 constexpr auto late_read_text
-  = "the state machine of this member has not answered the query in time: it "
-    "is slow, or still has commands to apply";
+  = "this member has not answered the query in time: its state machine is "
+    "slow, or waits for commands that are not stored or applied yet";
 
 constexpr auto busy_text = ". A query takes long, and the state machine does "
                            "nothing else meanwhile";
