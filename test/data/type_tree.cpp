@@ -178,7 +178,7 @@ TEST_CASE("the description of a machine does not change") {
            " commands\n"
            "  struct box\n"
            "   variant content\n"
-           "    nothing\n"
+           "    nothing monostate\n"
            "    struct add\n"
            "     integer amount\n"
            "     integer limit\n"
