@@ -14,8 +14,8 @@ constexpr auto too_early_text
   = "no leader has confirmed the state of this member since it started";
 
 constexpr auto late_read_text
-  = "the state machine of this member has not answered the query in time: it "
-    "is slow, or still has commands to apply";
+  = "this member has not answered the query in time: its state machine is "
+    "slow, or waits for commands that are not stored or applied yet";
 
 constexpr auto busy_text = ". A query takes long, and the state machine does "
                            "nothing else meanwhile";
@@ -117,6 +117,8 @@ void client_requests::forward(const leader_route& route) {
 }
 
 void client_requests::forward_commands(const leader_route& route) {
+  if (route.lacks_space)
+    return answer_all(open_.refuse_commands(errc::no_space));
   auto limits = cfg_;
   wire::fit_batches(limits, route.max_body_size);
   auto is_too_large = [&](const proposal& x) {
@@ -135,10 +137,8 @@ void client_requests::forward_commands(const leader_route& route) {
     for (auto& x : commands)
       if (is_too_large(x))
         appended({{x.id, errc::too_large, {}}});
-      else if (route.lacks_space)
-        appended({{x.id, errc::no_space, {}}});
     std::erase_if(commands, is_too_large);
-    if (!commands.empty() && !route.lacks_space)
+    if (!commands.empty())
       send(route, propose{me_, route.term, std::move(commands)});
   }
 }
