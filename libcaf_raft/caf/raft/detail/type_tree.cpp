@@ -158,8 +158,10 @@ std::string last_name(std::string_view signature) {
   for (auto x : signature) {
     depth += (x == '<' ? 1 : 0) - (x == '>' ? 1 : 0);
     auto belongs = depth == 0 && is_in_word(x);
+    if (belongs && !continues)
+      result.clear();
     if (belongs)
-      result = continues ? result + x : std::string{x};
+      result += x;
     continues = belongs;
   }
   return result;
