@@ -103,6 +103,11 @@ std::unique_ptr<state_machine> swarm_machines::make(server_id member,
 
 void swarm_machines::demand_all(const std::set<server_id>& damaged) {
   if (auto member = member_to_lose(damaged)) {
+    // The member may depose the leader, and over the longest distances no other
+    // one would last.
+    for (auto from : sim_->ids())
+      for (auto to : sim_->ids())
+        sim_->network().slow_down(from, to, {});
     demand_refusal_of_types(member);
     demand_state_of_others(member);
   }
