@@ -197,7 +197,7 @@ TEST_CASE("copies of an entry share the record") {
 TEST_CASE("an entry keeps the owner of its record alive") {
   copy received{command(13)};
   std::weak_ptr<uint64_t[]> watched = received.words;
-  auto parsed = std::move(*received.parsed());
+  auto parsed = *received.parsed();
   CHECK(parsed.record().data() == received.data());
   received.words.reset();
   CHECK_FALSE(watched.expired());
