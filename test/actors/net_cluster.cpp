@@ -108,7 +108,7 @@ std::vector<std::string> free_addresses(size_t n) {
   std::vector<tcp_listener> bound;
   std::vector<std::string> result;
   for (size_t i = 0; i < n; ++i) {
-    bound.push_back(std::move(*tcp_listener::bind({"127.0.0.1:0"})));
+    bound.push_back(*tcp_listener::bind({"127.0.0.1:0"}));
     result.push_back(bound.back().addresses().front());
   }
   return result;
