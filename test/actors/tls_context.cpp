@@ -124,7 +124,8 @@ TEST_CASE("a certificate with which no handshake succeeds is refused") {
                                                    : x.is_for_clients;
       auto problem = problem_of(texts, purpose);
       CAPTURE(problem);
-      CHECK(works ? problem.empty() : problem.starts_with("no connection can"));
+      CHECK(
+        (works ? problem.empty() : problem.starts_with("no connection can")));
       auto running = tls_context::make(test_authority{}.certificate(1),
                                        purpose);
       REQUIRE(running);
