@@ -266,12 +266,52 @@ using io_thread_base = io_actor;
 
 #endif
 
+/// The handler for the message of one signature of an interface.
+template <class State, class Signature>
+struct handler;
+
+template <class State, class Result, class T>
+struct handler<State, Result(T)> {
+  // CAF copies a shared message for a handler that may change it.
+  using message = std::conditional_t < requires(State& state, const T& msg) {
+    state.on(msg);
+  }
+  , const T, T > ;
+
+  auto operator()(message& msg) const {
+    if constexpr (requires { state->take(msg); })
+      return state->take(msg);
+    else
+      return state->on(msg);
+  }
+
+  State* state;
+};
+
+#if CAF_MAJOR_VERSION < 1
+template <class State, class T, class Result>
+struct handler<State, typed_mpi<caf::detail::type_list<T>, Result>>
+  : handler<State, Result(T)> {};
+#endif
+
+/// Has a handler for each message of the interface of `State`.
+template <class State, template <class...> class List, class... Signatures>
+auto behavior_of(State& state, List<Signatures...>) ->
+  typename State::handle::behavior_type {
+  if constexpr (requires { state.make_behavior(); })
+    return state.make_behavior();
+  else
+    return {handler<State, Signatures>{&state}...};
+}
+
 } // namespace detail
 
 /// Hosts a state class as an actor. The state is created on the actor's own
 /// thread and destroyed when the actor quits, which breaks cycles of handles.
 /// @tparam State Has `handle`, `name`, a constructor (scheduled_actor*, ...)
-///               and `handle::behavior_type make_behavior()`.
+///               and `on(message)` for each message of the handle. If it has
+///               `take(message)`, all messages enter there instead. If it has
+///               `make_behavior()`, that returns the handlers.
 template <class State, class Base>
 class hosted : public Base {
 public:
@@ -294,12 +334,14 @@ public:
   auto make_behavior() -> typename Base::behavior_type override {
     state_ = make_(this);
     make_ = nullptr;
+    auto handlers = detail::behavior_of(*state_,
+                                        typename State::handle::signatures{});
 #if CAF_MAJOR_VERSION >= 1
     // For an interface with one message, the behavior type of the actor differs
     // from that of the handle.
-    return {unsafe_behavior_init, std::move(state_->make_behavior().unbox())};
+    return {unsafe_behavior_init, std::move(handlers.unbox())};
 #else
-    return std::move(state_->make_behavior().unbox());
+    return std::move(handlers.unbox());
 #endif
   }
 

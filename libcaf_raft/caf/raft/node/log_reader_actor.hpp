@@ -26,14 +26,6 @@ public:
     // nop
   }
 
-  handle::behavior_type make_behavior() {
-    return {
-      [this](const read_log& msg) { on(msg); },
-      [this](stop) { self_->quit(); },
-    };
-  }
-
-private:
   void on(const read_log& msg) {
     auto content = reader_->read(msg.group, msg.first, msg.last, msg.max_bytes);
     if (!content && content.error().code == errc::storage_failed)
@@ -41,6 +33,11 @@ private:
     post(self_, msg.reply_to, log_read{msg.id, msg.first, std::move(content)});
   }
 
+  void on(stop) {
+    self_->quit();
+  }
+
+private:
   scheduled_actor* self_;
   std::shared_ptr<storage::log_reader> reader_;
   fatal_handler fatal_;
