@@ -1,5 +1,6 @@
+#include "sim_fixture.hpp"
+
 #include "caf/raft/core/membership.hpp"
-#include "caf/raft/testing/sim_cluster.hpp"
 
 #include <doctest/doctest.h>
 
@@ -26,14 +27,8 @@ const addresses old_places{"member-1:9021", "member-2:9021", "member-3:9021"};
 
 const addresses new_places{"new-1:9021", "new-2:9021", "new-3:9021"};
 
-struct moving_cluster {
-  explicit moving_cluster(cluster_settings cfg) : sim(std::move(cfg)) {
-    // nop
-  }
-
-  void await_leader(group_id group = one) {
-    REQUIRE(sim.run_until([&] { return bool{sim.leader(group)}; }, 30s));
-  }
+struct moving_cluster : members_fixture {
+  using members_fixture::members_fixture;
 
   /// Repeats a write until it succeeds.
   void write(server_id at, group_id group = one) {
@@ -56,12 +51,7 @@ struct moving_cluster {
     auto done = false;
     auto tries = 0;
     while (!done && ++tries < 20) {
-      await_leader(group);
-      std::optional<errc> result;
-      sim.change(sim.leader(group), group, request, true, 10s,
-                 [&](const members_changed& x) { result = x.code; });
-      REQUIRE(sim.run_until([&] { return result.has_value(); }, 20s));
-      done = *result == errc::none;
+      done = change_at(sim, elected(sim, group), request, group) == errc::none;
       if (!done)
         sim.run_for(200ms);
     }
@@ -78,27 +68,12 @@ struct moving_cluster {
         sim.crash(id, crash_kind::process);
   }
 
-  configuration members(group_id group = one) {
-    auto leader = sim.leader(group);
-    return leader ? *newest_members(sim.disk(leader), group).value
-                  : configuration{};
-  }
-
-  /// Whether the member is a voter under its present incarnation.
-  bool votes(server_id id, group_id group = one) {
-    auto conf = members(group);
-    return core::names(conf, {id, sim.disk(id).incarnation()})
-           && core::is_voter(conf, id) && !core::is_joint(conf);
-  }
-
   bool are_at(const addresses& wanted) {
     addresses found;
     for (auto& x : members().members)
       found.push_back(x.address);
     return found == wanted;
   }
-
-  sim_cluster sim;
 };
 
 cluster_settings with(uint64_t seed, size_t members) {
@@ -167,13 +142,13 @@ TEST_CASE("a cluster whose members all got new addresses elects a leader") {
     moving_cluster it{with(seed, 3)};
     auto& sim = it.sim;
     sim.start_all();
-    it.await_leader();
+    elected(it.sim);
     it.write(server_id{1});
     it.stop_all();
     for (auto id : sim.ids())
       sim.give_addresses(id, places);
     sim.start_all();
-    it.await_leader();
+    elected(it.sim);
     for (auto id : sim.ids())
       it.write(id);
     CHECK(sim.run_until([&] { return it.are_at(places); }, 30s));
@@ -193,7 +168,7 @@ TEST_CASE("a majority elects a leader even if one of its members has moved") {
     moving_cluster it{with(seed, size)};
     auto& sim = it.sim;
     sim.start_all();
-    it.await_leader();
+    elected(it.sim);
     it.stop_all();
     auto places = old_places;
     places[0] = new_places[0];
@@ -201,7 +176,7 @@ TEST_CASE("a majority elects a leader even if one of its members has moved") {
     sim.give_addresses(server_id{1}, places);
     sim.start(server_id{1});
     sim.start(server_id{2});
-    it.await_leader();
+    elected(it.sim);
     it.write(server_id{1});
     it.write(server_id{2});
   }
@@ -211,12 +186,12 @@ TEST_CASE("a member that loses power and moves is found again") {
   moving_cluster it{with(1, 3)};
   auto& sim = it.sim;
   sim.start_all();
-  it.await_leader();
+  elected(it.sim);
   it.write(server_id{1});
   auto id = sim.leader();
   // The others do not notice that the old connections are dead.
   sim.crash(id, crash_kind::power);
-  it.await_leader();
+  elected(it.sim);
   auto places = old_places;
   places[id.value - 1] = new_places[id.value - 1];
   sim.give_addresses(id, places);
@@ -258,7 +233,7 @@ TEST_CASE("a member that lost its directory is readmitted after the bootstrap "
     server_id first{1};
     server_id lost{2};
     sim.start_all();
-    it.await_leader();
+    elected(it.sim);
     sim.crash(first, crash_kind::process);
     auto places = old_places;
     places[0] = new_places[0];
@@ -284,8 +259,8 @@ TEST_CASE("a member that lost its directory is readmitted by groups with "
     moving_cluster it{cfg};
     auto& sim = it.sim;
     sim.start_all();
-    it.await_leader(one);
-    it.await_leader(two);
+    elected(it.sim, one);
+    elected(it.sim, two);
     server_id lost{1 + seed % 4};
     // It is not a member of one of the two groups any more.
     auto without = seed % 2 == 0 ? one : two;
@@ -311,7 +286,7 @@ TEST_CASE("a member that lost its directory is readmitted even if a group has "
     auto& sim = it.sim;
     server_id lost{3};
     sim.start_all();
-    it.await_leader(two);
+    elected(it.sim, two);
     // The first group has newer configurations than the second one.
     it.ask({change_kind::demote, {{lost, ""}}, {}, false});
     it.ask({change_kind::promote, {{lost, ""}}, {}, false});

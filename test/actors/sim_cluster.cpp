@@ -1,4 +1,5 @@
-#include "caf/raft/testing/sim_cluster.hpp"
+#include "sim_fixture.hpp"
+
 
 #include <doctest/doctest.h>
 
@@ -12,25 +13,13 @@ constexpr group_id one{1};
 
 /// Three members with a leader.
 struct led_cluster : sim_cluster {
-  led_cluster() : sim_cluster{seeded()} {
-    start_all();
-    REQUIRE(run_until([this] { return bool{leader()}; }, 30s));
-  }
-
-  static cluster_settings seeded() {
-    cluster_settings result;
-    result.seed = 5;
-    return result;
+  led_cluster() : sim_cluster{seeded(5)} {
+    start_and_elect(*this);
   }
 };
 
 outcome do_it(sim_cluster& sim, server_id at, operation x) {
-  std::optional<outcome> result;
-  sim.submit(at, one, kind_of(x), payload_of(x), 5s,
-             [&](const outcome& y) { result = y; });
-  sim.run_until([&] { return result.has_value(); }, 10s);
-  REQUIRE(result);
-  return *result;
+  return outcome_at(sim, at, kind_of(x), payload_of(x), 5s);
 }
 
 operation put(const char* key, const char* value) {
@@ -69,7 +58,7 @@ TEST_CASE("an idle cluster handles no more messages than its heartbeats need") {
   sim.run_for(5s);
   auto before = sim.messages_handled();
   constexpr auto rounds = 100;
-  sim.run_for(rounds * led_cluster::seeded().group.heartbeat_interval);
+  sim.run_for(rounds * seeded(5).group.heartbeat_interval);
   MESSAGE("in ", rounds, " rounds: ", sim.messages_handled() - before);
   // A heartbeat and its answer take ten messages in both members together.
   CHECK(sim.messages_handled() - before < rounds * 2 * 15);

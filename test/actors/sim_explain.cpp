@@ -1,8 +1,9 @@
 // What members say about the causes of real trouble. test/core/explain.cpp has
 // every finding.
 
+#include "sim_fixture.hpp"
+
 #include "caf/raft/explain.hpp"
-#include "caf/raft/testing/sim_cluster.hpp"
 
 #include <doctest/doctest.h>
 
@@ -57,12 +58,6 @@ struct asked_cluster : sim_cluster {
     REQUIRE(run_until([&] { return *done; }, 10s));
   }
 };
-
-cluster_settings seeded(uint64_t seed) {
-  cluster_settings result;
-  result.seed = seed;
-  return result;
-}
 
 } // namespace
 

@@ -1,6 +1,7 @@
 // A leader whose followers are milliseconds away, at different distances.
 
-#include "caf/raft/testing/sim_cluster.hpp"
+#include "sim_fixture.hpp"
+
 
 #include <doctest/doctest.h>
 
@@ -18,10 +19,8 @@ struct far_cluster : sim_cluster {
   timespan longest{};
 
   explicit far_cluster(timespan to_first, timespan to_second)
-    : sim_cluster(seeded()) {
-    start_all();
-    REQUIRE(run_until([&] { return bool{sim_cluster::leader(group)}; }, 30s));
-    leader = sim_cluster::leader(group);
+    : sim_cluster(seeded(7)) {
+    leader = start_and_elect(*this);
     auto way = to_first;
     for (auto id : ids())
       if (id != leader) {
@@ -30,12 +29,6 @@ struct far_cluster : sim_cluster {
         way = to_second;
       }
     run_for(3s);
-  }
-
-  static cluster_settings seeded() {
-    cluster_settings result;
-    result.seed = 7;
-    return result;
   }
 
   void ask(request_kind kind, const std::string& text) {

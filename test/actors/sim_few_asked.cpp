@@ -1,7 +1,8 @@
 // For linearizable reads a leader sends heartbeats to no more followers than it
 // needs.
 
-#include "caf/raft/testing/sim_cluster.hpp"
+#include "sim_fixture.hpp"
+
 
 #include <doctest/doctest.h>
 
@@ -16,17 +17,9 @@ constexpr group_id group{1};
 struct reading_cluster : sim_cluster {
   server_id leader;
 
-  reading_cluster() : sim_cluster(seeded()) {
-    start_all();
-    REQUIRE(run_until([&] { return bool{sim_cluster::leader(group)}; }, 30s));
-    leader = sim_cluster::leader(group);
+  reading_cluster() : sim_cluster(seeded(11)) {
+    leader = start_and_elect(*this);
     run_for(3s);
-  }
-
-  static cluster_settings seeded() {
-    cluster_settings result;
-    result.seed = 11;
-    return result;
   }
 
   /// Reads at the leader.

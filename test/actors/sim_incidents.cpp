@@ -1,5 +1,7 @@
 // The incidents with which some runs of the swarm end, in a plain cluster.
 
+#include "sim_fixture.hpp"
+
 #include "caf/raft/testing/swarm_incidents.hpp"
 
 #include <doctest/doctest.h>
@@ -14,11 +16,8 @@ namespace {
 void run_variants(incident kind) {
   for (uint64_t seed = 1; seed <= 12; ++seed) {
     CAPTURE(seed);
-    cluster_settings cfg;
-    cfg.seed = seed;
-    sim_cluster sim{cfg};
-    sim.start_all();
-    REQUIRE(sim.run_until([&] { return bool{sim.leader()}; }, 30s));
+    sim_cluster sim{seeded(seed)};
+    start_and_elect(sim);
     CHECK(run_incident(sim, kind));
   }
 }

@@ -1,4 +1,5 @@
-#include "caf/raft/testing/sim_cluster.hpp"
+#include "sim_fixture.hpp"
+
 
 #include <doctest/doctest.h>
 
@@ -8,18 +9,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr group_id group{1};
-
 bytes put(const std::string& key, size_t size) {
   return to_bytes("put " + key + " " + std::string(size, 'x'));
 }
 
 errc submit(sim_cluster& sim, server_id at, bytes command) {
-  std::optional<errc> result;
-  sim.submit(at, group, request_kind::command, std::move(command), 3s,
-             [&](const outcome& x) { result = x.code; });
-  REQUIRE(sim.run_until([&] { return result.has_value(); }, 10s));
-  return *result;
+  return outcome_at(sim, at, request_kind::command, std::move(command), 3s).code;
 }
 
 } // namespace

@@ -1,5 +1,6 @@
+#include "sim_fixture.hpp"
+
 #include "caf/raft/core/membership.hpp"
-#include "caf/raft/testing/sim_cluster.hpp"
 
 #include <doctest/doctest.h>
 
@@ -19,20 +20,26 @@ constexpr group_id one{1};
 
 constexpr group_id two{2};
 
-/// A cluster with a leader. Records the reasons of members that fail.
-struct changing_cluster {
-  explicit changing_cluster(cluster_settings cfg) : sim(listening(cfg)) {
-    sim.start_all();
-    for (auto group : sim.groups())
-      REQUIRE(sim.run_until([&] { return bool{sim.leader(group)}; }, 30s));
-  }
-
+/// Records the reasons of members that fail.
+struct failure_log {
   cluster_settings listening(cluster_settings cfg) {
     cfg.events = [this](const run_event& x) {
       if (auto* y = std::get_if<member_failed>(&x.what))
         failures.push_back(y->why);
     };
     return cfg;
+  }
+
+  std::vector<std::string> failures;
+};
+
+/// A cluster with a leader.
+struct changing_cluster : failure_log, members_fixture {
+  explicit changing_cluster(cluster_settings cfg)
+    : members_fixture(listening(std::move(cfg))) {
+    sim.start_all();
+    for (auto group : sim.groups())
+      elected(sim, group);
   }
 
   /// A member that does not lead.
@@ -47,30 +54,6 @@ struct changing_cluster {
                [&](const outcome& x) { done = x.code == errc::none; });
     REQUIRE(sim.run_until([&] { return done; }, 10s));
   }
-
-  errc ask(server_id at, change request, group_id group = one) {
-    std::optional<errc> result;
-    sim.change(at, group, std::move(request), true, 10s,
-               [&](const members_changed& x) { result = x.code; });
-    REQUIRE(sim.run_until([&] { return result.has_value(); }, 20s));
-    return *result;
-  }
-
-  configuration members(group_id group = one) {
-    auto leader = sim.leader(group);
-    return leader ? *newest_members(sim.disk(leader), group).value
-                  : configuration{};
-  }
-
-  /// Whether the member is a voter under its present incarnation.
-  bool votes(server_id id, group_id group = one) {
-    auto conf = members(group);
-    return core::names(conf, {id, sim.disk(id).incarnation()})
-           && core::is_voter(conf, id) && !core::is_joint(conf);
-  }
-
-  std::vector<std::string> failures;
-  sim_cluster sim;
 };
 
 } // namespace
@@ -172,7 +155,7 @@ TEST_CASE("a removed learner learns of it even if the leader crashes at once") {
     sim.start(four);
     change add{
       change_kind::add, {{four, sim_cluster::address(four), false}}, {}, false};
-    REQUIRE(it.ask(it.follower(), add) == errc::none);
+    REQUIRE(change_at(it.sim, it.follower(), add) == errc::none);
     REQUIRE(sim.run_until(
       [&] { return sim.view(four).commit_index > index_t{}; }, 10s));
     auto leader = sim.leader();

@@ -1,3 +1,5 @@
+#include "sim_fixture.hpp"
+
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
 
@@ -18,8 +20,7 @@ TEST_CASE("of members that stop at the same time, only one moves") {
   cfg.network.min_latency = 20ms;
   cfg.network.max_latency = 30ms;
   sim_cluster sim{cfg};
-  sim.start_all();
-  REQUIRE(sim.run_until([&] { return bool{sim.leader()}; }, 30s));
+  start_and_elect(sim);
   sim.run_for(1s);
   fault_plan plan;
   plan.kinds = {fault_kind::move};
@@ -46,10 +47,7 @@ void add(sim_cluster& sim, server_id id) {
   sim.add_member(id);
   sim.start(id);
   change wanted{change_kind::add, {{id, sim.present_address(id)}}, {}, false};
-  auto code = errc::no_leader;
-  sim.change(sim.leader(), one, std::move(wanted), true, 10s,
-             [&](const members_changed& x) { code = x.code; });
-  REQUIRE(sim.run_until([&] { return code == errc::none; }, 10s));
+  REQUIRE(change_at(sim, sim.leader(), std::move(wanted)) == errc::none);
 }
 
 void transfer(sim_cluster& sim, server_id to) {
@@ -69,11 +67,8 @@ TEST_CASE("a leader finds a member that has moved and does not know it") {
   // Only members from before the leader know the new address.
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     CAPTURE(seed);
-    cluster_settings cfg;
-    cfg.seed = seed;
-    sim_cluster sim{cfg};
-    sim.start_all();
-    REQUIRE(sim.run_until([&] { return bool{sim.leader()}; }, 30s));
+    sim_cluster sim{seeded(seed)};
+    start_and_elect(sim);
     server_id moved{sim.leader().value % 3 + 1};
     sim.crash(moved, crash_kind::process);
     add(sim, server_id{4});

@@ -1,6 +1,7 @@
 // Clients that write more than the links of a cluster carry.
 
-#include "caf/raft/testing/sim_cluster.hpp"
+#include "sim_fixture.hpp"
+
 
 #include <doctest/doctest.h>
 
@@ -20,8 +21,7 @@ struct overloaded_cluster : sim_cluster {
   std::map<errc, size_t> outcomes;
 
   explicit overloaded_cluster(bool to_leader) : sim_cluster(make_settings()) {
-    start_all();
-    REQUIRE(run_until([&] { return bool{leader(group)}; }, 30s));
+    start_and_elect(*this);
     run_for(1s);
     auto first = leader(group);
     for (auto id : ids())

@@ -1,6 +1,7 @@
 // Members that stop while others forward clients' requests to them.
 
-#include "caf/raft/testing/sim_cluster.hpp"
+#include "sim_fixture.hpp"
+
 
 #include <doctest/doctest.h>
 
@@ -37,9 +38,8 @@ struct steady_clients {
   }
 };
 
-cluster_settings seeded(uint64_t seed) {
-  cluster_settings result;
-  result.seed = seed;
+cluster_settings uneven(uint64_t seed) {
+  auto result = seeded(seed);
   // One connection may be much slower than another.
   result.network.max_latency = 20ms;
   // The test reads the whole log at the end.
@@ -48,8 +48,7 @@ cluster_settings seeded(uint64_t seed) {
 }
 
 server_id led(sim_cluster& sim) {
-  sim.start_all();
-  REQUIRE(sim.run_until([&] { return bool{sim.leader()}; }, 30s));
+  start_and_elect(sim);
   sim.run_for(1s);
   return sim.leader();
 }
@@ -64,7 +63,7 @@ void stop_process(sim_cluster& sim, server_id id, bool& stopped) {
 TEST_CASE("every request that is forwarded to a stopping leader succeeds") {
   for (uint64_t seed = 1; seed <= 30; ++seed) {
     CAPTURE(seed);
-    sim_cluster sim{seeded(seed)};
+    sim_cluster sim{uneven(seed)};
     auto leader = led(sim);
     steady_clients clients{sim, sim.ids(), {}, 0};
     std::erase(clients.members, leader);
@@ -82,7 +81,7 @@ TEST_CASE(
   "no command is applied twice if connections break while a leader stops") {
   for (uint64_t seed = 1; seed <= 60; ++seed) {
     CAPTURE(seed);
-    auto cfg = seeded(seed);
+    auto cfg = uneven(seed);
     cfg.network.slow_permille = 200;
     cfg.network.slowest = 100ms;
     sim_cluster sim{cfg};
@@ -126,7 +125,7 @@ TEST_CASE("a member that is elected while it stops transfers leadership") {
   size_t led_by_it = 0;
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);
-    sim_cluster sim{seeded(seed)};
+    sim_cluster sim{uneven(seed)};
     auto first = led(sim);
     auto stopping = sim.ids()[first == sim.ids()[0] ? 1 : 0];
     sim.crash(first, crash_kind::process);
@@ -144,7 +143,7 @@ TEST_CASE("a member that is elected while it stops transfers leadership") {
     led_by_it += sim.leader() == stopping ? 1 : 0;
     sim.start(first);
     REQUIRE(sim.run_until([&] { return stopped; }, 6s));
-    auto timeout = seeded(seed).group.election_timeout;
+    auto timeout = uneven(seed).group.election_timeout;
     CHECK(sim.now() - start <= 5 * timeout);
     CHECK(answers == std::vector{errc::none});
   }
@@ -154,7 +153,7 @@ TEST_CASE("a member that is elected while it stops transfers leadership") {
 TEST_CASE("all members can stop at the same time") {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);
-    sim_cluster sim{seeded(seed)};
+    sim_cluster sim{uneven(seed)};
     auto term = sim.view(led(sim)).term;
     steady_clients clients{sim, sim.ids(), {}, 0};
     clients.begin(sim.now() + 300ms);
@@ -181,7 +180,7 @@ TEST_CASE("a leader that stops does not wait for a paused member") {
   // then to the other one.
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);
-    sim_cluster sim{seeded(seed)};
+    sim_cluster sim{uneven(seed)};
     auto leader = led(sim);
     auto sleeper = sim.ids()[leader == sim.ids()[0] ? 1 : 0];
     sim.pause(sleeper);
@@ -190,7 +189,7 @@ TEST_CASE("a leader that stops does not wait for a paused member") {
     stop_process(sim, leader, stopped);
     REQUIRE(sim.run_until([&] { return stopped; }, 6s));
     // Two transfers, and one election timeout for the shutdown notice.
-    auto timeout = seeded(seed).group.election_timeout;
+    auto timeout = uneven(seed).group.election_timeout;
     CHECK(sim.now() - start <= 3 * timeout + 300ms);
   }
 }

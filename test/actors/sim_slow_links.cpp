@@ -1,6 +1,7 @@
 // Slow links: everything is still sent only once.
 
-#include "caf/raft/testing/sim_cluster.hpp"
+#include "sim_fixture.hpp"
+
 
 #include <doctest/doctest.h>
 
@@ -20,18 +21,10 @@ struct slow_cluster : sim_cluster {
   server_id follower;
   size_t done = 0;
 
-  explicit slow_cluster(cluster_settings cfg = seeded()) : sim_cluster(cfg) {
-    start_all();
-    REQUIRE(run_until([&] { return bool{sim_cluster::leader(group)}; }, 30s));
-    leader = sim_cluster::leader(group);
+  explicit slow_cluster(cluster_settings cfg = seeded(7)) : sim_cluster(cfg) {
+    leader = start_and_elect(*this);
     follower = ids()[leader == ids()[0] ? 1 : 0];
     run_for(1s);
-  }
-
-  static cluster_settings seeded() {
-    cluster_settings result;
-    result.seed = 7;
-    return result;
   }
 
   void put(server_id at, const std::string& key, size_t size) {
@@ -131,7 +124,7 @@ TEST_CASE(
 }
 
 TEST_CASE("chunks that take longer than an election timeout are sent once") {
-  auto cfg = slow_cluster::seeded();
+  auto cfg = seeded(7);
   cfg.group.snapshot_entries = 20;
   cfg.group.snapshot_keep_entries = 0;
   slow_cluster sim{cfg};

@@ -1,6 +1,7 @@
 // The times of the stages of a request, where they are known.
 
-#include "caf/raft/testing/sim_cluster.hpp"
+#include "sim_fixture.hpp"
+
 
 #include <doctest/doctest.h>
 
@@ -13,33 +14,26 @@ namespace {
 constexpr group_id group{1};
 
 struct fixture {
-  cluster_settings cfg;
-  std::unique_ptr<sim_cluster> sim;
+  sim_cluster sim{seeded(5)};
 
   fixture() {
-    cfg.seed = 5;
-    sim = std::make_unique<sim_cluster>(cfg);
-    sim->start_all();
-    REQUIRE(sim->run_until([&] { return bool{sim->leader(group)}; }, 30s));
-    sim->run_for(1s);
+    start_and_elect(sim);
+    sim.run_for(1s);
   }
 
   server_id follower() const {
-    auto leader = sim->leader(group);
+    auto leader = sim.leader(group);
     return leader == server_id{1} ? server_id{2} : server_id{1};
   }
 
   /// @param took Set to the virtual time until the answer.
   stage_times ask(server_id at, request_kind kind, timespan& took) {
-    std::optional<outcome> answer;
-    auto start = sim->now();
-    sim->submit(at, group, kind,
-                to_bytes(kind == request_kind::command ? "put a 1" : "get a"),
-                2s, [&](const outcome& x) { answer = x; });
-    REQUIRE(sim->run_until([&] { return answer.has_value(); }, 3s));
-    took = sim->now() - start;
-    REQUIRE(answer->code == errc::none);
-    return answer->times;
+    auto start = sim.now();
+    auto text = kind == request_kind::command ? "put a 1" : "get a";
+    auto answer = outcome_at(sim, at, kind, to_bytes(text), 2s);
+    took = sim.now() - start;
+    REQUIRE(answer.code == errc::none);
+    return answer.times;
   }
 };
 
@@ -48,30 +42,28 @@ struct fixture {
 TEST_CASE(
   "large commands are committed after a small one without further requests") {
   fixture it;
-  auto leader = it.sim->leader(group);
+  auto leader = it.sim.leader(group);
   size_t done = 0;
   auto put = [&](size_t bytes) {
-    it.sim->submit(leader, group, request_kind::command,
+    it.sim.submit(leader, group, request_kind::command,
                    to_bytes("put a " + std::string(bytes, 'v')), 2s,
                    [&](const outcome& x) { done += x.code == errc::none; });
   };
   put(1);
   for (int i = 0; i < 4; ++i)
     put(300'000);
-  CHECK(it.sim->run_until([&] { return done == 5; }, 500ms));
+  CHECK(it.sim.run_until([&] { return done == 5; }, 500ms));
 }
 
 TEST_CASE("each member reports how long its log took to store entries") {
   fixture it;
   timespan took{};
-  it.ask(it.sim->leader(group), request_kind::command, took);
+  it.ask(it.sim.leader(group), request_kind::command, took);
   for (auto id : {server_id{1}, server_id{2}, server_id{3}}) {
-    std::optional<status> now;
-    it.sim->ask_status(id, group, [&](const status& x) { now = x; });
-    REQUIRE(it.sim->run_until([&] { return now.has_value(); }, 1s));
-    auto i = std::find_if(now->stages.begin(), now->stages.end(),
+    auto now = status_at(it.sim, id);
+    auto i = std::find_if(now.stages.begin(), now.stages.end(),
                           [](auto& x) { return x.request == "log"; });
-    REQUIRE(i != now->stages.end());
+    REQUIRE(i != now.stages.end());
     CHECK(i->stage == "store");
     CHECK(i->count >= 2);
     CHECK(i->p50 > 0ms);
@@ -80,7 +72,7 @@ TEST_CASE("each member reports how long its log took to store entries") {
 
 TEST_CASE("a command at the leader waits for its disk and for a quorum") {
   fixture it;
-  auto leader = it.sim->leader(group);
+  auto leader = it.sim.leader(group);
   timespan took{};
   auto times = it.ask(leader, request_kind::command, took);
   CHECK(times.total() > 0ms);
@@ -105,7 +97,7 @@ TEST_CASE("a command at a follower is forwarded") {
 TEST_CASE("a query waits for a quorum, a local one does not") {
   fixture it;
   timespan took{};
-  auto leader = it.sim->leader(group);
+  auto leader = it.sim.leader(group);
   auto times = it.ask(leader, request_kind::query, took);
   CHECK(times.quorum >= 200us);
   CHECK(times.append == 0ms);
@@ -122,8 +114,8 @@ TEST_CASE("the status sums up the stages of all requests") {
     it.ask(at, request_kind::command, took);
   it.ask(at, request_kind::query, took);
   std::vector<stage_status> stages;
-  it.sim->ask_status(at, group, [&](const status& x) { stages = x.stages; });
-  REQUIRE(it.sim->run_until([&] { return !stages.empty(); }, 1s));
+  it.sim.ask_status(at, group, [&](const status& x) { stages = x.stages; });
+  REQUIRE(it.sim.run_until([&] { return !stages.empty(); }, 1s));
   auto count = [&](std::string_view request, std::string_view stage) {
     for (auto& x : stages)
       if (x.request == request && x.stage == stage)

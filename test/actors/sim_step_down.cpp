@@ -1,4 +1,5 @@
-#include "caf/raft/testing/sim_cluster.hpp"
+#include "sim_fixture.hpp"
+
 
 #include <doctest/doctest.h>
 
@@ -44,8 +45,7 @@ TEST_CASE("a leader that steps down with thousands of open requests answers "
   cluster_settings cfg;
   cfg.seed = 34;
   sim_cluster sim{cfg};
-  sim.start_all();
-  REQUIRE(sim.run_until([&] { return bool{sim.leader()}; }, 30s));
+  start_and_elect(sim);
   auto old_leader = sim.leader();
   sim.run_for(1s);
   // Its new entries reach no other member.

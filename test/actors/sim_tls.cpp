@@ -1,6 +1,7 @@
 // Simulated clusters whose connections are encrypted.
 
-#include "caf/raft/testing/sim_cluster.hpp"
+#include "sim_fixture.hpp"
+
 
 #include "caf/raft/explain.hpp"
 
@@ -22,7 +23,7 @@ constexpr group_id one{1};
 struct secured_cluster : sim_cluster {
   explicit secured_cluster(tls_mode mode) : sim_cluster{with(mode)} {
     start_all();
-    await_leader();
+    elected(*this);
   }
 
   static cluster_settings with(tls_mode mode) {
@@ -32,22 +33,13 @@ struct secured_cluster : sim_cluster {
     return result;
   }
 
-  void await_leader() {
-    REQUIRE(run_until([this] { return bool{leader()}; }, 30s));
-  }
-
   /// Writes at a member.
   errc write(server_id at) {
     operation x;
     x.kind = op_kind::put;
     x.key = "a";
     x.value = std::to_string(++last_value);
-    std::optional<errc> result;
-    submit(at, one, kind_of(x), payload_of(x), 10s,
-           [&](const outcome& y) { result = y.code; });
-    run_until([&] { return result.has_value(); }, 15s);
-    REQUIRE(result);
-    return *result;
+    return outcome_at(*this, at, kind_of(x), payload_of(x), 10s).code;
   }
 
   /// Restarts a member in order, with another mode.
@@ -57,7 +49,7 @@ struct secured_cluster : sim_cluster {
     shut_down(id, 5s, [&] { is_down = true; });
     REQUIRE(run_until([&] { return is_down; }, 10s));
     start(id);
-    await_leader();
+    elected(*this);
   }
 
   /// Whether a member explains that a connection is not protected.
@@ -83,7 +75,7 @@ TEST_CASE("a cluster that requires TLS elects, writes and survives failures") {
   auto leader = sim.leader();
   sim.crash(leader, crash_kind::power);
   sim.run_for(5s);
-  sim.await_leader();
+  elected(sim);
   sim.start(leader);
   sim.run_for(2s);
   for (auto id : sim.ids())

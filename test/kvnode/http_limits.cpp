@@ -23,10 +23,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-bool is(const std::string& answer, int status) {
-  return answer.starts_with("HTTP/1.1 " + std::to_string(status) + " ");
-}
-
 /// A server with one changed limit. All others keep their defaults, so that a
 /// busy machine does not reach them.
 template <void (*Change)(http_settings&)>

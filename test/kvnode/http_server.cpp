@@ -23,15 +23,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-bool is(const std::string& answer, int status) {
-  return answer.starts_with("HTTP/1.1 " + std::to_string(status) + " ");
-}
-
-std::string body(const std::string& answer) {
-  auto at = answer.find("\r\n\r\n");
-  return at == std::string::npos ? "" : answer.substr(at + 4);
-}
-
 const auto no_content = "HTTP/1.1 204 No Content\r\n";
 
 /// Counts the clients that were told that nothing more will be sent.

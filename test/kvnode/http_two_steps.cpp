@@ -9,18 +9,6 @@
 using namespace kvnode;
 using namespace kvnode::testing;
 
-namespace {
-
-bool is(const std::string& answer, int status) {
-  return answer.starts_with("HTTP/1.1 " + std::to_string(status) + " ");
-}
-
-std::string body(const std::string& answer) {
-  return answer.substr(answer.find("\r\n\r\n") + 4);
-}
-
-} // namespace
-
 TEST_CASE_FIXTURE(http_fixture,
                   "DELETE /ID removes the member unless a key has that name") {
   auto http = connect();

@@ -1,5 +1,7 @@
 #include "kvnode/kv_store.hpp"
 
+#include "kvnode/support/kv_fixture.hpp"
+
 #include <doctest/doctest.h>
 
 #include <map>
@@ -11,6 +13,7 @@ using caf::raft::as_bytes;
 using caf::raft::as_text;
 using caf::raft::bytes;
 using caf::raft::index_t;
+using kvnode::testing::shuffle_tables;
 
 namespace {
 
@@ -196,15 +199,7 @@ TEST_CASE("the same commands give the same answers, whatever the history") {
   fixture one;
   fixture two;
   std::map<std::string, std::string> model;
-  // Adding and deleting keys changes the order of a hash table.
-  for (int i = 0; i < 500; ++i)
-    two.store.apply(
-      index_t{1},
-      encode(command{command::op_t::put, "x" + std::to_string(i), {}, {}}));
-  for (int i = 0; i < 500; ++i)
-    two.store.apply(
-      index_t{1},
-      encode(command{command::op_t::del, "x" + std::to_string(i), {}, {}}));
+  shuffle_tables(two.store);
   for (int i = 0; i < 2000; ++i) {
     auto key = "k" + std::to_string(rng() % 200);
     auto value = std::to_string(i);

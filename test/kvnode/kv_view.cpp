@@ -129,15 +129,7 @@ TEST_CASE("a snapshot has the documented format") {
 TEST_CASE("the same state gives the same bytes, whatever its history") {
   kv_fixture one;
   kv_fixture two;
-  // Adding and deleting keys changes the order of a hash table.
-  for (int i = 0; i < 500; ++i)
-    two.store.apply(
-      index_t{1},
-      encode(command{command::op_t::put, "x" + std::to_string(i), {}, {}}));
-  for (int i = 0; i < 500; ++i)
-    two.store.apply(
-      index_t{1},
-      encode(command{command::op_t::del, "x" + std::to_string(i), {}, {}}));
+  shuffle_tables(two.store);
   writer{one, 3}.write(1000);
   writer{two, 3}.write(1000);
   auto all = bytes_of(one.store);

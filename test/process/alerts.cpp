@@ -41,10 +41,7 @@ constexpr raft::timespan scrape_interval = 15s;
 constexpr size_t many_entries = 10'500;
 
 const std::string& alert_rules() {
-  static const std::string result = [] {
-    std::ifstream in{monitoring_directory + "/alerts.yml"};
-    return std::string{std::istreambuf_iterator<char>{in}, {}};
-  }();
+  static const std::string result = contents_of(monitoring_directory + "/alerts.yml");
   return result;
 }
 

@@ -49,8 +49,7 @@ public:
   }
 
   std::string read(const std::string& name) const {
-    std::ifstream in{path(name)};
-    return {std::istreambuf_iterator<char>{in}, {}};
+    return contents_of(path(name));
   }
 
   bool is_private(const std::string& name) const {

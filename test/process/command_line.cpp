@@ -27,8 +27,7 @@ run_result run(std::vector<std::string> args) {
   auto end = child.wait(seconds(10));
   if (!end)
     throw failure{"still running: kvnode " + args[0] + " ..."};
-  std::ifstream in{kvnode.log};
-  return {*end, {std::istreambuf_iterator<char>{in}, {}}};
+  return {*end, contents_of(kvnode.log)};
 }
 
 void check_refused(const run_result& result) {

@@ -23,8 +23,7 @@ std::string shell(const std::string& line) {
   process child{cmd};
   if (!child.wait(seconds(20)))
     throw failure{"still running: " + line};
-  std::ifstream in{cmd.log};
-  return {std::istreambuf_iterator<char>{in}, {}};
+  return contents_of(cmd.log);
 }
 
 bool taken(std::initializer_list<uint16_t> ports) {

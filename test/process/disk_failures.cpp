@@ -4,7 +4,6 @@
 #include "process/support/testing.hpp"
 
 #include <csignal>
-#include <fstream>
 
 using namespace harness;
 
@@ -178,8 +177,7 @@ TEST_CASE("certificates and tokens are flushed before anyone relies on them") {
     return end->code == 0;
   };
   auto key = [&] {
-    std::ifstream in{directory + "/member-1.key"};
-    return std::string{std::istreambuf_iterator<char>{in}, {}};
+    return contents_of(directory + "/member-1.key");
   };
   REQUIRE(succeeds({"certs"}));
   REQUIRE(succeeds({"token", "a", "--add", "certs/tokens"}));

@@ -11,11 +11,6 @@ using namespace harness;
 
 namespace {
 
-std::string contents_of(const std::string& path) {
-  std::ifstream in{path, std::ios::binary};
-  return {std::istreambuf_iterator<char>{in}, {}};
-}
-
 /// A directory on a faulty disk, in which dd overwrites a file.
 struct dd_fixture {
   temporary_directory top;

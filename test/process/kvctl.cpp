@@ -14,11 +14,6 @@ using namespace harness;
 
 namespace {
 
-std::string contents_of(const std::string& path) {
-  std::ifstream in{path, std::ios::binary};
-  return {std::istreambuf_iterator<char>{in}, {}};
-}
-
 struct run_result {
   int status = -1;
   std::string out;

@@ -71,8 +71,7 @@ struct named_member {
   }
 
   bool says(const std::string& part) const {
-    std::ifstream in{home.path() + "/log"};
-    std::string log{std::istreambuf_iterator<char>{in}, {}};
+    auto log = contents_of(home.path() + "/log");
     return log.find(part) != log.npos;
   }
 

@@ -85,8 +85,7 @@ TEST_CASE("systemd is asked for more time while the log is read") {
   servers.disk(1).set(DISK_WELL);
   await("the start", [&] { return systemd.has("READY=1"); });
   // Everything else that it may wait for has a limit.
-  std::ifstream in{TEST_SOURCE_DIR "/../packaging/debian/kvnode.service"};
-  std::string unit{std::istreambuf_iterator<char>{in}, {}};
+  auto unit = contents_of(TEST_SOURCE_DIR "/../packaging/debian/kvnode.service");
   CHECK(unit.find("\nTimeoutStartSec=30\n") != unit.npos);
 }
 

@@ -54,6 +54,16 @@ private:
 std::string request(std::string_view method, std::string_view target,
                     std::string_view body = {}, std::string_view header = {});
 
+/// Checks the status of an answer.
+inline bool is(const std::string& answer, int status) {
+  return answer.starts_with("HTTP/1.1 " + std::to_string(status) + " ");
+}
+
+inline std::string body(const std::string& answer) {
+  auto at = answer.find("\r\n\r\n");
+  return at == std::string::npos ? "" : answer.substr(at + 4);
+}
+
 /// An HTTP server with a fake group. It runs on the group's thread, or on as
 /// many others as the variable KVNODE_TEST_HTTP_THREADS says.
 class http_fixture {

@@ -66,6 +66,15 @@ struct kv_fixture {
   }
 };
 
+/// Adds and deletes keys, which changes the order of a hash table.
+inline void shuffle_tables(kv_store& store) {
+  for (auto op : {command::op_t::put, command::op_t::del})
+    for (int i = 0; i < 500; ++i) {
+      auto key = "x" + std::to_string(i);
+      store.apply(index_t{1}, encode(command{.op = op, .key = key}));
+    }
+}
+
 /// The size of a piece that holds everything.
 constexpr auto whole = std::numeric_limits<uint32_t>::max();
 

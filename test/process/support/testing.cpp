@@ -58,6 +58,11 @@ fixed_ports::fixed_ports() {
     throw failure{"cannot lock " + path.string()};
 }
 
+std::string contents_of(const std::string& path) {
+  std::ifstream in{path, std::ios::binary};
+  return {std::istreambuf_iterator<char>{in}, {}};
+}
+
 bool installed(const std::string& path) {
   if (std::filesystem::exists(path))
     return true;

@@ -29,6 +29,9 @@ private:
   file_descriptor lock_;
 };
 
+/// Reads a whole file; nothing if it does not exist.
+std::string contents_of(const std::string& path);
+
 /// Whether a program is installed. Prints a message if not.
 bool installed(const std::string& path);
 
