@@ -5,6 +5,7 @@
 #include <caf/raft/compat.hpp>
 
 #include <utility>
+#include <variant>
 
 namespace kvnode {
 
@@ -20,9 +21,9 @@ http_worker::http_worker(http_environment& env, size_t number,
   : env_(env),
     tally_(env.statistics.of(number)),
     is_on_io_thread_(is_on_io_thread),
-    group_(env.group, env.cfg.look_up),
     buffer_(buffer_size) {
-  // nop
+  if (env.cfg.look_up)
+    reads_.emplace(env.cfg.look_up);
 }
 
 // -- turns --------------------------------------------------------------------
@@ -57,7 +58,7 @@ void http_worker::changed(http_connection& x) {
 
 void http_worker::end_turn() {
   // The group can begin while we send answers.
-  group_.flush();
+  send_batch();
   for (auto* x : changed_) {
     x->is_changed = false;
     x->end_turn();
@@ -67,7 +68,7 @@ void http_worker::end_turn() {
     --tally_.connections;
   }
   changed_.clear();
-  group_.flush();
+  send_batch();
   if (is_finishing_ && connections_.empty() && !std::exchange(has_ended_, true))
     env_.ended.report();
 }
@@ -108,8 +109,50 @@ raft::request_id http_worker::remember(const http_connection& from,
 
 void http_worker::ask(http_connection& from, raft::request_id id,
                       plan::step& request, raft::timespan time_left) {
-  pacing_.asked(from.pace);
-  group_.ask(remember(from, id), from.number(), request, time_left);
+  if (!is_on_io_thread_)
+    pacing_.asked(from.pace);
+  auto ours = remember(from, id);
+  auto add = [&](raft::request_kind kind, raft::bytes payload) {
+    batch_.requests.push_back(
+      {ours, kind, std::move(payload), time_left, from.number()});
+  };
+  if (auto* store = std::get_if<ask_store>(&request)) {
+    add(store->kind, std::move(store->payload));
+  } else if (auto* one = std::get_if<ask_key>(&request)) {
+    if (!reads_ || !reads_->take(ours, *one, time_left))
+      add(one->kind, encode(query{.op = query::op_t::get, .key = one->key}));
+  } else {
+    send_batch();
+    ask_alone(ours, request, time_left);
+  }
+}
+
+/// Sends one of the rare requests that are not for the store.
+void http_worker::ask_alone(raft::request_id id, plan::step& request,
+                            raft::timespan time_left) {
+  auto send = [this](auto msg) {
+    raft::post_from_outside(env_.group, std::move(msg));
+  };
+  if (auto* status = std::get_if<ask_status>(&request))
+    send(raft::get_status{id, replies_, status->connections});
+  else if (auto* log = std::get_if<ask_log>(&request))
+    send(raft::get_log{id, log->from, log->limit, replies_});
+  else if (auto* leadership = std::get_if<ask_leadership>(&request))
+    send(raft::transfer_leadership{id, leadership->to, time_left, replies_});
+  else if (std::holds_alternative<ask_snapshot>(request))
+    send(raft::request_snapshot{id, time_left, replies_});
+  else if (auto* change = std::get_if<ask_change>(&request))
+    send(raft::change_members{id, std::move(change->change),
+                              change->wait_for_voters, time_left, replies_});
+}
+
+void http_worker::send_batch() {
+  if (reads_)
+    reads_->ask(batch_.requests);
+  if (batch_.requests.empty())
+    return;
+  batch_.reply_to = replies_;
+  raft::post_from_outside(env_.group, std::exchange(batch_, {}));
 }
 
 /// Writing takes too long for a thread that serves clients.
@@ -120,16 +163,17 @@ void http_worker::ask_metrics(const http_connection& from, raft::request_id id,
                     env_.cfg.max_connections, all.unread_bytes};
   auto writer = raft::spawn_at<metrics_writer>(env_.system,
                                                raft::placement::scheduled);
-  raft::post_from_outside(writer,
-                          write_metrics{remember(from, id), member,
-                                        std::move(http), group_.replies()});
+  raft::post_from_outside(writer, write_metrics{remember(from, id), member,
+                                                std::move(http), replies_});
 }
 
 void http_worker::answer(const raft::outcome_batch& replies) {
-  for (auto& x : replies.outcomes)
-    group_.settle(x, [this](raft::request_id id, const auto& each) {
-      answer(id, each);
-    });
+  for (auto& x : replies.outcomes) {
+    if (reads_)
+      reads_->settle(x, [this](auto id, const auto& y) { answer(id, y); });
+    else
+      answer(x);
+  }
 }
 
 void http_worker::answer(const metrics_written& reply) {
@@ -154,18 +198,6 @@ http_replies_state::http_replies_state(caf::scheduled_actor* self,
 http_replies_state::~http_replies_state() {
   watch_.reset();
   over_->report();
-}
-
-http_replies_actor::behavior_type http_replies_state::make_behavior() {
-  return {
-    [this](raft::outcome_batch& msg) { worker_.take(std::move(msg)); },
-    [this](raft::outcome& msg) { worker_.take(std::move(msg)); },
-    [this](raft::status_report& msg) { worker_.take(std::move(msg)); },
-    [this](raft::log_page& msg) { worker_.take(std::move(msg)); },
-    [this](raft::members_changed& msg) { worker_.take(std::move(msg)); },
-    [this](metrics_written& msg) { worker_.take(std::move(msg)); },
-    [this](end_replies) { self_->quit(); },
-  };
 }
 
 } // namespace kvnode

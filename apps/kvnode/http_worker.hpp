@@ -1,11 +1,11 @@
 #pragma once
 
 #include "kvnode/event_loop.hpp"
-#include "kvnode/group_link.hpp"
 #include "kvnode/http_actors.hpp"
 #include "kvnode/http_connection.hpp"
 #include "kvnode/http_counters.hpp"
 #include "kvnode/http_settings.hpp"
+#include "kvnode/key_reads.hpp"
 #include "kvnode/turn_pacing.hpp"
 
 #include <caf/raft/compat/descriptor_watch.hpp>
@@ -50,8 +50,8 @@ struct http_environment {
 };
 
 /// Serves some of the connections, on one thread. In each turn it handles all
-/// that has happened, sends the new requests to the group together, and then
-/// sends the answers.
+/// that has happened, sends the new commands and queries to the group in one
+/// message, so that the group's thread is woken once, and then sends the answers.
 class http_worker {
 public:
   /// @param number Its place in the statistics.
@@ -97,7 +97,7 @@ public:
 
   /// Call this before the first turn.
   void begin(const http_replies_actor& replies) {
-    group_.reply_to(replies);
+    replies_ = replies;
   }
 
   /// Runs until `stop` is called.
@@ -156,6 +156,9 @@ public:
     expects_more_ = true;
   }
 
+  /// Sends a request to the group, at once or at the end of the turn. Requests
+  /// keep their order.
+  /// @param request Not an `http_answer`. Is moved from.
   void ask(http_connection& from, raft::request_id id, plan::step& request,
            raft::timespan time_left);
 
@@ -170,6 +173,10 @@ private:
   };
 
   raft::request_id remember(const http_connection& from, raft::request_id id);
+
+  void ask_alone(raft::request_id id, plan::step& request,
+                 raft::timespan time_left);
+  void send_batch();
 
   void answer(const raft::outcome_batch& replies);
   void answer(const metrics_written& reply);
@@ -198,7 +205,11 @@ private:
   http_tally& tally_;
   bool is_on_io_thread_;
   event_loop loop_;
-  group_link group_;
+  http_replies_actor replies_;
+  /// The commands and queries of this turn.
+  raft::submit_batch batch_;
+  /// Only if the workers look up keys themselves.
+  std::optional<key_reads> reads_;
   std::vector<char> buffer_;
   std::unordered_map<uint64_t, std::unique_ptr<http_connection>> connections_;
   /// Those whose `end_turn` has to be called.
@@ -227,7 +238,14 @@ public:
 
   ~http_replies_state();
 
-  handle::behavior_type make_behavior();
+  template <class Reply>
+  void take(Reply& msg) {
+    worker_.take(std::move(msg));
+  }
+
+  void take(end_replies&) {
+    self_->quit();
+  }
 
 private:
   caf::scheduled_actor* self_;

@@ -21,8 +21,7 @@ key_reads::key_reads(key_lookup look_up) : look_up_(std::move(look_up)) {
 
 bool key_reads::take(raft::request_id id, ask_key& request,
                      raft::timespan time_left) {
-  if (!look_up_ || request.kind != raft::request_kind::query
-      || size_ >= max_queued_bytes)
+  if (request.kind != raft::request_kind::query || size_ >= max_queued_bytes)
     return false;
   size_ += size_of(new_.emplace_back(read{id, std::move(request.key)}));
   time_left_ = std::max(time_left_, time_left);
@@ -34,8 +33,8 @@ answer key_reads::look_up(const read& x) {
     value_ = {};
   auto version = look_up_(x.key, value_);
   if (!version)
-    return {answer::kind_t::not_found, {}, {}, {}, {}};
-  return {answer::kind_t::found, version, value_, {}, {}};
+    return {.kind = answer::kind_t::not_found};
+  return {.kind = answer::kind_t::found, .version = version, .value = value_};
 }
 
 void key_reads::ask(std::vector<raft::batched_request>& to) {

@@ -24,7 +24,6 @@ namespace kvnode {
 /// looked up.
 class key_reads {
 public:
-  /// @param look_up Empty: the group answers all reads.
   explicit key_reads(key_lookup look_up);
 
   /// Takes a read, unless it is of another kind or too many are waiting.

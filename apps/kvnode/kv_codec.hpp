@@ -46,8 +46,8 @@ struct command {
   op_t op = op_t::put;
   std::string_view key;
   /// Only for `put`.
-  raft::bytes_view value;
-  condition only;
+  raft::bytes_view value{};
+  condition only{};
 };
 
 struct query {
@@ -55,11 +55,11 @@ struct query {
 
   op_t op = op_t::get;
   /// Only for `get`.
-  std::string_view key;
+  std::string_view key{};
   /// Only for `list`: return the first `limit` keys with this prefix, beginning
   /// at `start`.
-  std::string_view prefix;
-  std::string_view start;
+  std::string_view prefix{};
+  std::string_view start{};
   uint32_t limit = 0;
 };
 
@@ -84,13 +84,13 @@ struct answer {
   };
 
   kind_t kind = kind_t::done;
-  version_t version;
+  version_t version{};
   /// Only for `found`.
-  raft::bytes_view value;
+  raft::bytes_view value{};
   /// Only for `page`; ordered by key.
-  std::vector<item> items;
+  std::vector<item> items{};
   /// Only for `page`: the first key after it; empty if there is none.
-  std::string_view next;
+  std::string_view next{};
 };
 
 raft::bytes encode(const command& from);

@@ -18,14 +18,10 @@ public:
     // nop
   }
 
-  handle::behavior_type make_behavior() {
-    return {
-      [this](const write_metrics& msg) {
-        raft::post(self_, msg.reply_to,
-                   metrics_written{msg.id, metrics_text(msg.member, msg.http)});
-        self_->quit();
-      },
-    };
+  void on(const write_metrics& msg) {
+    raft::post(self_, msg.reply_to,
+               metrics_written{msg.id, metrics_text(msg.member, msg.http)});
+    self_->quit();
   }
 
 private:
