@@ -476,6 +476,17 @@ std::string describe_member(const options& opts, const std::string& for_clients,
     opts.node.id.value, scheme, for_clients, for_peers, opts.node.data_dir);
 }
 
+/// Tells people and systemd that the member serves. It does not wait for a
+/// leader: the first start of a cluster may take longer than systemd waits for
+/// a service, and must not depend on the order in which machines are started.
+void announce_start(const std::string& news, const service_manager& manager,
+                    log_output& log) {
+  output().write(STDOUT_FILENO,
+                 notice(raft::log_level::info, news, STDOUT_FILENO));
+  log.begin();
+  manager.notify("READY=1\nSTATUS=" + on_one_line(news));
+}
+
 int run(options opts, const sigset_t& signals) {
   style() = {opts.format, opts.node.id};
   log_output log{opts.level};
@@ -523,14 +534,8 @@ int run(options opts, const sigset_t& signals) {
   if (auto ok = listener->listen(SOMAXCONN); !ok)
     return cannot_serve(listener->addresses(), ok.error());
   http_server http{sys, *group, http_cfg, listener->release()};
-  auto news = describe_member(opts, address, (*node)->address());
-  output().write(STDOUT_FILENO,
-                 notice(raft::log_level::info, news, STDOUT_FILENO));
-  log.begin();
-  // Not only when there is a leader: the first start of a cluster may take
-  // longer than systemd waits for a service, and must not depend on the order
-  // in which machines are started.
-  manager.notify("READY=1\nSTATUS=" + on_one_line(news));
+  announce_start(describe_member(opts, address, (*node)->address()), manager,
+                 log);
   auto signal = serve(manager, sys, *group, signals, on_terminal);
   auto since = std::chrono::steady_clock::now();
   manager.notify("STOPPING=1");

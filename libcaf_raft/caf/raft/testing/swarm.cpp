@@ -78,6 +78,18 @@ cluster_settings settings_of(const swarm_plan& plan,
   return result;
 }
 
+swarm_report report_of(sim_cluster& sim, const swarm_faults& faults) {
+  swarm_report result;
+  result.trace_hash = sim.trace_hash();
+  result.messages = sim.messages_handled();
+  result.bytes_sent = sim.traffic().bytes_sent();
+  result.bytes_sent_again = sim.traffic().bytes_sent_again();
+  result.faults = faults.count();
+  for (size_t i = 0; i < fault_kinds; ++i)
+    result.faults_by_kind[i] = faults.count(static_cast<fault_kind>(i));
+  return result;
+}
+
 /// Runs the plan in a cluster whose members are down.
 swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
                     swarm_machines& machines, const swarm_plan& plan,
@@ -126,17 +138,10 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
     else if (faults.damaged().empty())
       run_incident(sim, plan.ends_with);
   }
-  swarm_report result;
-  result.trace_hash = sim.trace_hash();
-  result.messages = sim.messages_handled();
-  result.passed = sim.now() - begin;
-  result.bytes_sent = sim.traffic().bytes_sent();
-  result.bytes_sent_again = sim.traffic().bytes_sent_again();
   demand_little_repetition(sim.traffic());
+  auto result = report_of(sim, faults);
+  result.passed = sim.now() - begin;
   result.lost = can_recover ? 0 : 1;
-  result.faults = faults.count();
-  for (size_t i = 0; i < fault_kinds; ++i)
-    result.faults_by_kind[i] = faults.count(static_cast<fault_kind>(i));
   for (auto& x : clients)
     check_history(x.operations(), result);
   return result;
