@@ -222,8 +222,10 @@ text_result make_certificates(const certs_options& opts) {
                           members[i]);
   }
   auto client = opts.directory + "/client";
-  if (auto ok = write_certificate(*authority, {"kvnode client", {}, {}, period},
-                                  client);
+  if (auto ok = write_certificate(
+        *authority,
+        raft::certificate_request{.name = "kvnode client", .period = period},
+        client);
       !ok)
     return ok.error();
   return result + fmt::format("{0}.crt, {0}.key: a client\n", client);

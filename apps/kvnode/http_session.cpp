@@ -303,7 +303,7 @@ void http_session::refuse(const http_answer& answer) {
   phase_ = phase_t::closing;
   answer_form form{.last = true,
                    .header = header_for_others(cfg_.routes.origins)};
-  settle(queue_.open({}, form, time_point::max()), answer);
+  settle(queue_.open(reply_plan{}, form, time_point::max()), answer);
 }
 
 /// Sends "100 Continue" if the client waits for it. Clients read in order, so

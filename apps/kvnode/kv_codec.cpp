@@ -130,7 +130,7 @@ raft::result_of<command> read_command(schema::Command::Reader from) {
 raft::result_of<query> read_query(schema::Query::Reader from) {
   switch (from.which()) {
     case schema::Query::GET:
-      return query{query::op_t::get, text(from.getGet()), {}, {}, 0};
+      return query{.op = query::op_t::get, .key = text(from.getGet())};
     case schema::Query::LIST: {
       auto list = from.getList();
       return query{query::op_t::list,
@@ -159,9 +159,9 @@ raft::result_of<answer> read_answer(schema::Answer::Reader from) {
   using kind = answer::kind_t;
   switch (from.which()) {
     case schema::Answer::DONE:
-      return answer{kind::done, version_t{from.getDone()}, {}, {}, {}};
+      return answer{.kind = kind::done, .version = version_t{from.getDone()}};
     case schema::Answer::NOT_FOUND:
-      return answer{kind::not_found, {}, {}, {}, {}};
+      return answer{.kind = kind::not_found};
     case schema::Answer::PRECONDITION_FAILED:
       return answer{kind::precondition_failed,
                     version_t{from.getPreconditionFailed()},

@@ -78,7 +78,7 @@ answer kv_store::put(raft::index_t index, const command& cmd, size_t part,
   to.version = index;
   to.value.assign(cmd.value.begin(), cmd.value.end());
   trim(to.value);
-  return answer{answer::kind_t::done, index, {}, {}, {}};
+  return {.kind = answer::kind_t::done, .version = index};
 }
 
 answer kv_store::erase(size_t part, records::iterator at) {

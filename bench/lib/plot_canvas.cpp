@@ -41,7 +41,7 @@ double axis::share(double value) const {
 }
 
 axis logarithmic_axis(double least, double most) {
-  axis result{least, most, true, {}, {}};
+  axis result{.least = least, .most = most, .logarithmic = true};
   auto decade = std::pow(10, std::floor(std::log10(least)));
   for (; decade <= most; decade *= 10)
     for (auto step : {1, 2, 5})
@@ -55,7 +55,7 @@ axis linear_axis(double most) {
   while (most / step < 4)
     step /= 2;
   auto count = static_cast<size_t>(std::ceil(most / step));
-  axis result{0, step * static_cast<double>(count), false, {}, {}};
+  axis result{.most = step * static_cast<double>(count)};
   for (size_t i = 0; i <= count; ++i)
     result.ticks.push_back(step * static_cast<double>(i));
   return result;

@@ -17,9 +17,9 @@ struct axis {
   double most = 1;
   bool logarithmic = false;
   /// The values with a grid line and a label.
-  std::vector<double> ticks;
+  std::vector<double> ticks{};
   /// Added to the labels.
-  std::string suffix;
+  std::string suffix{};
 
   /// The position of a value on the axis: 0 at `least`, 1 at `most`. Values
   /// beyond the ends are moved to them.

@@ -8,7 +8,9 @@ namespace {
 
 axis x_axis_of(const line_panel& content) {
   const auto& points = content.curves.front().solid;
-  axis result{points.front().first, points.back().first, true, {}, {}};
+  axis result{.least = points.front().first,
+              .most = points.back().first,
+              .logarithmic = true};
   for (const auto& each : points)
     result.ticks.push_back(each.first);
   return result;

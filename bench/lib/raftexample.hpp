@@ -28,7 +28,7 @@ public:
   void settle() override;
 
   promises promised() const override {
-    return {false, false};
+    return {.committed_puts = false, .linearizable_gets = false};
   }
 
   request_maker puts(size_t value_bytes, size_t keys) const override;

@@ -1,6 +1,5 @@
 #include "sim_fixture.hpp"
 
-
 #include <doctest/doctest.h>
 
 using namespace caf::raft;

@@ -3,7 +3,6 @@
 
 #include "sim_fixture.hpp"
 
-
 #include <doctest/doctest.h>
 
 using namespace caf::raft;

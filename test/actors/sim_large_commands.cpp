@@ -1,6 +1,5 @@
 #include "sim_fixture.hpp"
 
-
 #include <doctest/doctest.h>
 
 using namespace caf::raft;
@@ -14,7 +13,8 @@ bytes put(const std::string& key, size_t size) {
 }
 
 errc submit(sim_cluster& sim, server_id at, bytes command) {
-  return outcome_at(sim, at, request_kind::command, std::move(command), 3s).code;
+  return outcome_at(sim, at, request_kind::command, std::move(command), 3s)
+    .code;
 }
 
 } // namespace

@@ -2,7 +2,6 @@
 
 #include "sim_fixture.hpp"
 
-
 #include <doctest/doctest.h>
 
 #include <map>

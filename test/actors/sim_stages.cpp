@@ -2,7 +2,6 @@
 
 #include "sim_fixture.hpp"
 
-
 #include <doctest/doctest.h>
 
 using namespace caf::raft;
@@ -46,8 +45,8 @@ TEST_CASE(
   size_t done = 0;
   auto put = [&](size_t bytes) {
     it.sim.submit(leader, group, request_kind::command,
-                   to_bytes("put a " + std::string(bytes, 'v')), 2s,
-                   [&](const outcome& x) { done += x.code == errc::none; });
+                  to_bytes("put a " + std::string(bytes, 'v')), 2s,
+                  [&](const outcome& x) { done += x.code == errc::none; });
   };
   put(1);
   for (int i = 0; i < 4; ++i)

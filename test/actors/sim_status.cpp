@@ -2,7 +2,6 @@
 
 #include "sim_fixture.hpp"
 
-
 #include <doctest/doctest.h>
 
 #include <optional>
@@ -25,7 +24,8 @@ struct fixture {
   }
 
   void put(server_id at) {
-    auto answer = outcome_at(sim, at, request_kind::command, to_bytes("put a 1"), 5s);
+    auto answer = outcome_at(sim, at, request_kind::command,
+                             to_bytes("put a 1"), 5s);
     REQUIRE(answer.code == errc::none);
   }
 };
@@ -38,8 +38,8 @@ TEST_CASE("each term with a leader counts as a change of the leader") {
   CHECK(before.leader_changes >= 1);
   CHECK(before.leader_changes <= before.term.value);
   it.sim.transfer(it.leader, group, it.follower, 5s, [](const outcome&) {});
-  REQUIRE(it.sim.run_until(
-    [&] { return it.sim.leader(group) == it.follower; }, 5s));
+  REQUIRE(
+    it.sim.run_until([&] { return it.sim.leader(group) == it.follower; }, 5s));
   it.sim.run_for(1s);
   auto after = status_at(it.sim, it.follower);
   CHECK(after.leader_changes > before.leader_changes);
@@ -69,7 +69,7 @@ TEST_CASE("the status describes the newest snapshot") {
   it.put(it.follower);
   std::optional<errc> answer;
   it.sim.snapshot(it.follower, group, 5s,
-                   [&](const outcome& x) { answer = x.code; });
+                  [&](const outcome& x) { answer = x.code; });
   REQUIRE(it.sim.run_until([&] { return answer.has_value(); }, 6s));
   REQUIRE(*answer == errc::none);
   it.sim.run_for(2s);
@@ -97,8 +97,7 @@ TEST_CASE("the status counts requests that are not answered") {
   size_t answered = 0;
   for (int i = 0; i < 3; ++i)
     it.sim.submit(it.follower, group, request_kind::command,
-                   to_bytes("put a 1"), 2s,
-                   [&](const outcome&) { ++answered; });
+                  to_bytes("put a 1"), 2s, [&](const outcome&) { ++answered; });
   it.sim.run_for(100ms);
   auto now = status_at(it.sim, it.follower);
   CHECK(now.open_requests == 3);

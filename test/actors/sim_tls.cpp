@@ -2,7 +2,6 @@
 
 #include "sim_fixture.hpp"
 
-
 #include "caf/raft/explain.hpp"
 
 #include <doctest/doctest.h>

@@ -97,11 +97,12 @@ TEST_CASE("a read is answered with the value and its version") {
         == "HTTP/1.1 200 OK\r\nETag: \"7\"\r\n"
            "Content-Type: application/octet-stream\r\n"
            "Content-Length: 5\r\n\r\nhello");
-  CHECK(wire(ok, {true, true, false})
+  CHECK(wire(ok, {.head = true, .last = true})
         == "HTTP/1.1 200 OK\r\nETag: \"7\"\r\nConnection: close\r\n"
            "Content-Type: application/octet-stream\r\n"
            "Content-Length: 5\r\n\r\n");
-  CHECK(wire(ok, {true, false, true}).find("Connection: keep") != ~size_t{0});
+  CHECK(wire(ok, {.head = true, .http_1_0 = true}).find("Connection: keep")
+        != ~size_t{0});
   plan.known.versions = {5, 7};
   CHECK(wire(make_answer(plan, result))
         == "HTTP/1.1 304 Not Modified\r\nETag: \"7\"\r\n\r\n");
@@ -155,7 +156,7 @@ TEST_CASE("every error code has a status, a name and a message") {
        }) {
     CAPTURE(to_string(x.code));
     for (auto text : {"", "because \xff"}) {
-      outcome result{request_id{1}, x.code, {}, {}, text};
+      outcome result{.id = request_id{1}, .code = x.code, .text = text};
       auto answer = make_answer(asked(answer_kind::write), result);
       CHECK(answer.status == x.of_write);
       // An invalid request has the same name wherever it was detected.

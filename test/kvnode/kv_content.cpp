@@ -65,7 +65,7 @@ TEST_CASE("look-ups on other threads see whole values, and none returns") {
       auto key = key_of(rng() % keys);
       if (rng() % 8 == 0)
         store.apply(index_t{++index},
-                    encode(command{command::op_t::del, key, {}, {}}));
+                    encode(command{.op = command::op_t::del, .key = key}));
       else
         put_index(store, ++index, key);
     }

@@ -51,7 +51,7 @@ struct fixture {
   }
 
   held_answer get(std::string_view key) {
-    return held(store.query(encode(query{query::op_t::get, key, {}, {}, 0})));
+    return held(store.query(encode(query{.op = query::op_t::get, .key = key})));
   }
 
   held_answer list(std::string_view prefix, std::string_view start,
@@ -229,7 +229,7 @@ TEST_CASE("an invalid command throws, which stops the member") {
   CHECK_THROWS(kv.store.apply(index_t{1}, as_bytes("odd")));
   CHECK(kv.store.query(garbage).empty());
   // A newer version may write a kind of command that this one does not know.
-  auto newer = encode(command{command::op_t::put, "k", {}, {}});
+  auto newer = encode(command{.op = command::op_t::put, .key = "k"});
   bool stopped = false;
   for (auto& x : newer) {
     auto old = std::exchange(x, std::byte{9});

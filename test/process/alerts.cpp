@@ -41,7 +41,8 @@ constexpr raft::timespan scrape_interval = 15s;
 constexpr size_t many_entries = 10'500;
 
 const std::string& alert_rules() {
-  static const std::string result = contents_of(monitoring_directory + "/alerts.yml");
+  static const std::string result
+    = contents_of(monitoring_directory + "/alerts.yml");
   return result;
 }
 

@@ -176,9 +176,7 @@ TEST_CASE("certificates and tokens are flushed before anyone relies on them") {
     REQUIRE(end);
     return end->code == 0;
   };
-  auto key = [&] {
-    return contents_of(directory + "/member-1.key");
-  };
+  auto key = [&] { return contents_of(directory + "/member-1.key"); };
   REQUIRE(succeeds({"certs"}));
   REQUIRE(succeeds({"token", "a", "--add", "certs/tokens"}));
   CHECK(disk.lose_power(4) == 0);

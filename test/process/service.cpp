@@ -85,7 +85,8 @@ TEST_CASE("systemd is asked for more time while the log is read") {
   servers.disk(1).set(DISK_WELL);
   await("the start", [&] { return systemd.has("READY=1"); });
   // Everything else that it may wait for has a limit.
-  auto unit = contents_of(TEST_SOURCE_DIR "/../packaging/debian/kvnode.service");
+  auto unit = contents_of(TEST_SOURCE_DIR
+                          "/../packaging/debian/kvnode.service");
   CHECK(unit.find("\nTimeoutStartSec=30\n") != unit.npos);
 }
 

@@ -34,11 +34,11 @@ struct outcome {
   request_id id;
   errc code = errc::none;
   /// The answer of the state machine.
-  bytes answer;
+  bytes answer{};
   /// The entry of an applied command, or the last entry of a snapshot.
-  entry_id entry;
+  entry_id entry{};
   /// Why the request failed, for people; may be empty.
-  std::string text;
+  std::string text{};
   /// Where the time of a successful command or query went.
   stage_times times{};
 };

@@ -208,8 +208,8 @@ void http_fixture::await_connections(size_t count) {
 void http_fixture::answer(const held_request& request,
                           const kvnode::answer& with) {
   raft::outcome_batch reply;
-  reply.outcomes.push_back(
-    {request.id, raft::errc::none, encode(with), {}, {}, {}});
+  reply.outcomes.push_back(raft::outcome{
+    .id = request.id, .code = raft::errc::none, .answer = encode(with)});
   raft::post_from_outside(request.reply_to, std::move(reply));
 }
 

@@ -52,8 +52,8 @@ struct kv_fixture {
     content result;
     std::string start;
     do {
-      auto page
-        = store.query(encode(query{query::op_t::list, {}, {}, start, 1000}));
+      auto page = store.query(
+        encode(query{.op = query::op_t::list, .start = start, .limit = 1000}));
       auto decoded = decode_answer(page);
       REQUIRE(decoded);
       for (auto& x : decoded->items)

@@ -272,7 +272,7 @@ void sim_cluster::submit(server_id at, group_id group, request_kind kind,
 
 void sim_cluster::transfer(server_id at, group_id group, server_id to,
                            timespan time_left, outcome_handler f) {
-  auto id = add_request({at, group, {}, {}, std::move(f), nullptr},
+  auto id = add_request({.at = at, .group = group, .on_outcome = std::move(f)},
                         to ? fmt::format("transfer to {}", to.value)
                            : std::string{"transfer"});
   process(at).transfer(group, id, to, time_left);
@@ -280,13 +280,15 @@ void sim_cluster::transfer(server_id at, group_id group, server_id to,
 
 void sim_cluster::snapshot(server_id at, group_id group, timespan time_left,
                            outcome_handler f) {
-  auto id = add_request({at, group, {}, {}, std::move(f), nullptr}, "snapshot");
+  auto id = add_request({.at = at, .group = group, .on_outcome = std::move(f)},
+                        "snapshot");
   process(at).snapshot(group, id, time_left);
 }
 
 void sim_cluster::ask_status(server_id at, group_id group, status_handler f,
                              bool connections) {
-  auto id = add_request({at, group, {}, {}, nullptr, std::move(f)}, {});
+  auto id = add_request({.at = at, .group = group, .on_status = std::move(f)},
+                        "");
   process(at).ask_status(group, id, connections);
 }
 

@@ -408,12 +408,12 @@ private:
     server_id at;
     group_id group;
     /// `nullopt` if this is neither a command nor a query.
-    std::optional<request_kind> kind;
+    std::optional<request_kind> kind{};
     /// For linearizable reads, the last acknowledged entry when the read began.
     /// For local reads, the last entry that the member had applied.
-    index_t must_see;
-    outcome_handler on_outcome;
-    status_handler on_status;
+    index_t must_see{};
+    outcome_handler on_outcome{};
+    status_handler on_status{};
     /// The command; empty for other requests.
     bytes payload{};
   };

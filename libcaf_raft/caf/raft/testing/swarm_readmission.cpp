@@ -125,10 +125,10 @@ private:
 
   void change_vote(server_id of, change_kind kind) {
     auto result = std::make_shared<std::optional<errc>>();
-    sim_.change(leader_, last_,
-                {kind, {{of, sim_.present_address(of)}}, {}, {}}, true,
-                seconds(30),
-                [result](const members_changed& x) { *result = x.code; });
+    sim_.change(
+      leader_, last_,
+      change{.kind = kind, .members = {{of, sim_.present_address(of)}}}, true,
+      seconds(30), [result](const members_changed& x) { *result = x.code; });
     demand([&] { return *result == errc::none; },
            "does not change its members");
   }

@@ -71,7 +71,8 @@ void add_voter(sim_cluster& sim, server_id id) {
         return true;
       if (sim.leader(group) && !std::exchange(*waits, true))
         sim.change(sim.leader(group), group,
-                   {change_kind::add, {{id, sim.present_address(id)}}, {}, {}},
+                   change{.kind = change_kind::add,
+                          .members = {{id, sim.present_address(id)}}},
                    true, seconds(5), [&sim, waits](const members_changed&) {
                      ask_again(sim, waits);
                    });

@@ -161,7 +161,7 @@ void timeline_builder::on(const link_changed& x) {
     case link_change::broken:
     case link_change::abandoned:
     case link_change::garbled:
-      return mark({}, {}, mark_kind::fault, describe(x));
+      return mark(server_id{}, group_id{}, mark_kind::fault, describe(x));
   }
 }
 
@@ -187,7 +187,7 @@ void timeline_builder::on(const request_answered& x) {
 }
 
 void timeline_builder::on(const remark& x) {
-  mark({}, {}, mark_kind::remark, x.text);
+  mark(server_id{}, group_id{}, mark_kind::remark, x.text);
 }
 
 void timeline_builder::on(const command_given& x) {
@@ -263,9 +263,10 @@ void timeline_builder::show_cuts() {
     so_far_.spans[i->second].text = describe_cuts(so_far_.members, cuts_);
     return;
   }
-  end_span({}, {}, span_kind::cut);
+  end_span(server_id{}, server_id{}, span_kind::cut);
   if (!cuts_.empty())
-    begin_span({}, {}, span_kind::cut, describe_cuts(so_far_.members, cuts_));
+    begin_span(server_id{}, server_id{}, span_kind::cut,
+               describe_cuts(so_far_.members, cuts_));
 }
 
 std::string
