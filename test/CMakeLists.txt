@@ -4,8 +4,9 @@
 #     ctest --test-dir build -R core/quorum
 find_package(doctest REQUIRED)
 
-# Tests spend little time in their own code, and compile much faster with -O1. Only
-# reports of sanitizers need their line numbers.
+# Compiling tests takes longer than running them, so only those that compute much are
+# optimized, and only a little. Only reports of sanitizers need their line numbers.
+set(optimized_tests core cluster storage actors)
 add_compile_options($<$<CONFIG:RelWithDebInfo>:-O1>)
 if(NOT CAF_RAFT_SANITIZE)
   add_compile_options($<$<CONFIG:RelWithDebInfo>:-g0>)
@@ -31,6 +32,9 @@ function(caf_raft_add_test_program name)
   caf_raft_join_tests(joined ${name} ${sources})
   add_executable(test_${name} ${joined})
   target_link_libraries(test_${name} PRIVATE test_main ${ARGN})
+  if(NOT name IN_LIST optimized_tests)
+    target_compile_options(test_${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0>)
+  endif()
   foreach(source ${sources})
     file(STRINGS ${source} cases REGEX "^ *(TEST_CASE|SCENARIO)" LIMIT_COUNT 1)
     if(cases)
@@ -126,7 +130,7 @@ foreach(name data core storage wire kvctl)
 endforeach()
 caf_raft_target_precompiled(test_kvnode ${test_headers} ${CAF_HEADERS}
                             <nlohmann/json.hpp>)
-caf_raft_target_precompiled_by(test_actors test_kvnode)
+caf_raft_target_precompiled(test_actors ${test_headers} ${CAF_HEADERS})
 
 # The commands that a failed seed suggests.
 if(TARGET raft-scenario)

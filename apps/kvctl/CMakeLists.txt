@@ -21,6 +21,8 @@ target_link_libraries(
                    nlohmann_json::nlohmann_json OpenSSL::SSL Threads::Threads)
 caf_raft_target_precompiled(kvctl_lib <fmt/format.h> <nlohmann/json.hpp>)
 caf_raft_target_joined(kvctl_lib)
+# kvctl waits for the network, and Asio and CLI11 take minutes to optimize.
+target_compile_options(kvctl_lib PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
 
 add_executable(kvctl ${main})
 target_link_libraries(kvctl PRIVATE kvctl_lib)
