@@ -1,5 +1,7 @@
 #include "caf/raft/net/plain_text.hpp"
 
+#include <kj/encoding.h>
+
 #include <cstddef>
 #include <cstdint>
 
@@ -7,43 +9,14 @@ namespace caf::raft {
 
 namespace {
 
-/// Appends a character as UTF-8.
-void append_character(std::string& to, uint32_t x) {
-  auto add = [&to](uint32_t byte) { to += static_cast<char>(byte); };
-  auto add_bits_from = [&](int shift) { add(0x80 | (x >> shift & 0x3f)); };
-  if (x < 0x80)
-    return add(x);
-  if (x < 0x800) {
-    add(0xc0 | x >> 6);
-  } else {
-    if (x < 0x10000) {
-      add(0xe0 | x >> 12);
-    } else {
-      add(0xf0 | x >> 18);
-      add_bits_from(12);
-    }
-    add_bits_from(6);
-  }
-  add_bits_from(0);
-}
-
 /// @param high The position of the high byte in each code unit: 0 or 1.
 std::string from_utf16(std::string_view from, size_t high) {
-  std::string result;
-  auto unit = [&](size_t i) {
-    return static_cast<uint32_t>(static_cast<uint8_t>(from[i + high]) << 8
-                                 | static_cast<uint8_t>(from[i + 1 - high]));
-  };
-  for (size_t i = 0; i + 1 < from.size(); i += 2) {
-    auto x = unit(i);
-    if (x >= 0xd800 && x < 0xdc00 && i + 3 < from.size()
-        && unit(i + 2) >> 10 == 0xdc00 >> 10) {
-      i += 2;
-      x = 0x10000 + ((x - 0xd800) << 10) + (unit(i) - 0xdc00);
-    }
-    append_character(result, x);
-  }
-  return result;
+  std::u16string units;
+  for (size_t i = 0; i + 1 < from.size(); i += 2)
+    units += static_cast<char16_t>(static_cast<uint8_t>(from[i + high]) << 8
+                                   | static_cast<uint8_t>(from[i + 1 - high]));
+  auto result = kj::decodeUtf16(kj::arrayPtr(units.data(), units.size()));
+  return {result.begin(), result.end()};
 }
 
 std::string as_utf8(std::string_view from) {
