@@ -7,6 +7,7 @@
 
 using namespace caf::raft;
 using namespace net;
+using namespace std::chrono_literals;
 
 namespace {
 

@@ -24,32 +24,22 @@ secure_stream::secure_stream(byte_stream& carrier, tls_policy_ptr policy,
   : carrier_(carrier),
     policy_(std::move(policy)),
     address_(std::move(address)) {
-  if (!policy_ || policy_->mode == tls_mode::off)
+  if (!uses_tls_ || !is_client())
     return;
-  auto failed = policy_->next_without_tls.extract(address_);
-  if (failed.empty())
-    state_ = state_t::encrypted;
-  else
+  if (auto failed = policy_->next_without_tls.extract(address_)) {
+    uses_tls_ = false;
     caution_ = failed.mapped();
-}
-
-secure_stream::secure_stream(byte_stream& carrier, tls_policy_ptr policy)
-  : carrier_(carrier),
-    policy_(std::move(policy)),
-    has_begun_(true) {
-  if (policy_ && policy_->mode != tls_mode::off)
-    state_ = state_t::undecided;
+  }
 }
 
 // -- sending ------------------------------------------------------------------
 
 void secure_stream::begin() {
   has_begun_ = true;
-  if (state_ == state_t::encrypted)
-    begin_session(tls_session::end_t::client);
-  if (state_ == state_t::plain)
-    for (auto& x : early_)
-      carrier_.out(x);
+  if (uses_tls_)
+    return begin_session(tls_session::end_t::client);
+  for (auto& x : early_)
+    carrier_.out(x);
 }
 
 void secure_stream::begin_session(tls_session::end_t end) {
@@ -59,7 +49,7 @@ void secure_stream::begin_session(tls_session::end_t end) {
 }
 
 void secure_stream::out(const wire::frame_ptr& frame) {
-  if (state_ == state_t::plain && has_begun_)
+  if (!uses_tls_ && has_begun_)
     carrier_.out(frame);
   else if (session_ && session_->is_ready())
     seal(frame);
@@ -93,45 +83,42 @@ void secure_stream::close() {
 
 // -- receiving ----------------------------------------------------------------
 
-void secure_stream::on_bytes(bytes_view arrived, const receiver& to) {
-  if (arrived.empty() || is_over_)
-    return;
+std::optional<secure_stream::end_t>
+secure_stream::on_bytes(bytes_view arrived, const receiver& to) {
+  if (arrived.empty() || end_)
+    return std::nullopt;
   if (!std::exchange(has_bytes_, true))
-    may_be_member_ = arrived.front() == first_of_tls
-                     || arrived.front() == first_of_frame;
-  if (state_ == state_t::undecided)
-    decide(arrived.front());
-  if (is_over_)
-    return;
-  if (state_ == state_t::plain)
-    return to(arrived);
-  auto is_first = !std::exchange(has_heard_, true);
-  if (is_client() && is_first && arrived.front() == first_of_frame)
-    plain_answer_
-      = std::make_unique<wire::frame_reader>(wire::max_handshake_body_size);
+    on_first_byte(arrived.front());
   if (plain_answer_)
     on_plain_answer(arrived);
-  else
-    open(arrived, to);
+  else if (uses_tls_)
+    decrypt(arrived, to);
+  else if (!end_)
+    to(arrived);
+  return end_;
 }
 
-/// Decides by its first byte whether an accepted connection uses TLS.
-void secure_stream::decide(std::byte first) {
-  if (first == first_of_tls) {
-    state_ = state_t::encrypted;
+/// The first byte tells whether the other side uses TLS.
+void secure_stream::on_first_byte(std::byte first) {
+  may_be_member_ = first == first_of_tls || first == first_of_frame;
+  if (uses_tls_ && is_client() && first == first_of_frame)
+    plain_answer_
+      = std::make_unique<wire::frame_reader>(wire::max_handshake_body_size);
+  if (!uses_tls_ || is_client())
+    return;
+  if (first == first_of_tls)
     return begin_session(tls_session::end_t::server);
-  }
-  state_ = state_t::plain;
+  uses_tls_ = false;
   caution_ = "it does not use TLS";
   if (policy_->mode != tls_mode::required)
     return;
   carrier_.out(wire::encode(
     node_message{refusal{refusal_reason::malformed,
                          "this member accepts only connections with TLS"}}));
-  end(caution_, true);
+  end({.reason = caution_, .is_forbidden = true});
 }
 
-void secure_stream::open(bytes_view arrived, const receiver& to) {
+void secure_stream::decrypt(bytes_view arrived, const receiver& to) {
   session_->feed(arrived);
   auto is_part = true;
   for (auto some = session_->next(); !some.empty(); some = session_->next()) {
@@ -148,7 +135,7 @@ void secure_stream::open(bytes_view arrived, const receiver& to) {
   if (!session_->problem().empty())
     fail(session_->problem());
   else if (session_->has_ended())
-    end("closed by the peer", false);
+    end({"closed by the peer"});
 }
 
 /// Handles an answer without TLS. It comes from a member without TLS, which does
@@ -163,7 +150,7 @@ void secure_stream::on_plain_answer(bytes_view arrived) {
     auto msg = wire::decode_node(member_identity{}, (**frame).body);
     auto* refused = msg ? std::get_if<refusal>(&*msg) : nullptr;
     if (refused != nullptr && refused->reason == refusal_reason::busy)
-      return end("refused: " + refused->text, false);
+      return end({"refused: " + refused->text});
   }
   fail("it does not use TLS");
 }
@@ -172,22 +159,17 @@ void secure_stream::on_plain_answer(bytes_view arrived) {
 
 void secure_stream::fail(const std::string& problem) {
   if (!has_content_ && policy_->mode == tls_mode::required)
-    return end(problem, true);
+    return end({.reason = problem, .is_forbidden = true});
   if (!has_content_ && is_client()) {
     policy_->next_without_tls[address_] = problem;
     next_is_plain_ = true;
   }
-  end("TLS has failed: " + problem, false);
+  end({"TLS has failed: " + problem});
 }
 
-void secure_stream::end(std::string reason, bool is_forbidden) {
-  is_over_ = true;
-  end_ = end_t{std::move(reason), is_forbidden};
+void secure_stream::end(end_t why) {
+  end_ = std::move(why);
   carrier_.close();
-}
-
-std::optional<secure_stream::end_t> secure_stream::take_end() {
-  return std::exchange(end_, std::nullopt);
 }
 
 // -- who the other side is ----------------------------------------------------

@@ -35,13 +35,11 @@ using tls_policy_ptr = std::shared_ptr<tls_policy>;
 /// says. Between a connection and the `byte_stream` that carries its bytes.
 class secure_stream {
 public:
-  /// A connection that we open.
-  /// @param address Where it leads: `HOST:PORT`.
+  /// @param address Where a connection leads that we open: `HOST:PORT`. Empty
+  ///                for one that we accept, whose first byte tells whether it
+  ///                uses TLS.
   secure_stream(byte_stream& carrier, tls_policy_ptr policy,
-                std::string address);
-
-  /// A connection that we accept. Its first byte tells whether it uses TLS.
-  secure_stream(byte_stream& carrier, tls_policy_ptr policy);
+                std::string address = {});
 
   // -- for the connection -----------------------------------------------------
 
@@ -88,10 +86,6 @@ public:
 
   using receiver = std::function<void(bytes_view)>;
 
-  /// Decrypts what has arrived and passes it on, in pieces. An empty piece means
-  /// that a part of one has arrived.
-  void on_bytes(bytes_view arrived, const receiver& to);
-
   struct end_t {
     std::string reason;
     /// Whether we refuse the other side: it is not a member, or somebody must
@@ -99,17 +93,12 @@ public:
     bool is_forbidden = false;
   };
 
-  /// Returns why TLS has ended the connection, once. The carrier is closed then.
-  std::optional<end_t> take_end();
+  /// Decrypts what has arrived and passes it on, in pieces. An empty piece means
+  /// that a part of one has arrived.
+  /// @returns Why TLS has ended the connection, once. The carrier is closed then.
+  std::optional<end_t> on_bytes(bytes_view arrived, const receiver& to);
 
 private:
-  enum class state_t : uint8_t {
-    plain,
-    /// Accepted, and nothing has arrived yet.
-    undecided,
-    encrypted,
-  };
-
   bool is_client() const {
     return !address_.empty();
   }
@@ -117,32 +106,32 @@ private:
   void begin_session(tls_session::end_t end);
   void seal(const wire::frame_ptr& frame);
   void send_output();
-  void decide(std::byte first);
-  void open(bytes_view arrived, const receiver& to);
+  void on_first_byte(std::byte first);
+  void decrypt(bytes_view arrived, const receiver& to);
   void on_plain_answer(bytes_view arrived);
   void fail(const std::string& problem);
-  void end(std::string reason, bool is_forbidden);
+  void end(end_t why);
 
   byte_stream& carrier_;
   tls_policy_ptr policy_;
   /// Empty if we have accepted the connection.
   std::string address_;
-  state_t state_ = state_t::plain;
+  /// For an accepted connection, its first byte may turn this off.
+  bool uses_tls_ = policy_ && policy_->mode != tls_mode::off;
   /// Why there is no TLS although the policy prefers it.
   std::string caution_;
-  bool has_begun_ = false;
+  bool has_begun_ = !is_client();
   /// Frames that were sent too early.
   std::vector<wire::frame_ptr> early_;
   std::unique_ptr<tls_session> session_;
   /// Set if the answer to our first message is not TLS.
   std::unique_ptr<wire::frame_reader> plain_answer_;
-  bool has_heard_ = false;
   bool has_bytes_ = false;
   bool may_be_member_ = false;
-  /// Whether something was decrypted.
+  /// Something was decrypted.
   bool has_content_ = false;
-  bool is_over_ = false;
   bool next_is_plain_ = false;
+  /// Set once TLS has ended the connection.
   std::optional<end_t> end_;
 };
 
@@ -150,13 +139,12 @@ private:
 /// it if TLS has ended it.
 template <class Connection>
 void deliver_bytes(secure_stream& through, bytes_view arrived, Connection& to) {
-  through.on_bytes(arrived, [&to](bytes_view xs) { to.on_bytes(xs); });
-  if (auto end = through.take_end()) {
-    if (end->is_forbidden)
-      to.on_refused(end->reason);
-    else
-      to.on_closed(end->reason);
-  }
+  auto end = through.on_bytes(arrived,
+                              [&to](bytes_view xs) { to.on_bytes(xs); });
+  if (end && end->is_forbidden)
+    to.on_refused(end->reason);
+  else if (end)
+    to.on_closed(end->reason);
 }
 
 } // namespace caf::raft
