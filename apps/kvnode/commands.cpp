@@ -5,6 +5,7 @@
 #include "kvnode/tokens.hpp"
 
 #include <caf/raft/net/certificate_authority.hpp>
+#include <caf/raft/net/pem.hpp>
 #include <caf/raft/net/plain_text.hpp>
 #include <caf/raft/net/watched_files.hpp>
 #include <caf/raft/node_address.hpp>
@@ -146,6 +147,22 @@ raft::certificate_period period_of(std::chrono::hours lasts) {
   return {now - std::chrono::hours(1), now + lasts};
 }
 
+raft::result_of<raft::certificate_authority>
+authority_in(const raft::tls_texts& texts) {
+  auto certificates = raft::certificates_in(texts.certificate, "authority");
+  if (!certificates)
+    return certificates.error();
+  auto key = raft::key_in(texts.key);
+  if (!key)
+    return key.error();
+  auto& own = certificates->front();
+  if (X509_check_private_key(own.get(), key->get()) != 1) {
+    ERR_clear_error();
+    return refused("the key is not that of the authority");
+  }
+  return raft::certificate_authority{std::move(own), std::move(*key)};
+}
+
 /// Opens the authority in a directory, or makes one.
 raft::result_of<raft::certificate_authority>
 open_authority(const std::string& directory) {
@@ -159,7 +176,7 @@ open_authority(const std::string& directory) {
     if (!secret)
       return refused(secret.error().text + ". Bring it back, or remove "
                      + certificate + " to begin with another authority");
-    return raft::certificate_authority::load({*known, *secret});
+    return authority_in({*known, *secret});
   }
   using authority = raft::certificate_authority;
   auto made = authority::create(authority::key_kind::p256,
@@ -170,7 +187,7 @@ open_authority(const std::string& directory) {
                              for_all_to_read);
       !ok)
     return ok.error();
-  return authority::load(made.own());
+  return {std::move(made)};
 }
 
 raft::result_of<raft::done>

@@ -64,8 +64,8 @@ openssl_ptr<EVP_PKEY> key_of_kind(const std::string& kind) {
 
 /// Gives a certificate a new key, and an `extendedKeyUsage` unless that is empty.
 /// @param signer Null: the new key.
-issued_certificate altered(const std::string& pem, const std::string& kind,
-                           const std::string& usage, EVP_PKEY* signer) {
+tls_texts altered(const std::string& pem, const std::string& kind,
+                  const std::string& usage, EVP_PKEY* signer) {
   auto all = certificates_in(pem, "certificate");
   REQUIRE(all);
   auto* x = all->front().get();
@@ -87,9 +87,11 @@ tls_texts chain_with(const std::string& own_key,
                      const std::string& authority_usage) {
   auto root = altered(test_authority{}.certificate(1).authority, authority_key,
                       authority_usage, nullptr);
-  auto authority = certificate_authority::load(root);
-  REQUIRE(authority);
-  auto usual = authority->issue({"test", {}, server_id{1}, years(2020, 2100)});
+  auto certificates = certificates_in(root.certificate, "authority");
+  auto key = key_in(root.key);
+  certificate_authority authority{std::move(certificates->front()),
+                                  std::move(*key)};
+  auto usual = authority.issue({"test", {}, server_id{1}, years(2020, 2100)});
   REQUIRE(usual);
   auto signer = key_in(root.key);
   REQUIRE(signer);

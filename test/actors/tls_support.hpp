@@ -34,7 +34,7 @@ public:
     auto made
       = authority_.issue({"test", std::move(hosts), server_id{named}, period});
     REQUIRE(made);
-    return {made->certificate, made->key, authority_.own().certificate};
+    return *made;
   }
 
   std::shared_ptr<tls_context> context(const tls_texts& texts) const {

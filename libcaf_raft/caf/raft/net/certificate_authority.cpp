@@ -7,10 +7,6 @@
 
 #include <fmt/format.h>
 
-#include <arpa/inet.h>
-
-#include <array>
-#include <chrono>
 #include <cstdint>
 #include <utility>
 
@@ -34,11 +30,6 @@ uint64_t draw_serial() {
   uint64_t result = 0;
   RAND_bytes(reinterpret_cast<unsigned char*>(&result), sizeof(result));
   return (result >> 2) | (uint64_t{1} << 62);
-}
-
-time_t seconds_of(wall_time x) {
-  return std::chrono::duration_cast<std::chrono::seconds>(x.time_since_epoch())
-    .count();
 }
 
 /// Makes a certificate without extensions and signature.
@@ -81,12 +72,6 @@ void sign(X509* certificate, X509* issuer, EVP_PKEY* key) {
   CAF_RAFT_ASSERT(ok);
 }
 
-bool is_ip(const std::string& host) {
-  std::array<char, 16> raw{};
-  return inet_pton(AF_INET, host.c_str(), raw.data()) == 1
-         || inet_pton(AF_INET6, host.c_str(), raw.data()) == 1;
-}
-
 /// Returns the value of `subjectAltName`.
 std::string alternative_names(const certificate_request& wanted) {
   std::string result;
@@ -94,7 +79,7 @@ std::string alternative_names(const certificate_request& wanted) {
     result = fmt::format("URI:raft://member/{}", wanted.member.value);
   for (auto& x : wanted.hosts)
     result += fmt::format("{}{}:{}", result.empty() ? "" : ",",
-                          is_ip(x) ? "IP" : "DNS", x);
+                          usual_ip(x).empty() ? "DNS" : "IP", x);
   return result;
 }
 
@@ -102,41 +87,27 @@ std::string alternative_names(const certificate_request& wanted) {
 
 certificate_authority
 certificate_authority::create(key_kind keys, const certificate_period& period) {
-  certificate_authority result;
-  result.key_ = make_key(keys);
-  result.certificate_ = make_certificate("kvnode test authority",
-                                         result.key_.get(), period);
-  auto* own = result.certificate_.get();
+  auto key = make_key(keys);
+  auto certificate = make_certificate("kvnode test authority", key.get(),
+                                      period);
+  auto* own = certificate.get();
   auto ok = extend(own, own, NID_basic_constraints, "critical,CA:TRUE")
             && extend(own, own, NID_key_usage, "critical,keyCertSign,cRLSign")
             && extend(own, own, NID_subject_key_identifier, "hash");
   CAF_RAFT_ASSERT(ok);
-  sign(own, own, result.key_.get());
-  result.own_ = {pem_of(own), pem_of(result.key_.get())};
-  return result;
+  sign(own, own, key.get());
+  return {std::move(certificate), std::move(key)};
 }
 
-result_of<certificate_authority>
-certificate_authority::load(const issued_certificate& from) {
-  auto certificates = certificates_in(from.certificate, "authority");
-  if (!certificates)
-    return certificates.error();
-  auto key = key_in(from.key);
-  if (!key)
-    return key.error();
-  if (X509_check_private_key(certificates->front().get(), key->get()) != 1) {
-    ERR_clear_error();
-    return failure{errc::invalid_argument,
-                   "the key is not that of the authority"};
-  }
-  result_of<certificate_authority> result{certificate_authority{}};
-  result->own_ = from;
-  result->certificate_ = std::move(certificates->front());
-  result->key_ = std::move(*key);
-  return result;
+certificate_authority::certificate_authority(openssl_ptr<X509> certificate,
+                                             openssl_ptr<EVP_PKEY> key)
+  : own_{pem_of(certificate.get()), pem_of(key.get())},
+    certificate_(std::move(certificate)),
+    key_(std::move(key)) {
+  // nop
 }
 
-result_of<issued_certificate>
+result_of<tls_texts>
 certificate_authority::issue(const certificate_request& wanted) const {
   auto is_ed25519 = EVP_PKEY_is_a(key_.get(), "ED25519") == 1;
   auto key = make_key(is_ed25519 ? key_kind::ed25519 : key_kind::p256);
@@ -158,7 +129,7 @@ certificate_authority::issue(const certificate_request& wanted) const {
                    fmt::format("'{}' cannot be in a certificate", names)};
   }
   sign(own, issuer, key_.get());
-  return issued_certificate{pem_of(own), pem_of(key.get())};
+  return tls_texts{pem_of(own), pem_of(key.get()), own_.certificate};
 }
 
 } // namespace caf::raft

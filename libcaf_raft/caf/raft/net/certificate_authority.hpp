@@ -10,12 +10,6 @@
 
 namespace caf::raft {
 
-/// A certificate with its key, both in PEM format.
-struct issued_certificate {
-  std::string certificate;
-  std::string key;
-};
-
 /// What a certificate says.
 struct certificate_request {
   /// For people, up to 64 bytes.
@@ -43,21 +37,22 @@ public:
                                       const certificate_period& period);
 
   /// Continues with an existing one.
-  static result_of<certificate_authority> load(const issued_certificate& from);
+  /// @pre The key is that of the certificate.
+  certificate_authority(openssl_ptr<X509> certificate,
+                        openssl_ptr<EVP_PKEY> key);
 
+  /// Returns a new certificate and its key, with our own one as `authority`.
   /// @returns `invalid_argument` if a host is not valid.
-  result_of<issued_certificate> issue(const certificate_request& wanted) const;
+  result_of<tls_texts> issue(const certificate_request& wanted) const;
 
   /// Its own certificate, `tls_files::authority` of all members, and the key,
   /// with which it can issue others.
-  const issued_certificate& own() const {
+  const tls_texts& own() const {
     return own_;
   }
 
 private:
-  certificate_authority() = default;
-
-  issued_certificate own_;
+  tls_texts own_;
   openssl_ptr<X509> certificate_;
   openssl_ptr<EVP_PKEY> key_;
 };

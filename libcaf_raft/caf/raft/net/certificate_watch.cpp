@@ -2,12 +2,10 @@
 
 #include "caf/raft/core/connections/renewal.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
-#include <ctime>
-#include <utility>
 
 namespace caf::raft {
 
@@ -15,22 +13,20 @@ namespace {
 
 constexpr timespan warning_interval = std::chrono::hours(24);
 
-} // namespace
-
-certificate_watch::certificate_watch(std::shared_ptr<tls_context> certificate,
-                                     logger log)
-  : certificate_(std::move(certificate)),
-    log_(std::move(log)) {
-  // nop
+/// Returns "2026-01-31 12:00 UTC".
+std::string date_text(wall_time x) {
+  return fmt::format("{:%Y-%m-%d %H:%M} UTC", fmt::gmtime(seconds_of(x)));
 }
+
+} // namespace
 
 void certificate_watch::check(wall_time now) {
   auto is_new = certificate_->refresh();
   if (!is_new) {
-    log_.error(is_new.error().text);
+    say_.error(is_new.error().text);
   } else if (*is_new) {
     next_warning_ = {};
-    log_.info(fmt::format("new connections use a new certificate, which is "
+    say_.info(fmt::format("new connections use a new certificate, which is "
                           "valid until {}",
                           date_text(certificate_->period().until)));
   }
@@ -50,35 +46,23 @@ void certificate_watch::warn(wall_time now) {
   if (now < x.expires)
     next_warning_ = std::min(next_warning_, x.expires);
   if (is_early)
-    log_.error(fmt::format("the certificate is not valid before {}, and the "
+    say_.error(fmt::format("the certificate is not valid before {}, and the "
                            "clock of this machine says {}: new connections are "
                            "refused. Check this clock and that of the issuer",
                            date_text(period.from), date_text(now)));
   else if (x.left <= timespan{})
-    log_.error(fmt::format("the certificate has expired at {}, and the clock "
+    say_.error(fmt::format("the certificate has expired at {}, and the clock "
                            "of this machine says {}: new connections are "
                            "refused. If the clock is right, replace the file",
                            date_text(x.expires), date_text(now)));
   else
-    log_.warning(fmt::format("the certificate expires in {}, at {}: replace "
+    say_.warning(fmt::format("the certificate expires in {}, at {}: replace "
                              "its file before",
                              core::text_of_time(x.left), date_text(x.expires)));
 }
 
 certificate_status status_of(const certificate_period& period, wall_time now) {
   return {period.until, period.until - now, period.until - period.from};
-}
-
-std::string date_text(wall_time x) {
-  auto seconds
-    = std::chrono::duration_cast<std::chrono::seconds>(x.time_since_epoch());
-  time_t time = seconds.count();
-  std::tm parts{};
-  gmtime_r(&time, &parts);
-  std::array<char, 32> text{};
-  auto size = std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M UTC",
-                            &parts);
-  return {text.data(), size};
 }
 
 } // namespace caf::raft

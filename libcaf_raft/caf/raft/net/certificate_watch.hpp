@@ -7,18 +7,22 @@
 
 #include <chrono>
 #include <memory>
-#include <string>
+#include <utility>
 
 namespace caf::raft {
 
 /// How often the files of certificates are checked.
 inline constexpr timespan file_check_interval = std::chrono::seconds(1);
 
-/// Keeps a certificate up to date with its files, and says in the log when it
+/// Keeps a certificate up to date with its files, and says when it
 /// has changed and when it expires.
 class certificate_watch {
 public:
-  certificate_watch(std::shared_ptr<tls_context> certificate, logger log);
+  certificate_watch(std::shared_ptr<tls_context> certificate, logger say)
+    : certificate_(std::move(certificate)),
+      say_(std::move(say)) {
+    // nop
+  }
 
   /// Call it once in each `file_check_interval`, always from the same thread.
   void check(wall_time now);
@@ -27,14 +31,11 @@ private:
   void warn(wall_time now);
 
   std::shared_ptr<tls_context> certificate_;
-  logger log_;
+  logger say_;
   /// No warning is repeated before.
   wall_time next_warning_{};
 };
 
 certificate_status status_of(const certificate_period& period, wall_time now);
-
-/// Returns "2026-01-31 12:00 UTC".
-std::string date_text(wall_time x);
 
 } // namespace caf::raft

@@ -13,10 +13,6 @@ namespace caf::raft {
 
 /// Frees objects of OpenSSL.
 struct openssl_free {
-  void operator()(ASN1_TIME* x) const {
-    ASN1_TIME_free(x);
-  }
-
   void operator()(BIO* x) const {
     BIO_free(x);
   }

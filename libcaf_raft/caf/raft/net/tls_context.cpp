@@ -36,9 +36,8 @@ result_of<tls_texts> read_texts(const tls_files& files) {
   auto key = read_file(files.key);
   if (!key)
     return key.error();
-  if (files.authority.empty())
-    return tls_texts{*certificate, *key};
-  auto authority = read_file(files.authority);
+  auto authority = files.authority.empty() ? std::string{}
+                                           : read_file(files.authority);
   if (!authority)
     return authority.error();
   return tls_texts{*certificate, *key, *authority};
@@ -61,12 +60,7 @@ void limit_period(certificate_period& period, const X509* by) {
   period.until = std::min(period.until, time_of(X509_get0_notAfter(by)));
 }
 
-certificate_period period_of_all(const certificate_list& xs) {
-  certificate_period result{{}, wall_time::max()};
-  for (auto& x : xs)
-    limit_period(result, x.get());
-  return result;
-}
+constexpr certificate_period all_times{wall_time{}, wall_time::max()};
 
 /// Says why a certificate should not replace the present one at this time;
 /// empty if it may.
@@ -149,7 +143,7 @@ result_of<certificate_period> check_as_member(SSL_CTX* context, X509* own) {
                                 "certificate: {}",
                                 X509_verify_cert_error_string(code)));
   }
-  certificate_period result{{}, wall_time::max()};
+  auto result = all_times;
   auto* path = X509_STORE_CTX_get0_chain(check.get());
   for (int i = 0; i < sk_X509_num(path); ++i)
     limit_period(result, sk_X509_value(path, i));
@@ -188,6 +182,10 @@ result_of<done> try_as_client(SSL_CTX* context, const std::string& own) {
 
 } // namespace
 
+time_t seconds_of(wall_time x) {
+  return x.time_since_epoch() / std::chrono::seconds(1);
+}
+
 result_of<tls_context::loaded> tls_context::load(const tls_texts& texts,
                                                  tls_purpose purpose) {
   // Errors that the application has left would be reported as ours.
@@ -198,9 +196,7 @@ result_of<tls_context::loaded> tls_context::load(const tls_texts& texts,
   auto key = key_in(texts.key);
   if (!key)
     return key.error();
-  loaded result;
-  result.names = names_in(own->front().get());
-  result.context = new_context();
+  loaded result{new_context(), all_times, names_in(own->front().get())};
   auto* context = result.context.get();
   if (context == nullptr)
     return unusable("cannot use TLS: " + openssl_error());
@@ -213,7 +209,8 @@ result_of<tls_context::loaded> tls_context::load(const tls_texts& texts,
   if (!texts.authority.empty())
     if (auto ok = set_authority(context, texts.authority); !ok)
       return ok.error();
-  result.period = period_of_all(*own);
+  for (auto& x : *own)
+    limit_period(result.period, x.get());
   if (purpose == tls_purpose::members) {
     auto period = check_as_member(context, own->front().get());
     if (!period)

@@ -9,6 +9,7 @@
 #include <openssl/types.h>
 
 #include <cstdint>
+#include <ctime>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -43,6 +44,9 @@ struct certificate_period {
 
   bool operator==(const certificate_period&) const = default;
 };
+
+/// Returns a time as OpenSSL and the C library take it.
+time_t seconds_of(wall_time x);
 
 /// The certificate of this process, in the form that OpenSSL needs for a
 /// connection: TLS 1.3 only. Independent of actors and sockets; all functions

@@ -10,9 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <optional>
 #include <string_view>
-#include <utility>
 
 namespace caf::raft {
 
@@ -41,17 +39,6 @@ std::string ip_text(std::string_view raw) {
     return {};
   auto* result = inet_ntop(family, raw.data(), text.data(), text.size());
   return result == nullptr ? std::string{} : std::string{result};
-}
-
-/// Returns an IP address in the form of `ip_text`.
-/// @returns `nullopt` for a name.
-std::optional<std::string> usual_ip(const std::string& host) {
-  std::array<char, 16> raw{};
-  if (inet_pton(AF_INET, host.c_str(), raw.data()) == 1)
-    return ip_text({raw.data(), 4});
-  if (inet_pton(AF_INET6, host.c_str(), raw.data()) == 1)
-    return ip_text({raw.data(), 16});
-  return std::nullopt;
 }
 
 server_id member_in(std::string_view uri) {
@@ -93,11 +80,10 @@ bool fits(const std::string& pattern, const std::string& host) {
 }
 
 bool is_at(const certificate_names& names, const std::string& host) {
-  if (auto ip = usual_ip(host))
-    return std::find(names.addresses.begin(), names.addresses.end(), *ip)
-           != names.addresses.end();
-  return std::any_of(names.hosts.begin(), names.hosts.end(),
-                     [&](auto& x) { return fits(x, host); });
+  if (auto ip = usual_ip(host); !ip.empty())
+    return std::ranges::count(names.addresses, ip) > 0;
+  return std::ranges::any_of(names.hosts,
+                             [&](auto& x) { return fits(x, host); });
 }
 
 /// "member 2", "db1, 10.0.0.1" or "nobody"
@@ -119,8 +105,7 @@ std::string hint_for(const certificate_names& names, const std::string& host) {
   if (names.hosts.empty() && names.addresses.empty())
     return ": only its subjectAltName counts, not its common name";
   auto is_host = [&](auto& x) { return usual_ip(x) == usual_ip(host); };
-  if (usual_ip(host)
-      && std::any_of(names.hosts.begin(), names.hosts.end(), is_host))
+  if (!usual_ip(host).empty() && std::ranges::any_of(names.hosts, is_host))
     return ": it has that address as a DNS name, which does not count. "
            "Expected IP:"
            + host + " in its subjectAltName";
@@ -128,6 +113,15 @@ std::string hint_for(const certificate_names& names, const std::string& host) {
 }
 
 } // namespace
+
+std::string usual_ip(const std::string& host) {
+  std::array<char, 16> raw{};
+  if (inet_pton(AF_INET, host.c_str(), raw.data()) == 1)
+    return ip_text({raw.data(), 4});
+  if (inet_pton(AF_INET6, host.c_str(), raw.data()) == 1)
+    return ip_text({raw.data(), 16});
+  return {};
+}
 
 certificate_names names_in(X509* certificate) {
   certificate_names result;
@@ -152,8 +146,7 @@ std::string identity_problem(const certificate_names& names, server_id id,
            "clients of each other";
   auto is_named = names.members.empty()
                     ? is_at(names, host_of(address))
-                    : std::find(names.members.begin(), names.members.end(), id)
-                        != names.members.end();
+                    : std::ranges::count(names.members, id) > 0;
   if (is_named)
     return {};
   return fmt::format("the certificate is for {}, not for member {} at {}{}",

@@ -28,6 +28,9 @@ struct certificate_names {
   bool operator==(const certificate_names&) const = default;
 };
 
+/// Returns an IP address as `inet_ntop` writes it; empty for a name.
+std::string usual_ip(const std::string& host);
+
 certificate_names names_in(X509* certificate);
 
 /// Checks that a certificate belongs to a member: it names the member's id or,

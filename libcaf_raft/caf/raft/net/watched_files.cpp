@@ -44,11 +44,9 @@ watched_files::refresh(const std::function<result_of<done>()>& use) {
     used_ = present;
     return true;
   }
-  if (std::exchange(refused_, present) != present) {
-    has_complained_ = false;
-    return false;
-  }
-  if (std::exchange(has_complained_, true))
+  if (std::exchange(refused_, present) != present)
+    refusals_ = 0;
+  if (++refusals_ != 2)
     return false;
   return ok.error();
 }

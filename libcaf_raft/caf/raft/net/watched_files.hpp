@@ -2,6 +2,7 @@
 
 #include "caf/raft/error.hpp"
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -28,7 +29,8 @@ private:
   /// The versions of the files in use, and of those that could not be used.
   std::string used_;
   std::string refused_;
-  bool has_complained_ = false;
+  /// How often `refused_` was tried.
+  uint64_t refusals_ = 0;
 };
 
 /// Reads a whole text file, in whatever form an editor saved it (`plain_text`).

@@ -40,7 +40,7 @@ tls_texts sim_certificates::issue(server_id member) const {
   auto made
     = authority_.issue({"member " + to_string(member), {}, member, always});
   CAF_RAFT_ASSERT(made);
-  return {made->certificate, made->key, authority_.own().certificate};
+  return *made;
 }
 
 } // namespace caf::raft::testing
