@@ -416,11 +416,11 @@ struct peer_link_changed {
   peer_actor peer;
   bool connected = false;
   /// The member that answered.
-  member_identity remote;
-  cluster_id cluster;
+  member_identity remote{};
+  cluster_id cluster{};
   /// Why there is no connection.
-  std::string reason;
-  std::optional<refusal> refused;
+  std::string reason{};
+  std::optional<refusal> refused{};
   /// Only failures are reported if this is not `messages`.
   lane carries = lane::messages;
   size_t max_body_size = accepted_body_size;

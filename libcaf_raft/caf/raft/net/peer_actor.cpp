@@ -37,20 +37,7 @@ peer_state::peer_state(scheduled_actor* self, setup env)
     bulk_(self, env_.net, lane::bulk),
     urgent_(self, env_.net, lane::urgent) {
   env_.me.to = env_.id;
-}
-
-peer_actor::behavior_type peer_state::make_behavior() {
   dial();
-  return {
-    [this](const send_frame& msg) { on(msg); },
-    [this](const held_up& msg) { on(msg); },
-    [this](const link_up& msg) { on(msg); },
-    [this](const link_down& msg) { on(msg); },
-    [this](const new_hello& msg) { on(msg); },
-    [this](peer_seen msg) { on(msg); },
-    [this](wake msg) { on(msg); },
-    [this](stop msg) { on(msg); },
-  };
 }
 
 void peer_state::on(const send_frame& msg) {
@@ -85,17 +72,14 @@ void peer_state::on(const link_up& msg) {
   up_since_ = now(self_);
   addresses_.on_answer();
   post(self_, env_.owner,
-       peer_link_changed{env_.id,
-                         me(),
-                         true,
-                         msg.remote,
-                         msg.cluster,
-                         {},
-                         {},
-                         lane::messages,
-                         msg.max_body_size,
-                         addresses_.current(),
-                         msg.tls_problem});
+       peer_link_changed{.id = env_.id,
+                         .peer = me(),
+                         .connected = true,
+                         .remote = msg.remote,
+                         .cluster = msg.cluster,
+                         .max_body_size = msg.max_body_size,
+                         .address = addresses_.current(),
+                         .tls_problem = msg.tls_problem});
 }
 
 void peer_state::on(const link_down& msg) {
@@ -109,17 +93,7 @@ void peer_state::on(const link_down& msg) {
   stop_others();
   auto lasted = up_ && now(self_) - up_since_ >= lasting;
   auto was_up = std::exchange(up_, false);
-  post(self_, env_.owner,
-       peer_link_changed{env_.id,
-                         me(),
-                         false,
-                         {},
-                         {},
-                         msg.reason,
-                         msg.refused,
-                         lane::messages,
-                         accepted_body_size,
-                         addresses_.current()});
+  report(msg, addresses_.current());
   if (!outdated_ && !was_up && addresses_.on_failure(now(self_)))
     return dial();
   addresses_.restart();
@@ -137,9 +111,7 @@ void peer_state::side_failed(const link_down& msg) {
   auto unexpected = !from.stops() && !msg.next_is_plain;
   from.on(msg, addresses_.current(), env_.me);
   if (unexpected)
-    post(self_, env_.owner,
-         peer_link_changed{
-           env_.id, me(), false, {}, {}, msg.reason, msg.refused, msg.carries});
+    report(msg);
 }
 
 void peer_state::on(const new_hello& msg) {
@@ -202,6 +174,16 @@ void peer_state::dial() {
 void peer_state::dial_later(time_point since) {
   ++timer_;
   wake_at(self_, std::max(now(self_), since + next_delay()), wake{timer_});
+}
+
+void peer_state::report(const link_down& msg, const std::string& address) {
+  post(self_, env_.owner,
+       peer_link_changed{.id = env_.id,
+                         .peer = me(),
+                         .reason = msg.reason,
+                         .refused = msg.refused,
+                         .carries = msg.carries,
+                         .address = address});
 }
 
 peer_actor peer_state::me() const {
