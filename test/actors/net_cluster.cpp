@@ -94,8 +94,7 @@ public:
 
   process proc;
   std::shared_ptr<events> seen = std::make_shared<events>();
-  std::shared_ptr<tcp_transport> net
-    = std::make_shared<tcp_transport>(proc.sys);
+  std::shared_ptr<transport> net = make_tcp_transport(proc.sys);
   std::shared_ptr<known_peers> peers = std::make_shared<known_peers>();
   caf::actor log = spawn_log(proc.sys);
   caf::actor group = spawn_listener(proc.sys, seen, peers);

@@ -3,6 +3,7 @@
 #include "caf/raft/testing/sim_connection_hosts.hpp"
 #include "caf/raft/wire/codec.hpp"
 #include "net_fakes.hpp"
+#include "net_handshake.hpp"
 
 #include <doctest/doctest.h>
 
@@ -147,21 +148,6 @@ struct incoming_end : connection_end<testing::sim_incoming_state> {
     process.sys.system()};
   collector<received> server{process.sys.system()};
 };
-
-inline hello hello_of_1() {
-  return {wire::protocol_version,
-          cluster_id{7},
-          server_id{1},
-          incarnation_t{11},
-          "a:1",
-          server_id{2},
-          index_t{3}};
-}
-
-inline welcome welcome_of_2() {
-  return {wire::protocol_version, cluster_id{7}, server_id{2},
-          incarnation_t{22}};
-}
 
 /// Both ends of one connection.
 struct connection {

@@ -1,3 +1,4 @@
+#include "net_sockets.hpp"
 #include "net_support.hpp"
 
 #include <doctest/doctest.h>
@@ -7,7 +8,6 @@
 #include <filesystem>
 #include <iterator>
 #include <map>
-#include <poll.h>
 #include <string>
 #include <variant>
 #include <vector>
@@ -22,11 +22,11 @@ namespace {
 using list = std::vector<std::string>;
 
 /// Lookups get all the time that they need.
-constexpr tcp_limits patient{256, patience, patience};
+const tcp_settings patient{.handshake = patience, .lookup = patience};
 
 /// A connection does not wait for a name server that is silent.
-constexpr tcp_limits no_wait_for_names{256, patience,
-                                       std::chrono::milliseconds(20)};
+const tcp_settings no_wait_for_names{.handshake = patience,
+                                     .lookup = std::chrono::milliseconds(20)};
 
 /// A look-up of an unknown host blocks until the host is `set`, or until
 /// `answer_late`.
@@ -99,65 +99,49 @@ private:
   std::shared_ptr<shared_state> state_ = std::make_shared<shared_state>();
 };
 
-/// A transport that listens and admits all, and one that connects.
-struct fixture {
-  explicit fixture(tcp_limits connecting = patient)
-    : server{process.sys, tcp_limits{}, names_of("server")},
-      client{process.sys, connecting, names_of("client")} {
-    welcome answer{wire::protocol_version, cluster_id{7}, server_id{2},
-                   incarnation_t{22}};
-    keeper = spawn_at<admission_probe>(process.sys, placement::io_thread,
-                                       at_door, answer);
-    owner = spawn_at<link_owner>(process.sys, placement::io_thread, on_link);
+/// The name server, and the lines for people.
+struct surroundings {
+  tcp_settings settings_of(const std::string& name, tcp_settings cfg) const {
+    cfg.say = logger{[to = lines](log_level, std::string_view line) {
+                       to->push(std::string{line});
+                     },
+                     name + ": "};
+    cfg.look_up = names.look_up();
+    return cfg;
+  }
+
+  name_server names;
+  std::shared_ptr<event_queue<std::string>> lines
+    = std::make_shared<event_queue<std::string>>();
+};
+
+/// The server admits all connections.
+struct fixture : surroundings, two_transports {
+  explicit fixture(const tcp_settings& connecting = patient)
+    : two_transports(settings_of("server", tcp_settings{}),
+                     settings_of("client", connecting), welcome_of_2()) {
+    // nop
   }
 
   ~fixture() {
     for (auto& x : connections)
       post_from_outside(x, stop{});
-    post_from_outside(keeper, stop{});
-    post_from_outside(owner, stop{});
   }
 
-  tcp_names names_of(const std::string& name) {
-    return {false, false,
-            logger{[to = lines](log_level, std::string_view line) {
-                     to->push(std::string{line});
-                   },
-                   name + ": "},
-            names.look_up()};
-  }
-
-  /// Makes the server listen.
-  /// @returns Its numeric address.
-  std::string listen() {
-    auto at = server.listen("127.0.0.1:0", keeper);
-    REQUIRE(at);
-    return *at;
-  }
-
-  void connect(const std::string& address) {
-    hello me{
-      wire::protocol_version, cluster_id{7}, server_id{1}, incarnation_t{11},
-      "127.0.0.1:1",          server_id{2},  index_t{0}};
-    connections.push_back(client.connect(address, me, owner));
+  void connect(const std::string& to) {
+    connections.push_back(client->connect(to, hello_of_1(), owner));
   }
 
   /// Connects, with as many attempts as needed.
-  void connect_in_the_end(const std::string& address) {
+  void connect_in_the_end(const std::string& to) {
     auto until = std::chrono::steady_clock::now() + patience;
     auto is_up = false;
     while (!is_up && std::chrono::steady_clock::now() < until) {
-      connect(address);
+      connect(to);
       auto event = on_link->next();
       is_up = event && std::holds_alternative<link_up>(*event);
     }
     REQUIRE(is_up);
-  }
-
-  std::string why_not_connected() {
-    auto down = on_link->wait_for<link_down>();
-    REQUIRE(down);
-    return down->reason;
   }
 
   bool says(const std::string& part) {
@@ -166,60 +150,25 @@ struct fixture {
       .has_value();
   }
 
-  name_server names;
-  std::shared_ptr<event_queue<std::string>> lines
-    = std::make_shared<event_queue<std::string>>();
-  std::shared_ptr<door_events> at_door = std::make_shared<door_events>();
-  std::shared_ptr<link_events> on_link = std::make_shared<link_events>();
-  net::process process;
-  tcp_transport server;
-  tcp_transport client;
-  node_actor keeper;
-  peer_actor owner;
   std::vector<outgoing_connection_actor> connections;
 };
 
 /// A socket that is bound to a free port.
 struct local_socket {
   explicit local_socket(bool listens) {
-    REQUIRE(listener);
     if (listens)
-      REQUIRE(listener->listen(0));
+      REQUIRE(listener.listen(0));
   }
 
   const std::string& address() const {
-    return listener->addresses().front();
+    return listener.addresses().front();
   }
 
-  result_of<tcp_listener> listener = tcp_listener::bind({"127.0.0.1:0"});
+  tcp_listener listener = free_port();
 };
-
-/// @returns A connected socket.
-tcp_socket connected_socket(const std::string& address) {
-  auto result = begin_connect(*numeric_address(address));
-  REQUIRE(result);
-  pollfd p{result->fd(), POLLOUT, 0};
-  REQUIRE(poll(&p, 1, 20'000) == 1);
-  return std::move(*result);
-}
-
-bool accepts(const std::string& address) {
-  auto socket = connected_socket(address);
-  int code = 0;
-  socklen_t size = sizeof(code);
-  getsockopt(socket.fd(), SOL_SOCKET, SO_ERROR, &code, &size);
-  return code == 0;
-}
 
 std::string port_of(const std::string& address) {
   return address.substr(address.rfind(':') + 1);
-}
-
-/// A port that is free at all addresses.
-std::string free_port() {
-  auto socket = tcp_listener::bind({"0.0.0.0:0"});
-  REQUIRE(socket);
-  return port_of(socket->addresses().front());
 }
 
 } // namespace
@@ -230,7 +179,7 @@ TEST_CASE("a name server that does not answer delays no other look-up") {
   fixture f{no_wait_for_names};
   f.names.set("n2", {f.listen()});
   f.connect("dead:1");
-  CHECK(f.why_not_connected()
+  CHECK(f.next_down().reason
         == "no address for 'dead': its name server has not answered");
   f.connect_in_the_end("n2:1");
 }
@@ -239,7 +188,7 @@ TEST_CASE("a late answer of the name server is used for the next attempt") {
   fixture f{no_wait_for_names};
   auto address = f.listen();
   f.connect("n2:1");
-  f.why_not_connected();
+  f.next_down();
   f.names.answer_late({address});
   // The look-ups of these attempts block.
   f.connect_in_the_end("n2:1");
@@ -265,25 +214,25 @@ TEST_CASE("all addresses of a name are tried") {
   f.connect_in_the_end("n2:1");
   f.names.set("n3", {closed.address()});
   f.connect("n3:1");
-  CHECK(f.why_not_connected() == closed.address() + ": Connection refused");
+  CHECK(f.next_down().reason == closed.address() + ": Connection refused");
 }
 
 TEST_CASE("the next address is tried when one accepts no connection") {
   fixture f;
   // The kernel drops all connections after the first one.
   local_socket full{true};
-  auto first = connected_socket(full.address());
+  auto first = raw_connection(full.address());
   f.names.set("n2", {full.address(), f.listen()});
   f.connect_in_the_end("n2:1");
 }
 
 TEST_CASE(
   "an address where nobody answers the hello is tried last the next time") {
-  fixture f{tcp_limits{256, std::chrono::seconds(1), patience}};
+  fixture f{{.handshake = std::chrono::seconds(1), .lookup = patience}};
   local_socket silent{true};
   f.names.set("n2", {silent.address(), f.listen()});
   f.connect("n2:1");
-  CHECK(f.why_not_connected() == "no answer in time");
+  CHECK(f.next_down().reason == "no answer in time");
   f.connect_in_the_end("n2:1");
 }
 
@@ -293,11 +242,10 @@ TEST_CASE("an address where nobody answers until the peer gives up is tried "
   local_socket silent{true};
   f.names.set("n2", {silent.address(), f.listen()});
   f.connect("n2:1");
-  tcp_socket arrivals{silent.listener->release().front()};
-  pollfd first{arrivals.fd(), POLLIN, 0};
-  REQUIRE(poll(&first, 1, 20'000) == 1);
+  tcp_socket arrivals{silent.listener.release().front()};
+  await(arrivals, POLLIN);
   post_from_outside(f.connections.front(), wake{handshake_timer});
-  CHECK(f.why_not_connected() == "no answer in time");
+  CHECK(f.next_down().reason == "no answer in time");
   f.connect_in_the_end("n2:1");
 }
 
@@ -311,14 +259,13 @@ TEST_CASE("a connection that is given up at once gives back its socket") {
     fixture f;
     local_socket silent{true};
     f.names.set("n2", {silent.address()});
-    tcp_socket arrivals{silent.listener->release().front()};
-    pollfd next{arrivals.fd(), POLLIN, 0};
+    tcp_socket arrivals{silent.listener.release().front()};
     // The peer often sees a connection before our own loop does.
     for (int i = 0; i < 20; ++i) {
       f.connect("n2:1");
-      REQUIRE(poll(&next, 1, 20'000) == 1);
+      await(arrivals, POLLIN);
       post_from_outside(f.connections.back(), wake{handshake_timer});
-      CHECK(f.why_not_connected() == "no answer in time");
+      CHECK(f.next_down().reason == "no answer in time");
       tcp_socket accepted{accept(arrivals.fd(), nullptr, nullptr)};
     }
   }
@@ -329,10 +276,10 @@ TEST_CASE("a blocked look-up does not delay the shutdown") {
   name_server names;
   {
     process p;
-    tcp_transport net{p.sys, {}, {false, false, {}, names.look_up()}};
+    auto tcp = make_tcp_transport(p.sys, {.look_up = names.look_up()});
     auto events = std::make_shared<link_events>();
     auto owner = spawn_at<link_owner>(p.sys, placement::io_thread, events);
-    net.connect("dead:1", {}, owner);
+    tcp->connect("dead:1", hello{}, owner);
     CHECK(events->wait_for<link_down>());
     post_from_outside(owner, stop{});
   }
@@ -350,7 +297,7 @@ TEST_CASE("a node whose name has no address listens as soon as it has one") {
   SUBCASE("the name has no address yet") {
     f.names.set("n1", {});
   }
-  auto at = f.server.listen("n1:0", f.keeper);
+  auto at = f.server->listen("n1:0", f.keeper);
   REQUIRE(at);
   CHECK(*at == "n1:0");
   CHECK(f.says("server: other members cannot connect yet: no address for"));
@@ -363,8 +310,9 @@ TEST_CASE("a node at a loopback address accepts on all interfaces once a peer "
           "is on another machine") {
   fixture f;
   f.names.set("n1", {"127.0.1.1"});
-  auto port = free_port();
-  REQUIRE(f.server.listen("n1:" + port, f.keeper));
+  // Free at all addresses.
+  auto port = free_port("0.0.0.0").port();
+  REQUIRE(f.server->listen("n1:" + port, f.keeper));
   CHECK(accepts("127.0.1.1:" + port));
   CHECK_FALSE(accepts("127.0.0.1:" + port));
   CHECK(f.says("server: listening for other members at 127.0.1.1:" + port
@@ -373,8 +321,8 @@ TEST_CASE("a node at a loopback address accepts on all interfaces once a peer "
   // It connects to an address that is not a loopback one (but leads to this
   // machine).
   local_socket closed{false};
-  hello me;
-  f.server.connect("0.0.0.0:" + port_of(closed.address()), me, f.owner);
+  f.server->connect("0.0.0.0:" + port_of(closed.address()), hello{},
+                    peer_actor{});
   CHECK(f.says("server: listening for other members at 0.0.0.0:" + port));
   CHECK(accepts("127.0.0.1:" + port));
 }
@@ -382,10 +330,9 @@ TEST_CASE("a node at a loopback address accepts on all interfaces once a peer "
 TEST_CASE("a node without other members accepts on all interfaces") {
   fixture f;
   f.names.set("n1", {"127.0.1.1"});
-  auto how = f.names_of("alone");
-  how.is_alone = true;
-  tcp_transport alone{f.process.sys, {}, how};
-  auto at = alone.listen("n1:0", f.keeper);
+  auto alone = make_tcp_transport(f.server_process.sys,
+                                  f.settings_of("alone", {.is_alone = true}));
+  auto at = alone->listen("n1:0", f.keeper);
   REQUIRE(at);
   CHECK(accepts("127.0.0.1:" + port_of(*at)));
 }

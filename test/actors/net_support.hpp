@@ -5,6 +5,9 @@
 #include "caf/raft/net/tcp_transport.hpp"
 #include "caf/raft/wire/codec.hpp"
 #include "caf/raft/wire/frame.hpp"
+#include "net_handshake.hpp"
+
+#include <doctest/doctest.h>
 
 #include <caf/actor_system_config.hpp>
 #include <caf/io/middleman.hpp>
@@ -15,6 +18,8 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -31,6 +36,9 @@ inline constexpr auto patience = std::chrono::milliseconds(20'000);
 template <class... Ts>
 class event_queue {
 public:
+  template <class T>
+  static constexpr bool takes = (std::is_same_v<T, Ts> || ...);
+
   template <class T>
   void push(T event) {
     std::lock_guard guard{mutex_};
@@ -108,17 +116,14 @@ public:
     // nop
   }
 
-  handle::behavior_type make_behavior() {
-    return {
-      [](const send_frame&) {},
-      [this](const held_up& msg) { events_->push(msg); },
-      [this](const link_up& msg) { events_->push(msg); },
-      [this](const link_down& msg) { events_->push(msg); },
-      [](const new_hello&) {},
-      [](peer_seen) {},
-      [](wake) {},
-      [this](stop) { self_->quit(); },
-    };
+  template <class T>
+  void on(const T& msg) {
+    if constexpr (link_events::takes<T>)
+      events_->push(msg);
+  }
+
+  void on(stop) {
+    self_->quit();
   }
 
 private:
@@ -145,31 +150,72 @@ public:
     // nop
   }
 
-  handle::behavior_type make_behavior() {
-    return {
-      [this](const hello_received& msg) {
-        if (answer_)
-          post(self_, msg.connection, admitted{nullptr, *answer_});
-        events_->push(msg);
-      },
-      [this](const node_message_received& msg) { events_->push(msg); },
-      [this](const incoming_closed& msg) { events_->push(msg); },
-      [](const peer_link_changed&) {},
-      [](const add_group&) {},
-      [](const remove_group&) {},
-      [](const configuration_known&) {},
-      [](const report_connections&) {},
-      [](const cluster_bootstrapped&) {},
-      [this](listening msg) { events_->push(msg); },
-      [](wake) {},
-      [this](stop) { self_->quit(); },
-    };
+  template <class T>
+  void on(const T& msg) {
+    if constexpr (door_events::takes<T>)
+      events_->push(msg);
+  }
+
+  void on(const hello_received& msg) {
+    if (answer_)
+      post(self_, msg.connection, admitted{nullptr, *answer_});
+    events_->push(msg);
+  }
+
+  void on(stop) {
+    self_->quit();
   }
 
 private:
   caf::scheduled_actor* self_;
   std::shared_ptr<door_events> events_;
   std::optional<welcome> answer_;
+};
+
+/// The transports of two processes: one listens, the other one connects.
+struct two_transports {
+  /// @param answer As for `admission_probe`.
+  two_transports(const tcp_settings& accepting, const tcp_settings& connecting,
+                 const std::optional<welcome>& answer = std::nullopt)
+    : server(make_tcp_transport(server_process.sys, accepting)),
+      client(make_tcp_transport(client_process.sys, connecting)),
+      keeper(spawn_at<admission_probe>(server_process.sys, placement::io_thread,
+                                       at_door, answer)),
+      owner(spawn_at<link_owner>(client_process.sys, placement::io_thread,
+                                 on_link)) {
+    // nop
+  }
+
+  ~two_transports() {
+    post_from_outside(keeper, stop{});
+    post_from_outside(owner, stop{});
+  }
+
+  /// Makes the server listen at a free port.
+  /// @returns Its address.
+  std::string listen(const std::string& host = "127.0.0.1") {
+    auto at = server->listen(host + ":0", keeper);
+    REQUIRE_MESSAGE(at, (at ? "" : at.error().text));
+    return address = *at;
+  }
+
+  /// Waits for the end of a connection of the client.
+  link_down next_down() const {
+    auto result = on_link->wait_for<link_down>();
+    REQUIRE(result);
+    return *result;
+  }
+
+  process server_process;
+  process client_process;
+  std::shared_ptr<door_events> at_door = std::make_shared<door_events>();
+  std::shared_ptr<link_events> on_link = std::make_shared<link_events>();
+  std::shared_ptr<transport> server;
+  std::shared_ptr<transport> client;
+  node_actor keeper;
+  peer_actor owner;
+  /// The result of the last `listen`.
+  std::string address;
 };
 
 } // namespace net

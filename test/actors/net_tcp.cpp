@@ -1,8 +1,8 @@
+#include "net_sockets.hpp"
 #include "net_support.hpp"
 #include "tls_support.hpp"
 
 #include "caf/raft/net/outgoing_connection.hpp"
-#include "caf/raft/net/tcp_socket.hpp"
 
 #include <doctest/doctest.h>
 
@@ -11,7 +11,6 @@
 #include <sys/socket.h>
 
 #include <cerrno>
-#include <poll.h>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,50 +20,22 @@ using namespace net;
 
 namespace {
 
-hello hello_of_1() {
-  return {
-    wire::protocol_version, cluster_id{7}, server_id{1}, incarnation_t{11},
-    "127.0.0.1:1",          server_id{2},  index_t{0}};
-}
-
-welcome welcome_of_2() {
-  return {wire::protocol_version, cluster_id{7}, server_id{2},
-          incarnation_t{22}};
-}
-
 /// Long enough for a handshake on a slow machine.
-constexpr tcp_limits patient{256, patience};
+const tcp_settings patient{.handshake = patience};
 
 /// For tests that wait for a handshake to time out.
-constexpr tcp_limits hasty{256, std::chrono::milliseconds(50)};
+const tcp_settings hasty{.handshake = std::chrono::milliseconds(50)};
 
-/// One side listens, the other one connects.
-struct two_sides {
-  explicit two_sides(tcp_limits accepting = patient,
-                     tcp_limits connecting = patient,
-                     tls_policy_ptr tls_of_server = {},
-                     tls_policy_ptr tls_of_client = {})
-    : server{server_process.sys, accepting, {}, std::move(tls_of_server)},
-      client{client_process.sys, connecting, {}, std::move(tls_of_client)} {
-    keeper = spawn_at<admission_probe>(server_process.sys, placement::io_thread,
-                                       at_door);
-    owner = spawn_at<link_owner>(client_process.sys, placement::io_thread,
-                                 on_link);
-  }
-
-  ~two_sides() {
-    post_from_outside(keeper, stop{});
-    post_from_outside(owner, stop{});
-  }
-
-  void listen(const std::string& host = "127.0.0.1") {
-    auto at = server.listen(host + ":0", keeper);
-    REQUIRE_MESSAGE(at, (at ? "" : at.error().text));
-    address = *at;
+/// The test decides whether the server admits a connection.
+struct two_sides : two_transports {
+  explicit two_sides(const tcp_settings& accepting = patient,
+                     const tcp_settings& connecting = patient)
+    : two_transports(accepting, connecting) {
+    // nop
   }
 
   outgoing_connection_actor connect() {
-    return client.connect(address, hello_of_1(), owner);
+    return client->connect(address, hello_of_1(), owner);
   }
 
   /// Connects and completes the handshake.
@@ -79,43 +50,19 @@ struct two_sides {
     return result;
   }
 
-  process server_process;
-  process client_process;
-  std::shared_ptr<door_events> at_door = std::make_shared<door_events>();
-  std::shared_ptr<link_events> on_link = std::make_shared<link_events>();
-  tcp_transport server;
-  tcp_transport client;
-  node_actor keeper;
-  peer_actor owner;
   incoming_connection_actor accepted;
-  std::string address;
 };
 
-/// @returns A connected socket for bytes that no link would send. Blocks until
-/// it is connected.
-tcp_socket raw_connection(const std::string& address) {
-  auto where = numeric_address(address);
-  REQUIRE(where);
-  auto result = begin_connect(*where);
-  REQUIRE(result);
-  pollfd p{result->fd(), POLLOUT, 0};
-  REQUIRE(poll(&p, 1, 20'000) == 1);
-  return std::move(*result);
-}
-
-/// A free port of this machine. It refuses connections until `listen`.
-tcp_listener free_port() {
-  auto result = tcp_listener::bind({"127.0.0.1:0"});
-  REQUIRE(result);
-  return std::move(*result);
+tcp_settings with_tls(const test_authority& authority, uint64_t member) {
+  return {.handshake = patience,
+          .tls = authority.policy(tls_mode::required, member)};
 }
 
 bytes read_to_the_end(const tcp_socket& from) {
   bytes result;
   std::byte buf[4096];
   for (;;) {
-    pollfd p{from.fd(), POLLIN, 0};
-    REQUIRE(poll(&p, 1, 20'000) == 1);
+    await(from, POLLIN);
     auto n = recv(from.fd(), buf, sizeof(buf), 0);
     if (n < 0 && errno == EAGAIN)
       continue;
@@ -150,8 +97,7 @@ struct stuck_member : two_sides {
     REQUIRE(setsockopt(door.fd(), SOL_SOCKET, SO_RCVBUF, &little, sizeof little)
             == 0);
     out = connect();
-    pollfd p{door.fd(), POLLIN, 0};
-    REQUIRE(poll(&p, 1, 20'000) == 1);
+    await(door, POLLIN);
     socket = tcp_socket{accept(door.fd(), nullptr, nullptr)};
     auto answer = wire::encode(node_message{welcome_of_2()});
     auto text = answer->view();
@@ -181,9 +127,8 @@ TEST_CASE("messages arrive in order over TCP") {
   }
   post_from_outside(out, send_frame{introduction("the last one")});
   post_from_outside(out, stop{});
-  auto down = both.on_link->wait_for<link_down>();
-  REQUIRE(down);
-  CHECK(down->reason == "closed by us");
+  auto down = both.next_down();
+  CHECK(down.reason == "closed by us");
   // Frames that were sent before the end still arrive.
   auto got = both.at_door->wait_for<node_message_received>();
   REQUIRE(got);
@@ -220,7 +165,7 @@ TEST_CASE("an idle connection survives two lost keep-alive probes") {
 
 TEST_CASE("an address may be an IPv6 address") {
   two_sides both;
-  if (auto at = both.server.listen("[::1]:0", both.keeper)) {
+  if (auto at = both.server->listen("[::1]:0", both.keeper)) {
     both.address = *at;
     post_from_outside(both.connect_and_admit(), stop{});
   } else {
@@ -233,19 +178,18 @@ TEST_CASE("a connection to a port without a listener is refused") {
   auto unused_port = free_port();
   both.address = unused_port.addresses().front();
   both.connect();
-  auto down = both.on_link->wait_for<link_down>();
-  REQUIRE(down);
-  CHECK_FALSE(down->refused);
-  CHECK(down->reason == "Connection refused");
+  auto down = both.next_down();
+  CHECK_FALSE(down.refused);
+  CHECK(down.reason == "Connection refused");
 }
 
 TEST_CASE("a transport that stops listening releases its port") {
   two_sides both;
   both.listen();
-  both.server.stop_listening();
+  both.server->stop_listening();
   // The port is in use until the acceptor has ended.
   for (;;) {
-    auto at = both.client.listen(both.address, both.keeper);
+    auto at = both.client->listen(both.address, both.keeper);
     if (at)
       break;
     CHECK(at.error().text.ends_with("Address already in use"));
@@ -258,10 +202,9 @@ TEST_CASE("an invalid address is reported") {
                      "host:1x", "[::1]"}) {
     both.address = text;
     both.connect();
-    auto down = both.on_link->wait_for<link_down>();
-    REQUIRE(down);
-    CHECK(down->reason.find("Expected HOST:PORT") != std::string::npos);
-    auto at = both.server.listen(text, both.keeper);
+    auto down = both.next_down();
+    CHECK(down.reason.find("Expected HOST:PORT") != std::string::npos);
+    auto at = both.server->listen(text, both.keeper);
     REQUIRE_FALSE(at);
     CHECK(at.error().code == errc::invalid_argument);
   }
@@ -270,8 +213,8 @@ TEST_CASE("an invalid address is reported") {
 TEST_CASE("an address in use is reported") {
   two_sides both;
   both.listen();
-  tcp_transport other{both.client_process.sys};
-  auto at = other.listen(both.address, both.keeper);
+  auto other = make_tcp_transport(both.client_process.sys);
+  auto at = other->listen(both.address, both.keeper);
   REQUIRE_FALSE(at);
   CHECK(at.error().text
         == "cannot listen at " + both.address + ": Address already in use");
@@ -285,11 +228,10 @@ TEST_CASE("a refusal arrives before the connection ends") {
   REQUIRE(said);
   post_from_outside(said->connection,
                     not_admitted{{refusal_reason::wrong_id, "not here"}});
-  auto down = both.on_link->wait_for<link_down>();
-  REQUIRE(down);
-  REQUIRE(down->refused);
-  CHECK(down->refused->reason == refusal_reason::wrong_id);
-  CHECK(down->refused->text == "not here");
+  auto down = both.next_down();
+  REQUIRE(down.refused);
+  CHECK(down.refused->reason == refusal_reason::wrong_id);
+  CHECK(down.refused->text == "not here");
 }
 
 TEST_CASE("an acceptor that does not answer the hello is given up") {
@@ -298,9 +240,8 @@ TEST_CASE("an acceptor that does not answer the hello is given up") {
   REQUIRE(listener.listen(1));
   both.address = listener.addresses().front();
   both.connect();
-  auto down = both.on_link->wait_for<link_down>();
-  REQUIRE(down);
-  CHECK(down->reason == "no answer in time");
+  auto down = both.next_down();
+  CHECK(down.reason == "no answer in time");
 }
 
 TEST_CASE("a connection without a hello is closed") {
@@ -340,22 +281,20 @@ TEST_CASE("a hello is refused if the node does not answer") {
   two_sides both{hasty, patient};
   both.listen();
   both.connect();
-  auto down = both.on_link->wait_for<link_down>();
-  REQUIRE(down);
-  REQUIRE(down->refused);
-  CHECK(down->refused->text == "the node did not answer in time");
+  auto down = both.next_down();
+  REQUIRE(down.refused);
+  CHECK(down.refused->text == "the node did not answer in time");
 }
 
 TEST_CASE("the number of connections is limited") {
-  two_sides both{{1, patience}};
+  two_sides both{{.max_incoming = 1, .handshake = patience}};
   both.listen();
   auto out = both.connect_and_admit();
   // The reason may get lost, since the connection is closed at once.
   both.connect();
-  auto down = both.on_link->wait_for<link_down>();
-  REQUIRE(down);
-  if (down->refused)
-    CHECK(down->refused->text == "too many connections");
+  auto down = both.next_down();
+  if (down.refused)
+    CHECK(down.refused->text == "too many connections");
   // The end of a connection is reported when its slot is free.
   post_from_outside(out, stop{});
   REQUIRE(both.at_door->wait_for<incoming_closed>());
@@ -363,7 +302,7 @@ TEST_CASE("the number of connections is limited") {
 }
 
 TEST_CASE("silent connections do not keep members out") {
-  two_sides both{{3, patience}};
+  two_sides both{{.max_incoming = 3, .handshake = patience}};
   both.listen();
   std::vector<tcp_socket> strangers;
   for (int i = 0; i < 5; ++i)
@@ -395,10 +334,9 @@ TEST_CASE("a peer that reads nothing is disconnected before memory runs out") {
   auto frame = large_frame(size);
   for (size_t i = 0; i < 2 * max_outstanding_bytes / size; ++i)
     post_from_outside(f.out, send_frame{frame});
-  auto down = f.on_link->wait_for<link_down>();
-  REQUIRE(down);
-  CAPTURE(down->reason);
-  CHECK(down->reason.starts_with("peer is not reading"));
+  auto down = f.next_down();
+  CAPTURE(down.reason);
+  CHECK(down.reason.starts_with("peer is not reading"));
 }
 
 TEST_CASE("urgent frames are held up by what the system has not sent") {
@@ -429,16 +367,10 @@ TEST_CASE("a large frame arrives complete") {
 
 TEST_CASE("members talk over TLS") {
   test_authority authority;
-  two_sides both{patient, patient, authority.policy(tls_mode::required, 2),
-                 authority.policy(tls_mode::required, 1)};
+  two_sides both{with_tls(authority, 2), with_tls(authority, 1)};
   both.listen();
   auto out = both.connect_and_admit();
-  append_entries batch;
-  batch.term = term_t{1};
-  bytes command(4 << 20);
-  auto one = entry::make(index_t{1}, term_t{1}, entry_kind::command, command);
-  post_from_outside(
-    out, send_frame{wire::encode_append(group_id{1}, batch, {&one, 1})});
+  post_from_outside(out, send_frame{large_frame(4 << 20)});
   post_from_outside(out, send_frame{introduction("later")});
   auto got = both.at_door->wait_for<node_message_received>();
   REQUIRE(got);
@@ -449,11 +381,10 @@ TEST_CASE("members talk over TLS") {
 
 TEST_CASE("whoever has no certificate is refused by a member that has one") {
   test_authority authority;
-  two_sides both{patient, patient, authority.policy(tls_mode::required, 2)};
+  two_sides both{with_tls(authority, 2)};
   both.listen();
   both.connect();
-  auto down = both.on_link->wait_for<link_down>();
-  REQUIRE(down);
+  both.next_down();
   auto closed = both.at_door->wait_for<incoming_closed>();
   REQUIRE(closed);
   CHECK(closed->reason.find("TLS") != std::string::npos);

@@ -1,5 +1,6 @@
 #include "caf/raft/net/remote_client.hpp"
 
+#include "caf/raft/data/remote_messages.hpp"
 #include "net_fakes.hpp"
 
 #include <doctest/doctest.h>
@@ -24,9 +25,8 @@ struct remote_client_fixture : virtual_process {
   remote_client_actor client;
 
   remote_client_fixture() {
-    client = spawn_at<remote_client_state>(
-      sys.system(), placement::scheduled,
-      std::vector<std::string>{"a:1", "b:1"}, dialer.as<remote_dialer_actor>());
+    client = spawn_remote_client(dialer.as<remote_dialer_actor>(),
+                                 placement::scheduled, {"a:1", "b:1"});
     run();
     tell(client, remote_found{"a:1", first.as<caf::actor>(), {}});
     tell(client, remote_found{"b:1", second.as<caf::actor>(), {}});

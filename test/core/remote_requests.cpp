@@ -44,6 +44,10 @@ struct two_members {
   remote_requests all;
 };
 
+attempt_id attempt_of(const remote_requests::order& x) {
+  return attempt_id{x.content.id};
+}
+
 void check_end(const std::vector<ended>& found, request_id id, errc code) {
   REQUIRE(found.size() == 1);
   CHECK(found[0].request == id);
@@ -81,17 +85,17 @@ TEST_CASE("a request that was certainly not done is sent again") {
       two_members it;
       auto id = it.add(kind);
       auto first = it.take();
-      CHECK_FALSE(it.all.answered(first.content.id, code, t0));
+      CHECK_FALSE(it.all.answered(attempt_of(first), code, t0));
       // After a pause.
       CHECK(it.all.take(t0).empty());
       CHECK(it.all.next_deadline(t0) == t0 + 100ms);
       auto second = it.take(t0 + 100ms);
-      CHECK(second.content.id != first.content.id);
+      CHECK(attempt_of(second) != attempt_of(first));
       // A member that has no leader is not asked again before it is seen again.
       CHECK(second.to == (code == errc::overloaded ? "a" : "b"));
       // A late answer to the first attempt says nothing.
-      CHECK_FALSE(it.all.answered(first.content.id, errc::none, t0 + 100ms));
-      CHECK(it.all.answered(second.content.id, errc::none, t0 + 100ms) == id);
+      CHECK_FALSE(it.all.answered(attempt_of(first), errc::none, t0 + 100ms));
+      CHECK(it.all.answered(attempt_of(second), errc::none, t0 + 100ms) == id);
     }
 }
 
@@ -100,7 +104,7 @@ TEST_CASE("any other answer ends a request") {
                     errc::no_space, errc::too_large}) {
     two_members it;
     auto id = it.add(remote_kind::command);
-    CHECK(it.all.answered(it.take().content.id, code, t0) == id);
+    CHECK(it.all.answered(attempt_of(it.take()), code, t0) == id);
     CHECK(it.all.close().empty());
   }
 }
@@ -114,7 +118,7 @@ TEST_CASE("if a connection breaks, a command has an unknown outcome, and a "
   it.take();
   auto waiting = it.all.lost("a");
   check_end(waiting, command, errc::outcome_unknown);
-  CHECK_FALSE(it.all.answered(sent.content.id, errc::none, t0));
+  CHECK_FALSE(it.all.answered(attempt_of(sent), errc::none, t0));
   auto again = it.take();
   CHECK(again.to == "b");
   CHECK(again.content.kind == remote_kind::query);
@@ -161,7 +165,7 @@ TEST_CASE(
   auto first = x.take();
   CHECK(x.all.expire(t0 + 2s).empty());
   SUBCASE("before") {
-    CHECK(x.all.answered(first.content.id, errc::none, t0 + 3s) == id);
+    CHECK(x.all.answered(attempt_of(first), errc::none, t0 + 3s) == id);
     x.look(t0 + 3s);
     CHECK(x.all.take(t0 + 3s).empty());
   }
@@ -169,10 +173,10 @@ TEST_CASE(
     x.look(t0 + 2s);
     auto second = x.take(t0 + 2s);
     // An old refusal says nothing about the present attempt.
-    CHECK(!x.all.answered(first.content.id, errc::no_leader, t0 + 3s));
+    CHECK(!x.all.answered(attempt_of(first), errc::no_leader, t0 + 3s));
     CHECK(x.all.take(t0 + 3s).empty());
-    CHECK(x.all.answered(first.content.id, errc::none, t0 + 3s) == id);
-    CHECK(!x.all.answered(second.content.id, errc::none, t0 + 3s));
+    CHECK(x.all.answered(attempt_of(first), errc::none, t0 + 3s) == id);
+    CHECK(!x.all.answered(attempt_of(second), errc::none, t0 + 3s));
   }
   CHECK(x.all.expire(t0 + 10s).empty());
 }
@@ -189,7 +193,7 @@ TEST_CASE("too many open requests are refused") {
 TEST_CASE("a query that was too slow at a member is not sent again") {
   two_members x;
   auto id = x.add(remote_kind::query);
-  auto attempt = x.take().content.id;
+  auto attempt = attempt_of(x.take());
   SUBCASE("refused at once") {
     CHECK(!x.all.answered(attempt, errc::overloaded, t0 + 10ms));
   }

@@ -26,7 +26,7 @@ struct remote_request {
   /// Chosen by the client; the answer repeats it.
   uint64_t id = 0;
   remote_kind kind = remote_kind::look;
-  bytes payload;
+  bytes payload{};
   /// How long the client waits, in nanoseconds.
   timespan::rep time_left = 0;
   /// With `look`: whether the answer should describe the state machine.
@@ -38,11 +38,11 @@ struct remote_answer {
   remote_kind kind = remote_kind::look;
   errc code = errc::none;
   /// The answer of the state machine; after `look`, the encoded configuration.
-  bytes content;
+  bytes content{};
   /// The entry of a command; after `look`, the term of the member.
   uint64_t term = 0;
   uint64_t index = 0;
-  std::string text;
+  std::string text{};
   /// After `look`: the leader of the term, and whether it is this member.
   uint64_t leader = 0;
   bool leads = false;

@@ -464,9 +464,6 @@ struct listen_at {
   node_actor owner;
   /// `HOST:PORT`
   std::string address;
-  /// Whether `node_settings::listen` sets the address, rather than the list of
-  /// members.
-  bool is_explicit = false;
   /// Called once: with the address and its port, also if the name cannot be
   /// resolved yet, or with the reason why the node cannot listen there.
   std::function<void(const result_of<std::string>&)> answer;
@@ -480,7 +477,7 @@ using remote_gateway_actor
            caf::result<void>(status_report), caf::result<void>(stopped)>;
 
 using remote_dialer_actor
-  = handle<caf::result<void>(dial_remote), caf::result<void>(name_looked_up),
+  = handle<caf::result<void>(dial_remote), caf::result<void>(name_resolved),
            caf::result<void>(stop)>;
 
 /// Stands in for a server. So it has the interface of `group_actor`, too.

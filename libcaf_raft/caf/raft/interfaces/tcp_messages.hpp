@@ -5,6 +5,7 @@
 #include "caf/raft/error.hpp"
 #include "caf/raft/time.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,7 +33,8 @@ using name_receiver = handle<caf::result<void>(name_resolved)>;
 struct resolve_name {
   /// `HOST:PORT`
   std::string address;
-  timespan patience{};
+  /// None: waits for the lookup, however long it takes.
+  std::optional<timespan> patience;
   name_receiver reply_to;
 };
 

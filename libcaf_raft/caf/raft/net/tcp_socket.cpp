@@ -3,17 +3,15 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <memory>
-#include <string_view>
 #include <system_error>
-#include <utility>
 
 namespace caf::raft {
 
@@ -36,14 +34,9 @@ void set_option(int fd, int level, int name, int value) {
   static_cast<void>(setsockopt(fd, level, name, &value, sizeof(value)));
 }
 
-struct free_addresses {
-  void operator()(addrinfo* ptr) const {
-    freeaddrinfo(ptr);
-  }
-};
-
-result_of<std::vector<socket_address>> look_up(const std::string& address,
-                                               int flags) {
+/// Returns the first address of a list.
+result_of<std::shared_ptr<addrinfo>> look_up(const std::string& address,
+                                             int flags) {
   auto parts = split_address(address);
   if (!parts)
     return parts.error();
@@ -57,14 +50,19 @@ result_of<std::vector<socket_address>> look_up(const std::string& address,
                    fmt::format("no address for '{}': {}", parts->host,
                                code == EAI_SYSTEM ? error_text()
                                                   : gai_strerror(code))};
-  std::unique_ptr<addrinfo, free_addresses> owner{first};
-  std::vector<socket_address> result;
-  for (auto* i = first; i != nullptr; i = i->ai_next) {
-    auto& x = result.emplace_back();
-    std::memcpy(&x.storage, i->ai_addr, i->ai_addrlen);
-    x.size = i->ai_addrlen;
-  }
-  return result;
+  return std::shared_ptr<addrinfo>{first, &freeaddrinfo};
+}
+
+/// Numeric `HOST:PORT`, IPv6 in brackets.
+std::string address_text(const sockaddr* address, socklen_t size) {
+  char host[NI_MAXHOST];
+  char port[NI_MAXSERV];
+  if (getnameinfo(address, size, host, sizeof(host), port, sizeof(port),
+                  NI_NUMERICHOST | NI_NUMERICSERV)
+      != 0)
+    return {};
+  return address->sa_family == AF_INET6 ? fmt::format("[{}]:{}", host, port)
+                                        : fmt::format("{}:{}", host, port);
 }
 
 /// The error that a socket call has left in `errno`: `invalid_argument` if this
@@ -74,58 +72,41 @@ failure socket_failure() {
   return {is_missing ? errc::invalid_argument : errc::rejected, error_text()};
 }
 
-result_of<tcp_socket> open_socket(const socket_address& address) {
-  auto fd = socket(address.storage.ss_family,
-                   SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+result_of<tcp_socket> open_socket(int family) {
+  auto fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0)
     return socket_failure();
   return tcp_socket{fd};
 }
 
-const sockaddr* raw(const socket_address& address) {
-  return reinterpret_cast<const sockaddr*>(&address.storage);
-}
-
-/// @param only_v6 Whether an IPv6 socket refuses IPv4 connections.
-result_of<tcp_socket> bind_socket(const socket_address& at, bool only_v6) {
-  auto result = open_socket(at);
+/// @param only_v6 Makes an IPv6 socket refuse IPv4 connections.
+result_of<tcp_socket> bind_socket(const addrinfo& at, bool only_v6) {
+  auto result = open_socket(at.ai_family);
   if (!result)
     return result;
   set_option(result->fd(), SOL_SOCKET, SO_REUSEADDR, 1);
-  if (only_v6 && at.storage.ss_family == AF_INET6)
+  if (only_v6 && at.ai_family == AF_INET6)
     set_option(result->fd(), IPPROTO_IPV6, IPV6_V6ONLY, 1);
-  if (bind(result->fd(), raw(at), at.size) != 0)
+  if (bind(result->fd(), at.ai_addr, at.ai_addrlen) != 0)
     return socket_failure();
   return result;
 }
 
 /// The address that a socket is bound to.
 std::string bound_address(const tcp_socket& socket) {
-  socket_address result;
-  socklen_t size = sizeof(result.storage);
-  if (getsockname(socket.fd(), reinterpret_cast<sockaddr*>(&result.storage),
-                  &size)
-      == 0)
-    result.size = size;
-  return to_string(result);
+  sockaddr_storage storage{};
+  socklen_t size = sizeof(storage);
+  auto* address = reinterpret_cast<sockaddr*>(&storage);
+  if (getsockname(socket.fd(), address, &size) != 0)
+    return {};
+  return address_text(address, size);
 }
 
 } // namespace
 
-// -- tcp_socket ---------------------------------------------------------------
-
-tcp_socket& tcp_socket::operator=(tcp_socket&& other) noexcept {
-  std::swap(fd_, other.fd_);
-  return *this;
-}
-
 tcp_socket::~tcp_socket() {
   if (fd_ >= 0)
     close(fd_);
-}
-
-int tcp_socket::release() {
-  return std::exchange(fd_, -1);
 }
 
 // -- addresses ----------------------------------------------------------------
@@ -150,11 +131,9 @@ result_of<host_and_port> split_address(const std::string& address) {
   return host_and_port{std::move(host), std::move(port)};
 }
 
-result_of<socket_address> numeric_address(const std::string& address) {
+std::string numeric_address(const std::string& address) {
   auto found = look_up(address, AI_NUMERICHOST);
-  if (!found)
-    return found.error();
-  return found->front();
+  return found ? address_text((*found)->ai_addr, (*found)->ai_addrlen) : "";
 }
 
 result_of<std::vector<std::string>>
@@ -163,40 +142,31 @@ look_up_address(const std::string& address) {
   if (!found)
     return found.error();
   std::vector<std::string> result;
-  // /etc/hosts may list an address twice, but only one socket can listen there.
-  for (auto& x : *found)
-    if (std::find(result.begin(), result.end(), to_string(x)) == result.end())
-      result.push_back(to_string(x));
+  for (auto* i = found->get(); i != nullptr; i = i->ai_next) {
+    auto text = address_text(i->ai_addr, i->ai_addrlen);
+    // /etc/hosts may list an address twice, but only one socket can listen there.
+    if (std::ranges::find(result, text) == result.end())
+      result.push_back(text);
+  }
   return result;
-}
-
-std::string to_string(const socket_address& address) {
-  char host[NI_MAXHOST];
-  char port[NI_MAXSERV];
-  if (getnameinfo(raw(address), address.size, host, sizeof(host), port,
-                  sizeof(port), NI_NUMERICHOST | NI_NUMERICSERV)
-      != 0)
-    return {};
-  auto is_v6 = std::string_view{host}.find(':') != std::string_view::npos;
-  return is_v6 ? fmt::format("[{}]:{}", host, port)
-               : fmt::format("{}:{}", host, port);
 }
 
 // -- listening ----------------------------------------------------------------
 
 result_of<tcp_listener>
 tcp_listener::bind(const std::vector<std::string>& addresses) {
-  std::vector<tcp_socket> result;
+  tcp_listener result;
   failure missing{errc::invalid_argument, "no address to listen at"};
   for (auto& x : addresses) {
-    auto at = numeric_address(x);
+    auto at = look_up(x, AI_NUMERICHOST);
     if (!at)
       return at.error();
     // Otherwise an IPv6 socket for all interfaces would also take the port of
     // the IPv4 socket.
-    auto socket = bind_socket(*at, addresses.size() > 1);
+    auto socket = bind_socket(**at, addresses.size() > 1);
     if (socket) {
-      result.push_back(std::move(*socket));
+      result.addresses_.push_back(bound_address(*socket));
+      result.sockets_.push_back(std::move(*socket));
       if (x.ends_with(":0"))
         break;
     } else if (socket.error().code == errc::invalid_argument) {
@@ -206,15 +176,9 @@ tcp_listener::bind(const std::vector<std::string>& addresses) {
       return socket.error();
     }
   }
-  if (result.empty())
+  if (result.sockets_.empty())
     return missing;
-  return tcp_listener{std::move(result)};
-}
-
-tcp_listener::tcp_listener(std::vector<tcp_socket> sockets)
-  : sockets_(std::move(sockets)) {
-  for (auto& x : sockets_)
-    addresses_.push_back(bound_address(x));
+  return result;
 }
 
 result_of<done> tcp_listener::listen(int backlog) const {
@@ -239,11 +203,16 @@ std::vector<int> tcp_listener::release() {
 
 // -- connecting ---------------------------------------------------------------
 
-result_of<tcp_socket> begin_connect(const socket_address& to) {
-  auto result = open_socket(to);
+result_of<tcp_socket> begin_connect(const std::string& address) {
+  auto found = look_up(address, AI_NUMERICHOST);
+  if (!found)
+    return found.error();
+  auto& to = **found;
+  auto result = open_socket(to.ai_family);
   if (!result)
     return result;
-  if (connect(result->fd(), raw(to), to.size) != 0 && errno != EINPROGRESS)
+  if (connect(result->fd(), to.ai_addr, to.ai_addrlen) != 0
+      && errno != EINPROGRESS)
     return failure{errc::rejected, error_text()};
   watch_liveness(result->fd());
   return result;
@@ -251,14 +220,10 @@ result_of<tcp_socket> begin_connect(const socket_address& to) {
 
 void watch_liveness(int fd) {
   set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
-#ifdef TCP_KEEPIDLE
   set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, seconds_to_probe);
   set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, seconds_to_probe);
   set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, probes);
-#endif
-#ifdef TCP_USER_TIMEOUT
   set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, unacknowledged_limit_ms);
-#endif
 }
 
 } // namespace caf::raft

@@ -2,9 +2,8 @@
 
 #include "caf/raft/error.hpp"
 
-#include <sys/socket.h>
-
 #include <string>
+#include <utility>
 #include <vector>
 
 // The socket functions for connections and listeners. Independent of CAF.
@@ -22,7 +21,10 @@ public:
     // nop
   }
 
-  tcp_socket& operator=(tcp_socket&& other) noexcept;
+  tcp_socket& operator=(tcp_socket&& other) noexcept {
+    std::swap(fd_, other.fd_);
+    return *this;
+  }
 
   ~tcp_socket();
 
@@ -30,16 +32,12 @@ public:
     return fd_;
   }
 
-  int release();
+  int release() {
+    return std::exchange(fd_, -1);
+  }
 
 private:
   int fd_;
-};
-
-/// An address in the format of the system's socket functions.
-struct socket_address {
-  sockaddr_storage storage{};
-  socklen_t size = 0;
 };
 
 /// The parts of `HOST:PORT`, without the brackets of IPv6.
@@ -51,16 +49,13 @@ struct host_and_port {
 /// @returns `invalid_argument` if this is not `HOST:PORT`.
 result_of<host_and_port> split_address(const std::string& address);
 
-/// Parses `HOST:PORT` with a numeric host, IPv6 in brackets. Never blocks.
-/// @returns `invalid_argument` for a name.
-result_of<socket_address> numeric_address(const std::string& address);
+/// Returns the usual form of a numeric `HOST:PORT`, IPv6 in brackets; empty for
+/// a name or an invalid address. Never blocks.
+std::string numeric_address(const std::string& address);
 
 /// Resolves `HOST:PORT`, where HOST may be a name. May block for many seconds.
 /// @returns At least one numeric address, each once.
 result_of<std::vector<std::string>> look_up_address(const std::string& address);
-
-/// Numeric `HOST:PORT`, IPv6 in brackets.
-std::string to_string(const socket_address& address);
 
 /// The sockets that accept connections: one for each address.
 class tcp_listener {
@@ -86,14 +81,15 @@ public:
   std::string port() const;
 
 private:
-  explicit tcp_listener(std::vector<tcp_socket> sockets);
+  tcp_listener() = default;
 
   std::vector<tcp_socket> sockets_;
   std::vector<std::string> addresses_;
 };
 
 /// Starts to connect; does not wait for the result.
-result_of<tcp_socket> begin_connect(const socket_address& to);
+/// @param address Numeric `HOST:PORT`.
+result_of<tcp_socket> begin_connect(const std::string& address);
 
 /// Makes the system close the connection within seconds if the other side stops
 /// acknowledging data or keep-alive probes. Otherwise a connection that was cut

@@ -259,7 +259,7 @@ struct node::impl {
   std::string address;
   std::string data_dir;
   logger log;
-  std::shared_ptr<tcp_transport> net;
+  std::shared_ptr<transport> net;
   std::unique_ptr<node_runtime> parts;
   std::map<group_id, server_actor> groups;
   /// The typed handles of state machines that have a thread of their own.
@@ -374,10 +374,13 @@ result_of<std::unique_ptr<node>> node::start(actor_system& sys,
   result->log = runtime.log;
   if (*certificate)
     result->watch(*certificate, runtime);
-  result->net = std::make_shared<tcp_transport>(
-    sys, tcp_limits{},
-    tcp_names{!cfg.listen.empty(), cfg.members.size() == 1, runtime.log},
-    std::make_shared<tls_policy>(tls_policy{cfg.tls.peers, *certificate}));
+  auto tls
+    = std::make_shared<tls_policy>(tls_policy{cfg.tls.peers, *certificate});
+  result->net = make_tcp_transport(sys,
+                                   {.is_listen_address = !cfg.listen.empty(),
+                                    .is_alone = cfg.members.size() == 1,
+                                    .say = runtime.log,
+                                    .tls = tls});
   result->parts = std::make_unique<node_runtime>(
     sys, watch_closing(std::move(*store), result->closed),
     std::move(*snapshots), result->net, std::move(runtime));

@@ -76,8 +76,7 @@ result_of<std::string> parse_address(std::string_view text) {
 
 bool is_wildcard(std::string_view address) {
   // There are many ways to write it: 0, 0.0, ::0.
-  auto number = numeric_address(std::string{address});
-  auto text = number ? to_string(*number) : std::string{};
+  auto text = numeric_address(std::string{address});
   auto host = text.substr(0, text.rfind(':'));
   return host == "0.0.0.0" || host == "[::]" || host == "[::ffff:0.0.0.0]"
          || address.starts_with("*:");

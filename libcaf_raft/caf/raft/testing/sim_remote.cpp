@@ -37,7 +37,7 @@ public:
   handle::behavior_type make_behavior() {
     return {
       [this](const dial_remote& msg) { dial_(msg); },
-      [](const name_looked_up&) { /* there are no names */ },
+      [](const name_resolved&) { /* there are no names */ },
       [this](stop) { self_->quit(); },
     };
   }
@@ -96,8 +96,7 @@ application_start sim_remote::publisher() {
   return [this](server_id member, group_id group, const group_actor& handle) {
     if (group != remote_group_id)
       return std::shared_ptr<void>{};
-    gateways_[member] = spawn_at<remote_gateway_state>(
-      handle.home_system(), placement::scheduled, published_group{handle});
+    gateways_[member] = spawn_remote_gateway(handle, placement::scheduled);
     return std::shared_ptr<void>{this, [this, member](void*) {
                                    member_ended(member);
                                  }};
@@ -145,8 +144,8 @@ void sim_remote::start(sim_cluster& sim,
                                          std::move(on_outcome));
   auto dialer = spawn_at<sim_dialer>(sys, placement::scheduled,
                                      std::move(on_dial));
-  auto client = spawn_at<remote_client_state>(sys, placement::scheduled,
-                                              std::move(addresses), dialer);
+  auto client = spawn_remote_client(dialer, placement::scheduled,
+                                    std::move(addresses));
   client_ = client;
   answers_to_ = client;
   tick();

@@ -29,16 +29,15 @@ void remote_requests::seen(const std::string& member, const remote_answer& view,
 std::vector<remote_requests::ended>
 remote_requests::lost(const std::string& member) {
   members_.erase(member);
-  std::vector<request_id> affected;
-  for (auto& [id, x] : open_)
-    if (x.sent_to == member)
-      affected.push_back(id);
   std::vector<ended> result;
-  for (auto id : affected)
-    if (open_.at(id).kind == remote_kind::command)
+  // `give_up` erases the request.
+  for (auto i = open_.begin(); i != open_.end();) {
+    auto& [id, x] = *i++;
+    if (x.sent_to == member && x.kind == remote_kind::command)
       result.push_back(give_up(id));
-    else
-      wait_again(id, {});
+    else if (x.sent_to == member)
+      wait_again(id, time_point{});
+  }
   return result;
 }
 
@@ -75,11 +74,8 @@ request_id remote_requests::add(remote_kind kind, bytes payload,
   if (is_full)
     return {};
   auto id = ++last_;
-  auto& x = open_[id];
-  x.kind = kind;
-  x.payload = std::move(payload);
-  x.deadline = deadline;
-  x.place = deadlines_.add(deadline, id);
+  open_[id] = {kind, std::move(payload), deadline,
+               deadlines_.add(deadline, id)};
   bytes_ += size;
   waiting_.insert(id);
   return id;
@@ -103,14 +99,14 @@ std::vector<remote_requests::order> remote_requests::take(time_point now) {
     // The member should answer first, since it knows more.
     auto time_left = (x.deadline - now) * 7 / 8;
     result.push_back({*member,
-                      {last_attempt_, x.kind, x.payload,
+                      {last_attempt_.value, x.kind, x.payload,
                        std::max(time_left, timespan{1}).count()}});
     i = waiting_.erase(i);
   }
   return result;
 }
 
-request_id remote_requests::answered(uint64_t attempt, errc code,
+request_id remote_requests::answered(attempt_id attempt, errc code,
                                      time_point now) {
   auto i = attempts_.find(attempt);
   if (i == attempts_.end())
@@ -158,7 +154,7 @@ std::vector<remote_requests::ended> remote_requests::expire(time_point now) {
   for (auto& [id, x] : open_)
     if (!x.sent_to.empty() && x.kind != remote_kind::command
         && is_silent(x.sent_to, now))
-      wait_again(id, {});
+      wait_again(id, time_point{});
   return result;
 }
 

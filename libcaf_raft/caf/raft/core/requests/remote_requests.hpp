@@ -15,6 +15,10 @@
 
 namespace caf::raft::core {
 
+/// Matches an answer to the attempt that it belongs to. A request that is sent
+/// again gets a new one.
+using attempt_id = number<struct attempt_tag>;
+
 /// The open requests of a process that is no member of the group. Decides which
 /// member gets each one, and what is sent again. Each request ends once.
 ///
@@ -42,8 +46,8 @@ public:
     errc code = errc::none;
   };
 
-  /// A request to send to the member at this address. The answer repeats
-  /// `content.id`.
+  /// A request to send to the member at this address. `content.id` is the
+  /// value of an `attempt_id`; the answer repeats it.
   struct order {
     std::string to;
     remote_request content;
@@ -75,7 +79,7 @@ public:
   /// to an earlier one may have been long on its way; a refusal only counts if
   /// the request was not sent again since.
   /// @returns The request that this answer ends; none if it is sent again.
-  request_id answered(uint64_t attempt, errc code, time_point now);
+  request_id answered(attempt_id attempt, errc code, time_point now);
 
   /// Ends requests whose time is up, and takes queries back from silent
   /// members.
@@ -103,13 +107,13 @@ private:
     time_point deadline;
     deadlines::place_t place = 0;
     /// The member that has it. Empty: none.
-    std::string sent_to;
-    /// The numbers that it was sent with, and whose answers may still come.
-    std::vector<uint64_t> attempts;
+    std::string sent_to{};
+    /// The ids that it was sent with, and whose answers may still come.
+    std::vector<attempt_id> attempts{};
     /// A member has refused it; do not send it before this time.
-    time_point not_before;
+    time_point not_before{};
     /// When it was sent last.
-    time_point sent_at;
+    time_point sent_at{};
   };
 
   const std::string* best_member(time_point now) const;
@@ -124,12 +128,12 @@ private:
   /// In the order of their arrival.
   std::map<request_id, request> open_;
   std::set<request_id> waiting_;
-  /// The requests that were sent, by the numbers of their attempts.
-  std::map<uint64_t, request_id> attempts_;
+  /// The requests that were sent, by the ids of their attempts.
+  std::map<attempt_id, request_id> attempts_;
   deadlines deadlines_;
   size_t bytes_ = 0;
   request_id last_;
-  uint64_t last_attempt_ = 0;
+  attempt_id last_attempt_;
 };
 
 } // namespace caf::raft::core
