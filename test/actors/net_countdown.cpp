@@ -1,5 +1,7 @@
 #include "caf/raft/net/countdown.hpp"
 
+#include "caf/raft/net/repeated_task.hpp"
+
 #include <doctest/doctest.h>
 
 #include <thread>
@@ -17,11 +19,19 @@ TEST_CASE("a countdown ends with the last report") {
   CHECK(left.wait_for(0ms));
 }
 
+TEST_CASE("a repeated task runs again and again until it is destroyed") {
+  countdown calls{3};
+  repeated_task often{1us, [&] { calls.report(); }};
+  calls.wait();
+  // The destructor does not wait for the end of the pause.
+  repeated_task never{1h, [] { FAIL_CHECK("was called"); }};
+}
+
 TEST_CASE("a countdown ignores reports that it does not expect") {
   countdown left;
   CHECK(left.wait_for(0ms));
   left.report();
-  left.expect(1);
+  left.expect_another();
   CHECK_FALSE(left.wait_for(0ms));
   left.report();
   CHECK(left.wait_for(0ms));

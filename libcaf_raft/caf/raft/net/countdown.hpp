@@ -15,12 +15,6 @@ public:
     // nop
   }
 
-  /// Sets how many reports are still to come.
-  void expect(size_t reports) {
-    std::lock_guard guard{mutex_};
-    left_ = reports;
-  }
-
   void expect_another() {
     std::lock_guard guard{mutex_};
     ++left_;
@@ -39,7 +33,7 @@ public:
     return done_.wait_until(guard, deadline, [this] { return left_ == 0; });
   }
 
-  bool wait_for(std::chrono::milliseconds limit) const {
+  bool wait_for(std::chrono::nanoseconds limit) const {
     return wait_until(std::chrono::steady_clock::now() + limit);
   }
 

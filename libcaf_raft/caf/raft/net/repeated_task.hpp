@@ -1,11 +1,11 @@
 #pragma once
 
+#include "caf/raft/net/countdown.hpp"
 #include "caf/raft/time.hpp"
 
-#include <condition_variable>
 #include <functional>
-#include <mutex>
 #include <thread>
+#include <utility>
 
 namespace caf::raft {
 
@@ -14,20 +14,22 @@ namespace caf::raft {
 class repeated_task {
 public:
   /// @param pause The time between two calls, and before the first one.
-  repeated_task(timespan pause, std::function<void()> task);
-
-  repeated_task(const repeated_task&) = delete;
-  repeated_task& operator=(const repeated_task&) = delete;
+  repeated_task(timespan pause, std::function<void()> task)
+    : thread_([this, pause, task = std::move(task)] {
+        while (!ended_.wait_for(pause))
+          task();
+      }) {
+    // nop
+  }
 
   /// Waits for the end of a call that is in progress.
-  ~repeated_task();
+  ~repeated_task() {
+    ended_.report();
+    thread_.join();
+  }
 
 private:
-  void run(timespan pause, const std::function<void()>& task);
-
-  std::mutex mutex_;
-  std::condition_variable ended_;
-  bool is_over_ = false;
+  countdown ended_{1};
   std::thread thread_;
 };
 

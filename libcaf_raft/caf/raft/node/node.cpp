@@ -1,7 +1,7 @@
 #include "caf/raft/node.hpp"
 
 #include "caf/raft/assert.hpp"
-#include "caf/raft/compat/scheduler.hpp"
+#include "caf/raft/compat/message_types.hpp"
 #include "caf/raft/core/cluster_bootstrap.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/net/certificate_watch.hpp"
@@ -14,23 +14,24 @@
 #include "caf/raft/storage/type_files.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
-#include <caf/send.hpp>
-
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <random>
 #include <set>
 #include <utility>
 
 namespace caf::raft {
 
-// -- the node -----------------------------------------------------------------
-
 namespace {
+
+// -- from the settings to the parts of a node ---------------------------------
+
+constexpr size_t min_journal_bytes = 256 << 10;
 
 uint64_t draw_seed() {
   std::random_device device;
@@ -80,7 +81,7 @@ result_of<done> tidy(node_settings& cfg) {
   cfg.data_dir = std::filesystem::absolute(cfg.data_dir, code).string();
   if (code)
     return bad("cannot find the working directory: " + code.message());
-  if (cfg.journal_bytes != 0 && cfg.journal_bytes < 256 << 10)
+  if (cfg.journal_bytes != 0 && cfg.journal_bytes < min_journal_bytes)
     return bad(fmt::format("a journal of {} bytes is too small. Expected at "
                            "least 256 KiB, or 0 for none",
                            cfg.journal_bytes));
@@ -96,42 +97,37 @@ result_of<done> tidy(node_settings& cfg) {
 /// Reads the certificate of this member.
 /// @returns Null if there is none.
 result_of<std::shared_ptr<tls_context>>
-open_certificate(const node_settings& cfg, const logger& log) {
-  using result = std::shared_ptr<tls_context>;
+open_certificate(const node_settings& cfg, const logger& say) {
   auto& files = cfg.tls.files;
   if (files.certificate.empty())
-    return result{};
+    return std::shared_ptr<tls_context>{};
   auto is_used = cfg.tls.peers != tls_mode::off;
   auto found = tls_context::open(files, is_used ? tls_purpose::members
                                                 : tls_purpose::clients);
   if (!found || !is_used)
     return found;
-  auto problem_of = [id = cfg.id, address = cfg.members[cfg.id.value - 1]](
-                      const certificate_names& names) {
-    return identity_problem(names, id, address);
-  };
-  auto problem = problem_of((*found)->names());
+  auto& address = cfg.members[cfg.id.value - 1];
+  auto problem = identity_problem((*found)->names(), cfg.id, address);
   if (problem.empty()) {
-    (*found)->check_next(
-      [problem_of](const tls_texts&, const certificate_names& names) {
-        return problem_of(names);
-      });
+    (*found)->check_next([id = cfg.id, address](auto&, auto& names) {
+      return identity_problem(names, id, address);
+    });
     return found;
   }
   auto text = fmt::format("other members would refuse {}: {}",
                           files.certificate, problem);
   if (cfg.tls.peers == tls_mode::required)
     return failure{errc::invalid_argument, text};
-  log.warning(text);
+  say.warning(text);
   return found;
 }
 
-void warn_of_wildcards(const node_settings& cfg, const logger& log) {
+void warn_of_wildcards(const node_settings& cfg, const logger& say) {
   if (cfg.members.size() < 2)
     return;
   for (auto& x : cfg.members)
     if (is_wildcard(x))
-      log.warning(
+      say.warning(
         fmt::format("{} in the list of members stands for all "
                     "interfaces: members on other machines cannot "
                     "connect to it. Expected the address of a machine",
@@ -185,31 +181,29 @@ logger logger_of(const node_settings& cfg) {
 }
 
 node_runtime_settings runtime_settings_of(const node_settings& cfg,
-                                          uint64_t seed) {
+                                          const logger& say, uint64_t seed) {
   node_runtime_settings result;
-  result.initial_members = cfg.members;
-  result.address = cfg.members[cfg.id.value - 1];
-  result.join = cfg.join;
-  result.bootstrap_wait = cfg.bootstrap_wait;
-  result.is_listening = false;
-  result.expected_cluster = cfg.cluster;
-  result.list_problem = [list = cfg.members,
-                         otherwise = wildcard_problem(result.address)](
-                          const configuration& members) {
-    auto problem = core::list_problem(list, members);
-    return problem.empty() ? otherwise : problem;
-  };
-  result.seed = seed;
-  result.where = {placement::io_thread, placement::detached,
-                  placement::detached, placement::detached,
-                  placement::detached};
-  result.log = logger_of(cfg);
-  result.removed = cfg.on_removed;
-  auto has_log = cfg.log || cfg.log_lines;
-  result.fatal = [log = result.log, has_log,
-                  die = cfg.on_fatal](const failure& error) {
+  result.node.initial_members = cfg.members;
+  result.node.address = cfg.members[cfg.id.value - 1];
+  result.node.join = cfg.join;
+  result.node.bootstrap_wait = cfg.bootstrap_wait;
+  result.node.is_listening = false;
+  result.node.expected_cluster = cfg.cluster;
+  result.node.seed = seed;
+  result.node.log_to = say;
+  result.node.place = placement::io_thread;
+  result.blocking_place = placement::detached;
+  result.server.list_problem
+    = [list = cfg.members, otherwise = wildcard_problem(result.node.address)](
+        const configuration& members) {
+        auto problem = core::list_problem(list, members);
+        return problem.empty() ? otherwise : problem;
+      };
+  result.server.removed = cfg.on_removed;
+  result.server.fatal = [say, has_log = cfg.log || cfg.log_lines,
+                         die = cfg.on_fatal](const failure& error) {
     auto text = "this member must stop: " + error.text;
-    log.error(text);
+    say.error(text);
     if (!has_log)
       detail::write_last_words("caf_raft: " + text);
     if (die)
@@ -224,108 +218,133 @@ node_runtime_settings runtime_settings_of(const node_settings& cfg,
 std::shared_ptr<storage::log_store>
 watch_closing(std::unique_ptr<storage::log_store> store,
               const std::shared_ptr<countdown>& closed) {
-  closed->expect(1);
+  closed->expect_another();
   return {store.release(), [closed](storage::log_store* x) {
             delete x;
             closed->report();
           }};
 }
 
-/// Counts down with each `stopped` message.
-class stop_watch {
-public:
-  using handle = stop_listener;
-  static constexpr const char* name = "raft.stop_watch";
-
-  stop_watch(scheduled_actor*, std::shared_ptr<countdown> ended)
-    : ended_(std::move(ended)) {
-    // nop
-  }
-
-  handle::behavior_type make_behavior() {
-    return {
-      [this](stopped) { ended_->report(); },
-    };
-  }
-
-private:
-  std::shared_ptr<countdown> ended_;
-};
-
 } // namespace
+
+// -- the node -----------------------------------------------------------------
 
 struct node::impl {
   actor_system& sys;
-  std::string address;
-  std::string data_dir;
-  logger log;
-  std::shared_ptr<transport> net;
-  std::unique_ptr<node_runtime> parts;
-  std::map<group_id, server_actor> groups;
+  node_settings cfg;
+  logger say = logger_of(cfg);
+  std::string address{};
+  std::optional<node_runtime> parts{};
+  std::map<group_id, server_actor> groups{};
   /// The typed handles of state machines that have a thread of their own.
-  std::map<group_id, std::shared_ptr<detail::handle_id>> handles;
+  std::map<group_id, std::shared_ptr<detail::handle_id>> handles{};
   /// Groups that the data directory contains, or will contain.
-  std::set<group_id> stored_groups;
-  unsigned max_groups = 0;
-  size_t reserve_bytes = 0;
+  std::set<group_id> stored_groups{};
   /// Reads the certificate again when it changes.
-  std::unique_ptr<repeated_task> certificate_task;
-  /// Counts down when all state machines are destroyed, and when the data
-  /// directory is closed: another node may open it
-  /// then.
+  std::optional<repeated_task> certificate_task{};
+  /// Counts down when all state machines are destroyed, and when the ports and
+  /// the data directory are closed: another node may open them then.
   std::shared_ptr<countdown> closed = std::make_shared<countdown>();
-  bool stopped = false;
 
-  explicit impl(actor_system& system) : sys(system) {
-    // nop
+  /// Opens the certificate and the directory, and starts the actors.
+  result_of<done> start() {
+    auto certificate = open_certificate(cfg, say);
+    if (!certificate)
+      return certificate.error();
+    std::mt19937_64 rng{cfg.seed != 0 ? cfg.seed : draw_seed()};
+    auto disk = disk_of(cfg, incarnation_t{rng() | 1});
+    auto store = storage::open_log_store(disk);
+    if (!store)
+      return store.error();
+    auto& identity = (*store)->owner();
+    if (cfg.cluster && identity.cluster && cfg.cluster != identity.cluster)
+      return failure{errc::wrong_cluster,
+                     fmt::format("the data directory {} belongs to cluster {}, "
+                                 "not to {}. Correct the cluster id, or, if "
+                                 "that data is not needed, empty the directory",
+                                 cfg.data_dir, to_string(identity.cluster),
+                                 to_string(cfg.cluster))};
+    auto snapshots = storage::snapshot_files::open(cfg.data_dir, disk.codec);
+    if (!snapshots)
+      return snapshots.error();
+    auto stored = (*store)->groups();
+    stored_groups.insert(stored.begin(), stored.end());
+    warn_of_wildcards(cfg, say);
+    auto runtime = runtime_settings_of(cfg, say, rng());
+    address = cfg.listen.empty() ? runtime.node.address : cfg.listen;
+    if (*certificate)
+      watch(*certificate, runtime.server);
+    auto tls
+      = std::make_shared<tls_policy>(tls_policy{cfg.tls.peers, *certificate});
+    auto net = make_tcp_transport(sys,
+                                  {.is_listen_address = !cfg.listen.empty(),
+                                   .is_alone = cfg.members.size() == 1,
+                                   .say = say,
+                                   .tls = tls});
+    runtime.node.net = net;
+    parts.emplace(sys, watch_closing(std::move(*store), closed),
+                  std::move(*snapshots), std::move(runtime));
+    // It must not wait for a group of another actor system, either.
+    sys.middleman().backend().post([] { detail::is_node_thread = true; });
+    auto listening = net->listen(address, parts->actors().node);
+    if (!listening) {
+      stop(std::chrono::seconds(1));
+      return listening.error();
+    }
+    address = *listening;
+    return done{};
   }
 
   /// Keeps the certificate up to date, and reports it in the status.
   void watch(const std::shared_ptr<tls_context>& certificate,
-             node_runtime_settings& cfg);
+             server_setup& server) {
+    using std::chrono::system_clock;
+    server.certificate = [certificate] {
+      return status_of(certificate->period(), system_clock::now());
+    };
+    auto check = [files = certificate_watch{certificate, say}]() mutable {
+      files.check(system_clock::now());
+    };
+    certificate_task.emplace(file_check_interval, check);
+  }
 
   /// Says that commands that a group accepts may never fit on the disk. This is
   /// no error: its commands may all be smaller.
-  void warn_of_large_commands(const settings& cfg, group_id group) const;
+  void warn_of_large_commands(size_t max_bytes, group_id group) const {
+    auto fits = storage::space_for_records(cfg.reserve_bytes);
+    if (max_bytes > fits)
+      say.warning(fmt::format(
+        "group {} accepts commands of up to {} bytes "
+        "(settings::max_command_bytes), but in the disk space that is reserved "
+        "(node_settings::reserve_bytes) only {} certainly fit. Larger commands "
+        "may be refused with no_space for ever",
+        group.value, max_bytes, fits));
+  }
 
-  bool stop(timespan limit);
+  bool stop(timespan limit) {
+    limit = std::clamp(limit, timespan{}, longest_wait);
+    auto deadline = std::chrono::steady_clock::now() + limit;
+    // Groups transfer their leadership and answer clients while the connections
+    // still work. A group that this member was removed from has ended already
+    // and sends no `stopped`, so count the ends of the actors instead.
+    auto groups_ended = std::make_shared<countdown>(groups.size());
+    for (auto& [id, x] : groups) {
+      x->attach_functor([groups_ended] { groups_ended->report(); });
+      post_from_outside(x, stop_group{limit * 3 / 4, stop_listener{}});
+    }
+    auto in_order = groups_ended->wait_until(deadline);
+    if (parts) {
+      // The log keeps the directory open until all writes are durable.
+      parts->stop(stop_listener{});
+      // The I/O thread gets here after it has closed the ports.
+      closed->expect_another();
+      sys.middleman().backend().post([left = closed] { left->report(); });
+    }
+    groups.clear();
+    parts.reset();
+    return closed->wait_until(deadline) && in_order;
+  }
 };
-
-namespace {
-
-wall_time wall_clock_now() {
-  return wall_time{std::chrono::system_clock::now()};
-}
-
-} // namespace
-
-void node::impl::watch(const std::shared_ptr<tls_context>& certificate,
-                       node_runtime_settings& cfg) {
-  cfg.certificate = [certificate] {
-    return status_of(certificate->period(), wall_clock_now());
-  };
-  auto watch = std::make_shared<certificate_watch>(certificate, cfg.log);
-  certificate_task = std::make_unique<repeated_task>(
-    file_check_interval, [watch] { watch->check(wall_clock_now()); });
-}
-
-void node::impl::warn_of_large_commands(const settings& cfg,
-                                        group_id group) const {
-  auto fits = storage::space_for_records(reserve_bytes);
-  if (cfg.max_command_bytes > fits)
-    log.warning(fmt::format(
-      "group {} accepts commands of up to {} bytes "
-      "(settings::max_command_bytes), but in the disk space that is reserved "
-      "(node_settings::reserve_bytes) only {} certainly fit. Larger commands "
-      "may be refused with no_space for ever",
-      group.value, cfg.max_command_bytes, fits));
-}
-
-void configure(actor_system_config& cfg) {
-  init_global_meta_objects();
-  configure_system(cfg);
-  detail::use_patient_clock(cfg);
-}
 
 result_of<std::unique_ptr<node>> node::start(actor_system& sys,
                                              node_settings cfg) {
@@ -341,57 +360,9 @@ result_of<std::unique_ptr<node>> node::start(actor_system& sys,
                    "caf::raft::configure before you create an actor system"};
   if (auto ok = tidy(cfg); !ok)
     return ok.error();
-  auto log = logger_of(cfg);
-  auto certificate = open_certificate(cfg, log);
-  if (!certificate)
-    return certificate.error();
-  std::mt19937_64 rng{cfg.seed != 0 ? cfg.seed : draw_seed()};
-  auto incarnation = incarnation_t{rng() | 1};
-  auto store = storage::open_log_store(disk_of(cfg, incarnation));
-  if (!store)
-    return store.error();
-  auto& identity = (*store)->owner();
-  if (cfg.cluster && identity.cluster && cfg.cluster != identity.cluster)
-    return failure{errc::wrong_cluster,
-                   fmt::format("the data directory {} belongs to cluster {}, "
-                               "not to {}. Correct the cluster id, or, if "
-                               "that data is not needed, empty the directory",
-                               cfg.data_dir, to_string(identity.cluster),
-                               to_string(cfg.cluster))};
-  auto snapshots = storage::snapshot_files::open(
-    cfg.data_dir, disk_of(cfg, incarnation).codec);
-  if (!snapshots)
-    return snapshots.error();
-  auto result = std::make_unique<impl>(sys);
-  auto stored = (*store)->groups();
-  result->stored_groups.insert(stored.begin(), stored.end());
-  result->data_dir = cfg.data_dir;
-  result->max_groups = cfg.max_groups;
-  result->reserve_bytes = cfg.reserve_bytes;
-  auto runtime = runtime_settings_of(cfg, rng());
-  warn_of_wildcards(cfg, runtime.log);
-  auto address = cfg.listen.empty() ? runtime.address : cfg.listen;
-  result->log = runtime.log;
-  if (*certificate)
-    result->watch(*certificate, runtime);
-  auto tls
-    = std::make_shared<tls_policy>(tls_policy{cfg.tls.peers, *certificate});
-  result->net = make_tcp_transport(sys,
-                                   {.is_listen_address = !cfg.listen.empty(),
-                                    .is_alone = cfg.members.size() == 1,
-                                    .say = runtime.log,
-                                    .tls = tls});
-  result->parts = std::make_unique<node_runtime>(
-    sys, watch_closing(std::move(*store), result->closed),
-    std::move(*snapshots), result->net, std::move(runtime));
-  // It must not wait for a group of another actor system, either.
-  sys.middleman().backend().post([] { detail::is_node_thread = true; });
-  auto listening = result->net->listen(address, result->parts->node());
-  if (!listening) {
-    result->stop(std::chrono::seconds(1));
-    return listening.error();
-  }
-  result->address = *listening;
+  std::unique_ptr<impl> result{new impl{sys, std::move(cfg)}};
+  if (auto ok = result->start(); !ok)
+    return ok.error();
   return std::unique_ptr<node>{new node(std::move(result))};
 }
 
@@ -419,7 +390,7 @@ result_of<group_actor> node::spawn_group(const machine_factory& make,
   cfg.election_timeout = std::min(cfg.election_timeout, longest_wait);
   if (cfg.election_jitter)
     cfg.election_jitter = std::min(*cfg.election_jitter, longest_wait);
-  if (impl_->stopped)
+  if (!impl_->parts)
     return failure{errc::rejected, "the node is stopped"};
   if (!group)
     return failure{errc::invalid_argument, "group id 0 is invalid"};
@@ -429,18 +400,17 @@ result_of<group_actor> node::spawn_group(const machine_factory& make,
                                "has left it. Restart the node to run it again",
                                group.value)};
   auto& stored = impl_->stored_groups;
-  if (stored.size() >= impl_->max_groups && !stored.contains(group))
+  if (stored.size() >= impl_->cfg.max_groups && !stored.contains(group))
     return failure{errc::rejected,
                    fmt::format("cannot add group {}: the data directory "
                                "contains {} groups, and "
                                "node_settings::max_groups is {}",
-                               group.value, stored.size(), impl_->max_groups)};
-  impl_->warn_of_large_commands(cfg, group);
-  group_settings setup;
-  setup.group = group;
-  setup.cfg = std::move(cfg);
-  setup.machine = make();
-  if (auto ok = storage::keep_types(impl_->data_dir, group, setup.types(),
+                               group.value, stored.size(),
+                               impl_->cfg.max_groups)};
+  impl_->warn_of_large_commands(cfg.max_command_bytes, group);
+  group_settings setup{
+    .group = group, .cfg = std::move(cfg), .machine = make()};
+  if (auto ok = storage::keep_types(impl_->cfg.data_dir, group, setup.types(),
                                     stored.contains(group));
       !ok)
     return ok.error();
@@ -476,7 +446,7 @@ void node::note_handle(group_id group, actor_id handle) {
 }
 
 void node::warn_of_growing_log(group_id group) const {
-  impl_->log.warning(fmt::format(
+  impl_->say.warning(fmt::format(
     "the state machine of group {} has no snapshots, so its log grows without "
     "limit. List its state in a friend `fields`, or set `static constexpr bool "
     "snapshots = false` if this is intended",
@@ -484,43 +454,13 @@ void node::warn_of_growing_log(group_id group) const {
 }
 
 logger node::warn_of_changing_queries(group_id group) const {
-  auto result = impl_->log.of_group(group);
+  auto result = impl_->say.of_group(group);
   result.warning(fmt::format(
     "a query of the state machine of group {} is not const. If it changes the "
     "state, as operator[] of a map does, the members can differ. Declare it as "
     "`query(const T&) const`",
     group.value));
   return result;
-}
-
-bool node::impl::stop(timespan limit) {
-  limit = std::clamp(limit, timespan{}, longest_wait);
-  if (stopped)
-    return closed->wait_until(std::chrono::steady_clock::now() + limit);
-  stopped = true;
-  auto deadline = std::chrono::steady_clock::now() + limit;
-  // Groups transfer their leadership and answer clients while the connections
-  // still work. A group that this member was removed from has ended already and
-  // sends no `stopped`, so count the ends of the actors instead.
-  auto groups_ended = std::make_shared<countdown>();
-  groups_ended->expect(groups.size());
-  auto sink = spawn_at<stop_watch>(sys, placement::io_thread,
-                                   std::make_shared<countdown>());
-  for (auto& [id, x] : groups) {
-    x->attach_functor([groups_ended] { groups_ended->report(); });
-    post_from_outside(x, stop_group{limit * 3 / 4, sink});
-  }
-  auto in_order = groups_ended->wait_until(deadline);
-  anon_send_exit(sink, exit_reason::user_shutdown);
-  auto ended = std::make_shared<countdown>();
-  ended->expect(1);
-  auto me = spawn_at<stop_watch>(sys, placement::io_thread, ended);
-  parts->stop(me);
-  in_order = ended->wait_until(deadline) && in_order;
-  anon_send_exit(me, exit_reason::user_shutdown);
-  groups.clear();
-  parts.reset();
-  return closed->wait_until(deadline) && in_order;
 }
 
 } // namespace caf::raft

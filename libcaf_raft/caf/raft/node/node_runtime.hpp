@@ -1,10 +1,8 @@
 #pragma once
 
 #include "caf/raft/interfaces/actors.hpp"
-#include "caf/raft/log.hpp"
-#include "caf/raft/net/transport.hpp"
-#include "caf/raft/node/log_actor.hpp"
-#include "caf/raft/server/applier_actor.hpp"
+#include "caf/raft/node/node_actor.hpp"
+#include "caf/raft/server/server_setup.hpp"
 #include "caf/raft/settings.hpp"
 #include "caf/raft/storage/log_store.hpp"
 #include "caf/raft/storage/snapshot_store.hpp"
@@ -13,46 +11,22 @@
 #include <memory>
 #include <random>
 #include <string>
-#include <vector>
 
 namespace caf::raft {
 
-/// Where the actors of a node run. The simulation schedules all of them.
-struct placements {
-  /// Servers, roles, peers, connections, and appliers of quick state machines.
-  placement front = placement::scheduled;
-  placement log = placement::scheduled;
-  placement log_reader = placement::scheduled;
-  placement applier = placement::scheduled;
-  placement snapshotter = placement::scheduled;
-};
-
-/// What a node needs besides its stores and its transport.
+/// The settings of a node besides its stores.
 struct node_runtime_settings {
-  /// Addresses of the initial members, in order of their ids.
-  std::vector<std::string> initial_members;
-  /// The address at which other nodes reach this one.
-  std::string address;
-  /// Whether a member without a cluster joins a running one instead of
-  /// bootstrapping a new one.
-  bool join = false;
-  /// How long the bootstrap member listens before it creates a cluster: see
-  /// `bootstrap_guard::listening_time`.
-  timespan bootstrap_wait = usual_bootstrap_wait;
-  /// Whether other nodes can connect before the transport sends `listening`.
-  bool is_listening = true;
-  /// If set, the only cluster that this node may belong to.
-  cluster_id expected_cluster;
-  uint64_t seed = 0;
-  placements where;
-  logger log;
-  fatal_handler fatal;
-  /// Called after this member was removed from a group and has ended there.
-  std::function<void(group_id)> removed;
-  /// Returns the present certificate; null if there is none.
-  std::function<certificate_status()> certificate;
-  /// Returns `symptoms::list_problem` for these members; may be null.
-  std::function<std::string(const configuration&)> list_problem;
+  /// The runtime adds the identity and the log actor, extends `bootstrap_wait`
+  /// (`bootstrap_guard::listening_time`), and draws all seeds from this one.
+  /// Servers, roles and the appliers of quick state machines run at its `place`,
+  /// too.
+  node_setup node;
+  /// The part of their setup that all servers share. The caller sets only its
+  /// callbacks.
+  server_setup server;
+  /// Where actors run that may block: the log, its reader, the snapshotter, and
+  /// all other appliers.
+  placement blocking_place = placement::scheduled;
 };
 
 /// Settings of this node's member of one group.
@@ -77,9 +51,10 @@ class node_runtime {
 public:
   /// Spawns the log, the log reader, the snapshotter and the node actor, which
   /// starts to connect to its peers. The caller makes the transport listen.
-  node_runtime(actor_system& sys, std::shared_ptr<storage::log_store> store,
+  node_runtime(actor_system& sys,
+               const std::shared_ptr<storage::log_store>& store,
                std::shared_ptr<storage::snapshot_store> snapshots,
-               std::shared_ptr<transport> net, node_runtime_settings cfg);
+               node_runtime_settings cfg);
 
   /// Spawns this node's member of a group.
   server_actor add_group(group_settings cfg);
@@ -90,32 +65,15 @@ public:
   /// @pre The groups have ended, or are given up.
   void stop(const stop_listener& reply_to);
 
-  const log_actor& log() const {
-    return log_;
-  }
-
-  const log_reader_actor& log_reader() const {
-    return reader_;
-  }
-
-  const snapshotter_actor& snapshotter() const {
-    return snapshotter_;
-  }
-
-  const node_actor& node() const {
-    return node_;
+  /// Has the handles of the log, its reader, the snapshotter and the node actor.
+  const server_setup& actors() const {
+    return cfg_.server;
   }
 
 private:
   actor_system& sys_;
-  std::shared_ptr<storage::log_store> store_;
-  std::shared_ptr<transport> net_;
   node_runtime_settings cfg_;
-  std::mt19937_64 rng_;
-  log_actor log_;
-  log_reader_actor reader_;
-  snapshotter_actor snapshotter_;
-  node_actor node_;
+  std::mt19937_64 rng_{cfg_.node.seed};
 };
 
 } // namespace caf::raft

@@ -1,4 +1,10 @@
+// Prepares the configuration of an actor system: message types, scheduler and
+// options.
+
 #include "caf/raft/compat/config_options.hpp"
+#include "caf/raft/compat/message_types.hpp"
+#include "caf/raft/compat/scheduler.hpp"
+#include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/node.hpp"
 
 #include <caf/actor_system_config.hpp>
@@ -15,6 +21,21 @@ struct option_access : actor_system_config {
 };
 
 } // namespace
+
+void detail::init_library_types() {
+  // Later calls must not touch the table: other threads may be using it.
+  [[maybe_unused]] static const bool done = [] {
+    init_caf_types();
+    init_types<id_block::caf_raft, id_block::caf_raft_actors>();
+    return true;
+  }();
+}
+
+void configure(actor_system_config& cfg) {
+  init_global_meta_objects();
+  configure_system(cfg);
+  detail::use_patient_clock(cfg);
+}
 
 void add_options(actor_system_config& cfg, node_settings& to) {
   detail::option_adder{option_access::of(cfg), "raft"}

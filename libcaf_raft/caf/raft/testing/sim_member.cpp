@@ -245,27 +245,30 @@ sim_process::sim_process(sim_network& net, sim_disk& disk,
     transport_(std::make_shared<sim_transport>(net, sys_, cfg.member, cfg.tls,
                                                cfg.is_first_release)) {
   node_runtime_settings parts;
-  parts.initial_members = cfg.addresses;
-  parts.address = cfg.addresses[cfg.member.value - 1];
-  parts.join = cfg.join;
-  parts.seed = cfg.seed;
-  parts.log = logger{cfg.log, to_string(cfg.member) + " "};
-  parts.fatal = [to = link_, id = member_](const failure& why) {
+  parts.node.initial_members = cfg.addresses;
+  parts.node.address = cfg.addresses[cfg.member.value - 1];
+  parts.node.join = cfg.join;
+  parts.node.seed = cfg.seed;
+  parts.node.bootstrap_wait = usual_bootstrap_wait;
+  parts.node.net = transport_;
+  parts.node.place = placement::scheduled;
+  parts.node.log_to = logger{cfg.log, to_string(cfg.member) + " "};
+  parts.server.fatal = [to = link_, id = member_](const failure& why) {
     if (*to != nullptr)
       (*to)->on_fatal(id, why);
   };
-  parts.removed = [to = link_, id = member_](group_id group) {
+  parts.server.removed = [to = link_, id = member_](group_id group) {
     if (*to != nullptr)
       (*to)->on_removed(id, group);
   };
   // Open the log first: this closes the stores that were opened before.
   auto log = disk.open();
   auto snapshots = disk.snapshots().open();
-  runtime_ = std::make_unique<node_runtime>(
-    sys_.system(), std::move(log), std::move(snapshots), transport_, parts);
-  log_job_ = sim_system::job_of(runtime_->log());
-  reader_job_ = sim_system::job_of(runtime_->log_reader());
-  snapshotter_job_ = sim_system::job_of(runtime_->snapshotter());
+  runtime_ = std::make_unique<node_runtime>(sys_.system(), std::move(log),
+                                            std::move(snapshots), parts);
+  log_job_ = sim_system::job_of(runtime_->actors().log);
+  reader_job_ = sim_system::job_of(runtime_->actors().reader);
+  snapshotter_job_ = sim_system::job_of(runtime_->actors().snapshotter);
   for (auto id : cfg.groups) {
     group_settings group;
     group.group = id;
@@ -290,7 +293,7 @@ sim_process::sim_process(sim_network& net, sim_disk& disk,
       applications_.push_back(cfg.application(member_, id, groups_[id]));
     }
   }
-  auto ok = transport_->listen(parts.address, runtime_->node());
+  auto ok = transport_->listen(parts.node.address, runtime_->actors().node);
   CAF_RAFT_ASSERT(ok);
 }
 
