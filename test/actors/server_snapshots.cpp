@@ -16,10 +16,10 @@ TEST_CASE("a snapshot of the first release is taken again on request") {
   }
   SUBCASE("by a later one") {
     is_first = false;
-    found.plain = {8, 0};
   }
   it.tell(it.server, formed{cluster_id{7}, initial_of_three()});
   it.tell(it.server, recovered{storage::recovered_log{}});
+  found.is_of_first_release = is_first;
   it.tell(it.server, snapshot_recovered{std::optional{found}});
   it.tell(it.server, disk_space{64 << 20, {}});
   auto request = [&] {

@@ -18,7 +18,7 @@ namespace {
 
 directory_handles open_directory(const store_settings& settings) {
   auto store = open_store(settings);
-  auto snapshots = snapshot_files::open(settings.directory, settings.codec);
+  auto snapshots = open_snapshot_files(settings.directory, settings.codec);
   REQUIRE(snapshots);
   return share_directory(std::move(store), std::move(*snapshots));
 }

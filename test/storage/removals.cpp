@@ -116,7 +116,7 @@ TEST_CASE("a replaced snapshot is freed after its last reader is gone") {
   auto store = open_snapshots(dir);
   auto content = made_up_content(1, 10 << 20);
   take_all(*store, 5, content);
-  auto reader = reader_of(*store);
+  auto reader = *store->newest(group);
   SUBCASE("by a newer one") {
     take_all(*store, 9, made_up_content(2, 100));
   }
@@ -145,7 +145,7 @@ TEST_CASE("a reader may outlive the store") {
   auto store = open_snapshots(dir);
   auto content = made_up_content(1, 5 << 20);
   take_all(*store, 5, content);
-  auto reader = reader_of(*store);
+  auto reader = *store->newest(group);
   take_all(*store, 6, made_up_content(2, 100));
   store.reset();
   CHECK(*read_all(*reader) == content);

@@ -32,18 +32,14 @@ struct sample {
   std::string path = dir / "snapshots/1-3-9.snapshot";
   file_image file;
 
-  sample() {
+  /// @param is_split The file is of 35a3175, and has two tables.
+  explicit sample(bool is_split = false) {
     fast_io fast;
     hooked hook{fast};
-    {
-      auto store = open_snapshots(dir);
-      auto begun = head_at(9);
-      begun.plain = {chunk_bytes + 100, 0};
-      auto to = store->take(group, begun);
-      REQUIRE(to);
-      REQUIRE(write_chunks(**to, content));
-      REQUIRE((*to)->finish());
-    }
+    if (is_split)
+      write_as_released(path, content, chunk_bytes + 100);
+    else
+      take_all(*open_snapshots(dir), 9, content);
     file = read_file(path);
   }
 
@@ -54,13 +50,13 @@ struct sample {
     hooked hook{fast};
     fs::remove(path);
     write_file(path, image);
-    auto store = snapshot_files::open(dir.path(), plain_codec());
+    auto store = open_snapshot_files(dir.path(), plain_codec());
     if (!store)
       return 'r';
     auto found = newest_content(**store);
     if (!found)
       return found.error().code == errc::storage_failed ? 'r' : 'w';
-    auto head = **(*store)->newest(group);
+    auto head = (*(*store)->newest(group))->head();
     auto is_right = *found == content && head.is_same(head_of(9, content))
                     && head.members_index == index_t{2}
                     && *head.members == *voters({1, 2, 3});
@@ -126,7 +122,13 @@ TEST_CASE("a truncated snapshot is refused") {
 }
 
 TEST_CASE("a flipped bit of a snapshot never returns wrong data") {
-  sample original;
+  auto is_split = false;
+  SUBCASE("in one table") {
+  }
+  SUBCASE("in two tables") {
+    is_split = true;
+  }
+  sample original{is_split};
   generator numbers{3};
   std::vector<size_t> bits;
   // Only a few pages have anything but content.

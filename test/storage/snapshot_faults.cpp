@@ -81,25 +81,24 @@ private:
 };
 
 /// Receives or takes the new snapshot. Repeats a step once if the disk is full.
-result_of<snapshot_head> make_new(snapshot_files& store, bool is_received) {
-  auto head = head_of(9, new_content);
-  auto begin = [&] {
-    return is_received ? store.receive(group, head)
-                       : store.take(group, head_at(9));
+result_of<snapshot_head> make_new(snapshot_store& store, bool is_received) {
+  auto repeated = [](auto step) {
+    auto result = step();
+    return !result && result.error().code == errc::no_space ? step() : result;
   };
-  auto to = begin();
-  if (!to && to.error().code == errc::no_space)
-    to = begin();
-  if (!to)
-    return to.error();
-  auto ok = write_chunks(**to, new_content);
-  if (!ok && ok.error().code == errc::no_space)
-    ok = write_chunks(**to, new_content);
+  auto next = repeated([&]() -> result_of<uint64_t> {
+    if (is_received)
+      return store.receive(group, head_of(9, new_content));
+    if (auto ok = store.take(group, head_at(9)); !ok)
+      return ok.error();
+    return uint64_t{0};
+  });
+  if (!next)
+    return next.error();
+  auto ok = repeated([&] { return write_chunks(store, new_content, *next); });
   if (!ok)
     return ok.error();
-  auto result = (*to)->finish();
-  return !result && result.error().code == errc::no_space ? (*to)->finish()
-                                                          : result;
+  return repeated([&] { return store.finish(group); });
 }
 
 /// Checks that the next process finds the right snapshot and can receive the
@@ -147,11 +146,10 @@ TEST_CASE("the old snapshot is removed after the new name is durable") {
   take_all(*store, 5, old_content);
   directory_recorder recorder{dir};
   hooked hook{recorder};
-  auto to = take(*store, 9);
-  REQUIRE(write_chunks(*to, new_content));
+  take_chunks(*store, 9, new_content);
   // Nothing is flushed before `finish`.
   CHECK(recorder.flushes == 0);
-  REQUIRE(to->finish());
+  REQUIRE(store->finish(group));
   CHECK(recorder.flushes > 0);
   REQUIRE(recorder.seen.size() == 1);
   CHECK(recorder.seen[0]

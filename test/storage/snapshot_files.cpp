@@ -1,7 +1,7 @@
 // Snapshot files: taking, receiving, reading and replacing them.
 
 #include "caf/raft/storage/snapshot_files.hpp"
-#include "caf/raft/detail/crc32c.hpp"
+#include "caf/raft/storage/lmdb.hpp"
 
 #include "storage/child.hpp"
 #include "storage/io.hpp"
@@ -12,6 +12,7 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <unistd.h>
 
 using namespace caf::raft;
@@ -28,33 +29,35 @@ constexpr size_t some_bytes = 5 * chunk_bytes + 77;
 
 /// How many chunks of this snapshot a new process finds.
 uint64_t received(const temp_dir& dir, const snapshot_head& head) {
-  return receive(*open_snapshots(dir), head)->chunks();
+  return *open_snapshots(dir)->receive(group, head);
 }
 
-std::string part_name(const snapshot_head& head, uint64_t boot) {
-  return to_string(snapshot_name{group, snapshot_state::received, head.last,
-                                 head.checksum, boot});
+/// The name of the file in which this snapshot is received.
+std::string part_name(const snapshot_head& head) {
+  temp_dir dir;
+  REQUIRE(received(dir, head) == 0);
+  return names_of_snapshots(dir).at(0);
 }
 
-/// Reads a file as the first release does: it knows one table.
-bytes content_for_first_release(const std::string& path) {
-  auto env = lmdb::environment::open(
-    path, {MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOTLS | MDB_RDONLY, 64 << 20, 1});
+/// Opens the file of a snapshot behind the back of the store.
+lmdb::environment open_file(const std::string& path) {
+  return lmdb::environment::open(path, {.flags = MDB_NOSUBDIR | MDB_NOLOCK
+                                                 | MDB_NOTLS,
+                                        .map_size = 64 << 20,
+                                        .max_tables = 2});
+}
+
+/// The records and the chunks in the file of a snapshot.
+std::vector<bytes> values_in(const std::string& path) {
+  auto env = open_file(path);
   lmdb::transaction txn{env, lmdb::transaction::access::read};
-  auto record = txn.get(txn.main_table(), head_key);
-  REQUIRE(record);
-  auto head = decode_snapshot(*record, plain_codec()).head;
-  auto table = *txn.open_table(std::string{chunk_table}, false);
-  CHECK(txn.size(table) == head.chunks());
-  lmdb::cursor at{txn, table};
-  bytes result;
-  for (uint64_t i = 0; i < head.chunks(); ++i) {
-    REQUIRE(at.find(i));
-    auto chunk = decode_chunk(i, at.value());
-    result.insert(result.end(), chunk.begin(), chunk.end());
-  }
-  CHECK(result.size() == head.size);
-  CHECK(crc32c(0, result) == head.checksum);
+  std::vector<bytes> result;
+  for (auto* key : {"head", "whole", "time"})
+    if (auto x = txn.get(txn.main_table(), key))
+      result.emplace_back(x->begin(), x->end());
+  lmdb::cursor at{txn, *txn.open_table("chunks", false)};
+  for (auto found = at.first(); found; found = at.next())
+    result.emplace_back(at.value().begin(), at.value().end());
   return result;
 }
 
@@ -68,7 +71,7 @@ TEST_CASE("a relative path stays valid if the working directory changes") {
   temp_dir dir;
   auto before = fs::current_path();
   fs::current_path(dir.path());
-  auto store = snapshot_files::open(".", plain_codec());
+  auto store = open_snapshot_files(".", plain_codec());
   fs::current_path(before);
   REQUIRE(store);
   auto content = made_up_content(1, some_bytes);
@@ -90,10 +93,9 @@ TEST_CASE("a snapshot can be read after it is taken, and after a restart") {
     {
       auto store = open_snapshots(dir);
       CHECK_FALSE(*store->newest(group));
-      auto to = take(*store, 9);
-      REQUIRE(write_chunks(*to, content));
+      take_chunks(*store, 9, content);
       CHECK_FALSE(*store->newest(group));
-      REQUIRE(to->finish());
+      REQUIRE(store->finish(group));
       CHECK(*newest_content(*store) == content);
     }
     CHECK(names_of_snapshots(dir) == names{"1-3-9.snapshot"});
@@ -101,7 +103,7 @@ TEST_CASE("a snapshot can be read after it is taken, and after a restart") {
     CHECK(file_size < size + size / 33 + 64 * 1024);
     auto store = open_snapshots(dir);
     CHECK(*newest_content(*store) == content);
-    auto head = **store->newest(group);
+    auto head = (*store->newest(group))->head();
     CHECK(head.last == entry_id{term_t{3}, index_t{9}});
     CHECK(*head.members == *voters({1, 2, 3}));
     CHECK(head.members_index == index_t{2});
@@ -110,70 +112,76 @@ TEST_CASE("a snapshot can be read after it is taken, and after a restart") {
   }
 }
 
-TEST_CASE("the first release finds the part of a snapshot that it can load") {
-  for (size_t plain_size :
-       {size_t{1}, chunk_bytes - 1, chunk_bytes, chunk_bytes + 1,
-        2 * chunk_bytes, some_bytes - 1, some_bytes}) {
-    CAPTURE(plain_size);
+TEST_CASE("a snapshot of 35a3175 is read whole, wherever it was split") {
+  for (size_t split : {size_t{1}, chunk_bytes - 1, chunk_bytes, chunk_bytes + 1,
+                       2 * chunk_bytes, some_bytes - 1, some_bytes}) {
+    CAPTURE(split);
     temp_dir dir;
-    auto content = made_up_content(plain_size, some_bytes);
-    auto plain = bytes{content.begin(), content.begin() + plain_size};
-    auto head = head_of(9, content);
-    head.plain = {plain_size, crc32c(0, plain)};
-    SUBCASE("taken") {
-      auto store = open_snapshots(dir);
-      auto begun = head_at(9);
-      begun.plain = {plain_size, 0};
-      auto to = store->take(group, begun);
-      REQUIRE(to);
-      REQUIRE(write_chunks(**to, content));
-      auto taken = (*to)->finish();
-      REQUIRE(taken);
-      CHECK(taken->plain == head.plain);
-    }
-    SUBCASE("received, with interruptions") {
-      for (uint64_t end = 1; end <= head.chunks(); ++end) {
-        auto store = open_snapshots(dir);
-        auto to = receive(*store, head);
-        CHECK(to->chunks() == end - 1);
-        REQUIRE(write_chunks(*to, content, end));
-        if (end == head.chunks())
-          REQUIRE(to->finish());
-      }
-    }
+    auto content = made_up_content(split, some_bytes);
+    write_as_released(dir / "snapshots/1-3-9.snapshot", content, split);
     auto store = open_snapshots(dir);
-    CHECK((**store->newest(group)).plain == head.plain);
     CHECK(*newest_content(*store) == content);
-    CHECK(content_for_first_release(dir / "snapshots/1-3-9.snapshot") == plain);
+    CHECK_FALSE((*store->newest(group))->head().is_of_first_release);
   }
 }
 
-TEST_CASE("a part for the first release that does not match is refused") {
+TEST_CASE("a snapshot of the first release is read, and known as such") {
   temp_dir dir;
   auto content = made_up_content(1, some_bytes);
-  auto head = head_of(9, content);
-  head.plain = {5, 123};
+  write_as_released(dir / "snapshots/1-3-9.snapshot", content, std::nullopt);
   auto store = open_snapshots(dir);
-  auto to = receive(*store, head);
-  REQUIRE(write_chunks(*to, content));
-  CHECK(to->finish().error().code == errc::invalid_argument);
+  CHECK(*newest_content(*store) == content);
+  auto head = (*store->newest(group))->head();
+  CHECK(head.is_of_first_release);
+  // Also by a member that it is sent to.
+  temp_dir other;
+  store = open_snapshots(other);
+  receive_chunks(*store, head, content);
+  REQUIRE(store->finish(group));
+  CHECK((*store->newest(group))->head().is_of_first_release);
+}
+
+TEST_CASE("a snapshot is stored as 35a3175 stored one that it did not split") {
+  temp_dir dir;
+  auto content = made_up_content(1, some_bytes);
+  take_all(*open_snapshots(dir), 9, content);
+  write_as_released(dir / "released", content, some_bytes);
+  CHECK(values_in(dir / "snapshots/1-3-9.snapshot")
+        == values_in(dir / "released"));
+}
+
+TEST_CASE("a transfer that 35a3175 began continues unless it was split") {
+  for (size_t split : {some_bytes, chunk_bytes + 1}) {
+    CAPTURE(split);
+    temp_dir dir;
+    auto content = made_up_content(1, some_bytes);
+    auto head = head_of(9, content);
+    write_as_released(dir / "snapshots/" + part_name(head), content, split,
+                      false);
+    auto store = open_snapshots(dir);
+    CHECK(*store->receive(group, head)
+          == (split == some_bytes ? head.chunks() : 0));
+    receive_chunks(*store, head, content);
+    REQUIRE(store->finish(group));
+    CHECK(*newest_content(*store) == content);
+  }
 }
 
 TEST_CASE("the age of a snapshot is known after a restart") {
   temp_dir dir;
   auto store = open_snapshots(dir);
-  CHECK_FALSE(store->age(group).has_value());
   take_all(*store, 9, made_up_content(1, some_bytes));
   auto file = dir / "snapshots/1-3-9.snapshot";
   fs::last_write_time(file, fs::last_write_time(file) - std::chrono::hours(3));
   store.reset();
   store = open_snapshots(dir);
-  REQUIRE(store->age(group).has_value());
-  CHECK(*store->age(group) >= std::chrono::hours(3));
-  CHECK(*store->age(group) < std::chrono::hours(4));
+  auto newest = *store->newest(group);
+  REQUIRE(newest->age().has_value());
+  CHECK(*newest->age() >= std::chrono::hours(3));
+  CHECK(*newest->age() < std::chrono::hours(4));
   // The machine's clock was set back.
   fs::last_write_time(file, fs::last_write_time(file) + std::chrono::hours(9));
-  CHECK(*store->age(group) == timespan{});
+  CHECK(*newest->age() == timespan{});
 }
 
 TEST_CASE("a received snapshot becomes the newest one") {
@@ -181,24 +189,15 @@ TEST_CASE("a received snapshot becomes the newest one") {
   auto content = made_up_content(1, some_bytes);
   auto head = head_of(9, content);
   auto store = open_snapshots(dir);
-  auto to = receive(*store, head);
-  REQUIRE(write_chunks(*to, content));
+  receive_chunks(*store, head, content);
   CHECK_FALSE(*store->newest(group));
-  REQUIRE(to->finish());
+  REQUIRE(store->finish(group));
   CHECK(*newest_content(*store) == content);
   CHECK(names_of_snapshots(dir) == names{"1-3-9.snapshot"});
-  SUBCASE("the same snapshot is not transferred again") {
-    auto again = receive(*store, head);
-    CHECK(again->chunks() == head.chunks());
-    REQUIRE(again->finish());
-    CHECK(again->finish()->is_same(head));
-  }
-  SUBCASE("an older snapshot is refused") {
-    CHECK(store->take(group, head_at(8)).error().code
-          == errc::invalid_argument);
-    CHECK(store->receive(group, head_of(8, content)).error().code
-          == errc::invalid_argument);
-  }
+  // An older one is refused.
+  CHECK(store->take(group, head_at(8)).error().code == errc::invalid_argument);
+  CHECK(store->receive(group, head_of(8, content)).error().code
+        == errc::invalid_argument);
 }
 
 TEST_CASE("an interrupted transfer continues") {
@@ -206,30 +205,22 @@ TEST_CASE("an interrupted transfer continues") {
   auto content = made_up_content(1, 20 * chunk_bytes + 5);
   auto head = head_of(9, content);
   uint64_t there = 0;
-  SUBCASE("with a new writer") {
+  SUBCASE("in the same process") {
     auto store = open_snapshots(dir);
-    auto first = receive(*store, head);
-    REQUIRE(write_chunks(*first, content, 7));
-    auto second = receive(*store, head);
-    CHECK(second->chunks() == 7);
-    // The first writer has lost the file.
-    CHECK(first->chunks() == 0);
-    CHECK(first->write(chunk_of(content, 7)).error().code
-          == errc::invalid_argument);
-    CHECK(first->finish().error().code == errc::invalid_argument);
+    receive_chunks(*store, head, content, 7);
+    store->abandon(group);
+    CHECK(*store->receive(group, head) == 7);
     there = 7;
   }
   SUBCASE("after a restart") {
-    auto store = open_snapshots(dir);
-    auto to = receive(*store, head);
-    REQUIRE(write_chunks(*to, content, 10));
+    receive_chunks(*open_snapshots(dir), head, content, 10);
     there = 10;
   }
   SUBCASE("after kill -9") {
     child process{[&](int out) {
       auto store = open_snapshots(dir);
-      auto to = receive(*store, head);
-      if (write_chunks(*to, content, 11) && write(out, "a", 1) == 1)
+      auto next = *store->receive(group, head);
+      if (write_chunks(*store, content, next, 11) && write(out, "a", 1) == 1)
         child::wait();
     }};
     REQUIRE(process.read() == 'a');
@@ -239,10 +230,8 @@ TEST_CASE("an interrupted transfer continues") {
   }
   CHECK(received(dir, head) == there);
   auto store = open_snapshots(dir);
-  auto to = receive(*store, head);
-  REQUIRE(write_chunks(*to, content));
-  REQUIRE(to->finish());
-  to.reset();
+  receive_chunks(*store, head, content);
+  REQUIRE(store->finish(group));
   CHECK(*newest_content(*store) == content);
 }
 
@@ -250,25 +239,25 @@ TEST_CASE("an interrupted transfer continues after its last valid chunk") {
   temp_dir dir;
   auto content = made_up_content(1, 20 * chunk_bytes + 5);
   auto head = head_of(9, content);
-  REQUIRE(write_chunks(*receive(*open_snapshots(dir), head), content, 12));
-  auto path = dir / "snapshots/" + part_name(head, this_boot());
+  receive_chunks(*open_snapshots(dir), head, content, 12);
   {
-    auto env = lmdb::environment::open(
-      path, {MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOTLS, 64 << 20, 1});
+    auto env = open_file(dir / "snapshots/" + part_name(head));
     lmdb::transaction txn{env, lmdb::transaction::access::write};
-    auto table = *txn.open_table(std::string{chunk_table}, false);
+    auto table = *txn.open_table("chunks", false);
+    // Chunk 6 takes the place of chunk 5.
+    bytes record;
+    if (lmdb::cursor at{txn, table}; at.find(6))
+      record.assign(at.value().begin(), at.value().end());
     uint64_t number = 5;
-    auto record = encode_chunk(6, chunk_of(content, 5));
     MDB_val key{sizeof(number), &number};
     MDB_val value{record.size(), record.data()};
     REQUIRE(mdb_put(txn.native(), table, &key, &value, 0) == 0);
     txn.commit();
   }
   auto store = open_snapshots(dir);
-  auto to = receive(*store, head);
-  CHECK(to->chunks() == 5);
-  REQUIRE(write_chunks(*to, content));
-  REQUIRE(to->finish());
+  CHECK(*store->receive(group, head) == 5);
+  receive_chunks(*store, head, content);
+  REQUIRE(store->finish(group));
   CHECK(*newest_content(*store) == content);
 }
 
@@ -276,13 +265,14 @@ TEST_CASE("a partly received snapshot is removed after a reboot") {
   temp_dir dir;
   auto content = made_up_content(1, 20 * chunk_bytes);
   auto head = head_of(9, content);
-  REQUIRE(write_chunks(*receive(*open_snapshots(dir), head), content, 12));
+  receive_chunks(*open_snapshots(dir), head, content, 12);
   CHECK(received(dir, head) == 12);
   auto path = dir / "snapshots/";
-  fs::rename(path + part_name(head, this_boot()), path + part_name(head, 5));
+  auto name = part_name(head);
+  fs::rename(path + name, path + name.substr(0, name.rfind('-')) + "-5.part");
   auto store = open_snapshots(dir);
   CHECK(names_of_snapshots(dir).empty());
-  CHECK(receive(*store, head)->chunks() == 0);
+  CHECK(*store->receive(group, head) == 0);
 }
 
 TEST_CASE("another snapshot starts without chunks") {
@@ -290,55 +280,66 @@ TEST_CASE("another snapshot starts without chunks") {
   auto content = made_up_content(1, some_bytes);
   auto store = open_snapshots(dir);
   auto head = head_of(9, content);
-  auto first = receive(*store, head);
-  REQUIRE(write_chunks(*first, content, 4));
+  receive_chunks(*store, head, content, 4);
   SUBCASE("of another entry") {
-    CHECK(receive(*store, head_of(10, content))->chunks() == 0);
+    CHECK(*store->receive(group, head_of(10, content)) == 0);
   }
   SUBCASE("of the same entry, with other content") {
-    auto other = receive(*store, head_of(9, made_up_content(2, some_bytes)));
-    CHECK(other->chunks() == 0);
+    auto other = head_of(9, made_up_content(2, some_bytes));
+    CHECK(*store->receive(group, other) == 0);
   }
   SUBCASE("taken by this member") {
-    auto other = take(*store, 9);
-    CHECK(other->chunks() == 0);
+    REQUIRE(store->take(group, head_at(9)));
     CHECK(names_of_snapshots(dir) == names{"1.new"});
   }
-  CHECK_FALSE(first->finish());
-  CHECK(receive(*store, head)->chunks() == 0);
+  CHECK(*store->receive(group, head) == 0);
   // Other groups are not affected.
-  auto others = store->receive(group_id{2}, head);
-  REQUIRE(others);
-  REQUIRE(write_chunks(**others, content, 4));
+  group_id other{2};
+  REQUIRE(store->receive(other, head));
+  REQUIRE(store->write(other, chunk_of(content, 0)));
   take_all(*store, 11, content);
-  CHECK(write_chunks(**others, content));
-  CHECK((*others)->finish());
+  for (uint64_t i = 1; i < head.chunks(); ++i)
+    CHECK(store->write(other, chunk_of(content, i)));
+  CHECK(store->finish(other));
+}
+
+TEST_CASE("a snapshot that is abandoned while it is taken is removed") {
+  temp_dir dir;
+  auto store = open_snapshots(dir);
+  auto content = made_up_content(1, some_bytes);
+  take_chunks(*store, 9, content, 2);
+  store->abandon(group);
+  CHECK(names_of_snapshots(dir).empty());
+  CHECK(store->write(group, chunk_of(content, 2)).error().code
+        == errc::invalid_argument);
+  CHECK(store->finish(group).error().code == errc::invalid_argument);
 }
 
 TEST_CASE("a snapshot that does not match its head is refused and removed") {
   temp_dir dir;
   auto content = made_up_content(1, some_bytes);
   auto store = open_snapshots(dir);
-  auto to = receive(*store, head_of(9, content));
-  auto code = [&](bytes_view chunk) { return to->write(chunk).error().code; };
+  auto head = head_of(9, content);
+  REQUIRE(store->receive(group, head));
+  auto code = [&](bytes_view x) { return store->write(group, x).error().code; };
   CHECK(code(bytes_view{content}.first(5)) == errc::invalid_argument);
   CHECK(code(bytes_view{content}.first(chunk_bytes + 1))
         == errc::invalid_argument);
   CHECK(code({}) == errc::invalid_argument);
   SUBCASE("too few chunks") {
-    REQUIRE(write_chunks(*to, content, 5));
+    receive_chunks(*store, head, content, 5);
   }
   SUBCASE("other content") {
-    REQUIRE(write_chunks(*to, made_up_content(2, some_bytes)));
+    receive_chunks(*store, head, made_up_content(2, some_bytes));
     CHECK(code(bytes_view{content}.first(1)) == errc::invalid_argument);
   }
-  auto result = to->finish();
+  auto result = store->finish(group);
   REQUIRE_FALSE(result);
   CHECK(result.error().code == errc::invalid_argument);
-  CHECK_FALSE(to->finish());
+  CHECK_FALSE(store->finish(group));
   CHECK(names_of_snapshots(dir).empty());
   CHECK_FALSE(*store->newest(group));
-  CHECK(receive(*store, head_of(9, content))->chunks() == 0);
+  CHECK(*store->receive(group, head_of(9, content)) == 0);
 }
 
 TEST_CASE("a replaced snapshot stays readable") {
@@ -347,8 +348,8 @@ TEST_CASE("a replaced snapshot stays readable") {
   auto first = made_up_content(1, some_bytes);
   auto second = made_up_content(2, some_bytes);
   take_all(*store, 9, first);
-  auto reader = reader_of(*store);
-  auto another = reader_of(*store);
+  auto reader = *store->newest(group);
+  auto another = *store->newest(group);
   take_all(*store, 10, second);
   CHECK(names_of_snapshots(dir) == names{"1-3-10.snapshot"});
   CHECK(*read_all(*reader) == first);
@@ -363,37 +364,37 @@ TEST_CASE("a replaced snapshot stays readable") {
 TEST_CASE("obsolete files are removed at the start") {
   temp_dir dir;
   auto content = made_up_content(1, some_bytes);
-  {
-    auto store = open_snapshots(dir);
-    auto taken = take(*store, 5);
-  }
+  REQUIRE(open_snapshots(dir)->take(group, head_at(5)));
   CHECK(names_of_snapshots(dir).empty());
   take_all(*open_snapshots(dir), 9, content);
   auto path = dir / "snapshots/";
   fs::copy_file(path + "1-3-9.snapshot", path + "1-2-8.snapshot");
-  for (auto* name : {"1.new", "2.new", "README", "1-2.snapshot"})
+  for (auto* name :
+       {"1.new", "2.new", "README", "1-2.snapshot", "01.new", "1-3.new"})
     make_file(path + name);
   // Not newer than the complete snapshot.
-  make_file(path + part_name(head_of(9, content), this_boot()));
-  auto newer = part_name(head_of(10, content), this_boot());
+  make_file(path + part_name(head_of(9, content)));
+  auto newer = part_name(head_of(10, content));
   make_file(path + newer);
   auto store = open_snapshots(dir);
   CHECK(names_of_snapshots(dir)
-        == names{"1-2.snapshot", newer, "1-3-9.snapshot", "README"});
+        == names{"01.new", "1-2.snapshot", newer, "1-3-9.snapshot", "1-3.new",
+                 "README"});
   CHECK(*newest_content(*store) == content);
   // The file had no valid chunks.
-  CHECK(receive(*store, head_of(10, content))->chunks() == 0);
+  CHECK(*store->receive(group, head_of(10, content)) == 0);
 }
 
 TEST_CASE("a snapshot larger than the limit is refused") {
   temp_dir dir;
-  auto store = snapshot_files::open(dir.path(), plain_codec(), 32 << 20);
+  auto store = open_snapshot_files(dir.path(), plain_codec(), 32 << 20);
   REQUIRE(store);
   auto head = head_at(9);
   head.size = (32 << 20) + 1;
   CHECK((*store)->receive(group, head).error().code == errc::too_large);
-  auto to = take(**store, 9);
-  auto written = write_chunks(*to, made_up_content(1, 64 << 20));
+  REQUIRE((*store)->take(group, head_at(9)));
+  uint64_t next = 0;
+  auto written = write_chunks(**store, bytes(64 << 20), next);
   REQUIRE_FALSE(written);
   CHECK(written.error().code == errc::no_space);
 }

@@ -1,8 +1,11 @@
 #include "storage/snapshots.hpp"
 
 #include "caf/raft/detail/crc32c.hpp"
+#include "caf/raft/storage/lmdb.hpp"
+#include "caf/raft/storage/sealed.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <filesystem>
 
@@ -11,108 +14,52 @@ namespace caf::raft::test {
 namespace fs = std::filesystem;
 
 snapshots_ptr open_snapshots(const temp_dir& dir) {
-  auto result = storage::snapshot_files::open(dir.path(), plain_codec());
+  auto result = storage::open_snapshot_files(dir.path(), plain_codec());
   if (!result)
     FAIL(result.error().text);
   return std::move(*result);
 }
 
-bytes made_up_content(uint64_t seed, size_t size) {
-  bytes result(size);
-  generator numbers{seed};
-  for (size_t i = 0; i < size; i += sizeof(uint64_t)) {
-    auto x = numbers();
-    std::memcpy(result.data() + i, &x, std::min(sizeof(x), size - i));
+void write_as_released(const std::string& path, const bytes& content,
+                       std::optional<size_t> split, bool is_complete) {
+  using namespace storage;
+  fs::create_directories(fs::path{path}.parent_path());
+  auto env = lmdb::environment::open(path, {.flags = MDB_NOSUBDIR | MDB_NOLOCK
+                                                     | MDB_NOTLS | MDB_NOSYNC,
+                                            .map_size = 64 << 20,
+                                            .max_tables = 2});
+  lmdb::transaction txn{env, lmdb::transaction::access::write};
+  auto put = [&](const char* key, const auto& body, bytes_view tail) {
+    txn.put(txn.main_table(), key, seal(key, body, tail));
+  };
+  auto append = [&](const char* table, uint64_t number, bytes_view piece) {
+    if (piece.empty())
+      return;
+    auto crc = crc32c(static_cast<uint32_t>(number), piece);
+    bytes record(8);
+    std::memcpy(record.data(), &crc, sizeof(crc));
+    record.insert(record.end(), piece.begin(), piece.end());
+    lmdb::cursor{txn, *txn.open_table(table, true)}.append(number, record);
+  };
+  auto head = head_of(9, content);
+  auto plain = bytes_view{content}.first(split.value_or(content.size()));
+  // Version, group, term, index, index of the members, size, checksum.
+  put("head",
+      std::array<uint64_t, 8>{1, 1, 3, 9, 2, plain.size(), crc32c(0, plain),
+                              is_complete ? 1u : 0u},
+      plain_codec().encode(*head.members));
+  if (split) {
+    put("whole", std::array<uint64_t, 2>{head.size, head.checksum}, {});
+    put("time", int64_t{5}, {});
   }
-  return result;
-}
-
-snapshot_head head_at(uint64_t index) {
-  snapshot_head result;
-  result.last = {term_t{3}, index_t{index}};
-  result.members = voters({1, 2, 3});
-  result.members_index = index_t{2};
-  result.time = wall_time{timespan{5}};
-  return result;
-}
-
-snapshot_head head_of(uint64_t index, const bytes& content) {
-  auto result = head_at(index);
-  result.size = content.size();
-  result.checksum = crc32c(0, content);
-  return result;
-}
-
-bytes_view chunk_of(const bytes& content, uint64_t number) {
-  auto rest = bytes_view{content}.subspan(number * chunk_bytes);
-  return rest.first(std::min(rest.size(), chunk_bytes));
-}
-
-result_of<done> write_chunks(storage::snapshot_writer& to, const bytes& content,
-                             uint64_t end) {
-  auto last = (content.size() + chunk_bytes - 1) / chunk_bytes;
-  for (auto i = to.chunks(); i < std::min<uint64_t>(last, end); ++i)
-    if (auto ok = to.write(chunk_of(content, i)); !ok)
-      return ok;
-  return done{};
-}
-
-writer_ptr take(storage::snapshot_store& store, uint64_t index) {
-  auto result = store.take(group, head_at(index));
-  if (!result)
-    FAIL(result.error().text);
-  return std::move(*result);
-}
-
-writer_ptr receive(storage::snapshot_store& store, const snapshot_head& head) {
-  auto result = store.receive(group, head);
-  if (!result)
-    FAIL(result.error().text);
-  return std::move(*result);
-}
-
-void take_all(storage::snapshot_store& store, uint64_t index,
-              const bytes& content) {
-  auto to = take(store, index);
-  REQUIRE(write_chunks(*to, content));
-  auto head = to->finish();
-  if (!head)
-    FAIL(head.error().text);
-  CHECK(head->is_same(head_of(index, content)));
-}
-
-reader_ptr reader_of(storage::snapshot_store& store) {
-  auto result = store.open(group);
-  if (!result)
-    FAIL(result.error().text);
-  return std::move(*result);
-}
-
-result_of<bytes> read_all(storage::snapshot_reader& from) {
-  bytes result;
-  for (uint64_t i = 0; i < from.head().chunks(); ++i) {
-    auto chunk = from.read(i);
-    if (!chunk)
-      return chunk.error();
-    result.insert(result.end(), chunk->begin(), chunk->end());
+  for (uint64_t i = 0; i < head.chunks(); ++i) {
+    auto chunk = chunk_of(content, i);
+    auto left = plain.size() - std::min<size_t>(plain.size(), i * chunk_bytes);
+    auto cut = std::min(chunk.size(), left);
+    append("chunks", i, chunk.first(cut));
+    append("rest", i, chunk.subspan(cut));
   }
-  return result;
-}
-
-result_of<bytes> newest_content(storage::snapshot_store& store) {
-  auto head = store.newest(group);
-  if (!head)
-    return head.error();
-  if (!*head)
-    return failure{errc::rejected, "there is no snapshot"};
-  auto reader = store.open(group);
-  if (!reader)
-    return reader.error();
-  auto result = read_all(**reader);
-  if (result && !(*head)->is_same(head_of((*head)->last.index.value, *result)))
-    return failure{errc::invalid_argument,
-                   "the snapshot does not match its head"};
-  return result;
+  txn.commit();
 }
 
 std::vector<std::string> names_of_snapshots(const temp_dir& dir) {

@@ -98,10 +98,9 @@ void add_snapshots(std::vector<message>& xs) {
                                 3, std::make_shared<const bytes>(noise(5, 3))});
   xs.push_back(install_snapshot{peer, last_term, last_tenure,
                                 head_of(last_id, size), 4, nullptr, top});
-  auto with_plain_part = head_of(last, size);
-  with_plain_part.plain = {snapshot_chunk_bytes + 1, 77};
-  xs.push_back(
-    install_snapshot{peer, term, tenure_id{5}, with_plain_part, 4, nullptr, 1});
+  auto old = head_of(last, size);
+  old.is_of_first_release = true;
+  xs.push_back(install_snapshot{peer, term, tenure_id{5}, old, 4, nullptr, 1});
   // An empty snapshot.
   xs.push_back(
     install_snapshot{peer, term, tenure_id{5}, head_of(last, 0), 0, nullptr});
@@ -114,7 +113,8 @@ bool same(const install_snapshot& x, const install_snapshot& y) {
   return x.from == y.from && x.term == y.term && x.tenure == y.tenure
          && x.head.is_same(y.head) && *x.head.members == *y.head.members
          && x.head.members_index == y.head.members_index
-         && x.head.time == y.head.time && x.head.plain == y.head.plain
+         && x.head.time == y.head.time
+         && x.head.is_of_first_release == y.head.is_of_first_release
          && x.number == y.number && x.question == y.question && same_chunk;
 }
 

@@ -20,10 +20,9 @@ struct entry_info {
   /// same at every member, and never earlier than for the commands before it:
   /// if the clock of a new leader is behind, time stands still for as long.
   ///
-  /// The log has times only if `settings::wall_clock` is set. A leader adds none
-  /// as long as it or another member runs the first release: its commands have
-  /// the time of the last command before them. Without any, the time is that of
-  /// `wall_time{}`, 1970.
+  /// The log has times only if `settings::wall_clock` is set. The commands of a
+  /// leader without it have the time of the last command before them. Without
+  /// any, the time is that of `wall_time{}`, 1970.
   wall_time time{};
 };
 
@@ -31,7 +30,7 @@ struct entry_info {
 /// continues. Used on the machine's thread and destroyed before the machine.
 class state_view {
 public:
-  virtual ~state_view();
+  virtual ~state_view() = default;
 
   /// Appends the next bytes to `to`: `wanted` bytes or slightly more. Appends
   /// fewer, or none, at the end or if more would take too long: other work
@@ -41,10 +40,11 @@ public:
   /// @returns Whether more bytes follow.
   virtual bool read(bytes& to, size_t wanted) = 0;
 
-  /// Returns how many of the first bytes members with the first release can
-  /// load: they never get the others. Unset, as by default, if they can load all
-  /// of them.
-  virtual std::optional<uint64_t> size_for_first_release() const;
+  /// Not called: all members can load all bytes. It exists for views that
+  /// override it.
+  virtual std::optional<uint64_t> size_for_first_release() const {
+    return std::nullopt;
+  }
 };
 
 /// Receives the bytes of a `state_view`, in pieces of any size. The machine
@@ -53,7 +53,7 @@ public:
 /// not access the machine.
 class state_loader {
 public:
-  virtual ~state_loader();
+  virtual ~state_loader() = default;
 
   /// Adds the next bytes.
   /// @throws Any exception if the bytes do not come from a view.
@@ -72,7 +72,7 @@ public:
 /// bytes.
 class state_machine {
 public:
-  virtual ~state_machine();
+  virtual ~state_machine() = default;
 
   /// Applies the command at `index`. The result must depend only on the state
   /// and the arguments: no clock, no random numbers, no addresses.
@@ -81,7 +81,9 @@ public:
   virtual bytes apply(index_t index, bytes_view command) = 0;
 
   /// As above, and called instead of it. By default, calls it.
-  virtual bytes apply_entry(const entry_info& entry, bytes_view command);
+  virtual bytes apply_entry(const entry_info& entry, bytes_view command) {
+    return apply(entry.index, command);
+  }
 
   /// Answers a query. Must not change anything that a later call can see.
   /// @throws Any exception: the query fails with `rejected`.
@@ -92,11 +94,15 @@ public:
   /// @returns Null if the machine has no snapshots. Its log is then never
   ///          compacted, and a member that lacks the first entries cannot catch
   ///          up.
-  virtual std::unique_ptr<state_view> view();
+  virtual std::unique_ptr<state_view> view() {
+    return nullptr;
+  }
 
   /// Creates a loader that replaces the whole state with that of a view.
   /// @returns Null if the machine has no snapshots.
-  virtual std::unique_ptr<state_loader> loader();
+  virtual std::unique_ptr<state_loader> loader() {
+    return nullptr;
+  }
 
   /// Returns the last entry that a new machine has already applied; entries up
   /// to it are not applied again. Not zero only for machines that keep their

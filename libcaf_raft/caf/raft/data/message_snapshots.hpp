@@ -37,8 +37,7 @@ struct install_result {
   /// `no_space` if the follower cannot accept chunks at present, because its
   /// disk is full or it has a newer snapshot. The leader asks again later.
   errc code = errc::none;
-  /// The question that this answers; zero if it answers a chunk, or if it comes
-  /// from a member with the first release.
+  /// The question that this answers; zero if it answers a chunk.
   uint64_t question = 0;
 
   bool operator==(const install_result&) const = default;

@@ -358,7 +358,7 @@ result_of<std::unique_ptr<node>> node::start(actor_system& sys,
                                "that data is not needed, empty the directory",
                                cfg.data_dir, to_string(identity.cluster),
                                to_string(cfg.cluster))};
-  auto snapshots = storage::snapshot_files::open(
+  auto snapshots = storage::open_snapshot_files(
     cfg.data_dir, disk_of(cfg, incarnation).codec);
   if (!snapshots)
     return snapshots.error();

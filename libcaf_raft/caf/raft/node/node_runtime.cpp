@@ -24,8 +24,8 @@ node_runtime::node_runtime(actor_system& sys,
                                    cfg_.fatal);
   reader_ = spawn_at<log_reader_state>(sys_, cfg_.where.log_reader,
                                        handles.reader, cfg_.fatal);
-  snapshotter_ = spawn_at<snapshotter_state>(
-    sys_, cfg_.where.snapshotter, handles.snapshots, cfg_.log, cfg_.fatal);
+  snapshotter_ = spawn_snapshotter(sys_, cfg_.where.snapshotter,
+                                   handles.snapshots, cfg_.log, cfg_.fatal);
   node_setup node;
   auto& me = store_->owner();
   node.id = me.id;

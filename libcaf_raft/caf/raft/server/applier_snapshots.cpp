@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <limits>
 #include <memory>
 #include <utility>
 
@@ -198,8 +197,6 @@ void applier_state::take_wanted_snapshot() {
   head.members = members_.value;
   head.members_index = members_.index;
   head.time = time_;
-  auto all = std::numeric_limits<uint64_t>::max();
-  head.plain = {viewing_.from->size_for_first_release().value_or(all), 0};
   view_client me = actor_cast<applier_actor>(self_);
   post(self_, env_.snapshotter,
        begin_snapshot{env_.group, ++attempt_, std::move(head), me});

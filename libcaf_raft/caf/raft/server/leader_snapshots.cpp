@@ -58,11 +58,7 @@ core::snapshot_sender& leader_state::sender_for(server_id peer) {
       "member " + to_string(peer)
       + " needs entries that were compacted: sending snapshot "
       + to_string(newest->last));
-    auto head = newest;
-    if (runs_first_release(peer))
-      head = std::make_shared<const snapshot_head>(head->for_first_release());
-    i = senders_
-          .emplace(peer, core::snapshot_sender{std::move(head), context_.now()})
+    i = senders_.emplace(peer, core::snapshot_sender{newest, context_.now()})
           .first;
   }
   return i->second;

@@ -78,7 +78,7 @@ void snapshot_scheduler::ended(const result_of<snapshot_head>& result,
 void snapshot_scheduler::have(const snapshot_head& head) {
   problem_.clear();
   retention_.taken(head.size);
-  if (head.plain)
+  if (!head.is_of_first_release)
     answer_all(errc::none, head.last, {});
 }
 

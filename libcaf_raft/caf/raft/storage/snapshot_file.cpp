@@ -3,10 +3,18 @@
 #include "caf/raft/assert.hpp"
 #include "caf/raft/detail/crc32c.hpp"
 #include "caf/raft/storage/meta_pages.hpp"
+#include "caf/raft/storage/sealed.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <cerrno>
+#include <chrono>
+#include <cstring>
 #include <fcntl.h>
+#include <filesystem>
+#include <string_view>
 #include <unistd.h>
 #include <utility>
 
@@ -16,29 +24,128 @@ using lmdb::transaction;
 
 namespace {
 
-constexpr auto common_flags = unsigned{MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOTLS};
+// -- the format ---------------------------------------------------------------
+
+/// The newest version that this code reads and writes.
+constexpr uint32_t snapshot_version = 1;
+
+constexpr std::string_view head_key = "head";
+constexpr std::string_view time_key = "time";
+constexpr std::string_view whole_key = "whole";
+constexpr auto chunk_table = "chunks";
+
+/// The encoded configuration follows.
+struct head_body {
+  uint64_t version;
+  uint64_t group;
+  uint64_t term;
+  uint64_t index;
+  uint64_t members_index;
+  uint64_t size;
+  uint64_t checksum;
+  uint64_t is_complete;
+};
+
+struct whole_body {
+  uint64_t size;
+  uint64_t checksum;
+};
+
+void put_record(transaction& txn, const snapshot_record& x,
+                const configuration_codec& codec) {
+  auto put = [&](std::string_view key, const auto& body, bytes_view tail) {
+    txn.put(txn.main_table(), key, seal(key, body, tail));
+  };
+  auto& head = x.head;
+  put(head_key,
+      head_body{snapshot_version, x.group.value, head.last.term.value,
+                head.last.index.value, head.members_index.value, head.size,
+                head.checksum, x.is_complete ? 1u : 0u},
+      head.members ? codec.encode(*head.members) : bytes{});
+  if (!head.is_of_first_release)
+    put(whole_key, whole_body{head.size, head.checksum}, {});
+  if (head.time != wall_time{})
+    put(time_key, int64_t{head.time.time_since_epoch().count()}, {});
+}
+
+snapshot_record read_record(transaction& txn,
+                            const configuration_codec& codec) {
+  auto found = txn.get(txn.main_table(), head_key);
+  if (!found)
+    throw damage("it has no head record");
+  auto [body, tail] = unseal<head_body>(head_key, *found);
+  if (body.version != snapshot_version)
+    throw damage(
+      fmt::format("it has format {}, but this version supports only format {}",
+                  body.version, snapshot_version));
+  snapshot_head head;
+  head.last = {term_t{body.term}, index_t{body.index}};
+  head.members_index = index_t{body.members_index};
+  head.size = body.size;
+  head.checksum = static_cast<uint32_t>(body.checksum);
+  if (auto time = txn.get(txn.main_table(), time_key))
+    head.time = wall_time{timespan{unseal<int64_t>(time_key, *time).body}};
+  auto members = tail.empty() ? configuration_ptr{} : codec.decode(tail);
+  if (!members)
+    throw damage("its configuration cannot be read: " + members.error().text);
+  head.members = std::move(*members);
+  return {group_id{body.group}, std::move(head), body.is_complete != 0};
+}
+
+bytes encode_chunk(uint64_t number, bytes_view content) {
+  bytes result(checksum_size + content.size());
+  auto crc = crc32c(static_cast<uint32_t>(number), content);
+  std::memcpy(result.data(), &crc, sizeof(crc));
+  std::copy(content.begin(), content.end(), result.begin() + checksum_size);
+  return result;
+}
+
+/// @returns The content; empty if the table has no such chunk.
+bytes_view find_chunk(const transaction& txn, lmdb::table in, uint64_t number) {
+  lmdb::cursor at{txn, in};
+  if (!at.find(number))
+    return {};
+  uint64_t crc = 0;
+  if (at.value().size() < sizeof(crc))
+    throw damage(fmt::format("chunk {} is too short", number));
+  std::memcpy(&crc, at.value().data(), sizeof(crc));
+  auto result = at.value().subspan(checksum_size);
+  if (crc32c(static_cast<uint32_t>(number), result) != crc)
+    throw damage(fmt::format("chunk {} fails its checksum", number));
+  return result;
+}
+
+// -- files of earlier releases ------------------------------------------------
+
+/// The first release, b33bb28, wrote no record `whole`. 35a3175 kept what that
+/// release cannot load in a table `rest`: the end of one chunk, and all chunks
+/// after it. In such a file, `head` describes only the table `chunks`.
+/// @param head As in the record `head`; becomes that of the whole content.
+/// @returns The table `rest`, if there is one.
+std::optional<lmdb::table> open_rest(transaction& txn, snapshot_head& head) {
+  auto size_before = head.size;
+  auto whole = txn.get(txn.main_table(), whole_key);
+  head.is_of_first_release = !whole;
+  if (whole) {
+    auto body = unseal<whole_body>(whole_key, *whole).body;
+    head.size = body.size;
+    head.checksum = static_cast<uint32_t>(body.checksum);
+  }
+  auto rest = txn.open_table("rest", false);
+  auto first = head.size > size_before ? size_before / snapshot_chunk_bytes
+                                       : head.chunks();
+  if ((rest ? txn.size(*rest) : 0) != head.chunks() - first)
+    throw damage("it is incomplete");
+  return rest;
+}
+
+// -- opening ------------------------------------------------------------------
 
 lmdb::environment open_environment(const std::string& path, unsigned flags,
                                    size_t map_size) {
-  return lmdb::environment::open(path, {common_flags | flags, map_size, 2});
-}
-
-std::optional<snapshot_record> read_record(transaction& txn,
-                                           const configuration_codec& codec) {
-  auto head = txn.get(txn.main_table(), head_key);
-  if (!head)
-    return std::nullopt;
-  auto result = decode_snapshot(*head, codec);
-  if (auto time = txn.get(txn.main_table(), time_key))
-    result.head.time = decode_time(*time);
-  if (auto whole = txn.get(txn.main_table(), whole_key)) {
-    auto& x = result.head;
-    x.plain = {x.size, x.checksum};
-    auto all = decode_whole(*whole);
-    x.size = all.size;
-    x.checksum = all.checksum;
-  }
-  return result;
+  flags |= MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOTLS;
+  return lmdb::environment::open(
+    path, {.flags = flags, .map_size = map_size, .max_tables = 2});
 }
 
 /// Verifies the file before LMDB opens it.
@@ -48,7 +155,29 @@ lmdb::environment open_complete(const std::string& path) {
   return open_environment(path, MDB_RDONLY, data.size());
 }
 
+/// Likewise, if there is a file.
+lmdb::environment open_unfinished(const std::string& path, uint64_t limit) {
+  if (std::filesystem::exists(path)) {
+    auto data = file::open(path, O_RDWR);
+    // The page cache may still show data that the kernel failed to write back.
+    data.flush();
+    data.drop_cache();
+    check_meta_pages(data);
+  }
+  // For the checksums, and for the pages that lead to the content.
+  auto overhead = limit / 16 + (16 << 20);
+  return open_environment(path, MDB_NOSYNC, limit + overhead);
+}
+
 } // namespace
+
+failure bad_snapshot(const std::string& path, const std::string& problem) {
+  return {errc::storage_failed,
+          fmt::format("the snapshot {} is damaged: {}. Nothing was changed. If "
+                      "other members have this group, move the data directory "
+                      "away and restart this member with an empty one",
+                      path, problem)};
+}
 
 // -- snapshot_file ------------------------------------------------------------
 
@@ -57,14 +186,15 @@ snapshot_file::snapshot_file(const std::string& path,
   : path_(path),
     env_(open_complete(path)) {
   transaction txn{env_, transaction::access::read};
-  auto record = read_record(txn, codec);
-  if (!record)
-    throw damage("it has no head record");
-  record_ = std::move(*record);
-  chunks_ = {txn, record_.head.plain_part(), false};
-  if (!record_.is_complete || !chunks_.are_complete(txn, record_.head))
+  record_ = read_record(txn, codec);
+  auto chunks = txn.open_table(chunk_table, false);
+  if (!record_.is_complete || !chunks
+      || txn.size(*chunks) != record_.head.chunks())
     throw damage("it is incomplete");
-  // Makes the handle of the table valid for other transactions.
+  tables_.push_back(*chunks);
+  if (auto rest = open_rest(txn, record_.head))
+    tables_.push_back(*rest);
+  // Makes the handles of the tables valid for other transactions.
   txn.commit();
 }
 
@@ -80,89 +210,77 @@ void snapshot_file::leave_to(std::shared_ptr<removals> to, file open) {
   open_ = std::move(open);
 }
 
-bytes snapshot_file::read(uint64_t number) const {
-  CAF_RAFT_ASSERT(number < record_.head.chunks());
-  transaction txn{env_, transaction::access::read};
-  return chunks_.read(txn, number);
+std::optional<timespan> snapshot_file::age() const {
+  std::error_code code;
+  auto written = std::filesystem::last_write_time(path_, code);
+  if (code)
+    return std::nullopt;
+  auto age = std::filesystem::file_time_type::clock::now() - written;
+  return std::max(timespan{}, std::chrono::duration_cast<timespan>(age));
+}
+
+result_of<bytes> snapshot_file::read(uint64_t number) const {
+  CAF_RAFT_ASSERT(number < head().chunks());
+  auto result = guarded([&]() -> result_of<bytes> {
+    transaction txn{env_, transaction::access::read};
+    bytes content;
+    for (auto table : tables_) {
+      auto piece = find_chunk(txn, table, number);
+      content.insert(content.end(), piece.begin(), piece.end());
+    }
+    if (content.size() != head().size_of_chunk(number))
+      throw damage(fmt::format("chunk {} is missing", number));
+    return content;
+  });
+  if (!result)
+    return bad_snapshot(path_, result.error().text);
+  return result;
 }
 
 // -- unfinished_snapshot ------------------------------------------------------
 
 unfinished_snapshot::unfinished_snapshot(const std::string& path,
-                                         size_t map_size)
-  : env_(open_environment(path, MDB_NOSYNC, map_size)),
-    // From now on this descriptor is told of every page that could not be
-    // written.
-    data_(file::open(path, O_RDWR)) {
-  // nop
-}
-
-unfinished_snapshot
-unfinished_snapshot::create(const std::string& path, size_t map_size,
-                            const std::optional<content_prefix>& plain) {
-  if (unlink(path.c_str()) != 0 && errno != ENOENT)
-    throw storage_error::from_errno(errno, "cannot remove " + path);
-  unfinished_snapshot result{path, map_size};
-  result.write([&](transaction& txn) { result.tables_ = {txn, plain, true}; });
-  return result;
-}
-
-unfinished_snapshot
-unfinished_snapshot::resume(const std::string& path, size_t map_size,
-                            const std::optional<content_prefix>& plain) {
-  {
-    auto data = file::open(path, O_RDWR);
-    // The page cache may still show data that the kernel failed to write back.
-    data.flush();
-    data.drop_cache();
-    check_meta_pages(data);
-  }
-  unfinished_snapshot result{path, map_size};
-  result.recount(plain);
-  return result;
-}
-
-std::optional<snapshot_record>
-unfinished_snapshot::record(const configuration_codec& codec) const {
-  transaction txn{env_, transaction::access::read};
-  return read_record(txn, codec);
+                                         const snapshot_record& of,
+                                         uint64_t limit,
+                                         const configuration_codec& codec)
+  : env_(open_unfinished(path, limit)),
+    data_(file::open(path, O_RDWR)),
+    codec_(codec),
+    record_(of) {
+  write([&](transaction& txn) {
+    if (txn.size(txn.main_table()) > 0) {
+      auto found = read_record(txn, codec_);
+      if (found.group != of.group || !found.head.is_same(of.head))
+        throw damage("it is another one");
+    }
+    put_record(txn, of, codec_);
+    chunks_ = txn.open_table(chunk_table, true).value();
+    recount(txn);
+  });
+  if (stored().size > limit)
+    throw damage("it has too many chunks");
 }
 
 void unfinished_snapshot::add(bytes_view chunk) {
-  write([&](transaction& txn) { tables_.append(txn, chunks_, chunk); });
-  write_back();
-  count(chunk);
-}
-
-/// Writes the new pages to the disk before the next chunk comes. Flushing all
-/// of them at the end would block the log's disk for as long as that takes;
-/// even four chunks at once delay the log.
-void unfinished_snapshot::write_back() {
+  auto number = stored().chunks();
+  write([&](transaction& txn) {
+    lmdb::cursor{txn, chunks_}.append(number, encode_chunk(number, chunk));
+  });
+  // The new pages go to the disk before the next chunk comes. Flushing all of
+  // them at the end would block the log's disk for as long as that takes; even
+  // four chunks at once delay the log.
   constexpr auto flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE
                          | SYNC_FILE_RANGE_WAIT_AFTER;
   if (sync_file_range(data_.descriptor(), 0, 0, flags) != 0
       && (errno == EIO || errno == ENOSPC))
     throw storage_error{{errc::storage_failed, "cannot write " + data_.path()},
                         errno};
+  count(chunk);
 }
 
-void unfinished_snapshot::put(const snapshot_record& head,
-                              const configuration_codec& codec) {
-  write([&](transaction& txn) {
-    auto& x = head.head;
-    snapshot_record plain{head.group, x.for_first_release(), head.is_complete};
-    txn.put(txn.main_table(), head_key, encode_snapshot(plain, codec));
-    if (x.plain)
-      txn.put(txn.main_table(), whole_key, encode_whole({x.size, x.checksum}));
-    if (x.time != wall_time{})
-      txn.put(txn.main_table(), time_key, encode_time(x.time));
-  });
-}
-
-void unfinished_snapshot::complete(const snapshot_record& head,
-                                   const configuration_codec& codec) {
-  CAF_RAFT_ASSERT(head.is_complete);
-  put(head, codec);
+std::string unfinished_snapshot::complete() {
+  record_.is_complete = true;
+  write([&](transaction& txn) { put_record(txn, record_, codec_); });
   auto info = env_.info();
   // LMDB counts pages as used that it never wrote.
   data_.extend_to((info.last_page + 1) * info.page_size);
@@ -175,6 +293,7 @@ void unfinished_snapshot::complete(const snapshot_record& head,
     throw storage_error{{errc::storage_failed, x.why().text}, x.code()};
   }
   env_ = {};
+  return data_.path();
 }
 
 template <class F>
@@ -193,28 +312,25 @@ void unfinished_snapshot::write(F f) {
   }
 }
 
-void unfinished_snapshot::count(bytes_view content) {
-  auto plain = content.first(tables_.plain_part(size_, content.size()));
-  if (!plain.empty() && plain.size() < content.size())
-    plain_ = {size_ + plain.size(), crc32c(checksum_, plain)};
-  ++chunks_;
-  size_ += content.size();
-  checksum_ = crc32c(checksum_, content);
-  if (plain.size() == content.size())
-    plain_ = {size_, checksum_};
+void unfinished_snapshot::count(bytes_view chunk) {
+  record_.head.size += chunk.size();
+  record_.head.checksum = crc32c(record_.head.checksum, chunk);
 }
 
-void unfinished_snapshot::recount(const std::optional<content_prefix>& plain) {
-  write([&](transaction& txn) {
-    tables_ = {txn, plain, true};
-    try {
-      while (true)
-        count(tables_.read(txn, chunks_));
-    } catch (const storage_error&) {
-      // The valid part ends before this chunk.
-    }
-    tables_.remove_from(txn, chunks_);
-  });
+/// Counts the chunks up to the first one that is missing or damaged, and removes
+/// the others.
+void unfinished_snapshot::recount(const transaction& txn) {
+  record_.head.size = 0;
+  record_.head.checksum = 0;
+  try {
+    for (uint64_t i = 0; i == stored().chunks(); ++i)
+      count(find_chunk(txn, chunks_, i));
+  } catch (const storage_error&) {
+    // The valid part ends before this chunk.
+  }
+  lmdb::cursor at{txn, chunks_};
+  while (at.last() && at.number() >= stored().chunks())
+    at.erase();
 }
 
 } // namespace caf::raft::storage

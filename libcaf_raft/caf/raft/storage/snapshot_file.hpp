@@ -1,43 +1,66 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
-#include "caf/raft/storage/chunk_tables.hpp"
 #include "caf/raft/storage/file.hpp"
 #include "caf/raft/storage/lmdb.hpp"
+#include "caf/raft/storage/records.hpp"
 #include "caf/raft/storage/removals.hpp"
-#include "caf/raft/storage/snapshot_record.hpp"
+#include "caf/raft/storage/snapshot_store.hpp"
 
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
-/// The LMDB file of one snapshot. All functions throw `storage_error`; if the
-/// file is damaged, the text calls the snapshot "it".
+/// The LMDB file of one snapshot:
+///
+///     head     a sealed record: group, last entry, configuration, size and
+///              checksum, and whether the snapshot is complete
+///     whole    a sealed record: size and checksum again; absent if the first
+///              release has taken the snapshot
+///     time     a sealed record: the latest time in the log up to the last
+///              entry; absent if there is none
+///     chunks   a table: the content by chunk number, each chunk with a CRC-32C
+///              that is seeded with its number
+///
+/// Functions without a `result_of` throw `storage_error`; if the file is
+/// damaged, the text calls the snapshot "it".
 namespace caf::raft::storage {
+
+struct snapshot_record {
+  group_id group;
+  snapshot_head head;
+  bool is_complete = false;
+};
+
+/// Reports a damaged snapshot and says what to do about it.
+failure bad_snapshot(const std::string& path, const std::string& problem);
 
 /// A complete snapshot, for reading. Its file never changes. It may be removed
 /// meanwhile and stays readable.
-class snapshot_file {
+class snapshot_file : public snapshot_reader {
 public:
   /// Verifies everything but the chunks.
   snapshot_file(const std::string& path, const configuration_codec& codec);
 
-  ~snapshot_file();
+  ~snapshot_file() override;
 
-  snapshot_file(const snapshot_file&) = delete;
+  group_id group() const {
+    return record_.group;
+  }
 
-  snapshot_file& operator=(const snapshot_file&) = delete;
-
-  const snapshot_record& record() const {
-    return record_;
+  const snapshot_head& head() const override {
+    return record_.head;
   }
 
   const std::string& path() const {
     return path_;
   }
 
-  bytes read(uint64_t number) const;
+  std::optional<timespan> age() const override;
+
+  result_of<bytes> read(uint64_t number) const override;
 
   /// Frees the space of the file through `to` when this object is destroyed.
   /// Call this after the file was removed.
@@ -47,8 +70,9 @@ public:
 private:
   std::string path_;
   lmdb::environment env_;
-  chunk_tables chunks_;
   snapshot_record record_;
+  /// `chunks`, and in some old files `rest` (snapshot_file.cpp).
+  std::vector<lmdb::table> tables_;
   /// Frees the space of the file; null if the file was not removed.
   std::shared_ptr<removals> left_to_;
   file open_;
@@ -58,73 +82,41 @@ private:
 /// the content survives the process, but not a power failure.
 class unfinished_snapshot {
 public:
-  /// Creates a file or replaces an existing one.
-  /// @param map_size The maximum size of the file.
-  /// @param plain As for `chunk_tables`.
-  static unfinished_snapshot create(const std::string& path, size_t map_size,
-                                    const std::optional<content_prefix>& plain);
+  /// Creates the file. If it exists, it must belong to the same snapshot: then
+  /// the chunks up to the first one that is missing or damaged are kept, and
+  /// the others are removed.
+  /// @param limit The maximum size of the content.
+  unfinished_snapshot(const std::string& path, const snapshot_record& of,
+                      uint64_t limit, const configuration_codec& codec);
 
-  /// Opens an existing file. Keeps the chunks up to the first one that is
-  /// missing or damaged, and removes the others.
-  static unfinished_snapshot resume(const std::string& path, size_t map_size,
-                                    const std::optional<content_prefix>& plain);
-
-  /// @returns `nullopt` if none was stored yet.
-  std::optional<snapshot_record> record(const configuration_codec& codec) const;
-
-  /// How many chunks are stored, their total size and their checksum.
-  uint64_t chunks() const {
-    return chunks_;
-  }
-
-  uint64_t size() const {
-    return size_;
-  }
-
-  uint32_t checksum() const {
-    return checksum_;
-  }
-
-  /// Returns what the first release can load of the stored content.
-  const content_prefix& plain() const {
-    return plain_;
+  /// The head, with the size and the checksum of the chunks that are stored.
+  const snapshot_head& stored() const {
+    return record_.head;
   }
 
   /// Appends a chunk. If this fails with `no_space`, nothing was stored; after
   /// any other error the content of the file is unknown.
   void add(bytes_view chunk);
 
-  void put(const snapshot_record& head, const configuration_codec& codec);
-
   /// Stores the final record, makes the file durable and closes it.
-  void complete(const snapshot_record& head, const configuration_codec& codec);
-
-  const std::string& path() const {
-    return data_.path();
-  }
+  /// @returns The path of the file.
+  std::string complete();
 
 private:
-  unfinished_snapshot(const std::string& path, size_t map_size);
-
   /// Runs `f` in a write transaction and commits it.
   template <class F>
   void write(F f);
 
-  void write_back();
+  void count(bytes_view chunk);
 
-  void count(bytes_view content);
-
-  /// Counts the chunks up to the first one that is missing or damaged, and
-  /// removes the others.
-  void recount(const std::optional<content_prefix>& plain);
+  void recount(const lmdb::transaction& txn);
 
   lmdb::environment env_;
+  /// This descriptor is told of every page that could not be written.
   file data_;
-  chunk_tables tables_;
-  uint64_t chunks_ = 0;
-  uint64_t size_ = 0;
-  uint32_t checksum_ = 0;
-  content_prefix plain_;
+  configuration_codec codec_;
+  snapshot_record record_;
+  lmdb::table chunks_ = 0;
 };
 
 } // namespace caf::raft::storage

@@ -1,12 +1,18 @@
 #include "caf/raft/storage/snapshot_files.hpp"
 
-#include "caf/raft/assert.hpp"
-#include "caf/raft/storage/snapshot_files_writer.hpp"
+#include "caf/raft/storage/removals.hpp"
+#include "caf/raft/storage/snapshot_file.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
-#include <chrono>
+#include <charconv>
+#include <cstdio>
 #include <filesystem>
+#include <map>
+#include <optional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -16,314 +22,333 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// Reports a damaged snapshot and says what to do about it.
-storage_error bad_snapshot(const std::string& path,
-                           const std::string& problem) {
-  return damage(
-    "the snapshot " + path + " is damaged: " + problem
-    + ". Nothing was changed. If other members have this group, move"
-      " the data directory away and restart this member with an"
-      " empty one");
+// -- names --------------------------------------------------------------------
+
+enum class snapshot_state { complete, received, taken };
+
+/// The parts of a file name.
+struct snapshot_name {
+  group_id group;
+  snapshot_state state = snapshot_state::complete;
+  /// Unset if the snapshot is being taken.
+  entry_id last{};
+  /// Only if the snapshot is being received, as is `boot`.
+  uint64_t checksum = 0;
+  uint64_t boot = 0;
+};
+
+std::string file_name(const snapshot_name& x) {
+  if (x.state == snapshot_state::taken)
+    return fmt::format("{}.new", x.group.value);
+  auto stem = fmt::format("{}-{}-{}", x.group.value, x.last.term.value,
+                          x.last.index.value);
+  if (x.state == snapshot_state::received)
+    return fmt::format("{}-{}-{}.part", stem, x.checksum, x.boot);
+  return stem + ".snapshot";
 }
 
-/// The space for the content, its checksums and the pages that lead to it.
-size_t map_size_for(uint64_t content) {
-  constexpr size_t least = 16 << 20;
-  return content + content / 16 + least;
+/// @returns `nullopt` if `text` is not the name of a snapshot.
+std::optional<snapshot_name> parse_file_name(std::string_view text) {
+  snapshot_name x;
+  if (text.ends_with(".part"))
+    x.state = snapshot_state::received;
+  else if (text.ends_with(".new"))
+    x.state = snapshot_state::taken;
+  auto* at = text.data();
+  auto* end = at + text.size();
+  for (auto* number : {&x.group.value, &x.last.term.value, &x.last.index.value,
+                       &x.checksum, &x.boot}) {
+    at = std::from_chars(at, end, *number).ptr;
+    if (at != end && *at == '-')
+      ++at;
+  }
+  // Rejects other names, and other spellings such as leading zeros.
+  return file_name(x) == text ? std::optional{x} : std::nullopt;
 }
 
-std::vector<snapshot_name> names_in(const std::string& path) {
-  std::vector<snapshot_name> result;
-  std::error_code code;
-  for (auto& x : fs::directory_iterator{path, code})
-    if (auto name = parse_snapshot_name(x.path().filename().string()))
-      result.push_back(*name);
-  if (code)
-    throw storage_error::from_errno(code.value(), "cannot list " + path);
+/// The id of the current boot; zero if the kernel does not tell.
+uint64_t this_boot() {
+  // A random UUID: hexadecimal digits and dashes. Half of it is enough.
+  std::string text(36, '\0');
+  if (auto* in = std::fopen("/proc/sys/kernel/random/boot_id", "re")) {
+    text.resize(std::fread(text.data(), 1, text.size(), in));
+    std::fclose(in);
+  }
+  std::erase(text, '-');
+  uint64_t result = 0;
+  auto digits = std::string_view{text}.substr(0, 16);
+  std::from_chars(digits.data(), digits.data() + digits.size(), result, 16);
   return result;
 }
 
-/// Whether the snapshot of entry `x` is older than that of entry `y`.
+/// Returns whether the snapshot of entry `x` is older than that of entry `y`.
 bool is_older(const entry_id& x, const entry_id& y) {
   return std::pair{x.index, x.term} < std::pair{y.index, y.term};
 }
 
-class reader : public snapshot_reader {
+/// Throws if a function of `std::filesystem` has failed.
+void check_code(const std::error_code& code, const std::string& attempt) {
+  if (code)
+    throw storage_error::from_errno(code.value(), attempt);
+}
+
+// -- the store ----------------------------------------------------------------
+
+class snapshot_files : public snapshot_store {
 public:
-  explicit reader(std::shared_ptr<const snapshot_file> file)
-    : file_(std::move(file)) {
-    // nop
+  /// Finds the newest snapshots and removes files that are not needed.
+  snapshot_files(std::string path, const configuration_codec& codec,
+                 size_t limit)
+    : path_(std::move(path)),
+      codec_(codec),
+      limit_(limit) {
+    // An earlier process may have died after it renamed a file and before that
+    // was durable.
+    sync_directory(path_);
+    auto names = list();
+    std::sort(names.begin(), names.end(), [](const auto& x, const auto& y) {
+      return is_older(y.last, x.last);
+    });
+    for (auto& x : names)
+      if (x.state == snapshot_state::complete)
+        load(x);
+    for (auto& x : names) {
+      auto& newest = groups_[x.group].newest;
+      auto is_of_use = can_resume(x)
+                       && (!newest || is_older(newest->head().last, x.last));
+      if (x.state != snapshot_state::complete && !is_of_use)
+        removals_->remove(path_of(x));
+    }
   }
 
-  const snapshot_head& head() const override {
-    return file_->record().head;
+  ~snapshot_files() override {
+    for (auto& [group, unused] : groups_)
+      snapshot_files::abandon(group);
   }
 
-  result_of<bytes> read(uint64_t number) override {
-    return guarded([&]() -> result_of<bytes> {
-      try {
-        return file_->read(number);
-      } catch (const storage_error& x) {
-        throw bad_snapshot(file_->path(), x.why().text);
-      }
+  result_of<snapshot_reader_ptr> newest(group_id group) override {
+    auto& known = groups_[group];
+    if (known.damage)
+      return *known.damage;
+    return snapshot_reader_ptr{known.newest};
+  }
+
+  result_of<done> take(group_id group, const snapshot_head& head) override {
+    return guarded([&]() -> result_of<done> {
+      begin({group, snapshot_state::taken}, head, limit_);
+      return done{};
     });
   }
 
+  result_of<uint64_t> receive(group_id group,
+                              const snapshot_head& head) override {
+    return guarded([&]() -> result_of<uint64_t> {
+      if (head.size > limit_)
+        return failure{errc::too_large,
+                       "the snapshot is larger than the limit"};
+      auto& known = groups_[group];
+      if (!known.announced || !known.announced->is_same(head)) {
+        begin({group, snapshot_state::received, head.last, head.checksum,
+               boot_},
+              head, head.size);
+        known.announced = head;
+      }
+      return known.unfinished->stored().chunks();
+    });
+  }
+
+  result_of<done> write(group_id group, bytes_view chunk) override {
+    return go_on<done>(group, [&](snapshots& known) -> result_of<done> {
+      auto& stored = known.unfinished->stored();
+      auto wanted = known.announced
+                      ? known.announced->size_of_chunk(stored.chunks())
+                      : std::min(chunk.size(), snapshot_chunk_bytes);
+      if (chunk.empty() || chunk.size() != wanted
+          || stored.size % snapshot_chunk_bytes != 0)
+        return failure{errc::invalid_argument, "the chunk has the wrong size"};
+      known.unfinished->add(chunk);
+      return done{};
+    });
+  }
+
+  result_of<snapshot_head> finish(group_id group) override {
+    using result = result_of<snapshot_head>;
+    return go_on<snapshot_head>(group, [&](snapshots& known) -> result {
+      auto head = known.unfinished->stored();
+      if (known.announced && !known.announced->is_same(head)) {
+        give_up(group);
+        return failure{errc::invalid_argument,
+                       "the snapshot does not match its head"};
+      }
+      auto path = known.unfinished->complete();
+      known.close_unfinished();
+      publish(path, {group, snapshot_state::complete, head.last});
+      return head;
+    });
+  }
+
+  void abandon(group_id group) override {
+    if (auto& known = groups_[group]; known.unfinished && !known.announced)
+      give_up(group);
+  }
+
+  bool free_some() override {
+    return removals_->free_some();
+  }
+
 private:
-  std::shared_ptr<const snapshot_file> file_;
-};
+  /// The snapshots of one group.
+  struct snapshots {
+    /// Null if there is none or if it is damaged.
+    std::shared_ptr<snapshot_file> newest;
+    std::optional<failure> damage;
+    std::optional<unfinished_snapshot> unfinished;
+    /// The head of `unfinished` if that is being received.
+    std::optional<snapshot_head> announced;
 
-/// The writer of a snapshot that is already complete.
-class finished_writer : public snapshot_writer {
-public:
-  explicit finished_writer(snapshot_head head) : head_(std::move(head)) {
-    // nop
+    void close_unfinished() {
+      unfinished.reset();
+      announced.reset();
+    }
+  };
+
+  std::string path_of(const snapshot_name& name) const {
+    return path_ + "/" + file_name(name);
   }
 
-  uint64_t chunks() const override {
-    return head_.chunks();
+  std::vector<snapshot_name> list() const {
+    std::vector<snapshot_name> result;
+    std::error_code code;
+    for (auto& x : fs::directory_iterator{path_, code})
+      if (auto name = parse_file_name(x.path().filename().string()))
+        result.push_back(*name);
+    check_code(code, "cannot list " + path_);
+    return result;
   }
 
-  result_of<done> write(bytes_view) override {
-    return failure{errc::invalid_argument, "the snapshot is already complete"};
+  bool can_resume(const snapshot_name& name) const {
+    return name.state == snapshot_state::received && boot_ != 0
+           && name.boot == boot_;
   }
 
-  result_of<snapshot_head> finish() override {
-    return head_;
+  /// Loads a complete snapshot, or removes it if a newer one is loaded.
+  void load(const snapshot_name& name) {
+    auto& known = groups_[name.group];
+    auto path = path_of(name);
+    if (known.newest)
+      return removals_->remove(path);
+    // If the newest snapshot is damaged, older ones are left alone.
+    if (known.damage)
+      return;
+    try {
+      auto found = std::make_shared<snapshot_file>(path, codec_);
+      if (found->group() != name.group || found->head().last != name.last)
+        throw damage("its content does not match its name");
+      known.newest = std::move(found);
+    } catch (const storage_error& x) {
+      known.damage = bad_snapshot(path, x.why().text);
+    }
   }
 
-private:
-  snapshot_head head_;
+  /// Makes this snapshot the unfinished one of its group.
+  void begin(const snapshot_name& name, const snapshot_head& head,
+             uint64_t limit) {
+    auto& known = groups_[name.group];
+    if (known.newest && is_older(head.last, known.newest->head().last))
+      throw storage_error{
+        {errc::invalid_argument, "there is a newer snapshot, of entry "
+                                   + to_string(known.newest->head().last)}};
+    auto path = path_of(name);
+    remove_unfinished(name.group, can_resume(name) ? path : std::string{});
+    snapshot_record record{name.group, head};
+    try {
+      known.unfinished.emplace(path, record, limit, codec_);
+    } catch (const storage_error&) {
+      // No part of the file can be used.
+      removals_->remove(path);
+      known.unfinished.emplace(path, record, limit, codec_);
+    }
+  }
+
+  /// Calls `f` for a group that has an unfinished snapshot. After
+  /// `storage_failed`, the content of its file is unknown, and it is removed.
+  template <class T, class F>
+  result_of<T> go_on(group_id group, F f) {
+    auto& known = groups_[group];
+    if (!known.unfinished)
+      return failure{errc::invalid_argument, "the snapshot was discarded"};
+    auto result = guarded([&] { return f(known); });
+    if (!result && result.error().code == errc::storage_failed)
+      give_up(group);
+    return result;
+  }
+
+  /// Removes all unfinished snapshots of a group, except the file `kept`.
+  void remove_unfinished(group_id group, const std::string& kept) {
+    groups_[group].close_unfinished();
+    for (auto& x : list())
+      if (x.group == group && x.state != snapshot_state::complete
+          && path_of(x) != kept)
+        removals_->remove(path_of(x));
+  }
+
+  void give_up(group_id group) {
+    try {
+      remove_unfinished(group, {});
+    } catch (const std::exception&) {
+      // The file is removed when the next snapshot begins.
+    }
+  }
+
+  /// Gives a durable file its final name and removes the snapshot that it
+  /// replaces.
+  void publish(const std::string& path, const snapshot_name& name) {
+    std::error_code code;
+    auto& known = groups_[name.group];
+    auto to = path_of(name);
+    auto replaced = known.newest ? removals::hold(known.newest->path())
+                                 : file{};
+    fs::rename(path, to, code);
+    check_code(code, "cannot create " + to);
+    // Until then a power failure may leave only the old snapshot.
+    sync_directory(path_);
+    auto old = std::exchange(known.newest,
+                             std::make_shared<snapshot_file>(to, codec_));
+    known.damage.reset();
+    if (old && old->path() != to)
+      fs::remove(old->path(), code);
+    // Readers of the old file can continue. If it cannot be removed, the next
+    // start removes it.
+    if (old && !code)
+      old->leave_to(removals_, std::move(replaced));
+  }
+
+  std::string path_;
+  configuration_codec codec_;
+  size_t limit_;
+  uint64_t boot_ = this_boot();
+  /// Shared with readers, which may be the last users of a file.
+  std::shared_ptr<removals> removals_ = std::make_shared<removals>();
+  std::map<group_id, snapshots> groups_;
 };
 
 } // namespace
 
-result_of<std::unique_ptr<snapshot_files>>
-snapshot_files::open(const std::string& data_directory,
-                     const configuration_codec& codec, size_t limit) {
-  using store_ptr = std::unique_ptr<snapshot_files>;
+result_of<std::unique_ptr<snapshot_store>>
+open_snapshot_files(const std::string& data_directory,
+                    const configuration_codec& codec, size_t limit) {
+  using store_ptr = std::unique_ptr<snapshot_store>;
   return guarded([&]() -> result_of<store_ptr> {
     std::error_code code;
     // An absolute path, since the working directory of the process may change.
     auto above = fs::canonical(data_directory, code).string();
-    if (code)
-      throw storage_error::from_errno(code.value(),
-                                      "cannot find " + data_directory);
+    check_code(code, "cannot find " + data_directory);
     auto path = above + "/snapshots";
     fs::create_directory(path, code);
-    if (code)
-      throw storage_error::from_errno(code.value(), "cannot create " + path);
+    check_code(code, "cannot create " + path);
     sync_directory(above);
-    store_ptr result{new snapshot_files(path, codec, limit)};
-    result->load();
-    return result;
+    return store_ptr{std::make_unique<snapshot_files>(path, codec, limit)};
   });
-}
-
-snapshot_files::snapshot_files(std::string path,
-                               const configuration_codec& codec, size_t limit)
-  : path_(std::move(path)),
-    codec_(codec),
-    limit_(limit),
-    boot_(this_boot()),
-    removals_(std::make_shared<removals>()) {
-  // nop
-}
-
-snapshot_files::~snapshot_files() {
-  // nop
-}
-
-result_of<std::optional<snapshot_head>> snapshot_files::newest(group_id group) {
-  using head_ptr = std::optional<snapshot_head>;
-  auto& known = groups_[group];
-  if (known.damage)
-    return *known.damage;
-  return known.newest ? head_ptr{known.newest->record().head} : head_ptr{};
-}
-
-std::optional<timespan> snapshot_files::age(group_id group) const {
-  auto i = groups_.find(group);
-  if (i == groups_.end() || i->second.newest == nullptr)
-    return std::nullopt;
-  std::error_code code;
-  auto written = fs::last_write_time(i->second.newest->path(), code);
-  if (code)
-    return std::nullopt;
-  auto age = fs::file_time_type::clock::now() - written;
-  return std::max(timespan{}, std::chrono::duration_cast<timespan>(age));
-}
-
-result_of<std::unique_ptr<snapshot_reader>>
-snapshot_files::open(group_id group) {
-  auto& known = groups_[group];
-  if (known.damage)
-    return *known.damage;
-  CAF_RAFT_ASSERT(known.newest != nullptr);
-  return std::unique_ptr<snapshot_reader>{
-    std::make_unique<reader>(known.newest)};
-}
-
-result_of<std::unique_ptr<snapshot_writer>>
-snapshot_files::take(group_id group, const snapshot_head& head) {
-  using writer_ptr = std::unique_ptr<snapshot_writer>;
-  return guarded([&]() -> result_of<writer_ptr> {
-    check_new(group, head.last);
-    forget_unfinished(group);
-    auto path = path_of({group, snapshot_state::taken, {}});
-    auto file = unfinished_snapshot::create(path, map_size_for(limit_),
-                                            head.plain);
-    return writer_ptr{
-      std::make_unique<writer>(*this, group, std::move(file), head, false)};
-  });
-}
-
-result_of<std::unique_ptr<snapshot_writer>>
-snapshot_files::receive(group_id group, const snapshot_head& head) {
-  using writer_ptr = std::unique_ptr<snapshot_writer>;
-  return guarded([&]() -> result_of<writer_ptr> {
-    auto& newest = groups_[group].newest;
-    if (newest && newest->record().head.is_same(head)) {
-      forget_unfinished(group);
-      return writer_ptr{
-        std::make_unique<finished_writer>(newest->record().head)};
-    }
-    check_new(group, head.last);
-    if (head.size > limit_)
-      return failure{errc::too_large, "the snapshot is larger than the limit"};
-    auto path = path_of(
-      {group, snapshot_state::received, head.last, head.checksum, boot_});
-    forget_unfinished(group, path);
-    auto file = resume(path, group, head);
-    if (!file)
-      file.emplace(begin_to_receive(path, group, head));
-    return writer_ptr{
-      std::make_unique<writer>(*this, group, std::move(*file), head, true)};
-  });
-}
-
-void snapshot_files::load() {
-  // An earlier process may have died after it renamed a file and before that
-  // was durable.
-  sync_directory(path_);
-  auto names = names_in(path_);
-  std::sort(names.begin(), names.end(), [](const auto& x, const auto& y) {
-    return is_older(y.last, x.last);
-  });
-  for (auto& x : names)
-    if (x.state == snapshot_state::complete)
-      load(x);
-  for (auto& x : names) {
-    auto& newest = groups_[x.group].newest;
-    auto can_resume = x.state == snapshot_state::received && boot_ != 0
-                      && x.boot == boot_;
-    if (x.state != snapshot_state::complete
-        && (!can_resume
-            || (newest && !is_older(newest->record().head.last, x.last))))
-      removals_->remove(path_of(x));
-  }
-}
-
-void snapshot_files::load(const snapshot_name& name) {
-  auto& known = groups_[name.group];
-  auto path = path_of(name);
-  if (known.newest) {
-    removals_->remove(path);
-    return;
-  }
-  // If the newest snapshot is damaged, older ones are left alone.
-  if (known.damage)
-    return;
-  try {
-    auto found = std::make_shared<snapshot_file>(path, codec_);
-    auto& record = found->record();
-    if (record.group != name.group || record.head.last != name.last)
-      throw damage("its content does not match its name");
-    known.newest = std::move(found);
-  } catch (const storage_error& x) {
-    known.damage = bad_snapshot(path, x.why().text).why();
-  }
-}
-
-void snapshot_files::forget_unfinished(group_id group,
-                                       const std::string& kept) {
-  auto& known = groups_[group];
-  if (known.unfinished != nullptr)
-    std::exchange(known.unfinished, nullptr)->close();
-  for (auto& x : names_in(path_)) {
-    auto path = path_of(x);
-    if (x.group == group && x.state != snapshot_state::complete && path != kept)
-      removals_->remove(path);
-  }
-}
-
-void snapshot_files::check_new(group_id group, const entry_id& last) const {
-  auto i = groups_.find(group);
-  if (i == groups_.end() || i->second.newest == nullptr)
-    return;
-  auto& newest = i->second.newest->record().head.last;
-  if (is_older(last, newest))
-    throw storage_error{
-      {errc::invalid_argument,
-       "there is a newer snapshot, of entry " + to_string(newest)}};
-}
-
-std::optional<unfinished_snapshot>
-snapshot_files::resume(const std::string& path, group_id group,
-                       const snapshot_head& head) const {
-  if (boot_ == 0 || !fs::exists(path))
-    return std::nullopt;
-  try {
-    auto result = unfinished_snapshot::resume(path, map_size_for(head.size),
-                                              head.plain_part());
-    auto record = result.record(codec_);
-    if (record && record->group == group && record->head.is_same(head)
-        && record->head.plain == head.plain && result.size() <= head.size)
-      return result;
-  } catch (const storage_error&) {
-    // The transfer starts from the beginning.
-  }
-  return std::nullopt;
-}
-
-unfinished_snapshot
-snapshot_files::begin_to_receive(const std::string& path, group_id group,
-                                 const snapshot_head& head) const {
-  removals_->remove(path);
-  auto result = unfinished_snapshot::create(path, map_size_for(head.size),
-                                            head.plain_part());
-  result.put({group, head, false}, codec_);
-  return result;
-}
-
-void snapshot_files::publish(group_id group, const std::string& path,
-                             const entry_id& last) {
-  std::error_code code;
-  auto& known = groups_[group];
-  auto to = path_of({group, snapshot_state::complete, last});
-  auto replaced = known.newest ? removals::hold(known.newest->path()) : file{};
-  fs::rename(path, to, code);
-  if (code)
-    throw storage_error::from_errno(code.value(), "cannot create " + to);
-  // Until then a power failure may leave only the old snapshot.
-  sync_directory(path_);
-  auto old = std::exchange(known.newest,
-                           std::make_shared<snapshot_file>(to, codec_));
-  known.damage.reset();
-  if (old && old->path() != to)
-    fs::remove(old->path(), code);
-  // Readers of the old file can continue. If it cannot be removed, the next
-  // start removes it.
-  if (old && !code)
-    old->leave_to(removals_, std::move(replaced));
-}
-
-bool snapshot_files::free_some() {
-  return removals_->free_some();
-}
-
-std::string snapshot_files::path_of(const snapshot_name& name) const {
-  return path_ + "/" + to_string(name);
 }
 
 } // namespace caf::raft::storage

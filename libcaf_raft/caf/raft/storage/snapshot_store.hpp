@@ -6,86 +6,73 @@
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 
 namespace caf::raft::storage {
 
-/// Reads one complete snapshot, which stays readable as long as this object
-/// exists, even if it is replaced meanwhile.
+/// One complete and durable snapshot. It stays readable as long as this object
+/// exists, even if it is replaced or its store is closed meanwhile.
 class snapshot_reader {
 public:
-  virtual ~snapshot_reader();
+  virtual ~snapshot_reader() = default;
 
   virtual const snapshot_head& head() const = 0;
+
+  /// @returns The time since it was stored, by the clock of the machine, which
+  ///          may have been changed; `nullopt` if that is not known.
+  virtual std::optional<timespan> age() const = 0;
 
   /// @param number Below `head().chunks()`.
   /// @returns The chunk; `storage_failed` if it cannot be read or fails its
   ///          checksum.
-  virtual result_of<bytes> read(uint64_t number) = 0;
+  virtual result_of<bytes> read(uint64_t number) const = 0;
 };
 
-/// Writes one snapshot, which readers can open after `finish`.
-class snapshot_writer {
-public:
-  virtual ~snapshot_writer();
+using snapshot_reader_ptr = std::shared_ptr<const snapshot_reader>;
 
-  /// How many chunks are stored. After an interrupted transfer, an earlier
-  /// process may have stored some; all of them were verified.
-  virtual uint64_t chunks() const = 0;
-
-  /// Appends a chunk. All but the last one must be full.
-  /// @returns `no_space` if there is no free space: the chunk was not stored,
-  ///          and can be written again. `invalid_argument` if its size is
-  ///          wrong. `storage_failed` otherwise: the snapshot must be started
-  ///          again.
-  virtual result_of<done> write(bytes_view chunk) = 0;
-
-  /// Verifies the snapshot, makes it durable, and makes it the newest one of
-  /// its group. The one that it replaces is removed when nobody reads it.
-  /// @returns Its head. `no_space` as above. `invalid_argument` if it does not
-  ///          match the head that was announced: it is removed, and must be
-  ///          started again.
-  virtual result_of<snapshot_head> finish() = 0;
-};
-
-/// The newest snapshot of each group of a node. Calls must not overlap,
-/// including those to its readers and writers. Readers may outlive the store,
-/// writers must not.
-///
-/// A snapshot that `newest` returns is durable and complete. Its chunks are
-/// verified one by one when they are read.
+/// The snapshots of a node. Each group has its newest one, and at most one that
+/// is unfinished: beginning another one removes it. Calls must not overlap,
+/// including those to readers.
 class snapshot_store {
 public:
-  virtual ~snapshot_store();
+  virtual ~snapshot_store() = default;
 
-  /// @returns The head; `nullopt` if the group has no snapshot;
-  ///          `storage_failed` if it is damaged, with advice what to do.
-  virtual result_of<std::optional<snapshot_head>> newest(group_id group) = 0;
+  /// @returns Null if the group has no snapshot; `storage_failed` if it is
+  ///          damaged, with advice what to do. Chunks are verified one by one
+  ///          when they are read.
+  virtual result_of<snapshot_reader_ptr> newest(group_id group) = 0;
 
-  /// @returns The time since the newest snapshot was stored, by the clock of
-  ///          the machine, which may have been changed; `nullopt` if there is
-  ///          none, or if it is not known.
-  virtual std::optional<timespan> age(group_id group) const;
-
-  /// Opens the newest snapshot.
-  /// @pre There is one.
-  virtual result_of<std::unique_ptr<snapshot_reader>> open(group_id group) = 0;
-
-  /// Starts a snapshot of this member's state machine. The size and checksum in
-  /// `head` are ignored. An earlier unfinished snapshot of this group is
-  /// removed, and its writer returns `invalid_argument`.
+  /// Begins a snapshot of this member's state machine. The size and checksum in
+  /// `head` are ignored.
   /// @returns `invalid_argument` if there is a snapshot of a later entry.
-  virtual result_of<std::unique_ptr<snapshot_writer>>
-  take(group_id group, const snapshot_head& head) = 0;
+  virtual result_of<done> take(group_id group, const snapshot_head& head) = 0;
 
-  /// Starts to receive a snapshot, or continues if some chunks of this very
-  /// snapshot are stored. Unfinished snapshots with another head are removed.
-  /// If this is already the newest snapshot, all chunks are there and `finish`
-  /// succeeds at once.
-  /// @returns `too_large` if it exceeds the limit; otherwise as above.
-  virtual result_of<std::unique_ptr<snapshot_writer>>
-  receive(group_id group, const snapshot_head& head) = 0;
+  /// Begins to receive a snapshot, or continues if this very snapshot is the
+  /// unfinished one, perhaps of an earlier process.
+  /// @returns How many chunks are stored; all of them were verified.
+  ///          `too_large` if it exceeds the limit; otherwise as above.
+  virtual result_of<uint64_t> receive(group_id group, const snapshot_head& head)
+    = 0;
+
+  /// Appends a chunk to the unfinished snapshot. All but the last one must be
+  /// full.
+  /// @returns `no_space` if there is no free space: the chunk was not stored,
+  ///          and can be written again. `invalid_argument` if its size is
+  ///          wrong, or if no snapshot is unfinished. `storage_failed`
+  ///          otherwise: the snapshot is removed.
+  virtual result_of<done> write(group_id group, bytes_view chunk) = 0;
+
+  /// Verifies the unfinished snapshot, makes it durable, and makes it the
+  /// newest one. The one that it replaces is removed when nobody reads it.
+  /// @returns Its head, or an error as above. `invalid_argument` if it does not
+  ///          match the head that was announced: it is removed.
+  virtual result_of<snapshot_head> finish(group_id group) = 0;
+
+  /// Removes the unfinished snapshot if it is being taken. One that is being
+  /// received stays, so that the transfer can continue.
+  virtual void abandon(group_id group) = 0;
 
   /// Frees some of the space of removed snapshots and waits for the disk, for a
   /// few milliseconds. Freeing all of it at once would block the disk for

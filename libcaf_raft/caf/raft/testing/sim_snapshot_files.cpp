@@ -5,6 +5,7 @@
 #include "caf/raft/wire/configuration_codec.hpp"
 
 #include <filesystem>
+#include <set>
 #include <utility>
 
 namespace caf::raft::testing {
@@ -29,48 +30,7 @@ void remove_unfinished(const fs::path& snapshots) {
 
 } // namespace
 
-/// Reports finished snapshots to the simulated disk.
-class sim_snapshot_disk::files_writer : public storage::snapshot_writer {
-public:
-  files_writer(sim_snapshot_disk& disk, group_id group, bool is_received,
-               std::unique_ptr<storage::snapshot_writer> to)
-    : disk_(disk),
-      group_(group),
-      is_received_(is_received),
-      to_(std::move(to)) {
-    // nop
-  }
-
-  uint64_t chunks() const override {
-    return to_->chunks();
-  }
-
-  result_of<done> write(bytes_view chunk) override {
-    if (disk_.full_)
-      return files_are_full();
-    auto result = to_->write(chunk);
-    if (result && is_received_)
-      ++disk_.written_;
-    return result;
-  }
-
-  result_of<snapshot_head> finish() override {
-    if (disk_.full_)
-      return files_are_full();
-    auto result = to_->finish();
-    if (result)
-      disk_.groups_[group_].newest
-        = std::make_shared<const snapshot>(snapshot{*result, {}});
-    return result;
-  }
-
-private:
-  sim_snapshot_disk& disk_;
-  group_id group_;
-  bool is_received_;
-  std::unique_ptr<storage::snapshot_writer> to_;
-};
-
+/// Adds the faults of the simulated disk, and tells it of finished snapshots.
 class sim_snapshot_disk::files : public storage::snapshot_store {
 public:
   files(sim_snapshot_disk& disk, std::unique_ptr<storage::snapshot_store> store,
@@ -81,29 +41,50 @@ public:
     // nop
   }
 
-  result_of<std::optional<snapshot_head>> newest(group_id group) override {
+  result_of<storage::snapshot_reader_ptr> newest(group_id group) override {
     auto found = store_->newest(group);
     auto* known = disk_.newest(group);
-    auto is_there = found && found->has_value();
+    auto is_there = found && *found != nullptr;
     if (is_there != (known != nullptr)
-        || (is_there && !(*found)->is_same(*known)))
+        || (is_there && !(*found)->head().is_same(*known)))
       disk_.complain_("the newest snapshot file is not the last finished one");
     return found;
   }
 
-  result_of<std::unique_ptr<storage::snapshot_reader>>
-  open(group_id group) override {
-    return store_->open(group);
+  result_of<done> take(group_id group, const snapshot_head& head) override {
+    received_.erase(group);
+    return store_->take(group, head);
   }
 
-  result_of<std::unique_ptr<storage::snapshot_writer>>
-  take(group_id group, const snapshot_head& head) override {
-    return watched(group, false, store_->take(group, head));
+  result_of<uint64_t> receive(group_id group,
+                              const snapshot_head& head) override {
+    auto result = store_->receive(group, head);
+    if (result)
+      received_.insert(group);
+    return result;
   }
 
-  result_of<std::unique_ptr<storage::snapshot_writer>>
-  receive(group_id group, const snapshot_head& head) override {
-    return watched(group, true, store_->receive(group, head));
+  result_of<done> write(group_id group, bytes_view chunk) override {
+    if (disk_.full_)
+      return files_are_full();
+    auto result = store_->write(group, chunk);
+    if (result && received_.contains(group))
+      ++disk_.written_;
+    return result;
+  }
+
+  result_of<snapshot_head> finish(group_id group) override {
+    if (disk_.full_)
+      return files_are_full();
+    auto result = store_->finish(group);
+    if (result)
+      disk_.groups_[group].newest
+        = std::make_shared<const snapshot>(snapshot{*result, {}});
+    return result;
+  }
+
+  void abandon(group_id group) override {
+    store_->abandon(group);
   }
 
   bool free_some() override {
@@ -111,26 +92,18 @@ public:
   }
 
 private:
-  using writer_ptr = std::unique_ptr<storage::snapshot_writer>;
-
-  result_of<writer_ptr> watched(group_id group, bool is_received,
-                                result_of<writer_ptr> to) {
-    if (!to)
-      return to;
-    return writer_ptr{std::make_unique<files_writer>(disk_, group, is_received,
-                                                     std::move(*to))};
-  }
-
   sim_snapshot_disk& disk_;
   std::unique_ptr<storage::snapshot_store> store_;
   use_token use_;
+  /// The groups whose unfinished snapshot comes from another member.
+  std::set<group_id> received_;
 };
 
 std::unique_ptr<storage::snapshot_store>
 sim_snapshot_disk::open_files(use_token use) {
   if (std::exchange(lost_power_, false))
     remove_unfinished(directory_ + "/snapshots");
-  auto store = storage::snapshot_files::open(
+  auto store = storage::open_snapshot_files(
     directory_, {&wire::encode_configuration, &wire::decode_configuration},
     largest_snapshot);
   if (!store) {

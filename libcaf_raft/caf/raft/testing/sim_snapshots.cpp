@@ -19,20 +19,6 @@ failure no_space() {
   return {errc::no_space, "no space left on device"};
 }
 
-failure given_up() {
-  return {errc::invalid_argument, "another snapshot was started"};
-}
-
-/// Completes what is known of the part for the first release.
-template <class Snapshot>
-void find_plain(Snapshot& of) {
-  auto& plain = of.head.plain;
-  if (!plain)
-    return;
-  plain->size = std::min<uint64_t>(plain->size, of.content.size());
-  plain->checksum = crc32c(0, bytes_view{of.content}.first(plain->size));
-}
-
 uint64_t chunks_in(const bytes& content) {
   snapshot_head head;
   head.size = content.size();
@@ -55,114 +41,22 @@ public:
     return source_->head;
   }
 
-  result_of<bytes> read(uint64_t number) override {
-    CAF_RAFT_ASSERT(number < source_->head.chunks());
+  std::optional<timespan> age() const override {
+    return std::nullopt;
+  }
+
+  result_of<bytes> read(uint64_t number) const override {
+    CAF_RAFT_ASSERT(number < head().chunks());
     if (mount_->disk == nullptr)
       return gone();
-    auto all
-      = bytes_view{source_->content}.subspan(number * snapshot_chunk_bytes);
-    auto chunk = all.first(std::min(all.size(), snapshot_chunk_bytes));
+    auto chunk = bytes_view{source_->content}.subspan(
+      number * snapshot_chunk_bytes, head().size_of_chunk(number));
     return bytes{chunk.begin(), chunk.end()};
   }
 
 private:
   std::shared_ptr<mount> mount_;
   std::shared_ptr<const snapshot> source_;
-};
-
-class sim_snapshot_disk::writer : public storage::snapshot_writer {
-public:
-  writer(std::shared_ptr<mount> in, group_id group, snapshot_head head,
-         bool is_received)
-    : mount_(std::move(in)),
-      group_(group),
-      is_received_(is_received),
-      number_(++of().begun) {
-    taken_.head = std::move(head);
-  }
-
-  uint64_t chunks() const override {
-    if (is_finished_)
-      return taken_.head.chunks();
-    return problem() ? 0 : chunks_in(target().content);
-  }
-
-  result_of<done> write(bytes_view chunk) override {
-    if (auto why = problem())
-      return *why;
-    if (mount_->disk->full_)
-      return no_space();
-    auto& content = target().content;
-    auto most = snapshot_chunk_bytes;
-    auto wanted = chunk.size();
-    if (is_received_)
-      wanted = std::min<uint64_t>(most, target().head.size - content.size());
-    if (chunk.empty() || chunk.size() > most || chunk.size() != wanted
-        || content.size() % most != 0)
-      return failure{errc::invalid_argument, "the chunk has the wrong size"};
-    content.insert(content.end(), chunk.begin(), chunk.end());
-    if (is_received_)
-      ++mount_->disk->written_;
-    return done{};
-  }
-
-  result_of<snapshot_head> finish() override {
-    if (auto why = problem())
-      return *why;
-    if (is_finished_)
-      return taken_.head;
-    if (mount_->disk->full_)
-      return no_space();
-    auto result = target();
-    result.head.size = result.content.size();
-    result.head.checksum = crc32c(0, result.content);
-    find_plain(result);
-    auto is_right = !is_received_
-                    || (result.head.is_same(target().head)
-                        && result.head.plain == target().head.plain);
-    auto& group = of();
-    ++group.begun;
-    group.part.reset();
-    if (!is_right)
-      return failure{errc::invalid_argument,
-                     "the snapshot does not match its head"};
-    if (group.newest)
-      mount_->disk->to_free_ += 2;
-    group.newest = std::make_shared<const snapshot>(result);
-    return result.head;
-  }
-
-  /// The announced snapshot is already complete.
-  void set_finished() {
-    is_finished_ = true;
-  }
-
-private:
-  snapshots& of() const {
-    return mount_->disk->groups_[group_];
-  }
-
-  const snapshot& target() const {
-    return is_received_ ? *of().part : taken_;
-  }
-
-  snapshot& target() {
-    return is_received_ ? *of().part : taken_;
-  }
-
-  std::optional<failure> problem() const {
-    if (mount_->disk == nullptr)
-      return gone();
-    return of().begun == number_ ? std::nullopt : std::optional{given_up()};
-  }
-
-  std::shared_ptr<mount> mount_;
-  group_id group_;
-  bool is_received_;
-  bool is_finished_ = false;
-  uint64_t number_;
-  /// The snapshot being taken. One that is received is in `snapshots::part`.
-  snapshot taken_;
 };
 
 class sim_snapshot_disk::store : public storage::snapshot_store {
@@ -173,47 +67,69 @@ public:
     // nop
   }
 
-  result_of<std::optional<snapshot_head>> newest(group_id group) override {
-    using head_ptr = std::optional<snapshot_head>;
+  result_of<storage::snapshot_reader_ptr> newest(group_id group) override {
     if (mount_->disk == nullptr)
       return gone();
-    auto& found = of(group).newest;
-    return found ? head_ptr{found->head} : head_ptr{};
+    storage::snapshot_reader_ptr result;
+    if (auto& found = of(group).newest)
+      result = std::make_shared<reader>(mount_, found);
+    return result;
   }
 
-  result_of<std::unique_ptr<storage::snapshot_reader>>
-  open(group_id group) override {
-    if (mount_->disk == nullptr)
-      return gone();
-    auto found = of(group).newest;
-    CAF_RAFT_ASSERT(found != nullptr);
-    return std::unique_ptr<storage::snapshot_reader>{
-      std::make_unique<reader>(mount_, found)};
-  }
-
-  result_of<std::unique_ptr<storage::snapshot_writer>>
-  take(group_id group, const snapshot_head& head) override {
-    if (auto why = refuse(group, head))
+  result_of<done> take(group_id group, const snapshot_head& head) override {
+    if (auto why = refuse_to_begin(group, head))
       return *why;
     of(group).part.reset();
-    return std::unique_ptr<storage::snapshot_writer>{begin(group, head, false)};
+    taken_[group] = {head, {}};
+    return done{};
   }
 
-  result_of<std::unique_ptr<storage::snapshot_writer>>
-  receive(group_id group, const snapshot_head& head) override {
-    if (auto why = refuse(group, head))
+  result_of<uint64_t> receive(group_id group,
+                              const snapshot_head& head) override {
+    if (auto why = refuse_to_begin(group, head))
       return *why;
-    auto& newest = of(group).newest;
+    taken_.erase(group);
     auto& part = of(group).part;
-    auto is_there = newest && newest->head.is_same(head);
-    if (is_there)
-      part.reset();
-    else if (!part || !part->head.is_same(head))
+    if (!part || !part->head.is_same(head))
       part = snapshot{head, {}};
-    auto result = begin(group, head, !is_there);
-    if (is_there)
-      result->set_finished();
-    return std::unique_ptr<storage::snapshot_writer>{std::move(result)};
+    return chunks_in(part->content);
+  }
+
+  result_of<done> write(group_id group, bytes_view chunk) override {
+    if (auto why = refuse_to_write(group))
+      return *why;
+    auto& part = of(group).part;
+    auto& content = part ? part->content : taken_.at(group).content;
+    auto wanted = part ? part->head.size_of_chunk(chunks_in(content))
+                       : std::min(chunk.size(), snapshot_chunk_bytes);
+    if (chunk.empty() || chunk.size() != wanted
+        || content.size() % snapshot_chunk_bytes != 0)
+      return failure{errc::invalid_argument, "the chunk has the wrong size"};
+    content.insert(content.end(), chunk.begin(), chunk.end());
+    if (part)
+      ++mount_->disk->written_;
+    return done{};
+  }
+
+  result_of<snapshot_head> finish(group_id group) override {
+    if (auto why = refuse_to_write(group))
+      return *why;
+    auto part = std::exchange(of(group).part, std::nullopt);
+    auto result = part ? *part : std::move(taken_.extract(group).mapped());
+    result.head.size = result.content.size();
+    result.head.checksum = crc32c(0, result.content);
+    if (part && !result.head.is_same(part->head))
+      return failure{errc::invalid_argument,
+                     "the snapshot does not match its head"};
+    auto& newest = of(group).newest;
+    if (newest)
+      mount_->disk->to_free_ += 2;
+    newest = std::make_shared<const snapshot>(std::move(result));
+    return newest->head;
+  }
+
+  void abandon(group_id group) override {
+    taken_.erase(group);
   }
 
   bool free_some() override {
@@ -227,7 +143,8 @@ private:
     return mount_->disk->groups_[group];
   }
 
-  std::optional<failure> refuse(group_id group, const snapshot_head& head) {
+  std::optional<failure> refuse_to_begin(group_id group,
+                                         const snapshot_head& head) {
     if (mount_->disk == nullptr)
       return gone();
     auto& newest = of(group).newest;
@@ -236,13 +153,20 @@ private:
     return std::nullopt;
   }
 
-  std::unique_ptr<writer> begin(group_id group, const snapshot_head& head,
-                                bool is_received) {
-    return std::make_unique<writer>(mount_, group, head, is_received);
+  std::optional<failure> refuse_to_write(group_id group) {
+    if (mount_->disk == nullptr)
+      return gone();
+    if (!of(group).part && !taken_.contains(group))
+      return failure{errc::invalid_argument, "the snapshot was discarded"};
+    if (mount_->disk->full_)
+      return no_space();
+    return std::nullopt;
   }
 
   std::shared_ptr<mount> mount_;
   use_token use_;
+  /// The snapshots that are being taken; they end with the process.
+  std::map<group_id, snapshot> taken_;
 };
 
 // -- lifecycle ----------------------------------------------------------------

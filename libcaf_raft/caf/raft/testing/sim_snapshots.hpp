@@ -21,7 +21,7 @@ class snapshot_store;
 namespace caf::raft::testing {
 
 /// The snapshots in the data directory of a member. It gives the guarantees of
-/// `snapshot_files` and no others: a finished snapshot is durable, one being
+/// `snapshot_store` and no others: a finished snapshot is durable, one being
 /// taken is lost when the process ends, and of one being received a loss of
 /// power leaves a few chunks at most. Outlives the stores that are opened on
 /// it.
@@ -37,8 +37,8 @@ public:
 
   // -- lifecycle --------------------------------------------------------------
 
-  /// Opens the directory. Stores that were opened before, with their readers
-  /// and writers, fail from then on.
+  /// Opens the directory. Stores that were opened before, and their
+  /// readers, fail from then on.
   std::unique_ptr<storage::snapshot_store> open();
 
   /// From the next `open` on, keeps snapshots in files below this directory, as
@@ -102,11 +102,7 @@ private:
 
   class reader;
 
-  class writer;
-
   class files;
-
-  class files_writer;
 
   /// Belongs to the store that is open.
   using use_token = std::shared_ptr<const void>;
@@ -120,8 +116,6 @@ private:
     std::shared_ptr<const snapshot> newest;
     /// The snapshot being received, complete or not.
     std::optional<snapshot> part;
-    /// Counts the snapshots begun. Writers of earlier ones fail.
-    uint64_t begun = 0;
   };
 
   /// Shared by the stores of one `open`. `disk` is null after that process has

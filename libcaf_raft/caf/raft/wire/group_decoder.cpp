@@ -209,10 +209,7 @@ snapshot_head read_head(schema::InstallSnapshot::Reader from) {
   result.size = from.getSize();
   result.checksum = from.getChecksum();
   result.time = wall_time{timespan{from.getTime()}};
-  if (from.getHasPlain())
-    result.plain = {from.getPlainSize(), from.getPlainChecksum()};
-  require(!result.plain || result.plain->size <= result.size,
-          "a part of a snapshot is larger than the whole");
+  result.is_of_first_release = !from.getHasPlain();
   require(result.last.index && result.last.term, "a snapshot covers no entry");
   require(result.members_index <= result.last.index,
           "the configuration of a snapshot is newer than the snapshot");

@@ -219,10 +219,10 @@ void write(Envelope::Builder to, const install_snapshot& msg) {
   out.setSize(msg.head.size);
   out.setChecksum(msg.head.checksum);
   out.setTime(msg.head.time.time_since_epoch().count());
-  if (msg.head.plain) {
+  if (!msg.head.is_of_first_release) {
     out.setHasPlain(true);
-    out.setPlainSize(msg.head.plain->size);
-    out.setPlainChecksum(msg.head.plain->checksum);
+    out.setPlainSize(msg.head.size);
+    out.setPlainChecksum(msg.head.checksum);
   }
   out.setNumber(msg.number);
   out.setQuestion(msg.question);
