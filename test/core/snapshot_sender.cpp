@@ -51,7 +51,7 @@ struct arrival {
 /// Sends a snapshot over a link on which each chunk takes longer than an
 /// election timeout.
 /// @returns The number of chunks sent.
-size_t sent_over_a_slow_link(bool repeats_numbers) {
+size_t sent_over_a_slow_link() {
   auto cfg = with_window(4);
   auto pause = 5 * cfg.election_timeout / 2;
   snapshot_sender x{snapshot(), t0};
@@ -68,7 +68,7 @@ size_t sent_over_a_slow_link(bool repeats_numbers) {
     }
     while (!link.empty() && link.front().at <= now) {
       stored += link.front().chunk == stored ? 1 : 0;
-      x.on_result(stored, repeats_numbers ? link.front().question : 0, now);
+      x.on_result(stored, link.front().question, now);
       link.pop_front();
     }
   }
@@ -139,12 +139,7 @@ TEST_CASE(
 }
 
 TEST_CASE("on a slow link each chunk is sent once") {
-  CHECK(sent_over_a_slow_link(true) == 11);
-}
-
-TEST_CASE(
-  "a follower of the first release gets the snapshot over a slow link") {
-  CHECK(sent_over_a_slow_link(false) < 40);
+  CHECK(sent_over_a_slow_link() == 11);
 }
 
 TEST_CASE("a late answer to an earlier question does not repeat chunks") {
@@ -193,12 +188,11 @@ TEST_CASE("after a new connection the follower is asked at once") {
   x.on_result(1, 0, t0);
   CHECK(all_chunks(x, t0, cfg).empty());
   CHECK(x.next_question(t0, cfg) == 2);
-  SUBCASE("it has the same release") {
-    x.on_result(2, 2, t0);
-  }
-  SUBCASE("it has gone back to the first release") {
-    x.on_result(2, 0, t0);
-  }
+  // Neither does that answer count for the question, nor is it asked again.
+  x.on_result(1, 0, t0);
+  CHECK(all_chunks(x, t0, cfg).empty());
+  CHECK_FALSE(x.next_question(t0, cfg));
+  x.on_result(2, 2, t0);
   CHECK(all_chunks(x, t0, cfg) == numbers{2, 3, 4, 5});
 }
 
@@ -209,7 +203,7 @@ TEST_CASE(
   x.next_question(t0, cfg);
   x.on_result(0, 1, t0);
   x.on_disk_full(t0);
-  // An answer to a later chunk, as the first release sends them.
+  // A late answer to an earlier chunk.
   x.on_result(0, 0, t0);
   CHECK(all_chunks(x, t0, cfg).empty());
   CHECK_FALSE(x.next_question(t0 + 500ms, cfg));

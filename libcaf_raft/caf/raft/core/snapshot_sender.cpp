@@ -13,9 +13,7 @@ namespace {
 timespan cost(const snapshot_head& head, uint64_t number, size_t rate) {
   if (rate == 0)
     return timespan::zero();
-  auto size = std::min<uint64_t>(snapshot_chunk_bytes,
-                                 head.size - number * snapshot_chunk_bytes);
-  auto nanoseconds = static_cast<double>(size) * 1e9
+  auto nanoseconds = static_cast<double>(head.size_of_chunk(number)) * 1e9
                      / static_cast<double>(rate);
   return timespan{static_cast<timespan::rep>(nanoseconds)};
 }
@@ -47,8 +45,7 @@ std::optional<uint64_t> snapshot_sender::next_question(time_point now,
 
 std::optional<uint64_t> snapshot_sender::next_chunk(time_point now,
                                                     const settings& cfg) {
-  if (!known_ || next_ >= head_->chunks()
-      || next_ >= stored_ + cfg.snapshot_window || now < allowed_)
+  if (!due(cfg) || now < allowed_)
     return std::nullopt;
   allowed_ = std::max(allowed_, now)
              + cost(*head_, next_, cfg.snapshot_bytes_per_second);
@@ -76,42 +73,29 @@ bool snapshot_sender::on_result(uint64_t next, uint64_t question,
   last_sign_ = now;
   if (next > stored_)
     last_progress_ = now;
-  // The answer to something that was sent before a disk was full, or on an
-  // earlier connection.
-  if (!known_ && questions_.empty())
-    return true;
-  if (question != 0)
-    repeats_numbers_ = true;
   if (shows_loss(next, question))
     continue_at(next);
+  // The answer to something that was sent before a disk was full, or on an
+  // earlier connection.
+  if (!known_)
+    return true;
   asked_.reset();
   // A smaller number than before is from an answer that was overtaken.
   stored_ = std::max(stored_, next);
   next_ = std::max(next_, stored_);
   next_to_send_ = std::max(next_to_send_, stored_);
-  if (known_)
-    std::erase_if(questions_, [&](auto& x) { return x.sent <= stored_; });
+  std::erase_if(questions_, [&](auto& x) { return x.sent <= stored_; });
   return true;
 }
 
-/// Returns which chunks were sent before a question; empty if its answer does
-/// not count any more.
-std::optional<uint64_t> snapshot_sender::sent_before(uint64_t question) const {
-  std::optional<uint64_t> result;
+/// Returns whether an answer is to a question that still counts, and shows that
+/// we were wrong about the chunks on their way, or did not know.
+bool snapshot_sender::shows_loss(uint64_t next, uint64_t question) const {
+  std::optional<uint64_t> sent;
   for (auto& x : questions_)
     if (x.first <= question)
-      result = x.sent;
-  return result;
-}
-
-bool snapshot_sender::shows_loss(uint64_t next, uint64_t question) const {
-  if (repeats_numbers_) {
-    auto sent = sent_before(question);
-    return sent && (!known_ || next < *sent);
-  }
-  // Any answer may be the one to our question. On a slow link, chunks on their
-  // way are then sent again.
-  return !known_ || (asked_ && next <= stored_);
+      sent = x.sent;
+  return sent && (!known_ || next < *sent);
 }
 
 /// The follower has the chunks before `next`, and no other one is on its way.
@@ -134,8 +118,6 @@ void snapshot_sender::on_disk_full(time_point now) {
 void snapshot_sender::on_reset() {
   continue_at(stored_);
   known_ = false;
-  // Another release may have been installed.
-  repeats_numbers_ = false;
   asked_.reset();
 }
 

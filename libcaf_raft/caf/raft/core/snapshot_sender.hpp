@@ -74,7 +74,6 @@ private:
     uint64_t sent = 0;
   };
 
-  std::optional<uint64_t> sent_before(uint64_t question) const;
   bool shows_loss(uint64_t next, uint64_t question) const;
   void continue_at(uint64_t next);
 
@@ -89,9 +88,6 @@ private:
   uint64_t last_question_ = 0;
   /// Those whose answer can show that chunks are lost.
   std::vector<questions> questions_;
-  /// Whether the follower repeats the numbers of questions. One with the first
-  /// release does not.
-  bool repeats_numbers_ = false;
   /// When the follower was last asked, unless it has answered since, and when it
   /// was last heard from.
   std::optional<time_point> asked_;
