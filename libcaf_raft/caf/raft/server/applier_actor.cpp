@@ -34,32 +34,13 @@ applier_state::applier_state(scheduled_actor* self, setup env)
   // nop
 }
 
-applier_actor::behavior_type applier_state::make_behavior() {
-  return {
-    [this](apply_entries& msg) { on(msg); },
-    [this](run_queries& msg) { on(msg); },
-    [this](log_read& msg) { on(msg); },
-    [this](const start_applying& msg) { on(msg); },
-    [this](const load_snapshot& msg) { on(msg); },
-    [this](const chunk_read& msg) { on(msg); },
-    [this](take_snapshot msg) { on(msg); },
-    [this](const chunk_written& msg) { on(msg); },
-    [this](view_more msg) { on(msg); },
-    [this](wake) {
-      working_ = false;
-      work();
-    },
-    [this](stop) { self_->quit(); },
-  };
-}
-
 void applier_state::on(apply_entries& msg) {
   target_ = std::max(target_, msg.about.last);
   released_.push_back(std::move(msg.about));
   for (auto& x : msg.content) {
     // Released entries never change. So it does not matter which role has
     // released them, or whether two have: only their indexes count.
-    if (x.index() <= applied_)
+    if (x.index() <= applied_.index)
       continue;
     // The backlog has no gaps. Entries that do not fit are read from the log
     // later.
@@ -70,8 +51,7 @@ void applier_state::on(apply_entries& msg) {
     backlog_bytes_ += x.record().size();
     backlog_.push_back(std::move(x));
   }
-  if (!working_)
-    work();
+  work();
 }
 
 void applier_state::on(run_queries& msg) {
@@ -95,9 +75,9 @@ void applier_state::on(run_queries& msg) {
 bool applier_state::may_read_locally() {
   if (!may_read_locally_)
     may_read_locally_ = members_.value
-                        && core::has_group_state(applied_, *members_.value,
-                                                 env_.me)
-                        && core::holds_all_committed(at(), log_end_);
+                        && core::has_group_state(applied_.index,
+                                                 *members_.value, env_.me)
+                        && core::holds_all_committed(applied_, log_end_);
   return may_read_locally_;
 }
 
@@ -113,93 +93,95 @@ query_answer applier_state::answer(const query_request& query) {
 void applier_state::on(log_read& msg) {
   reading_ = false;
   if (!msg.content && msg.content.error().code != errc::compacted) {
-    env_.log.error("cannot apply: " + msg.content.error().text);
+    env_.say.error("cannot apply: " + msg.content.error().text);
     env_.fatal(msg.content.error());
     return;
   }
-  if (!msg.content && applied_ < msg.first) {
+  if (!msg.content && applied_.index < msg.first) {
     // A snapshot has replaced the log and is about to be loaded.
-    env_.log.info("the next entries to apply were compacted: "
+    env_.say.info("the next entries to apply were compacted: "
                   + msg.content.error().text);
     return;
   }
   // Nothing was found if the snapshot has been loaded meanwhile.
   auto found = msg.content ? std::move(*msg.content) : entries{};
   for (auto i = found.rbegin(); i != found.rend(); ++i) {
-    if (i->index() <= applied_
+    if (i->index() <= applied_.index
         || (!backlog_.empty() && i->index() >= backlog_.front().index()))
       continue;
     backlog_bytes_ += i->record().size();
     backlog_.push_front(std::move(*i));
   }
-  if (!working_)
-    work();
+  work();
+}
+
+void applier_state::on(wake) {
+  is_interrupted_ = false;
+  work();
+}
+
+void applier_state::on(stop) {
+  self_->quit();
 }
 
 void applier_state::work() {
+  if (is_interrupted_)
+    return;
   entries_applied report;
   report.released = std::exchange(released_, {});
   auto can_apply = started_ && !loading_.head;
   size_t answer_bytes = 0;
-  auto has_time = [&] {
-    return report.count < max_entries_per_turn
-           && answer_bytes < max_answer_bytes_per_turn;
-  };
-  while (can_apply && has_time() && !backlog_.empty()
-         && backlog_.front().index() == applied_ + 1) {
+  while (can_apply && !is_interrupted_ && !backlog_.empty()
+         && backlog_.front().index() == applied_.index + 1) {
     apply(backlog_.front(), report);
+    drop_applied();
     answer_bytes += report.answers.back().answer.size();
-    backlog_bytes_ -= backlog_.front().record().size();
-    backlog_.pop_front();
+    is_interrupted_ = report.count >= max_entries_per_turn
+                      || answer_bytes >= max_answer_bytes_per_turn;
   }
-  auto is_interrupted = !has_time();
   // Before the start, the state machine lacks the entries of the snapshot.
-  report.last = started_ ? applied_ : index_t{};
+  report.last = started_ ? applied_.index : index_t{};
   if (report.count > 0 || !report.released.empty())
     post(self_, env_.server, std::move(report));
-  if (!can_apply)
-    return;
-  if (is_interrupted) {
-    working_ = true;
+  if (is_interrupted_) {
     post_self(self_, wake{});
-  } else if (applied_ < target_ && !reading_) {
-    read_missing();
+  } else if (can_apply && applied_.index < target_ && !reading_) {
+    reading_ = true;
+    auto end = backlog_.empty() ? target_ + 1 : backlog_.front().index();
+    post(self_, env_.reader,
+         read_log{request_id{}, env_.group, applied_.index + 1, end,
+                  max_read_bytes, actor_cast<applier_actor>(self_)});
   }
-  take_wanted_snapshot();
-}
-
-void applier_state::read_missing() {
-  auto first = applied_ + 1;
-  auto last = backlog_.empty() ? target_ + 1 : backlog_.front().index();
-  reading_ = true;
-  log_read_receiver me = actor_cast<applier_actor>(self_);
-  post(self_, env_.reader,
-       read_log{request_id{}, env_.group, first, last, max_read_bytes, me});
+  if (wants_snapshot_)
+    begin_view_if_possible();
 }
 
 void applier_state::apply(const entry& entry, entries_applied& report) {
-  auto answer = apply_command(entry);
+  bytes answer;
+  auto apply_command = [&] {
+    entry_info info{entry.index(), entry.term(), time_};
+    answer = machine_->apply_entry(info, entry.payload());
+  };
+  if (entry.kind() == entry_kind::command && entry.index() > known_to_machine_)
+    if (auto error = thrown_by(apply_command))
+      fail("the state machine failed at entry " + to_string(entry.index()),
+           *error);
   if (auto time = entry.time())
     time_ = std::max(time_, *time);
   if (entry.kind() == entry_kind::configuration)
     members_ = {entry.index(), entry.configuration()};
-  applied_ = entry.index();
-  applied_term_ = entry.term();
+  applied_ = entry.id();
   ++report.count;
   report.bytes += entry.record().size();
-  report.answers.push_back({entry.id(), std::move(answer)});
+  report.answers.push_back({applied_, std::move(answer)});
 }
 
-bytes applier_state::apply_command(const entry& entry) {
-  if (entry.kind() != entry_kind::command || entry.index() <= known_to_machine_)
-    return {};
-  bytes result;
-  entry_info info{entry.index(), entry.term(), time_};
-  if (auto error = thrown_by(
-        [&] { result = machine_->apply_entry(info, entry.payload()); }))
-    fail("the state machine failed at entry " + to_string(entry.index()),
-         *error);
-  return result;
+/// Removes the entries that the state machine has from the backlog.
+void applier_state::drop_applied() {
+  while (!backlog_.empty() && backlog_.front().index() <= applied_.index) {
+    backlog_bytes_ -= backlog_.front().record().size();
+    backlog_.pop_front();
+  }
 }
 
 void applier_state::fail(const std::string& problem,

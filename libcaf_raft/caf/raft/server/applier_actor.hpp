@@ -55,7 +55,7 @@ public:
       caf::result<void>(entries_applied), caf::result<void>(queries_answered),
       caf::result<void>(snapshot_loaded), caf::result<void>(snapshot_taken)>
       server;
-    logger log;
+    logger say;
     fatal_handler fatal;
     /// Released after the state machine; may be null.
     std::shared_ptr<void> machine_use{};
@@ -63,20 +63,11 @@ public:
 
   applier_state(scheduled_actor* self, setup env);
 
-  handle::behavior_type make_behavior();
-
-private:
   void on(apply_entries& msg);
   void on(run_queries& msg);
   void on(log_read& msg);
-
-  bool may_read_locally();
-  query_answer answer(const query_request& query);
-  void work();
-  void read_missing();
-  void apply(const entry& entry, entries_applied& report);
-  bytes apply_command(const entry& entry);
-  void fail(const std::string& problem, const std::string& reason) const;
+  void on(wake);
+  void on(stop);
 
   // -- snapshots (applier_snapshots.cpp) --------------------------------------
 
@@ -87,21 +78,20 @@ private:
   void on(const chunk_written& msg);
   void on(view_more);
 
+private:
+  bool may_read_locally();
+  query_answer answer(const query_request& query);
+  void work();
+  void apply(const entry& entry, entries_applied& report);
+  void drop_applied();
+  void fail(const std::string& problem, const std::string& reason) const;
+
   void load(const snapshot_head_ptr& head);
   void go_on_loading(bytes_view chunk);
-  void ask_for_chunks();
-  void loaded();
-  void be_at(const snapshot_head& head);
+  void start_after(const snapshot_head_ptr& head);
   void start();
-  void refuse_snapshot(std::string reason) const;
+  void begin_view_if_possible();
   void view_more_soon();
-  bool can_be_saved() const;
-  void take_wanted_snapshot();
-
-  /// The last applied entry.
-  entry_id at() const {
-    return {applied_term_, applied_};
-  }
 
   scheduled_actor* self_;
   setup env_;
@@ -109,13 +99,13 @@ private:
   /// A machine that keeps its state on a disk of its own has already applied
   /// the entries up to here.
   index_t known_to_machine_;
-  index_t applied_;
-  term_t applied_term_;
+  /// The last applied entry.
+  entry_id applied_;
   /// The latest time in the log up to there.
   wall_time time_{};
   /// The last entry of the log at the start.
   entry_id log_end_;
-  /// Whether local queries may be answered. Later entries do not change that,
+  /// Local queries may be answered. Later entries do not change that,
   /// not even the one that removes this member.
   bool may_read_locally_ = false;
   /// The newest configuration that was applied.
@@ -126,10 +116,11 @@ private:
   /// gap between `applied_` and the first one.
   std::deque<entry> backlog_;
   size_t backlog_bytes_ = 0;
-  /// What the server has not been told of yet.
+  /// The releases that the server has not been told of yet.
   std::vector<released_entries> released_;
   bool reading_ = false;
-  bool working_ = false;
+  /// A turn was cut short; a `wake` is on its way to continue it.
+  bool is_interrupted_ = false;
 
   /// Queries that arrived before the state machine had its initial state.
   std::vector<run_queries> early_queries_;

@@ -42,8 +42,7 @@ chunk_ptr take_chunk(bytes& from) {
 // -- loading ------------------------------------------------------------------
 
 void applier_state::on(const start_applying& msg) {
-  applied_ = msg.last.index;
-  applied_term_ = msg.last.term;
+  applied_ = msg.last;
   members_ = msg.members;
   log_end_ = msg.log_end;
   if (!msg.snapshot)
@@ -52,22 +51,13 @@ void applier_state::on(const start_applying& msg) {
     return load(msg.snapshot);
   // A machine that keeps its state on a disk of its own already has all that
   // the snapshot covers.
-  be_at(*msg.snapshot);
-  post(self_, env_.server, snapshot_loaded{msg.snapshot});
-  start();
-}
-
-void applier_state::be_at(const snapshot_head& head) {
-  applied_ = head.last.index;
-  applied_term_ = head.last.term;
-  members_ = {head.members_index, head.members};
-  time_ = head.time;
+  start_after(msg.snapshot);
 }
 
 void applier_state::on(const load_snapshot& msg) {
   // This may replace a snapshot that is still being loaded: nothing of it is
   // visible yet.
-  if (msg.head->last.index > applied_)
+  if (msg.head->last.index > applied_.index)
     load(msg.head);
 }
 
@@ -80,22 +70,11 @@ void applier_state::load(const snapshot_head_ptr& head) {
   if (loading_.to)
     post(self_, env_.snapshotter, dispose{std::move(loading_.to)});
   loading_ = {head, machine_->loader()};
-  if (!loading_.to) {
-    fail("cannot load a snapshot",
-         "this state machine has no loader, so this member cannot catch up; "
-         "add a loader that reads what its view writes");
-    return;
-  }
+  if (!loading_.to)
+    return fail("cannot load a snapshot",
+                "this state machine has no loader, so this member cannot catch "
+                "up; add a loader that reads what its view writes");
   go_on_loading({});
-}
-
-void applier_state::ask_for_chunks() {
-  auto& x = loading_;
-  auto end = std::min(x.head->chunks(), x.next + max_asked_chunks);
-  chunk_receiver me = actor_cast<applier_actor>(self_);
-  for (; x.asked < end; ++x.asked)
-    post(self_, env_.snapshotter,
-         read_chunk{env_.group, x.head, x.asked, me, server_id{}});
 }
 
 void applier_state::on(const chunk_read& msg) {
@@ -123,25 +102,26 @@ void applier_state::go_on_loading(bytes_view chunk) {
     return fail("the state machine cannot load snapshot "
                   + to_string(x.head->last),
                 *error);
-  if (is_last)
-    loaded();
-  else
-    ask_for_chunks();
+  auto end = std::min(x.head->chunks(), x.next + max_asked_chunks);
+  for (; x.asked < end; ++x.asked)
+    post(self_, env_.snapshotter,
+         read_chunk{env_.group, x.head, x.asked,
+                    actor_cast<applier_actor>(self_), server_id{}});
+  if (!is_last)
+    return;
+  // The loader may hold the previous state, which takes long to destroy.
+  post(self_, env_.snapshotter, dispose{std::move(x.to)});
+  // The machine has lost what it had applied after the snapshot.
+  known_to_machine_ = x.head->last.index;
+  start_after(std::exchange(loading_, {}).head);
 }
 
-void applier_state::loaded() {
-  auto head = loading_.head;
-  // The loader may hold the previous state, which takes long to destroy.
-  post(self_, env_.snapshotter, dispose{std::move(loading_.to)});
-  loading_ = {};
-  be_at(*head);
-  // The machine has lost what it had applied after the snapshot.
-  known_to_machine_ = applied_;
-  target_ = std::max(target_, applied_);
-  while (!backlog_.empty() && backlog_.front().index() <= applied_) {
-    backlog_bytes_ -= backlog_.front().record().size();
-    backlog_.pop_front();
-  }
+/// The state machine has all that this snapshot covers.
+void applier_state::start_after(const snapshot_head_ptr& head) {
+  applied_ = head->last;
+  members_ = {head->members_index, head->members};
+  time_ = head->time;
+  drop_applied();
   // Clients may be waiting for entries that the snapshot covers.
   post(self_, env_.server, snapshot_loaded{head});
   start();
@@ -151,55 +131,41 @@ void applier_state::start() {
   started_ = true;
   for (auto& x : std::exchange(early_queries_, {}))
     on(x);
-  if (!working_)
-    work();
+  work();
 }
 
 // -- saving -------------------------------------------------------------------
 
-void applier_state::refuse_snapshot(std::string reason) const {
-  post(self_, env_.server,
-       snapshot_taken{failure{errc::rejected, std::move(reason)}});
-}
-
 void applier_state::on(take_snapshot) {
   CAF_RAFT_ASSERT(!viewing_.from);
   wants_snapshot_ = true;
-  take_wanted_snapshot();
+  begin_view_if_possible();
 }
 
-/// Returns whether the machine has a state, and whether this is the state after
-/// entry `applied_`.
-bool applier_state::can_be_saved() const {
-  if (!started_ || loading_.head || !applied_)
-    return false;
+void applier_state::begin_view_if_possible() {
+  if (!started_ || loading_.head || !applied_.index)
+    return;
   // While the log is replayed, a machine that keeps its state on a disk of its
   // own is ahead of `applied_`. Its state must not be saved as that of an
   // earlier entry.
-  return applied_ >= known_to_machine_;
-}
-
-void applier_state::take_wanted_snapshot() {
-  if (!wants_snapshot_ || !can_be_saved())
+  if (applied_.index < known_to_machine_)
     return;
   wants_snapshot_ = false;
-  std::unique_ptr<state_view> view;
-  auto error = thrown_by([&] { view = machine_->view(); });
-  if (error)
-    return fail("the state machine cannot be saved", *error);
-  if (!view)
-    return refuse_snapshot("this state machine has no snapshots");
   viewing_ = {};
-  viewing_.from = std::move(view);
+  if (auto error = thrown_by([&] { viewing_.from = machine_->view(); }))
+    return fail("the state machine cannot be saved", *error);
+  if (!viewing_.from)
+    return post(self_, env_.server,
+                snapshot_taken{failure{errc::rejected,
+                                       "this state machine has no snapshots"}});
   viewing_.allowed = max_waiting_chunks;
-  snapshot_head head;
-  head.last = at();
-  head.members = members_.value;
-  head.members_index = members_.index;
-  head.time = time_;
-  view_client me = actor_cast<applier_actor>(self_);
+  snapshot_head head{.last = applied_,
+                     .members = members_.value,
+                     .members_index = members_.index,
+                     .time = time_};
   post(self_, env_.snapshotter,
-       begin_snapshot{env_.group, ++attempt_, std::move(head), me});
+       begin_snapshot{env_.group, ++attempt_, std::move(head),
+                      actor_cast<applier_actor>(self_)});
   view_more_soon();
 }
 
