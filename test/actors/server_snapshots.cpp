@@ -5,35 +5,47 @@
 using namespace caf::raft;
 using namespace net;
 
+namespace {
+
+/// A member that has found a snapshot at its start, and has yet to load it.
+struct restarted_server : server_fixture {
+  explicit restarted_server(bool is_of_first_release) {
+    snapshot_head found{.last = {term_t{1}, index_t{5}},
+                        .members = initial_of_three(),
+                        .members_index = {},
+                        .size = 8,
+                        .is_of_first_release = is_of_first_release};
+    tell(server, formed{cluster_id{7}, initial_of_three()});
+    tell(server, recovered{storage::recovered_log{}});
+    tell(server, snapshot_recovered{std::optional{found}});
+    tell(server, disk_space{64 << 20, {}});
+  }
+
+  void request() {
+    tell(server,
+         request_snapshot{request_id{1}, 2s, client.as<client_actor>()});
+  }
+
+  void load() {
+    auto wanted = snapshotter.take<read_chunk>();
+    REQUIRE(wanted.size() == 1);
+    chunk_ptr content = std::make_shared<const bytes>(8);
+    tell(wanted[0].reply_to, chunk_read{wanted[0].head, 0, content, {}});
+  }
+};
+
+} // namespace
+
 TEST_CASE("a snapshot of the first release is taken again on request") {
-  server_fixture it;
-  snapshot_head found;
-  found.last = {term_t{1}, index_t{5}};
-  found.members = initial_of_three();
-  found.size = 8;
   auto is_first = true;
   SUBCASE("by the first release") {
   }
   SUBCASE("by a later one") {
     is_first = false;
   }
-  it.tell(it.server, formed{cluster_id{7}, initial_of_three()});
-  it.tell(it.server, recovered{storage::recovered_log{}});
-  found.is_of_first_release = is_first;
-  it.tell(it.server, snapshot_recovered{std::optional{found}});
-  it.tell(it.server, disk_space{64 << 20, {}});
-  auto request = [&] {
-    it.tell(it.server,
-            request_snapshot{request_id{1}, {}, it.client.as<client_actor>()});
-  };
-  // Before the snapshot is loaded.
-  request();
-  auto wanted = it.snapshotter.take<read_chunk>();
-  REQUIRE(wanted.size() == 1);
-  it.tell(
-    wanted[0].reply_to,
-    chunk_read{
-      wanted[0].head, 0, chunk_ptr{std::make_shared<const bytes>(8)}, {}});
+  restarted_server it{is_first};
+  it.request();
+  it.load();
   it.run_for(10ms);
   CHECK(it.client.take<outcome>().size() == (is_first ? 0 : 1));
   auto begun = it.snapshotter.take<begin_snapshot>();
@@ -41,8 +53,25 @@ TEST_CASE("a snapshot of the first release is taken again on request") {
   it.tell(it.server, snapshot_taken{begun[0].head});
   CHECK(it.client.take<outcome>().size() == (is_first ? 1 : 0));
   // Now it has a snapshot of its own.
-  request();
+  it.request();
   CHECK(it.client.take<outcome>().size() == 1);
+}
+
+TEST_CASE("a request for a snapshot ends at its deadline, and a failed "
+          "snapshot is tried again") {
+  restarted_server it{true};
+  it.request();
+  it.load();
+  it.run_for(1900ms);
+  CHECK(it.snapshotter.take<begin_snapshot>().size() == 1);
+  CHECK(it.client.take<outcome>().empty());
+  it.run_for(200ms);
+  CHECK(it.client.take<outcome>().at(0).code == errc::outcome_unknown);
+  it.tell(it.server, snapshot_taken{failure{errc::no_space, "full"}});
+  it.run_for(9s);
+  CHECK(it.snapshotter.take<begin_snapshot>().empty());
+  it.run_for(2s);
+  CHECK(it.snapshotter.take<begin_snapshot>().size() == 1);
 }
 
 TEST_CASE("entries are compacted only after they were applied") {

@@ -48,7 +48,7 @@ TEST_CASE("a snapshot is due after a number of entries, bytes, or a ratio to "
     retention self{0, x.cfg};
     self.taken(x.last_size);
     self.applied(x.entries, x.bytes);
-    CHECK(self.is_due(x.cfg) == x.due);
+    CHECK(self.is_due() == x.due);
   }
 }
 
@@ -60,7 +60,7 @@ TEST_CASE(
     retention self{draw, cfg};
     auto entries_until_due = [&] {
       uint64_t result = 0;
-      for (; !self.is_due(cfg); ++result)
+      for (; !self.is_due(); ++result)
         self.applied(1, 10);
       return result;
     };
@@ -69,8 +69,6 @@ TEST_CASE(
     CHECK(entries_until_due() == 100);
     self.applied(50, 500);
     self.begun_after(77);
-    CHECK(self.growth().snapshot_bytes == 77);
-    CHECK(self.growth().bytes == 0);
     CHECK(entries_until_due() == 100 - draw);
   }
 }
@@ -79,12 +77,12 @@ TEST_CASE("the first snapshot also comes earlier if the limit is in bytes") {
   auto cfg = policy(100, 4000, 0);
   retention self{25, cfg};
   self.applied(1, 2999);
-  CHECK_FALSE(self.is_due(cfg));
+  CHECK_FALSE(self.is_due());
   self.applied(1, 1);
-  CHECK(self.is_due(cfg));
+  CHECK(self.is_due());
   self.begun();
   self.applied(1, 3999);
-  CHECK_FALSE(self.is_due(cfg));
+  CHECK_FALSE(self.is_due());
 }
 
 TEST_CASE("entries applied while a snapshot is taken count for the next one") {
@@ -92,12 +90,12 @@ TEST_CASE("entries applied while a snapshot is taken count for the next one") {
   retention self{0, cfg};
   self.applied(100, 0);
   self.begun();
-  CHECK_FALSE(self.is_due(cfg));
+  CHECK_FALSE(self.is_due());
   self.applied(60, 0);
   self.taken(1000);
-  CHECK_FALSE(self.is_due(cfg));
+  CHECK_FALSE(self.is_due());
   self.applied(40, 0);
-  CHECK(self.is_due(cfg));
+  CHECK(self.is_due());
 }
 
 TEST_CASE("the first snapshot comes up to a quarter earlier, at random") {
@@ -105,13 +103,13 @@ TEST_CASE("the first snapshot comes up to a quarter earlier, at random") {
   auto first_due = [&](uint64_t draw) {
     retention self{draw, cfg};
     uint64_t result = 0;
-    for (; !self.is_due(cfg); ++result)
+    for (; !self.is_due(); ++result)
       self.applied(1, 0);
     self.begun();
     self.applied(99, 0);
-    CHECK_FALSE(self.is_due(cfg));
+    CHECK_FALSE(self.is_due());
     self.applied(1, 0);
-    CHECK(self.is_due(cfg));
+    CHECK(self.is_due());
     return result;
   };
   CHECK(first_due(0) == 100);
@@ -166,7 +164,7 @@ TEST_CASE("by default, the cost of snapshots is proportional to the log") {
       state += commands / 100 * x.new_keys * record;
       in_log += commands * record;
       log += commands * record;
-      if (!self.is_due(cfg))
+      if (!self.is_due())
         continue;
       self.begun();
       self.taken(state);
@@ -186,7 +184,25 @@ TEST_CASE("a custom snapshot policy replaces all other limits") {
   cfg.snapshot_policy = [](const log_growth& x) { return x.bytes > 7; };
   retention self{0, cfg};
   self.applied(5, 7);
-  CHECK_FALSE(self.is_due(cfg));
+  CHECK_FALSE(self.is_due());
   self.applied(1, 1);
-  CHECK(self.is_due(cfg));
+  CHECK(self.is_due());
+}
+
+TEST_CASE("a custom snapshot policy sees the growth since the last snapshot") {
+  settings cfg;
+  log_growth seen;
+  cfg.snapshot_policy = [&](const log_growth& x) {
+    seen = x;
+    return true;
+  };
+  retention self{0, cfg};
+  self.applied(50, 500);
+  self.begun_after(77);
+  CHECK_FALSE(self.is_due());
+  self.applied(1, 10);
+  CHECK(self.is_due());
+  CHECK(seen.entries == 1);
+  CHECK(seen.bytes == 10);
+  CHECK(seen.snapshot_bytes == 77);
 }

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "caf/raft/data/snapshot.hpp"
 #include "caf/raft/settings.hpp"
-#include "caf/raft/types.hpp"
+
+#include <cstdint>
 
 namespace caf::raft::core {
 
@@ -15,7 +15,8 @@ namespace caf::raft::core {
 /// all of it.
 double snapshot_ratio(const settings& cfg);
 
-/// Decides when a snapshot is due (§5.1).
+/// Decides when a snapshot is due (§5.1). That is asked after every batch of
+/// entries, so the limits are computed ahead, once for each snapshot.
 class retention {
 public:
   /// @param draw A random number: the members of a group should not all take
@@ -23,9 +24,18 @@ public:
   retention(uint64_t draw, const settings& cfg);
 
   /// Entries were applied.
-  void applied(uint64_t entries, uint64_t bytes);
+  void applied(uint64_t entries, uint64_t bytes) {
+    growth_.entries += entries;
+    growth_.bytes += bytes;
+  }
 
-  bool is_due(const settings& cfg) const;
+  bool is_due() const {
+    if (cfg_.snapshot_policy)
+      return growth_.entries > 0 && cfg_.snapshot_policy(growth_);
+    auto bytes = static_cast<double>(growth_.bytes);
+    return growth_.entries >= long_log_ ? bytes >= least_bytes_
+                                        : bytes >= large_log_;
+  }
 
   /// A snapshot was begun; it lacks the entries that are applied from now on.
   void begun();
@@ -38,20 +48,20 @@ public:
   /// these do not all come after the same entry.
   void begun_after(uint64_t size);
 
-  const log_growth& growth() const {
-    return growth_;
-  }
-
 private:
-  /// Returns how many bytes of log make a snapshot due: `usually`, less the
-  /// share by which the next one comes earlier.
-  double bytes_needed(const settings& cfg, double usually) const;
+  void set_limits();
 
+  settings cfg_;
   log_growth growth_;
   /// By how many entries the first snapshot after a common one comes earlier.
   uint64_t offset_ = 0;
   /// By how many entries the next snapshot comes earlier.
   uint64_t earlier_ = 0;
+  /// A snapshot is due after `long_log_` entries that have `least_bytes_`, or
+  /// after `large_log_` bytes.
+  uint64_t long_log_ = 0;
+  double least_bytes_ = 0;
+  double large_log_ = 0;
 };
 
 } // namespace caf::raft::core

@@ -12,8 +12,8 @@ namespace {
 /// snapshots at most.
 constexpr uint64_t held_snapshots = 4;
 
-/// Whether the log has all entries that the snapshot covers, as the leaders had
-/// them.
+/// Returns whether the log has all entries that the snapshot covers, as the
+/// leaders had them.
 bool covers(const raft_state& self, const entry_id& last) {
   return last.index <= self.commit_index || self.log.has(last);
 }

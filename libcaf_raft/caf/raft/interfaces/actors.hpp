@@ -344,7 +344,8 @@ using server_actor = handle<
   caf::result<void>(entries_applied), caf::result<void>(queries_answered),
   caf::result<void>(snapshot_loaded),
   // from itself
-  caf::result<void>(forward_waiting), caf::result<void>(wake)>;
+  caf::result<void>(snapshot_wake), caf::result<void>(forward_waiting),
+  caf::result<void>(wake)>;
 
 /// The actor that `while_leading` has started has ended.
 struct work_ended {};

@@ -60,6 +60,10 @@ struct load_snapshot {
 /// `snapshot_taken`.
 struct take_snapshot {};
 
+/// From the server to itself: a request for a snapshot may have reached its
+/// deadline, or a failed snapshot is to be tried again.
+struct snapshot_wake {};
+
 /// To itself: read the next piece of the view.
 struct view_more {};
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iterator>
 #include <utility>
-#include <vector>
 
 namespace caf::raft {
 
@@ -29,18 +28,8 @@ void applied_subscriptions::add(const subscribe_applied& msg) {
   // those of log pages (status_requests).
   request_id id{~(++last_).value};
   open_[id] = {actor_cast<weak_actor_ptr>(msg.who),
-               std::max(msg.from, index_t{1}), false};
+               std::max(msg.from, index_t{1})};
   go_on(id);
-}
-
-void applied_subscriptions::applied(index_t last) {
-  applied_ = std::max(applied_, last);
-  // A subscription may end here.
-  std::vector<request_id> ids;
-  for (auto& [id, unused] : open_)
-    ids.push_back(id);
-  for (auto id : ids)
-    go_on(id);
 }
 
 void applied_subscriptions::go_on(request_id id) {

@@ -2,6 +2,7 @@
 
 #include "caf/raft/interfaces/actors.hpp"
 
+#include <algorithm>
 #include <map>
 
 namespace caf::raft {
@@ -19,7 +20,12 @@ public:
   void add(const subscribe_applied& msg);
 
   /// The state machine has applied all entries up to this one.
-  void applied(index_t last);
+  void applied(index_t last) {
+    applied_ = std::max(applied_, last);
+    // A subscription may end here.
+    for (auto i = open_.begin(); i != open_.end();)
+      go_on((i++)->first);
+  }
 
   /// Takes entries from the log. Ignores those that others have asked for.
   void take(const log_read& msg);
@@ -33,7 +39,7 @@ private:
     weak_actor_ptr subscriber;
     /// The next entry to read.
     index_t next;
-    /// Whether entries are being read, or are not handled yet.
+    /// Entries are being read, or are not handled yet.
     bool is_busy = false;
   };
 

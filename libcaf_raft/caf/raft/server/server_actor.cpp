@@ -39,7 +39,8 @@ server_state::server_state(scheduled_actor* self,
     membership_(self, env_.group, env_.me, env_.seed),
     reports_(self),
     subscriptions_(self, env_.group, env_.reader),
-    snapshots_(self, env_.cfg, rng_()),
+    snapshots_(self),
+    retention_(rng_(), env_.cfg),
     moved_(self, env_.me, env_.cfg.election_timeout, roles_, others_) {
   auto me = actor_cast<server_actor>(self_);
   waiting_for_ = "the log is being read";
@@ -91,6 +92,7 @@ server_actor::behavior_type server_state::make_behavior() {
     [this](entries_applied& msg) { on(msg); },
     [this](queries_answered& msg) { on(msg); },
     [this](const snapshot_loaded& msg) { on(msg); },
+    [this](snapshot_wake msg) { on(msg); },
     [this](forward_waiting msg) { on(msg); },
     [this](wake msg) { on(msg); },
   };
@@ -407,10 +409,11 @@ void server_state::on(entries_applied& msg) {
   // Large commands wait until earlier ones are applied.
   if (clients_.requests().has_waiting() || !membership_.empty())
     forward_soon();
-  snapshots_.applied(msg);
-  take_snapshot_if_due();
+  retention_.applied(msg.count, msg.bytes);
+  if (retention_.is_due())
+    take_snapshot_if_due();
   // A snapshot may have arrived before the entries that it covers were applied.
-  if (told_snapshot_ != snapshots_.newest())
+  if (is_snapshot_untold_)
     tell_role_of_snapshot();
   continue_stop();
 }
@@ -495,8 +498,7 @@ time_point server_state::deadline_of(timespan time_left) const {
 void server_state::arm() {
   auto nearest = clients_.requests().next_deadline();
   for (auto& other : {leadership_.next_deadline(), membership_.next_deadline(),
-                      snapshots_.next_deadline(), shutdown_.deadline(),
-                      moved_.next_deadline()})
+                      shutdown_.deadline(), moved_.next_deadline()})
     if (other && (!nearest || *other < *nearest))
       nearest = other;
   if (!nearest || (armed_for_ && *armed_for_ <= *nearest))
@@ -513,8 +515,6 @@ void server_state::on(wake msg) {
   clients_.expire(time, roles_.leader().id() && disk_.problem.empty());
   leadership_.expire(time);
   membership_.expire(time);
-  snapshots_.expire(time);
-  take_snapshot_if_due();
   continue_stop();
   if (clients_.requests().has_waiting() || !membership_.empty()
       || !moved_.empty())

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/core/retention.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/server/applied_subscriptions.hpp"
 #include "caf/raft/server/client_requests.hpp"
@@ -114,6 +115,7 @@ private:
   void on(const chunk_received& msg);
   void on(const snapshot_installed& msg);
   void on(const snapshot_loaded& msg);
+  void on(snapshot_wake);
 
   /// Gives the state machine its initial state, and adapts the log to it.
   /// @returns False if the log needs a snapshot that is missing, or if the state
@@ -189,8 +191,8 @@ private:
   term_t stored_term_;
   index_t commit_index_;
   index_t applied_index_;
-  /// The snapshot that the present role was told of.
-  snapshot_head_ptr told_snapshot_;
+  /// The role was not told of the newest snapshot yet.
+  bool is_snapshot_untold_ = false;
   /// Whether the state machine is still loading a snapshot.
   bool loading_ = false;
   /// The state machine has a state of its own disk, but the log is empty.
@@ -209,6 +211,7 @@ private:
   status_requests reports_;
   applied_subscriptions subscriptions_;
   snapshot_scheduler snapshots_;
+  core::retention retention_;
   /// Status requests that arrived before the log was read. An early answer
   /// could make the term seem to decrease later.
   std::vector<request_id> held_reports_;

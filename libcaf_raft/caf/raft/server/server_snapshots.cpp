@@ -20,13 +20,7 @@ void server_state::on(const snapshot_recovered& msg) {
     env_.fatal(msg.newest.error());
     return;
   }
-  auto& found = *msg.newest;
-  std::optional<time_point> stored_at;
-  if (msg.age)
-    stored_at = now(self_) - *msg.age;
-  snapshots_.recovered(found ? std::make_shared<const snapshot_head>(*found)
-                             : snapshot_head_ptr{},
-                       stored_at);
+  snapshots_.recovered(*msg.newest, msg.age);
   begin();
 }
 
@@ -97,34 +91,36 @@ void server_state::on(const request_snapshot& msg) {
       && newest->last.index == applied_index_)
     snapshots_.have(*newest);
   take_snapshot_if_due();
-  arm();
+}
+
+void server_state::on(snapshot_wake) {
+  snapshots_.expire();
+  take_snapshot_if_due();
 }
 
 void server_state::take_snapshot_if_due() {
-  if (!snapshots_.is_due(now(self_)))
+  if (!snapshots_.begin_if_due(retention_.is_due()))
     return;
-  snapshots_.begun(now(self_));
+  retention_.begun();
   post(self_, applier_, take_snapshot{});
 }
 
 void server_state::on(const snapshot_taken& msg) {
-  snapshots_.ended(msg.head, now(self_));
-  if (msg.head
-      && snapshots_.stored(std::make_shared<const snapshot_head>(*msg.head),
-                           now(self_)))
+  snapshots_.ended(msg.head);
+  if (msg.head)
+    retention_.taken(msg.head->size);
+  if (msg.head && snapshots_.stored(*msg.head))
     tell_role_of_snapshot();
   take_snapshot_if_due();
-  arm();
 }
 
 /// Tells the role of a snapshot only after the state machine has applied all
 /// entries that it covers: the role may then remove these entries from the log.
 void server_state::tell_role_of_snapshot() {
   auto& newest = snapshots_.newest();
-  if (roles_.is_running() && newest && newest->last.index <= applied_index_) {
-    told_snapshot_ = newest;
+  is_snapshot_untold_ = newest && newest->last.index > applied_index_;
+  if (roles_.is_running() && newest && !is_snapshot_untold_)
     roles_.tell(snapshot_stored{newest});
-  }
 }
 
 // -- receiving a snapshot -----------------------------------------------------
@@ -132,8 +128,8 @@ void server_state::tell_role_of_snapshot() {
 void server_state::on(const chunk_received& msg) {
   // Note a newer snapshot even if it is never installed: it has replaced the
   // older one on disk.
-  if (msg.complete)
-    snapshots_.stored(msg.head, now(self_));
+  if (msg.complete && snapshots_.stored(*msg.head))
+    is_snapshot_untold_ = true;
   roles_.tell(msg);
 }
 
@@ -156,7 +152,8 @@ void server_state::on(const snapshot_loaded& msg) {
   applied_index_ = std::max(applied_index_, report.last);
   subscriptions_.applied(applied_index_);
   clients_.applied(report, applier_);
-  snapshots_.begin_after(*msg.head);
+  snapshots_.have(*msg.head);
+  retention_.begun_after(msg.head->size);
   tell_role_of_snapshot();
   continue_stop();
 }

@@ -1,7 +1,7 @@
 #include "caf/raft/server/snapshot_scheduler.hpp"
 
-#include <algorithm>
 #include <chrono>
+#include <memory>
 #include <utility>
 
 namespace caf::raft {
@@ -12,15 +12,31 @@ namespace {
 /// can be written, since a snapshot frees space in the log.
 constexpr auto snapshot_retry_interval = std::chrono::seconds(10);
 
+outcome without_snapshot(errc code, std::string text) {
+  outcome result;
+  result.code = code;
+  result.text = std::move(text);
+  return result;
+}
+
 } // namespace
 
 // -- the newest snapshot on this member's disk --------------------------------
 
-bool snapshot_scheduler::stored(const snapshot_head_ptr& head, time_point now) {
-  if (newest_ && head->last.index < newest_->last.index)
+void snapshot_scheduler::recovered(const std::optional<snapshot_head>& newest,
+                                   std::optional<timespan> age) {
+  is_recovered_ = true;
+  if (newest)
+    newest_ = std::make_shared<const snapshot_head>(*newest);
+  if (age)
+    stored_at_ = now(self_) - *age;
+}
+
+bool snapshot_scheduler::stored(const snapshot_head& head) {
+  if (newest_ && head.last.index < newest_->last.index)
     return false;
-  newest_ = head;
-  stored_at_ = now;
+  newest_ = std::make_shared<const snapshot_head>(head);
+  stored_at_ = now(self_);
   return true;
 }
 
@@ -37,82 +53,60 @@ snapshot_status snapshot_scheduler::describe(time_point now) const {
 
 void snapshot_scheduler::add(const request_snapshot& msg, time_point deadline) {
   waiters_.push_back({msg.id, msg.reply_to, deadline});
+  wake_at(self_, deadline, snapshot_wake{});
 }
 
-bool snapshot_scheduler::is_due(time_point now) const {
-  if (under_way_)
+bool snapshot_scheduler::begin_if_due(bool is_log_long) {
+  auto is_due = retry_at_ ? now(self_) >= *retry_at_ : is_log_long;
+  if (is_under_way() || (waiters_.empty() && !is_due))
     return false;
-  if (!waiters_.empty())
-    return true;
-  if (retry_at_)
-    return now >= *retry_at_;
-  return retention_.is_due(cfg_);
-}
-
-void snapshot_scheduler::begun(time_point now) {
-  under_way_ = true;
-  begun_at_ = now;
+  begun_at_ = now(self_);
   retry_at_.reset();
-  retention_.begun();
+  return true;
 }
 
-void snapshot_scheduler::ended(const result_of<snapshot_head>& result,
-                               time_point now) {
-  under_way_ = false;
+void snapshot_scheduler::ended(const result_of<snapshot_head>& result) {
+  auto begun_at = std::exchange(begun_at_, std::nullopt);
   if (result) {
     ++history_.taken;
-    history_.last_duration = now - begun_at_;
-    have(*result);
-    answer_all(errc::none, result->last, {});
-    return;
+    history_.last_duration = now(self_) - begun_at.value_or(now(self_));
+    return have(*result);
   }
   auto& reason = result.error();
   if (reason.code != errc::rejected) {
-    retry_at_ = now + snapshot_retry_interval;
+    retry_at_ = now(self_) + snapshot_retry_interval;
+    wake_at(self_, *retry_at_, snapshot_wake{});
     problem_ = reason.text;
     ++history_.failed;
   }
-  answer_all(reason.code, {}, reason.text);
+  answer(without_snapshot(reason.code, reason.text));
 }
 
 void snapshot_scheduler::have(const snapshot_head& head) {
   problem_.clear();
-  retention_.taken(head.size);
+  outcome result;
+  result.entry = head.last;
   if (!head.is_of_first_release)
-    answer_all(errc::none, head.last, {});
+    answer(std::move(result));
 }
 
-std::optional<time_point> snapshot_scheduler::next_deadline() const {
-  auto result = under_way_ ? std::nullopt : retry_at_;
-  for (auto& x : waiters_)
-    if (!result || x.deadline < *result)
-      result = x.deadline;
-  return result;
-}
-
-void snapshot_scheduler::expire(time_point now) {
-  std::erase_if(waiters_, [&](const waiter& x) {
-    if (x.deadline > now)
-      return false;
-    post(self_, x.reply_to,
-         outcome{x.id,
-                 errc::outcome_unknown,
-                 {},
-                 {},
-                 "the snapshot was not durable in time; it may still complete",
-                 {}});
-    return true;
-  });
+void snapshot_scheduler::expire() {
+  auto* text = "the snapshot was not durable in time; it may still complete";
+  answer(without_snapshot(errc::outcome_unknown, text), now(self_));
 }
 
 void snapshot_scheduler::close() {
-  answer_all(errc::rejected, {}, "this member is stopping");
+  answer(without_snapshot(errc::rejected, "this member is stopping"));
 }
 
-void snapshot_scheduler::answer_all(errc code, entry_id entry,
-                                    const std::string& text) {
-  for (auto& x : std::exchange(waiters_, {}))
-    post(self_, x.reply_to, outcome{x.id, code, {}, entry, text, {}});
+void snapshot_scheduler::answer(outcome result, time_point up_to) {
+  std::erase_if(waiters_, [&](const waiter& x) {
+    if (x.deadline > up_to)
+      return false;
+    result.id = x.id;
+    post(self_, x.reply_to, result);
+    return true;
+  });
 }
 
 } // namespace caf::raft

@@ -1,39 +1,28 @@
 #pragma once
 
-#include "caf/raft/core/retention.hpp"
 #include "caf/raft/interfaces/actors.hpp"
-#include "caf/raft/settings.hpp"
 
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace caf::raft {
 
-/// Knows the newest snapshot of a member, decides when the next one is taken,
-/// and keeps the clients that wait for one.
+/// Knows the newest snapshot of a member, keeps the clients that wait for one,
+/// and tries again if one has failed.
 class snapshot_scheduler {
 public:
-  /// @param draw A random number.
-  snapshot_scheduler(scheduled_actor* self, const settings& cfg, uint64_t draw)
-    : self_(self),
-      cfg_(cfg),
-      retention_(draw, cfg) {
+  /// @param self Must call `expire` and `begin_if_due` for each `snapshot_wake`.
+  explicit snapshot_scheduler(scheduled_actor* self) : self_(self) {
     // nop
   }
 
   // -- the newest snapshot on this member's disk ------------------------------
 
-  /// What the disk had when the process started.
-  /// @param newest    Null if there was none.
-  /// @param stored_at Empty if that is not known.
-  void recovered(snapshot_head_ptr newest,
-                 std::optional<time_point> stored_at) {
-    is_recovered_ = true;
-    newest_ = std::move(newest);
-    stored_at_ = stored_at;
-  }
+  /// The disk had this snapshot, or none, when the process started.
+  /// @param age Empty if it is not known.
+  void recovered(const std::optional<snapshot_head>& newest,
+                 std::optional<timespan> age);
 
   bool is_recovered() const {
     return is_recovered_;
@@ -46,7 +35,7 @@ public:
 
   /// A snapshot is on disk, our own or that of another member.
   /// @returns False if there is a newer one.
-  bool stored(const snapshot_head_ptr& head, time_point now);
+  bool stored(const snapshot_head& head);
 
   /// Returns the size and age of the newest snapshot, how many were taken, and
   /// how long the last one took.
@@ -56,18 +45,13 @@ public:
 
   void add(const request_snapshot& msg, time_point deadline);
 
-  void applied(const entries_applied& msg) {
-    retention_.applied(msg.count, msg.bytes);
-  }
-
-  /// Returns whether a snapshot should begin.
-  bool is_due(time_point now) const;
-
-  /// A snapshot has begun. All waiting clients wait for this one.
-  void begun(time_point now);
+  /// Returns whether a snapshot begins now. All waiting clients wait for this
+  /// one.
+  /// @param is_log_long The log has grown enough for a snapshot.
+  bool begin_if_due(bool is_log_long);
 
   bool is_under_way() const {
-    return under_way_;
+    return begun_at_.has_value();
   }
 
   /// Why the last attempt failed and is repeated; empty if it succeeded.
@@ -76,22 +60,15 @@ public:
   }
 
   /// The snapshot is durable, or has failed.
-  void ended(const result_of<snapshot_head>& result, time_point now);
+  void ended(const result_of<snapshot_head>& result);
 
   /// There is a snapshot of the present state: answers all waiting clients,
   /// unless the first release has taken it. It is then taken again for them,
   /// since it lacks the bounds of nested types.
   void have(const snapshot_head& head);
 
-  /// The state machine begins with this snapshot.
-  void begin_after(const snapshot_head& head) {
-    have(head);
-    retention_.begun_after(head.size);
-  }
-
-  std::optional<time_point> next_deadline() const;
-
-  void expire(time_point now);
+  /// Answers the clients whose time is up.
+  void expire();
 
   /// Answers all clients: the member stops.
   void close();
@@ -103,17 +80,16 @@ private:
     time_point deadline;
   };
 
-  void answer_all(errc code, entry_id entry, const std::string& text);
+  /// Answers the clients whose deadline is at or before `up_to`.
+  void answer(outcome result, time_point up_to = time_point::max());
 
   scheduled_actor* self_;
-  settings cfg_;
-  core::retention retention_;
   bool is_recovered_ = false;
   snapshot_head_ptr newest_;
   std::optional<time_point> stored_at_;
-  bool under_way_ = false;
+  /// Set while a snapshot is being taken.
+  std::optional<time_point> begun_at_;
   std::string problem_;
-  time_point begun_at_{};
   /// Without the size and the age.
   snapshot_status history_;
   /// The last attempt has failed. Do not try again before this time.
