@@ -304,15 +304,14 @@ struct InstallSnapshot {
   # there is none, or if the sender does not know it.
 
   question @11 :UInt64;
-  # If the message asks for progress: the number of the question. The first
-  # release sends zero.
+  # If the message asks for progress: the number of the question.
 
   hasPlain @12 :Bool;
   # False if the first release has taken the snapshot.
 
   plainSize @13 :UInt64;
-  # How many of the first bytes of the content that release can load. Send its
-  # members only these.
+  # How many of the first bytes of the content that release can load. Not read;
+  # sent as `size`, since members of 35a3175 verify it.
 
   plainChecksum @14 :UInt32;
   # CRC-32C of these bytes.
