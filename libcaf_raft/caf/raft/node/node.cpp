@@ -264,7 +264,7 @@ struct node::impl {
                                  "that data is not needed, empty the directory",
                                  cfg.data_dir, to_string(identity.cluster),
                                  to_string(cfg.cluster))};
-    auto snapshots = storage::snapshot_files::open(cfg.data_dir, disk.codec);
+    auto snapshots = storage::open_snapshot_files(cfg.data_dir, disk.codec);
     if (!snapshots)
       return snapshots.error();
     auto stored = (*store)->groups();

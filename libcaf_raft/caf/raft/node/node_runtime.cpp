@@ -21,7 +21,7 @@ node_runtime::node_runtime(actor_system& sys,
                                        server.fatal);
   server.reader = spawn_at<log_reader_state>(sys_, where, handles.reader,
                                              server.fatal);
-  server.snapshotter = spawn_at<snapshotter_state>(
+  server.snapshotter = spawn_snapshotter(
     sys_, where, handles.snapshots, node.log_to, server.fatal);
   auto& me = store->owner();
   node.id = me.id;
