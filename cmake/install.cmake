@@ -44,7 +44,8 @@ if(PROJECT_IS_TOP_LEVEL)
 endif()
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/caf_raft)
 # Installed headers accept only the version of CAF that the library was built with
-# (compat.hpp): 1706 stands for 0.17.6. A parent project may not tell the version.
+# (compat/actor_api.hpp): 1706 stands for 0.17.6. A parent project may not tell the
+# version.
 set(caf_flag "")
 if(DEFINED CAF_VERSION_PATCH)
   math(EXPR caf_number "${CAF_VERSION_MAJOR} * 10000 + ${CAF_VERSION_MINOR} * 100 \

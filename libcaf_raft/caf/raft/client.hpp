@@ -2,8 +2,8 @@
 
 // Messages between the member of a group and its clients.
 
+#include "caf/raft/actor.hpp"
 #include "caf/raft/client_membership.hpp"
-#include "caf/raft/compat.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/stage_times.hpp"
 #include "caf/raft/status.hpp"
@@ -43,7 +43,7 @@ struct outcome {
   stage_times times{};
 };
 
-using client_actor = handle<caf::result<void>(outcome)>;
+using client_actor = receiver_of<outcome>;
 
 /// A request of a client, sent to any member. The member sends exactly one
 /// `outcome` to `reply_to`.
@@ -75,7 +75,7 @@ struct outcome_batch {
   std::vector<outcome> outcomes;
 };
 
-using batch_client_actor = handle<caf::result<void>(outcome_batch)>;
+using batch_client_actor = receiver_of<outcome_batch>;
 
 /// Several requests in one message, which costs much less than a `submit` for
 /// each: for a client that serves many others. The member sends exactly one
@@ -96,7 +96,7 @@ struct log_page {
   std::string text;
 };
 
-using log_page_receiver = handle<caf::result<void>(log_page)>;
+using log_page_receiver = receiver_of<log_page>;
 
 struct get_log {
   request_id id;
@@ -113,7 +113,7 @@ struct status_report {
   status value;
 };
 
-using status_receiver = handle<caf::result<void>(status_report)>;
+using status_receiver = receiver_of<status_report>;
 
 struct get_status {
   request_id id;
@@ -171,7 +171,7 @@ struct group_event {
   index_t commit_index;
 };
 
-using subscriber_actor = handle<caf::result<void>(group_event)>;
+using subscriber_actor = receiver_of<group_event>;
 
 /// Subscribes to the events of a group. Begins with one event of each kind, for
 /// the present state. The subscription ends with the subscriber. Keep its
@@ -194,8 +194,7 @@ struct commands_compacted {
   index_t last;
 };
 
-using applied_subscriber = handle<caf::result<void>(applied_command),
-                                  caf::result<void>(commands_compacted)>;
+using applied_subscriber = receiver_of<applied_command, commands_compacted>;
 
 /// Subscribes to the commands that the state machine of this member applies,
 /// beginning with entry `from`, which may be old or not exist yet. They come in
@@ -214,7 +213,7 @@ struct subscribe_applied {
 /// The member has left the group on this node.
 struct stopped {};
 
-using stop_listener = handle<caf::result<void>(stopped)>;
+using stop_listener = receiver_of<stopped>;
 
 /// Stops this member: transfers leadership if it leads, answers the requests
 /// that it has accepted, and then sends `stopped` to `reply_to`.
@@ -226,13 +225,10 @@ struct stop_group {
 
 /// The interface of a member for the clients of its group.
 using group_actor
-  = handle<caf::result<void>(submit), caf::result<void>(get_status),
-           caf::result<void>(get_log), caf::result<void>(transfer_leadership),
-           caf::result<void>(change_members), caf::result<void>(ask_is_leader),
-           caf::result<void>(subscribe), caf::result<void>(request_snapshot),
-           caf::result<void>(stop_group), caf::result<void>(confirm_leadership),
-           caf::result<void>(subscribe_applied),
-           caf::result<void>(submit_batch)>;
+  = receiver_of<submit, get_status, get_log, transfer_leadership,
+                change_members, ask_is_leader, subscribe, request_snapshot,
+                stop_group, confirm_leadership, subscribe_applied,
+                submit_batch>;
 
 // -- the typed handle (group.hpp) ---------------------------------------------
 

@@ -2,8 +2,8 @@
 
 // Messages with which clients change the members of a group.
 
+#include "caf/raft/actor.hpp"
 #include "caf/raft/change.hpp"
-#include "caf/raft/compat.hpp"
 #include "caf/raft/configuration.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/types.hpp"
@@ -29,7 +29,7 @@ struct members_changed {
   size_t losses_survived = 0;
 };
 
-using change_listener = handle<caf::result<void>(members_changed)>;
+using change_listener = receiver_of<members_changed>;
 
 /// Changes the members of a group. Any member accepts this request. It sends
 /// exactly one `members_changed` to `reply_to`, when the change is committed

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "caf/raft/actor.hpp"
 #include "caf/raft/client.hpp"
-#include "caf/raft/compat.hpp"
 #include "caf/raft/time.hpp"
 
 #include <caf/actor.hpp>
@@ -12,7 +12,7 @@ namespace caf::raft {
 
 /// What `export_metrics` needs of a group. A `group_of<Machine>` and a
 /// `group_actor` convert to it.
-using status_source = handle<caf::result<void>(get_status)>;
+using status_source = receiver_of<get_status>;
 
 /// Copies the metrics of a group (docs/metrics.md) to the registry of its actor
 /// system, from which CAF can serve them to Prometheus. They have the label

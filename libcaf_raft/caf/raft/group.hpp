@@ -1,7 +1,7 @@
 #pragma once
 
+#include "caf/raft/actor.hpp"
 #include "caf/raft/client.hpp"
-#include "caf/raft/compat.hpp"
 #include "caf/raft/compat/machine_messages.hpp"
 #include "caf/raft/typed_machine.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "caf/raft/actor.hpp"
 #include "caf/raft/client.hpp"
-#include "caf/raft/compat.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/group.hpp"
 #include "caf/raft/time.hpp"
@@ -35,8 +35,7 @@ io::middleman_actor over_tcp(actor_system& sys);
 
 /// What `publish_group` needs of a group. A `group_of<Machine>` and a
 /// `group_actor` convert to it.
-using published_group
-  = handle<caf::result<void>(submit), caf::result<void>(get_status)>;
+using published_group = receiver_of<submit, get_status>;
 
 /// Lets processes that are no members use a group. Every member should publish
 /// it, at the same port: clients then find members that have moved or are new.

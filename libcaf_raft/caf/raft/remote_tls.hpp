@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/compat.hpp"
+#include "caf/raft/actor.hpp"
 #include "caf/raft/detail/absolute_name.hpp"
 #include "caf/raft/remote_group.hpp"
 #include "caf/raft/tls.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "caf/raft/actor.hpp"
 #include "caf/raft/client.hpp"
-#include "caf/raft/compat.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
@@ -18,8 +18,7 @@ namespace caf::raft {
 
 /// What `while_leading` needs of a group. A `group_of<Machine>` and a
 /// `group_actor` convert to it.
-using leadership_source
-  = handle<caf::result<void>(subscribe), caf::result<void>(confirm_leadership)>;
+using leadership_source = receiver_of<subscribe, confirm_leadership>;
 
 /// Spawns the actor that works while this member leads. The term is that of the
 /// leadership. Called on the I/O thread, so it must not block, and must not

@@ -1,6 +1,6 @@
 #pragma once
 
-// Only compat.hpp includes this file, and only with CAF 0.17.
+// Only actor_api.hpp includes this file, and only with CAF 0.17.
 
 #include <caf/execution_unit.hpp>
 #include <caf/intrusive_ptr.hpp>
@@ -81,7 +81,7 @@ private:
 
   io::network::multiplexer& backend_;
   std::deque<intrusive_ptr<resumable>> ready_;
-  /// Whether CAF is running this object or has it in its queue.
+  /// CAF is running this object or has it in its queue.
   bool waits_ = false;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Only compat.hpp includes this file, and only with CAF 0.17.
+// Only actor_api.hpp includes this file, and only with CAF 0.17.
 
 #include <caf/detail/type_erased_value_impl.hpp>
 #include <caf/mailbox_element.hpp>
@@ -17,14 +17,23 @@
 
 namespace caf::raft::detail {
 
-/// Shows a value as the content of a message.
-class message_content final : public type_erased_tuple {
+/// The part of a message with one value that does not depend on its type.
+class local_message : public mailbox_element, public type_erased_tuple {
 public:
-  /// @pre The value is constructed, and lives as long as this object.
-  void refer_to(type_erased_value& value, uint32_t type_token) {
-    value_ = &value;
-    type_ = value.type();
-    type_token_ = type_token;
+  type_erased_tuple& content() override {
+    return *this;
+  }
+
+  const type_erased_tuple& content() const override {
+    return *this;
+  }
+
+  caf::message move_content_to_message() override {
+    return caf::message::copy(*this);
+  }
+
+  caf::message copy_content_to_message() const override {
+    return caf::message::copy(*this);
   }
 
   void* get_mutable(size_t) override {
@@ -63,44 +72,12 @@ public:
     return value_->save(sink);
   }
 
-private:
+protected:
+  using mailbox_element::mailbox_element;
+
   type_erased_value* value_ = nullptr;
   rtti_pair type_;
   uint32_t type_token_ = 0;
-};
-
-/// What all messages with one value have in common.
-class local_message : public mailbox_element {
-public:
-  type_erased_tuple& content() override {
-    return content_;
-  }
-
-  const type_erased_tuple& content() const override {
-    return content_;
-  }
-
-  caf::message move_content_to_message() override {
-    return caf::message::copy(content_);
-  }
-
-  caf::message copy_content_to_message() const override {
-    return caf::message::copy(content_);
-  }
-
-protected:
-  local_message(strong_actor_ptr&& from, message_id id)
-    : mailbox_element(std::move(from), id, {}) {
-    // nop
-  }
-
-  /// @param value Lives as long as this message.
-  void show(type_erased_value& value, uint32_t type_token) {
-    content_.refer_to(value, type_token);
-  }
-
-private:
-  message_content content_;
 };
 
 /// A message to an actor in this process, with a value of type `T`. CAF's own
@@ -111,13 +88,23 @@ class local_message_of final : public local_message {
 public:
   template <class U>
   local_message_of(strong_actor_ptr&& from, message_id id, U&& value)
-    : local_message(std::move(from), id),
-      value_(std::forward<U>(value)) {
-    this->show(value_, make_type_token<T>());
+    : local_message(std::move(from), id, {}),
+      stored_(std::forward<U>(value)) {
+    value_ = &stored_;
+    type_ = stored_.type();
+    type_token_ = make_type_token<T>();
   }
 
 private:
-  caf::detail::type_erased_value_impl<T> value_;
+  caf::detail::type_erased_value_impl<T> stored_;
 };
+
+template <class T>
+mailbox_element_ptr
+local_parcel(strong_actor_ptr from, message_id id, T&& msg) {
+  using impl = local_message_of<std::decay_t<T>>;
+  return mailbox_element_ptr{
+    new impl(std::move(from), id, std::forward<T>(msg))};
+}
 
 } // namespace caf::raft::detail

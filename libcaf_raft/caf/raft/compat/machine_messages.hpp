@@ -3,8 +3,8 @@
 // Registers the messages of state machines with CAF, which never serializes
 // them. group.hpp includes this file.
 
+#include "caf/raft/actor.hpp"
 #include "caf/raft/assert.hpp"
-#include "caf/raft/compat.hpp"
 #include "caf/raft/compat/message_types.hpp"
 #include "caf/raft/detail/type_ids.hpp"
 #include "caf/raft/typed_machine.hpp"

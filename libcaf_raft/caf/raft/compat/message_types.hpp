@@ -3,7 +3,7 @@
 // CAF 1.x sends only messages whose types are in a table of the process. CAF
 // 0.17 has no such table.
 
-#include "caf/raft/compat.hpp"
+#include "caf/raft/actor.hpp"
 
 #include <caf/init_global_meta_objects.hpp>
 #include <caf/make_message.hpp>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/compat.hpp"
+#include "caf/raft/actor.hpp"
 #include "caf/raft/metrics.hpp"
 
 #if CAF_MAJOR_VERSION >= 1

@@ -13,9 +13,7 @@ namespace {
 
 class metrics_exporter {
 public:
-  using handle
-    = raft::handle<caf::result<void>(status_report), caf::result<void>(stopped),
-                   caf::result<void>(wake)>;
+  using handle = receiver_of<status_report, stopped, wake>;
   static constexpr const char* name = "raft.metrics_exporter";
 
   metrics_exporter(scheduled_actor* self, status_source group,

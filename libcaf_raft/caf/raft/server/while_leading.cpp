@@ -16,10 +16,7 @@ namespace {
 /// Starts and stops the work of a leader as its lease says (core/work_lease).
 class work_keeper {
 public:
-  using handle
-    = raft::handle<caf::result<void>(group_event), caf::result<void>(outcome),
-                   caf::result<void>(work_ended), caf::result<void>(stopped),
-                   caf::result<void>(wake)>;
+  using handle = receiver_of<group_event, outcome, work_ended, stopped, wake>;
   static constexpr const char* name = "raft.work_keeper";
 
   work_keeper(scheduled_actor* self, leadership_source group,

@@ -1,6 +1,6 @@
 #pragma once
 
-// Like compat.hpp, for virtual time: the versions of CAF differ in how an actor
+// Like compat/, for virtual time: the versions of CAF differ in how an actor
 // system gets a scheduler and a clock that only move when they are told to. No
 // other file of the simulation knows the scheduler and what it runs.
 
