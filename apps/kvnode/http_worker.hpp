@@ -1,5 +1,6 @@
 #pragma once
 
+#include "kvnode/descriptor_watch.hpp"
 #include "kvnode/event_loop.hpp"
 #include "kvnode/group_link.hpp"
 #include "kvnode/http_actors.hpp"
@@ -8,7 +9,6 @@
 #include "kvnode/http_settings.hpp"
 #include "kvnode/turn_pacing.hpp"
 
-#include <caf/raft/compat/descriptor_watch.hpp>
 #include <caf/raft/net/countdown.hpp>
 
 #include <caf/actor_system.hpp>
@@ -233,7 +233,7 @@ private:
   caf::scheduled_actor* self_;
   http_worker& worker_;
   std::shared_ptr<raft::countdown> over_;
-  std::optional<raft::descriptor_watch> watch_;
+  std::optional<descriptor_watch> watch_;
 };
 
 } // namespace kvnode

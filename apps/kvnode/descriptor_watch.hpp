@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/actor.hpp"
+#include <caf/raft/actor.hpp>
 
 #include <caf/io/network/default_multiplexer.hpp>
 #include <caf/io/network/event_handler.hpp>
@@ -13,7 +13,9 @@
 #include <system_error>
 #include <utility>
 
-namespace caf::raft {
+namespace kvnode {
+
+namespace network = caf::io::network;
 
 /// Calls a function on the I/O thread whenever a file descriptor can be read,
 /// until this object is destroyed. With the descriptor of an epoll instance, an
@@ -24,7 +26,8 @@ namespace caf::raft {
 class descriptor_watch {
 public:
   /// @throws std::system_error if the process has too many open files.
-  descriptor_watch(actor_system& sys, int fd, std::function<void()> on_readable)
+  descriptor_watch(caf::actor_system& sys, int fd,
+                   std::function<void()> on_readable)
     : handler_(new handler{sys, fd, std::move(on_readable)}) {
     handler_->begin();
   }
@@ -37,12 +40,12 @@ public:
   }
 
 private:
-  using operation = io::network::operation;
+  using operation = network::operation;
 
   /// Deletes itself when the multiplexer has removed it, as late as that may be.
-  class handler final : public io::network::event_handler {
+  class handler final : public network::event_handler {
   public:
-    handler(actor_system& sys, int fd, std::function<void()> on_readable)
+    handler(caf::actor_system& sys, int fd, std::function<void()> on_readable)
       : event_handler(multiplexer_of(sys), duplicate(fd)),
         on_readable_(std::move(on_readable)) {
       // nop
@@ -72,8 +75,9 @@ private:
     }
 
   private:
-    static io::network::default_multiplexer& multiplexer_of(actor_system& sys) {
-      return dynamic_cast<io::network::default_multiplexer&>(
+    static network::default_multiplexer&
+    multiplexer_of(caf::actor_system& sys) {
+      return dynamic_cast<network::default_multiplexer&>(
         sys.middleman().backend());
     }
 
@@ -93,4 +97,4 @@ private:
   handler* handler_;
 };
 
-} // namespace caf::raft
+} // namespace kvnode
