@@ -1,18 +1,14 @@
 #pragma once
 
 // Registers the messages of state machines with CAF, which never serializes
-// them. group.hpp includes this file.
+// them. The same for both lines of CAF: message_types.hpp has what differs.
+// group.hpp includes this file.
 
 #include "caf/raft/actor.hpp"
-#include "caf/raft/assert.hpp"
 #include "caf/raft/compat/message_types.hpp"
 #include "caf/raft/detail/type_ids.hpp"
+#include "caf/raft/list.hpp"
 #include "caf/raft/typed_machine.hpp"
-
-#include <cstdlib>
-#include <string_view>
-#include <tuple>
-#include <type_traits>
 
 /// Registers the commands, queries and answers of up to eight state machines.
 /// Use it after the classes, outside of any namespace:
@@ -29,7 +25,12 @@
 /// on.
 #define CAF_RAFT_REGISTER_FROM(first_id, ...)                                  \
   CAF_RAFT_REGISTER_TYPES(                                                     \
-    raft::detail::message_block<first_id, CAF_RAFT_GLOBAL(__VA_ARGS__)>)
+    raft::detail::message_block<                                               \
+      first_id, raft::detail::machine_messages<CAF_RAFT_GLOBAL(__VA_ARGS__)>>)
+
+#define CAF_RAFT_REGISTER_TYPES(...)                                           \
+  CAF_RAFT_NUMBER_MESSAGES(__VA_ARGS__)                                        \
+  CAF_RAFT_INIT_MESSAGES(__VA_ARGS__)
 
 // Puts `::` in front of up to eight names, so that those in `caf` do not hide
 // them.
@@ -50,31 +51,17 @@
 
 namespace caf::raft::detail {
 
-template <class... Ts, class... Us>
-list<Ts..., Us...> operator+(list<Ts...>, list<Us...>);
-
 template <class Machine, class... Cs, class... Qs>
 auto messages_of(list<Cs...>, list<Qs...>)
   -> list<Cs..., Qs...,
           typename typed_machine<Machine>::template applied_type<Cs>...,
           typename typed_machine<Machine>::template answer_type<Qs>...>;
 
-/// The messages between some state machines and their clients, with type ids
-/// from `First` on.
-template <type_id_t First, class... Machines>
-struct message_block {
-  using messages = decltype((list<>{} + ...
-                             + detail::messages_of<Machines>(
-                               typename typed_machine<Machines>::commands{},
-                               typename typed_machine<Machines>::queries{})));
-
-  static constexpr type_id_t begin = First;
-  static constexpr type_id_t end = First + messages::size;
-  static_assert(messages::size <= 250);
-};
-
-template <class T, class Block>
-concept message_in = Block::messages::template has<T>;
+/// The messages between some state machines and their clients.
+template <class... Machines>
+using machine_messages = joined<decltype(detail::messages_of<Machines>(
+  typename typed_machine<Machines>::commands{},
+  typename typed_machine<Machines>::queries{}))...>;
 
 template <class... Ts>
 bool are_message_types(list<Ts...>) {
@@ -84,114 +71,7 @@ bool are_message_types(list<Ts...>) {
 /// Returns whether CAF can send all messages of a state machine.
 template <class Machine>
 bool has_known_messages() {
-  using machine = typed_machine<Machine>;
-  using messages = decltype(detail::messages_of<Machine>(
-    typename machine::commands{}, typename machine::queries{}));
-  return detail::are_message_types(messages{});
+  return detail::are_message_types(machine_messages<Machine>{});
 }
 
 } // namespace caf::raft::detail
-
-#if CAF_MAJOR_VERSION < 1
-
-namespace caf::raft::detail {
-
-/// CAF needs a permission for types that it cannot serialize.
-template <class T, class Block>
-concept unsafe_message_in
-  = message_in<T, Block> && !caf::detail::is_serializable<T>::value;
-
-} // namespace caf::raft::detail
-
-#  define CAF_RAFT_REGISTER_TYPES(...)                                         \
-    namespace caf {                                                            \
-    template <class T>                                                         \
-    requires raft::detail::unsafe_message_in<T, __VA_ARGS__>                   \
-    struct allowed_unsafe_message_type<T> : std::true_type {};                 \
-    }
-
-#else
-
-namespace caf::raft::detail {
-
-/// Whether a message has its id from this block: CAF already has ids for some
-/// types, such as `std::string`.
-template <class T, class Block>
-concept named_in = message_in<T, Block> &&(type_id_v<T> >= Block::begin
-                                           && type_id_v<T> < Block::end);
-
-template <type_id_t Id, class Block>
-concept id_in = (Id >= Block::begin && Id < Block::end);
-
-template <class... Ts>
-std::tuple<std::type_identity<Ts>...> as_tuple(list<Ts...>);
-
-template <type_id_t Id, class Block>
-using message_at = typename std::tuple_element_t<
-  Id - Block::begin,
-  decltype(detail::as_tuple(typename Block::messages{}))>::type;
-
-template <class T>
-constexpr std::string_view unique_name() {
-  return __PRETTY_FUNCTION__;
-}
-
-/// Ends the program if it has also registered other state machines with the
-/// type ids of this block.
-template <class Block>
-void check_type_ids() {
-  auto* known = caf::detail::global_meta_object_or_null(Block::begin);
-  if (known == nullptr || known->type_name == type_name_by_id_v<Block::begin>)
-    return;
-  write_last_words("two uses of CAF_RAFT_REGISTER in one program have the same "
-                   "type ids. Join their lists, or use CAF_RAFT_REGISTER_FROM "
-                   "for one of them");
-  std::abort();
-}
-
-template <class Block>
-bool init_messages() {
-  init_library_types();
-  check_type_ids<Block>();
-  init_types<Block>();
-  return true;
-}
-
-/// Initialized before `main`.
-template <class Block>
-inline const bool messages_are_known = init_messages<Block>();
-
-} // namespace caf::raft::detail
-
-#  define CAF_RAFT_REGISTER_TYPES(...)                                         \
-    namespace caf {                                                            \
-    template <class T>                                                         \
-    requires raft::detail::message_in<T, __VA_ARGS__>                          \
-    struct type_id<T> {                                                        \
-      static constexpr type_id_t value                                         \
-        = __VA_ARGS__::begin + __VA_ARGS__::messages::template place<T>();     \
-    };                                                                         \
-    template <class T>                                                         \
-    requires raft::detail::named_in<T, __VA_ARGS__>                            \
-    struct type_name<T> {                                                      \
-      static constexpr std::string_view value                                  \
-        = raft::detail::unique_name<T>();                                      \
-    };                                                                         \
-    template <class T>                                                         \
-    requires raft::detail::named_in<T, __VA_ARGS__>                            \
-    struct allowed_unsafe_message_type<T> : std::true_type {};                 \
-    template <type_id_t Id>                                                    \
-    requires raft::detail::id_in<Id, __VA_ARGS__>                              \
-    struct type_by_id<Id> {                                                    \
-      using type = raft::detail::message_at<Id, __VA_ARGS__>;                  \
-    };                                                                         \
-    template <type_id_t Id>                                                    \
-    requires raft::detail::id_in<Id, __VA_ARGS__>                              \
-    struct type_name_by_id<Id> {                                               \
-      static constexpr std::string_view value                                  \
-        = raft::detail::unique_name<type_by_id_t<Id>>();                       \
-    };                                                                         \
-    template const bool raft::detail::messages_are_known<__VA_ARGS__>;         \
-    }
-
-#endif

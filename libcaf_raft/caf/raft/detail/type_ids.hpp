@@ -1,7 +1,8 @@
 #pragma once
 
 // Registers the messages between a group and its clients with CAF, which never
-// serializes them.
+// serializes them. Each is named here, since a state machine may use one as its
+// answer: CAF_RAFT_REGISTER leaves such a type the id that it has.
 
 #include "caf/raft/client.hpp"
 

@@ -1,119 +1,28 @@
 #pragma once
 
 // Registers the messages of actors.hpp with CAF, which never serializes them:
-// `wire/` encodes the messages between nodes.
+// `wire/` encodes the messages between nodes. A new message needs nothing here
+// if one of these handles takes it.
 
+#include "caf/raft/compat/message_types.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 
-CAF_BEGIN_TYPE_ID_BLOCK(caf_raft_actors, caf::id_block::caf_raft::end)
+namespace caf::raft::detail {
 
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::recovered)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::log_stored)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::term_stored)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::disk_space)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::cluster_bootstrapped)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::recover_group)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::report_stored)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::store)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::bootstrap_cluster)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::drain)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::sync_if_idle)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::wake)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::stop_log)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::log_read)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::read_log)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::stop)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::send_frame)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::held_up)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::link_up)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::link_down)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::new_hello)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::peer_seen)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::name_resolved)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::resolve_name)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::address_tried)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::name_looked_up)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::listening)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::listen_at)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::stop_accepting)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::node_is_elsewhere)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::give_way)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::request_vote)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::vote_result)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::append_entries)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::append_result)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::heartbeat)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::heartbeat_result)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::commit_notice)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::timeout_now)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::append_commands)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::commit_known)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::confirm_read)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::begin_transfer)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::report_role)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::peer_changed)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::new_peers)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::end_role)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::role_wake)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::apply_entries)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::run_queries)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::formed)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::not_formed)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::received)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::role_ended)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::log_too_old)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::commands_appended)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::own_commands_appended)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::reads_confirmed)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::transfer_begun)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::leader_known)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::role_report)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::entries_applied)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::queries_answered)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::forward_waiting)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::recover_snapshot)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::begin_snapshot)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::write_chunk)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::abandon_snapshot)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::receive_chunk)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::read_chunk)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::dispose)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::snapshot_recovered)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::snapshot_taken)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::chunk_received)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::chunk_written)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::chunk_read)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::install_snapshot)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::install_result)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::snapshot_stored)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::snapshot_installed)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::start_applying)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::load_snapshot)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::take_snapshot)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::view_more)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::snapshot_loaded)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::admitted)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::not_admitted)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::route_table_ptr)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::hello_received)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::node_message_received)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::incoming_closed)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::peer_link_changed)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::add_group)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::remove_group)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::configuration_known)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::begin_change)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::member_seen)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::change_answered)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::members_known)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::work_ended)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::remote_found)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::dial_remote)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::remote_lost)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::connections_reported)
-CAF_RAFT_ADD_MESSAGE(caf_raft_actors, caf::raft::report_connections)
+/// For actors whose handles are defined beside their code.
+using other_actors = receiver_of<name_resolved, listen_at, stop_accepting,
+                                 node_is_elsewhere, give_way, work_ended>;
 
-CAF_END_TYPE_ID_BLOCK(caf_raft_actors)
+struct actor_messages
+  : message_block<
+      id_block::caf_raft::end,
+      messages_to<server_actor, role_actor, applier_actor, log_actor,
+                  log_reader_actor, snapshotter_actor, node_actor, peer_actor,
+                  resolver_actor, incoming_connection_actor,
+                  remote_client_actor, remote_dialer_actor, other_actors>> {};
 
-static_assert(caf::id_block::caf_raft_actors::end
-              <= caf::raft::detail::first_machine_type_id);
+static_assert(actor_messages::end <= first_machine_type_id);
+
+} // namespace caf::raft::detail
+
+CAF_RAFT_NUMBER_MESSAGES(raft::detail::actor_messages)

@@ -8,7 +8,7 @@ void init_library_types() {
   // Later calls must not touch the table: other threads may be using it.
   [[maybe_unused]] static const bool done = [] {
     init_caf_types();
-    init_types<id_block::caf_raft, id_block::caf_raft_actors>();
+    init_types<id_block::caf_raft, actor_messages>();
     return true;
   }();
 }
