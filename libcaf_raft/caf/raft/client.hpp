@@ -34,11 +34,11 @@ struct outcome {
   request_id id;
   errc code = errc::none;
   /// The answer of the state machine.
-  bytes answer;
+  bytes answer{};
   /// The entry of an applied command, or the last entry of a snapshot.
-  entry_id entry;
+  entry_id entry{};
   /// Why the request failed, for people; may be empty.
-  std::string text;
+  std::string text{};
   /// Where the time of a successful command or query went.
   stage_times times{};
 };
@@ -49,7 +49,7 @@ using client_actor = receiver_of<outcome>;
 /// `outcome` to `reply_to`.
 struct submit {
   /// Chosen by the client; the outcome repeats it.
-  request_id id;
+  request_id id{};
   request_kind kind = request_kind::command;
   bytes payload;
   /// How long the client waits. Zero means `settings::request_timeout`.
@@ -116,8 +116,8 @@ struct status_report {
 using status_receiver = receiver_of<status_report>;
 
 struct get_status {
-  request_id id;
-  status_receiver reply_to;
+  request_id id{};
+  status_receiver reply_to{};
   /// Whether to include `symptoms::connections`, which takes two more messages.
   bool connections = false;
 };
@@ -126,7 +126,7 @@ struct get_status {
 /// is none. Any member accepts this request. The outcome follows when the new
 /// leader is known.
 struct transfer_leadership {
-  request_id id;
+  request_id id{};
   server_id to;
   timespan time_left{};
   client_actor reply_to;
@@ -135,7 +135,7 @@ struct transfer_leadership {
 /// Asks whether this member leads. Waits while an election is in progress. The
 /// answer in the outcome is one byte: 1 if this member leads, otherwise 0.
 struct ask_is_leader {
-  request_id id;
+  request_id id{};
   timespan time_left{};
   client_actor reply_to;
 };
@@ -156,7 +156,7 @@ struct confirm_leadership {
 /// last entry. The code is `rejected` if the state machine has no snapshots and
 /// `no_space` if the disk is full.
 struct request_snapshot {
-  request_id id;
+  request_id id{};
   timespan time_left{};
   client_actor reply_to;
 };

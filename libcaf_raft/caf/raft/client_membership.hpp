@@ -35,7 +35,7 @@ using change_listener = receiver_of<members_changed>;
 /// exactly one `members_changed` to `reply_to`, when the change is committed
 /// and no joint configuration is in force.
 struct change_members {
-  request_id id;
+  request_id id{};
   change what;
   /// Also wait until all members that are to be voters are voters. If that
   /// takes too long, the change still counts as successful.

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <type_traits>
 #include <utility>
+#include <variant>
 #include <vector>
 
 // The handle of a replicated group: a typed actor with a message for each
@@ -81,7 +82,7 @@ bool visit_command(const applied_command& x, F fun) {
 
 namespace detail {
 
-/// Whether a typed actor answers these messages.
+/// A typed actor that answers these messages.
 template <class Handle, class... Ts>
 concept answers = requires {
   requires !std::is_same_v<typename Handle::signatures, none_t>;
@@ -93,12 +94,7 @@ struct answer_in;
 
 template <class T>
 struct answer_in<delegated<T>> {
-  using type = T;
-};
-
-template <>
-struct answer_in<delegated<void>> {
-  using type = done;
+  using type = std::conditional_t<std::is_void_v<T>, done, T>;
 };
 
 template <class Handle, class... Ts>
@@ -106,7 +102,7 @@ using answer_to =
   typename answer_in<typename response_type<typename Handle::signatures,
                                             Ts...>::delegated_type>::type;
 
-/// Whether a node depends on this thread, which is therefore not to wait for a
+/// Set if a node depends on this thread, which is therefore not to wait for a
 /// node or a group.
 extern constinit thread_local bool is_node_thread;
 
@@ -180,23 +176,27 @@ public:
 private:
   using machine = typed_machine<Machine>;
 
-  /// A request that waits for its outcome.
+  static constexpr timespan time_to_leave = std::chrono::seconds(8);
+
+  /// Answers a client from the reply of the member.
+  template <class Reply>
+  using delivery = void (*)(response_promise&, Reply&);
+
+  /// A request that waits for the reply of the member.
   struct pending {
     response_promise promise;
-    void (*deliver)(response_promise&, outcome&);
+    std::variant<delivery<outcome>, delivery<status_report>,
+                 delivery<members_changed>>
+      deliver;
   };
 
   template <class... Cs, class... Qs>
   typename handle::behavior_type behavior(list<Cs...>, list<Qs...>) {
     return {
       [this](const Cs& x) { return command(x); }...,
-      [this](const Qs& x) {
-        using answer = typename machine::template answer_type<Qs>;
-        return ask<answer>(request_kind::query, machine::encode_query(x));
-      }...,
+      [this](const Qs& x) { return query(request_kind::query, x); }...,
       [this](local, const Qs& x) {
-        using answer = typename machine::template answer_type<Qs>;
-        return ask<answer>(request_kind::local_query, machine::encode_query(x));
+        return query(request_kind::local_query, x);
       }...,
       [this](is_leader) { return ask_leader(); },
       [this](get_state) { return ask_state(); },
@@ -210,11 +210,36 @@ private:
       [this](const subscribe_applied& x) { post(self_, member_, x); },
       [this](submit& x) { forward(x); },
       [this](const get_status& x) { post(self_, member_, x); },
-      [this](outcome& x) { on(x); },
-      [this](const status_report& x) { on(x); },
-      [this](const members_changed& x) { on(x); },
+      [this](outcome& x) { finish(x); },
+      [this](status_report& x) { finish(x); },
+      [this](members_changed& x) { finish(x); },
       [this](stopped) { on_stopped(); },
     };
+  }
+
+  /// Sends a request to the member, with our id and our handle.
+  /// @param deliver A `delivery` that gives the client an `Answer`.
+  template <class Answer, class Request, class F>
+  caf::result<Answer> ask(Request request, F deliver) {
+    request.id = ++last_;
+    request.reply_to = actor_cast<handle>(self_);
+    open_.emplace(last_, pending{self_->make_response_promise(), deliver});
+    post(self_, member_, std::move(request));
+    return delegated<Answer>{};
+  }
+
+  template <class Reply>
+  void finish(Reply& x) {
+    auto i = open_.find(x.id);
+    if (i == open_.end()
+        || !std::holds_alternative<delivery<Reply>>(i->second.deliver))
+      return;
+    auto found = std::move(i->second);
+    open_.erase(i);
+    if constexpr (requires { x.code; })
+      if (x.code != errc::none)
+        return found.promise.deliver(make_group_error(x.code, x.text));
+    std::get<delivery<Reply>>(found.deliver)(found.promise, x);
   }
 
   /// Forwards a request in bytes. Those of other processes may come from
@@ -223,11 +248,9 @@ private:
     if (x.kind != request_kind::command
         || machine::can_decode_command(x.payload))
       return post(self_, member_, std::move(x));
-    outcome refusal;
-    refusal.id = x.id;
-    refusal.code = errc::invalid_argument;
-    refusal.text = "this member does not know the command; nothing was done";
-    post(self_, x.reply_to, std::move(refusal));
+    auto text = "this member does not know the command; nothing was done";
+    post(self_, x.reply_to,
+         outcome{.id = x.id, .code = errc::invalid_argument, .text = text});
   }
 
   template <class Answer>
@@ -242,126 +265,64 @@ private:
       promise.deliver(std::move(value));
   }
 
-  template <class Command>
-  caf::result<typename machine::template applied_type<Command>>
-  command(const Command& x) {
-    auto payload = machine::encode_command(x);
-    if (!machine::can_decode_command(payload))
-      return make_group_error(
-        errc::invalid_argument,
-        "the command was not sent: its codec cannot decode "
-        "what it encodes");
-    return ask<typename machine::template applied_type<Command>>(
-      request_kind::command, std::move(payload));
+  template <class Command,
+            class Answer = typename machine::template applied_type<Command>>
+  caf::result<Answer> command(const Command& x) {
+    submit request{.payload = machine::encode_command(x)};
+    if (!machine::can_decode_command(request.payload))
+      return make_group_error(errc::invalid_argument,
+                              "the command was not sent: its codec cannot "
+                              "decode what it encodes");
+    return ask<Answer>(std::move(request), &deliver_answer<Answer>);
   }
 
-  template <class Answer>
-  caf::result<Answer> ask(request_kind kind, bytes payload) {
-    auto promise = self_->make_response_promise();
-    auto id = ++last_;
-    open_.emplace(id, pending{promise, &deliver_answer<Answer>});
-    post(self_, member_, submit{id, kind, std::move(payload), {}, me()});
-    return delegated<Answer>{};
+  template <class Query>
+  auto query(request_kind kind, const Query& x) {
+    using answer = typename machine::template answer_type<Query>;
+    submit request{.kind = kind, .payload = machine::encode_query(x)};
+    return ask<answer>(std::move(request), &deliver_answer<answer>);
   }
 
   caf::result<bool> ask_leader() {
-    auto promise = self_->make_response_promise();
-    auto id = ++last_;
-    open_.emplace(id, pending{promise, [](response_promise& to, outcome& x) {
-                                to.deliver(!x.answer.empty()
-                                           && x.answer[0] != std::byte{0});
-                              }});
-    post(self_, member_, raft::ask_is_leader{id, {}, me()});
-    return delegated<bool>{};
+    return ask<bool>(ask_is_leader{}, [](auto& to, outcome& x) {
+      to.deliver(!x.answer.empty() && x.answer[0] != std::byte{0});
+    });
   }
 
   caf::result<status> ask_state() {
-    auto promise = self_->make_response_promise();
-    auto id = ++last_;
-    states_.emplace(id, promise);
-    post(self_, member_, get_status{id, me(), true});
-    return delegated<status>{};
+    return ask<status>(get_status{.connections = true},
+                       [](auto& to, status_report& x) { to.deliver(x.value); });
   }
 
   caf::result<void> transfer(transfer_to x) {
-    auto promise = self_->make_response_promise();
-    auto id = ++last_;
-    open_.emplace(id, pending{promise, [](response_promise& to, outcome&) {
-                                to.deliver(unit);
-                              }});
-    post(self_, member_, transfer_leadership{id, x.member, {}, me()});
-    return delegated<void>{};
+    return ask<void>(transfer_leadership{.to = x.member},
+                     [](auto& to, outcome&) { to.deliver(unit); });
   }
 
   caf::result<uint64_t> snapshot() {
-    auto promise = self_->make_response_promise();
-    auto id = ++last_;
-    open_.emplace(id, pending{promise, [](response_promise& to, outcome& x) {
-                                to.deliver(x.entry.index.value);
-                              }});
-    post(self_, member_, request_snapshot{id, {}, me()});
-    return delegated<uint64_t>{};
+    return ask<uint64_t>(request_snapshot{}, [](auto& to, outcome& x) {
+      to.deliver(x.entry.index.value);
+    });
   }
 
   /// Returns the members as this member's log has them.
   caf::result<configuration> ask_members() {
-    auto promise = self_->make_response_promise();
-    auto id = ++last_;
-    members_.emplace(id, promise);
-    post(self_, member_, get_status{id, me()});
-    return delegated<configuration>{};
+    return ask<configuration>(get_status{}, [](auto& to, status_report& x) {
+      auto& known = x.value.members.value;
+      to.deliver(known ? *known : configuration{});
+    });
   }
 
   /// Returns the new members when the change is committed.
-  caf::result<configuration> change_them(const change& x) {
-    auto promise = self_->make_response_promise();
-    auto id = ++last_;
-    members_.emplace(id, promise);
-    post(self_, member_, change_members{id, x, false, {}, me()});
-    return delegated<configuration>{};
+  caf::result<configuration> change_them(const change& what) {
+    auto deliver = [](auto& to, members_changed& x) { to.deliver(x.members); };
+    return ask<configuration>(change_members{.what = what}, deliver);
   }
 
   caf::result<void> end() {
     leaving_.push_back(self_->make_response_promise());
-    post(self_, member_, stop_group{std::chrono::seconds(8), me()});
+    post(self_, member_, stop_group{time_to_leave, actor_cast<handle>(self_)});
     return delegated<void>{};
-  }
-
-  void on(outcome& x) {
-    auto i = open_.find(x.id);
-    if (i == open_.end())
-      return;
-    auto found = std::move(i->second);
-    open_.erase(i);
-    if (x.code == errc::none)
-      found.deliver(found.promise, x);
-    else
-      found.promise.deliver(make_group_error(x.code, x.text));
-  }
-
-  void on(const members_changed& x) {
-    auto i = members_.find(x.id);
-    if (i == members_.end())
-      return;
-    if (x.code == errc::none)
-      i->second.deliver(x.members);
-    else
-      i->second.deliver(make_group_error(x.code, x.text));
-    members_.erase(i);
-  }
-
-  void on(const status_report& x) {
-    if (auto i = members_.find(x.id); i != members_.end()) {
-      auto& value = x.value.members.value;
-      i->second.deliver(value ? *value : configuration{});
-      members_.erase(i);
-      return;
-    }
-    auto i = states_.find(x.id);
-    if (i == states_.end())
-      return;
-    i->second.deliver(x.value);
-    states_.erase(i);
   }
 
   /// The member's answers have all arrived before this message. The remaining
@@ -370,26 +331,16 @@ private:
     for (auto& x : leaving_)
       x.deliver(unit);
     auto reason = make_group_error(
-      errc::rejected, "the group has ended on this node; nothing was "
-                      "done");
+      errc::rejected, "the group has ended on this node; nothing was done");
     for (auto& [id, x] : open_)
       x.promise.deliver(reason);
-    for (auto* all : {&states_, &members_})
-      for (auto& [id, x] : *all)
-        x.deliver(reason);
     self_->quit();
-  }
-
-  handle me() const {
-    return actor_cast<handle>(self_);
   }
 
   scheduled_actor* self_;
   group_actor member_;
   request_id last_;
   std::map<request_id, pending> open_;
-  std::map<request_id, response_promise> states_;
-  std::map<request_id, response_promise> members_;
   std::vector<response_promise> leaving_;
 };
 
@@ -401,10 +352,8 @@ private:
 template <class Machine>
 group_of<Machine> typed_group(const group_actor& member) {
   auto& sys = member.home_system();
-  // Only the simulation has no I/O thread.
-  auto place = sys.has_middleman() ? placement::io_thread
-                                   : placement::scheduled;
-  auto result = spawn_at<group_state<Machine>>(sys, place, member);
+  auto result = spawn_at<group_state<Machine>>(sys, io_thread_if_any(sys),
+                                               member);
   // Arrives after the last answers of the member, however late it ends.
   member->attach_functor([front = actor_cast<stop_listener>(result)] {
     post_from_outside(front, stopped{});
