@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/assert.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
@@ -31,28 +32,71 @@ public:
   // -- events -----------------------------------------------------------------
 
   /// The role of this member, which may be the same as before.
-  void role_is(bool leads, term_t term, time_point now);
+  void role_is(bool leads, term_t term, time_point now) {
+    auto next = leads ? term : term_t{};
+    if (next == term_)
+      return;
+    term_ = next;
+    since_ = now;
+    asked_.reset();
+    confirmed_.reset();
+    is_open_ = false;
+  }
 
   /// The member asks for a confirmation.
   /// @pre `wants_confirmation(now)`
-  void asked(time_point now);
+  void asked(time_point now) {
+    CAF_RAFT_ASSERT(wants_confirmation(now));
+    asked_ = now;
+    is_open_ = true;
+  }
 
   /// The answer to the open question.
   /// @param is_confirmed Whether a quorum has confirmed the leadership.
-  void answered(bool is_confirmed);
+  void answered(bool is_confirmed) {
+    if (!is_open_)
+      return;
+    is_open_ = false;
+    if (is_confirmed)
+      confirmed_ = asked_;
+  }
 
   // -- decisions --------------------------------------------------------------
 
-  /// Whether to ask for a confirmation now. There is one open question at most.
-  bool wants_confirmation(time_point now) const;
+  /// Returns whether to ask now. There is one open question at most.
+  bool wants_confirmation(time_point now) const {
+    return term_ && !is_open_
+           && (!asked_ || now >= *asked_ + length_ / questions_per_lease);
+  }
 
   /// The term whose work may run now; none if no work may.
-  term_t may_work(time_point now) const;
+  term_t may_work(time_point now) const {
+    auto is_confirmed = confirmed_ && now < *confirmed_ + length_;
+    return is_confirmed && now >= begins_at() ? term_ : term_t{};
+  }
 
   /// When the decisions may change without an event; empty if never.
-  std::optional<time_point> next_change(time_point now) const;
+  std::optional<time_point> next_change(time_point now) const {
+    std::optional<time_point> result;
+    auto add = [&](time_point x) {
+      if (x > now && (!result || x < *result))
+        result = x;
+    };
+    if (!term_)
+      return result;
+    add(begins_at());
+    if (confirmed_)
+      add(*confirmed_ + length_);
+    if (asked_ && !is_open_)
+      add(*asked_ + length_ / questions_per_lease);
+    return result;
+  }
 
 private:
+  /// How many questions are asked in the time of one lease, if they are answered
+  /// at once.
+  static constexpr int questions_per_lease = 4;
+
   time_point begins_at() const {
     return since_ + length_ + length_ / 3;
   }

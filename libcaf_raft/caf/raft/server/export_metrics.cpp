@@ -24,19 +24,10 @@ public:
       writer_(self->system()) {
     // This also keeps the actor alive as long as the group.
     group_->attach_functor([to = me()] { post_from_outside(to, stopped{}); });
-    ask();
+    on(wake{});
   }
 
-  handle::behavior_type make_behavior() {
-    return {
-      [this](const status_report& x) { on(x); },
-      [this](stopped) { on_stopped(); },
-      [this](wake) { ask(); },
-    };
-  }
-
-private:
-  void ask() {
+  void on(wake) {
     post(self_, group_, get_status{request_id{1}, me()});
   }
 
@@ -47,11 +38,12 @@ private:
 
   /// Nobody reads the status of an ended group, so its gauges must not look as
   /// if it still led.
-  void on_stopped() {
+  void on(stopped) {
     writer_.write({});
     self_->quit();
   }
 
+private:
   handle me() const {
     return actor_cast<handle>(self_);
   }

@@ -6,7 +6,7 @@
 
 #include <caf/send.hpp>
 
-#include <optional>
+#include <algorithm>
 #include <utility>
 
 namespace caf::raft {
@@ -34,17 +34,6 @@ public:
     stop_work();
   }
 
-  handle::behavior_type make_behavior() {
-    return {
-      [this](const group_event& x) { on(x); },
-      [this](const outcome& x) { on(x); },
-      [this](work_ended) { on_work_ended(); },
-      [this](stopped) { self_->quit(); },
-      [this](wake x) { on(x); },
-    };
-  }
-
-private:
   void on(const group_event& x) {
     if (x.kind != group_event::kind_t::role)
       return;
@@ -59,7 +48,7 @@ private:
     look();
   }
 
-  void on_work_ended() {
+  void on(work_ended) {
     if (!is_stopping_)
       done_for_ = works_for_;
     work_ = actor{};
@@ -67,13 +56,16 @@ private:
     look();
   }
 
-  void on(wake x) {
-    if (x.generation != wake_generation_)
-      return;
-    armed_for_.reset();
+  void on(stopped) {
+    self_->quit();
+  }
+
+  /// An outdated timer does no harm: nothing is due.
+  void on(wake) {
     look();
   }
 
+private:
   /// Does what is due, and sets the timer for what comes next.
   void look() {
     auto time = now(self_);
@@ -86,8 +78,11 @@ private:
       stop_work();
     else if (!work_ && term && term != done_for_)
       begin_work(term);
-    if (auto next = lease_.next_change(time))
-      wake_up_at(*next);
+    auto next = lease_.next_change(time);
+    if (next && (armed_for_ <= time || *next < armed_for_)) {
+      armed_for_ = *next;
+      wake_at(self_, *next, wake{});
+    }
   }
 
   void begin_work(term_t term) {
@@ -103,13 +98,6 @@ private:
   void stop_work() {
     if (work_ && !std::exchange(is_stopping_, true))
       anon_send_exit(work_, exit_reason::user_shutdown);
-  }
-
-  void wake_up_at(time_point when) {
-    if (armed_for_ && *armed_for_ <= when)
-      return;
-    armed_for_ = when;
-    wake_at(self_, when, wake{++wake_generation_});
   }
 
   handle me() const {
@@ -128,8 +116,8 @@ private:
   term_t works_for_;
   /// The term in which the actor has ended by itself.
   term_t done_for_;
-  std::optional<time_point> armed_for_;
-  uint64_t wake_generation_ = 0;
+  /// The time of the last timer that was set.
+  time_point armed_for_;
 };
 
 } // namespace
@@ -138,10 +126,8 @@ actor while_leading(const leadership_source& group, leader_work work,
                     timespan lease) {
   auto& sys = group.home_system();
   // The I/O thread is never busy for long.
-  auto place = sys.has_middleman() ? placement::io_thread
-                                   : placement::scheduled;
-  return actor_cast<actor>(
-    spawn_at<work_keeper>(sys, place, group, std::move(work), lease));
+  return actor_cast<actor>(spawn_at<work_keeper>(
+    sys, io_thread_if_any(sys), group, std::move(work), lease));
 }
 
 } // namespace caf::raft
