@@ -2,7 +2,7 @@
 
 #include "caf/raft/fields.hpp"
 
-#include "data/first_release.hpp"
+#include "data/field_bytes.hpp"
 
 #include <doctest/doctest.h>
 
@@ -167,16 +167,6 @@ State sample() {
   x.best[0] = job_of<Job>(13);
   x.best[1] = job_of<Job>(14);
   return x;
-}
-
-std::string hex(bytes_view xs) {
-  constexpr auto digits = "0123456789abcdef";
-  std::string result;
-  for (auto x : xs) {
-    result += digits[std::to_integer<size_t>(x >> 4)];
-    result += digits[std::to_integer<size_t>(x & std::byte{15})];
-  }
-  return result;
 }
 
 template <class T>

@@ -1,6 +1,6 @@
 #include "caf/raft/fields.hpp"
 
-#include "data/first_release.hpp"
+#include "data/field_bytes.hpp"
 
 #include <doctest/doctest.h>
 
@@ -129,14 +129,6 @@ before::queue sample() {
           {std::byte{9}},         {-1, 5}};
 }
 
-bytes from_hex(const std::string& text) {
-  bytes result;
-  for (size_t i = 0; i < text.size(); i += 2)
-    result.push_back(
-      static_cast<std::byte>(std::stoi(text.substr(i, 2), nullptr, 16)));
-  return result;
-}
-
 /// `sample` as the first release wrote it, without bounds.
 const auto unbounded = from_hex("0200000000000000"
                                 "0100000000000000"
@@ -155,27 +147,22 @@ const auto unbounded = from_hex("0200000000000000"
 } // namespace
 
 TEST_CASE("decoding returns the encoded value and reads all bytes") {
-  auto stored = to_fields(sample());
-  before::queue x;
-  field_reader in{stored};
-  in(x);
-  CHECK(in.at_end());
-  CHECK(x == sample());
+  CHECK(read_whole<before::queue>(to_fields(sample())) == sample());
 }
 
 TEST_CASE("values of the first release, without bounds, can be read") {
-  before::queue x;
-  field_reader in{unbounded};
-  in(x);
-  CHECK(in.at_end());
-  CHECK(x == sample());
+  CHECK(read_whole<before::queue>(unbounded) == sample());
 }
 
-TEST_CASE(
-  "the bounds follow the content, so that the first release can read it") {
+TEST_CASE("the bounds follow the content as the first release wrote it") {
   auto stored = to_fields(sample());
   REQUIRE(stored.size() > unbounded.size());
   CHECK(bytes(stored.begin(), stored.begin() + unbounded.size()) == unbounded);
+  // The bounds of four records, their size, and the marker.
+  CHECK(hex(bytes_view{stored}.subspan(unbounded.size()))
+        == "cb0103222420"
+           "0600000000000000"
+           "b76361661e72f592");
   // There are no bounds if no type is nested.
   CHECK(to_fields(before::job{1, "a"})
         == from_hex("0100000000000000010000000000000061"));
@@ -183,11 +170,6 @@ TEST_CASE(
 }
 
 TEST_CASE("new members of nested types get their defaults") {
-  auto stored = to_fields(sample());
-  after::queue x;
-  field_reader in{stored};
-  in(x);
-  CHECK(in.at_end());
   after::queue expected{{{1, "a", 7, {}, {}}, {-2, "bc", 7, {}, {}}},
                         {3, "", 7, {}, {}},
                         true,
@@ -195,7 +177,7 @@ TEST_CASE("new members of nested types get their defaults") {
                         {std::byte{9}},
                         {-1, 5},
                         {}};
-  CHECK(x == expected);
+  CHECK(read_whole<after::queue>(to_fields(sample())) == expected);
 }
 
 TEST_CASE(

@@ -44,9 +44,10 @@ std::string types_in() {
   return typed_machine<Machine>{}.describe_types();
 }
 
+/// Without the state, which saves compiling a whole machine for each list.
 template <class... Commands>
 std::string with() {
-  return types_in<counter<list<Commands...>>>();
+  return typed_machine<counter<list<Commands...>>>::describe_requests();
 }
 
 /// The first sentence of the conflict between an earlier and a later version.
@@ -279,13 +280,14 @@ TEST_CASE("a stored field must not be missing, but members may lack new ones") {
 }
 
 TEST_CASE("answers concern only clients, and the state everybody else") {
+  auto usual = types_in<counter<list<add>>>();
   auto other_state = types_in<counter<list<add>, double>>();
   auto other_answer = types_in<counter<list<add>, int64_t, double>>();
   for (auto source :
        {types_of::stored_data, types_of::member, types_of::published_group}) {
     auto is_client = source == types_of::published_group;
-    CHECK(conflict(with<add>(), other_state, source).empty() == is_client);
-    CHECK(conflict(with<add>(), other_answer, source).empty() != is_client);
+    CHECK(conflict(usual, other_state, source).empty() == is_client);
+    CHECK(conflict(usual, other_answer, source).empty() != is_client);
   }
 }
 

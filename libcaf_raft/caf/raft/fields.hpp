@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <tuple>
 #include <type_traits>
@@ -63,7 +64,7 @@ public:
   }
 
   /// Returns the size without the bounds of the records. The first release
-  /// writes and reads only this part.
+  /// wrote only this part.
   size_t size_without_bounds() const {
     return out_.size();
   }
@@ -83,30 +84,33 @@ private:
     using detail::field_kind;
     static_assert(alignof(detail::field_rules<T>) > 0);
     constexpr auto kind = detail::kind_of<T>();
-    if constexpr (kind == field_kind::boolean)
+    if constexpr (kind == field_kind::boolean) {
       byte(x);
-    else if constexpr (kind == field_kind::number)
+    } else if constexpr (kind == field_kind::number) {
       word(static_cast<uint64_t>(x));
-    else if constexpr (kind == field_kind::floating)
+    } else if constexpr (kind == field_kind::floating) {
       word(detail::to_ieee(x));
-    else if constexpr (kind == field_kind::text)
-      put_bytes(as_bytes(x));
-    else if constexpr (kind == field_kind::raw_bytes
-                       || kind == field_kind::raw_array)
-      put_bytes(x);
-    else if constexpr (kind == field_kind::sequence
-                       || kind == field_kind::array)
-      put_sequence(x);
-    else if constexpr (kind == field_kind::keys)
-      put_keys(x);
-    else if constexpr (kind == field_kind::optional)
-      put_optional(x);
-    else if constexpr (kind == field_kind::variant)
-      put_variant(x);
-    else if constexpr (kind == field_kind::converted)
-      put_converted(x);
-    else if constexpr (kind == field_kind::record)
+    } else if constexpr (kind == field_kind::raw) {
+      word(x.size());
+      auto raw = std::as_bytes(std::span{x});
+      out_.insert(out_.end(), raw.begin(), raw.end());
+    } else if constexpr (kind == field_kind::container) {
+      word(x.size());
+      put_elements(x);
+    } else if constexpr (kind == field_kind::optional) {
+      byte(x ? 1 : 0);
+      if (x)
+        put(*x);
+    } else if constexpr (kind == field_kind::variant) {
+      static_assert(std::variant_size_v<T> <= 256);
+      byte(x.index());
+      std::visit([this](auto& value) { this->put_alternative(value); }, x);
+    } else if constexpr (kind == field_kind::converted) {
+      typename stored_as<T>::type stored = stored_as<T>::write(x);
+      put(stored);
+    } else if constexpr (kind == field_kind::record) {
       put_record(x);
+    }
   }
 
   /// Takes constant numbers, too, for example the keys of a map whose elements
@@ -126,39 +130,26 @@ private:
       out_.push_back(static_cast<std::byte>(x >> shift));
   }
 
-  void put_bytes(bytes_view xs) {
-    word(xs.size());
-    out_.insert(out_.end(), xs.begin(), xs.end());
-  }
-
   template <class T>
-  void put_sequence(T& xs) {
-    word(xs.size());
-    for (auto& x : xs)
-      put(x);
-  }
-
-  template <class T>
-  void put_keys(T& xs) {
-    word(xs.size());
-    if constexpr (requires { xs.rehash(xs.bucket_count()); })
-      if (reorders_) {
-        auto is_sparse = xs.bucket_count() > 8 * (xs.size() + 1);
-        xs.rehash(is_sparse ? 0 : 2 * xs.bucket_count() + 1);
-      }
+  void put_elements(T& xs) {
     if constexpr (detail::keyed_table<T>) {
       for (auto& [key, place] : sorted(xs))
-        put_entry<T>(*place);
+        put_element<T>(*place);
     } else {
       for (auto& x : xs)
-        put_entry<T>(x);
+        put_element<T>(x);
     }
   }
 
   /// Returns the elements of a hash table, each after its encoded key. Tables
   /// with the same elements may iterate over them in different orders.
   template <class T>
-  static auto sorted(T& xs) {
+  auto sorted(T& xs) {
+    if constexpr (requires { xs.rehash(xs.bucket_count()); })
+      if (reorders_) {
+        auto is_sparse = xs.bucket_count() > 8 * (xs.size() + 1);
+        xs.rehash(is_sparse ? 0 : 2 * xs.bucket_count() + 1);
+      }
     std::vector<std::pair<bytes, typename T::iterator>> result;
     result.reserve(xs.size());
     for (auto i = xs.begin(); i != xs.end(); ++i) {
@@ -185,40 +176,23 @@ private:
   }
 
   template <class T, class Element>
-  void put_entry(Element& x) {
-    auto key = key_of<T>(x);
+  void put_element(Element& x) {
     if constexpr (detail::keyed_map<T>) {
+      auto key = key_of<T>(x);
       auto entry = std::tie(key, x.second);
       put(entry);
-    } else {
+    } else if constexpr (detail::keyed<T>) {
+      auto key = key_of<T>(x);
       put(key);
+    } else {
+      put(x);
     }
-  }
-
-  template <class T>
-  void put_optional(T& x) {
-    byte(x ? 1 : 0);
-    if (x)
-      put(*x);
-  }
-
-  template <class... Ts>
-  void put_variant(std::variant<Ts...>& x) {
-    static_assert(sizeof...(Ts) <= 256);
-    byte(x.index());
-    std::visit([this](auto& value) { this->put_alternative(value); }, x);
   }
 
   template <class T>
   void put_alternative(T& x) {
     if constexpr (!std::is_same_v<T, std::monostate>)
       put(x);
-  }
-
-  template <class T>
-  void put_converted(T& x) {
-    typename stored_as<T>::type stored = stored_as<T>::write(x);
-    put(stored);
   }
 
   template <class T>
@@ -282,30 +256,32 @@ private:
     using detail::field_kind;
     static_assert(alignof(detail::field_rules<T>) > 0);
     constexpr auto kind = detail::kind_of<T>();
-    if constexpr (kind == field_kind::boolean)
-      get_boolean(x);
-    else if constexpr (kind == field_kind::number
-                       || kind == field_kind::floating)
-      get_number(x);
-    else if constexpr (kind == field_kind::text
-                       || kind == field_kind::raw_bytes)
+    if constexpr (kind == field_kind::boolean) {
+      if (auto* from = take(1))
+        x = *from != std::byte{0};
+    } else if constexpr (kind == field_kind::number) {
+      if (uint64_t from = 0; word(from))
+        x = static_cast<T>(from);
+    } else if constexpr (kind == field_kind::floating) {
+      if (uint64_t from = 0; word(from) && !detail::from_ieee(from, x))
+        fail();
+    } else if constexpr (kind == field_kind::raw) {
       get_bytes(x);
-    else if constexpr (kind == field_kind::raw_array)
-      get_raw_array(x);
-    else if constexpr (kind == field_kind::sequence)
-      get_sequence(x);
-    else if constexpr (kind == field_kind::array)
-      get_array(x);
-    else if constexpr (kind == field_kind::keys)
-      get_keys(x);
-    else if constexpr (kind == field_kind::optional)
+    } else if constexpr (kind == field_kind::container) {
+      get_elements(x);
+    } else if constexpr (kind == field_kind::optional) {
       get_optional(x);
-    else if constexpr (kind == field_kind::variant)
+    } else if constexpr (kind == field_kind::variant) {
       get_variant(x);
-    else if constexpr (kind == field_kind::converted)
-      get_converted(x);
-    else if constexpr (kind == field_kind::record)
+    } else if constexpr (kind == field_kind::converted) {
+      // A missing value keeps its default.
+      typename stored_as<T>::type stored = stored_as<T>::write(x);
+      get(stored);
+      if (ok_ && !stored_as<T>::read(stored, x))
+        fail();
+    } else if constexpr (kind == field_kind::record) {
       get_record(x);
+    }
   }
 
   void fail() {
@@ -336,101 +312,52 @@ private:
     return true;
   }
 
-  void get_boolean(bool& x) {
-    if (auto* from = take(1))
-      x = *from != std::byte{0};
-  }
-
-  template <class T>
-  void get_number(T& x) {
-    uint64_t from = 0;
-    if (!word(from))
-      return;
-    if constexpr (!std::is_floating_point_v<T>)
-      x = static_cast<T>(from);
-    else if (!detail::from_ieee(from, x))
-      fail();
-  }
-
   /// Reads the number of elements. Fails before memory is allocated if the
-  /// remaining bytes cannot contain so many.
-  template <class Element>
-  bool length(uint64_t& n) {
+  /// remaining bytes cannot contain so many. An array may have become longer,
+  /// but not shorter: its other elements keep their defaults.
+  template <class T>
+  bool length(const T& xs, uint64_t& n) {
     if (!word(n))
       return false;
-    auto most = is_bounded<Element>()
+    auto most = is_bounded<typename detail::element_of<T>::type>()
                   ? std::min(records_left_, bounds_.max_left())
                   : left_.size();
-    if (n > most)
+    if (n > most || (detail::is_array<T> && n > xs.size()))
       fail();
     return ok_;
   }
 
-  /// Reads what follows its length.
-  /// @returns Whether it is there.
-  bool take_bytes(bytes_view& xs) {
-    uint64_t n = 0;
-    if (!length<std::byte>(n))
-      return false;
-    xs = left_.first(n);
-    left_ = left_.subspan(n);
-    return true;
-  }
-
   template <class T>
   void get_bytes(T& x) {
-    bytes_view from;
-    if (!take_bytes(from))
-      return;
-    auto* data = reinterpret_cast<const typename T::value_type*>(from.data());
-    x.assign(data, data + from.size());
-  }
-
-  /// An array may have become longer: its other elements keep their defaults.
-  template <size_t N>
-  void get_raw_array(std::array<std::byte, N>& x) {
-    bytes_view from;
-    if (!take_bytes(from))
-      return;
-    if (from.size() > N)
-      return fail();
-    std::copy(from.begin(), from.end(), x.begin());
-  }
-
-  template <class T, size_t N>
-  void get_array(std::array<T, N>& xs) {
     uint64_t n = 0;
-    if (!length<T>(n))
+    if (!length(x, n))
       return;
-    if (n > N)
-      return fail();
-    for (uint64_t i = 0; i < n && ok_; ++i)
-      get_element(xs[i]);
+    auto* data = reinterpret_cast<const typename T::value_type*>(take(n));
+    if constexpr (detail::is_array<T>)
+      std::copy_n(data, n, x.begin());
+    else
+      x.assign(data, data + n);
   }
 
   template <class T>
-  void get_sequence(T& xs) {
+  void get_elements(T& xs) {
     uint64_t n = 0;
-    if (!length<typename T::value_type>(n))
+    if (!length(xs, n))
       return;
-    xs.clear();
-    for (uint64_t i = 0; i < n && ok_; ++i)
-      get_element(xs.emplace_back());
-  }
-
-  template <class T>
-  void get_keys(T& xs) {
-    using element = typename detail::element_of<T>::type;
-    uint64_t n = 0;
-    if (!length<element>(n))
-      return;
-    xs.clear();
+    if constexpr (!detail::is_array<T>)
+      xs.clear();
     for (uint64_t i = 0; i < n && ok_; ++i) {
-      element x{};
-      get_element(x);
-      xs.insert(xs.end(), std::move(x));
-      if (xs.size() <= i)
-        fail(); // The same key twice.
+      if constexpr (detail::is_array<T>) {
+        get_element(xs[i]);
+      } else if constexpr (detail::keyed<T>) {
+        typename detail::element_of<T>::type x{};
+        get_element(x);
+        xs.insert(xs.end(), std::move(x));
+        if (xs.size() <= i)
+          fail(); // The same key twice.
+      } else {
+        get_element(xs.emplace_back());
+      }
     }
   }
 
@@ -464,13 +391,10 @@ private:
   /// Reads the value of an optional or a variant.
   template <class T>
   void get_content(T& x) {
-    if constexpr (std::is_same_v<T, std::monostate>)
-      return;
-    else if constexpr (detail::is_record<T>())
-      // Without bounds, a record without members takes no bytes.
-      return bounds_.present() ? get_element(x) : get(x);
-    else
-      get_element(x);
+    // Without bounds, a record without members takes no bytes.
+    if constexpr (!std::is_same_v<T, std::monostate>)
+      return detail::is_record<T>() && !bounds_.present() ? get(x)
+                                                          : get_element(x);
   }
 
   /// Reads a value that must be there: only the last members of a type may be
@@ -481,15 +405,6 @@ private:
       fail();
     else
       get(x);
-  }
-
-  template <class T>
-  void get_converted(T& x) {
-    // What is missing keeps its default.
-    typename stored_as<T>::type stored = stored_as<T>::write(x);
-    get(stored);
-    if (ok_ && !stored_as<T>::read(stored, x))
-      fail();
   }
 
   template <class T>

@@ -17,7 +17,7 @@
 #include <variant>
 #include <vector>
 
-// Which types fields.hpp supports, and how.
+// The types that fields.hpp supports, and how it stores each.
 
 namespace caf::raft {
 
@@ -25,7 +25,7 @@ class field_writer;
 
 class field_reader;
 
-/// Whether a type lists its members for this kind of archive.
+/// A type that lists its members for this kind of archive.
 template <class Archive, class T>
 concept has_fields = requires(Archive& ar, T& x) {
   fields(ar, x);
@@ -46,17 +46,9 @@ template <class T, size_t N>
 inline constexpr bool is_array<std::array<T, N>> = true;
 
 template <class T>
-inline constexpr bool is_byte_array = false;
-
-template <size_t N>
-inline constexpr bool is_byte_array<std::array<std::byte, N>> = true;
-
-template <class T>
-inline constexpr bool is_steady_time = false;
-
-template <class Duration>
-inline constexpr bool is_steady_time<
-  std::chrono::time_point<std::chrono::steady_clock, Duration>> = true;
+concept steady_time
+  = is_a<T, std::chrono::time_point> && std::same_as<typename T::clock,
+                                                     std::chrono::steady_clock>;
 
 template <class T>
 concept has_stored_type = requires {
@@ -66,6 +58,9 @@ concept has_stored_type = requires {
 template <class T>
 concept constant_number
   = std::is_const_v<T> &&(std::is_integral_v<T> || std::is_enum_v<T>);
+
+template <class T>
+concept tuple_like = is_a<T, std::pair> || is_a<T, std::tuple>;
 
 /// For example `std::deque`.
 template <class T>
@@ -91,7 +86,7 @@ concept keyed_table = keyed<T> && requires {
   typename T::hasher;
 };
 
-/// What a container or `std::optional` is read into.
+/// The type into which an element of a container or `std::optional` is read.
 template <class T>
 struct element_of {
   using type = typename T::value_type;
@@ -114,12 +109,10 @@ enum class field_kind : uint8_t {
   boolean,
   number,
   floating,
-  text,
-  raw_bytes,
-  raw_array,
-  sequence,
-  array,
-  keys,
+  /// A string, `bytes` or an array of bytes.
+  raw,
+  /// Any other array, sequence, set or map.
+  container,
   optional,
   variant,
   /// A type with members: may get more of them at its end.
@@ -152,17 +145,15 @@ constexpr field_kind kind_of() {
     return field_kind::boolean;
   else if constexpr (std::is_integral_v<T> || std::is_enum_v<T>)
     return sizeof(T) <= 8 ? field_kind::number : field_kind::wide_number;
-  else if constexpr (std::is_same_v<T, std::string>)
-    return field_kind::text;
-  else if constexpr (std::is_same_v<T, bytes>)
-    return field_kind::raw_bytes;
+  else if constexpr (std::is_same_v<T, std::string> || std::is_same_v<T, bytes>)
+    return field_kind::raw;
   else if constexpr (std::is_same_v<T, std::vector<bool>>)
     return field_kind::bits;
   else if constexpr (is_a<T, std::vector>)
-    return kind_of_container<T>(field_kind::sequence);
+    return kind_of_container<T>(field_kind::container);
   else if constexpr (has_fields<field_writer, T> || has_fields<field_reader, T>)
     return field_kind::record;
-  else if constexpr (is_steady_time<T>)
+  else if constexpr (steady_time<T>)
     return field_kind::steady_time;
   else if constexpr (has_stored_type<T>)
     return field_kind::converted;
@@ -170,27 +161,23 @@ constexpr field_kind kind_of() {
     return field_kind::long_double;
   else if constexpr (std::is_floating_point_v<T>)
     return field_kind::floating;
-  else if constexpr (is_byte_array<T>)
-    return field_kind::raw_array;
   else if constexpr (is_array<T>)
-    return field_kind::array;
+    return std::is_same_v<typename T::value_type, std::byte>
+             ? field_kind::raw
+             : field_kind::container;
   else if constexpr (is_a<T, std::optional>)
     return kind_of_container<T>(field_kind::optional);
   else if constexpr (is_a<T, std::variant>)
     return kind_of_container<T>(field_kind::variant);
-  else if constexpr (is_a<T, std::pair> || is_a<T, std::tuple>)
-    return field_kind::record;
-  else if constexpr (keyed<T>)
-    return kind_of_container<T>(field_kind::keys);
-  else if constexpr (sequence<T>)
-    return kind_of_container<T>(field_kind::sequence);
-  else if constexpr (plain_struct<T>)
+  else if constexpr (keyed<T> || sequence<T>)
+    return kind_of_container<T>(field_kind::container);
+  else if constexpr (tuple_like<T> || plain_struct<T>)
     return field_kind::record;
   else
     return field_kind::other;
 }
 
-/// Whether a type is stored as a record, with bounds (record_bounds.hpp).
+/// Returns whether a type is a record, which has bounds (record_bounds.hpp).
 template <class T>
 constexpr bool is_record() {
   if constexpr (kind_of<T>() == field_kind::converted)
@@ -204,7 +191,7 @@ template <class Archive, class T>
 void list_members(Archive& ar, T& x) {
   if constexpr (has_fields<Archive, T>)
     fields(ar, x);
-  else if constexpr (is_a<T, std::pair> || is_a<T, std::tuple>)
+  else if constexpr (tuple_like<T>)
     std::apply(ar, x);
   else if constexpr (plain_struct<T>)
     with_members(x, ar);

@@ -1,26 +1,17 @@
 #include "caf/raft/detail/record_bounds.hpp"
 
-#include <algorithm>
-#include <array>
 #include <cstdint>
+#include <string_view>
 
 namespace caf::raft {
 
 namespace {
 
-constexpr std::array<uint8_t, 8> mark{0xb7, 'c', 'a',  'f',
-                                      0x1e, 'r', 0xf5, 0x92};
+/// b7 63 61 66 1e 72 f5 92
+constexpr std::string_view mark = "\267caf\036r\365\222";
 
 /// The size of the list in bytes, and the marker.
 constexpr size_t footer_size = 16;
-
-bool has_mark(bytes_view value) {
-  return value.size() >= mark.size()
-         && std::equal(mark.begin(), mark.end(), value.end() - mark.size(),
-                       [](uint8_t x, std::byte y) {
-                         return std::byte{x} == y;
-                       });
-}
 
 void put_varint(bytes& to, uint64_t x) {
   for (; x >= 0x80; x >>= 7)
@@ -34,7 +25,7 @@ void append_bounds(bytes& content, const std::vector<record_bounds>& all) {
   // A single record that fills the value needs no list: it ends with the value.
   auto is_needed = all.size() > 1
                    || (all.size() == 1 && all[0].size != content.size());
-  if (!is_needed && !has_mark(content))
+  if (!is_needed && !as_text(content).ends_with(mark))
     return;
   auto begin = content.size();
   for (auto& x : all) {
@@ -46,11 +37,11 @@ void append_bounds(bytes& content, const std::vector<record_bounds>& all) {
   for (int shift = 0; shift < 64; shift += 8)
     content.push_back(static_cast<std::byte>(size >> shift));
   for (auto x : mark)
-    content.push_back(std::byte{x});
+    content.push_back(static_cast<std::byte>(x));
 }
 
 bounds_reader::bounds_reader(bytes_view& value, bool is_record) {
-  if (value.size() < footer_size || !has_mark(value))
+  if (value.size() < footer_size || !as_text(value).ends_with(mark))
     return;
   auto rest = value.first(value.size() - footer_size);
   uint64_t size = 0;
@@ -60,14 +51,11 @@ bounds_reader::bounds_reader(bytes_view& value, bool is_record) {
     return;
   auto content = rest.first(rest.size() - size);
   left_ = rest.last(size);
-  if (record_bounds whole;
-      is_record && !(next(whole) && whole.size == content.size())) {
-    left_ = {};
-    return;
-  }
-  left_ = rest.last(size);
-  value = content;
-  present_ = true;
+  record_bounds whole;
+  present_ = !is_record || (next(whole) && whole.size == content.size());
+  left_ = rest.last(present_ ? size : 0);
+  if (present_)
+    value = content;
 }
 
 bool bounds_reader::next(record_bounds& x) {

@@ -94,20 +94,21 @@ private:
       at_->kind = "integer";
     } else if constexpr (kind == field_kind::floating) {
       at_->kind = sizeof(T) == sizeof(float) ? "float" : "double";
-    } else if constexpr (kind == field_kind::text
-                         || kind == field_kind::raw_bytes
-                         || kind == field_kind::raw_array) {
+    } else if constexpr (kind == field_kind::raw) {
       at_->kind = "string";
-    } else if constexpr (kind == field_kind::sequence
-                         || kind == field_kind::array
-                         || kind == field_kind::keys
+    } else if constexpr (kind == field_kind::container
                          || kind == field_kind::optional) {
       at_->kind = kind == field_kind::optional ? "optional" : "list";
       add_new<typename element_of<T>::type>();
     } else if constexpr (kind == field_kind::variant) {
       describe_variant(x);
     } else if constexpr (kind == field_kind::converted) {
-      describe_converted(x);
+      typename stored_as<T>::type stored = stored_as<T>::write(x);
+      describe(stored);
+      if constexpr (is_a<T, std::chrono::duration>)
+        at_->parts.push_back({std::to_string(T::period::num) + "s_by_"
+                                + std::to_string(T::period::den),
+                              {}});
     } else if constexpr (kind == field_kind::record) {
       describe_record(x);
     }
@@ -125,23 +126,10 @@ private:
   }
 
   template <class T>
-  void describe_converted(T& x) {
-    typename stored_as<T>::type stored = stored_as<T>::write(x);
-    describe(stored);
-    if constexpr (is_a<T, std::chrono::duration>)
-      at_->parts.push_back({std::to_string(T::period::num) + "s_by_"
-                              + std::to_string(T::period::den),
-                            {}});
-  }
-
-  template <class T>
   void describe_record(T& x) {
     Reader members{*this, std::as_bytes(std::span{std::addressof(x), 1})};
     // Nothing could stop such a function.
-    if constexpr (requires {
-                    { fields(members, x) }
-                    noexcept;
-                  })
+    if constexpr (requires { requires noexcept(fields(members, x)); })
       return;
     try {
       list_members(members, x);

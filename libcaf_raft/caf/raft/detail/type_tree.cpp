@@ -27,13 +27,6 @@ std::string full_name(std::string_view signature) {
   return result.substr(0, result.find_last_not_of('_') + 1);
 }
 
-void write_lines(const type_tree& x, size_t depth, std::string& to) {
-  to += std::string(depth, ' ') + x.kind;
-  to += x.name.empty() ? "\n" : " " + x.name + "\n";
-  for (auto& part : x.parts)
-    write_lines(part, depth + 1, to);
-}
-
 bool has_named_part(const type_tree& x, const std::string& name) {
   return !name.empty()
          && std::any_of(x.parts.begin(), x.parts.end(),
@@ -89,7 +82,7 @@ std::string conflict_in(const type_tree& ours, const type_tree& theirs,
   return {};
 }
 
-/// Whether two machines have their own name in common, or that of a request.
+/// Returns whether two machines share their own name, or that of a request.
 bool are_related(const type_tree& ours, const type_tree& theirs) {
   auto common = std::min(ours.parts.size(), theirs.parts.size());
   for (size_t i = 0; i < common; ++i)
@@ -117,9 +110,11 @@ void add_missing(type_tree& to, const type_tree& earlier) {
 
 } // namespace
 
-std::string to_string(const type_tree& x) {
-  std::string result;
-  write_lines(x, 0, result);
+std::string to_string(const type_tree& x, size_t depth) {
+  auto result = std::string(depth, ' ') + x.kind;
+  result += x.name.empty() ? "\n" : " " + x.name + "\n";
+  for (auto& part : x.parts)
+    result += to_string(part, depth + 1);
   return result;
 }
 

@@ -42,7 +42,7 @@ struct type_tree {
   std::string_view signature{};
 };
 
-std::string to_string(const type_tree& x);
+std::string to_string(const type_tree& x, size_t depth = 0);
 
 /// @returns `nullopt` if the text is not a description.
 std::optional<type_tree> parse_types(std::string_view text);
