@@ -106,8 +106,8 @@ TEST_CASE_TEMPLATE("what a query changes is undone, and reported once", Machine,
 }
 
 TEST_CASE("of two functions for a query, the const one is used") {
-  static_assert(!detail::has_constant_queries<table>);
-  static_assert(detail::has_constant_queries<overloaded_table>);
+  static_assert(!detail::fit<table>::all_constant);
+  static_assert(detail::fit<overloaded_table>::all_constant);
   CHECK(guarded<overloaded_table>{}.ask(get{"a"}) == -1);
 }
 

@@ -242,15 +242,14 @@ TEST_CASE("loading a snapshot keeps the arguments of the constructor") {
   CHECK(total_of(to) == 15);
 }
 
-TEST_CASE("the first release can load the beginning of each state") {
+TEST_CASE("a state begins with the bytes that the first release wrote") {
   typed_machine<todo_list> from;
   for (auto& x : {task{"buy milk", 3}, task{"sleep", 1}})
     from.apply(index_t{1}, typed_machine<todo_list>::encode_command(x));
   auto view = from.view();
   auto all = rest_of(*view);
   // The bounds of nested types follow.
-  CHECK(all.size() > first_release.size());
-  REQUIRE(view->size_for_first_release() == first_release.size());
+  REQUIRE(all.size() > first_release.size());
   all.resize(first_release.size());
   CHECK(all == to_bytes(first_release));
 }

@@ -177,14 +177,14 @@ private:
                      "CAF does not know all messages of the state machine: use "
                      "CAF_RAFT_REGISTER, or call caf::init_global_meta_objects "
                      "for their type ids before you create an actor system"};
-    if (detail::uses_time<Machine> && !cfg.wall_clock)
+    using fit = detail::fit<Machine>;
+    if (fit::uses_time && !cfg.wall_clock)
       cfg.wall_clock = [] {
         return wall_time{std::chrono::system_clock::now()};
       };
     machine_factory make_guarded = [&] {
       auto result = make();
-      if constexpr (detail::fit<Machine>::compiles
-                    && !detail::has_constant_queries<Machine>)
+      if constexpr (fit::compiles && !fit::all_constant)
         result->guard_queries(warn_of_changing_queries(group));
       return result;
     };

@@ -108,10 +108,10 @@ public:
   }
 
   template <class C>
-  using applied_type = typename detail::command_answer_of<Machine, C>::type;
+  using applied_type = detail::command_answer<Machine, C>;
 
   template <class Q>
-  using answer_type = typename detail::query_answer_of<Machine, Q>::type;
+  using answer_type = detail::query_answer<Machine, Q>;
 
   template <class C>
   static bytes encode_command(const C& x) {
@@ -179,7 +179,7 @@ public:
     else if constexpr (has_save<Machine>)
       return std::make_unique<whole_view>(std::as_const(machine_).save());
     else if constexpr (saved_by_fields)
-      return view_fields();
+      return std::make_unique<whole_view>(to_fields(machine_));
     else
       return nullptr;
   }
@@ -228,9 +228,9 @@ public:
 
   /// Undoes and reports what queries that are not const change, if the state is
   /// one that is saved at once.
-  void guard_queries(const logger& log) {
+  void guard_queries(const logger& say) {
     if (saved_by_fields || has_save<Machine>)
-      guard_.emplace(log);
+      guard_.emplace(say);
   }
 
   Machine& machine() {
@@ -247,7 +247,7 @@ private:
     auto run = [&](auto& self) {
       return codec<answer_type<Q>>::encode(self.query(x));
     };
-    if constexpr (detail::queries_constantly<M, Q>())
+    if constexpr (detail::queries_constantly<M, Q>)
       return run(std::as_const(machine));
     else
       return guard_ ? guard_->run(*this, [&] { return run(machine); })
@@ -269,17 +269,6 @@ private:
       if (section.kind != "state")
         detail::name_by_types(section.parts);
     return to_string(result);
-  }
-
-  /// The first release would take the bounds of nested records for data that it
-  /// does not know, and end.
-  std::unique_ptr<state_view> view_fields() {
-    field_writer out;
-    auto copy = machine_;
-    out(copy);
-    auto for_first_release = out.size_without_bounds();
-    return std::make_unique<whole_view>(out.take(), whole_view::no_limit,
-                                        for_first_release);
   }
 
   void load_fields(bytes_view from) {
@@ -321,8 +310,8 @@ private:
 
   Machine machine_;
   /// The state machine before the first entry, if it is saved by its fields.
-  /// What a snapshot does not have, such as the arguments of the constructor,
-  /// keeps these values.
+  /// Members that a snapshot does not have, such as the arguments of the
+  /// constructor, keep these values.
   std::optional<Machine> initial_;
   std::optional<detail::query_guard> guard_;
 };

@@ -13,17 +13,15 @@
 #include <type_traits>
 #include <utility>
 
-// What typed_machine.hpp requires of the class of an application.
+// The requirements of typed_machine.hpp for the class of an application.
 
 namespace caf::raft {
 
 namespace detail {
 
 template <class T>
-concept has_own_fields = requires(field_writer& out, field_reader& in, T& x) {
-  fields(out, x);
-  fields(in, x);
-};
+concept has_own_fields
+  = has_fields<field_writer, T> && has_fields<field_reader, T>;
 
 template <class T>
 concept declares_plain_state = plain_struct<T> && requires {
@@ -97,10 +95,8 @@ apply_to(Machine& machine, const entry_info& entry, const C& command) {
 }
 
 template <class Machine, class C>
-struct command_answer_of {
-  using type = std::decay_t<decltype(detail::apply_to(
-    std::declval<Machine&>(), entry_info{}, std::declval<const C&>()))>;
-};
+using command_answer = std::decay_t<decltype(detail::apply_to(
+  std::declval<Machine&>(), entry_info{}, std::declval<const C&>()))>;
 
 template <class Machine, class Q>
 concept queries = requires(Machine& machine, const Q& x) {
@@ -108,109 +104,67 @@ concept queries = requires(Machine& machine, const Q& x) {
 };
 
 template <class Machine, class Q>
-struct query_answer_of {
-  using type = std::decay_t<decltype(std::declval<Machine&>().query(
-    std::declval<const Q&>()))>;
-};
+using query_answer = std::decay_t<decltype(std::declval<Machine&>().query(
+  std::declval<const Q&>()))>;
 
-/// Whether a query has a function that is const.
+/// A query that has a function that is const.
 template <class Machine, class Q>
-constexpr bool queries_constantly() {
-  if constexpr (queries<const Machine, Q>)
-    return std::is_same_v<typename query_answer_of<const Machine, Q>::type,
-                          typename query_answer_of<Machine, Q>::type>;
-  else
-    return false;
-}
+concept queries_constantly
+  = std::same_as<query_answer<const Machine, Q>, query_answer<Machine, Q>>;
 
 template <class Machine, class C>
-concept answers_command
-  = !applies<Machine, C> || requires(Machine & machine, const C& x) {
-  requires !std::is_void_v<decltype(detail::apply_to(machine, entry_info{},
-                                                     x))>;
-};
+concept applies_silently
+  = applies<Machine, C> && std::is_void_v<command_answer<Machine, C>>;
 
 template <class Machine, class Q>
-concept answers_query
-  = !queries<Machine, Q> || requires(Machine & machine, const Q& x) {
-  requires !std::is_void_v<decltype(machine.query(x))>;
-};
-
-/// Checks the functions of a machine for its commands and queries.
-template <class Commands, class Queries>
-struct calls;
-
-template <class... Cs, class... Qs>
-struct calls<list<Cs...>, list<Qs...>> {
-  template <class Machine>
-  static constexpr bool all_applied = (applies<Machine, Cs> && ...);
-  template <class Machine>
-  static constexpr bool uses_time = (!applies_at_index<Machine, Cs> || ...);
-  template <class Machine>
-  static constexpr bool all_queried = (queries<Machine, Qs> && ...);
-  template <class Machine>
-  static constexpr bool all_constant
-    = (queries_constantly<Machine, Qs>() && ...);
-  template <class Machine>
-  static constexpr bool all_answered = (answers_command<Machine, Cs> && ...)
-                                       && (answers_query<Machine, Qs> && ...);
-  static constexpr bool all_constructible
-    = (std::default_initializable<Cs> && ...)
-      && (std::default_initializable<Qs> && ...);
-};
+concept queries_silently = std::is_void_v<query_answer<Machine, Q>>;
 
 template <class Machine>
-struct lists_of {
-  static constexpr bool exist = false;
+concept has_lists = requires {
+  typename Machine::commands;
+  typename Machine::queries;
+};
+
+/// Stands in for a class without lists.
+struct no_lists {
   using commands = list<>;
   using queries = list<>;
 };
 
 template <class Machine>
-requires requires {
-  typename Machine::commands;
-  typename Machine::queries;
-}
-struct lists_of<Machine> {
-  static constexpr bool exist = true;
-  using commands = typename Machine::commands;
-  using queries = typename Machine::queries;
-};
+using lists_of = std::conditional_t<has_lists<Machine>, Machine, no_lists>;
 
 // -- snapshots ----------------------------------------------------------------
 
-struct named_save_and_load {
+struct snapshot_names {
   int save;
   int load;
-};
-
-struct named_view_and_loader {
   int view;
   int loader;
 };
 
 /// A member that both bases have is ambiguous, whatever it is. This also finds
 /// private members.
-template <class T, class Names>
-struct both : T, Names {};
+template <class T>
+struct with_names : T, snapshot_names {};
 
 template <class T>
 concept can_be_a_base = std::is_class_v<T> && !std::is_final_v<T>;
 
 template <class T>
 concept names_save_and_load = can_be_a_base<T> && !requires {
-  &both<T, named_save_and_load>::save;
+  &with_names<T>::save;
 }
 &&!requires {
-  &both<T, named_save_and_load>::load;
+  &with_names<T>::load;
 };
 
 template <class T>
 concept names_view_and_loader = can_be_a_base<T> && !requires {
-  &both<T, named_view_and_loader>::view;
+  &with_names<T>::view;
 }
 &&!requires {
-  &both<T, named_view_and_loader>::loader;
+  &with_names<T>::loader;
 };
 
 template <class T>
@@ -227,8 +181,7 @@ concept has_member_fields = requires(T& x, field_writer& out) {
 };
 
 template <class T>
-inline constexpr bool has_snapshots
-  = has_save<T> || has_view<T> || has_state_fields<T>;
+concept has_snapshots = has_save<T> || has_view<T> || has_state_fields<T>;
 
 /// A machine whose log grows for ever, and that does not declare this as
 /// intended.
@@ -244,19 +197,29 @@ concept has_own_disk = requires(T& x) {
   x.applied_index();
 };
 
-/// Whether a class meets each of the rules below.
-template <class Machine>
-struct fit {
-  using lists = lists_of<Machine>;
-  using calls
-    = detail::calls<typename lists::commands, typename lists::queries>;
+/// Tells which of the `machine_rules` a class meets.
+template <class Machine, class Commands = typename lists_of<Machine>::commands,
+          class Queries = typename lists_of<Machine>::queries>
+struct fit;
 
-  static constexpr bool all_applied = calls::template all_applied<Machine>;
-  static constexpr bool all_queried = calls::template all_queried<Machine>;
-  static constexpr bool all_answered = calls::template all_answered<Machine>;
-  static constexpr bool can_be_called = lists::exist && all_applied
+template <class Machine, class... Cs, class... Qs>
+struct fit<Machine, list<Cs...>, list<Qs...>> {
+  static constexpr bool has_short_lists = sizeof...(Cs) <= 256
+                                          && sizeof...(Qs) <= 256;
+  /// The machine asks for the time of its commands.
+  static constexpr bool uses_time = (!applies_at_index<Machine, Cs> || ...);
+  static constexpr bool all_applied = (applies<Machine, Cs> && ...);
+  static constexpr bool all_queried = (queries<Machine, Qs> && ...);
+  static constexpr bool all_constant = (queries_constantly<Machine, Qs> && ...);
+  static constexpr bool all_answered
+    = (!applies_silently<Machine, Cs> && ...)
+      && (!queries_silently<Machine, Qs> && ...);
+  static constexpr bool all_constructible
+    = (std::default_initializable<Cs> && ...)
+      && (std::default_initializable<Qs> && ...);
+  static constexpr bool can_be_called = has_lists<Machine> && all_applied
                                         && all_queried && all_answered
-                                        && calls::all_constructible;
+                                        && all_constructible;
   static constexpr bool has_listed_state
     = has_fields<field_writer, Machine> || declares_plain_state<Machine>;
   static constexpr bool copies_itself = !can_be_called || !has_listed_state
@@ -276,15 +239,6 @@ struct fit {
                                    && saves_and_loads && views_and_loads
                                    && saves_constantly;
 };
-
-/// Whether a machine asks for the time of its commands.
-template <class Machine>
-inline constexpr bool uses_time
-  = fit<Machine>::calls::template uses_time<Machine>;
-
-template <class Machine>
-inline constexpr bool has_constant_queries
-  = fit<Machine>::calls::template all_constant<Machine>;
 
 /// Creates a state machine that needs no arguments.
 template <class Machine>
@@ -307,11 +261,10 @@ private:
   using fit = detail::fit<Machine>;
 
   static_assert(
-    fit::lists::exist,
+    detail::has_lists<Machine>,
     "a state machine names its commands and queries: using commands "
     "= caf::raft::list<...>; using queries = caf::raft::list<...>;");
-  static_assert(fit::lists::commands::size <= 256
-                  && fit::lists::queries::size <= 256,
+  static_assert(fit::has_short_lists,
                 "there can be at most 256 commands or queries: the position of "
                 "each is stored in one byte");
   static_assert(fit::all_applied,
@@ -324,7 +277,7 @@ private:
   static_assert(fit::all_answered,
                 "apply must return a value, and so must query: the answer to "
                 "the client, for example true");
-  static_assert(fit::calls::all_constructible,
+  static_assert(fit::all_constructible,
                 "commands and queries need a default constructor, since they "
                 "are read from the log");
   static_assert(

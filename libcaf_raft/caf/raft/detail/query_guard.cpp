@@ -29,7 +29,7 @@ void query_guard::restore(state_machine& machine, const bytes& before) {
   loader->write(before);
   loader->finish();
   if (!std::exchange(has_seen_change_, true))
-    log_.error("a query has changed the state of the state machine. This is "
+    say_.error("a query has changed the state of the state machine. This is "
                "undone from now on, which slows queries down; earlier ones may "
                "have made the members differ. Declare `query` const");
 }

@@ -17,7 +17,7 @@ namespace caf::raft::detail {
 /// samples are checked once the budget is spent, until one changes the state.
 class query_guard {
 public:
-  explicit query_guard(logger log) : log_(std::move(log)) {
+  explicit query_guard(logger say) : say_(std::move(say)) {
     // nop
   }
 
@@ -31,7 +31,7 @@ private:
 
   void restore(state_machine& machine, const bytes& before);
 
-  logger log_;
+  logger say_;
   int64_t budget_ = full_budget;
   bool has_seen_change_ = false;
 };

@@ -2,10 +2,12 @@
 
 #include "caf/raft/state_machine.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <limits>
 #include <optional>
+#include <utility>
 
 // Snapshots of machines whose whole state can be copied at once.
 
@@ -17,20 +19,26 @@ public:
   static constexpr auto no_limit = std::numeric_limits<size_t>::max();
 
   /// @param most The most bytes that one `read` returns.
-  /// @param for_first_release The result of `size_for_first_release`.
+  /// @param for_first_release Ignored: all members can load all bytes.
   explicit whole_view(bytes all, size_t most = no_limit,
-                      std::optional<uint64_t> for_first_release = {});
+                      [[maybe_unused]] std::optional<uint64_t> for_first_release
+                      = {})
+    : all_(std::move(all)),
+      most_(most) {
+    // nop
+  }
 
-  bool read(bytes& to, size_t wanted) override;
-
-  std::optional<uint64_t> size_for_first_release() const override {
-    return for_first_release_;
+  bool read(bytes& to, size_t wanted) override {
+    auto rest = bytes_view{all_}.subspan(given_);
+    auto piece = rest.first(std::min({rest.size(), wanted, most_}));
+    to.insert(to.end(), piece.begin(), piece.end());
+    given_ += piece.size();
+    return given_ < all_.size();
   }
 
 private:
   bytes all_;
   size_t most_;
-  std::optional<uint64_t> for_first_release_;
   size_t given_ = 0;
 };
 
@@ -38,11 +46,18 @@ private:
 class whole_loader final : public state_loader {
 public:
   /// @param load Replaces the state. If it throws, the state is unchanged.
-  explicit whole_loader(std::function<void(bytes_view)> load);
+  explicit whole_loader(std::function<void(bytes_view)> load)
+    : load_(std::move(load)) {
+    // nop
+  }
 
-  void write(bytes_view from) override;
+  void write(bytes_view from) override {
+    all_.insert(all_.end(), from.begin(), from.end());
+  }
 
-  void finish() override;
+  void finish() override {
+    load_(all_);
+  }
 
 private:
   std::function<void(bytes_view)> load_;

@@ -76,7 +76,7 @@ struct cluster_settings {
     text = text_of_machine<Machine>();
     probe = probe_of_machine<Machine>();
     // Each member gets a clock of its own in place of this one.
-    if (raft::detail::uses_time<Machine>)
+    if (raft::detail::fit<Machine>::uses_time)
       group.wall_clock = [] { return wall_time{}; };
   }
 
