@@ -19,9 +19,9 @@ struct finding {
   /// itself. `warning`: they are served, but something needs attention. `info`:
   /// it passes by itself.
   log_level level = log_level::info;
-  /// What is the case, for people: one or more sentences.
+  /// The facts, for people: one or more sentences.
   std::string text;
-  /// What helps, for people; empty if nothing has to be done.
+  /// The remedy, for people; empty if nothing has to be done.
   std::string advice{};
   /// The members that it is about; empty if it is about this one or the group.
   std::vector<server_id> members{};
