@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <span>
 
 namespace caf::raft {
@@ -9,81 +10,81 @@ namespace caf::raft {
 namespace {
 
 using sample_list = std::vector<metric_sample>;
+using label_list = decltype(metric_sample::labels);
 
-double in_seconds(timespan x) {
+double value_of(timespan x) {
   return std::chrono::duration<double>(x).count();
 }
 
-void add(sample_list& to, double value) {
-  to.push_back({{}, value, 0, {}});
-}
-
-void add(sample_list& to, timespan value) {
-  add(to, in_seconds(value));
+double value_of(uint64_t x) {
+  return static_cast<double>(x);
 }
 
 template <class Tag>
-void add(sample_list& to, number<Tag> value) {
-  add(to, static_cast<double>(value.value));
+double value_of(number<Tag> x) {
+  return value_of(x.value);
+}
+
+template <class T>
+void add(sample_list& to, T value, label_list labels = {}) {
+  to.push_back({.labels = std::move(labels), .value = value_of(value)});
+}
+
+template <class T>
+void add(sample_list& to, const std::optional<T>& value) {
+  if (value)
+    add(to, *value);
+}
+
+void add_histogram(sample_list& to, const stage_status& times,
+                   label_list labels = {}) {
+  to.push_back({std::move(labels), times.sum.count(), times.count});
+  for (size_t i = 0; i < latency_bounds; ++i)
+    to.back().buckets.emplace_back(value_of(latency_bound(i)), times.below[i]);
+}
+
+template <auto Field>
+void add_field(const status& from, sample_list& to) {
+  add(to, from.*Field);
 }
 
 void add_roles(const status& from, sample_list& to) {
   for (auto x : {role_name::follower, role_name::pre_candidate,
                  role_name::candidate, role_name::leader, role_name::learner})
-    to.push_back({{{"role", std::string{to_string(x)}}},
-                  from.role == x ? 1.0 : 0.0,
-                  0,
-                  {}});
+    add(to, from.role == x, {{"role", std::string{to_string(x)}}});
 }
 
 void add_lags(const status& from, sample_list& to) {
   for (auto& x : from.peers) {
     auto known = std::min(x.match_index, from.last_index);
-    to.push_back({{{"peer", to_string(x.id)}},
-                  static_cast<double>(from.last_index - known),
-                  0,
-                  {}});
+    add(to, from.last_index - known, {{"peer", to_string(x.id)}});
   }
 }
 
 void add_contacts(const status& from, sample_list& to) {
   for (auto& x : from.peers)
-    to.push_back({{{"peer", to_string(x.id)}}, in_seconds(x.last_ack), 0, {}});
-}
-
-metric_sample histogram_of(const stage_status& from) {
-  metric_sample result;
-  result.value = from.sum.count();
-  result.count = from.count;
-  for (size_t i = 0; i < latency_bounds; ++i)
-    result.buckets.emplace_back(in_seconds(latency_bound(i)), from.below[i]);
-  return result;
+    add(to, x.last_ack, {{"peer", to_string(x.id)}});
 }
 
 void add_log_times(const status& from, sample_list& to) {
   for (auto& x : from.stages)
     if (x.request == "log")
-      to.push_back(histogram_of(x));
+      add_histogram(to, x);
 }
 
 void add_request_times(const status& from, sample_list& to) {
-  for (auto& x : from.stages) {
-    if (x.request == "log" || x.stage != "total")
-      continue;
-    to.push_back(histogram_of(x));
-    to.back().labels = {{"request", std::string{x.request}}};
-  }
+  for (auto& x : from.stages)
+    if (x.request != "log" && x.stage == "total")
+      add_histogram(to, x, {{"request", std::string{x.request}}});
 }
 
 /// Without the total: the sum over a metric should make sense.
 void add_stage_times(const status& from, sample_list& to) {
-  for (auto& x : from.stages) {
-    if (x.request == "log" || x.stage == "total")
-      continue;
-    to.push_back(histogram_of(x));
-    to.back().labels = {{"request", std::string{x.request}},
-                        {"stage", std::string{x.stage}}};
-  }
+  for (auto& x : from.stages)
+    if (x.request != "log" && x.stage != "total")
+      add_histogram(to, x,
+                    {{"request", std::string{x.request}},
+                     {"stage", std::string{x.stage}}});
 }
 
 /// Where the samples of a metric come from.
@@ -95,35 +96,32 @@ struct metric_source {
   void (*collect)(const status& from, sample_list& to);
 };
 
-constexpr auto counter = metric_kind::counter;
-constexpr auto gauge = metric_kind::gauge;
-constexpr auto histogram = metric_kind::histogram;
+using enum metric_kind;
 
 constexpr metric_source sources[] = {
   // -- the role ---------------------------------------------------------------
-  {"raft_member_id", gauge, "The id of this member.",
-   [](auto& x, auto& to) { add(to, x.id); }},
+  {"raft_member_id", gauge, "The id of this member.", add_field<&status::id>},
   {"raft_role", gauge, "1 for the present role of the member, 0 for others.",
    add_roles},
   {"raft_leader_id", gauge, "The id of the leader; 0 if none is known.",
-   [](auto& x, auto& to) { add(to, x.leader); }},
+   add_field<&status::leader>},
   {"raft_term", gauge, "The newest term on the disk of the member.",
-   [](auto& x, auto& to) { add(to, x.term); }},
+   add_field<&status::term>},
   {"raft_leader_changes_total", counter,
    "Terms in which the member has known a leader.",
-   [](auto& x, auto& to) { add(to, x.leader_changes); }},
+   add_field<&status::leader_changes>},
   {"raft_waiting", gauge,
    "1 if the member waits for something before it can take part.",
-   [](auto& x, auto& to) { add(to, x.waiting_for.empty() ? 0 : 1); }},
+   [](auto& x, auto& to) { add(to, !x.waiting_for.empty()); }},
   // -- the log ----------------------------------------------------------------
   {"raft_log_first_index", gauge, "The first entry in the log.",
-   [](auto& x, auto& to) { add(to, x.first_index); }},
+   add_field<&status::first_index>},
   {"raft_log_last_index", gauge, "The last entry in the log.",
-   [](auto& x, auto& to) { add(to, x.last_index); }},
+   add_field<&status::last_index>},
   {"raft_commit_index", gauge, "The last entry that is known to be committed.",
-   [](auto& x, auto& to) { add(to, x.commit_index); }},
+   add_field<&status::commit_index>},
   {"raft_applied_index", gauge, "The last entry that was applied.",
-   [](auto& x, auto& to) { add(to, x.applied_index); }},
+   add_field<&status::applied_index>},
   {"raft_log_store_duration_seconds", histogram,
    "Time until writes to the log were durable.", add_log_times},
   // -- other members, at the leader -------------------------------------------
@@ -137,27 +135,21 @@ constexpr metric_source sources[] = {
   {"raft_request_stage_duration_seconds", histogram,
    "Time that successful requests spent in each stage.", add_stage_times},
   {"raft_open_requests", gauge, "Requests that are not answered yet.",
-   [](auto& x, auto& to) { add(to, x.open_requests); }},
+   add_field<&status::open_requests>},
   {"raft_open_request_bytes", gauge,
    "Memory of the requests that are not answered yet.",
-   [](auto& x, auto& to) { add(to, x.open_bytes); }},
+   add_field<&status::open_bytes>},
   // -- snapshots --------------------------------------------------------------
   {"raft_snapshot_index", gauge, "The last entry in the newest snapshot.",
-   [](auto& x, auto& to) { add(to, x.snapshot_index); }},
+   add_field<&status::snapshot_index>},
   {"raft_snapshot_size_bytes", gauge, "The size of the newest snapshot.",
    [](auto& x, auto& to) { add(to, x.snapshot.size); }},
   {"raft_snapshot_age_seconds", gauge,
    "Time since the newest snapshot was stored.",
-   [](auto& x, auto& to) {
-     if (x.snapshot.age)
-       add(to, *x.snapshot.age);
-   }},
+   [](auto& x, auto& to) { add(to, x.snapshot.age); }},
   {"raft_snapshot_duration_seconds", gauge,
    "Time that the last snapshot of the member took.",
-   [](auto& x, auto& to) {
-     if (x.snapshot.last_duration)
-       add(to, *x.snapshot.last_duration);
-   }},
+   [](auto& x, auto& to) { add(to, x.snapshot.last_duration); }},
   {"raft_snapshots_total", counter, "Snapshots that the member has taken.",
    [](auto& x, auto& to) { add(to, x.snapshot.taken); }},
   {"raft_snapshot_failures_total", counter,
@@ -166,9 +158,9 @@ constexpr metric_source sources[] = {
   // -- the disk ---------------------------------------------------------------
   {"raft_log_free_bytes", gauge,
    "Size of the entries that certainly fit into the log.",
-   [](auto& x, auto& to) { add(to, x.log_free_bytes); }},
+   add_field<&status::log_free_bytes>},
   {"raft_disk_trouble", gauge, "1 if the disk has a problem, such as no space.",
-   [](auto& x, auto& to) { add(to, x.trouble.empty() ? 0 : 1); }},
+   [](auto& x, auto& to) { add(to, !x.trouble.empty()); }},
   // -- encryption -------------------------------------------------------------
   {"raft_certificate_expiry_timestamp_seconds", gauge,
    "When the certificate of the member expires, in seconds since 1970.",

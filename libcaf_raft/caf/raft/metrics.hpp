@@ -30,7 +30,7 @@ struct metric_sample {
   uint64_t count = 0;
   /// Histograms only: upper bounds, and how many observations are below them.
   /// Increasing, and without the last one, infinity.
-  std::vector<std::pair<double, uint64_t>> buckets;
+  std::vector<std::pair<double, uint64_t>> buckets{};
 };
 
 /// A metric with all of its time series, at least one. Times are in seconds,
