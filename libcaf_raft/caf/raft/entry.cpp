@@ -3,10 +3,10 @@
 #include "caf/raft/assert.hpp"
 #include "caf/raft/detail/crc32c.hpp"
 
-#include <array>
 #include <bit>
 #include <cstring>
 #include <limits>
+#include <span>
 
 namespace caf::raft {
 
@@ -17,11 +17,11 @@ static_assert(std::endian::native == std::endian::little,
 namespace {
 
 struct record_header {
-  uint32_t crc;
-  uint32_t payload_size;
-  uint64_t term;
-  uint32_t kind;
-  uint32_t flags;
+  uint32_t crc = 0;
+  uint32_t payload_size = 0;
+  uint64_t term = 0;
+  uint32_t kind = 0;
+  uint32_t flags = 0;
 };
 
 static_assert(sizeof(record_header) == entry::header_size);
@@ -30,9 +30,11 @@ constexpr size_t padded(size_t n) {
   return (n + 7) & ~size_t{7};
 }
 
-record_header header_of(const std::byte* record) {
-  record_header result;
-  std::memcpy(&result, record, sizeof(result));
+/// The header of an empty entry is all zero.
+record_header header_of(bytes_view record) {
+  record_header result{};
+  if (!record.empty())
+    std::memcpy(&result, record.data(), sizeof(result));
   return result;
 }
 
@@ -54,8 +56,9 @@ entry entry::make(index_t index, term_t term, entry_kind kind,
   auto size = header_size + padded(payload.size());
   auto buf = std::make_shared<uint64_t[]>(size / sizeof(uint64_t));
   auto* data = reinterpret_cast<std::byte*>(buf.get());
-  record_header header{0, static_cast<uint32_t>(payload.size()), term.value,
-                       static_cast<uint32_t>(kind), 0};
+  record_header header{.payload_size = static_cast<uint32_t>(payload.size()),
+                       .term = term.value,
+                       .kind = static_cast<uint32_t>(kind)};
   std::memcpy(data, &header, sizeof(header));
   if (!payload.empty())
     std::memcpy(data + header_size, payload.data(), payload.size());
@@ -63,8 +66,7 @@ entry entry::make(index_t index, term_t term, entry_kind kind,
   std::memcpy(data, &header.crc, sizeof(header.crc));
   entry result;
   result.index_ = index;
-  result.data_ = data;
-  result.size_ = size;
+  result.record_ = {data, size};
   result.owner_ = std::move(buf);
   return result;
 }
@@ -78,17 +80,15 @@ entry entry::make(index_t index, term_t term, configuration_ptr value,
 }
 
 entry entry::make(index_t index, term_t term, wall_time time) {
-  int64_t count = time.time_since_epoch().count();
-  std::array<std::byte, sizeof(count)> payload{};
-  std::memcpy(payload.data(), &count, sizeof(count));
-  return make(index, term, entry_kind::noop, payload);
+  int64_t count[] = {time.time_since_epoch().count()};
+  return make(index, term, entry_kind::noop, std::as_bytes(std::span{count}));
 }
 
 result_of<entry> entry::parse(index_t index, bytes_view record,
                               std::shared_ptr<const void> owner) {
   if (record.size() < header_size)
     return bad_record(index, "is shorter than its header");
-  auto header = header_of(record.data());
+  auto header = header_of(record);
   if (record.size() != header_size + padded(header.payload_size))
     return bad_record(index, "has another size than its header says");
   if (checksum(index, record) != header.crc)
@@ -98,25 +98,23 @@ result_of<entry> entry::parse(index_t index, bytes_view record,
     return bad_record(index, "is of a kind that this version does not know");
   entry result;
   result.index_ = index;
-  result.data_ = record.data();
-  result.size_ = record.size();
+  result.record_ = record;
   result.owner_ = std::move(owner);
   return result;
 }
 
 term_t entry::term() const {
-  return data_ == nullptr ? term_t{} : term_t{header_of(data_).term};
+  return term_t{header_of(record_).term};
 }
 
 entry_kind entry::kind() const {
-  return data_ == nullptr ? entry_kind::noop
-                          : static_cast<entry_kind>(header_of(data_).kind);
+  return static_cast<entry_kind>(header_of(record_).kind);
 }
 
 bytes_view entry::payload() const {
-  if (data_ == nullptr)
+  if (record_.empty())
     return {};
-  return {data_ + header_size, header_of(data_).payload_size};
+  return record_.subspan(header_size, header_of(record_).payload_size);
 }
 
 std::optional<wall_time> entry::time() const {

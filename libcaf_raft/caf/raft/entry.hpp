@@ -51,8 +51,7 @@ public:
   static entry make(index_t index, term_t term, configuration_ptr value,
                     bytes_view payload);
 
-  /// As above, for an entry that tells the time: a no-op with 8 bytes. The
-  /// first release stores it and passes it on without reading them.
+  /// As above, for an entry that tells the time: a no-op with 8 bytes.
   static entry make(index_t index, term_t term, wall_time time);
 
   /// Creates an entry from a record that was read from disk or received from a
@@ -87,7 +86,7 @@ public:
 
   /// The whole record, header and padding included.
   bytes_view record() const {
-    return {data_, size_};
+    return record_;
   }
 
   /// The decoded payload of an entry of the kind `configuration`; null for all
@@ -102,8 +101,7 @@ public:
 
 private:
   index_t index_;
-  const std::byte* data_ = nullptr;
-  size_t size_ = 0;
+  bytes_view record_;
   std::shared_ptr<const void> owner_;
   configuration_ptr configuration_;
 };
