@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <tuple>
 #include <type_traits>
 
 namespace caf::raft {
@@ -12,6 +13,9 @@ struct list {
 
   template <class T>
   static constexpr bool has = (std::is_same_v<T, Ts> || ...);
+
+  template <size_t Place>
+  using at = std::tuple_element_t<Place, std::tuple<Ts...>>;
 
   /// Returns the position of a type in the list.
   template <class T>

@@ -91,11 +91,6 @@ struct old_signature<caf::result<Out...>(In...)> {
   using type = typename replies_to<In...>::template with<Out...>;
 };
 
-template <class... In>
-struct old_signature<caf::result<void>(In...)> {
-  using type = reacts_to<In...>;
-};
-
 #endif
 
 /// A message of one or more elements, also for other processes. The receiver

@@ -28,29 +28,21 @@ const config_option::meta_state* option_functions() {
 #endif
 
 /// Adds options of one category, each with the variable that it sets.
-class option_adder {
-public:
-  option_adder(config_option_set& to, const char* category)
-    : to_(to),
-      category_(category) {
-    // nop
-  }
-
+struct option_adder {
   template <class T>
   option_adder& add(T& variable, const char* name, const char* description) {
 #if CAF_MAJOR_VERSION < 1
     auto text = [](const char* x) { return string_view{x, std::strlen(x)}; };
-    to_.add(config_option{text(category_), text(name), text(description),
-                          option_functions<T>(), &variable});
+    to.add(config_option{text(category), text(name), text(description),
+                         option_functions<T>(), &variable});
 #else
-    to_.add(variable, category_, name, description);
+    to.add(variable, category, name, description);
 #endif
     return *this;
   }
 
-private:
-  config_option_set& to_;
-  const char* category_;
+  config_option_set& to;
+  const char* category;
 };
 
 } // namespace caf::raft::detail

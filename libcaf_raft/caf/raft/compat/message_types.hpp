@@ -16,7 +16,6 @@
 
 #include <cstdlib>
 #include <string_view>
-#include <tuple>
 #include <type_traits>
 
 namespace caf::raft {
@@ -102,11 +101,8 @@ bool is_message_type() {
 #if CAF_MAJOR_VERSION >= 1
   if constexpr (registration_of<T>::is_complete)
     return caf::detail::global_meta_object_or_null(type_id_v<T>) != nullptr;
-  else
-    return false;
-#else
-  return true;
 #endif
+  return CAF_MAJOR_VERSION < 1;
 }
 
 #if CAF_MAJOR_VERSION < 1
@@ -126,13 +122,8 @@ concept named_in = message_in<T, Block> &&(type_id_v<T> >= Block::begin
 template <type_id_t Id, class Block>
 concept id_in = (Id >= Block::begin && Id < Block::end);
 
-template <class... Ts>
-std::tuple<std::type_identity<Ts>...> as_tuple(list<Ts...>);
-
 template <type_id_t Id, class Block>
-using message_at = typename std::tuple_element_t<
-  Id - Block::begin,
-  decltype(detail::as_tuple(typename Block::messages{}))>::type;
+using message_at = typename Block::messages::template at<Id - Block::begin>;
 
 template <class T>
 constexpr std::string_view unique_name() {

@@ -109,8 +109,7 @@ private:
 
 constexpr bool has_metric_registry = false;
 
-class metric_writer {
-public:
+struct metric_writer {
   explicit metric_writer(actor_system&) {
     // nop
   }

@@ -7,7 +7,6 @@
 #include <caf/io/middleman_actor.hpp>
 #include <caf/node_id.hpp>
 #include <caf/scoped_actor.hpp>
-#include <caf/timespan.hpp>
 
 #include <cstdint>
 #include <set>
@@ -15,7 +14,8 @@
 #include <utility>
 
 // Publishes actors, and connects to published ones. CAF's middleman and its
-// OpenSSL module have the same interface for this.
+// OpenSSL module have the same interface for this, in both lines of CAF: only
+// the functions of actor_api.hpp that send the requests differ.
 
 namespace caf::raft {
 
@@ -30,10 +30,9 @@ inline result_of<uint16_t> publish_actor(actor_system& sys,
                                          const std::string& interface) {
   result_of<uint16_t> result = failure{errc::rejected, "no answer"};
   scoped_actor self{sys};
-  self
-    ->request(middleman, infinite, publish_atom_v, port,
-              actor_cast<strong_actor_ptr>(target), std::set<std::string>{},
-              interface, true)
+  detail::request_from(self, middleman, publish_atom_v, port,
+                       actor_cast<strong_actor_ptr>(target),
+                       std::set<std::string>{}, interface, true)
     .receive([&](uint16_t opened) { result = opened; },
              [&](const caf::error& why) {
                result = failure{errc::rejected, to_string(why)};

@@ -153,10 +153,7 @@ template <class Policy>
 class patient_scheduler final : public scheduler::coordinator<Policy> {
 public:
   using super = scheduler::coordinator<Policy>;
-
-  explicit patient_scheduler(actor_system& sys) : super(sys) {
-    // nop
-  }
+  using super::super;
 
   caf::detail::thread_safe_actor_clock& clock() noexcept override {
     return clock_;
