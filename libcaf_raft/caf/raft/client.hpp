@@ -54,7 +54,7 @@ struct submit {
   bytes payload;
   /// How long the client waits. Zero means `settings::request_timeout`.
   timespan time_left{};
-  client_actor reply_to;
+  client_actor reply_to{};
 };
 
 /// One of several requests that a client sends together.
@@ -129,7 +129,7 @@ struct transfer_leadership {
   request_id id{};
   server_id to;
   timespan time_left{};
-  client_actor reply_to;
+  client_actor reply_to{};
 };
 
 /// Asks whether this member leads. Waits while an election is in progress. The
@@ -137,7 +137,7 @@ struct transfer_leadership {
 struct ask_is_leader {
   request_id id{};
   timespan time_left{};
-  client_actor reply_to;
+  client_actor reply_to{};
 };
 
 /// Asks this member whether it still leads. Unlike for `ask_is_leader`, its own
@@ -158,7 +158,7 @@ struct confirm_leadership {
 struct request_snapshot {
   request_id id{};
   timespan time_left{};
-  client_actor reply_to;
+  client_actor reply_to{};
 };
 
 /// An event that is sent to subscribers.

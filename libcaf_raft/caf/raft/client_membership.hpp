@@ -42,7 +42,7 @@ struct change_members {
   bool wait_for_voters = false;
   /// How long the client waits. Zero means `settings::request_timeout`.
   timespan time_left{};
-  change_listener reply_to;
+  change_listener reply_to{};
 };
 
 // -- the typed handle (group.hpp) ---------------------------------------------
