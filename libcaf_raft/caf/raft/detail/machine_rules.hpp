@@ -103,21 +103,27 @@ concept queries = requires(Machine& machine, const Q& x) {
   machine.query(x);
 };
 
+/// A struct, since a machine without queries has no function `query`.
 template <class Machine, class Q>
-using query_answer = std::decay_t<decltype(std::declval<Machine&>().query(
-  std::declval<const Q&>()))>;
+struct query_answer_of : std::decay<decltype(std::declval<Machine&>().query(
+                           std::declval<const Q&>()))> {};
+
+template <class Machine, class Q>
+using query_answer = typename query_answer_of<Machine, Q>::type;
 
 /// A query that has a function that is const.
 template <class Machine, class Q>
 concept queries_constantly
-  = std::same_as<query_answer<const Machine, Q>, query_answer<Machine, Q>>;
+  = queries<const Machine, Q> && queries<Machine, Q> && std::same_as<
+    query_answer<const Machine, Q>, query_answer<Machine, Q>>;
 
 template <class Machine, class C>
 concept applies_silently
   = applies<Machine, C> && std::is_void_v<command_answer<Machine, C>>;
 
 template <class Machine, class Q>
-concept queries_silently = std::is_void_v<query_answer<Machine, Q>>;
+concept queries_silently
+  = queries<Machine, Q> && std::is_void_v<query_answer<Machine, Q>>;
 
 template <class Machine>
 concept has_lists = requires {
