@@ -5,6 +5,7 @@
 #include "caf/raft/typed_machine.hpp"
 
 #include <functional>
+#include <span>
 #include <string>
 #include <tuple>
 #include <type_traits>
@@ -67,13 +68,9 @@ std::string value_text(T& x) {
     return std::to_string(x);
   } else if constexpr (kind == field_kind::floating) {
     return number_text(x);
-  } else if constexpr (kind == field_kind::text) {
-    return '"' + describe(as_bytes(x)) + '"';
-  } else if constexpr (kind == field_kind::raw_bytes
-                       || kind == field_kind::raw_array) {
-    return '"' + describe(bytes_view{x}) + '"';
-  } else if constexpr (kind == field_kind::sequence || kind == field_kind::array
-                       || kind == field_kind::keys) {
+  } else if constexpr (kind == field_kind::raw) {
+    return '"' + describe(std::as_bytes(std::span{x})) + '"';
+  } else if constexpr (kind == field_kind::container) {
     member_texts all;
     for (auto& element : x) {
       // A copy, since the keys of a container are constant.
