@@ -3,6 +3,7 @@
 // The library as an application uses it: the state machine of the README, nodes
 // with real threads, and a type ID block that the application declares before
 // including the library.
+#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/type_id.hpp>
 
 namespace application {
