@@ -1,5 +1,6 @@
 #pragma once
 
+#include "kvnode/descriptor_watch.hpp"
 #include "kvnode/event_loop.hpp"
 #include "kvnode/http_actors.hpp"
 #include "kvnode/http_connection.hpp"
@@ -8,7 +9,6 @@
 #include "kvnode/key_reads.hpp"
 #include "kvnode/turn_pacing.hpp"
 
-#include <caf/raft/compat/descriptor_watch.hpp>
 #include <caf/raft/net/countdown.hpp>
 
 #include <caf/actor_system.hpp>
@@ -251,7 +251,7 @@ private:
   caf::scheduled_actor* self_;
   http_worker& worker_;
   std::shared_ptr<raft::countdown> over_;
-  std::optional<raft::descriptor_watch> watch_;
+  std::optional<descriptor_watch> watch_;
 };
 
 } // namespace kvnode

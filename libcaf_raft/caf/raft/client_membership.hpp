@@ -2,8 +2,8 @@
 
 // Messages with which clients change the members of a group.
 
+#include "caf/raft/actor.hpp"
 #include "caf/raft/change.hpp"
-#include "caf/raft/compat.hpp"
 #include "caf/raft/configuration.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/types.hpp"
@@ -29,20 +29,20 @@ struct members_changed {
   size_t losses_survived = 0;
 };
 
-using change_listener = handle<caf::result<void>(members_changed)>;
+using change_listener = receiver_of<members_changed>;
 
 /// Changes the members of a group. Any member accepts this request. It sends
 /// exactly one `members_changed` to `reply_to`, when the change is committed
 /// and no joint configuration is in force.
 struct change_members {
-  request_id id;
+  request_id id{};
   change what;
   /// Also wait until all members that are to be voters are voters. If that
   /// takes too long, the change still counts as successful.
   bool wait_for_voters = false;
   /// How long the client waits. Zero means `settings::request_timeout`.
   timespan time_left{};
-  change_listener reply_to;
+  change_listener reply_to{};
 };
 
 // -- the typed handle (group.hpp) ---------------------------------------------

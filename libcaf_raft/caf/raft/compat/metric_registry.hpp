@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/compat.hpp"
+#include "caf/raft/actor.hpp"
 #include "caf/raft/metrics.hpp"
 
 #if CAF_MAJOR_VERSION >= 1
@@ -109,8 +109,7 @@ private:
 
 constexpr bool has_metric_registry = false;
 
-class metric_writer {
-public:
+struct metric_writer {
   explicit metric_writer(actor_system&) {
     // nop
   }
