@@ -69,10 +69,15 @@ vote_result granted_pre_vote(uint64_t term, tenure_id to) {
 
 } // namespace
 
-TEST_CASE("a term is stale, the same or newer, §3.3") {
-  CHECK(compare_terms(term_t{5}, term_t{4}) == term_order::stale);
-  CHECK(compare_terms(term_t{5}, term_t{5}) == term_order::same);
-  CHECK(compare_terms(term_t{5}, term_t{6}) == term_order::newer);
+TEST_CASE("each message has the name of its type") {
+  auto all = messages_of(term_t{5});
+  all.emplace_back(install_snapshot{});
+  all.emplace_back(install_result{});
+  for (auto& msg : all) {
+    auto type = std::visit(
+      []<class T>(const T&) { return doctest::toString<T>(); }, msg);
+    CHECK(type.c_str() == std::string{"caf::raft::"} + name_of(msg));
+  }
 }
 
 TEST_CASE(

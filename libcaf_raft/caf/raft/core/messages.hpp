@@ -3,9 +3,19 @@
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/types.hpp"
 
+#include <concepts>
 #include <string_view>
+#include <variant>
 
 namespace caf::raft::core {
+
+template <class T, class... Ts>
+concept one_of = (std::same_as<T, Ts> || ...);
+
+template <class... Ts>
+bool is_one_of(const message& msg) {
+  return (std::holds_alternative<Ts>(msg) || ...);
+}
 
 /// Whether the message settles requests by their ids, in any role.
 bool settles_requests(const message& msg);
@@ -22,7 +32,7 @@ lane lane_of(const message& msg);
 /// and acknowledgements stay as they are: their rules expect messages that come
 /// early, late or twice. A heartbeat loses what concerns other messages:
 /// - It belongs to no round, since the answer to a round shows that everything
-///   sent before it has arrived (`stall_detector`).
+///   sent before it has arrived (`progress::stalled`).
 /// - It has no commit index, since a member must know which entries hold its
 ///   commands before it learns that they are committed.
 void mark_as_overtaking(message& msg);

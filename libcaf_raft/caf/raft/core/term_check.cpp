@@ -1,5 +1,7 @@
 #include "caf/raft/core/term_check.hpp"
 
+#include "caf/raft/core/messages.hpp"
+
 #include <variant>
 
 namespace caf::raft::core {
@@ -14,14 +16,9 @@ struct term_rules {
 
   term_verdict by_term(term_t other, term_verdict stale,
                        term_verdict same) const {
-    switch (compare_terms(own, other)) {
-      case term_order::stale:
-        return stale;
-      case term_order::same:
-        return same;
-      default:
-        return term_verdict::newer_term;
-    }
+    if (other > own)
+      return term_verdict::newer_term;
+    return other < own ? stale : same;
   }
 
   term_verdict deliver_to(tenure_id other) const {
@@ -30,10 +27,6 @@ struct term_rules {
 
   term_verdict request(term_t other) const {
     return by_term(other, term_verdict::refuse, term_verdict::deliver);
-  }
-
-  term_verdict notice(term_t other) const {
-    return by_term(other, term_verdict::drop, term_verdict::deliver);
   }
 
   term_verdict answer(term_t other, tenure_id to) const {
@@ -57,79 +50,32 @@ struct term_rules {
     return by_term(msg.term, deliver_to(msg.tenure), deliver_to(msg.tenure));
   }
 
-  term_verdict operator()(const append_entries& msg) const {
+  /// Other requests.
+  template <one_of<append_entries, heartbeat, install_snapshot, raft::propose,
+                   read_index, request_transfer, request_change>
+              T>
+  term_verdict operator()(const T& msg) const {
     return request(msg.term);
   }
 
-  term_verdict operator()(const append_result& msg) const {
+  /// Answers to a leader.
+  template <one_of<append_result, heartbeat_result, install_result> T>
+  term_verdict operator()(const T& msg) const {
     return answer(msg.term, msg.tenure);
   }
 
-  term_verdict operator()(const heartbeat& msg) const {
-    return request(msg.term);
+  /// Notices of a leader, which expect no answer.
+  template <one_of<commit_notice, timeout_now> T>
+  term_verdict operator()(const T& msg) const {
+    return by_term(msg.term, term_verdict::drop, term_verdict::deliver);
   }
 
-  term_verdict operator()(const heartbeat_result& msg) const {
-    return answer(msg.term, msg.tenure);
-  }
-
-  term_verdict operator()(const commit_notice& msg) const {
-    return notice(msg.term);
-  }
-
-  term_verdict operator()(const timeout_now& msg) const {
-    return notice(msg.term);
-  }
-
-  term_verdict operator()(const raft::propose& msg) const {
-    return request(msg.term);
-  }
-
-  term_verdict operator()(const propose_result& msg) const {
-    return by_term(msg.term, term_verdict::deliver, term_verdict::deliver);
-  }
-
-  term_verdict operator()(const read_index& msg) const {
-    return request(msg.term);
-  }
-
-  term_verdict operator()(const read_index_result& msg) const {
-    return by_term(msg.term, term_verdict::deliver, term_verdict::deliver);
-  }
-
-  term_verdict operator()(const request_transfer& msg) const {
-    return request(msg.term);
-  }
-
-  term_verdict operator()(const transfer_result& msg) const {
-    return by_term(msg.term, term_verdict::deliver, term_verdict::deliver);
-  }
-
-  term_verdict operator()(const install_snapshot& msg) const {
-    return request(msg.term);
-  }
-
-  term_verdict operator()(const install_result& msg) const {
-    return answer(msg.term, msg.tenure);
-  }
-
-  term_verdict operator()(const shutdown_notice& msg) const {
-    return by_term(msg.term, term_verdict::deliver, term_verdict::deliver);
-  }
-
-  term_verdict operator()(const shutdown_notice_result& msg) const {
-    return by_term(msg.term, term_verdict::deliver, term_verdict::deliver);
-  }
-
-  term_verdict operator()(const request_change& msg) const {
-    return request(msg.term);
-  }
-
-  term_verdict operator()(const change_result& msg) const {
-    return by_term(msg.term, term_verdict::deliver, term_verdict::deliver);
-  }
-
-  term_verdict operator()(const removal_notice& msg) const {
+  /// Messages for the server, which stay true in later terms.
+  template <
+    one_of<propose_result, read_index_result, transfer_result, change_result,
+           shutdown_notice, shutdown_notice_result, removal_notice>
+      T>
+  term_verdict operator()(const T& msg) const {
     return by_term(msg.term, term_verdict::deliver, term_verdict::deliver);
   }
 };
@@ -184,12 +130,6 @@ struct refuser {
 
 } // namespace
 
-term_order compare_terms(term_t own, term_t other) {
-  if (other < own)
-    return term_order::stale;
-  return other == own ? term_order::same : term_order::newer;
-}
-
 term_verdict check_term(term_t own, tenure_id tenure, const message& msg,
                         bool leader_is_alive) {
   return std::visit(term_rules{own, tenure, leader_is_alive}, msg);
@@ -204,10 +144,9 @@ std::optional<message> answer_unready(const member_identity& self,
                                       const message& msg) {
   if (std::holds_alternative<shutdown_notice>(msg))
     return shutdown_notice_result{self, term_t{}};
-  auto is_request = std::holds_alternative<raft::propose>(msg)
-                    || std::holds_alternative<read_index>(msg)
-                    || std::holds_alternative<request_transfer>(msg)
-                    || std::holds_alternative<request_change>(msg);
+  auto is_request
+    = is_one_of<raft::propose, read_index, request_transfer, request_change>(
+      msg);
   return is_request ? answer_stale(self, term_t{}, msg) : std::nullopt;
 }
 

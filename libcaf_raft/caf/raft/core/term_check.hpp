@@ -7,11 +7,6 @@
 
 namespace caf::raft::core {
 
-enum class term_order : uint8_t { stale, same, newer };
-
-/// Compares the term `other` with our own (§3.3).
-term_order compare_terms(term_t own, term_t other);
-
 /// What to do with a message before any role sees it.
 enum class term_verdict : uint8_t {
   /// Process it. A role gets only messages of its own term, except for
