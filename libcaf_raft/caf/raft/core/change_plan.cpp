@@ -23,13 +23,6 @@ failure no_member(server_id id) {
   return rejected(fmt::format("there is no member {}", id.value));
 }
 
-void insert_voter(configuration& conf, server_id id) {
-  auto& xs = conf.voters;
-  auto i = std::lower_bound(xs.begin(), xs.end(), id);
-  if (i == xs.end() || *i != id)
-    xs.insert(i, id);
-}
-
 member* find(configuration& conf, server_id id) {
   auto i = std::find_if(conf.members.begin(), conf.members.end(),
                         [id](auto& x) { return x.id == id; });
@@ -73,17 +66,6 @@ server_id id_of(const configuration& conf, const wanted_member& x) {
   return known == nullptr ? server_id{} : known->id;
 }
 
-/// Finds the member of a request other than `add` and `set`.
-result_of<member*> find_wanted(configuration& conf, const wanted_member& x) {
-  auto id = id_of(conf, x);
-  if (!id)
-    return rejected(fmt::format("there is no member at {}", x.address));
-  auto* result = find(conf, id);
-  if (result == nullptr)
-    return no_member(id);
-  return result;
-}
-
 result_of<done> check_address(const configuration& conf, server_id id,
                               const std::string& address) {
   if (address.empty())
@@ -93,11 +75,6 @@ result_of<done> check_address(const configuration& conf, server_id id,
     return rejected(fmt::format("member {} already has the address {}",
                                 other->id.value, address));
   return done{};
-}
-
-bool has_leaving_member(const configuration& conf) {
-  return std::any_of(conf.members.begin(), conf.members.end(),
-                     [](auto& x) { return x.leave; });
 }
 
 bool is_new_voter(const member& x) {
@@ -112,7 +89,9 @@ void keep(const configuration& conf, member& x) {
 }
 
 void make_voter(configuration& conf, member& x) {
-  insert_voter(conf, x.id);
+  if (!is_voter(conf, x.id))
+    conf.voters.insert(
+      std::lower_bound(conf.voters.begin(), conf.voters.end(), x.id), x.id);
   x.promote = false;
   x.returns = false;
 }
@@ -157,28 +136,6 @@ result_of<done> put(configuration& conf, wanted_member x) {
   return done{};
 }
 
-result_of<done> remove(configuration& conf, const wanted_member& x) {
-  // The client repeats a request whose answer was lost.
-  if (x.id && is_removed(conf, x.id))
-    return done{};
-  auto found = find_wanted(conf, x);
-  if (!found)
-    return found.error();
-  erase(conf, (*found)->id);
-  return done{};
-}
-
-result_of<done> promote(configuration& conf, const wanted_member& x) {
-  auto found = find_wanted(conf, x);
-  if (!found)
-    return found.error();
-  if (is_voter(conf, (*found)->id))
-    return done{};
-  keep(conf, **found);
-  (*found)->promote = true;
-  return done{};
-}
-
 void make_learner(configuration& conf, member& x) {
   std::erase(conf.voters, x.id);
   x.promote = false;
@@ -186,11 +143,26 @@ void make_learner(configuration& conf, member& x) {
   x.returns = false;
 }
 
-result_of<done> demote(configuration& conf, const wanted_member& x) {
-  auto found = find_wanted(conf, x);
-  if (!found)
-    return found.error();
-  make_learner(conf, **found);
+/// Removes, promotes or demotes a member.
+result_of<done> alter(configuration& conf, change_kind kind,
+                      const wanted_member& x) {
+  // The client repeats a request whose answer was lost.
+  if (kind == change_kind::remove && is_removed(conf, x.id))
+    return done{};
+  auto id = id_of(conf, x);
+  if (!id)
+    return rejected(fmt::format("there is no member at {}", x.address));
+  auto* known = find(conf, id);
+  if (known == nullptr)
+    return no_member(id);
+  if (kind == change_kind::remove) {
+    erase(conf, id);
+  } else if (kind == change_kind::demote) {
+    make_learner(conf, *known);
+  } else if (!is_voter(conf, id)) {
+    keep(conf, *known);
+    known->promote = true;
+  }
   return done{};
 }
 
@@ -258,11 +230,9 @@ result_of<done> apply(configuration& conf, const change& request) {
     case change_kind::add:
       return put(conf, xs.front());
     case change_kind::remove:
-      return remove(conf, xs.front());
     case change_kind::promote:
-      return promote(conf, xs.front());
     case change_kind::demote:
-      return demote(conf, xs.front());
+      return alter(conf, request.kind, xs.front());
     default:
       return move(conf, xs.front());
   }
@@ -344,7 +314,8 @@ configuration promoted(const configuration& conf,
     if (x.returns && ready(x.id))
       make_voter(result, x);
   // Members leave in one joint change with all other promotions.
-  if (has_leaving_member(conf) && std::any_of(xs.begin(), xs.end(), waits))
+  if (std::any_of(xs.begin(), xs.end(), leaves)
+      && std::any_of(xs.begin(), xs.end(), waits))
     return result;
   auto anybody_comes = false;
   for (auto& x : result.members)
