@@ -1,35 +1,12 @@
 #include "caf/raft/core/progress.hpp"
 
 #include "core/death.hpp"
-#include "core/fixture.hpp"
+#include "core/progress_fixture.hpp"
 
 using namespace caf::raft;
 using namespace caf::raft::core;
 using namespace caf::raft::core::test;
-
-namespace {
-
-using state_t = progress::state_t;
-
-constexpr auto probe = state_t::probe;
-constexpr auto replicate = state_t::replicate;
-constexpr auto snapshot = state_t::snapshot;
-
-index_t i(uint64_t x) {
-  return index_t{x};
-}
-
-/// A follower that has all entries before `next`, with nothing in flight.
-progress caught_up(uint64_t next) {
-  progress x{i(next), t0};
-  x.sent(i(next), 0, t0);
-  x.acknowledged(i(next - 1), t0);
-  REQUIRE(x.state() == replicate);
-  REQUIRE(x.inflight_messages() == 0);
-  return x;
-}
-
-} // namespace
+using namespace progress_fixture;
 
 // -- probe --------------------------------------------------------------------
 

@@ -2,27 +2,12 @@
 
 #include "caf/raft/core/progress.hpp"
 
-#include "core/fixture.hpp"
+#include "core/progress_fixture.hpp"
 
 using namespace caf::raft;
 using namespace caf::raft::core;
 using namespace caf::raft::core::test;
-
-namespace {
-
-index_t i(uint64_t x) {
-  return index_t{x};
-}
-
-/// A follower that has all entries before `next`, with nothing in flight.
-progress caught_up(uint64_t next) {
-  progress x{i(next), t0};
-  x.sent(i(next), 0, t0);
-  x.acknowledged(i(next - 1), t0);
-  return x;
-}
-
-} // namespace
+using namespace progress_fixture;
 
 TEST_CASE(
   "a follower is stalled if it does not answer a message that has arrived") {

@@ -18,12 +18,13 @@ void progress::heard(time_point now) {
 }
 
 void progress::asked(round_t round) {
-  if (!inflight_.empty() && !inflight_.front().is_read)
-    stall_.heartbeat_sent(round);
+  if (!inflight_.empty() && !inflight_.front().is_read && !wait_.heartbeat)
+    wait_.heartbeat = round;
 }
 
 void progress::answered(round_t round, time_point now) {
-  stall_.heartbeat_answered(round, now);
+  if (wait_.heartbeat && round >= wait_.heartbeat && !wait_.arrived)
+    wait_.arrived = now;
 }
 
 bool progress::has_window(const settings& cfg) const {
@@ -66,13 +67,20 @@ void progress::sent(index_t last, size_t bytes, time_point now) {
   CAF_RAFT_ASSERT(state_ != state_t::snapshot);
   CAF_RAFT_ASSERT(last >= next_);
   CAF_RAFT_ASSERT(inflight_.empty() || state_ == state_t::replicate);
-  stall_.sent(inflight_.empty(), now);
   inflight_.push_back({next_, last, bytes, now});
+  await_answer(now);
   inflight_bytes_ += bytes;
   asks_ = false;
   // `next_index` stays at a probe until it is answered: it may be refused.
   if (state_ == state_t::replicate)
     next_ = last;
+}
+
+void progress::await_answer(time_point now) {
+  if (inflight_.size() == 1)
+    wait_ = {.since = now};
+  if (!silent_since_)
+    silent_since_ = now;
 }
 
 void progress::delay_send() {
@@ -85,7 +93,7 @@ bool progress::sent_after_delay(index_t first, index_t last, time_point now) {
       || inflight_.back().last != last)
     return false;
   inflight_.back().is_read = false;
-  stall_.sent(inflight_.size() == 1, now);
+  await_answer(now);
   return true;
 }
 
@@ -111,9 +119,10 @@ bool progress::acknowledged(index_t index, time_point now) {
   }
   auto moved = index > match_;
   // The answer to a question says nothing about the speed of the disk.
-  if (stores_nothing_ && !moved)
-    stall_.lost();
-  stall_.acknowledged(inflight_.empty(), now);
+  if (silent_since_ && (moved || !stores_nothing_))
+    longest_silence_ = std::max(now - *silent_since_, longest_silence_ * 7 / 8);
+  silent_since_ = inflight_.empty() ? std::nullopt : std::optional{now};
+  wait_ = {.since = now};
   match_ = std::max(match_, index);
   stores_nothing_ = stores_nothing_ && !moved;
   // The logs match up to the start of the probe, so it will be accepted, or
@@ -136,14 +145,14 @@ void progress::refused(index_t rejected, index_t next) {
       || std::none_of(inflight_.begin(), inflight_.end(), is_answer))
     return;
   forget_inflight();
-  stall_.lost();
+  silent_since_.reset();
   state_ = state_t::probe;
   next_ = std::max(std::min(next, rejected), match_ + 1);
 }
 
 void progress::reset() {
   forget_inflight();
-  stall_.lost();
+  silent_since_.reset();
   stores_nothing_ = false;
   if (state_ == state_t::snapshot)
     return;
@@ -161,7 +170,9 @@ void progress::send_again(index_t index) {
 }
 
 bool progress::stalled(time_point now, timespan limit) const {
-  return !inflight_.empty() && stall_.is_stalled(now, limit);
+  auto patience = std::clamp(2 * longest_silence_, limit, 8 * limit);
+  return !inflight_.empty() && now - wait_.since > patience && wait_.arrived
+         && now - *wait_.arrived > limit / 4;
 }
 
 void progress::ask() {

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "caf/raft/core/stall_detector.hpp"
 #include "caf/raft/settings.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
@@ -126,7 +125,10 @@ public:
   void send_again(index_t index);
 
   /// Whether the member does not answer the messages in flight although they
-  /// have arrived (`stall_detector`).
+  /// have arrived: it has lost them, or its disk is very slow. That is so if it
+  /// has answered none for longer than `limit`, and the oldest arrived more than
+  /// a quarter of `limit` ago. If answers have taken longer lately, it gets twice
+  /// the longest of these times, but at most eight times `limit`.
   bool stalled(time_point now, timespan limit) const;
 
   /// The messages in flight were not answered: they are lost, or the member's
@@ -159,6 +161,20 @@ private:
     bool is_read = false;
   };
 
+  /// The wait for the next answer to an append_entries.
+  struct answer_wait {
+    /// When the last one came; if nothing was in flight then, when the next
+    /// message was sent.
+    time_point since;
+    /// The first heartbeat after the oldest message in flight, and when it was
+    /// answered. A connection delivers in order, so the message had arrived.
+    round_t heartbeat{};
+    std::optional<time_point> arrived{};
+  };
+
+  /// The newest message in flight leaves now.
+  void await_answer(time_point now);
+
   void forget_inflight();
 
   state_t state_ = state_t::probe;
@@ -169,7 +185,12 @@ private:
   std::deque<sent_message> inflight_;
   size_t inflight_bytes_ = 0;
   time_point last_heard_;
-  stall_detector stall_;
+  answer_wait wait_;
+  /// Like `wait_.since`, but messages that are sent again do not restart it.
+  /// Empty after a loss, whose duration says nothing about the disk.
+  std::optional<time_point> silent_since_;
+  /// The longest recent time without an answer.
+  timespan longest_silence_{};
 };
 
 } // namespace caf::raft::core
