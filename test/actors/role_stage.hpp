@@ -59,8 +59,8 @@ enum class role_t { follower, pre_candidate, candidate, leader };
 /// to.
 struct stage {
   net::virtual_process process;
-  net::collector<role_ended, leader_known, reads_confirmed, commands_appended,
-                 transfer_begun, role_report, received, log_stored>
+  net::collector<role_ended, leader_known, role_answer, commands_appended,
+                 role_report, received, log_stored>
     server{process.sys.system()};
   net::collector<apply_entries, load_snapshot> applier{process.sys.system()};
   net::collector<receive_chunk, read_chunk> snapshotter{process.sys.system()};
@@ -125,13 +125,14 @@ struct stage {
     for (auto& x : server.take<role_ended>())
       out << "ends, next " << static_cast<int>(x.next)
           << (x.unread ? " with the message" : "") << ";";
-    for (auto& x : server.take<reads_confirmed>())
-      out << "read " << to_string(x.code) << ";";
+    for (auto& x : server.take<role_answer>())
+      if (auto* read = std::get_if<read_index_result>(&x.body))
+        out << "read " << to_string(read->code) << ";";
+      else if (auto* transfer = std::get_if<transfer_result>(&x.body))
+        out << "transfer " << to_string(transfer->code) << ";";
     for (auto& x : server.take<commands_appended>())
       for (auto& y : x.results)
         out << "command " << to_string(y.code) << ";";
-    for (auto& x : server.take<transfer_begun>())
-      out << "transfer " << to_string(x.why.code) << ";";
     for (auto& x : server.take<role_report>())
       out << "reports " << to_string(x.value.role) << ";";
     for (auto& x : server.take<leader_known>())

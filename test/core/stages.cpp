@@ -1,5 +1,4 @@
 #include "caf/raft/core/requests/stages.hpp"
-#include "caf/raft/core/requests/stage_account.hpp"
 
 #include "core/open_requests_fixture.hpp"
 

@@ -2,7 +2,6 @@
 
 #include "caf/raft/core/batch_timing.hpp"
 #include "caf/raft/core/catch_up.hpp"
-#include "caf/raft/core/commit_window.hpp"
 #include "caf/raft/core/progress.hpp"
 #include "caf/raft/core/raft_state.hpp"
 #include "caf/raft/core/read_queue.hpp"
@@ -31,8 +30,6 @@ struct leader {
   log_write batch;
   /// Decides when `batch`, entries and reads are sent.
   batch_timing timing;
-  /// Limits the bytes of uncommitted commands.
-  commit_window window;
   /// The index of the no-op that starts this leadership.
   index_t first_own;
   /// The newest heartbeat round. `answered` has the newest one that each member

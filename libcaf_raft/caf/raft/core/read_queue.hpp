@@ -11,8 +11,7 @@
 namespace caf::raft::core {
 
 /// A member that waits for an answer from the leader, this one or a follower,
-/// and the id of its request. Without a member: this one does not read, but asks
-/// whether it still leads.
+/// and the id of its request.
 struct requester {
   server_id member;
   request_id id;

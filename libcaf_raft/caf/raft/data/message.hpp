@@ -219,6 +219,8 @@ struct transfer_result {
   request_id id;
   errc code = errc::none;
   server_id to;
+  /// Why not, for people. Not sent: only the leader's own server gets it.
+  std::string text{};
 
   bool operator==(const transfer_result&) const = default;
 };

@@ -274,13 +274,13 @@ using role_actor = handle<
   caf::result<void>(commit_notice), caf::result<void>(timeout_now),
   caf::result<void>(install_snapshot), caf::result<void>(install_result),
   // from the server
-  caf::result<void>(append_commands), caf::result<void>(confirm_read),
-  caf::result<void>(begin_transfer), caf::result<void>(begin_change),
-  caf::result<void>(commit_known), caf::result<void>(member_seen),
-  caf::result<void>(report_role), caf::result<void>(disk_space),
-  caf::result<void>(peer_changed), caf::result<void>(new_peers),
-  caf::result<void>(snapshot_stored), caf::result<void>(chunk_received),
-  caf::result<void>(end_role),
+  caf::result<void>(append_commands), caf::result<void>(await_commit),
+  caf::result<void>(read_index), caf::result<void>(request_transfer),
+  caf::result<void>(request_change), caf::result<void>(commit_known),
+  caf::result<void>(member_seen), caf::result<void>(report_role),
+  caf::result<void>(disk_space), caf::result<void>(peer_changed),
+  caf::result<void>(new_peers), caf::result<void>(snapshot_stored),
+  caf::result<void>(chunk_received), caf::result<void>(end_role),
   // from the log (or an earlier role), its reader, the snapshotter and itself
   caf::result<void>(log_stored), caf::result<void>(log_read),
   caf::result<void>(chunk_read), caf::result<void>(role_wake)>;
@@ -336,10 +336,10 @@ using server_actor = handle<
   // from the role
   caf::result<void>(role_ended), caf::result<void>(log_stored),
   caf::result<void>(log_too_old), caf::result<void>(commands_appended),
-  caf::result<void>(own_commands_appended), caf::result<void>(reads_confirmed),
-  caf::result<void>(transfer_begun), caf::result<void>(change_answered),
-  caf::result<void>(members_known), caf::result<void>(leader_known),
-  caf::result<void>(role_report), caf::result<void>(snapshot_installed),
+  caf::result<void>(own_commands_appended), caf::result<void>(role_answer),
+  caf::result<void>(commit_known), caf::result<void>(members_known),
+  caf::result<void>(leader_known), caf::result<void>(role_report),
+  caf::result<void>(snapshot_installed),
   // from the applier
   caf::result<void>(entries_applied), caf::result<void>(queries_answered),
   caf::result<void>(snapshot_loaded),

@@ -6,7 +6,6 @@
 #include "caf/raft/client.hpp"
 #include "caf/raft/core/log_wait.hpp"
 #include "caf/raft/core/raft_state.hpp"
-#include "caf/raft/core/read_queue.hpp"
 #include "caf/raft/core/requests/latencies.hpp"
 #include "caf/raft/core/space_budget.hpp"
 #include "caf/raft/data/message.hpp"
@@ -21,30 +20,29 @@
 
 namespace caf::raft {
 
+/// The number under which a server keeps a question about its status.
+using ticket = number<struct ticket_tag>;
+
 // -- to the role --------------------------------------------------------------
 
-/// Commands for the leader: all that arrived in one turn, from clients of this
-/// member or forwarded by another one.
+// Reads, transfers and changes of the members reach the role as they are on the
+// wire, also those of this member. The role answers the member that asks: the
+// others itself, this one with `role_answer`. It answers all requests that it
+// gets before `end_role`, also after the end of its tenure.
+
+/// Commands for the leader, from clients of this member or forwarded by another
+/// one. The server has checked that there is room for them.
 struct append_commands {
   server_id origin;
   std::vector<proposal> commands;
+  /// Repeated in the answer.
+  request_id batch{};
 };
 
-/// Reads of one member that wait for a read index (§6.4).
-struct confirm_read {
-  core::requester reader;
-};
-
-/// Asks the leader to transfer leadership. Answered by `transfer_begun`.
-struct begin_transfer {
-  request_id id;
-  server_id to;
-};
-
-/// A change of the members for the leader. Answered by `change_answered`.
-struct begin_change {
-  request_id id;
-  change wanted;
+/// Commands wait at the server for room. The leader answers with `commit_known`
+/// as soon as this entry is committed: the applier may be too busy to report it.
+struct await_commit {
+  index_t index;
 };
 
 /// Another member has announced its address, or that it does not belong to a
@@ -60,13 +58,14 @@ struct member_seen {
 /// The leader of this term has told the server the commit index together with
 /// the answer to a read. Not beyond what this member has acknowledged. A role
 /// that has ended drops it: the next heartbeat carries the commit index, too.
+/// Also the answer to `await_commit`.
 struct commit_known {
   index_t commit;
 };
 
 /// Asks the role for its status. Answered by `role_report`.
 struct report_role {
-  request_id id;
+  ticket id;
 };
 
 /// A snapshot is durable here, and the state machine has applied all entries
@@ -183,29 +182,13 @@ struct log_too_old {
 struct commands_appended {
   server_id origin;
   std::vector<proposal_result> results;
+  request_id batch{};
 };
 
-/// These reads may be answered once `index` is applied.
-struct reads_confirmed {
-  errc code = errc::none;
-  index_t index;
-  std::vector<core::requester> readers;
-  /// For each other member with a reader: the commit index, but not beyond what
-  /// that member has acknowledged.
-  std::map<server_id, index_t> commits;
-};
-
-/// The answer to `begin_transfer`: the next leader, or why there is no
-/// transfer.
-struct transfer_begun {
-  request_id id;
-  failure why;
-  server_id to;
-};
-
-/// The answer to `begin_change`, with the same `id`.
-struct change_answered {
-  change_result result;
+/// The answer to a `read_index`, `request_transfer` or `request_change` of this
+/// member. That to a read holds for its earlier reads, too.
+struct role_answer {
+  message body;
 };
 
 /// The newest configuration in the log, or the newest committed one, has
@@ -232,7 +215,7 @@ struct snapshot_installed {
 
 /// The answer to `report_role`.
 struct role_report {
-  request_id id;
+  ticket id;
   status value;
 };
 

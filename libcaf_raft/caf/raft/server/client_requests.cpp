@@ -111,7 +111,7 @@ void client_requests::forward(const leader_route& route) {
   if (!attempt)
     return;
   if (route.role)
-    post(self_, route.role, confirm_read{{me_.id, attempt}});
+    post(self_, route.role, read_index{me_, route.term, attempt});
   else
     send(route, read_index{me_, route.term, attempt});
 }

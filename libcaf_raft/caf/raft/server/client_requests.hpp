@@ -1,7 +1,6 @@
 #pragma once
 
 #include "caf/raft/core/requests/open_requests.hpp"
-#include "caf/raft/core/requests/stage_account.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/server/reply_address.hpp"
 #include "caf/raft/settings.hpp"

@@ -40,10 +40,11 @@ role_actor::behavior_type leader_state::make_behavior() {
       CAF_RAFT_ASSERT(!"another leader in the same term");
     },
     [this](const install_result& msg) { on(msg); },
-    [this](append_commands& msg) { on(msg); },
-    [this](const confirm_read& msg) { on(msg); },
-    [this](const begin_transfer& msg) { on(msg); },
-    [this](const begin_change& msg) { on(msg); },
+    [this](const append_commands& msg) { on(msg); },
+    [this](const await_commit& msg) { on(msg); },
+    [this](const read_index& msg) { on(msg); },
+    [this](const request_transfer& msg) { on(msg); },
+    [this](const request_change& msg) { on(msg); },
     [](const commit_known&) { /* only followers have a leader */ },
     [this](const member_seen& msg) { on(msg); },
     [this](const report_role& msg) { on(msg); },
@@ -73,15 +74,35 @@ constexpr size_t time_entry_size = entry::header_size + 8;
 
 } // namespace
 
-void leader_state::on(append_commands& msg) {
+void leader_state::on(const append_commands& msg) {
+  if (context_.over())
+    return context_.refuse(msg);
   auto now = context_.now();
-  for (auto& x : msg.commands)
-    waiting_.push_back({msg.origin, std::move(x), now});
+  batch_limits limits{max_command_size(), size_in_bytes(leader_.batch.append)};
+  if (context_.cfg().wall_clock)
+    limits.batch_bytes += time_entry_size;
+  commands_appended answer{
+    .origin = msg.origin, .results = {}, .batch = msg.batch};
+  for (auto& x : msg.commands) {
+    proposal_result result{x.id, check(msg.origin, x, limits), {}};
+    auto is_appended = result.code == errc::none;
+    if (is_appended) {
+      result.entry = append(msg.origin, x);
+      limits.batch_bytes += entry_size(x);
+    }
+    if (is_appended && msg.origin == leader_.state.me.id)
+      context_.note_appended({x.id, result.entry, now}, x.command.size());
+    else
+      answer.results.push_back(result);
+  }
+  // Another member must know which entries hold its commands before it learns
+  // that they are committed.
+  if (!answer.results.empty())
+    context_.notify_server(std::move(answer));
   pump();
 }
 
 void leader_state::pump() {
-  append_waiting();
   if (context_.over())
     return;
   auto now = context_.now();
@@ -93,54 +114,15 @@ void leader_state::pump() {
     pump(id);
 }
 
-void leader_state::append_waiting() {
-  if (waiting_.empty())
-    return;
-  auto now = context_.now();
-  auto own = leader_.state.me.id;
-  batch_limits limits{max_command_size(), size_in_bytes(leader_.batch.append)};
-  if (context_.cfg().wall_clock)
-    limits.batch_bytes += time_entry_size;
-  std::map<server_id, commands_appended> results;
-  while (!waiting_.empty()) {
-    auto& x = waiting_.front();
-    proposal_result result{x.request.id, check(x, limits, now), {}};
-    // The command needs the other half of its time to be committed.
-    if (result.code == errc::overloaded
-        && now - x.since < x.request.time_left / 2)
-      break;
-    auto is_appended = result.code == errc::none;
-    if (is_appended) {
-      result.entry = append(x, now);
-      limits.batch_bytes += entry_size(x.request);
-    }
-    if (is_appended && x.origin == own)
-      context_.note_appended({result.id, result.entry, now},
-                             x.request.command.size());
-    else
-      results[x.origin].results.push_back(result);
-    waiting_.pop_front();
-  }
-  // Another member must know which entries hold its commands before it learns
-  // that they are committed.
-  for (auto& [origin, result] : results) {
-    result.origin = origin;
-    context_.notify_server(std::move(result));
-  }
-}
-
-errc leader_state::check(const waiting_command& x, const batch_limits& limits,
-                         time_point now) {
+errc leader_state::check(server_id origin, const proposal& x,
+                         const batch_limits& limits) {
   // A removed member does not receive later entries, so it would never learn
   // the outcome.
-  if (context_.over() || leader_.transfer_in_progress || !is_member(x.origin))
+  if (leader_.transfer_in_progress || !is_member(origin))
     return errc::no_leader;
-  if (x.request.command.size() > limits.max_command)
+  if (x.command.size() > limits.max_command)
     return errc::too_large;
-  auto size = entry_size(x.request);
-  if (!leader_.window.has_space(size, now))
-    return errc::overloaded;
-  if (!context_.free_space().has(limits.batch_bytes + size))
+  if (!context_.free_space().has(limits.batch_bytes + entry_size(x)))
     return errc::no_space;
   return errc::none;
 }
@@ -155,16 +137,11 @@ size_t leader_state::max_command_size() const {
   return result;
 }
 
-entry_id leader_state::append(const waiting_command& x, time_point now) {
+entry_id leader_state::append(server_id origin, const proposal& x) {
   append_time();
-  auto result = core::propose(leader_, x.request.command);
-  // Clients with unusually short time limits must not slow down the others.
-  auto least_time = context_.cfg().request_timeout / 4;
-  auto time_left = x.request.time_left - (now - x.since);
-  leader_.window.appended(result.index, entry_size(x.request),
-                          std::max(time_left, least_time), now);
-  if (x.origin != leader_.state.me.id)
-    awaited_[x.origin] = result.index;
+  auto result = core::propose(leader_, x.command);
+  if (origin != leader_.state.me.id)
+    awaited_[origin] = result.index;
   return result;
 }
 
@@ -336,8 +313,8 @@ void leader_state::commit() {
   auto is_first = !core::has_committed(leader_);
   if (!core::update_commit(leader_))
     return;
-  leader_.window.committed(leader_.state.commit_index, context_.now());
   context_.release(leader_.state);
+  tell_server_of_commit();
   notice_commit();
   notice_soon();
   change_members();
@@ -345,10 +322,8 @@ void leader_state::commit() {
     post_self(self_, role_wake{role_timer::step_down});
   // Reads can begin after the first commit of a tenure.
   ask_for_reads();
-  if (!waiting_.empty())
-    pump();
   if (is_first && stops_)
-    on(begin_transfer{});
+    transfer_before_stop();
 }
 
 void leader_state::release_and_compact() {
@@ -362,6 +337,20 @@ void leader_state::release_and_compact() {
   if (auto write = core::take_write(leader_))
     context_.store(std::move(*write));
   context_.release_and_compact(leader_.state, needed_by_followers());
+}
+
+void leader_state::on(const await_commit& msg) {
+  if (context_.over())
+    return;
+  server_awaits_ = msg.index;
+  tell_server_of_commit();
+}
+
+void leader_state::tell_server_of_commit() {
+  if (!server_awaits_ || leader_.state.commit_index < server_awaits_)
+    return;
+  server_awaits_ = index_t{};
+  context_.notify_server(commit_known{leader_.state.commit_index});
 }
 
 /// Tells members at once that an entry is committed if their clients wait for
@@ -505,9 +494,7 @@ void leader_state::hand_off(core::role_kind next) {
   // role.
   if (auto write = core::take_write(leader_))
     context_.store(std::move(*write));
-  if (auto waiting = leader_.reads.take_all(); !waiting.empty())
-    context_.notify_server(
-      reads_confirmed{errc::no_leader, {}, std::move(waiting), {}});
+  tell({index_t{}, leader_.reads.take_all()}, errc::no_leader);
   context_.hand_off(std::move(leader_.state), next);
 }
 

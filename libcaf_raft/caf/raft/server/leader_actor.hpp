@@ -4,7 +4,6 @@
 #include "caf/raft/core/snapshot_sender.hpp"
 #include "caf/raft/server/role_context.hpp"
 
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -28,10 +27,11 @@ private:
   void on(const request_vote& msg);
   void on(const append_result& msg);
   void on(const heartbeat_result& msg);
-  void on(append_commands& msg);
-  void on(const confirm_read& msg);
-  void on(const begin_transfer& msg);
-  void on(const begin_change& msg);
+  void on(const append_commands& msg);
+  void on(const await_commit& msg);
+  void on(const read_index& msg);
+  void on(const request_transfer& msg);
+  void on(const request_change& msg);
   void on(const member_seen& msg);
   void on(const report_role& msg);
   void add_symptoms(symptoms& to) const;
@@ -44,14 +44,6 @@ private:
 
   // -- commands ---------------------------------------------------------------
 
-  /// A command that waits as long as too many bytes are uncommitted
-  /// (`core::commit_window`).
-  struct waiting_command {
-    server_id origin;
-    proposal request;
-    time_point since;
-  };
-
   /// What limits the next command of a batch.
   struct batch_limits {
     /// The size of the largest command that every member accepts.
@@ -60,17 +52,12 @@ private:
     size_t batch_bytes = 0;
   };
 
-  /// Appends the waiting commands, then sends new entries to the disk and to the
-  /// followers that may receive more, unless the batch waits for further
-  /// commands.
+  /// Sends new entries to the disk and to the followers that may receive more,
+  /// unless the batch waits for further commands.
   void pump();
-  /// Appends waiting commands as far as the limits allow, and refuses those
-  /// that have waited too long.
-  void append_waiting();
-  /// Returns why a command cannot be appended now; `none` if it can.
-  errc check(const waiting_command& x, const batch_limits& limits,
-             time_point now);
-  entry_id append(const waiting_command& x, time_point now);
+  /// Returns why a command cannot be appended; `none` if it can.
+  errc check(server_id origin, const proposal& x, const batch_limits& limits);
+  entry_id append(server_id origin, const proposal& x);
   void append_time();
   bool runs_first_release(server_id peer) const;
   size_t max_command_size() const;
@@ -95,6 +82,7 @@ private:
   /// Releases entries to the applier that are committed and have become durable
   /// here. Compacts the log if possible.
   void release_and_compact();
+  void tell_server_of_commit();
   void notice_commit();
   void notice_soon();
   void notice_everyone();
@@ -134,10 +122,11 @@ private:
   void ask_for_reads();
   void heartbeat_round();
   heartbeat heartbeat_for(server_id peer) const;
-  void tell(core::read_queue::confirmed_reads reads);
+  void tell(core::read_queue::confirmed_reads reads, errc code = errc::none);
 
   // -- transfer of leadership (leader_transfer.cpp) ---------------------------
 
+  void transfer_before_stop();
   void tell_successor();
   void give_up_transfer_if_late();
   void step_aside_if_needed();
@@ -159,7 +148,6 @@ private:
 
   encoded_append newest_frame_;
 
-  std::deque<waiting_command> waiting_;
   /// Whether the batch that is being collected begins with the time.
   bool batch_has_time_ = false;
 
@@ -176,6 +164,8 @@ private:
   /// For each member that has forwarded commands: the last entry whose commit
   /// its clients wait for.
   std::map<server_id, index_t> awaited_;
+  /// The entry of `await_commit`; none once the server was told.
+  index_t server_awaits_;
   /// The commit index that each member was last told.
   std::map<server_id, index_t> told_;
   /// Members that entries are withheld from, since they do not accept messages

@@ -1,5 +1,6 @@
 #include "caf/raft/core/leader_membership.hpp"
 
+#include "caf/raft/core/change_plan.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/server/leader_actor.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
@@ -8,13 +9,17 @@
 
 namespace caf::raft {
 
-void leader_state::on(const begin_change& msg) {
+void leader_state::on(const request_change& msg) {
   if (context_.over())
     return context_.refuse(msg);
   change_result result;
+  result.from = leader_.state.me;
+  result.term = leader_.state.term;
   result.id = msg.id;
-  auto begun = core::begin_change(leader_, msg.wanted, context_.now(),
-                                  context_.cfg());
+  auto ok = core::check_request(msg.what);
+  auto begun = ok ? core::begin_change(leader_, msg.what, context_.now(),
+                                       context_.cfg())
+                  : ok.error();
   if (!begun) {
     result.code = begun.error().code;
     result.text = begun.error().text;
@@ -24,7 +29,7 @@ void leader_state::on(const begin_change& msg) {
       result.entry = append_members(std::move(*begun->append));
   }
   result.newest = leader_.state.log.newest_configuration().index;
-  context_.notify_server(change_answered{std::move(result)});
+  context_.reply(msg.from.id, std::move(result));
   pump();
 }
 

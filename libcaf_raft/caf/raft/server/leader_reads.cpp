@@ -69,24 +69,29 @@ void leader_state::on(const heartbeat_result& msg) {
   ask_for_reads();
 }
 
-void leader_state::on(const confirm_read& msg) {
-  auto from = msg.reader.member;
-  // Without an id: this member asks whether it still leads.
-  auto is_here = from == leader_.state.me.id || !from;
-  if (context_.over() || (!is_here && !is_member(from)))
+void leader_state::on(const read_index& msg) {
+  auto from = msg.from.id;
+  if (context_.over() || (from != leader_.state.me.id && !is_member(from)))
     return context_.refuse(msg);
-  leader_.reads.add(msg.reader);
+  leader_.reads.add({from, msg.id});
   ask_for_reads();
 }
 
-void leader_state::tell(core::read_queue::confirmed_reads reads) {
-  if (reads.readers.empty())
-    return;
-  reads_confirmed result{errc::none, reads.index, std::move(reads.readers), {}};
-  for (auto& x : result.readers)
-    if (x.member != leader_.state.me.id)
-      result.commits[x.member] = core::commit_for(leader_, x.member);
-  context_.notify_server(std::move(result));
+void leader_state::tell(core::read_queue::confirmed_reads reads, errc code) {
+  auto& state = leader_.state;
+  auto answer = [&](const core::requester& to, index_t commit) {
+    context_.reply(to.member, read_index_result{state.me, state.term, to.id,
+                                                code, reads.index, commit});
+  };
+  // Our server needs only the answer to its newest request.
+  const core::requester* own = nullptr;
+  for (auto& x : reads.readers)
+    if (x.member == state.me.id)
+      own = &x;
+    else
+      answer(x, core::commit_for(leader_, x.member));
+  if (own != nullptr)
+    answer(*own, index_t{});
 }
 
 } // namespace caf::raft

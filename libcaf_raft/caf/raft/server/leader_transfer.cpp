@@ -6,29 +6,36 @@
 
 namespace caf::raft {
 
-void leader_state::on(const begin_transfer& msg) {
-  if (context_.over()) {
-    context_.notify_server(transfer_begun{
-      msg.id, {errc::no_leader, "this member is not the leader any more"}, {}});
-    return;
-  }
-  stops_ = stops_ || !msg.id;
+/// A request of this member without an id is for its shutdown.
+void leader_state::on(const request_transfer& msg) {
+  if (context_.over())
+    return context_.refuse(msg);
+  auto& state = leader_.state;
+  auto is_stop = !msg.id && msg.from == state.me;
+  stops_ = stops_ || is_stop;
   // Before the first commit no follower may have answered, so it is not known
   // which one can take over. A client need not wait for that.
-  if (!msg.id && !core::has_committed(leader_))
+  if (is_stop && !core::has_committed(leader_))
     return;
   // A transfer that is under way serves the shutdown, too.
-  if (!msg.id && leader_.transfer_in_progress)
+  if (is_stop && leader_.transfer_in_progress)
     return;
   auto to = core::begin_transfer(leader_, msg.to, context_.now(),
                                  context_.cfg());
-  if (!to) {
-    context_.notify_server(transfer_begun{msg.id, to.error(), {}});
-    return;
-  }
-  context_.notify_server(transfer_begun{msg.id, {}, *to});
+  if (!to)
+    return context_.reply(msg.from.id,
+                          transfer_result{state.me, state.term, msg.id,
+                                          to.error().code, server_id{},
+                                          to.error().text});
+  context_.reply(msg.from.id, transfer_result{state.me, state.term, msg.id,
+                                              errc::none, *to});
   pump();
   tell_successor();
+}
+
+void leader_state::transfer_before_stop() {
+  on(request_transfer{leader_.state.me, leader_.state.term, request_id{},
+                      server_id{}});
 }
 
 void leader_state::tell_successor() {
@@ -43,7 +50,7 @@ void leader_state::give_up_transfer_if_late() {
     return;
   context_.log().warning("the transfer of leadership has timed out");
   if (stops_)
-    on(begin_transfer{});
+    transfer_before_stop();
 }
 
 void leader_state::on(const disk_space& msg) {

@@ -17,31 +17,21 @@ public:
     // nop
   }
 
-  /// Whether a reader stands for such a question.
-  static bool is_one(const core::requester& reader) {
-    return !reader.member;
+  request_id add(const confirm_leadership& msg, request_id id) {
+    open_.emplace(id, msg);
+    return id;
   }
 
-  /// Keeps a question until it is answered.
-  /// @returns What the role is asked with.
-  core::requester add(const confirm_leadership& msg) {
-    open_.emplace(++last_, msg);
-    return {server_id{}, last_};
-  }
-
-  /// The role has answered a question.
-  /// @param term Its term.
-  void answer(const core::requester& reader, errc code, term_t term) {
-    // Questions that the role refuses after its end were answered before.
-    auto i = open_.find(reader.id);
-    if (i == open_.end())
-      return;
-    if (code == errc::none)
-      post(self_, i->second.reply_to,
-           outcome{i->second.id, code, {}, {term, index_t{}}, {}, {}});
-    else
-      refuse(i->second);
-    open_.erase(i);
+  /// The role has answered all questions up to this one.
+  void answer(request_id id, errc code, term_t term) {
+    while (!open_.empty() && open_.begin()->first <= id) {
+      auto msg = open_.extract(open_.begin()).mapped();
+      if (code == errc::none)
+        post(self_, msg.reply_to,
+             outcome{msg.id, code, {}, {term, index_t{}}, {}, {}});
+      else
+        refuse(msg);
+    }
   }
 
   void refuse(const confirm_leadership& msg) const {

@@ -14,11 +14,11 @@ void leadership_waiters::add(const transfer_leadership& msg,
   waiters_.push_back({msg.id, msg.reply_to, deadline, ++last_, msg.to});
 }
 
-std::vector<begin_transfer> leadership_waiters::take_waiting() {
-  std::vector<begin_transfer> result;
+std::vector<request_transfer> leadership_waiters::take_waiting() {
+  std::vector<request_transfer> result;
   for (auto& x : waiters_)
     if (x.id && !std::exchange(x.is_asked, true))
-      result.push_back({x.id, x.to});
+      result.push_back({{}, {}, x.id, x.to});
   return result;
 }
 

@@ -26,7 +26,7 @@ public:
   void add(const transfer_leadership& msg, time_point deadline);
 
   /// A leader can be reached: returns the transfers that it must be asked for.
-  std::vector<begin_transfer> take_waiting();
+  std::vector<request_transfer> take_waiting();
 
   /// A transfer was refused: answers its client.
   void refuse(request_id id, const failure& reason);

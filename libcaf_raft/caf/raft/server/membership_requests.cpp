@@ -41,7 +41,8 @@ void membership_requests::forward(const leader_route& route) {
     x.asked = route.leader;
     x.asked_in = route.term;
     if (route.role)
-      post(self_, route.role, begin_change{x.id, x.order.what});
+      post(self_, route.role,
+           request_change{me_, route.term, x.id, x.order.what});
     else
       post(self_, route.peer,
            send_frame{wire::encode(group_, request_change{me_, route.term, x.id,

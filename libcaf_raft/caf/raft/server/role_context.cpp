@@ -4,8 +4,8 @@
 #include "caf/raft/core/follower.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/messages.hpp"
-#include "caf/raft/core/requests/stage_account.hpp"
 #include "caf/raft/core/snapshots.hpp"
+#include "caf/raft/core/term_check.hpp"
 #include "caf/raft/wire/codec.hpp"
 
 #include <utility>
@@ -32,6 +32,8 @@ role_context::role_context(scheduled_actor* self, const role_setup& setup)
     peers_(setup.peers),
     log_to_(setup.log_to),
     group_(setup.begin_with->state.group),
+    me_(setup.begin_with->state.me),
+    term_(setup.begin_with->state.term),
     free_space_(setup.begin_with->free_space),
     log_times_(setup.begin_with->log_times),
     log_wait_(setup.begin_with->log_wait),
@@ -145,7 +147,7 @@ void role_context::release_and_compact(core::raft_state& state,
     store(std::move(*write));
 }
 
-void role_context::report(request_id id, status value) const {
+void role_context::report(ticket id, status value) const {
   if (log_times_.count() > 0)
     value.stages.push_back(core::describe("log", "store", log_times_));
   value.symptoms.log_waits = log_wait_.duration(now());
@@ -181,26 +183,22 @@ void role_context::send_votes(const durable<write_id>& up_to) {
 }
 
 void role_context::refuse(const append_commands& msg) const {
-  commands_appended result{msg.origin, {}};
+  commands_appended result{
+    .origin = msg.origin, .results = {}, .batch = msg.batch};
   for (auto& x : msg.commands)
     result.results.push_back({x.id, errc::no_leader, {}});
   notify_server(std::move(result));
 }
 
-void role_context::refuse(const confirm_read& msg) const {
-  notify_server(reads_confirmed{errc::no_leader, {}, {msg.reader}, {}});
+void role_context::refuse(const message& request) const {
+  reply(core::sender_of(request).id, *core::answer_stale(me_, term_, request));
 }
 
-void role_context::refuse(const begin_transfer& msg) const {
-  notify_server(
-    transfer_begun{msg.id, {errc::rejected, "this member does not lead"}, {}});
-}
-
-void role_context::refuse(const begin_change& msg) const {
-  change_result result;
-  result.id = msg.id;
-  result.code = errc::no_leader;
-  notify_server(change_answered{std::move(result)});
+void role_context::reply(server_id to, message answer) const {
+  if (to == me_.id)
+    notify_server(role_answer{std::move(answer)});
+  else
+    send(to, answer);
 }
 
 void role_context::wake_at(time_point when, role_timer timer) {

@@ -123,7 +123,7 @@ public:
 
   /// Answers `report_role`.
   /// @param value What the role knows. What concerns the log is added.
-  void report(request_id id, status value) const;
+  void report(ticket id, status value) const;
 
   /// Answers a request for a vote or a pre-vote (core/follower). A vote is a
   /// promise, so it is sent only once it is durable (§3.8): see `send_votes`.
@@ -134,11 +134,13 @@ public:
   /// Sends the votes that have become durable: all writes up to this one are.
   void send_votes(const durable<write_id>& up_to);
 
-  // Only a leader can serve these requests. Other roles refuse them.
+  /// Sends the answer to a request of a member, which may be this one.
+  void reply(server_id to, message answer) const;
+
+  /// Refuses a request that only a leader can serve.
+  void refuse(const message& request) const;
+
   void refuse(const append_commands& msg) const;
-  void refuse(const confirm_read& msg) const;
-  void refuse(const begin_transfer& msg) const;
-  void refuse(const begin_change& msg) const;
 
   /// Sets the main timer of the role: `election` or `heartbeat`. Earlier ones
   /// become void.
@@ -200,6 +202,8 @@ private:
   std::map<server_id, size_t> accepted_bodies_;
   logger log_to_;
   group_id group_;
+  member_identity me_;
+  term_t term_;
   core::space_budget free_space_;
   core::latencies log_times_;
   core::log_wait log_wait_;

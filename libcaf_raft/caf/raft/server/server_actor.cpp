@@ -32,7 +32,6 @@ server_state::server_state(scheduled_actor* self,
     others_(self, env_.group),
     applier_(spawn_applier(self, env_)),
     roles_(self, env_, applier_, tenure_id{rng_()}),
-    forwarded_(env_.me, roles_, others_),
     clients_(self, env_.group, env_.me, env_.cfg, rng_()),
     leadership_(self, env_.seed),
     checks_(self),
@@ -81,9 +80,8 @@ server_actor::behavior_type server_state::make_behavior() {
     [this](const log_too_old& msg) { on(msg); },
     [this](const commands_appended& msg) { on(msg); },
     [this](const own_commands_appended& msg) { on(msg); },
-    [this](const reads_confirmed& msg) { on(msg); },
-    [this](const transfer_begun& msg) { on(msg); },
-    [this](const change_answered& msg) { on(msg); },
+    [this](role_answer& msg) { on(msg); },
+    [this](const commit_known& msg) { commit_reached(msg.commit); },
     [this](const members_known& msg) { on(msg); },
     [this](const leader_known& msg) { on(msg); },
     [this](const role_report& msg) { on(msg); },
@@ -318,49 +316,49 @@ void server_state::dispatch(message& msg) {
     leader_speaks();
     roles_.tell(std::move(x));
   };
-  std::visit(overloaded{
-               [&](append_entries& x) {
-                 if (machine_needs_snapshot_ && !x.prev.index)
-                   return refuse_machine(index_t{});
-                 from_leader(x);
-               },
-               [&](heartbeat& x) {
-                 roles_.leader().set_unheard(x.unheard);
-                 from_leader(x);
-               },
-               [&](install_snapshot& x) { from_leader(x); },
-               [this](propose& x) { forwarded_.add(x); },
-               [this](read_index& x) { forwarded_.add(x); },
-               [this](request_transfer& x) { forwarded_.add(x); },
-               [this](request_change& x) { forwarded_.add(x); },
-               [this](propose_result& x) {
-                 clients_.appended(x.results);
-                 forward_soon();
-               },
-               [this](read_index_result& x) {
-                 if (x.term == roles_.term()
-                     && x.from.id == roles_.leader().id() && x.commit)
-                   roles_.tell(commit_known{x.commit});
-                 clients_.read_confirmed(x.id, x.code, x.index, applier_);
-                 forward_soon();
-               },
-               [this](transfer_result& x) {
-                 leadership_.settled(x.id, x.code, x.to, roles_.leader().id());
-               },
-               [this](change_result& x) {
-                 membership_.decided(x, now(self_)
-                                          + env_.cfg.heartbeat_interval / 2);
-                 forward_soon();
-               },
-               [this](shutdown_notice& x) { on_shutdown_notice(x); },
-               [this](shutdown_notice_result& x) {
-                 shutdown_.acknowledged(x.from.id);
-                 continue_stop();
-               },
-               [](removal_notice&) { /* handled before */ },
-               [this](auto& x) { roles_.tell(std::move(x)); },
-             },
-             msg);
+  std::visit(
+    overloaded{
+      [&](append_entries& x) {
+        if (machine_needs_snapshot_ && !x.prev.index)
+          return refuse_machine(index_t{});
+        from_leader(x);
+      },
+      [&](heartbeat& x) {
+        roles_.leader().set_unheard(x.unheard);
+        from_leader(x);
+      },
+      [&](install_snapshot& x) { from_leader(x); },
+      [this](propose& x) {
+        roles_.tell(append_commands{x.from.id, std::move(x.proposals)});
+      },
+      [this](propose_result& x) {
+        clients_.appended(x.results);
+        forward_soon();
+      },
+      [this](read_index_result& x) {
+        if (x.term == roles_.term() && x.from.id == roles_.leader().id()
+            && x.commit)
+          roles_.tell(commit_known{x.commit});
+        if (x.from.id == env_.me.id)
+          checks_.answer(x.id, x.code, roles_.term());
+        clients_.read_confirmed(x.id, x.code, x.index, applier_);
+        if (clients_.requests().has_waiting())
+          forward_soon();
+      },
+      [this](transfer_result& x) { transfer_answered(x); },
+      [this](change_result& x) {
+        membership_.decided(x, now(self_) + env_.cfg.heartbeat_interval / 2);
+        forward_soon();
+      },
+      [this](shutdown_notice& x) { on_shutdown_notice(x); },
+      [this](shutdown_notice_result& x) {
+        shutdown_.acknowledged(x.from.id);
+        continue_stop();
+      },
+      [](removal_notice&) { /* handled before */ },
+      [this](auto& x) { roles_.tell(std::move(x)); },
+    },
+    msg);
 }
 
 void server_state::leader_speaks() {
@@ -373,7 +371,8 @@ void server_state::leader_speaks() {
 
 void server_state::on(const commands_appended& msg) {
   if (msg.origin != env_.me.id)
-    return forwarded_.answer(msg);
+    return others_.send(msg.origin,
+                        propose_result{env_.me, roles_.term(), msg.results});
   clients_.appended(msg.results);
   forward_soon();
 }
@@ -382,17 +381,8 @@ void server_state::on(const own_commands_appended& msg) {
   clients_.appended_here(msg.commands);
 }
 
-void server_state::on(const reads_confirmed& msg) {
-  for (auto& x : msg.readers)
-    if (x.member == env_.me.id)
-      clients_.read_confirmed(x.id, msg.code, msg.index, applier_);
-    else if (leadership_checks::is_one(x))
-      checks_.answer(x, msg.code, roles_.term());
-    else
-      forwarded_.answer(msg, x);
-  // The role may have refused them.
-  if (clients_.requests().has_waiting())
-    forward_soon();
+void server_state::on(role_answer& msg) {
+  dispatch(msg.body);
 }
 
 // -- from the applier ---------------------------------------------------------

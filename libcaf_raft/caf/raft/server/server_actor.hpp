@@ -3,7 +3,6 @@
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/server/applied_subscriptions.hpp"
 #include "caf/raft/server/client_requests.hpp"
-#include "caf/raft/server/forwarded_requests.hpp"
 #include "caf/raft/server/leadership_checks.hpp"
 #include "caf/raft/server/leadership_waiters.hpp"
 #include "caf/raft/server/member_connections.hpp"
@@ -74,9 +73,7 @@ private:
   void on(const log_too_old& msg);
   void on(const commands_appended& msg);
   void on(const own_commands_appended& msg);
-  void on(const reads_confirmed& msg);
-  void on(const transfer_begun& msg);
-  void on(const change_answered& msg);
+  void on(role_answer& msg);
   void on(const members_known& msg);
   void on(const leader_known& msg);
   void on(const role_report& msg);
@@ -130,6 +127,7 @@ private:
   void begin();
   void start_role(next_tenure next);
   void leader_changed();
+  void transfer_answered(const transfer_result& msg);
   void forward_transfers(const leader_route& route);
 
   // -- status and events (server_status.cpp) ----------------------------------
@@ -172,7 +170,6 @@ private:
   applier_actor applier_;
   role_host roles_;
   vote_replies votes_;
-  forwarded_requests forwarded_;
   member_shutdown shutdown_;
 
   // -- known before the first role --------------------------------------------

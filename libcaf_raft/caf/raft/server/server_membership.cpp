@@ -50,13 +50,6 @@ void server_state::refuse_as_removed(const transfer_leadership& msg) {
        outcome{msg.id, errc::removed, {}, {}, removed_text, {}});
 }
 
-void server_state::on(const change_answered& msg) {
-  if (forwarded_.answer(msg))
-    return;
-  membership_.decided(msg.result, now(self_) + env_.cfg.heartbeat_interval / 2);
-  forward_soon();
-}
-
 // -- from other members -------------------------------------------------------
 
 void server_state::on(const member_seen& msg) {

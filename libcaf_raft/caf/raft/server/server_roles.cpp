@@ -72,7 +72,7 @@ void server_state::start_role(next_tenure next) {
   tell_role_of_snapshot();
   roles_.tell(disk_);
   for (auto id : reports_.unanswered())
-    roles_.tell(report_role{id});
+    roles_.tell(report_role{ticket{id.value}});
   if (!env_.address.empty())
     roles_.tell(member_seen{env_.me, env_.address, false});
 }
@@ -83,7 +83,6 @@ void server_state::on(const role_ended& msg) {
   auto next = roles_.ended(msg);
   // Everything that the role has not answered by now was not appended, except
   // for the commands that it names here.
-  forwarded_.refuse_all();
   checks_.refuse_all();
   clients_.appended_here(msg.appended);
   clients_.requests().role_ended();
@@ -140,7 +139,8 @@ void server_state::on(const ask_is_leader& msg) {
 
 void server_state::on(const confirm_leadership& msg) {
   if (roles_.leads() && !roles_.is_ending())
-    roles_.tell(confirm_read{checks_.add(msg)});
+    roles_.tell(read_index{env_.me, roles_.term(),
+                           checks_.add(msg, clients_.requests().next_id())});
   else
     checks_.refuse(msg);
 }
@@ -159,24 +159,23 @@ void server_state::on(const transfer_leadership& msg) {
 void server_state::forward_transfers(const leader_route& route) {
   if (!route)
     return;
-  for (auto& x : leadership_.take_waiting())
+  for (auto& x : leadership_.take_waiting()) {
+    request_transfer request{env_.me, route.term, x.id, x.to};
     if (route.role)
-      roles_.tell(x);
+      roles_.tell(request);
     else
-      others_.send(route.leader,
-                   request_transfer{env_.me, route.term, x.id, x.to});
+      others_.send(route.leader, request);
+  }
 }
 
-void server_state::on(const transfer_begun& msg) {
-  if (forwarded_.answer(msg))
-    return;
-  if (msg.why.code == errc::none)
-    leadership_.begun(msg.id, msg.to, roles_.leader().id());
+void server_state::transfer_answered(const transfer_result& msg) {
+  if (msg.text.empty())
+    leadership_.settled(msg.id, msg.code, msg.to, roles_.leader().id());
   else
-    leadership_.refuse(msg.id, msg.why);
+    leadership_.refuse(msg.id, {msg.code, msg.text});
   // This transfer was for the shutdown, which need not wait for one if no other
   // member can take over.
-  if (!msg.id && msg.why.code != errc::none && roles_.leads()
+  if (!msg.id && msg.code != errc::none && roles_.leads()
       && shutdown_.is_under_way()) {
     shutdown_.nobody_takes_over();
     continue_stop();

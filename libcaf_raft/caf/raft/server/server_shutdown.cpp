@@ -19,7 +19,8 @@ void server_state::on(const stop_group& msg) {
 
 void server_state::transfer_before_stop() {
   shutdown_.leads();
-  roles_.tell(begin_transfer{request_id{}, server_id{}});
+  roles_.tell(
+    request_transfer{env_.me, roles_.term(), request_id{}, server_id{}});
 }
 
 /// Finishes the shutdown when no client waits here and the other members have

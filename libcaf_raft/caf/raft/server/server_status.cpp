@@ -30,7 +30,7 @@ void server_state::on(const get_log& msg) {
 
 void server_state::ask_for_report(request_id id) {
   if (roles_.is_running())
-    roles_.tell(report_role{id});
+    roles_.tell(report_role{ticket{id.value}});
   else if (log_)
     report(id, status_without_role());
   else
@@ -64,7 +64,7 @@ void server_state::on(const role_report& msg) {
   for (auto id : others_.connected())
     if (!value.leader && value.waiting_for.empty())
       value.waiting_for = type_conflict_with(id);
-  report(msg.id, value);
+  report(request_id{msg.id.value}, value);
 }
 
 /// @returns Empty if the member is not ignored.

@@ -337,7 +337,7 @@ void open_requests::read_confirmed(request_id attempt, errc code,
 /// The leader has confirmed this read index for all queries that arrived before
 /// an attempt.
 void open_requests::confirm(request_id attempt, index_t index) {
-  if (attempt > newest_attempt_)
+  if (attempt > last_id_)
     return;
   auto& to = confirmed_queries_;
   auto place = to.end();

@@ -112,6 +112,10 @@ public:
   /// @returns Its number; none if this member is overloaded.
   request_id add_local_query(size_t client, time_point deadline);
 
+  request_id next_id() {
+    return ++last_id_;
+  }
+
   bool empty() const {
     return by_id_.empty();
   }
