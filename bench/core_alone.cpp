@@ -143,7 +143,7 @@ public:
     for (auto& x : followers_) {
       auto& self = leader_.state;
       if (x.hear({self.me, self.term, self.tenure,
-                  core::commit_for(leader_, x.id())})
+                  core::commit_for(leader_, record_of(x))})
           != memory_.applied())
         throw std::runtime_error{"a member has not applied everything"};
     }
@@ -151,15 +151,19 @@ public:
   }
 
 private:
+  core::peer_record& record_of(const follower& x) {
+    return leader_.peers.at(x.id());
+  }
+
   /// Stores all new entries at all members, and commits them.
   void replicate() {
     auto at = now();
     auto write = core::take_write(leader_);
     for (auto& x : followers_)
-      while (auto range = core::next_append(leader_, x.id(), at, cfg_))
+      while (auto range = core::next_append(leader_, record_of(x), at, cfg_))
         core::on_append_result(leader_, x.take(message_of(*range), at), at);
     if (write)
-      core::on_stored(leader_, memory_.store(*write));
+      leader_.state.log.stored(memory_.store(*write));
     core::update_commit(leader_);
     memory_.apply(core::applicable_index(leader_.state));
   }

@@ -1,6 +1,6 @@
 #include "caf/raft/core/batch_timing.hpp"
 
-#include "core/fixture.hpp"
+#include "core/leader_fixture.hpp"
 
 using namespace caf::raft;
 using namespace caf::raft::core;
@@ -8,36 +8,39 @@ using namespace caf::raft::core::test;
 
 namespace {
 
-constexpr server_id two{2};
-constexpr server_id three{3};
-
-/// A follower answers a heartbeat at `t0`, this long after it was sent.
-void answer_heartbeat(batch_timing& x, server_id from, timespan took) {
-  x.round_began(round_t{1}, t0 - took);
-  x.heartbeat_answered(from, round_t{1}, t0);
+/// A leader whose followers 2 and 3 have answered a round at `t0`, this long
+/// after it began.
+leader at_distance(timespan took) {
+  auto x = lead(2, log_of({1}));
+  commit_first(x, 2);
+  ask_all(x, t0 - took);
+  answer_round(x, 2);
+  answer_round(x, 3);
+  return x;
 }
 
-/// The same for a quorum.
-void answer_round(batch_timing& x, timespan took) {
-  x.round_began(round_t{1}, t0 - took);
-  x.round_answered(round_t{1}, t0);
+/// The same with one command that is ready, after a commit of 16.
+leader with_one_of_sixteen(timespan distance) {
+  auto x = at_distance(distance);
+  x.batch_delay.committed(16);
+  propose_many(x, 1);
+  return x;
+}
+
+void add_read(leader& x) {
+  x.reads.add({server_id{1}, request_id{1}});
 }
 
 } // namespace
 
 TEST_CASE("people see how long a follower takes for heartbeats and entries") {
-  batch_timing x;
-  CHECK(!x.round_trip(two));
-  CHECK(!x.usual_time(two));
-  answer_heartbeat(x, two, 3ms);
-  CHECK(x.round_trip(two) == 3ms);
-  CHECK(!x.usual_time(two));
-  x.acknowledged(two, 8ms);
-  x.acknowledged(two, 16ms);
-  CHECK(x.usual_time(two) == 9ms);
-  CHECK(!x.round_trip(three));
-  x.forget(two);
-  CHECK(!x.round_trip(two));
+  auto x = at_distance(3ms);
+  auto& timing = record_of(x, 2).timing;
+  CHECK(timing.rtt.shortest() == 3ms);
+  CHECK(!timing.usual);
+  timing.acknowledged(8ms);
+  timing.acknowledged(16ms);
+  CHECK(timing.usual == 9ms);
 }
 
 // -- entries for one follower -------------------------------------------------
@@ -69,104 +72,102 @@ TEST_CASE("entries follow an unanswered message if there are enough of them or "
   settings cfg;
   for (auto& x : rows) {
     CAPTURE(x.name);
-    batch_timing timing;
-    timing.acknowledged(two, x.usual);
-    answer_heartbeat(timing, two, x.round_trip);
-    CHECK(timing.may_append(two, x.ready, t0, t0 + x.age, cfg) == x.expected);
+    follower_timing timing;
+    timing.acknowledged(x.usual);
+    timing.rtt.answered(x.round_trip, t0);
+    CHECK(timing.may_append(x.ready, t0, t0 + x.age, cfg) == x.expected);
     // Nothing is in flight.
-    CHECK(timing.may_append(two, x.ready, std::nullopt, t0, cfg));
+    CHECK(timing.may_append(x.ready, std::nullopt, t0, cfg));
     // This follower has not answered yet.
-    CHECK(timing.may_append(three, x.ready, t0, t0 + 1h, cfg)
+    CHECK(follower_timing{}.may_append(x.ready, t0, t0 + 1h, cfg)
           == (x.ready.count >= 32 || x.ready.bytes >= enough_bytes));
   }
 }
 
 TEST_CASE("only for a distant follower it is known when entries may follow") {
-  batch_timing x;
-  CHECK(!x.next_append_at(two, t0));
-  answer_heartbeat(x, two, 50ms);
-  CHECK(x.next_append_at(two, t0) == t0 + 1ms);
-  CHECK(!x.next_append_at(two, std::nullopt));
-  answer_heartbeat(x, two, 100us);
-  CHECK(!x.next_append_at(two, t0));
+  rtt_estimator x;
+  CHECK(!x.pause_ends(t0));
+  x.answered(50ms, t0);
+  CHECK(x.pause_ends(t0) == t0 + 1ms);
+  CHECK(!x.pause_ends(std::nullopt));
+  x.answered(100us, t0);
+  CHECK(!x.pause_ends(t0));
 }
 
 TEST_CASE("the usual time of a follower is smoothed") {
-  batch_timing x;
-  x.acknowledged(two, 100us);
-  x.acknowledged(two, 900us);
+  follower_timing x;
+  x.acknowledged(100us);
+  x.acknowledged(900us);
   // (7 * 100 + 900) / 8 = 200
-  CHECK(!x.may_append(two, {1, 10}, t0, t0 + 400us, {}));
-  CHECK(x.may_append(two, {1, 10}, t0, t0 + 401us, {}));
+  CHECK(!x.may_append({1, 10}, t0, t0 + 400us, {}));
+  CHECK(x.may_append({1, 10}, t0, t0 + 401us, {}));
 }
 
 TEST_CASE("a late answer to one of the last 256 rounds still counts") {
-  batch_timing x;
-  x.round_began(round_t{1}, t0);
-  x.round_began(round_t{256}, t0);
-  x.heartbeat_answered(two, round_t{1}, t0 + 50ms);
-  CHECK(x.next_append_at(two, t0));
-  x.round_began(round_t{257}, t0 + 50ms);
-  x.heartbeat_answered(three, round_t{1}, t0 + 100ms);
-  CHECK(!x.next_append_at(three, t0));
+  auto x = lead(2, log_of({1}));
+  while (x.round < round_t{256})
+    ask_all(x, t0);
+  on_heartbeat_result(x, beat_of(x, member_sender(2), round_t{1}), t0 + 50ms);
+  CHECK(record_of(x, 2).timing.rtt.shortest() == 50ms);
+  ask_all(x, t0 + 50ms);
+  on_heartbeat_result(x, beat_of(x, member_sender(3), round_t{1}), t0 + 100ms);
+  CHECK(!record_of(x, 3).timing.rtt.shortest());
 }
 
 // -- commands -----------------------------------------------------------------
 
 TEST_CASE("commands wait three times as long as the fastest follower takes") {
-  batch_timing x;
-  x.commands_committed(16);
-  x.acknowledged(two, 900us);
-  x.acknowledged(three, 500us);
-  CHECK(!x.commands_due());
-  CHECK(x.hold_commands({1, 10}, t0));
-  CHECK(x.commands_due() == t0 + 1500us);
-  x.commands_sent();
-  CHECK(!x.commands_due());
-  x.forget(three);
-  CHECK(x.hold_commands({1, 10}, t0));
-  CHECK(x.commands_due() == t0 + 2700us);
+  auto x = with_one_of_sixteen(100us);
+  record_of(x, 2).timing.acknowledged(900us);
+  CHECK(!x.batch_delay.ends_at());
+  CHECK(must_delay(x, t0));
+  CHECK(x.batch_delay.ends_at() == t0 + 2700us);
+  take_write(x);
+  CHECK(!x.batch_delay.ends_at());
+  record_of(x, 3).timing.acknowledged(500us);
+  propose_many(x, 1);
+  CHECK(must_delay(x, t0));
+  CHECK(x.batch_delay.ends_at() == t0 + 1500us);
 }
 
 TEST_CASE("commands do not wait if the other members are far away") {
-  batch_timing x;
-  x.commands_committed(16);
-  x.acknowledged(two, 50ms);
-  answer_round(x, 50ms);
-  CHECK(!x.hold_commands({1, 10}, t0));
-  CHECK(!x.commands_due());
+  auto x = with_one_of_sixteen(50ms);
+  record_of(x, 2).timing.acknowledged(50ms);
+  CHECK(!must_delay(x, t0));
+  CHECK(!x.batch_delay.ends_at());
 }
 
 // -- reads --------------------------------------------------------------------
 
 TEST_CASE("on a fast link, the next round waits for the answers to the last") {
-  batch_timing x;
-  answer_round(x, 700us);
-  CHECK(x.may_start_round(std::nullopt, t0));
-  CHECK(!x.may_start_round(t0, t0 + 1h));
-  CHECK(!x.next_round_at(t0));
+  auto x = at_distance(700us);
+  add_read(x);
+  REQUIRE(wants_round(x, t0));
+  ask_all(x, t0);
+  add_read(x);
+  CHECK(!wants_round(x, t0 + 1h));
+  CHECK(!next_round_at(x));
 }
 
 TEST_CASE("on a slow link, the next round begins after a pause, §6.4") {
-  batch_timing x;
-  answer_round(x, 50ms);
-  CHECK(x.may_start_round(std::nullopt, t0));
-  CHECK(!x.may_start_round(t0, t0 + 999us));
-  CHECK(x.may_start_round(t0, t0 + 1ms));
-  CHECK(x.next_round_at(t0) == t0 + 1ms);
-  CHECK(!x.next_round_at(std::nullopt));
+  auto x = at_distance(50ms);
+  add_read(x);
+  REQUIRE(wants_round(x, t0));
+  CHECK(!next_round_at(x));
+  CHECK(ask_quorum(x, t0) == ids({2, 3}));
+  CHECK(!next_round_at(x));
+  add_read(x);
+  CHECK(!wants_round(x, t0 + 999us));
+  CHECK(wants_round(x, t0 + 1ms));
+  CHECK(next_round_at(x) == t0 + 1ms);
 }
 
 TEST_CASE("on a fast link, few members are asked, and after 5 ms all") {
-  batch_timing x;
-  CHECK(!x.ask_all_at());
-  CHECK(x.ask_few(t0));
-  CHECK(x.ask_few(t0 + 1ms));
-  // The time counts from the first round that is not confirmed.
-  CHECK(x.ask_all_at() == t0 + 5ms);
-  x.few_are_done();
-  CHECK(!x.ask_all_at());
-  answer_round(x, 50ms);
-  CHECK(!x.ask_few(t0));
-  CHECK(!x.ask_all_at());
+  auto x = at_distance(100us);
+  CHECK(!x.ask_all_at);
+  add_read(x);
+  CHECK(ask_quorum(x, t0) == ids({2}));
+  CHECK(x.ask_all_at == t0 + 5ms);
+  answer_round(x, 2, t0 + 100us);
+  CHECK(!x.ask_all_at);
 }

@@ -1,4 +1,4 @@
-#include "caf/raft/core/group_commit_delay.hpp"
+#include "caf/raft/core/batch_timing.hpp"
 
 #include "core/leader_fixture.hpp"
 
@@ -65,7 +65,7 @@ leader after_sixteen() {
   take_write(x);
   REQUIRE(next_for(x, 2));
   acknowledge_at(x, 2, 18, t0 + 1ms);
-  on_stored(x, stored(x.state.log.newest_write()));
+  x.state.log.stored(stored(x.state.log.newest_write()));
   REQUIRE(update_commit(x));
   return x;
 }
@@ -156,7 +156,7 @@ TEST_CASE("delayed commands are not sent, earlier entries are") {
   propose_many(x, 3);
   CHECK(must_delay(x, t0 + 1ms));
   CHECK(text_of(next_for(x, 2, t0 + 1ms)) == "nothing");
-  CHECK(!next_append_at(x, server_id{2}, {}));
+  CHECK(!next_append_at(x, record_of(x, 2), {}));
   // Member 3 is still probed, and lacks entries that member 2 has.
   auto order = next_for(x, 3, t0 + 1ms);
   REQUIRE(order);

@@ -71,7 +71,7 @@ TEST_CASE("commands proposed in one turn share one write") {
   REQUIRE(second->append.size() == 1);
   CHECK(second->append[0].kind() == entry_kind::command);
   CHECK(x.state.log.durable_index() == index_t{1});
-  on_stored(x, stored(first->number));
+  x.state.log.stored(stored(first->number));
   CHECK(x.state.log.durable_index() == index_t{4});
 }
 
@@ -167,14 +167,15 @@ TEST_CASE("an idle leader sends no entries") {
   next_for(x, 2);
   acknowledge_at(x, 2, 2);
   CHECK(text_of(next_for(x, 2, t0 + 1h)) == "nothing");
-  on_peer_reset(x, server_id{2});
+  on_peer_reset(record_of(x, 2));
   // The follower has everything, and a match index never becomes invalid.
   CHECK(text_of(next_for(x, 2, t0 + 1h)) == "nothing");
 }
 
 TEST_CASE("a follower whose log is unknown is probed even if no entries wait") {
   auto x = lead(2, log_of({1}));
-  x.peers.emplace(server_id{7}, progress{index_t{3}, t0});
+  x.peers.emplace(server_id{7},
+                  peer_record{server_id{7}, progress{index_t{3}, t0}});
   auto order = next_for(x, 7);
   CHECK(text_of(order) == "2@2 [3,3)");
   CHECK(message_of(x, *order).entries.empty());
@@ -197,7 +198,7 @@ TEST_CASE("the log reader may send fewer entries from disk than were ordered") {
   acknowledge_at(x, 2, 9);
   auto order = next_for(x, 2, t0, cfg);
   CHECK(text_of(order) == "9@1 [10,60)");
-  sent_less(x, server_id{2}, *order, index_t{30});
+  peer(x, 2).sent_less(order->first, order->last, index_t{30});
   acknowledge_at(x, 2, 29);
   CHECK(text_of(next_for(x, 2, t0, cfg)) == "29@1 [30,80)");
 }
@@ -211,14 +212,14 @@ TEST_CASE("after a failed read, the same entries are ordered again") {
   auto order = next_for(x, 2);
   CHECK(text_of(order) == "9@1 [10,102)");
   SUBCASE("all of them") {
-    sent_less(x, server_id{2}, *order, order->first);
+    peer(x, 2).sent_less(order->first, order->last, order->first);
     CHECK(text_of(next_for(x, 2)) == "9@1 [10,102)");
   }
   SUBCASE("those that were not read") {
-    sent_less(x, server_id{2}, *order, index_t{40});
+    peer(x, 2).sent_less(order->first, order->last, index_t{40});
     order = next_for(x, 2);
     CHECK(text_of(order) == "39@1 [40,102)");
-    sent_less(x, server_id{2}, *order, order->first);
+    peer(x, 2).sent_less(order->first, order->last, order->first);
     CHECK(text_of(next_for(x, 2)) == "39@1 [40,102)");
   }
 }
@@ -284,7 +285,7 @@ TEST_CASE("a refusal that a success has overtaken is not an answer to a later "
   SUBCASE("the leader has the entries before") {
   }
   SUBCASE("the leader has no others than the member needs") {
-    on_stored(x, stored(x.state.log.newest_write().value));
+    x.state.log.stored(stored(x.state.log.newest_write().value));
     x.state.log.compact(index_t{42});
   }
   on_append_result(x, refusal_of(x, member_sender(2), 82, at(2, 2)), t0);
@@ -302,8 +303,7 @@ TEST_CASE(
   next_for(x, 2);
   propose_many(x, 40);
   CHECK(text_of(next_for(x, 2)) == "42@2 [43,83)");
-  on_peer_reset(x, server_id{2});
-  on_peer_reset(x, server_id{9});
+  on_peer_reset(record_of(x, 2));
   CHECK(text_of(next_for(x, 2)) == "2@2 [3,83)");
   CHECK(text_of(next_for(x, 2)) == "nothing");
 }
@@ -351,7 +351,7 @@ TEST_CASE("a follower that stores nothing gets one entry at a time") {
     acknowledge_at(x, 2, 3);
   }
   SUBCASE("until it connects again") {
-    on_peer_reset(x, server_id{2});
+    on_peer_reset(record_of(x, 2));
   }
   CHECK(text_of(next_for(x, 2, t0 + 1s)).ends_with(",13)"));
 }
@@ -369,26 +369,36 @@ TEST_CASE("heartbeats overtake entries that are still being read from disk") {
   settings cfg;
   auto x = lead(2, log_of({1}));
   auto order = next_for(x, 2);
-  delay_send(x, server_id{2});
+  peer(x, 2).delay_send();
   // An answer to this heartbeat does not show that the entries have arrived.
   ask_all(x, t0);
   answer_round(x, 2);
   ask_stalled(x, t0 + 1h, cfg);
   CHECK(text_of(next_for(x, 2, t0 + 1h)) == "nothing");
-  CHECK(sent_after_delay(x, server_id{2}, *order, t0 + 1h));
+  CHECK(peer(x, 2).sent_after_delay(order->first, order->last, t0 + 1h));
   ask_all(x, t0 + 1h);
   answer_round(x, 2, t0 + 1h);
   ask_stalled(x, t0 + 1h + cfg.election_timeout, cfg);
   CHECK(text_of(next_for(x, 2, t0 + 2h)) == "nothing");
 }
 
+TEST_CASE("no entries overtake those that are being read from disk") {
+  auto x = lead(2, log_of({1}));
+  auto order = next_for(x, 2);
+  acknowledge_at(x, 2, 2);
+  propose_many(x, 40);
+  record_of(x, 2).reading = {request_id{1}, *order};
+  CHECK(text_of(next_for(x, 2)) == "nothing");
+  on_peer_reset(record_of(x, 2));
+  CHECK(text_of(next_for(x, 2)) == "2@2 [3,43)");
+}
+
 TEST_CASE("entries read for an abandoned message are not sent") {
   auto x = lead(2, log_of({1}));
   auto order = next_for(x, 2);
-  delay_send(x, server_id{2});
-  on_peer_reset(x, server_id{2});
-  CHECK(!sent_after_delay(x, server_id{2}, *order, t0));
-  CHECK(!sent_after_delay(x, server_id{9}, *order, t0));
+  peer(x, 2).delay_send();
+  on_peer_reset(record_of(x, 2));
+  CHECK(!peer(x, 2).sent_after_delay(order->first, order->last, t0));
 }
 
 TEST_CASE("entries that may still be in transit are not sent again") {
@@ -416,7 +426,7 @@ TEST_CASE("answers from another incarnation of a member do not count") {
   ask_all(x, t0);
   on_heartbeat_result(x, beat_of(x, lost, x.round), t0 + 1s);
   CHECK(peer(x, 2).last_heard() == t0);
-  CHECK(x.answered.empty());
+  CHECK(!record_of(x, 2).answered);
 }
 
 TEST_CASE("an answer to a message that was never sent stops the process") {
@@ -450,7 +460,7 @@ TEST_CASE("a leader keeps its term until its role ends") {
         == term_verdict::newer_term);
   // All its messages carry its own term until then.
   ask_all(x, t0);
-  CHECK(heartbeat_for(x, server_id{2}).term == term_t{2});
+  CHECK(heartbeat_for(x, record_of(x, 2)).term == term_t{2});
   CHECK(core::propose(x, as_bytes("x")).term == term_t{2});
   CHECK(message_of(x, *next_for(x, 2)).term == term_t{2});
 }

@@ -17,7 +17,7 @@ inline leader lead(uint64_t term, log_tail log, uint64_t id = 1) {
 /// The leader's disk has stored everything appended so far.
 inline void store_all(leader& self) {
   take_write(self);
-  on_stored(self, stored(self.state.log.newest_write()));
+  self.state.log.stored(stored(self.state.log.newest_write()));
 }
 
 inline void propose_many(leader& self, size_t n, size_t size = 8) {
@@ -70,14 +70,19 @@ inline void commit_first(leader& self, uint64_t id) {
   REQUIRE(update_commit(self));
 }
 
-inline progress& peer(leader& self, uint64_t id) {
+inline peer_record& record_of(leader& self, uint64_t id) {
   return self.peers.at(server_id{id});
+}
+
+inline progress& peer(leader& self, uint64_t id) {
+  return record_of(self, id).progress;
 }
 
 inline std::optional<append_range> next_for(leader& self, uint64_t id,
                                             time_point now = t0,
                                             const settings& cfg = {}) {
-  return next_append(self, server_id{id}, now, cfg);
+  auto* to = find_peer(self, server_id{id});
+  return to != nullptr ? next_append(self, *to, now, cfg) : std::nullopt;
 }
 
 /// The message that the leader actor sends for a range.

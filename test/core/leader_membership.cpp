@@ -111,7 +111,7 @@ TEST_CASE("when all ids were used, no new member can be added") {
 
 TEST_CASE("a heartbeat tells a member that it lacks acknowledged entries") {
   auto x = lead_all(conf({1, 2, 3}));
-  auto beat = heartbeat_for(x, server_id{2});
+  auto beat = heartbeat_for(x, record_of(x, 2));
   auto self = become_follower(state_of(2, 2, log_of({1, 2})), t0, cfg, 0);
   CHECK_FALSE(lacks_acknowledged(self, beat));
   // An old copy of its directory was restored.

@@ -6,6 +6,17 @@ using namespace caf::raft;
 using namespace caf::raft::core;
 using namespace caf::raft::core::test;
 
+namespace {
+
+/// Returns true if the leader forgets a member that it has told of this commit.
+bool forgets(leader& self, uint64_t id, index_t told, time_point now = t0) {
+  record_of(self, id).told = told;
+  forget_removed(self, now, cfg);
+  return find_peer(self, server_id{id}) == nullptr;
+}
+
+} // namespace
+
 TEST_CASE(
   "changes are refused in a joint configuration and during a transfer") {
   auto x = lead_all(conf({1, 2, 3, 4}));
@@ -36,11 +47,11 @@ TEST_CASE("a removed member gets entries until it knows of its removal") {
   catch_all_up(x, {2, 3});
   CHECK(text_of(next_for(x, 4)) != "nothing");
   CHECK(acknowledge_at(x, 4, removed_at.value));
-  CHECK(commit_for(x, server_id{4}) == removed_at);
-  CHECK_FALSE(told_of_removal(x, server_id{4}, removed_at - 1));
-  CHECK(told_of_removal(x, server_id{4}, removed_at));
+  CHECK(commit_for(x, record_of(x, 4)) == removed_at);
+  CHECK_FALSE(forgets(x, 4, removed_at - 1));
+  CHECK(forgets(x, 4, removed_at));
   CHECK(x.peers.count(server_id{4}) == 0);
-  CHECK_FALSE(told_of_removal(x, server_id{2}, removed_at));
+  CHECK_FALSE(forgets(x, 2, removed_at));
 }
 
 TEST_CASE("a new learner gets its incarnation, catches up and is promoted") {
@@ -170,20 +181,19 @@ TEST_CASE(
   auto removed_at = x.state.log.last_index();
   catch_all_up(x, {2, 3});
   // Being told of the commit index is not enough: it may lack the entry.
-  CHECK_FALSE(told_of_removal(x, server_id{4}, removed_at));
+  CHECK_FALSE(forgets(x, 4, removed_at));
   acknowledge_at(x, 4, removed_at.value);
-  CHECK(told_of_removal(x, server_id{4}, removed_at));
+  CHECK(forgets(x, 4, removed_at));
 }
 
 TEST_CASE("a removed member that stays silent is given up") {
   auto x = lead_all(conf({1, 2, 3}, {}, {4}));
   append(x, *begin_change(x, removing(4), t0, cfg)->append);
   catch_all_up(x, {2, 3});
-  CHECK_FALSE(give_up_on_removed(x, server_id{4}, t0, cfg));
+  CHECK_FALSE(forgets(x, 4, index_t{}, t0));
   auto later = t0 + cfg.election_timeout;
-  CHECK_FALSE(give_up_on_removed(x, server_id{3}, later, cfg));
-  CHECK(give_up_on_removed(x, server_id{4}, later, cfg));
-  CHECK(x.peers.count(server_id{4}) == 0);
+  CHECK(forgets(x, 4, index_t{}, later));
+  CHECK_FALSE(forgets(x, 3, index_t{}, later));
 }
 
 TEST_CASE("a new leader gives each voter an election timeout to answer") {
@@ -214,8 +224,8 @@ TEST_CASE("a voter that answers with one new incarnation for an election "
   REQUIRE(step(x, later + 2ms));
   CHECK(is_joint(x.state.members()));
   // An answer from the named incarnation discards all others.
-  on_incarnation(x, member_sender(2), later, cfg);
-  CHECK(x.other_incarnations.count(server_id{2}) == 0);
+  on_incarnation(x, member_sender(3), later, cfg);
+  CHECK(!record_of(x, 3).other);
 }
 
 TEST_CASE("several new addresses are written one after the other") {
@@ -309,7 +319,7 @@ TEST_CASE("a new incarnation counts only while the named one is silent") {
   on_incarnation(x, second, t0, cfg);
   on_incarnation(x, member_sender(3), t0 + 1ms, cfg);
   on_incarnation(x, second, t0 + cfg.election_timeout, cfg);
-  CHECK(x.unformed.empty());
+  CHECK(!record_of(x, 3).unformed);
 }
 
 TEST_CASE(
@@ -320,7 +330,7 @@ TEST_CASE(
   catch_all_up(x, {2, 3});
   member_identity second{server_id{4}, incarnation_t{77}};
   on_append_result(x, success_of(x, second, removed_at.value), t0);
-  CHECK_FALSE(told_of_removal(x, server_id{4}, removed_at));
+  CHECK_FALSE(forgets(x, 4, removed_at));
 }
 
 TEST_CASE("a removed member that never answered is given up after an election "
@@ -330,8 +340,8 @@ TEST_CASE("a removed member that never answered is given up after an election "
   catch_all_up(x, {2, 3});
   auto later = t0 + cfg.election_timeout;
   append(x, *begin_change(x, removing(4), later, cfg)->append, later);
-  CHECK_FALSE(give_up_on_removed(x, server_id{4}, later, cfg));
-  CHECK(give_up_on_removed(x, server_id{4}, later + cfg.election_timeout, cfg));
+  CHECK_FALSE(forgets(x, 4, index_t{}, later));
+  CHECK(forgets(x, 4, index_t{}, later + cfg.election_timeout));
 }
 
 TEST_CASE("a demoted voter has to catch up again before it is promoted") {
@@ -358,7 +368,7 @@ TEST_CASE("an introduction does not outlast the process that made it") {
   on_unformed_member(x, {server_id{3}, incarnation_t{77}},
                      make_member(3).address);
   SUBCASE("the connection to it ends") {
-    on_peer_reset(x, server_id{3});
+    on_peer_reset(record_of(x, 3));
   }
   SUBCASE("the named incarnation answers") {
     on_incarnation(x, member_sender(3), t0, cfg);

@@ -76,8 +76,8 @@ public:
         break;
       case 11:
         ask_stalled(leader_, now_, cfg_);
-        if (rng_() % 4 == 0)
-          on_peer_reset(leader_, server_id{id});
+        if (rng_() % 4 == 0 && !leads(id))
+          on_peer_reset(record_of(leader_, id));
         break;
       case 12:
         if (rng_() % 8 == 0)
@@ -145,7 +145,7 @@ private:
       // Sometimes the log reader returns fewer entries, or none.
       if (!calm_ && order->first < last && rng_() % 8 == 0) {
         last = order->first + rng_() % (last - order->first);
-        sent_less(leader_, server_id{id}, *order, last);
+        peer(leader_, id).sent_less(order->first, order->last, last);
         if (last == order->first)
           return;
       }
@@ -155,8 +155,8 @@ private:
 
   void start_heartbeats() {
     ask_all(leader_, now_);
-    for (auto& [id, unused] : leader_.peers)
-      post(id.value, heartbeat_for(leader_, id));
+    for (auto& [id, x] : leader_.peers)
+      post(id.value, heartbeat_for(leader_, x));
     told(take_confirmed_reads(leader_));
   }
 
@@ -192,7 +192,7 @@ private:
       return false;
     auto up_to = stored(x.storage.stored_up_to);
     if (leads(id))
-      on_stored(leader_, up_to);
+      leader_.state.log.stored(up_to);
     else if (auto answer = acknowledge(x.rules, up_to))
       post(leader_id_, *answer);
     update_commit(leader_);
@@ -279,7 +279,8 @@ private:
     REQUIRE(commit >= last_commit_);
     last_commit_ = commit;
     check_committed(commit);
-    for (auto& [id, x] : leader_.peers) {
+    for (auto& [id, record] : leader_.peers) {
+      auto& x = record.progress;
       auto& storage = members_[id.value].storage;
       REQUIRE(x.next_index() > x.match_index());
       REQUIRE(x.next_index() <= log.last_index() + 1);
@@ -316,7 +317,7 @@ private:
           || !leader_.state.log.has(x.storage.content.back().id()))
         return false;
     for (auto& [id, x] : leader_.peers)
-      if (x.match_index() != leader_.state.log.last_index())
+      if (x.progress.match_index() != leader_.state.log.last_index())
         return false;
     return !leader_.reads.is_underway() && !leader_.reads.is_waiting();
   }

@@ -1,4 +1,4 @@
-#include "caf/raft/core/log_matching.hpp"
+#include "caf/raft/core/follower.hpp"
 
 #include "core/fixture.hpp"
 

@@ -56,11 +56,6 @@ TEST_CASE("the log tail knows the term of every entry") {
   CHECK(x.has(at(5, 4)));
   CHECK_FALSE(x.has(at(5, 5)));
   CHECK_FALSE(x.has(at(11, 6)));
-  CHECK(x.first_index_of(term_t{1}) == index_t{1});
-  CHECK(x.first_index_of(term_t{4}) == index_t{4});
-  CHECK(x.first_index_of(term_t{6}) == index_t{8});
-  CHECK(x.first_index_of(term_t{3}) == index_t{0});
-  CHECK(x.first_index_of(term_t{7}) == index_t{0});
 }
 
 TEST_CASE("a compacted log knows its base and nothing before it") {
@@ -70,7 +65,6 @@ TEST_CASE("a compacted log knows its base and nothing before it") {
   CHECK(x.term_at(index_t{7}) == term_t{3});
   CHECK(x.term_at(index_t{9}) == term_t{3});
   CHECK(x.has(at(7, 3)));
-  CHECK(x.first_index_of(term_t{3}) == index_t{8});
   CHECK(x.newest_configuration().index == index_t{7});
   CHECK(x.newest_configuration().value->voters == ids({1, 2}));
   // All entries after the base may be truncated, the base may not.
@@ -108,14 +102,11 @@ TEST_CASE("truncation and appending keep the start of each term") {
   auto x = ten_entries();
   x.truncate(index_t{7});
   CHECK(x.last() == at(6, 5));
-  CHECK(x.first_index_of(term_t{6}) == index_t{0});
   append(x, {5, 7});
   CHECK(x.last() == at(8, 7));
   CHECK(x.term_at(index_t{7}) == term_t{5});
-  CHECK(x.first_index_of(term_t{5}) == index_t{6});
   x.truncate(index_t{4});
   CHECK(x.last() == at(3, 1));
-  CHECK(x.first_index_of(term_t{4}) == index_t{0});
   x.truncate(index_t{9});
   CHECK(x.last() == at(3, 1));
   x.truncate(index_t{1});

@@ -125,7 +125,7 @@ TEST_CASE("a read asks no more members than a quorum needs, §6.4") {
   CHECK(answer_round(x, 3).readers.size() == 1);
   CHECK(asked_for_read(x, 2) == ids({3}));
   CHECK(answer_round(x, 3).readers.size() == 1);
-  CHECK(!x.timing.ask_all_at());
+  CHECK(!x.ask_all_at);
 }
 
 TEST_CASE("the next read avoids a member that did not answer") {
@@ -133,12 +133,12 @@ TEST_CASE("the next read avoids a member that did not answer") {
   ask_all(x, t0);
   answer_round(x, 2);
   CHECK(asked_for_read(x, 1) == ids({2}));
-  auto late = x.timing.ask_all_at();
+  auto late = x.ask_all_at;
   REQUIRE(late);
   CHECK(*late > t0);
   CHECK(next_round_at(x) == late);
   ask_all(x, *late);
-  CHECK(!x.timing.ask_all_at());
+  CHECK(!x.ask_all_at);
   // An answer to the later round confirms the earlier one.
   CHECK(answer_round(x, 3).readers.size() == 1);
   CHECK(asked_for_read(x, 2) == ids({3}));
@@ -149,7 +149,7 @@ TEST_CASE("on slow links a read asks all members and takes the first answers") {
   ask_all(x, t0);
   answer_round(x, 2, t0 + 20ms);
   CHECK(asked_for_read(x, 1) == ids({2, 3}));
-  CHECK(!x.timing.ask_all_at());
+  CHECK(!x.ask_all_at);
 }
 
 TEST_CASE("in a joint configuration a read asks a majority of each set, §4.3") {

@@ -102,7 +102,7 @@ TEST_CASE("a leader never overwrites or deletes entries of its log, §3.5") {
   auto to = follow(8, {1, 2, 2, 2, 2});
   replicate(self, to);
   on_append_result(self, refusal_of(self, member_sender(3), 3, at(0, 0)), t0);
-  on_peer_reset(self, server_id{3});
+  on_peer_reset(record_of(self, 3));
   CHECK(terms_of(self.state.log) == before);
 }
 
@@ -192,14 +192,13 @@ TEST_CASE("a heartbeat's commit index stays within the acknowledged entries") {
   acknowledge_at(self, 3, 5);
   CHECK(committed(self) == 8);
   ask_all(self, t0);
-  CHECK(heartbeat_for(self, server_id{2}).commit == index_t{8});
-  CHECK(heartbeat_for(self, server_id{3}).commit == index_t{5});
-  CHECK(commit_for(self, server_id{3}) == index_t{5});
-  CHECK(commit_for(self, server_id{9}) == index_t{0});
+  CHECK(heartbeat_for(self, record_of(self, 2)).commit == index_t{8});
+  CHECK(heartbeat_for(self, record_of(self, 3)).commit == index_t{5});
+  CHECK(commit_for(self, record_of(self, 3)) == index_t{5});
   propose_many(self, 1);
   acknowledge_at(self, 2, 9);
   // Acknowledged entries that are not committed do not count.
-  CHECK(commit_for(self, server_id{2}) == index_t{8});
+  CHECK(commit_for(self, record_of(self, 2)) == index_t{8});
 }
 
 TEST_CASE("a follower that has acknowledged nothing gets commit index 0") {
@@ -209,5 +208,5 @@ TEST_CASE("a follower that has acknowledged nothing gets commit index 0") {
   acknowledge_at(self, 2, 4);
   CHECK(committed(self) == 4);
   ask_all(self, t0);
-  CHECK(heartbeat_for(self, server_id{3}).commit == index_t{0});
+  CHECK(heartbeat_for(self, record_of(self, 3)).commit == index_t{0});
 }

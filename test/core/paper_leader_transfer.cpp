@@ -141,69 +141,6 @@ TEST_CASE("the default target is the live voter with the longest log, §3.10") {
 }
 
 TEST_CASE(
-  "a disk that stores nothing for an election timeout is stuck, §3.10") {
-  auto x = leading();
-  auto timeout = cfg.election_timeout;
-  auto stuck = [&](timespan after) {
-    return disk_is_stuck(x, t0 + after, cfg);
-  };
-  // No entries wait for the disk.
-  CHECK(!stuck(timeout));
-  CHECK(!stuck(2 * timeout));
-  propose_many(x, 2);
-  auto first = x.state.log.newest_write();
-  take_write(x);
-  propose_many(x, 2);
-  take_write(x);
-  CHECK(!stuck(3 * timeout - 1ns));
-  CHECK(stuck(3 * timeout));
-  // It is slow, but has stored something.
-  on_stored(x, stored(first));
-  CHECK(!stuck(3 * timeout));
-  CHECK(!stuck(4 * timeout - 1ns));
-  CHECK(stuck(4 * timeout));
-  store_all(x);
-  CHECK(!stuck(9 * timeout));
-}
-
-TEST_CASE("a disk gets additional time for a large command, §3.10") {
-  auto x = leading();
-  auto timeout = cfg.election_timeout;
-  auto stuck = [&](timespan after) {
-    return disk_is_stuck(x, t0 + after, cfg);
-  };
-  CHECK(!stuck(0ms));
-  // 4 MiB take half a second at 8 MiB/s.
-  propose_many(x, 1, 4 << 20);
-  take_write(x);
-  CHECK(!stuck(timeout));
-  CHECK(!stuck(timeout + 490ms));
-  // Commands that arrive later add no time.
-  propose_many(x, 1, 4 << 20);
-  take_write(x);
-  CHECK(stuck(timeout + 510ms));
-  store_all(x);
-  CHECK(!stuck(2 * timeout + 510ms));
-  propose_many(x, 1);
-  take_write(x);
-  CHECK(!stuck(3 * timeout + 509ms));
-  CHECK(stuck(3 * timeout + 510ms));
-}
-
-TEST_CASE("a disk that writes much for another group is not stuck, §3.10") {
-  auto x = leading();
-  auto timeout = cfg.election_timeout;
-  propose_many(x, 1);
-  take_write(x);
-  CHECK(!disk_is_stuck(x, t0, cfg));
-  // Each takes half a second, and begins when the one before is done.
-  on_large_write(x, 4 << 20, t0);
-  on_large_write(x, 4 << 20, t0 + 100ms);
-  CHECK(!disk_is_stuck(x, t0 + timeout + 590ms, cfg));
-  CHECK(disk_is_stuck(x, t0 + timeout + 610ms, cfg));
-}
-
-TEST_CASE(
   "others_are_quorum tells if the live members can elect a leader without us") {
   auto x = leading();
   auto now = t0 + cfg.election_timeout;

@@ -3,7 +3,6 @@
 // repeated, and writes are stored late or lost in a crash.
 
 #include "caf/raft/core/follower.hpp"
-#include "caf/raft/core/log_matching.hpp"
 
 #include "core/fixture.hpp"
 
@@ -294,14 +293,6 @@ private:
         if (log.last_not_above(bound) != naive_hint(bound))
           FAIL("the hint below " << to_string(bound) << " differs");
       }
-    for (uint64_t term = 1; term <= 2 * num_leaders; ++term) {
-      size_t first = 0;
-      for (auto i = memory_.size(); i > base_; --i)
-        if (memory_[i - 1].term == term_t{term})
-          first = i;
-      if (log.first_index_of(term_t{term}) != index_t{first})
-        FAIL("the first index of term " << term << " differs");
-    }
   }
 
   void compare_memory() const {

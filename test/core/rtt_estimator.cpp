@@ -1,4 +1,4 @@
-#include "caf/raft/core/rtt_estimator.hpp"
+#include "caf/raft/core/batch_timing.hpp"
 
 #include "core/fixture.hpp"
 

@@ -1,143 +1,129 @@
 #include "caf/raft/core/batch_timing.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace caf::raft::core {
 
 namespace {
 
-/// How long to wait for a nearby quorum. A member that takes longer is stuck.
-constexpr timespan patience_with_few = std::chrono::milliseconds(5);
+/// Below this it is worth waiting for the answer: a separate message costs
+/// about 100 us of CPU time over three members.
+constexpr timespan long_way = std::chrono::microseconds(800);
 
-/// Returns when the next message may follow the newest unanswered one; empty if
-/// there is none, or if its answer has to come first.
-std::optional<time_point> after_pause(const rtt_estimator& rtt,
-                                      std::optional<time_point> newest) {
-  auto pause = rtt.pause();
-  if (!pause || !newest)
-    return std::nullopt;
-  return *newest + *pause;
-}
+constexpr timespan shortest_pause = std::chrono::microseconds(250);
+constexpr timespan longest_pause = std::chrono::milliseconds(1);
+
+/// With fewer clients there is little to gain.
+constexpr size_t worth_it = 8;
+
+/// This many bytes are worth a batch of their own.
+constexpr size_t enough_bytes = 256 << 10;
+
+/// The most that counts of the usual time, if disks are slow.
+constexpr timespan longest_usual = std::chrono::milliseconds(2);
+
+constexpr size_t most_skipped = 32;
+
+/// After this many batches, some are sent at once, to see how many commands
+/// arrive without a wait. Independent clients also seem complete if the wait is
+/// long enough.
+constexpr size_t look_again = 128;
 
 } // namespace
 
-// -- measurements -------------------------------------------------------------
+// -- the distance -------------------------------------------------------------
 
-void batch_timing::acknowledged(server_id from, timespan took) {
-  took = std::max(took, timespan{1});
-  auto& usual = followers_[from].usual;
-  usual = usual == timespan::zero() ? took : (7 * usual + took) / 8;
+void rtt_estimator::answered(timespan took, time_point now) {
+  if (now - second_began_ >= std::chrono::seconds(1)) {
+    second_began_ = now;
+    least_before_ = std::exchange(least_, timespan::max());
+  }
+  least_ = std::min(least_, took);
 }
 
-void batch_timing::round_began(round_t round, time_point now) {
-  newest_round_ = round;
-  began_[round.value % began_.size()] = now;
+std::optional<timespan> rtt_estimator::shortest() const {
+  auto least = std::min(least_, least_before_);
+  return least == timespan::max() ? std::nullopt : std::optional{least};
 }
 
-void batch_timing::heartbeat_answered(server_id from, round_t round,
-                                      time_point now) {
-  if (auto took = time_since(round, now))
-    followers_[from].rtt.answered(*took, now);
-}
-
-void batch_timing::round_answered(round_t round, time_point now) {
-  if (auto took = time_since(round, now))
-    quorum_rtt_.answered(*took, now);
-}
-
-std::optional<timespan> batch_timing::time_since(round_t round,
-                                                 time_point now) const {
-  if (round + began_.size() <= newest_round_)
+std::optional<timespan> rtt_estimator::pause() const {
+  auto least = shortest();
+  if (!least || *least < long_way)
     return std::nullopt;
-  return now - began_[round.value % began_.size()];
+  return std::clamp(*least / 4, shortest_pause, longest_pause);
 }
 
-void batch_timing::forget(server_id id) {
-  followers_.erase(id);
-}
-
-// -- commands (group commit) --------------------------------------------------
-
-bool batch_timing::hold_commands(batch_size ready, time_point now) {
-  // Over long distances, a batch costs less than a wait.
-  return !quorum_rtt_.pause()
-         && group_commit_.wait(ready.count, ready.bytes, fastest_usual_time(),
-                               now);
-}
-
-timespan batch_timing::fastest_usual_time() const {
-  timespan result{};
-  for (auto& [id, x] : followers_)
-    if (x.usual != timespan::zero())
-      result = result == timespan::zero() ? x.usual : std::min(result, x.usual);
-  return result;
+std::optional<time_point>
+rtt_estimator::pause_ends(std::optional<time_point> newest) const {
+  auto length = pause();
+  return length && newest ? std::optional{*newest + *length} : std::nullopt;
 }
 
 // -- entries for one follower -------------------------------------------------
 
-bool batch_timing::may_append(server_id to, batch_size ready,
-                              std::optional<time_point> newest, time_point now,
-                              const settings& cfg) const {
+void follower_timing::acknowledged(timespan took) {
+  took = std::max(took, timespan{1});
+  usual = (7 * usual.value_or(took) + took) / 8;
+}
+
+bool follower_timing::may_append(batch_size ready,
+                                 std::optional<time_point> newest,
+                                 time_point now, const settings& cfg) const {
   if (!newest || ready.count >= cfg.min_pipelined_entries
       || ready.bytes >= cfg.min_pipelined_bytes)
     return true;
-  if (auto next = next_append_at(to, newest))
+  if (auto next = rtt.pause_ends(newest))
     return now >= *next;
-  auto i = followers_.find(to);
-  return i != followers_.end() && i->second.usual > timespan::zero()
-         && now - *newest > 2 * i->second.usual;
+  return usual && now - *newest > 2 * *usual;
 }
 
-std::optional<time_point>
-batch_timing::next_append_at(server_id to,
-                             std::optional<time_point> newest) const {
-  auto i = followers_.find(to);
-  if (i == followers_.end())
-    return std::nullopt;
-  return after_pause(i->second.rtt, newest);
-}
+// -- commands (group commit) --------------------------------------------------
 
-// -- rounds of heartbeats for reads (§6.4) ------------------------------------
-
-bool batch_timing::may_start_round(std::optional<time_point> newest,
-                                   time_point now) const {
-  if (!newest)
-    return true;
-  auto next = next_round_at(newest);
-  return next && now >= *next;
-}
-
-std::optional<time_point>
-batch_timing::next_round_at(std::optional<time_point> newest) const {
-  return after_pause(quorum_rtt_, newest);
-}
-
-bool batch_timing::ask_few(time_point now) {
-  if (quorum_rtt_.pause())
+bool group_commit_delay::wait(size_t commands, size_t bytes, timespan usual,
+                              time_point now) {
+  auto wanted = *std::max_element(open_.begin(), open_.end());
+  if (wanted < worth_it || bytes >= enough_bytes)
     return false;
-  if (!few_asked_since_)
-    few_asked_since_ = now;
-  return true;
+  if (commands >= wanted) {
+    if (until_)
+      all_sent_ = commands;
+    return false;
+  }
+  if (!until_) {
+    if (skip_ > 0) {
+      --skip_;
+      return false;
+    }
+    // Other commands may be in flight: they must be committed, and their
+    // clients must send the next ones.
+    until_ = now + 3 * std::min(usual, longest_usual);
+  }
+  if (now < *until_)
+    return true;
+  missed();
+  return false;
 }
 
-std::optional<time_point> batch_timing::ask_all_at() const {
-  if (!few_asked_since_)
-    return std::nullopt;
-  return *few_asked_since_ + patience_with_few;
+void group_commit_delay::committed(size_t open) {
+  open_[commits_++ % open_.size()] = open;
+  if (all_sent_ == 0)
+    return;
+  // All expected commands were in flight, so any others came from clients that
+  // do not wait for answers.
+  if (open > all_sent_ + 1 + all_sent_ / 16) {
+    missed();
+  } else {
+    misses_ = 0;
+    if (++hits_ % look_again == 0)
+      skip_ = 3 * open_.size();
+  }
+  all_sent_ = 0;
 }
 
-// -- for people ---------------------------------------------------------------
-
-std::optional<timespan> batch_timing::round_trip(server_id follower) const {
-  auto i = followers_.find(follower);
-  return i == followers_.end() ? std::nullopt : i->second.rtt.shortest();
-}
-
-std::optional<timespan> batch_timing::usual_time(server_id follower) const {
-  auto i = followers_.find(follower);
-  if (i == followers_.end() || i->second.usual == timespan::zero())
-    return std::nullopt;
-  return i->second.usual;
+void group_commit_delay::missed() {
+  misses_ = std::min<size_t>(misses_ + 1, 8);
+  skip_ = std::min(size_t{1} << misses_, most_skipped);
 }
 
 } // namespace caf::raft::core

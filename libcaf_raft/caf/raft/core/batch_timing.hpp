@@ -1,157 +1,121 @@
 #pragma once
 
-#include "caf/raft/core/group_commit_delay.hpp"
-#include "caf/raft/core/rtt_estimator.hpp"
+#include "caf/raft/core/log_tail.hpp"
 #include "caf/raft/settings.hpp"
 #include "caf/raft/time.hpp"
-#include "caf/raft/types.hpp"
 
 #include <array>
 #include <cstddef>
-#include <map>
 #include <optional>
+
+// Is it worth a batch? A leader asks that for commands to its disk and its
+// followers, for entries to one follower, and for reads in a round of heartbeats
+// (§10.2.2). A batch costs about the same whatever its size, so it usually waits
+// for the answer to the previous one.
+//
+// This is only about speed: the rules in core/leader are safe whenever a batch
+// is sent.
 
 namespace caf::raft::core {
 
-/// The commands or entries that could be sent together now.
-struct batch_size {
-  size_t count = 0;
-  size_t bytes = 0;
-};
-
-/// Decides when a leader sends its next batch: of commands to its disk and its
-/// followers, of entries to one follower, and of reads in a round of heartbeats
-/// (§10.2.2).
+/// Decides how soon a small message may follow one that has not been answered
+/// yet (§10.2.2).
 ///
-/// A batch costs about the same whatever its size. So it usually waits until
-/// the previous one is answered, and takes along what arrives until then. Over
-/// long distances that would cost up to a round trip, so the next batch follows
-/// after a short pause (`rtt_estimator`).
-///
-/// This is only about speed: the rules in core/leader are safe whenever a batch
-/// is sent.
-class batch_timing {
+/// If answers come quickly, the next message waits for the answer and takes
+/// along everything that arrives until then: a message costs more than the
+/// wait. If the other member is far away, waiting would cost up to a round
+/// trip, so the message is sent after a short pause.
+class rtt_estimator {
 public:
-  /// How long the commit index waits for entries that can carry it.
-  static constexpr timespan notice_delay = std::chrono::milliseconds(10);
+  /// An answer came now, this long after its message.
+  void answered(timespan took, time_point now);
 
-  // -- measurements -----------------------------------------------------------
+  /// Returns the shortest time to an answer of late; empty if there was none.
+  std::optional<timespan> shortest() const;
 
-  /// A follower has acknowledged entries that were sent this long ago.
-  void acknowledged(server_id from, timespan took);
+  /// Returns how long after the newest message the next one may be sent; empty
+  /// if it has to wait for the answer.
+  std::optional<timespan> pause() const;
 
-  /// A round of heartbeats begins, whether reads wait for it or not.
-  void round_began(round_t round, time_point now);
-
-  /// A follower has answered this round for the first time. This shows the
-  /// distance to it, since its disk plays no part.
-  void heartbeat_answered(server_id from, round_t round, time_point now);
-
-  /// A quorum has answered this round.
-  void round_answered(round_t round, time_point now);
-
-  /// The follower was removed, or is another incarnation now.
-  void forget(server_id id);
-
-  // -- commands (group commit) ------------------------------------------------
-
-  /// Whether the commands that are ready wait for others, until `commands_due`
-  /// at most.
-  bool hold_commands(batch_size ready, time_point now);
-
-  /// When the waiting commands are sent at the latest; empty if none wait.
-  std::optional<time_point> commands_due() const {
-    return group_commit_.ends_at();
-  }
-
-  /// All commands that were ready are sent.
-  void commands_sent() {
-    group_commit_.sent();
-  }
-
-  /// @param open How many entries were uncommitted before this commit, including
-  ///             those that wait.
-  void commands_committed(size_t open) {
-    group_commit_.committed(open);
-  }
-
-  // -- entries for one follower -----------------------------------------------
-
-  /// Whether to send these entries now. They may always be sent if nothing is
-  /// in flight to the follower, or if there are enough of them. Otherwise, the
-  /// newest message in flight must have been sent long enough ago: a short
-  /// pause if the follower is far away, else twice the time that it usually
-  /// takes to acknowledge entries.
-  /// @param newest When the newest message in flight was sent; empty if there
-  ///               is none.
-  bool may_append(server_id to, batch_size ready,
-                  std::optional<time_point> newest, time_point now,
-                  const settings& cfg) const;
-
-  /// When `may_append` allows any entries although no answer has come; empty if
-  /// they have to wait for one.
-  std::optional<time_point>
-  next_append_at(server_id to, std::optional<time_point> newest) const;
-
-  // -- rounds of heartbeats for reads (§6.4) ----------------------------------
-
-  /// Whether the next round may begin.
-  /// @param newest When the newest round began that has not confirmed its reads
-  ///               yet; empty if there is none.
-  bool may_start_round(std::optional<time_point> newest, time_point now) const;
-
-  /// When `may_start_round` becomes true although no answer has come; empty if
-  /// the next round has to wait for one.
-  std::optional<time_point>
-  next_round_at(std::optional<time_point> newest) const;
-
-  /// Whether the round that begins now asks only as many members as a quorum
-  /// needs. Over long distances it asks all, since any of them may answer
-  /// first.
-  bool ask_few(time_point now);
-
-  /// When to ask all members, since those few have not answered; empty if no
-  /// read waits for them.
-  std::optional<time_point> ask_all_at() const;
-
-  /// The few members have answered, or all are asked now.
-  void few_are_done() {
-    few_asked_since_.reset();
-  }
-
-  // -- for people --------------------------------------------------------------
-
-  /// Returns the shortest time that a follower took of late to answer a
-  /// heartbeat; empty if it has answered none.
-  std::optional<timespan> round_trip(server_id follower) const;
-
-  /// Returns how long a follower usually takes to acknowledge entries; empty if
-  /// it has acknowledged none.
-  std::optional<timespan> usual_time(server_id follower) const;
+  /// Returns the end of that pause; empty if there is none.
+  /// @param newest When the newest unanswered message was sent, if there is one.
+  std::optional<time_point> pause_ends(std::optional<time_point> newest) const;
 
 private:
-  struct follower_times {
-    rtt_estimator rtt;
-    /// The smoothed time until entries are acknowledged; zero if unknown.
-    timespan usual{};
-  };
+  /// The shortest time to an answer shows the distance; anything above it is
+  /// waiting. Kept for the current second, and for the last one before it that
+  /// had answers, since the route may change.
+  timespan least_ = timespan::max();
+  timespan least_before_ = timespan::max();
+  time_point second_began_{};
+};
 
-  /// Returns the time since a round began; empty if that was too long ago.
-  std::optional<timespan> time_since(round_t round, time_point now) const;
+/// Decides when entries follow those that one follower has not acknowledged.
+struct follower_timing {
+  /// The time of heartbeats shows the distance, since the disk plays no part.
+  rtt_estimator rtt;
+  /// The smoothed time until entries are acknowledged; empty if none were.
+  std::optional<timespan> usual;
 
-  /// Returns how long the fastest follower usually takes to store a batch; zero
-  /// if unknown.
-  timespan fastest_usual_time() const;
+  /// The follower has acknowledged entries that were sent this long ago.
+  void acknowledged(timespan took);
 
-  group_commit_delay group_commit_;
-  std::map<server_id, follower_times> followers_;
-  /// When the last rounds began. Round N is at N modulo the size.
-  std::array<time_point, 256> began_{};
-  round_t newest_round_;
-  /// Measures rounds until a quorum has answered.
-  rtt_estimator quorum_rtt_;
-  /// When the first unconfirmed round began that asked only a few members.
-  std::optional<time_point> few_asked_since_;
+  /// Entries may be sent if nothing is in flight, or if there are enough of
+  /// them. Otherwise, the newest message in flight must be old enough: a short
+  /// pause if the follower is far away, else twice the usual time.
+  /// @param newest When that message was sent; empty if there is none.
+  bool may_append(batch_size ready, std::optional<time_point> newest,
+                  time_point now, const settings& cfg) const;
+};
+
+/// Decides whether commands are sent at once or wait a moment for others, to be
+/// sent and stored together (group commit). A batch costs as much as some forty
+/// commands, whatever its size: it takes a write on each of three disks, and a
+/// dozen thread switches.
+///
+/// Clients that wait for an answer before they send the next command fall into
+/// two groups by themselves: while the commands of one are in flight, those of
+/// the other arrive, and each group pays for its own batch. If the first of
+/// them wait for the rest, all travel together, and every client gets its
+/// answer sooner. Waiting is useless if the rest does not come, or if the
+/// clients do not wait for answers. It is then tried only rarely.
+class group_commit_delay {
+public:
+  /// Whether the commands that are ready should wait, until `ends_at` at most.
+  /// @param usual How long it usually takes until followers have stored a
+  ///              batch.
+  bool wait(size_t commands, size_t bytes, timespan usual, time_point now);
+
+  /// When the waiting batch is sent at the latest; `nullopt` if there is none.
+  std::optional<time_point> ends_at() const {
+    return until_;
+  }
+
+  /// The waiting batch is sent.
+  void sent() {
+    until_.reset();
+  }
+
+  /// Commands were committed.
+  /// @param open How many were uncommitted before that, including those that
+  ///             wait.
+  void committed(size_t open);
+
+private:
+  void missed();
+
+  /// The values of `open` at the last commits.
+  std::array<size_t, 4> open_{};
+  size_t commits_ = 0;
+  std::optional<time_point> until_;
+  /// The size of the batch in flight, if all expected commands are in it; else
+  /// zero.
+  size_t all_sent_ = 0;
+  /// How often waiting was useful, and how often in a row it was not.
+  size_t hits_ = 0;
+  size_t misses_ = 0;
+  /// How many batches are sent at once before waiting is tried again.
+  size_t skip_ = 0;
 };
 
 } // namespace caf::raft::core

@@ -1,7 +1,6 @@
 #include "caf/raft/core/follower.hpp"
 
 #include "caf/raft/assert.hpp"
-#include "caf/raft/core/log_matching.hpp"
 #include "caf/raft/core/membership.hpp"
 
 #include <algorithm>
@@ -79,9 +78,7 @@ follower::untaken_entries untaken_from(const append_entries& msg,
 log_write take(follower& self, const append_entries& msg,
                const match_result& found, size_t count) {
   auto& log = self.state.log;
-  log_write result;
-  result.group = self.state.group;
-  result.number = log.next_write();
+  auto result = self.state.next_write();
   result.truncate_from = found.truncate_from;
   if (found.truncate_from) {
     // Every leader has all committed entries (§3.6.3), and none takes back
@@ -153,6 +150,25 @@ vote_refusal why_refused(const raft_state& self, const request_vote& msg,
 }
 
 // -- the leader's messages (§3.5) ---------------------------------------------
+
+match_result match(const log_tail& log, const append_entries& msg) {
+  match_result result;
+  auto base = log.base().index;
+  if (msg.prev.index >= base && !log.has(msg.prev)) {
+    result.hint = log.last_not_above(msg.prev);
+    return result;
+  }
+  result.matches = true;
+  auto known = [&](const entry& x) {
+    return x.index() < base || log.has(x.id());
+  };
+  auto& xs = msg.entries;
+  auto i = std::find_if_not(xs.begin(), xs.end(), known);
+  result.first_new = static_cast<size_t>(i - xs.begin());
+  if (i != xs.end() && i->index() <= log.last_index())
+    result.truncate_from = i->index();
+  return result;
+}
 
 void on_leader_message(follower& self, const member_identity& from,
                        tenure_id leader_tenure, time_point now) {

@@ -89,6 +89,27 @@ vote_refusal why_refused(const raft_state& self, const request_vote& msg,
 
 // -- the leader's messages (§3.5) ---------------------------------------------
 
+/// The effect of an append_entries on a log (§3.5).
+struct match_result {
+  /// Whether the log has `prev`. If not, `hint` says where to try next.
+  bool matches = false;
+  entry_id hint;
+  /// The first conflicting entry: it and all after it must be removed. Zero if
+  /// there is none.
+  index_t truncate_from;
+  /// The first entry of the message that the log lacks: an offset into
+  /// `append_entries::entries`, or its size if there is none.
+  size_t first_new = 0;
+};
+
+/// Compares a message with the log, without changing it. Entries that the log
+/// already has are never removed: an old or repeated message must not shorten
+/// it (§3.5). Entries up to the log's base are committed, so every leader has
+/// them, and they match without a comparison.
+/// @note O(log n) for a message of new entries, O(k log n) for one that repeats
+///       k entries.
+match_result match(const log_tail& log, const append_entries& msg);
+
 /// The effects of an append_entries.
 struct append_outcome {
   /// To be stored. The success is acknowledged when it is durable.
@@ -113,8 +134,7 @@ append_outcome on_append(follower& self, const append_entries& msg,
                          time_point now, size_t free_bytes);
 
 /// Asks the leader to send `untaken` again, since there is free space for it.
-/// The answer is a refusal whose hint is the entry before the message. (Leaders
-/// of the first release ignore it, and send again after an election timeout.)
+/// The answer is a refusal whose hint is the entry before the message.
 std::optional<append_result> ask_again(follower& self);
 
 /// Records a message of the leader of our term, and postpones the election.

@@ -17,10 +17,9 @@ leader become_leader(raft_state self, time_point now) {
   result.state.leader = result.state.me.id;
   result.state.election_due.reset();
   result.since = now;
-  result.disk = {result.state.log.durable_index(), now};
   result.first_own = result.state.log.last_index() + 1;
   for (auto id : others(result.state.members(), result.state.me.id))
-    result.peers.emplace(id, progress{result.first_own, now});
+    result.peers.emplace(id, peer_record{id, progress{result.first_own, now}});
   append(result, entry::make(result.first_own, result.state.term,
                              entry_kind::noop, {}));
   return result;
@@ -28,21 +27,21 @@ leader become_leader(raft_state self, time_point now) {
 
 // -- members whose answers count ----------------------------------------------
 
-namespace {
-
-/// Whether the sender is a removed member that still gets entries.
-bool is_leaving(const leader& self, const member_identity& from) {
-  auto i = self.leaving.find(from.id);
-  return i != self.leaving.end() && i->second.incarnation == from.incarnation;
+const peer_record* find_peer(const leader& self, server_id id) {
+  auto i = self.peers.find(id);
+  return i == self.peers.end() ? nullptr : &i->second;
 }
 
-} // namespace
-
-progress* find_counted(leader& self, const member_identity& from) {
-  if (!names(self.state.members(), from) && !is_leaving(self, from))
-    return nullptr;
-  auto i = self.peers.find(from.id);
+peer_record* find_peer(leader& self, server_id id) {
+  auto i = self.peers.find(id);
   return i == self.peers.end() ? nullptr : &i->second;
+}
+
+peer_record* find_counted(leader& self, const member_identity& from) {
+  auto* peer = find_peer(self, from.id);
+  if (peer != nullptr && peer->leaves)
+    return peer->leaves->incarnation == from.incarnation ? peer : nullptr;
+  return names(self.state.members(), from) ? peer : nullptr;
 }
 
 bool is_quorum_with_self(const leader& self,
@@ -70,23 +69,27 @@ void append_time(leader& self, wall_time time) {
 }
 
 void append(leader& self, entry new_entry) {
-  if (!self.batch.number) {
-    self.batch.number = self.state.log.next_write();
-    self.batch.group = self.state.group;
-  }
+  if (!self.batch.number)
+    self.batch = self.state.next_write();
   self.state.log.append({new_entry}, self.batch.number);
   self.batch.append.push_back(std::move(new_entry));
 }
 
 bool must_delay(leader& self, time_point now) {
   auto& ready = self.batch.append;
-  return !ready.empty() && !self.transfer_in_progress
-         && self.timing.hold_commands({ready.size(), size_in_bytes(ready)},
-                                      now);
+  // Over long distances, a batch costs less than a wait.
+  if (ready.empty() || self.transfer_in_progress || self.quorum_rtt.pause())
+    return false;
+  std::optional<timespan> fastest;
+  for (auto& [id, x] : self.peers)
+    if (x.timing.usual && (!fastest || x.timing.usual < fastest))
+      fastest = x.timing.usual;
+  return self.batch_delay.wait(ready.size(), size_in_bytes(ready),
+                               fastest.value_or(timespan{}), now);
 }
 
 std::optional<log_write> take_write(leader& self) {
-  self.timing.commands_sent();
+  self.batch_delay.sent();
   if (!self.batch.number)
     return std::nullopt;
   return std::exchange(self.batch, log_write{});
@@ -96,43 +99,34 @@ std::optional<log_write> take_write(leader& self) {
 
 namespace {
 
-/// What one message can carry from `first` on.
-struct load {
-  index_t last;
-  size_t bytes = 0;
-};
-
 /// The limit for a message that may be refused, since its entries would have to
 /// be sent again.
 constexpr size_t most_on_trial = 32 << 10;
 
 /// Returns the end of the entries that may be sent; not included.
 index_t end_of_sendable(const leader& self) {
-  return self.timing.commands_due() ? self.batch.append.front().index()
+  return self.batch_delay.ends_at() ? self.batch.append.front().index()
                                     : self.state.log.last_index() + 1;
 }
 
-load load_from(const log_tail& log, index_t first, index_t end,
-               const settings& cfg) {
+/// Returns as much of [first, end) as one message can carry.
+batch_size load_from(const log_tail& log, index_t first, index_t end,
+                     const settings& cfg) {
   auto last = std::min(end, first + cfg.max_append_entries);
   if (first >= last)
-    return {first, 0};
-  if (auto found = log.extent_of(first, last, cfg.max_append_bytes))
-    return {first + found->count, found->bytes};
-  // Not in memory: the reader limits the size.
-  return {last, cfg.max_append_bytes};
+    return {};
+  // If the entries are not in memory, the reader limits their size.
+  return log.extent_of(first, last, cfg.max_append_bytes)
+    .value_or(batch_size{last - first, cfg.max_append_bytes});
 }
 
 } // namespace
 
-std::optional<append_range> next_append(leader& self, server_id peer,
+std::optional<append_range> next_append(leader& self, peer_record& peer,
                                         time_point now, const settings& cfg) {
-  auto i = self.peers.find(peer);
-  if (i == self.peers.end())
-    return std::nullopt;
-  auto& to = i->second;
+  auto& to = peer.progress;
   auto& log = self.state.log;
-  if (!to.has_window(cfg))
+  if (peer.reading || !to.has_window(cfg))
     return std::nullopt;
   auto first = to.next_index();
   auto end = end_of_sendable(self);
@@ -149,52 +143,35 @@ std::optional<append_range> next_append(leader& self, server_id peer,
     end = std::min(end, first + 1);
   auto next = load_from(log, first, end, cfg);
   if (to.asks() || (next.bytes > most_on_trial && !to.meets()))
-    next = {first};
+    next = {};
   if (!to.may_send(next.bytes, cfg)
-      || !self.timing.may_append(peer, {next.last - first, next.bytes},
-                                 to.newest_sent(), now, cfg))
+      || !peer.timing.may_append(next, to.newest_sent(), now, cfg))
     return std::nullopt;
-  to.sent(next.last, next.bytes, now);
-  return append_range{{*prev_term, first - 1}, first, next.last};
+  to.sent(first + next.count, next.bytes, now);
+  return append_range{{*prev_term, first - 1}, first, first + next.count};
 }
 
-std::optional<time_point> next_append_at(const leader& self, server_id peer,
+std::optional<time_point> next_append_at(const leader& self,
+                                         const peer_record& peer,
                                          const settings& cfg) {
-  auto i = self.peers.find(peer);
-  if (i == self.peers.end() || i->second.next_index() >= end_of_sendable(self)
-      || !i->second.has_window(cfg))
+  auto& to = peer.progress;
+  if (to.next_index() >= end_of_sendable(self) || !to.has_window(cfg))
     return std::nullopt;
-  return self.timing.next_append_at(peer, i->second.newest_sent());
+  return peer.timing.rtt.pause_ends(to.newest_sent());
 }
 
-void delay_send(leader& self, server_id peer) {
-  if (auto i = self.peers.find(peer); i != self.peers.end())
-    i->second.delay_send();
-}
-
-bool sent_after_delay(leader& self, server_id peer, const append_range& range,
-                      time_point now) {
-  auto i = self.peers.find(peer);
-  return i != self.peers.end()
-         && i->second.sent_after_delay(range.first, range.last, now);
-}
-
-void sent_less(leader& self, server_id peer, const append_range& range,
-               index_t last) {
-  if (auto i = self.peers.find(peer); i != self.peers.end())
-    i->second.sent_less(range.first, range.last, last);
-}
-
-void on_peer_reset(leader& self, server_id peer) {
-  if (auto i = self.peers.find(peer); i != self.peers.end())
-    i->second.reset();
-  self.unformed.erase(peer);
+void on_peer_reset(peer_record& peer) {
+  peer.progress.reset();
+  peer.reading.reset();
+  if (peer.snapshot)
+    peer.snapshot->on_reset();
+  peer.unformed = incarnation_t{};
 }
 
 void ask_stalled(leader& self, time_point now, const settings& cfg) {
   for (auto& [id, x] : self.peers)
-    if (x.stalled(now, cfg.election_timeout))
-      x.ask();
+    if (x.progress.stalled(now, cfg.election_timeout))
+      x.progress.ask();
 }
 
 // -- answers ------------------------------------------------------------------
@@ -202,36 +179,33 @@ void ask_stalled(leader& self, time_point now, const settings& cfg) {
 bool on_append_result(leader& self, const append_result& msg, time_point now) {
   CAF_RAFT_ASSERT(msg.term == self.state.term);
   CAF_RAFT_ASSERT(msg.tenure == self.state.tenure);
-  auto* from = find_counted(self, msg.from);
-  if (from == nullptr)
+  auto* peer = find_counted(self, msg.from);
+  if (peer == nullptr)
     return false;
+  auto& from = peer->progress;
   auto& log = self.state.log;
   if (msg.success) {
     CAF_RAFT_ASSERT(msg.index <= log.last_index());
-    if (auto sent = from->sent_at(msg.index))
-      self.timing.acknowledged(msg.from.id, now - *sent);
-    return from->acknowledged(msg.index, now);
+    if (auto sent = from.sent_at(msg.index))
+      peer->timing.acknowledged(now - *sent);
+    return from.acknowledged(msg.index, now);
   }
-  from->heard(now);
+  from.heard(now);
   // The follower has acknowledged more since. On a slow link, a success can
   // overtake refusals, and they must not be taken for answers to later messages.
-  if (msg.hint.index < from->match_index())
+  if (msg.hint.index < from.match_index())
     return false;
   // The follower has the entry before the message, and has free space again for
   // the entries in it. Our own log may begin later.
   if (msg.hint.index == msg.index
-      && (msg.index == from->match_index() || log.has(msg.hint))) {
-    from->send_again(msg.index);
+      && (msg.index == from.match_index() || log.has(msg.hint))) {
+    from.send_again(msg.index);
     return false;
   }
   // The logs cannot match after the hint in the follower's log, nor after this
   // entry in ours: so each term that conflicts costs one round trip.
-  from->refused(msg.index, log.last_not_above(msg.hint).index + 1);
+  from.refused(msg.index, log.last_not_above(msg.hint).index + 1);
   return false;
-}
-
-void on_stored(leader& self, const durable<write_id>& stored) {
-  self.state.log.stored(stored);
 }
 
 // -- commit -------------------------------------------------------------------
@@ -243,8 +217,7 @@ index_t match_index_of(const leader& self, server_id id) {
   if (id == own.id)
     return names(self.state.members(), own) ? self.state.log.durable_index()
                                             : index_t{};
-  auto i = self.peers.find(id);
-  return i == self.peers.end() ? index_t{} : i->second.match_index();
+  return self.peers.at(id).progress.match_index();
 }
 
 } // namespace
@@ -258,7 +231,7 @@ bool update_commit(leader& self) {
   auto open = self.state.log.last_index().value - self.state.commit_index.value;
   if (index < self.first_own || !advance_commit(self.state, index))
     return false;
-  self.timing.commands_committed(open);
+  self.batch_delay.committed(open);
   return true;
 }
 
@@ -266,11 +239,8 @@ bool has_committed(const leader& self) {
   return self.state.commit_index >= self.first_own;
 }
 
-index_t commit_for(const leader& self, server_id peer) {
-  auto i = self.peers.find(peer);
-  if (i == self.peers.end())
-    return index_t{};
-  return std::min(self.state.commit_index, i->second.match_index());
+index_t commit_for(const leader& self, const peer_record& peer) {
+  return std::min(self.state.commit_index, peer.progress.match_index());
 }
 
 } // namespace caf::raft::core

@@ -5,53 +5,100 @@
 #include "caf/raft/core/progress.hpp"
 #include "caf/raft/core/raft_state.hpp"
 #include "caf/raft/core/read_queue.hpp"
+#include "caf/raft/core/snapshot_sender.hpp"
 #include "caf/raft/data/durable.hpp"
 #include "caf/raft/data/log_write.hpp"
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/settings.hpp"
 
+#include <array>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace caf::raft::core {
 
+/// The range of entries to send to a follower.
+struct append_range {
+  entry_id prev;
+  /// The range is [first, last). It is empty for a probe without entries.
+  index_t first;
+  index_t last;
+};
+
+/// All that a leader knows of another member. A new incarnation gets a new
+/// record.
+struct peer_record {
+  server_id id;
+  core::progress progress;
+  follower_timing timing{};
+  /// The newest round of heartbeats that it has answered.
+  std::optional<round_t> answered{};
+  /// The commit index that it was last told.
+  index_t told{};
+  /// The last entry whose commit its clients wait for; zero if there is none.
+  index_t awaited{};
+
+  /// Entries that are being read from the log. They go before all later ones.
+  struct pending_read {
+    request_id id;
+    append_range range;
+  };
+
+  std::optional<pending_read> reading{};
+  /// The snapshot that it is being sent.
+  std::optional<snapshot_sender> snapshot{};
+  /// Only for a learner that is to be promoted.
+  std::optional<catch_up> learns{};
+  /// True once people were told that it learns too slowly.
+  bool warned = false;
+
+  /// A removed member gets entries until it knows of its removal.
+  struct departure {
+    incarnation_t incarnation;
+    /// The index of the configuration that removes it.
+    index_t removed_at;
+    time_point since;
+  };
+
+  std::optional<departure> leaves{};
+  /// Another incarnation than the configuration names, in which it answers, and
+  /// since when.
+  incarnation_t other{};
+  time_point other_since{};
+  /// The incarnation that has introduced itself in place of the named one. It is
+  /// forgotten with the connection, and when the named one answers.
+  incarnation_t unformed{};
+};
+
 /// The state of one leadership.
 struct leader {
   raft_state state;
-  /// All other members of the newest configuration, including learners, and the
-  /// removed members in `leaving`.
-  std::map<server_id, progress> peers;
-  /// The entries that were appended since the last `take_write`.
-  log_write batch;
-  /// Decides when `batch`, entries and reads are sent.
-  batch_timing timing;
-  /// The index of the no-op that starts this leadership.
-  index_t first_own;
-  /// The newest heartbeat round. `answered` has the newest one that each member
-  /// has answered.
-  round_t round;
-  std::map<server_id, round_t> answered;
-  read_queue reads;
   /// When this leadership began.
   time_point since;
-
-  /// Our disk at the last call of `disk_is_stuck`.
-  struct disk_progress {
-    index_t durable;
-    /// When `durable` last changed, or when everything was last durable.
-    time_point since;
-    /// How many bytes were waiting for the disk at that time.
-    size_t waiting_bytes = 0;
-  };
-
-  disk_progress disk;
-  /// Until when our disk may be busy with a large write of any group.
-  time_point disk_busy_until;
+  /// The index of the no-op that starts it.
+  index_t first_own;
+  /// All other members of the newest configuration, including learners, and
+  /// removed members that do not know of their removal yet.
+  std::map<server_id, peer_record> peers;
+  /// The new addresses that members have announced, this one included.
+  std::map<server_id, std::string> announced;
+  /// The entries that were appended since the last `take_write`.
+  log_write batch;
+  group_commit_delay batch_delay;
+  read_queue reads;
+  /// The newest round of heartbeats.
+  round_t round;
+  /// When the last rounds began. Round N is at N modulo the size.
+  std::array<time_point, 256> round_began{};
+  /// Measures rounds until a quorum has answered.
+  rtt_estimator quorum_rtt;
+  /// When to ask all members, since the few of `ask_quorum` have not answered;
+  /// empty if no read waits for them.
+  std::optional<time_point> ask_all_at;
 
   /// A leadership transfer in progress (§3.10). Nothing is proposed meanwhile.
   struct transfer {
@@ -61,26 +108,6 @@ struct leader {
   };
 
   std::optional<transfer> transfer_in_progress;
-
-  /// A removed member, which gets entries until it knows of its removal.
-  struct departing_member {
-    incarnation_t incarnation;
-    /// The index of the configuration that removes it.
-    index_t removed_at;
-    time_point since;
-  };
-
-  // Used by core/leader_membership:
-  std::map<server_id, departing_member> leaving;
-  std::map<server_id, catch_up> catching_up;
-  /// The incarnations of unformed members that have introduced themselves. Each
-  /// is forgotten with the connection to it, and when the named one answers.
-  std::map<server_id, incarnation_t> unformed;
-  /// Members that answer in another incarnation than the configuration names,
-  /// and since when.
-  std::map<server_id, std::pair<incarnation_t, time_point>> other_incarnations;
-  /// The new addresses that members have announced.
-  std::map<server_id, std::string> announced;
 };
 
 /// Starts a leadership: probes all members after our last entry, and appends a
@@ -89,10 +116,14 @@ leader become_leader(raft_state self, time_point now);
 
 // -- members whose answers count ----------------------------------------------
 
-/// Returns the progress of the sender; null if its answers do not count. It
-/// must be a member, or a removed one in `leaving`, in the incarnation that the
-/// configuration names.
-progress* find_counted(leader& self, const member_identity& from);
+/// Returns the record of a member; null if there is none.
+const peer_record* find_peer(const leader& self, server_id id);
+peer_record* find_peer(leader& self, server_id id);
+
+/// Returns the record of the sender; null if its answers do not count. It must
+/// be a member, or a removed one that still gets entries, in the incarnation
+/// that the configuration names.
+peer_record* find_counted(leader& self, const member_identity& from);
 
 /// Whether `has` is true for a quorum (§4.3). It is not called for this member,
 /// which counts whenever it is a voter.
@@ -124,7 +155,7 @@ void append_time(leader& self, wall_time time);
 void append(leader& self, entry new_entry);
 
 /// Whether the entries of `batch` should wait for more, until
-/// `timing.commands_due()` at most. Meanwhile `next_append` does not send them.
+/// `batch_delay.ends_at()` at most. Meanwhile `next_append` does not send them.
 bool must_delay(leader& self, time_point now);
 
 /// Returns the entries that were appended since the last call, as one write;
@@ -133,42 +164,21 @@ std::optional<log_write> take_write(leader& self);
 
 // -- replication --------------------------------------------------------------
 
-/// The range of entries to send to a follower.
-struct append_range {
-  entry_id prev;
-  /// The range is [first, last). It is empty for a probe without entries.
-  index_t first;
-  index_t last;
-};
-
-/// Decides whether to send an append_entries to `peer` now, and records it as
+/// Decides whether to send an append_entries to a member now, and records it as
 /// sent. Call it again until the result is empty. If the entries after the
 /// follower's log are gone, the result is empty, too, and the follower's
 /// progress says `snapshot`.
 /// @note If the entries are in memory, the message is within the limits of the
 ///       settings. Of entries that are only on disk, up to `max_append_entries`
-///       are ordered, and the reader limits their size: see `sent_less`.
-std::optional<append_range> next_append(leader& self, server_id peer,
+///       are ordered, and the reader limits their size: see `progress`.
+std::optional<append_range> next_append(leader& self, peer_record& peer,
                                         time_point now, const settings& cfg);
 
-/// When `next_append` will have more for `peer` even if no answer comes. Empty
+/// When `next_append` will have more for a member even if no answer comes. Empty
 /// if no entries wait, or if they have to wait for an answer.
-std::optional<time_point> next_append_at(const leader& self, server_id peer,
+std::optional<time_point> next_append_at(const leader& self,
+                                         const peer_record& peer,
                                          const settings& cfg);
-
-/// The newest message for `peer` waits until its entries are read from disk.
-void delay_send(leader& self, server_id peer);
-
-/// The entries are read, and the message is about to be sent.
-/// @returns Whether to send it; false if it was given up meanwhile.
-bool sent_after_delay(leader& self, server_id peer, const append_range& range,
-                      time_point now);
-
-/// The message carries only the entries before `last`; the others are not in
-/// flight. If `last == range.first`, it was not sent at all. Ignored for a
-/// probe without entries.
-void sent_less(leader& self, server_id peer, const append_range& range,
-               index_t last);
 
 /// Processes a follower's answer. Ignored unless `find_counted` finds the
 /// sender. A success for an entry beyond our log stops the process.
@@ -176,14 +186,10 @@ void sent_less(leader& self, server_id peer, const append_range& range,
 /// @returns Whether the commit index may have changed.
 bool on_append_result(leader& self, const append_result& msg, time_point now);
 
-/// Our log has stored all writes up to this one. As our own `match_index` we
-/// count only durable entries.
-void on_stored(leader& self, const durable<write_id>& stored);
-
 /// Advances the commit index to the last entry that a quorum has stored, if
 /// that entry is of our own term (§3.6.2). The other members may be a quorum
-/// without our disk. A leader that is not a voter does not count itself
-/// (§4.2.2).
+/// without our disk. The leader counts itself for its durable entries, and only
+/// if it is a voter (§4.2.2).
 /// @returns Whether it changed.
 bool update_commit(leader& self);
 
@@ -193,7 +199,7 @@ bool has_committed(const leader& self);
 
 /// Messages to this member were lost, or there is a new connection to it. That
 /// may reach another process than the one that has introduced itself.
-void on_peer_reset(leader& self, server_id peer);
+void on_peer_reset(peer_record& peer);
 
 // -- heartbeats, reads, check-quorum ------------------------------------------
 
@@ -210,12 +216,19 @@ void ask_all(leader& self, time_point now);
 std::vector<server_id> ask_quorum(leader& self, time_point now);
 
 /// When reads need another round although nobody answers. If it is
-/// `timing.ask_all_at()`, use `ask_all`.
+/// `ask_all_at`, use `ask_all`.
 std::optional<time_point> next_round_at(const leader& self);
 
 /// Returns the heartbeat of the current round for one member. Its commit index
 /// is at most what that member has acknowledged.
-heartbeat heartbeat_for(const leader& self, server_id peer);
+heartbeat heartbeat_for(const leader& self, const peer_record& to);
+
+/// A member has answered. If it does so in another incarnation than the
+/// configuration names for an election timeout, it has lost its directory, and
+/// another group of its node has readmitted it. This group has to do the same.
+/// An answer of the named incarnation shows that the directory is not lost.
+void on_incarnation(leader& self, const member_identity& from, time_point now,
+                    const settings& cfg);
 
 /// Processes the answer to a heartbeat. Ignored unless `find_counted` finds the
 /// sender.
@@ -225,7 +238,7 @@ read_queue::confirmed_reads
 on_heartbeat_result(leader& self, const heartbeat_result& msg, time_point now);
 
 /// Whether to start a round for reads now: some wait, an entry of our own term
-/// is committed, and the time has come (`batch_timing::may_start_round`).
+/// is committed, and the previous round is answered or its pause is over.
 bool wants_round(const leader& self, time_point now);
 
 /// Removes and returns the reads whose round a quorum has answered. This member
@@ -233,7 +246,7 @@ bool wants_round(const leader& self, time_point now);
 read_queue::confirmed_reads take_confirmed_reads(leader& self);
 
 /// Returns the commit index, but at most what that member has acknowledged.
-index_t commit_for(const leader& self, server_id peer);
+index_t commit_for(const leader& self, const peer_record& peer);
 
 /// Whether a quorum was heard from within the election timeout (§6.2). The
 /// leader counts itself if it is a voter. Always true in the first election
@@ -266,16 +279,5 @@ std::optional<timeout_now> ready_to_transfer(leader& self);
 /// Abandons a transfer that took longer than an election timeout.
 /// @returns Whether it was abandoned.
 bool abandon_transfer(leader& self, time_point now);
-
-/// Whether our disk is stuck: entries wait for it, and it has stored none for
-/// an election timeout plus the time that a slow disk (8 MiB/s) needs for them.
-/// So one large commit does not count as stuck. Others may commit these
-/// entries, but here they are neither applied nor answered (docs/storage.md).
-/// Another member should lead then: otherwise the cluster waits for this disk
-/// as long as its leader sends heartbeats. Call it at every heartbeat.
-bool disk_is_stuck(leader& self, time_point now, const settings& cfg);
-
-/// Our disk begins to write many bytes at once, perhaps for another group.
-void on_large_write(leader& self, size_t bytes, time_point now);
 
 } // namespace caf::raft::core

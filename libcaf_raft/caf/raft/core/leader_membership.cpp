@@ -39,11 +39,6 @@ result_of<done> check_quorum(const leader& self, const configuration& next,
   });
 }
 
-bool is_at(const leader& self, const change& request) {
-  return !request.only_at
-         || *request.only_at == self.state.log.newest_configuration().index;
-}
-
 } // namespace
 
 result_of<change_begun> begin_change(const leader& self, const change& request,
@@ -51,7 +46,7 @@ result_of<change_begun> begin_change(const leader& self, const change& request,
   if (auto ok = may_propose(self); !ok)
     return ok.error();
   auto& newest = self.state.log.newest_configuration();
-  if (!is_at(self, request))
+  if (request.only_at && *request.only_at != newest.index)
     return failure{errc::rejected,
                    fmt::format("the members have changed: their newest "
                                "configuration is at index {}, not {}",
@@ -77,25 +72,20 @@ namespace {
 /// Records the new incarnation of an unformed learner. An unformed voter has
 /// lost its directory, and becomes a learner first. Waits while the former
 /// incarnation is heard from: another process may be using its id.
-std::optional<configuration> take_in(leader& self, time_point now,
+std::optional<configuration> take_in(const leader& self, time_point now,
                                      const settings& cfg) {
   auto& conf = self.state.members();
-  for (auto i = self.unformed.begin(); i != self.unformed.end();) {
-    auto id = i->first;
-    auto incarnation = i->second;
+  for (auto& [id, peer] : self.peers) {
     auto* known = find_member(conf, id);
-    if (known == nullptr || known->incarnation == incarnation) {
-      i = self.unformed.erase(i);
+    if (!peer.unformed || known == nullptr)
       continue;
-    }
-    ++i;
     // A new leader may not have heard from the former incarnation yet.
     auto is_early = known->incarnation
                     && now - self.since < cfg.election_timeout;
     if (is_early || is_alive(self, id, now, cfg))
       continue;
     if (is_learner(conf, id))
-      return with_incarnation(conf, id, incarnation);
+      return with_incarnation(conf, id, peer.unformed);
     return demoted_for_loss(conf, id);
   }
   return std::nullopt;
@@ -120,41 +110,38 @@ std::optional<configuration> note_addresses(leader& self) {
 
 /// Tracks how the learners that are to be promoted catch up.
 void follow_learners(leader& self, time_point now, const settings& cfg) {
-  auto& conf = self.state.members();
   auto last = self.state.log.last_index();
-  std::erase_if(self.catching_up, [&](auto& kv) {
-    auto* known = find_member(conf, kv.first);
-    return known == nullptr || !known->promote;
-  });
-  for (auto& x : conf.members) {
-    if (!x.promote || !is_alive(self, x.id, now, cfg))
+  for (auto& x : self.state.members().members) {
+    auto* peer = find_peer(self, x.id);
+    if (!x.promote || peer == nullptr || !is_alive(self, x.id, now, cfg))
       continue;
-    auto [i, is_new] = self.catching_up.try_emplace(x.id, last, now);
-    auto peer = self.peers.find(x.id);
-    if (peer != self.peers.end())
-      i->second.progressed(peer->second.match_index(), last, now,
-                           cfg.election_timeout);
+    if (!peer->learns)
+      peer->learns.emplace(last, now);
+    peer->learns->progressed(peer->progress.match_index(), last, now,
+                             cfg.election_timeout);
   }
 }
 
 configuration promote_ready(const leader& self, time_point now,
                             const settings& cfg) {
   return promoted(self.state.members(), [&](server_id id) {
-    auto i = self.catching_up.find(id);
-    return i != self.catching_up.end() && i->second.ready()
-           && id != self.state.me.id && is_alive(self, id, now, cfg);
+    auto* peer = find_peer(self, id);
+    return peer != nullptr && peer->learns && peer->learns->ready()
+           && is_alive(self, id, now, cfg);
   });
 }
 
-/// Whether there is certainly nothing to do, which is nearly always so.
+} // namespace
+
 bool is_settled(const leader& self) {
   auto& conf = self.state.members();
-  return !is_joint(conf) && self.unformed.empty() && self.announced.empty()
+  return !is_joint(conf) && is_voter(conf, self.state.me.id)
+         && self.announced.empty()
+         && std::none_of(self.peers.begin(), self.peers.end(),
+                         [](auto& x) { return bool{x.second.unformed}; })
          && std::none_of(conf.members.begin(), conf.members.end(),
                          [](auto& x) { return x.promote || x.leave; });
 }
-
-} // namespace
 
 std::optional<configuration> next_configuration(leader& self, time_point now,
                                                 const settings& cfg) {
@@ -187,34 +174,26 @@ std::optional<configuration> next_configuration(leader& self, time_point now,
 
 namespace {
 
-void forget(leader& self, server_id id) {
-  self.timing.forget(id);
-  self.peers.erase(id);
-  self.answered.erase(id);
-  self.catching_up.erase(id);
-}
-
 /// Adds and removes followers according to the newest configuration.
 void follow(leader& self, const configuration& before, time_point now) {
   auto& newest = self.state.log.newest_configuration();
-  auto own = self.state.me.id;
   for (auto& x : newest.value->members) {
-    // A member that becomes a learner again has to catch up again.
-    if (!x.promote)
-      self.catching_up.erase(x.id);
-    if (x.id == own)
+    if (x.id == self.state.me.id)
       continue;
     auto* was = find_member(before, x.id);
     // Acknowledgements of another incarnation do not count.
     if (was == nullptr || was->incarnation != x.incarnation)
-      forget(self, x.id);
-    self.peers.try_emplace(x.id, progress{newest.index, now});
+      self.peers.insert_or_assign(
+        x.id, peer_record{x.id, progress{newest.index, now}});
   }
-  for (auto id : others(before, own))
-    if (find_member(*newest.value, id) == nullptr)
-      self.leaving.try_emplace(
-        id, leader::departing_member{find_member(before, id)->incarnation,
-                                     newest.index, now});
+  for (auto& [id, peer] : self.peers) {
+    auto* known = find_member(*newest.value, id);
+    // A member that becomes a learner again has to catch up again.
+    if (known == nullptr || !known->promote)
+      peer.learns.reset();
+    if (known == nullptr && !peer.leaves)
+      peer.leaves = {find_member(before, id)->incarnation, newest.index, now};
+  }
 }
 
 } // namespace
@@ -238,26 +217,10 @@ entry_id append_configuration(leader& self, configuration_ptr conf,
 void on_unformed_member(leader& self, const member_identity& from,
                         const std::string& address) {
   auto* known = find_member(self.state.members(), from.id);
-  if (known != nullptr && known->address == address
+  auto* peer = find_peer(self, from.id);
+  if (known != nullptr && peer != nullptr && known->address == address
       && known->incarnation != from.incarnation)
-    self.unformed[from.id] = from.incarnation;
-}
-
-void on_incarnation(leader& self, const member_identity& from, time_point now,
-                    const settings& cfg) {
-  auto* known = find_member(self.state.members(), from.id);
-  if (known == nullptr || known->incarnation == from.incarnation) {
-    self.other_incarnations.erase(from.id);
-    self.unformed.erase(from.id);
-    return;
-  }
-  auto [i, is_new] = self.other_incarnations.try_emplace(from.id,
-                                                         from.incarnation, now);
-  if (i->second.first != from.incarnation)
-    i->second = {from.incarnation, now};
-  // Messages of a former incarnation may arrive late, but not for that long.
-  else if (now - i->second.second >= cfg.election_timeout)
-    self.unformed[from.id] = from.incarnation;
+    peer->unformed = from.incarnation;
 }
 
 void on_address(leader& self, const member_identity& from,
@@ -271,35 +234,23 @@ void on_address(leader& self, const member_identity& from,
     self.announced.erase(from.id);
 }
 
-bool told_of_removal(leader& self, server_id id, index_t commit) {
-  auto i = self.leaving.find(id);
-  if (i == self.leaving.end() || commit < i->second.removed_at)
-    return false;
-  auto peer = self.peers.find(id);
-  // Without the entries before it, the member does not know that entry.
-  if (peer != self.peers.end()
-      && peer->second.match_index() < i->second.removed_at)
-    return false;
-  self.leaving.erase(i);
-  forget(self, id);
-  return true;
-}
-
-bool give_up_on_removed(leader& self, server_id id, time_point now,
-                        const settings& cfg) {
-  auto i = self.leaving.find(id);
-  if (i == self.leaving.end() || is_alive(self, id, now, cfg)
-      || now - i->second.since < cfg.election_timeout)
-    return false;
-  self.leaving.erase(i);
-  forget(self, id);
-  return true;
+void forget_removed(leader& self, time_point now, const settings& cfg) {
+  std::erase_if(self.peers, [&](auto& x) {
+    auto& peer = x.second;
+    if (!peer.leaves)
+      return false;
+    // Without the entries before it, the member does not know that entry.
+    auto knows = std::min(peer.told, peer.progress.match_index())
+                 >= peer.leaves->removed_at;
+    auto is_gone = !is_alive(self, peer.id, now, cfg)
+                   && now - peer.leaves->since >= cfg.election_timeout;
+    return knows || is_gone;
+  });
 }
 
 bool must_step_down(const leader& self) {
   auto& newest = self.state.log.newest_configuration();
-  return newest.index <= self.state.commit_index
-         && self.state.commit_index >= self.first_own
+  return newest.index <= self.state.commit_index && has_committed(self)
          && !is_joint(*newest.value)
          && !is_voter(*newest.value, self.state.me.id);
 }

@@ -33,6 +33,10 @@ struct change_begun {
 result_of<change_begun> begin_change(const leader& self, const change& request,
                                      time_point now, const settings& cfg);
 
+/// True if `next_configuration` and `must_step_down` have nothing to do, whatever
+/// is acknowledged or committed. That is nearly always so.
+bool is_settled(const leader& self);
+
 /// Decides on the changes that a leader makes by itself, one step at a time. It
 /// leaves a joint configuration that is committed, whoever appended it (§4.3);
 /// records the incarnation of a learner that has introduced itself; makes a
@@ -56,28 +60,14 @@ entry_id append_configuration(leader& self, configuration_ptr conf,
 void on_unformed_member(leader& self, const member_identity& from,
                         const std::string& address);
 
-/// A member has answered. If it does so in another incarnation than the
-/// configuration names for an election timeout, it has lost its directory, and
-/// another group of its node has readmitted it. This group has to do the same.
-/// An answer of the named incarnation shows that the directory is not lost.
-void on_incarnation(leader& self, const member_identity& from, time_point now,
-                    const settings& cfg);
-
 /// A member has announced the address at which it can be reached.
 void on_address(leader& self, const member_identity& from,
                 const std::string& address);
 
-/// A member was told that the log is committed up to `commit`. If it was
-/// removed, has the entry that removes it, and now knows that this is
-/// committed, it gets no more entries.
-/// @returns Whether this is so.
-bool told_of_removal(leader& self, server_id id, index_t commit);
-
-/// Stops sending to a removed member that was not heard from for an election
-/// timeout. When it returns, any member that it contacts tells it.
-/// @returns Whether it was given up.
-bool give_up_on_removed(leader& self, server_id id, time_point now,
-                        const settings& cfg);
+/// Stops sending to removed members that have the entry that removes them, and
+/// were told that it is committed; and to those that were not heard from for an
+/// election timeout. When one of these returns, any member tells it.
+void forget_removed(leader& self, time_point now, const settings& cfg);
 
 /// Whether a committed configuration leaves the leader without a vote. It may
 /// then lead only until it has transferred its leadership (§4.2.2).

@@ -12,17 +12,19 @@ namespace caf::raft::core {
 
 namespace {
 
+/// How long to wait for a nearby quorum. A member that takes longer is stuck.
+constexpr timespan patience_with_few = std::chrono::milliseconds(5);
+
 /// Whether a quorum answered this round, or a later one.
 bool is_answered(const leader& self, round_t round) {
   return is_quorum_with_self(self, [&](server_id id) {
-    auto i = self.answered.find(id);
-    return i != self.answered.end() && i->second >= round;
+    return self.peers.at(id).answered >= round;
   });
 }
 
 void note_round(leader& self, time_point now) {
   ++self.round;
-  self.timing.round_began(self.round, now);
+  self.round_began[self.round.value % self.round_began.size()] = now;
   if (wants_round(self, now))
     self.reads.start(self.round, self.state.commit_index, now);
 }
@@ -31,10 +33,9 @@ void note_round(leader& self, time_point now) {
 /// too few have answered.
 std::vector<server_id> smallest_quorum(const leader& self) {
   std::vector<std::pair<round_t, server_id>> voters;
-  for (auto& [id, unused] : self.peers)
-    if (auto i = self.answered.find(id);
-        i != self.answered.end() && is_voter(self.state.members(), id))
-      voters.emplace_back(i->second, id);
+  for (auto& [id, x] : self.peers)
+    if (x.answered && is_voter(self.state.members(), id))
+      voters.emplace_back(*x.answered, id);
   std::stable_sort(voters.begin(), voters.end(),
                    [](auto& x, auto& y) { return x.first > y.first; });
   std::vector<server_id> result;
@@ -55,47 +56,63 @@ std::vector<server_id> smallest_quorum(const leader& self) {
 // -- rounds -------------------------------------------------------------------
 
 bool wants_round(const leader& self, time_point now) {
-  return has_committed(self) && self.reads.is_waiting()
-         && self.timing.may_start_round(self.reads.newest_start(), now);
+  if (!has_committed(self) || !self.reads.is_waiting())
+    return false;
+  auto next = self.quorum_rtt.pause_ends(self.reads.newest_start());
+  return !self.reads.is_underway() || (next && now >= *next);
 }
 
 void ask_all(leader& self, time_point now) {
   note_round(self, now);
   for (auto& [id, x] : self.peers)
-    x.asked(self.round);
-  self.timing.few_are_done();
+    x.progress.asked(self.round);
+  self.ask_all_at.reset();
 }
 
 std::vector<server_id> ask_quorum(leader& self, time_point now) {
   CAF_RAFT_ASSERT(wants_round(self, now));
   note_round(self, now);
-  return self.timing.ask_few(now)
-           ? smallest_quorum(self)
-           : others(self.state.members(), self.state.me.id);
+  if (self.quorum_rtt.pause())
+    return others(self.state.members(), self.state.me.id);
+  if (!self.ask_all_at)
+    self.ask_all_at = now + patience_with_few;
+  return smallest_quorum(self);
 }
 
 std::optional<time_point> next_round_at(const leader& self) {
-  auto late = self.timing.ask_all_at();
-  if (!self.reads.is_waiting())
-    return late;
-  auto next = self.timing.next_round_at(self.reads.newest_start());
-  if (!next || !late)
-    return next ? next : late;
-  return std::min(*next, *late);
+  auto next = self.quorum_rtt.pause_ends(self.reads.newest_start());
+  if (!next || !self.reads.is_waiting())
+    return self.ask_all_at;
+  return std::min(*next, self.ask_all_at.value_or(*next));
 }
 
 // -- heartbeats and their answers ---------------------------------------------
 
-heartbeat heartbeat_for(const leader& self, server_id peer) {
+heartbeat heartbeat_for(const leader& self, const peer_record& to) {
   heartbeat result{self.state.me, self.state.term, self.state.tenure,
-                   self.round, commit_for(self, peer)};
-  auto i = self.peers.find(peer);
-  auto* known = find_member(self.state.members(), peer);
-  if (i != self.peers.end() && known != nullptr) {
-    result.acknowledged = i->second.match_index();
+                   self.round, commit_for(self, to)};
+  if (auto* known = find_member(self.state.members(), to.id)) {
+    result.acknowledged = to.progress.match_index();
     result.incarnation = known->incarnation;
   }
   return result;
+}
+
+void on_incarnation(leader& self, const member_identity& from, time_point now,
+                    const settings& cfg) {
+  auto* peer = find_peer(self, from.id);
+  if (peer == nullptr || peer->leaves)
+    return;
+  if (names(self.state.members(), from)) {
+    peer->other = incarnation_t{};
+    peer->unformed = incarnation_t{};
+  } else if (peer->other != from.incarnation) {
+    peer->other = from.incarnation;
+    peer->other_since = now;
+  } else if (now - peer->other_since >= cfg.election_timeout) {
+    // Messages of a former incarnation may arrive late, but not for that long.
+    peer->unformed = from.incarnation;
+  }
 }
 
 read_queue::confirmed_reads
@@ -106,15 +123,17 @@ on_heartbeat_result(leader& self, const heartbeat_result& msg, time_point now) {
   auto* from = find_counted(self, msg.from);
   if (from == nullptr)
     return {};
-  from->heard(now);
-  from->answered(msg.round, now);
-  auto& answered = self.answered[msg.from.id];
+  from->progress.heard(now);
+  from->progress.answered(msg.round, now);
+  auto before = from->answered.value_or(round_t{});
+  from->answered = std::max(before, msg.round);
   // Later answers to the same round say nothing about the round-trip time.
-  if (msg.round > answered) {
-    answered = msg.round;
-    self.timing.heartbeat_answered(msg.from.id, msg.round, now);
+  auto& began = self.round_began;
+  if (msg.round > before && self.round - msg.round < began.size()) {
+    auto took = now - began[msg.round.value % began.size()];
+    from->timing.rtt.answered(took, now);
     if (is_answered(self, msg.round))
-      self.timing.round_answered(msg.round, now);
+      self.quorum_rtt.answered(took, now);
   }
   return take_confirmed_reads(self);
 }
@@ -123,7 +142,7 @@ read_queue::confirmed_reads take_confirmed_reads(leader& self) {
   auto result = self.reads.confirm(
     [&](round_t round) { return is_answered(self, round); });
   if (!self.reads.is_underway())
-    self.timing.few_are_done();
+    self.ask_all_at.reset();
   return result;
 }
 
@@ -131,18 +150,18 @@ read_queue::confirmed_reads take_confirmed_reads(leader& self) {
 
 bool was_heard(const leader& self, server_id id, time_point now,
                const settings& cfg) {
-  auto i = self.peers.find(id);
-  return i != self.peers.end()
-         && now - i->second.last_heard() < cfg.election_timeout;
+  auto* peer = find_peer(self, id);
+  return peer != nullptr
+         && now - peer->progress.last_heard() < cfg.election_timeout;
 }
 
 bool is_alive(const leader& self, server_id id, time_point now,
               const settings& cfg) {
   if (id == self.state.me.id)
     return true;
-  auto i = self.peers.find(id);
-  return i != self.peers.end() && was_heard(self, id, now, cfg)
-         && (i->second.match_index() || self.answered.count(id) > 0);
+  auto* peer = find_peer(self, id);
+  return was_heard(self, id, now, cfg)
+         && (peer->progress.match_index() || peer->answered);
 }
 
 bool has_quorum(const leader& self, time_point now, const settings& cfg) {

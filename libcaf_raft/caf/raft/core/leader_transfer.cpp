@@ -3,7 +3,7 @@
 
 #include <utility>
 
-// Leadership transfer (§3.10), and a reason for one: a disk that is stuck.
+// Leadership transfer (§3.10).
 
 namespace caf::raft::core {
 
@@ -19,7 +19,7 @@ server_id best_successor(const leader& self, time_point now,
   for (auto id : self.state.members().voters) {
     if (!was_heard(self, id, now, cfg))
       continue;
-    auto& x = self.peers.at(id);
+    auto& x = self.peers.at(id).progress;
     std::pair rank{x.match_index(), x.last_heard()};
     if (!result || rank > best) {
       result = id;
@@ -68,9 +68,9 @@ result_of<server_id> begin_transfer(leader& self, server_id to, time_point now,
 std::optional<timeout_now> ready_to_transfer(leader& self) {
   if (!self.transfer_in_progress || self.transfer_in_progress->told)
     return std::nullopt;
-  auto i = self.peers.find(self.transfer_in_progress->to);
-  if (i == self.peers.end()
-      || i->second.match_index() != self.state.log.last_index())
+  auto* to = find_peer(self, self.transfer_in_progress->to);
+  if (to == nullptr
+      || to->progress.match_index() != self.state.log.last_index())
     return std::nullopt;
   self.transfer_in_progress->told = true;
   return timeout_now{self.state.me, self.state.term, self.state.tenure};
@@ -81,39 +81,6 @@ bool abandon_transfer(leader& self, time_point now) {
     return false;
   self.transfer_in_progress.reset();
   return true;
-}
-
-// -- our disk -----------------------------------------------------------------
-
-namespace {
-
-/// Even slow disks are this fast.
-timespan time_to_write(size_t bytes) {
-  constexpr size_t bytes_per_ms = (8 << 20) / 1000;
-  return std::chrono::milliseconds(bytes / bytes_per_ms);
-}
-
-} // namespace
-
-void on_large_write(leader& self, size_t bytes, time_point now) {
-  // Earlier ones are done by now.
-  self.disk_busy_until = std::max(self.disk_busy_until,
-                                  now + time_to_write(bytes));
-}
-
-bool disk_is_stuck(leader& self, time_point now, const settings& cfg) {
-  auto& log = self.state.log;
-  auto durable = log.durable_index();
-  auto& disk = self.disk;
-  if (durable != disk.durable || durable == log.last_index())
-    disk = {durable, now};
-  // Count only the bytes that were waiting first: entries that arrive while the
-  // disk hangs do not extend the time.
-  if (disk.waiting_bytes == 0)
-    disk.waiting_bytes = log.unstored_bytes();
-  return now >= self.disk_busy_until + cfg.election_timeout
-         && now - disk.since
-              >= cfg.election_timeout + time_to_write(disk.waiting_bytes);
 }
 
 } // namespace caf::raft::core

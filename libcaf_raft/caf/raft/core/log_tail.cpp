@@ -3,7 +3,6 @@
 #include "caf/raft/assert.hpp"
 
 #include <algorithm>
-#include <limits>
 
 namespace caf::raft::core {
 
@@ -66,18 +65,6 @@ log_tail::log_tail(contents xs) {
 
 // -- queries ------------------------------------------------------------------
 
-entry_id log_tail::base() const {
-  return base_;
-}
-
-index_t log_tail::first_index() const {
-  return base_.index + 1;
-}
-
-index_t log_tail::last_index() const {
-  return last_index_;
-}
-
 entry_id log_tail::last() const {
   auto term = term_starts_.empty() ? base_.term : term_starts_.back().term;
   return {term, last_index_};
@@ -111,17 +98,6 @@ entry_id log_tail::last_not_above(entry_id bound) const {
   return {std::prev(end)->term, std::min(bound.index, run_ends)};
 }
 
-index_t log_tail::first_index_of(term_t term) const {
-  auto less = [](const entry_id& start, term_t x) { return start.term < x; };
-  auto i = std::lower_bound(term_starts_.begin(), term_starts_.end(), term,
-                            less);
-  return i != term_starts_.end() && i->term == term ? i->index : index_t{};
-}
-
-const placed_configuration& log_tail::newest_configuration() const {
-  return configurations_.back();
-}
-
 const placed_configuration& log_tail::configuration_at(index_t index) const {
   auto i = std::upper_bound(configurations_.begin(), configurations_.end(),
                             index, is_placed_before);
@@ -129,18 +105,6 @@ const placed_configuration& log_tail::configuration_at(index_t index) const {
 }
 
 // -- changes ------------------------------------------------------------------
-
-write_id log_tail::next_write() {
-  return ++newest_write_;
-}
-
-write_id log_tail::newest_write() const {
-  return newest_write_;
-}
-
-write_id log_tail::stored_write() const {
-  return stored_;
-}
 
 void log_tail::append(const entries& xs, write_id with) {
   if (xs.empty())
@@ -237,44 +201,27 @@ void log_tail::stored(const durable<write_id>& up_to) {
   forget_old_entries();
 }
 
-index_t log_tail::durable_index() const {
-  return unstored_.empty() ? last_index_ : unstored_.front().first - 1;
-}
-
-size_t log_tail::unstored_bytes() const {
-  // Entries that are not durable are always in memory.
-  auto found = extent_of(std::max(durable_index(), base_.index) + 1,
-                         last_index_ + 1, std::numeric_limits<size_t>::max());
-  return found ? found->bytes : 0;
-}
-
 // -- the newest entries -------------------------------------------------------
 
 std::optional<entries> log_tail::recent(index_t first, index_t last,
                                         size_t max_bytes,
                                         size_t max_entries) const {
   CAF_RAFT_ASSERT(last <= last_index_ + 1);
-  entries result;
   if (first >= last)
-    return result;
-  if (recent_.empty() || first < recent_.front().index())
+    return entries{};
+  auto most = std::clamp<uint64_t>(max_entries, 1, last - first);
+  auto found = extent_of(first, first + most, max_bytes);
+  if (!found)
     return std::nullopt;
   auto i = recent_.begin()
            + static_cast<std::ptrdiff_t>(first - recent_.front().index());
-  size_t bytes = 0;
-  for (auto n = last - first; n > 0; --n, ++i) {
-    bytes += i->record().size();
-    if (!result.empty() && (bytes > max_bytes || result.size() >= max_entries))
-      break;
-    result.push_back(*i);
-  }
-  return result;
+  return entries(i, i + static_cast<std::ptrdiff_t>(found->count));
 }
 
-std::optional<log_tail::extent> log_tail::extent_of(index_t first, index_t last,
-                                                    size_t max_bytes) const {
+std::optional<batch_size> log_tail::extent_of(index_t first, index_t last,
+                                              size_t max_bytes) const {
   CAF_RAFT_ASSERT(last <= last_index_ + 1);
-  extent result;
+  batch_size result;
   if (first >= last)
     return result;
   if (recent_.empty() || first < recent_.front().index())

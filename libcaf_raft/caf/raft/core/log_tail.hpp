@@ -13,6 +13,12 @@
 
 namespace caf::raft::core {
 
+/// A number of entries, and the size of their records.
+struct batch_size {
+  size_t count = 0;
+  size_t bytes = 0;
+};
+
 /// What is known about a log without reading it: the terms of all retained
 /// entries as runs, the newest entries themselves, the configurations, and how
 /// much is durable. It answers every question of log matching without I/O
@@ -55,12 +61,18 @@ public:
 
   /// The entry before the first one: 0@0, or the last entry that was compacted
   /// or replaced by a snapshot.
-  entry_id base() const;
+  entry_id base() const {
+    return base_;
+  }
 
-  index_t first_index() const;
+  index_t first_index() const {
+    return base_.index + 1;
+  }
 
   /// Equal to the base's index if the log is empty.
-  index_t last_index() const;
+  index_t last_index() const {
+    return last_index_;
+  }
 
   entry_id last() const;
 
@@ -77,13 +89,11 @@ public:
   /// most one round trip per term.
   entry_id last_not_above(entry_id bound) const;
 
-  /// Returns the first index after the base that has this term; zero if there
-  /// is none.
-  index_t first_index_of(term_t term) const;
-
   /// Returns the newest configuration in the log, committed or not (§4.1); the
   /// one as of the base if the log has none.
-  const placed_configuration& newest_configuration() const;
+  const placed_configuration& newest_configuration() const {
+    return configurations_.back();
+  }
 
   /// Returns the newest configuration at or before `index`.
   const placed_configuration& configuration_at(index_t index) const;
@@ -91,13 +101,19 @@ public:
   // -- changes ----------------------------------------------------------------
 
   /// Returns a number for the next write.
-  write_id next_write();
+  write_id next_write() {
+    return ++newest_write_;
+  }
 
   /// Returns the last number that `next_write` gave out.
-  write_id newest_write() const;
+  write_id newest_write() const {
+    return newest_write_;
+  }
 
   /// Returns the last write that is stored; all before it are stored, too.
-  write_id stored_write() const;
+  write_id stored_write() const {
+    return stored_;
+  }
 
   /// Appends entries.
   /// @param with The write that stores them: a number from `next_write` that is
@@ -132,11 +148,9 @@ public:
   void stored(const durable<write_id>& up_to);
 
   /// Returns the last index up to which all entries are durable.
-  index_t durable_index() const;
-
-  /// Returns how many bytes of records are not durable yet. O(n) in their
-  /// number.
-  size_t unstored_bytes() const;
+  index_t durable_index() const {
+    return unstored_.empty() ? last_index_ : unstored_.front().first - 1;
+  }
 
   /// Returns the average size of the records in memory; zero if there is none.
   size_t usual_record_size() const {
@@ -156,15 +170,9 @@ public:
   std::optional<entries> recent(index_t first, index_t last, size_t max_bytes,
                                 size_t max_entries) const;
 
-  /// The number of entries that `recent` would return, and their size.
-  struct extent {
-    size_t count = 0;
-    size_t bytes = 0;
-  };
-
   /// Like `recent`, without copying the entries.
-  std::optional<extent> extent_of(index_t first, index_t last,
-                                  size_t max_bytes) const;
+  std::optional<batch_size> extent_of(index_t first, index_t last,
+                                      size_t max_bytes) const;
 
 private:
   /// The entries from `first` on were last written by `write`.

@@ -42,9 +42,7 @@ tenure_start start_tenure(raft_state from, role_kind wanted, term_t term,
   if (result.role == role_kind::candidate)
     state.voted_for = state.me.id;
   if (enters_term) {
-    log_write write;
-    write.group = state.group;
-    write.number = state.log.next_write();
+    auto write = state.next_write();
     write.state = state.state();
     result.term_write = write.number;
     result.writes.push_back(std::move(write));

@@ -57,6 +57,14 @@ struct raft_state {
   hard_state state() const {
     return {term, voted_for};
   }
+
+  /// Returns an empty write with the next number.
+  log_write next_write() {
+    log_write result;
+    result.group = group;
+    result.number = log.next_write();
+    return result;
+  }
 };
 
 /// Returns the state for the next tenure, in the same term or in a newer one. A
