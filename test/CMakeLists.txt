@@ -108,12 +108,11 @@ add_executable(swarm EXCLUDE_FROM_ALL actors/sim_swarm.cpp)
 target_link_libraries(swarm PRIVATE test_main caf_raft_test)
 caf_raft_target_allocator(swarm)
 # The swarm with rules that count how often they run, for scripts/count-rules.
-# The linker prefers these objects to those of the library. The last two use the
+# The linker prefers these objects to those of the library. The last one uses the
 # rules that are only headers.
 file(GLOB counted CONFIGURE_DEPENDS
      ${PROJECT_SOURCE_DIR}/libcaf_raft/caf/raft/core/*.cpp
      ${PROJECT_SOURCE_DIR}/libcaf_raft/caf/raft/core/*/*.cpp
-     ${PROJECT_SOURCE_DIR}/libcaf_raft/caf/raft/server/role_context.cpp
      ${PROJECT_SOURCE_DIR}/libcaf_raft/caf/raft/server/applier_actor.cpp)
 add_executable(swarm_counted EXCLUDE_FROM_ALL actors/sim_swarm.cpp ${counted})
 target_compile_options(swarm_counted PRIVATE --coverage)

@@ -5,13 +5,13 @@
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/messages.hpp"
 #include "caf/raft/node/log_actor.hpp"
-#include "caf/raft/server/candidate_actor.hpp"
-#include "caf/raft/server/follower_actor.hpp"
-#include "caf/raft/server/leader_actor.hpp"
+#include "caf/raft/server/role_context.hpp"
 #include "caf/raft/testing/sim_disk.hpp"
+#include "caf/raft/wire/codec.hpp"
 
 #include <doctest/doctest.h>
 
+#include <deque>
 #include <sstream>
 
 // For tests of a single role actor.
@@ -53,7 +53,7 @@ inline core::raft_state make_tenure(uint64_t first_in_memory) {
   return result;
 }
 
-enum class role_t { follower, pre_candidate, candidate, leader };
+using role_t = core::role_kind;
 
 /// A role actor of member 1. The test stands in for the actors that it talks
 /// to.
@@ -70,36 +70,29 @@ struct stage {
   role_actor role;
   /// The newest write that the role sent to the log.
   write_id newest_write;
+  /// The messages to member 2 that `report` has described.
+  std::deque<message> sent;
 
-  explicit stage(role_t kind, uint64_t first_in_memory = 1) {
-    auto setup = std::make_shared<role_setup>();
-    setup->server = server.as<server_actor>();
-    setup->applier = applier.as<applier_actor>();
-    setup->log = log.as<log_actor>();
-    setup->reader = reader.as<log_reader_actor>();
-    setup->snapshotter = snapshotter.as<snapshotter_actor>();
-    setup->peers.emplace(server_id{2}, remote.as<peer_actor>());
-    setup->begin_with = std::make_shared<role_handoff>();
-    setup->begin_with->state = make_tenure(first_in_memory);
-    setup->begin_with->free_space.reported(1 << 20);
-    setup->begin_with->released = index_t{1};
+  explicit stage(role_t kind, uint64_t first_in_memory = 1,
+                 const settings& cfg = {}) {
+    role_setup setup;
+    setup.cfg = cfg;
+    setup.kind = kind;
+    setup.server = server.as<server_actor>();
+    setup.applier = applier.as<applier_actor>();
+    setup.disk = log.as<log_actor>();
+    setup.reader = reader.as<log_reader_actor>();
+    setup.snapshotter = snapshotter.as<snapshotter_actor>();
+    setup.peers.emplace(server_id{2}, remote.as<peer_actor>());
+    setup.handoff = std::make_shared<role_handoff>();
+    setup.handoff->state = make_tenure(first_in_memory);
+    setup.handoff->writes.reported(1 << 20);
+    setup.handoff->released = index_t{1};
     if (kind == role_t::candidate || kind == role_t::leader)
-      setup->begin_with->state.voted_for = self.id;
+      setup.handoff->state.voted_for = self.id;
     if (kind == role_t::candidate)
-      newest_write = setup->term_write
-        = setup->begin_with->state.log.next_write();
-    auto& sys = process.sys.system();
-    switch (kind) {
-      case role_t::follower:
-        role = spawn_at<follower_state>(sys, placement::scheduled, setup);
-        break;
-      case role_t::leader:
-        role = spawn_at<leader_state>(sys, placement::scheduled, setup);
-        break;
-      default:
-        role = spawn_at<candidate_state>(sys, placement::scheduled, setup,
-                                         kind == role_t::pre_candidate);
-    }
+      newest_write = setup.term_write = setup.handoff->state.log.next_write();
+    role = spawn_role(process.sys.system(), placement::scheduled, setup);
     process.run();
     report();
   }
@@ -115,6 +108,7 @@ struct stage {
       auto msg = wire::decode_group(self, (**frame).body, (**frame).owner);
       out << "sends " << core::name_of(msg->body) << detail_of(msg->body)
           << ";";
+      sent.push_back(std::move(msg->body));
     }
     for (auto& x : log.take<store>()) {
       newest_write = x.write.number;

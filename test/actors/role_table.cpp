@@ -157,10 +157,6 @@ std::vector<line> table() {
     row("new peers", new_peers{}, nothing, nothing, nothing, nothing),
     row("entries that nobody asked for", log_read{request_id{9}, {}, entries{}},
         nothing, nothing, nothing, nothing),
-    row("an old election timer", role_wake{role_timer::election, 12345},
-        nothing, nothing, nothing, nothing),
-    row("an old heartbeat timer", role_wake{role_timer::heartbeat, 12345},
-        nothing, nothing, nothing, nothing),
     row("the end of the tenure", end_role{}, "ends, next 0;", "ends, next 0;",
         "ends, next 0;", "ends, next 0;"),
   };

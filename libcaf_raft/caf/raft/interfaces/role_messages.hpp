@@ -4,10 +4,9 @@
 // receiver of each.
 
 #include "caf/raft/client.hpp"
-#include "caf/raft/core/log_wait.hpp"
+#include "caf/raft/core/disk_writes.hpp"
 #include "caf/raft/core/raft_state.hpp"
 #include "caf/raft/core/requests/latencies.hpp"
-#include "caf/raft/core/space_budget.hpp"
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/data/snapshot.hpp"
 #include "caf/raft/error.hpp"
@@ -80,7 +79,7 @@ struct end_role {};
 
 // -- from the role to itself --------------------------------------------------
 
-/// Why a role wakes up. The last five are only for leaders.
+/// Why a role wakes up. The last three are only for leaders.
 enum class role_timer : uint8_t {
   /// The role has started.
   start,
@@ -88,24 +87,16 @@ enum class role_timer : uint8_t {
   election,
   /// The next round of heartbeats is due.
   heartbeat,
-  /// Entries or reads were held back, and may be sent although no answer has
-  /// come.
+  /// Entries, chunks or reads were held back, and may be sent although no
+  /// answer has come.
   batch,
   /// The commit index was held back for entries that could carry it.
   commit_notice,
-  /// A chunk of a snapshot, or a question about it, is due.
-  snapshot,
-  /// A committed configuration has taken the leader's vote. It steps down in
-  /// its next turn.
-  step_down,
 };
 
 /// A timer of a role has fired.
 struct role_wake {
   role_timer timer = role_timer::start;
-  /// Only for `election` and `heartbeat`: tells the newest timer from earlier
-  /// ones.
-  uint64_t generation = 0;
 };
 
 // -- to the server ------------------------------------------------------------
@@ -128,7 +119,7 @@ struct received {
 /// The state that one role passes to the next.
 struct role_handoff {
   core::raft_state state;
-  core::space_budget free_space;
+  core::disk_writes writes;
   /// The last entry that was released to the applier.
   index_t released;
   /// The configurations that the server was last told.
@@ -136,7 +127,6 @@ struct role_handoff {
   placed_configuration committed{};
   /// The time from sending writes to the log until they are durable.
   core::latencies log_times{};
-  core::log_wait log_wait{};
 };
 
 /// A command from a client of this member that our own role has appended. The
@@ -158,13 +148,13 @@ struct own_commands_appended {
 /// A tenure has ended, by itself or because the server ended it. `next` is the
 /// role that should follow.
 struct role_ended {
-  tenure_id tenure;
-  std::shared_ptr<role_handoff> handoff;
+  tenure_id tenure{};
+  std::shared_ptr<role_handoff> handoff{};
   core::role_kind next = core::role_kind::follower;
   /// Whether the leader asked for the next candidacy (§3.10).
   bool transfer = false;
   /// A message that the next role must handle.
-  std::shared_ptr<message> unread;
+  std::shared_ptr<message> unread{};
   /// Those that the server may not know of yet. Other commands were named
   /// before, or refused, or were not appended and never will be.
   std::vector<appended_command> appended{};

@@ -16,143 +16,98 @@ constexpr int max_stalled_timeouts = 10;
 
 } // namespace
 
-/// Timers cannot be cancelled: ignore those that were replaced.
-void leader_state::on_snapshots_due() {
-  if (!snapshots_due_ || context_.now() < *snapshots_due_)
+void leader_state::send_snapshot(core::peer_record& peer) {
+  if (!leader_.state.snapshot)
     return;
-  snapshots_due_.reset();
-  for (auto& [id, unused] : leader_.peers)
-    pump_snapshot(id);
-}
-
-void leader_state::pump_snapshot(server_id peer) {
-  auto i = leader_.peers.find(peer);
-  if (i == leader_.peers.end() || !leader_.state.snapshot
-      || i->second.state() != core::progress::state_t::snapshot)
-    return;
-  auto now = context_.now();
+  auto time = now();
   auto& to = sender_for(peer);
   auto head = to.head();
-  if (auto question = to.next_question(now, context_.cfg()))
-    send_chunk(peer, *head, head->chunks(), nullptr, *question);
+  if (auto question = to.next_question(time, cfg()))
+    send_chunk(peer.id, *head, head->chunks(), nullptr, *question);
   chunk_receiver me = actor_cast<role_actor>(self_);
-  while (auto number = to.next_chunk(now, context_.cfg()))
-    post(self_, context_.snapshotter(),
-         read_chunk{leader_.state.group, head, *number, me, peer});
-  if (auto due = to.due(context_.cfg()))
-    wake_for_snapshots(*due);
+  while (auto number = to.next_chunk(time, cfg()))
+    post(self_, setup_.snapshotter,
+         read_chunk{leader_.state.group, head, *number, me, peer.id});
+  wake_by(to.due(cfg()), time);
 }
 
 /// Continues with the snapshot that was begun as long as the entries after it
 /// are in the log.
-core::snapshot_sender& leader_state::sender_for(server_id peer) {
-  auto& newest = leader_.state.snapshot;
-  auto i = senders_.find(peer);
-  auto first = leader_.state.log.base().index;
-  if (i != senders_.end() && i->second.head()->last.index < first) {
-    senders_.erase(i);
-    i = senders_.end();
-  }
-  if (i == senders_.end()) {
-    context_.log().info(
-      "member " + to_string(peer)
-      + " needs entries that were compacted: sending snapshot "
-      + to_string(newest->last));
-    auto head = newest;
-    if (runs_first_release(peer))
-      head = std::make_shared<const snapshot_head>(head->for_first_release());
-    i = senders_
-          .emplace(peer, core::snapshot_sender{std::move(head), context_.now()})
-          .first;
-  }
-  return i->second;
+core::snapshot_sender& leader_state::sender_for(core::peer_record& peer) {
+  if (peer.snapshot
+      && peer.snapshot->head()->last.index >= leader_.state.log.base().index)
+    return *peer.snapshot;
+  auto head = leader_.state.snapshot;
+  setup_.say.info("member " + to_string(peer.id)
+                  + " needs entries that were compacted: sending snapshot "
+                  + to_string(head->last));
+  if (runs_first_release(peer.id))
+    head = std::make_shared<const snapshot_head>(head->for_first_release());
+  return peer.snapshot.emplace(std::move(head), now());
 }
 
 void leader_state::send_chunk(server_id peer, const snapshot_head& head,
                               uint64_t number, const chunk_ptr& chunk,
                               uint64_t question) {
-  context_.send(peer, install_snapshot{leader_.state.me, leader_.state.term,
-                                       leader_.state.tenure, head, number,
-                                       chunk, question});
-}
-
-/// Keeps one timer pending, for the nearest time.
-void leader_state::wake_for_snapshots(time_point when) {
-  if (snapshots_due_ && *snapshots_due_ <= when)
-    return;
-  snapshots_due_ = when;
-  wake_at(self_, when, role_wake{role_timer::snapshot});
+  auto& own = leader_.state;
+  send(peer, install_snapshot{own.me, own.term, own.tenure, head, number, chunk,
+                              question});
 }
 
 void leader_state::on(const chunk_read& msg) {
-  auto i = senders_.find(msg.asked_for);
-  if (context_.over() || i == senders_.end()
-      || !i->second.head()->is_same(*msg.head))
+  auto* peer = core::find_peer(leader_, msg.asked_for);
+  if (peer == nullptr || !peer->snapshot
+      || !peer->snapshot->head()->is_same(*msg.head))
     return;
-  if (msg.chunk) {
-    if (i->second.is_next_to_send(msg.number))
-      send_chunk(i->first, *msg.head, msg.number, *msg.chunk);
-    return;
-  }
-  // A newer snapshot has replaced this one. It is sent after the next
-  // heartbeat.
-  senders_.erase(i);
+  // Without a chunk, a newer snapshot has replaced this one. It is sent after
+  // the next heartbeat.
+  if (!msg.chunk)
+    peer->snapshot.reset();
+  else if (peer->snapshot->is_next_to_send(msg.number))
+    send_chunk(peer->id, *msg.head, msg.number, *msg.chunk);
 }
 
 void leader_state::on(const install_result& msg) {
-  auto* from = context_.over() ? nullptr
-                               : core::find_counted(leader_, msg.from);
-  auto i = senders_.find(msg.from.id);
-  if (from == nullptr)
+  auto* peer = core::find_counted(leader_, msg.from);
+  if (peer == nullptr)
     return;
-  from->heard(context_.now());
-  if (i == senders_.end() || i->second.head()->last != msg.last)
+  peer->progress.heard(now());
+  if (!peer->snapshot || peer->snapshot->head()->last != msg.last)
     return;
   if (msg.code == errc::none)
-    i->second.on_result(msg.next, msg.question, context_.now());
+    peer->snapshot->on_result(msg.next, msg.question, now());
   else
-    i->second.on_disk_full(context_.now());
-  pump_snapshot(msg.from.id);
+    peer->snapshot->on_disk_full(now());
+  changed_.peer = peer->id;
 }
 
-void leader_state::on(const snapshot_stored& msg) {
-  if (context_.over())
+void leader_state::forget_sender_if_done(core::peer_record& peer) {
+  auto last = peer.snapshot->head()->last;
+  if (peer.progress.match_index() < last.index)
     return;
-  core::snapshot_available(leader_.state, msg.head);
-  release_and_compact();
+  setup_.say.info("member " + to_string(peer.id) + " has installed snapshot "
+                  + to_string(last));
+  peer.snapshot.reset();
 }
 
-void leader_state::forget_sender_if_done(server_id peer) {
-  auto i = senders_.find(peer);
-  auto to = leader_.peers.find(peer);
-  if (i == senders_.end() || to == leader_.peers.end()
-      || to->second.match_index() < i->second.head()->last.index)
-    return;
-  context_.log().info("member " + to_string(peer) + " has installed snapshot "
-                      + to_string(i->second.head()->last));
-  senders_.erase(i);
-}
-
-index_t leader_state::needed_by_followers() const {
-  auto& log = leader_.state.log;
-  auto result = log.last_index();
-  if (!leader_.state.snapshot)
-    return result;
-  auto now = context_.now();
-  auto limit = context_.cfg().election_timeout;
-  for (auto& [id, x] : leader_.peers) {
-    auto i = senders_.find(id);
-    auto is_there = now - x.last_heard() < limit;
-    auto is_sent_one = i != senders_.end();
-    if (is_sent_one
+/// Entries stay for followers that are only slightly behind.
+/// @pre There is a snapshot.
+index_t leader_state::needed_by_followers() {
+  auto result = leader_.state.log.last_index();
+  auto time = now();
+  auto limit = cfg().election_timeout;
+  for (auto& [id, peer] : leader_.peers) {
+    auto is_there = time - peer.progress.last_heard() < limit;
+    auto& sender = peer.snapshot;
+    if (sender
         && (is_there
-            || now - i->second.last_progress() < max_stalled_timeouts * limit))
-      result = std::min(result, i->second.head()->last.index);
-    else if (!is_sent_one && is_there)
-      result = std::min(result, x.match_index());
+            || time - sender->last_progress() < max_stalled_timeouts * limit))
+      result = std::min(result, sender->head()->last.index);
+    else if (!sender && is_there)
+      result = std::min(result, peer.progress.match_index());
   }
   auto covered = leader_.state.snapshot->last.index;
-  auto most = core::most_entries_held(leader_.state, context_.cfg());
+  auto most = core::most_entries_held(leader_.state, cfg());
   return std::max(result, covered - std::min(most, covered.value));
 }
 

@@ -1,14 +1,16 @@
 #pragma once
 
+#include "caf/raft/core/messages.hpp"
 #include "caf/raft/core/requests/stages.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
 #include "caf/raft/settings.hpp"
 
-#include <algorithm>
+#include <concepts>
 #include <deque>
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 namespace caf::raft {
@@ -18,17 +20,18 @@ struct role_setup {
   settings cfg;
   server_actor server;
   applier_actor applier;
-  log_actor log;
+  log_actor disk;
   log_reader_actor reader;
   snapshotter_actor snapshotter;
   peer_table peers;
   /// The largest message body that each member accepts, as far as known.
   std::map<server_id, size_t> accepted_bodies;
-  logger log_to;
+  logger say;
+  core::role_kind kind = core::role_kind::follower;
   /// A random number for the election timeout.
   uint64_t draw = 0;
-  /// The state of the previous role. The new role moves it out.
-  std::shared_ptr<role_handoff> begin_with;
+  /// The state of the previous role. Only the new role uses it from now on.
+  std::shared_ptr<role_handoff> handoff;
   /// The write that makes the term, and a candidate's vote for itself, durable;
   /// none if the term was entered before.
   write_id term_write;
@@ -36,35 +39,81 @@ struct role_setup {
   bool transfer = false;
 };
 
-/// What all roles have in common: they send messages, store writes, vote,
-/// release entries to the applier and pass their state to the next role.
+/// Spawns the role of `setup.kind`.
+role_actor spawn_role(actor_system& sys, placement where, role_setup setup);
+
+role_actor spawn_follower(actor_system& sys, placement where, role_setup setup);
+role_actor spawn_candidate(actor_system& sys, placement where,
+                           role_setup setup);
+role_actor spawn_leader(actor_system& sys, placement where, role_setup setup);
+
+/// The messages that show that their sender leads our term.
+template <class T>
+concept from_leader
+  = core::one_of<T, append_entries, heartbeat, commit_notice, install_snapshot>;
+
+/// The requests that only a leader can serve, apart from commands.
+template <class T>
+concept for_leader
+  = core::one_of<T, read_index, request_transfer, request_change>;
+
+/// The common part of all roles: they send messages, store writes, vote, release
+/// entries to the applier and pass their state to the next role. The handlers
+/// here apply unless a role has its own.
 class role_context {
 public:
-  role_context(scheduled_actor* self, const role_setup& setup);
+  using handle = role_actor;
+
+  role_context(scheduled_actor* self, role_setup setup);
+
+  virtual ~role_context() = default;
+
+  void on(const append_commands& msg) const;
+  void on(const log_stored& msg);
+  void on(const snapshot_stored& msg);
+  void on(const disk_space& msg);
+  void on(const new_peers& msg);
+  void on(const report_role& msg);
+  void on(end_role);
+
+  template <for_leader T>
+  void on(const T& msg) const {
+    refuse(msg);
+  }
+
+  /// Ignores answers to an earlier tenure, and news for another kind of role.
+  template <core::one_of<vote_result, append_result, heartbeat_result,
+                         install_result, log_read, chunk_read, chunk_received,
+                         commit_known, await_commit, member_seen, peer_changed>
+              T>
+  void on(const T&) const {
+    // nop
+  }
+
+protected:
+  virtual core::raft_state& state() = 0;
+
+  /// Adds to the status what only this kind of role knows.
+  virtual void describe(status& result) const = 0;
+
+  /// Returns the index after which entries must stay in the log.
+  virtual index_t needed_by_followers() {
+    return state().log.last_index();
+  }
 
   const settings& cfg() const {
-    return cfg_;
-  }
-
-  const logger& log() const {
-    return log_to_;
-  }
-
-  const log_reader_actor& reader() const {
-    return reader_;
-  }
-
-  const snapshotter_actor& snapshotter() const {
-    return snapshotter_;
-  }
-
-  core::space_budget& free_space() {
-    return free_space_;
+    return setup_.cfg;
   }
 
   time_point now() const {
     return raft::now(self_);
   }
+
+  core::disk_writes& writes() const {
+    return setup_.handoff->writes;
+  }
+
+  // -- messages ---------------------------------------------------------------
 
   /// Sends a message to another member, if it is a peer.
   void send(server_id to, const message& msg) const;
@@ -74,65 +123,10 @@ public:
   void send(server_id to, const wire::frame_ptr& frame,
             lane by = lane::messages) const;
 
-  /// Sends a write to the log actor.
-  void store(log_write write);
-
   template <class T>
   void notify_server(T&& msg) const {
-    post(self_, server_, std::forward<T>(msg));
+    post(self_, setup_.server, std::forward<T>(msg));
   }
-
-  /// Writes have become durable: frees the space that was reserved for them,
-  /// and notes how long that took.
-  void note_stored(const log_stored& msg);
-
-  /// A command from a client of this member was appended.
-  void note_appended(const appended_command& command, size_t bytes);
-
-  /// Gives the applier the entries that were committed and became durable here
-  /// since the last call.
-  void release(const core::raft_state& state);
-
-  /// Lets the applier load a snapshot that the log has installed, releases
-  /// entries, and compacts the log if possible. Call this after each write that
-  /// the log has stored.
-  /// @param needed Entries after this index must stay in the log.
-  void release_and_compact(core::raft_state& state, index_t needed);
-
-  /// Entries up to this index are covered by a snapshot and will not be
-  /// applied.
-  void jump_to(index_t index) {
-    released_ = std::max(released_, index);
-  }
-
-  /// Tells the server if the newest configuration or the newest committed one
-  /// has changed since the last call.
-  void note_members(const core::raft_state& state);
-
-  void add_peers(const new_peers& msg) {
-    peers_ = msg.peers;
-  }
-
-  /// Notes the largest message body that a member accepts. Batches become no
-  /// larger than that.
-  void accepts(server_id id, size_t max_body_size);
-
-  /// Returns the largest message body that a member accepts;
-  /// `accepted_body_size` if it has not been connected yet.
-  size_t accepted_body(server_id id) const;
-
-  /// Answers `report_role`.
-  /// @param value What the role knows. What concerns the log is added.
-  void report(ticket id, status value) const;
-
-  /// Answers a request for a vote or a pre-vote (core/follower). A vote is a
-  /// promise, so it is sent only once it is durable (§3.8): see `send_votes`.
-  /// @returns Whether the sender has got our vote. Never for a pre-vote.
-  bool answer(core::raft_state& state, const request_vote& msg,
-              bool leader_is_alive);
-
-  /// Sends the votes that have become durable: all writes up to this one are.
-  void send_votes(const durable<write_id>& up_to);
 
   /// Sends the answer to a request of a member, which may be this one.
   void reply(server_id to, message answer) const;
@@ -140,48 +134,67 @@ public:
   /// Refuses a request that only a leader can serve.
   void refuse(const message& request) const;
 
-  void refuse(const append_commands& msg) const;
+  /// Answers a request for a vote or a pre-vote (core/follower). A vote is a
+  /// promise, so it is sent only once it is durable (§3.8).
+  /// @returns Whether the sender has got our vote. Never for a pre-vote.
+  bool vote(const request_vote& msg, bool leader_is_alive);
 
-  /// Sets the main timer of the role: `election` or `heartbeat`. Earlier ones
-  /// become void.
-  void wake_at(time_point when, role_timer timer);
+  // -- the log ----------------------------------------------------------------
 
-  /// Whether this is the newest main timer, and the tenure goes on.
-  bool is_current(role_wake msg) const {
-    return msg.generation == generation_ && !over_;
-  }
+  /// Sends a write to the log actor.
+  void store(log_write write);
+
+  /// A command from a client of this member was appended.
+  void note_appended(const appended_command& command, size_t bytes);
+
+  /// Tells the server if the newest configuration or the newest committed one
+  /// has changed since the last call.
+  void note_members(const core::raft_state& state);
+
+  /// Gives the applier a snapshot that the log has installed, and the entries
+  /// that were committed and became durable here since the last call.
+  void release();
+
+  /// Removes entries that a snapshot covers, if `may_compact_`.
+  void compact();
+
+  // -- the end of the tenure --------------------------------------------------
 
   /// Ends the tenure and sends the state to the server. The role stays until
-  /// the server answers with `end_role`, and until then gives back the messages
-  /// that it receives.
-  void hand_off(core::raft_state&& state, core::role_kind next,
-                bool transfer = false, std::shared_ptr<message> unread = {});
+  /// the server answers with `end_role`.
+  /// @param ending The next role, and what else the server must know.
+  void hand_off(role_ended ending);
 
   /// Ends the tenure to begin an election: with a pre-vote, unless the settings
   /// disable it (§9.6).
-  void campaign(core::raft_state&& state);
+  void campaign();
 
-  /// Returns a message to the server for the next role. It arrived between
-  /// `hand_off` and `end_role`.
-  void give_back(message msg) const {
-    notify_server(received{std::move(msg)});
-  }
+  /// Ends the tenure to begin the election that the leader asks for (§3.10).
+  void take_over();
 
-  /// The same for a report of the log, which cannot repeat it for the next role
-  /// while the disk is stuck.
-  void give_back(const log_stored& msg) const {
-    notify_server(msg);
-  }
-
-  /// Quits: no more messages will arrive.
-  void leave() {
-    self_->quit();
-  }
-
-  /// Returns whether the tenure has ended.
   bool over() const {
-    return over_;
+    return setup_.handoff == nullptr;
   }
+
+  /// Refuses requests, and returns to the server what the next role needs.
+  template <class T>
+  void after_end(const T& msg) const {
+    if constexpr (for_leader<T> || std::same_as<T, append_commands>)
+      on(msg);
+    else if constexpr (from_leader<
+                         T> || core::one_of<T, request_vote, timeout_now>)
+      notify_server(received{msg});
+    // The log cannot repeat its report while the disk is stuck.
+    else if constexpr (std::same_as<T, log_stored>)
+      notify_server(msg);
+    else if constexpr (std::same_as<T, end_role>)
+      self_->quit();
+  }
+
+  scheduled_actor* self_;
+  role_setup setup_;
+  /// Set by events that may let the log become shorter.
+  bool may_compact_ = false;
 
 private:
   /// A vote that is sent once it is durable.
@@ -191,23 +204,10 @@ private:
     server_id to;
   };
 
-  scheduled_actor* self_;
-  settings cfg_;
-  server_actor server_;
-  applier_actor applier_;
-  log_actor log_;
-  log_reader_actor reader_;
-  snapshotter_actor snapshotter_;
-  peer_table peers_;
-  std::map<server_id, size_t> accepted_bodies_;
-  logger log_to_;
+  // These are needed after the state has gone to the next role.
   group_id group_;
   member_identity me_;
   term_t term_;
-  core::space_budget free_space_;
-  core::latencies log_times_;
-  core::log_wait log_wait_;
-  index_t released_;
   /// The server may not know of these yet. The applier has been told of those
   /// before `next_appended_`, and passes them on.
   std::vector<appended_command> appended_;
@@ -215,14 +215,25 @@ private:
   size_t appended_bytes_ = 0;
   /// When entries became durable here that are not released yet.
   core::releases durable_;
-  /// The last write that was sent to the log.
-  write_id last_write_;
   std::deque<pending_vote> votes_;
-  /// The configurations that the server was last told.
-  placed_configuration newest_;
-  placed_configuration committed_;
-  uint64_t generation_ = 0;
-  bool over_ = false;
+};
+
+/// The one way into a role: `Role::on` handles the message, and
+/// `Role::turn_ends` acts on what it has changed.
+template <class Role>
+class role : public role_context {
+public:
+  using role_context::role_context;
+
+  template <class T>
+  void take(const T& msg) {
+    if (over())
+      return after_end(msg);
+    auto& self = static_cast<Role&>(*this);
+    self.on(msg);
+    if (!over())
+      self.turn_ends();
+  }
 };
 
 /// Returns how much space new entries may use: none if the disk counts as full.
@@ -230,8 +241,5 @@ private:
 inline size_t usable_space(const disk_space& msg) {
   return msg.problem.empty() ? msg.free_space : 0;
 }
-
-/// Returns the part of the status that all roles have in common.
-status describe(const core::raft_state& state, role_name role);
 
 } // namespace caf::raft

@@ -2,9 +2,6 @@
 
 #include "caf/raft/assert.hpp"
 #include "caf/raft/core/messages.hpp"
-#include "caf/raft/server/candidate_actor.hpp"
-#include "caf/raft/server/follower_actor.hpp"
-#include "caf/raft/server/leader_actor.hpp"
 
 #include <algorithm>
 
@@ -32,7 +29,7 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
     from.released = std::max(from.released, snapshot->last.index);
   }
   for (auto& write : begun.writes) {
-    from.log_wait.sent(write.number, now(self_));
+    from.writes.sent(write.number, size_in_bytes(write.append), now(self_));
     post(self_, env_.log, store{std::move(write), now(self_)});
   }
   from.state = std::move(begun.state);
@@ -40,38 +37,23 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
   term_ = next.term;
   leader_.forget();
   is_ending_ = false;
-  auto setup = std::make_shared<role_setup>();
-  setup->cfg = env_.cfg;
-  setup->server = actor_cast<server_actor>(self_);
-  setup->applier = applier_;
-  setup->log = env_.log;
-  setup->reader = env_.reader;
-  setup->snapshotter = env_.snapshotter;
-  setup->peers = others.peers();
-  setup->accepted_bodies = others.accepted_bodies();
-  setup->log_to = env_.log_to;
-  setup->draw = draw;
-  setup->begin_with = std::move(next.from);
-  setup->term_write = begun.term_write;
-  setup->transfer = next.transfer;
-  role_ = spawn(std::move(setup));
+  role_setup setup;
+  setup.cfg = env_.cfg;
+  setup.server = actor_cast<server_actor>(self_);
+  setup.applier = applier_;
+  setup.disk = env_.log;
+  setup.reader = env_.reader;
+  setup.snapshotter = env_.snapshotter;
+  setup.peers = others.peers();
+  setup.accepted_bodies = others.accepted_bodies();
+  setup.say = env_.log_to;
+  setup.kind = kind_;
+  setup.draw = draw;
+  setup.handoff = std::move(next.from);
+  setup.term_write = begun.term_write;
+  setup.transfer = next.transfer;
+  role_ = spawn_role(self_->system(), env_.role_place, std::move(setup));
   post(self_, env_.log, report_stored{env_.group, role_});
-}
-
-role_actor role_host::spawn(std::shared_ptr<role_setup> setup) const {
-  auto& sys = self_->system();
-  auto place = env_.role_place;
-  switch (kind_) {
-    case core::role_kind::pre_candidate:
-      return spawn_at<candidate_state>(sys, place, std::move(setup), true);
-    case core::role_kind::candidate:
-      return spawn_at<candidate_state>(sys, place, std::move(setup), false);
-    case core::role_kind::leader:
-      return spawn_at<leader_state>(sys, place, std::move(setup));
-    case core::role_kind::follower:
-      break;
-  }
-  return spawn_at<follower_state>(sys, place, std::move(setup));
 }
 
 next_tenure role_host::ended(const role_ended& msg) {

@@ -129,8 +129,6 @@ public:
   std::optional<message> take_held();
 
 private:
-  role_actor spawn(std::shared_ptr<role_setup> setup) const;
-
   scheduled_actor* self_;
   const server_setup& env_;
   applier_actor applier_;
