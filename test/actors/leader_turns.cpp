@@ -127,6 +127,15 @@ TEST_CASE("no event leaves work for the next heartbeat") {
   }
 }
 
+TEST_CASE("a leader leaves a joint configuration in the turn that commits it") {
+  leading it;
+  it.settle();
+  CHECK(it.change_members(change_kind::remove, 3)
+        == "sends append_entries;stores entries;");
+  it.deliver();
+  CHECK(it.after_stored() == "sends append_entries;stores entries;releases 4;");
+}
+
 TEST_CASE("a leader compacts its log in the turn that allows it") {
   leading it;
   it.settle();
