@@ -4,11 +4,9 @@
 // receiver of each.
 
 #include "caf/raft/client.hpp"
-#include "caf/raft/core/log_wait.hpp"
+#include "caf/raft/core/disk_writes.hpp"
 #include "caf/raft/core/raft_state.hpp"
-#include "caf/raft/core/read_queue.hpp"
 #include "caf/raft/core/requests/latencies.hpp"
-#include "caf/raft/core/space_budget.hpp"
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/data/snapshot.hpp"
 #include "caf/raft/error.hpp"
@@ -21,30 +19,29 @@
 
 namespace caf::raft {
 
+/// The number under which a server keeps a question about its status.
+using ticket = number<struct ticket_tag>;
+
 // -- to the role --------------------------------------------------------------
 
-/// Commands for the leader: all that arrived in one turn, from clients of this
-/// member or forwarded by another one.
+// Reads, transfers and changes of the members reach the role as they are on the
+// wire, also those of this member. The role answers the member that asks: the
+// others itself, this one with `role_answer`. It answers all requests that it
+// gets before `end_role`, also after the end of its tenure.
+
+/// Commands for the leader, from clients of this member or forwarded by another
+/// one. The server has checked that there is room for them.
 struct append_commands {
   server_id origin;
   std::vector<proposal> commands;
+  /// Repeated in the answer.
+  request_id batch{};
 };
 
-/// Reads of one member that wait for a read index (§6.4).
-struct confirm_read {
-  core::requester reader;
-};
-
-/// Asks the leader to transfer leadership. Answered by `transfer_begun`.
-struct begin_transfer {
-  request_id id;
-  server_id to;
-};
-
-/// A change of the members for the leader. Answered by `change_answered`.
-struct begin_change {
-  request_id id;
-  change wanted;
+/// Commands wait at the server for room. The leader answers with `commit_known`
+/// as soon as this entry is committed: the applier may be too busy to report it.
+struct await_commit {
+  index_t index;
 };
 
 /// Another member has announced its address, or that it does not belong to a
@@ -60,13 +57,14 @@ struct member_seen {
 /// The leader of this term has told the server the commit index together with
 /// the answer to a read. Not beyond what this member has acknowledged. A role
 /// that has ended drops it: the next heartbeat carries the commit index, too.
+/// Also the answer to `await_commit`.
 struct commit_known {
   index_t commit;
 };
 
 /// Asks the role for its status. Answered by `role_report`.
 struct report_role {
-  request_id id;
+  ticket id;
 };
 
 /// A snapshot is durable here, and the state machine has applied all entries
@@ -81,7 +79,7 @@ struct end_role {};
 
 // -- from the role to itself --------------------------------------------------
 
-/// Why a role wakes up. The last five are only for leaders.
+/// Why a role wakes up. The last three are only for leaders.
 enum class role_timer : uint8_t {
   /// The role has started.
   start,
@@ -89,24 +87,16 @@ enum class role_timer : uint8_t {
   election,
   /// The next round of heartbeats is due.
   heartbeat,
-  /// Entries or reads were held back, and may be sent although no answer has
-  /// come.
+  /// Entries, chunks or reads were held back, and may be sent although no
+  /// answer has come.
   batch,
   /// The commit index was held back for entries that could carry it.
   commit_notice,
-  /// A chunk of a snapshot, or a question about it, is due.
-  snapshot,
-  /// A committed configuration has taken the leader's vote. It steps down in
-  /// its next turn.
-  step_down,
 };
 
 /// A timer of a role has fired.
 struct role_wake {
   role_timer timer = role_timer::start;
-  /// Only for `election` and `heartbeat`: tells the newest timer from earlier
-  /// ones.
-  uint64_t generation = 0;
 };
 
 // -- to the server ------------------------------------------------------------
@@ -129,7 +119,7 @@ struct received {
 /// The state that one role passes to the next.
 struct role_handoff {
   core::raft_state state;
-  core::space_budget free_space;
+  core::disk_writes writes;
   /// The last entry that was released to the applier.
   index_t released;
   /// The configurations that the server was last told.
@@ -137,7 +127,6 @@ struct role_handoff {
   placed_configuration committed{};
   /// The time from sending writes to the log until they are durable.
   core::latencies log_times{};
-  core::log_wait log_wait{};
 };
 
 /// A command from a client of this member that our own role has appended. The
@@ -159,13 +148,13 @@ struct own_commands_appended {
 /// A tenure has ended, by itself or because the server ended it. `next` is the
 /// role that should follow.
 struct role_ended {
-  tenure_id tenure;
-  std::shared_ptr<role_handoff> handoff;
+  tenure_id tenure{};
+  std::shared_ptr<role_handoff> handoff{};
   core::role_kind next = core::role_kind::follower;
   /// Whether the leader asked for the next candidacy (§3.10).
   bool transfer = false;
   /// A message that the next role must handle.
-  std::shared_ptr<message> unread;
+  std::shared_ptr<message> unread{};
   /// Those that the server may not know of yet. Other commands were named
   /// before, or refused, or were not appended and never will be.
   std::vector<appended_command> appended{};
@@ -183,29 +172,13 @@ struct log_too_old {
 struct commands_appended {
   server_id origin;
   std::vector<proposal_result> results;
+  request_id batch{};
 };
 
-/// These reads may be answered once `index` is applied.
-struct reads_confirmed {
-  errc code = errc::none;
-  index_t index;
-  std::vector<core::requester> readers;
-  /// For each other member with a reader: the commit index, but not beyond what
-  /// that member has acknowledged.
-  std::map<server_id, index_t> commits;
-};
-
-/// The answer to `begin_transfer`: the next leader, or why there is no
-/// transfer.
-struct transfer_begun {
-  request_id id;
-  failure why;
-  server_id to;
-};
-
-/// The answer to `begin_change`, with the same `id`.
-struct change_answered {
-  change_result result;
+/// The answer to a `read_index`, `request_transfer` or `request_change` of this
+/// member. That to a read holds for its earlier reads, too.
+struct role_answer {
+  message body;
 };
 
 /// The newest configuration in the log, or the newest committed one, has
@@ -232,7 +205,7 @@ struct snapshot_installed {
 
 /// The answer to `report_role`.
 struct role_report {
-  request_id id;
+  ticket id;
   status value;
 };
 
