@@ -54,7 +54,7 @@ struct fixture {
   }
 
   tail_journal open(uint64_t id = ring) const {
-    return tail_journal::open(dir.path(), id);
+    return {dir.path(), id};
   }
 
   /// Opens the journal and continues after its last block.
@@ -126,7 +126,8 @@ TEST_CASE_FIXTURE(fixture, "a journal returns the batches that were written") {
       journal.write(written.back());
       used += std::max<size_t>(1, (size + capacity - 1) / capacity);
       CHECK(journal.newest() == used);
-      CHECK(journal.used() == used);
+      CHECK(journal.has_space_for((blocks - used) * capacity));
+      CHECK_FALSE(journal.has_space_for((blocks - used) * capacity + 1));
     }
   }
   CHECK(found() == written);
@@ -186,7 +187,7 @@ TEST_CASE_FIXTURE(
   CHECK(journal.has_space_for(2 * capacity));
   CHECK_FALSE(journal.has_space_for(2 * capacity + 1));
   journal.restart(blocks);
-  CHECK(journal.used() == 0);
+  CHECK(journal.has_space_for(blocks * capacity));
 }
 
 TEST_CASE_FIXTURE(fixture, "an incomplete batch is ignored") {

@@ -2,7 +2,8 @@
 
 #include "caf/raft/storage/storage_error.hpp"
 
-#include <cerrno>
+#include <fmt/format.h>
+
 #include <fcntl.h>
 #include <filesystem>
 #include <linux/fs.h>
@@ -66,24 +67,26 @@ void overwrite_in_place(const file& target) {
   (void) ioctl(target.descriptor(), FS_IOC_SETFLAGS, &wanted);
 }
 
-void prepare_lock_file(const std::string& log) {
-  auto path = log + "/lock.mdb";
-  if (has_lock_file(path))
-    return;
+void create_in_place(const std::string& path, size_t size, bytes_view header) {
   auto aside = path + ".new";
-  std::error_code code;
-  fs::remove(aside, code);
-  {
-    auto lock = file::open(aside, O_RDWR | O_CREAT);
-    overwrite_in_place(lock);
-    if (lock.write_zeros(0, lock_file_size) < lock_file_size)
-      throw storage_error{{errc::no_space, "there is no space for " + path}};
-    // The file gets its blocks only now.
-    lock.flush();
-  }
-  fs::rename(aside, path, code);
-  if (code)
-    throw storage_error::from_errno(code.value(), "cannot create " + path);
+  std::error_code ignored;
+  fs::remove(aside, ignored);
+  auto out = file::open(aside, O_RDWR | O_CREAT);
+  overwrite_in_place(out);
+  if (out.write_zeros(0, size) < size)
+    throw storage_error{
+      {errc::no_space,
+       fmt::format("there is no space for {}, {} bytes", path, size)}};
+  out.write_at(0, header);
+  // The file gets its blocks only now.
+  out.flush();
+  give_name(aside, path);
+}
+
+void prepare_lock_file(const std::string& directory) {
+  auto path = directory + "/lock.mdb";
+  if (!has_lock_file(path))
+    create_in_place(path, lock_file_size);
 }
 
 } // namespace caf::raft::storage

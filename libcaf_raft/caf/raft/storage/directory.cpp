@@ -10,6 +10,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <utility>
 
 namespace caf::raft::storage {
 
@@ -17,43 +18,24 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// The directories that this process has locked. LMDB must not be opened twice
-/// in one process, and the lock on a file does not tell which process holds it.
-/// A forked process sees the entries of its parent, but holds none of the
+/// Notes which process holds a directory. LMDB must not be opened twice in one
+/// process, and the lock on a file does not tell which process holds it. A
+/// forked process sees the notes of its parent, but holds none of the
 /// directories.
-class held_directories {
-public:
-  using key = std::pair<dev_t, ino_t>;
-
-  bool add(const key& directory_id) {
-    std::lock_guard guard{mutex_};
-    auto& owner = owners_[directory_id];
-    if (owner == getpid())
-      return false;
-    owner = getpid();
-    return true;
-  }
-
-  void remove(const key& directory_id) {
-    std::lock_guard guard{mutex_};
-    owners_.erase(directory_id);
-  }
-
-private:
-  std::mutex mutex_;
-  std::map<key, pid_t> owners_;
-};
-
-held_directories& held() {
-  static held_directories result;
-  return result;
-}
-
-held_directories::key key_of(const file& lock) {
+/// @param holder Zero for none.
+/// @returns The previous holder.
+pid_t set_holder(const file& lock, pid_t holder) {
+  static std::mutex mutex;
+  static std::map<std::pair<dev_t, ino_t>, pid_t> holders;
   struct stat info;
   if (fstat(lock.descriptor(), &info) != 0)
     throw storage_error::from_errno(errno, "cannot stat " + lock.path());
-  return {info.st_dev, info.st_ino};
+  std::pair key{info.st_dev, info.st_ino};
+  std::lock_guard guard{mutex};
+  auto previous = std::exchange(holders[key], holder);
+  if (holder == 0)
+    holders.erase(key);
+  return previous;
 }
 
 fs::path create(const std::string& path) {
@@ -80,12 +62,11 @@ directory directory::open(const std::string& path) {
   directory result;
   result.path_ = create(path).string();
   auto lock = file::open(result.path_ + "/LOCK", O_RDWR | O_CREAT);
-  auto key = key_of(lock);
-  if (!held().add(key))
+  if (set_holder(lock, getpid()) == getpid())
     throw damage("it is already in use by this process");
   if (flock(lock.descriptor(), LOCK_EX | LOCK_NB) != 0) {
     auto code = errno;
-    held().remove(key);
+    set_holder(lock, 0);
     if (code == EWOULDBLOCK)
       throw damage("it is in use by another process");
     throw storage_error::from_errno(code, "cannot lock " + lock.path());
@@ -94,16 +75,10 @@ directory directory::open(const std::string& path) {
   return result;
 }
 
-directory::directory(directory&& other) noexcept
-  : path_(std::move(other.path_)),
-    lock_(std::move(other.lock_)) {
-  // nop
-}
-
 directory::~directory() {
   if (lock_.descriptor() == -1)
     return;
-  held().remove(key_of(lock_));
+  set_holder(lock_, 0);
   // Closing the file is not enough: a forked process may have the descriptor,
   // too.
   flock(lock_.descriptor(), LOCK_UN);

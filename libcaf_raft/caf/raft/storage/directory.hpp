@@ -15,7 +15,7 @@ public:
   /// Throws a `storage_error` whose text calls the directory "it".
   static directory open(const std::string& path);
 
-  directory(directory&& other) noexcept;
+  directory(directory&&) = default;
 
   directory& operator=(directory&&) = delete;
 

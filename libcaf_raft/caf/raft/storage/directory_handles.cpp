@@ -10,15 +10,12 @@ namespace {
 template <class T>
 std::shared_ptr<T>
 keep_open(std::shared_ptr<log_store> directory, std::shared_ptr<T> part) {
-  struct owner {
-    // Destroyed last.
-    std::shared_ptr<log_store> directory;
-    std::shared_ptr<T> part;
-  };
   auto* target = part.get();
-  auto both
-    = std::make_shared<owner>(owner{std::move(directory), std::move(part)});
-  return {std::move(both), target};
+  auto release = [directory = std::move(directory), part = std::move(part)](T*) mutable {
+    part = nullptr;
+    directory = nullptr;
+  };
+  return {target, std::move(release)};
 }
 
 } // namespace

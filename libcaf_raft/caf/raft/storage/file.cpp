@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstdio>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -23,15 +24,23 @@ auto retried(F f) {
   return result;
 }
 
+int resize(int fd, uint64_t size) {
+  return retried([&] { return ftruncate(fd, static_cast<off_t>(size)); });
+}
+
+/// Throws if a system call on this path has failed.
+void check_call(ssize_t result, const char* attempt, const std::string& path) {
+  if (auto code = errno; result < 0)
+    throw storage_error::from_errno(code, attempt + path);
+}
+
 } // namespace
 
 file file::open(const std::string& path, int flags) {
-  auto fd
-    = retried([&] { return ::open(path.c_str(), flags | O_CLOEXEC, 0600); });
-  if (fd == -1)
-    throw storage_error::from_errno(errno, "cannot open " + path);
   file result;
-  result.descriptor_ = fd;
+  result.descriptor_
+    = retried([&] { return ::open(path.c_str(), flags | O_CLOEXEC, 0600); });
+  check_call(result.descriptor_, "cannot open ", path);
   result.path_ = path;
   return result;
 }
@@ -55,8 +64,7 @@ file::~file() {
 
 uint64_t file::size() const {
   struct stat info;
-  if (fstat(descriptor_, &info) != 0)
-    throw storage_error::from_errno(errno, "cannot stat " + path_);
+  check_call(fstat(descriptor_, &info), "cannot stat ", path_);
   return static_cast<uint64_t>(info.st_size);
 }
 
@@ -67,8 +75,7 @@ size_t file::read_at(uint64_t offset, std::span<std::byte> to) const {
       return pread(descriptor_, to.data() + done, to.size() - done,
                    static_cast<off_t>(offset + done));
     });
-    if (n < 0)
-      throw storage_error::from_errno(errno, "cannot read " + path_);
+    check_call(n, "cannot read ", path_);
     if (n == 0)
       break;
     done += static_cast<size_t>(n);
@@ -122,17 +129,12 @@ size_t file::reserve(uint64_t offset, size_t count) {
 }
 
 void file::extend_to(uint64_t size) {
-  if (this->size() >= size)
-    return;
-  if (retried([&] { return ftruncate(descriptor_, static_cast<off_t>(size)); })
-      != 0)
-    throw storage_error::from_errno(errno, "cannot extend " + path_);
+  if (this->size() < size)
+    check_call(resize(descriptor_, size), "cannot extend ", path_);
 }
 
 void file::shrink_to(uint64_t size) {
-  if (retried([&] { return ftruncate(descriptor_, static_cast<off_t>(size)); })
-      != 0)
-    throw storage_error::from_errno(errno, "cannot truncate " + path_);
+  check_call(resize(descriptor_, size), "cannot truncate ", path_);
 }
 
 uint64_t file::first_hole(uint64_t offset) const {
@@ -141,8 +143,7 @@ uint64_t file::first_hole(uint64_t offset) const {
 }
 
 void file::flush() {
-  if (fdatasync(descriptor_) != 0)
-    throw storage_error::from_errno(errno, "cannot flush " + path_);
+  check_call(fdatasync(descriptor_), "cannot flush ", path_);
 }
 
 void file::drop_cache() {
@@ -152,9 +153,11 @@ void file::drop_cache() {
 
 void sync_directory(const std::string& path) {
   auto directory = file::open(path, O_RDONLY | O_DIRECTORY);
-  if (fsync(directory.descriptor()) != 0)
-    throw storage_error::from_errno(errno,
-                                    "cannot flush the directory " + path);
+  check_call(fsync(directory.descriptor()), "cannot flush the directory ", path);
+}
+
+void give_name(const std::string& aside, const std::string& path) {
+  check_call(std::rename(aside.c_str(), path.c_str()), "cannot create ", path);
 }
 
 } // namespace caf::raft::storage

@@ -78,4 +78,7 @@ private:
 /// Makes the names in a directory durable.
 void sync_directory(const std::string& path);
 
+/// Gives a file or directory that was made under another name its final one.
+void give_name(const std::string& aside, const std::string& path);
+
 } // namespace caf::raft::storage

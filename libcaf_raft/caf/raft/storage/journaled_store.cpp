@@ -50,7 +50,7 @@ void set_mark(lmdb_store& below, const journal_mark& to) {
 }
 
 tail_journal open_journal(const lmdb_store& below) {
-  return tail_journal::open(below.path(), below.mark()->ring);
+  return {below.path(), below.mark()->ring};
 }
 
 /// Creates an empty journal and only then makes it known to LMDB: a journal

@@ -1,10 +1,11 @@
 #include "caf/raft/storage/lmdb.hpp"
 
+#include "caf/raft/storage/sealed.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
-#include <fcntl.h>
+#include <fmt/format.h>
 
-#include <cstring>
+#include <fcntl.h>
 
 namespace caf::raft::storage::lmdb {
 
@@ -16,10 +17,11 @@ errc code_of(int code) {
   return code == MDB_READERS_FULL ? errc::overloaded : errc::storage_failed;
 }
 
-void check(int code, const std::string& attempt) {
-  if (code != MDB_SUCCESS)
-    throw storage_error{
-      {code_of(code), "cannot " + attempt + ": " + mdb_strerror(code)}, code};
+void check(int code, std::string_view attempt) {
+  if (code == MDB_SUCCESS)
+    return;
+  auto text = fmt::format("cannot {}: {}", attempt, mdb_strerror(code));
+  throw storage_error{{code_of(code), std::move(text)}, code};
 }
 
 /// Returns whether the record was found.
@@ -70,7 +72,7 @@ environment_info environment::info() const {
   MDB_stat stat;
   check(mdb_env_info(env_.get(), &info), "inspect the environment");
   check(mdb_env_stat(env_.get(), &stat), "inspect the environment");
-  return {stat.ms_psize, info.me_last_pgno, info.me_last_txnid};
+  return {stat.ms_psize, info.me_last_pgno};
 }
 
 void environment::sync() {
@@ -78,8 +80,7 @@ void environment::sync() {
 }
 
 void environment::check_readers() {
-  int dead = 0;
-  check(mdb_reader_check(env_.get(), &dead), "check for dead readers");
+  check(mdb_reader_check(env_.get(), nullptr), "check for dead readers");
 }
 
 bool environment::is_alive() const {
@@ -128,10 +129,7 @@ std::optional<table> transaction::open_table(const std::string& name,
   if (code == MDB_NOTFOUND)
     return std::nullopt;
   if (code == MDB_DBS_FULL)
-    throw storage_error{
-      {errc::storage_failed,
-       "the directory already has the maximum number of groups"},
-      code};
+    throw damage("the directory already has the maximum number of groups");
   check(code, "open the table " + name);
   return result;
 }
@@ -204,11 +202,9 @@ bytes_view cursor::key() const {
 }
 
 uint64_t cursor::number() const {
-  uint64_t result = 0;
-  if (key_.mv_size != sizeof(result))
+  if (key_.mv_size != sizeof(uint64_t))
     throw damage("a key of the log has the wrong size");
-  std::memcpy(&result, key_.mv_data, sizeof(result));
-  return result;
+  return read_as<uint64_t>(key());
 }
 
 bytes_view cursor::value() const {

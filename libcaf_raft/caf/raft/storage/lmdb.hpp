@@ -18,12 +18,18 @@ namespace caf::raft::storage::lmdb {
 /// The handle of one tree of keys and values.
 using table = MDB_dbi;
 
+/// Calls `End` when the pointer to an object of LMDB is destroyed.
+template <class T, void (*End)(T*)>
+struct ended_by {
+  void operator()(T* x) const {
+    End(x);
+  }
+};
+
 struct environment_info {
   size_t page_size;
   /// Only pages up to this one may be in use.
   uint64_t last_page;
-  /// The number of the newest commit.
-  uint64_t transaction;
 };
 
 /// An LMDB environment: a directory with `data.mdb` and `lock.mdb`.
@@ -54,13 +60,7 @@ public:
   }
 
 private:
-  struct closer {
-    void operator()(MDB_env* x) const {
-      mdb_env_close(x);
-    }
-  };
-
-  std::unique_ptr<MDB_env, closer> env_;
+  std::unique_ptr<MDB_env, ended_by<MDB_env, mdb_env_close>> env_;
 };
 
 /// A transaction. The destructor aborts it unless it was committed. A write
@@ -112,13 +112,7 @@ public:
   }
 
 private:
-  struct aborter {
-    void operator()(MDB_txn* x) const {
-      mdb_txn_abort(x);
-    }
-  };
-
-  std::unique_ptr<MDB_txn, aborter> txn_;
+  std::unique_ptr<MDB_txn, ended_by<MDB_txn, mdb_txn_abort>> txn_;
 };
 
 /// A position in a table. Must not outlive its transaction.
@@ -156,13 +150,7 @@ public:
 private:
   bool move(MDB_cursor_op operation);
 
-  struct closer {
-    void operator()(MDB_cursor* x) const {
-      mdb_cursor_close(x);
-    }
-  };
-
-  std::unique_ptr<MDB_cursor, closer> cursor_;
+  std::unique_ptr<MDB_cursor, ended_by<MDB_cursor, mdb_cursor_close>> cursor_;
   MDB_val key_{};
   MDB_val value_{};
 };

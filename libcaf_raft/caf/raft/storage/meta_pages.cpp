@@ -2,6 +2,8 @@
 
 #include "caf/raft/storage/storage_error.hpp"
 
+#include <fmt/format.h>
+
 #include <array>
 #include <bit>
 #include <cstddef>
@@ -73,13 +75,13 @@ void check_meta_pages(const file& data) {
   auto& newer = first.transaction < second.transaction ? second : first;
   auto& older = first.transaction < second.transaction ? first : second;
   if (newer.transaction != older.transaction + 1 || second.transaction % 2 != 1)
-    throw damage(data.path() + " is damaged: its two newest commits, "
-                 + std::to_string(older.transaction) + " and "
-                 + std::to_string(newer.transaction) + ", are not consecutive");
+    throw damage(fmt::format(
+      "{} is damaged: its two newest commits, {} and {}, are not consecutive",
+      data.path(), older.transaction, newer.transaction));
   if (data.size() / page_size <= newer.last_page)
-    throw damage(data.path() + " is truncated: it has "
-                 + std::to_string(data.size()) + " bytes, but page "
-                 + std::to_string(newer.last_page) + " is in use");
+    throw damage(
+      fmt::format("{} is truncated: it has {} bytes, but page {} is in use",
+                  data.path(), data.size(), newer.last_page));
 }
 
 } // namespace caf::raft::storage

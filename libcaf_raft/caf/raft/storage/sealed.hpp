@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <cstring>
+#include <span>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -13,6 +14,26 @@
 /// Small records: a checksum that is seeded with the record's key, a body of
 /// little-endian numbers, and a tail of any size.
 namespace caf::raft::storage {
+
+/// The bytes of a number, or of a struct of numbers.
+template <class T>
+bytes_view view_of(const T& x) {
+  static_assert(std::has_unique_object_representations_v<T>);
+  return std::as_bytes(std::span{&x, 1});
+}
+
+/// The reverse of `view_of`.
+/// @pre `from` has at least the size of `T`. It need not be aligned.
+template <class T>
+T read_as(bytes_view from) {
+  T result;
+  std::memcpy(&result, from.data(), sizeof(result));
+  return result;
+}
+
+inline void append_bytes(bytes& to, bytes_view xs) {
+  to.insert(to.end(), xs.begin(), xs.end());
+}
 
 /// In bytes. The checksum takes four of them; the others keep the body aligned.
 constexpr size_t checksum_size = 8;
@@ -43,19 +64,12 @@ struct unsealed {
 /// Throws `storage_error` if the record is too short or fails its checksum.
 template <class Body>
 unsealed<Body> unseal(std::string_view key, bytes_view record) {
-  auto bad = [&](const char* problem) {
-    return damage("the record " + std::string{key} + " " + problem);
-  };
   if (record.size() < checksum_size + sizeof(Body))
-    throw bad("is too short");
-  uint64_t crc = 0;
-  std::memcpy(&crc, record.data(), sizeof(crc));
+    throw damage("the record " + std::string{key} + " is too short");
   auto rest = record.subspan(checksum_size);
-  if (seal_of(key, rest) != crc)
-    throw bad("fails its checksum");
-  unsealed<Body> result{{}, rest.subspan(sizeof(Body))};
-  std::memcpy(&result.body, rest.data(), sizeof(Body));
-  return result;
+  if (seal_of(key, rest) != read_as<uint64_t>(record))
+    throw damage("the record " + std::string{key} + " fails its checksum");
+  return {read_as<Body>(rest), rest.subspan(sizeof(Body))};
 }
 
 } // namespace caf::raft::storage

@@ -31,6 +31,11 @@ public:
     return code_;
   }
 
+  /// The same error, of another kind.
+  storage_error as(errc kind) const {
+    return {{kind, why_.text}, code_};
+  }
+
   const char* what() const noexcept override {
     return why_.text.c_str();
   }

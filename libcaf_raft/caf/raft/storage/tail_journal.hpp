@@ -3,14 +3,29 @@
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/storage/file.hpp"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <cstdlib>
-#include <memory>
 #include <string>
 #include <vector>
 
 namespace caf::raft::storage {
+
+/// A block of the journal as it is on disk, little-endian.
+struct journal_block {
+  /// The CRC-32C of everything after it, to the end of the block.
+  uint32_t crc;
+  /// How many bytes of `content` are used. The others are zero.
+  uint32_t size;
+  /// The id of the ring.
+  uint64_t ring;
+  uint64_t number;
+  /// The number of the first block of the batch.
+  uint64_t first;
+  /// How many blocks the batch has.
+  uint64_t count;
+  std::array<std::byte, 4056> content;
+};
 
 /// The newest batches of a log, in a ring of blocks in a file of its own. A
 /// batch is written into existing blocks, so it costs one flush and is durable
@@ -19,15 +34,7 @@ namespace caf::raft::storage {
 ///
 /// Blocks are numbered consecutively; block N stands at position N modulo the
 /// size of the ring. No number is used twice, which tells new blocks from those
-/// of an earlier lap or an earlier process. A block, little-endian:
-///
-///     u32 crc32c   of everything after it, to the end of the block
-///     u32 size     of the content, in bytes
-///     u64 ring     the id of the ring
-///     u64 number
-///     u64 first    the number of the first block of the batch
-///     u64 count    how many blocks the batch has
-///     content, zeros
+/// of an earlier lap or an earlier process.
 ///
 /// All functions throw `storage_error`. Calls must not overlap.
 class tail_journal {
@@ -58,14 +65,14 @@ public:
 
   /// Opens a ring. Everything that is then read from it is durable.
   /// @param ring The expected id.
-  static tail_journal open(const std::string& directory, uint64_t ring);
+  tail_journal(const std::string& directory, uint64_t ring);
 
   /// Reads the batches after block `taken`.
   /// @returns All complete batches up to the first incomplete one. Writing that
   ///          one was interrupted, so it was never acknowledged. But if there
   ///          are blocks of a later batch, the journal is damaged, and this
   ///          throws.
-  recovered recover(uint64_t taken);
+  recovered recover(uint64_t taken) const;
 
   /// Continues after block `newest`. All blocks of the ring are free then.
   void restart(uint64_t newest);
@@ -97,38 +104,24 @@ public:
     return newest_;
   }
 
-  /// How many blocks are in use, and how many there are.
-  uint64_t used() const {
-    return newest_ - released_;
-  }
-
+  /// How many blocks the ring has.
   uint64_t blocks() const {
     return blocks_;
   }
 
 private:
-  struct deleter {
-    void operator()(std::byte* x) const {
-      std::free(x);
-    }
-  };
-
-  using aligned_bytes = std::unique_ptr<std::byte[], deleter>;
-
-  tail_journal() = default;
-
-  void lay_out(bytes_view content, uint64_t count);
+  /// As O_DIRECT needs it.
+  struct alignas(block_size) aligned_block : journal_block {};
 
   uint64_t place_of(uint64_t number) const;
 
   file file_;
-  uint64_t ring_ = 0;
+  uint64_t ring_;
   uint64_t blocks_ = 0;
   uint64_t newest_ = 0;
   uint64_t released_ = 0;
-  /// The blocks of a batch, aligned for O_DIRECT.
-  aligned_bytes buffer_;
-  size_t buffer_blocks_ = 0;
+  /// The blocks of the newest batch.
+  std::vector<aligned_block> buffer_;
 };
 
 } // namespace caf::raft::storage
