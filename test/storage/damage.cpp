@@ -1,5 +1,6 @@
 // Damaged logs.
 
+#include "caf/raft/storage/sealed.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 #include "storage/fixture.hpp"
 
@@ -28,7 +29,7 @@ struct damaged_log {
     auto env = lmdb::environment::open(dir / "log", {MDB_NOTLS, 1 << 30, 16});
     lmdb::transaction txn{env, lmdb::transaction::access::write};
     how(txn.native(), *txn.open_table("log.1", false));
-    txn.put(txn.main_table(), commit_key, encode_commit(txn.id()));
+    txn.put(txn.main_table(), commit_key, seal(commit_key, txn.id()));
     txn.commit();
   }
 

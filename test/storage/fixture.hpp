@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/storage/journaled_store.hpp"
+#include "caf/raft/storage/tail_journal.hpp"
 
 #include <doctest/doctest.h>
 

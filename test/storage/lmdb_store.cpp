@@ -1,6 +1,7 @@
 #include "caf/raft/storage/lmdb_store.hpp"
 
 #include "caf/raft/storage/meta_pages.hpp"
+#include "caf/raft/storage/sealed.hpp"
 #include "storage/child.hpp"
 #include "storage/fixture.hpp"
 #include "storage/io.hpp"
@@ -38,7 +39,7 @@ void plant(const temp_dir& dir, std::string_view key, bytes_view value) {
   auto env = lmdb::environment::open(dir / "log", {MDB_NOTLS, 1 << 30, 16});
   lmdb::transaction txn{env, lmdb::transaction::access::write};
   txn.put(txn.main_table(), key, value);
-  txn.put(txn.main_table(), commit_key, encode_commit(txn.id()));
+  txn.put(txn.main_table(), commit_key, seal(commit_key, txn.id()));
   txn.commit();
 }
 
@@ -153,7 +154,7 @@ TEST_CASE("the directory of another server is refused") {
 TEST_CASE("a newer format is refused before its records are read") {
   temp_dir dir;
   open_store(settings_for(dir.path()));
-  auto record = encode_format(3);
+  auto record = seal(format_key, uint64_t{3});
   plant(dir, format_key, record);
   plant(dir, "something", record);
   auto why = why_not(settings_for(dir.path()));
@@ -172,11 +173,11 @@ TEST_CASE("unknown and missing records are refused") {
   }
   SUBCASE("a group without a log") {
     auto key = key_of(state_prefix, group_id{3});
-    plant(dir, key, encode_state(key, {}));
+    plant(dir, key, seal(key, group_state{}));
     CHECK(contains(why_not(settings_for(dir.path())).text, "are missing"));
   }
   SUBCASE("a record under the key of another group") {
-    plant(dir, "state.3", encode_state("state.4", {}));
+    plant(dir, "state.3", seal("state.4", group_state{}));
     CHECK(contains(why_not(settings_for(dir.path())).text,
                    "state.3 fails its checksum"));
   }

@@ -11,7 +11,8 @@ template <class T>
 std::shared_ptr<T>
 keep_open(std::shared_ptr<log_store> directory, std::shared_ptr<T> part) {
   auto* target = part.get();
-  auto release = [directory = std::move(directory), part = std::move(part)](T*) mutable {
+  auto release = [directory = std::move(directory),
+                  part = std::move(part)](T*) mutable {
     part = nullptr;
     directory = nullptr;
   };

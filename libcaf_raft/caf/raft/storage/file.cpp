@@ -153,7 +153,8 @@ void file::drop_cache() {
 
 void sync_directory(const std::string& path) {
   auto directory = file::open(path, O_RDONLY | O_DIRECTORY);
-  check_call(fsync(directory.descriptor()), "cannot flush the directory ", path);
+  check_call(fsync(directory.descriptor()), "cannot flush the directory ",
+             path);
 }
 
 void give_name(const std::string& aside, const std::string& path) {

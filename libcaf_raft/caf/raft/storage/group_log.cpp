@@ -1,13 +1,22 @@
 #include "caf/raft/storage/group_log.hpp"
 
 #include "caf/raft/assert.hpp"
+#include "caf/raft/storage/sealed.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <cstring>
+#include <iterator>
 
 namespace caf::raft::storage {
 
 namespace {
+
+/// How many bytes to read at once when a log is recovered. The entries of one
+/// read share memory, which stays as long as one of them is in use.
+constexpr size_t recent_chunk = 256 << 10;
 
 /// Reports a damaged log and says what to do about it.
 storage_error bad_log(group_id group, const std::string& problem) {
@@ -18,16 +27,37 @@ storage_error bad_log(group_id group, const std::string& problem) {
                   " with an empty one");
 }
 
-uint32_t checksum_of(bytes_view record) {
-  uint32_t result = 0;
-  if (record.size() >= sizeof(result))
-    std::memcpy(&result, record.data(), sizeof(result));
-  return result;
+storage_error missing(group_id group, index_t index) {
+  return bad_log(group, "entry " + to_string(index) + " is missing");
 }
 
-/// Reads the entry at a cursor without copying it.
-entry peek(group_id group, const lmdb::cursor& at) {
-  auto result = entry::parse(index_t{at.number()}, at.value(), nullptr);
+/// Explains why `first` is not in the log.
+storage_error not_there(group_id group, lmdb::cursor& log, index_t first) {
+  auto where = std::string{"the log is empty"};
+  if (log.first()) {
+    auto begin = log.number();
+    if (!log.last() || (begin <= first.value && first.value <= log.number()))
+      return missing(group, first);
+    where = fmt::format("the log has entries {} to {}", begin, log.number());
+  }
+  return {
+    {errc::compacted, fmt::format("entry {} of group {} is not available: {}",
+                                  first.value, group.value, where)}};
+}
+
+uint32_t checksum_of(bytes_view record) {
+  return record.size() < sizeof(uint32_t) ? 0 : read_as<uint32_t>(record);
+}
+
+constexpr size_t padded(size_t n) {
+  return (n + 7) & ~size_t{7};
+}
+
+/// Verifies a record.
+/// @param owner Keeps the record in memory; null if the entry is only looked at.
+entry parse(group_id group, index_t index, bytes_view record,
+            std::shared_ptr<const void> owner = nullptr) {
+  auto result = entry::parse(index, record, std::move(owner));
   if (!result)
     throw bad_log(group, result.error().text);
   return std::move(*result);
@@ -43,85 +73,84 @@ void attach(group_id group, entry& to, const configuration_codec& codec) {
   to.attach(std::move(*value));
 }
 
-std::string missing(index_t index) {
-  return "entry " + to_string(index) + " is missing";
-}
-
-constexpr size_t padded(size_t n) {
-  return (n + 7) & ~size_t{7};
-}
-
-/// Records in one block of memory, each aligned.
-struct copied_records {
-  std::shared_ptr<std::byte[]> memory;
-  std::vector<size_t> sizes;
-};
-
-/// Copies records up to `last`, exclusive. Throws if one of them is missing.
-/// @param at The position of the first record.
-copied_records copy(group_id group, lmdb::cursor& at, index_t last,
-                    size_t max_bytes) {
-  copied_records result;
-  auto first = index_t{at.number()};
-  size_t total = 0;
-  std::vector<bytes_view> records;
-  auto index = first;
-  do {
-    if (at.number() != index.value)
-      throw bad_log(group, missing(index));
-    auto record = at.value();
-    if (index != first && total + record.size() > max_bytes)
-      break;
-    records.push_back(record);
-    total += padded(record.size());
-    ++index;
-  } while (index < last && at.next());
-  result.memory = std::make_shared_for_overwrite<std::byte[]>(total);
-  result.sizes.reserve(records.size());
-  auto* to = result.memory.get();
-  for (auto& record : records) {
-    std::memcpy(to, record.data(), record.size());
-    to += padded(record.size());
-    result.sizes.push_back(record.size());
-  }
-  return result;
-}
-
-/// Whether the log has exactly this entry.
+/// Checks whether the log has exactly this entry.
 /// @pre `id` is between the base and the last entry.
 bool has_entry(const lmdb::transaction& txn, const group_log& log,
                const entry_id& id) {
   lmdb::cursor at{txn, log.entries};
   if (!at.find(id.index.value))
-    throw bad_log(log.id, missing(id.index));
-  return peek(log.id, at).id() == id;
+    throw missing(log.id, id.index);
+  return parse(log.id, id.index, at.value()).id() == id;
 }
 
-/// Removes the entries up to `last`, inclusive.
-/// @pre The log has later entries.
-void remove_first(const lmdb::transaction& txn, group_log& log, index_t last) {
+/// Finds the records that `copy_entries` copies. They point into LMDB's pages.
+std::vector<bytes_view> find_records(lmdb::cursor at, group_id group,
+                                     index_t first, index_t last,
+                                     size_t max_bytes) {
+  if (!at.find(first.value))
+    throw not_there(group, at, first);
+  std::vector<bytes_view> result;
+  size_t total = 0;
+  auto index = first;
+  do {
+    if (at.number() != index.value)
+      throw missing(group, index);
+    if (index != first && total + at.value().size() > max_bytes)
+      break;
+    result.push_back(at.value());
+    total += padded(at.value().size());
+  } while (++index < last && at.next());
+  return result;
+}
+
+/// Does what `recover_log` does, but does not fill in `recent`.
+recovered_log check_log(const lmdb::transaction& txn, const group_log& log,
+                        const configuration_codec& codec) {
+  recovered_log result;
+  result.state = log.state.promise;
+  result.base = log.base.id;
+  result.base_configuration = log.base.members;
+  result.base_configuration_index = log.base.members_index;
+  auto last = log.base.id;
+  uint32_t sum = 0;
   lmdb::cursor at{txn, log.entries};
-  for (auto index = log.base.id.index + 1; index <= last; ++index) {
-    if (!at.first() || at.number() != index.value)
-      throw bad_log(log.id, missing(index));
-    log.state.sum ^= checksum_of(at.value());
-    at.erase();
+  for (auto more = at.first(); more; more = at.next()) {
+    if (at.number() != last.index.value + 1)
+      throw missing(log.id, last.index + 1);
+    auto x = parse(log.id, last.index + 1, at.value());
+    if (x.term() < last.term || x.term() == term_t{})
+      throw bad_log(log.id, "entry " + to_string(x.index())
+                              + " has an older term than the entry before it");
+    attach(log.id, x, codec);
+    result.add(x);
+    sum ^= checksum_of(x.record());
+    last = x.id();
   }
+  auto count = last.index - log.base.id.index;
+  if (last != log.state.last || count != txn.size(log.entries))
+    throw bad_log(log.id, "it ends with " + to_string(last) + " instead of "
+                            + to_string(log.state.last));
+  if (sum != log.state.sum)
+    throw bad_log(log.id, "its checksum is wrong: it contains an entry that"
+                          " was replaced before");
+  result.last_index = last.index;
+  return result;
 }
 
-/// Explains why `first` is not in the log.
-storage_error not_there(group_id group, lmdb::cursor& log, index_t first) {
-  auto where = std::string{"the log is empty"};
-  if (log.first()) {
-    auto begin = log.number();
-    if (!log.last() || (begin <= first.value && first.value <= log.number()))
-      return bad_log(group, missing(first));
-    where = "the log has entries " + std::to_string(begin) + " to "
-            + std::to_string(log.number());
+/// Returns the first index of the newest entries that take at most `max_bytes`
+/// together. Returns the index after the last entry if that alone takes more.
+index_t first_recent(const lmdb::transaction& txn, const group_log& log,
+                     size_t max_bytes) {
+  auto result = log.state.last.index + 1;
+  lmdb::cursor at{txn, log.entries};
+  size_t total = 0;
+  for (auto more = at.last(); more; more = at.previous()) {
+    total += at.value().size();
+    if (total > max_bytes)
+      break;
+    result = index_t{at.number()};
   }
-  return {{errc::compacted, "entry " + to_string(first) + " of group "
-                              + to_string(group)
-                              + " is not available: " + where}};
+  return result;
 }
 
 } // namespace
@@ -131,7 +160,13 @@ void begin_after(lmdb::transaction& txn, group_log& log, const log_base& base) {
     return;
   CAF_RAFT_ASSERT(base.id.index > log.base.id.index);
   if (base.id.index < log.state.last.index && has_entry(txn, log, base.id)) {
-    remove_first(txn, log, base.id.index);
+    lmdb::cursor at{txn, log.entries};
+    for (auto index = log.base.id.index + 1; index <= base.id.index; ++index) {
+      if (!at.first() || at.number() != index.value)
+        throw missing(log.id, index);
+      log.state.sum ^= checksum_of(at.value());
+      at.erase();
+    }
   } else {
     txn.clear(log.entries);
     log.state.last = base.id;
@@ -142,23 +177,22 @@ void begin_after(lmdb::transaction& txn, group_log& log, const log_base& base) {
 
 void truncate(lmdb::transaction& txn, group_log& log, index_t from) {
   CAF_RAFT_ASSERT(from > log.base.id.index);
-  auto& last = log.state.last;
-  if (from > last.index)
+  if (from > log.state.last.index)
     return;
   lmdb::cursor at{txn, log.entries};
-  while (last.index >= from) {
-    if (!at.last() || at.number() != last.index.value)
-      throw bad_log(log.id, missing(last.index));
-    log.state.sum ^= checksum_of(at.value());
+  auto last_record = [&](index_t expected) {
+    if (!at.last() || at.number() != expected.value)
+      throw missing(log.id, expected);
+    return at.value();
+  };
+  auto last = log.state.last.index;
+  for (; last >= from; last = last - 1) {
+    log.state.sum ^= checksum_of(last_record(last));
     at.erase();
-    last.index = last.index - 1;
   }
-  last = log.base.id;
-  if (from - log.base.id.index > 1) {
-    if (!at.last() || at.number() + 1 != from.value)
-      throw bad_log(log.id, missing(from - 1));
-    last = peek(log.id, at).id();
-  }
+  log.state.last = log.base.id;
+  if (last > log.base.id.index)
+    log.state.last = parse(log.id, last, last_record(last)).id();
 }
 
 void append(lmdb::transaction& txn, group_log& log, const entries& xs) {
@@ -176,76 +210,38 @@ void append(lmdb::transaction& txn, group_log& log, const entries& xs) {
 entries copy_entries(lmdb::transaction& txn, group_id group, lmdb::table table,
                      index_t first, index_t last, size_t max_bytes,
                      const configuration_codec& codec) {
-  copied_records copies;
-  {
-    lmdb::cursor at{txn, table};
-    if (!at.find(first.value))
-      throw not_there(group, at, first);
-    copies = copy(group, at, last, max_bytes);
+  auto records = find_records({txn, table}, group, first, last, max_bytes);
+  size_t total = 0;
+  for (auto& record : records)
+    total += padded(record.size());
+  auto memory = std::make_shared_for_overwrite<std::byte[]>(total);
+  auto* to = memory.get();
+  for (auto& record : records) {
+    std::memcpy(to, record.data(), record.size());
+    record = {to, record.size()};
+    to += padded(record.size());
   }
   txn.reset();
   entries result;
-  result.reserve(copies.sizes.size());
-  const auto* from = copies.memory.get();
-  for (auto size : copies.sizes) {
-    auto parsed = entry::parse(first, {from, size}, copies.memory);
-    if (!parsed)
-      throw bad_log(group, parsed.error().text);
-    attach(group, *parsed, codec);
-    result.push_back(std::move(*parsed));
-    from += padded(size);
-    ++first;
+  result.reserve(records.size());
+  for (auto& record : records) {
+    result.push_back(parse(group, first + result.size(), record, memory));
+    attach(group, result.back(), codec);
   }
   return result;
 }
 
-recovered_log check_log(const lmdb::transaction& txn, const group_log& log,
-                        const configuration_codec& codec) {
-  recovered_log result;
-  result.state = log.state.promise;
-  result.base = log.base.id;
-  result.base_configuration = log.base.members;
-  result.base_configuration_index = log.base.members_index;
-  auto last = log.base.id;
-  uint32_t sum = 0;
-  size_t count = 0;
-  lmdb::cursor at{txn, log.entries};
-  for (auto more = at.first(); more; more = at.next(), ++count) {
-    if (at.number() != last.index.value + 1)
-      throw bad_log(log.id, missing(last.index + 1));
-    auto x = peek(log.id, at);
-    if (x.term() < last.term || x.term() == term_t{})
-      throw bad_log(log.id, "entry " + to_string(x.index())
-                              + " has an older term than the entry before it");
-    if (x.term() > last.term || result.term_starts.empty())
-      result.term_starts.push_back(x.id());
-    if (x.kind() == entry_kind::configuration) {
-      attach(log.id, x, codec);
-      result.configurations.push_back({x.index(), x.configuration()});
-    }
-    sum ^= checksum_of(x.record());
-    last = x.id();
-  }
-  if (last != log.state.last || count != txn.size(log.entries))
-    throw bad_log(log.id, "it ends with " + to_string(last) + " instead of "
-                            + to_string(log.state.last));
-  if (sum != log.state.sum)
-    throw bad_log(log.id, "its checksum is wrong: it contains an entry that"
-                          " was replaced before");
-  result.last_index = last.index;
-  return result;
-}
-
-index_t first_recent(const lmdb::transaction& txn, const group_log& log,
-                     size_t max_bytes) {
-  auto result = log.state.last.index + 1;
-  lmdb::cursor at{txn, log.entries};
-  size_t total = 0;
-  for (auto more = at.last(); more; more = at.previous()) {
-    total += at.value().size();
-    if (total > max_bytes)
-      break;
-    result = index_t{at.number()};
+recovered_log recover_log(lmdb::transaction& txn, const group_log& log,
+                          size_t max_recent_bytes,
+                          const configuration_codec& codec) {
+  auto result = check_log(txn, log, codec);
+  auto end = result.last_index + 1;
+  for (auto next = first_recent(txn, log, max_recent_bytes); next < end;) {
+    auto some = copy_entries(txn, log.id, log.entries, next, end, recent_chunk,
+                             codec);
+    next = some.back().index() + 1;
+    std::move(some.begin(), some.end(), std::back_inserter(result.recent));
+    txn.renew();
   }
   return result;
 }

@@ -14,6 +14,7 @@ namespace caf::raft::storage {
 /// The writer's view of one group.
 struct group_log {
   group_id id;
+  /// Zero before the first write.
   lmdb::table entries = 0;
   group_state state;
   log_base base;
@@ -46,14 +47,10 @@ entries copy_entries(lmdb::transaction& txn, group_id group, lmdb::table table,
                      index_t first, index_t last, size_t max_bytes,
                      const configuration_codec& codec);
 
-/// Reads the whole log and verifies everything that can be verified. Does not
-/// fill in `recent`.
-recovered_log check_log(const lmdb::transaction& txn, const group_log& log,
-                        const configuration_codec& codec);
-
-/// Returns the first index of the newest entries that take at most `max_bytes`
-/// together. Returns the index after the last entry if that alone takes more.
-index_t first_recent(const lmdb::transaction& txn, const group_log& log,
-                     size_t max_bytes);
+/// Reads the whole log and verifies everything that can be verified.
+/// @param txn A read transaction. There must be no commit meanwhile.
+recovered_log recover_log(lmdb::transaction& txn, const group_log& log,
+                          size_t max_recent_bytes,
+                          const configuration_codec& codec);
 
 } // namespace caf::raft::storage

@@ -1,14 +1,20 @@
 #include "caf/raft/storage/journaled_store.hpp"
 
-#include "caf/raft/storage/batch_codec.hpp"
+#include "caf/raft/assert.hpp"
 #include "caf/raft/storage/storage_error.hpp"
+#include "caf/raft/storage/tail_journal.hpp"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <atomic>
 #include <filesystem>
-#include <iterator>
+#include <map>
+#include <mutex>
+#include <optional>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 namespace caf::raft::storage {
 
@@ -28,279 +34,415 @@ constexpr size_t large_batch = 256 << 10;
 /// opened.
 constexpr size_t bytes_at_the_start = 4 << 20;
 
-size_t bytes_of(std::span<const log_write> batch) {
-  size_t result = 0;
-  for (auto& x : batch)
-    result += size_in_bytes(x.append);
-  return result;
-}
-
-void check(const result_of<done>& x) {
-  if (!x)
-    throw storage_error{x.error()};
-}
-
-bool has_journal(const lmdb_store& below) {
-  return below.mark() && below.mark()->ring != 0;
-}
-
-void set_mark(lmdb_store& below, const journal_mark& to) {
-  check(below.commit({}, to));
-  check(below.sync());
-}
-
-tail_journal open_journal(const lmdb_store& below) {
-  return {below.path(), below.mark()->ring};
-}
-
-/// Creates an empty journal and only then makes it known to LMDB: a journal
-/// that LMDB does not know is ignored.
-tail_journal make_journal(lmdb_store& below, uint64_t ring, size_t bytes) {
-  if (has_journal(below))
-    set_mark(below, {});
-  tail_journal::create(below.path(), ring, bytes);
-  set_mark(below, {ring, 0});
-  return open_journal(below);
-}
-
-/// Returns a journal whose content is in LMDB.
-tail_journal prepare_journal(lmdb_store& below, uint64_t ring, size_t bytes) {
-  constexpr auto block = tail_journal::block_size;
-  if (!has_journal(below))
-    return make_journal(below, ring, bytes);
-  journaled_store::take_over(below);
-  auto result = open_journal(below);
-  if (result.size() != bytes / block * block)
-    return make_journal(below, ring, bytes);
-  result.restart(below.mark()->taken);
-  return result;
-}
-
-/// Reads the newest entries from the overlay, all others from LMDB.
-class journaled_reader : public log_reader {
+/// The newest entries of all groups, for readers: those that are in the journal,
+/// but not yet in LMDB. All functions are thread-safe.
+class log_overlay {
 public:
-  journaled_reader(std::unique_ptr<log_reader> below,
-                   const log_overlay& overlay, const std::atomic<bool>& failed)
-    : below_(std::move(below)),
-      overlay_(overlay),
-      failed_(failed) {
-    // nop
+  /// Adds writes that were stored, in order. None may have a base: only LMDB
+  /// knows where a log begins.
+  void add(std::span<const log_write> batch) {
+    std::lock_guard guard{mutex_};
+    for (auto& x : batch) {
+      CAF_RAFT_ASSERT(!x.base);
+      auto first = x.truncate_from;
+      if (!first && !x.append.empty())
+        first = x.append.front().index();
+      if (!first)
+        continue;
+      auto& part = parts_[x.group];
+      // A truncation may begin before the entries here, or after their end.
+      part.begin = part.begin ? std::min(part.begin, first) : first;
+      if (x.truncate_from && x.truncate_from < part.end())
+        part.xs.resize(x.truncate_from - part.begin);
+      if (x.append.empty())
+        continue;
+      if (part.xs.empty())
+        part.begin = std::min(part.begin, x.append.front().index());
+      CAF_RAFT_ASSERT(x.append.front().index() == part.end());
+      part.xs.insert(part.xs.end(), x.append.begin(), x.append.end());
+    }
   }
 
-  result_of<entries> read(group_id group, index_t first, index_t last,
-                          size_t max_bytes) override {
-    // The overlay is cleared only when LMDB has all its entries, so an entry
-    // that is not found here is found there.
-    if (first < last && !failed_)
-      if (auto newest = overlay_.read(group, first, last, max_bytes))
-        return std::move(*newest);
-    return below_->read(group, first, last, max_bytes);
+  /// Forgets all entries. LMDB must have them.
+  void clear() {
+    std::lock_guard guard{mutex_};
+    parts_.clear();
+  }
+
+  /// Reads as `log_reader::read` does.
+  /// @returns `nullopt` if `first` must be read from LMDB. Then `last` is lowered
+  ///          to exclude entries that are only valid here.
+  std::optional<result_of<entries>>
+  read(group_id group, index_t first, index_t& last, size_t max_bytes) const {
+    std::lock_guard guard{mutex_};
+    auto i = parts_.find(group);
+    if (i == parts_.end())
+      return std::nullopt;
+    auto& part = i->second;
+    if (first < part.begin) {
+      last = std::min(last, part.begin);
+      return std::nullopt;
+    }
+    if (first >= part.end())
+      return failure{
+        errc::compacted,
+        fmt::format(
+          "entry {} of group {} is not available: the log ends with {}",
+          first.value, group.value, part.end().value - 1)};
+    entries result;
+    size_t total = 0;
+    for (auto index = first; index < std::min(last, part.end()); ++index) {
+      auto& x = part.xs[index - part.begin];
+      total += x.record().size();
+      if (!result.empty() && total > max_bytes)
+        break;
+      result.push_back(x);
+    }
+    return result;
   }
 
 private:
-  std::unique_ptr<log_reader> below_;
-  const log_overlay& overlay_;
-  const std::atomic<bool>& failed_;
+  struct group_part {
+    index_t begin;
+    entries xs;
+
+    index_t end() const {
+      return begin + xs.size();
+    }
+  };
+
+  mutable std::mutex mutex_;
+  std::map<group_id, group_part> parts_;
+};
+
+/// Decides which writes go where. The classes below it throw; this one turns
+/// their errors into values, and refuses everything after a failure.
+class journaled_store : public log_store {
+public:
+  explicit journaled_store(const store_settings& xs) : lmdb_(xs) {
+    if (has_journal())
+      take_over_what_was_left();
+    if (xs.journal_bytes > 0) {
+      open_journal(xs.incarnation.value, xs.journal_bytes);
+      return;
+    }
+    // LMDB must forget the journal first: one that it knows must exist.
+    forget_journal();
+    std::error_code ignored;
+    std::filesystem::remove(lmdb_.path() + "/journal", ignored);
+  }
+
+  const identity& owner() const override {
+    return lmdb_.owner();
+  }
+
+  result_of<done> bootstrap(cluster_id cluster,
+                            configuration_ptr initial) override {
+    CAF_RAFT_ASSERT(cluster && initial != nullptr);
+    if (owner().cluster == cluster)
+      return done{};
+    if (owner().cluster)
+      return failure{errc::wrong_cluster,
+                     "this member already belongs to cluster "
+                       + to_string(owner().cluster)};
+    return attempt([&] {
+      lmdb_.bootstrap(cluster, std::move(initial));
+      sync_lmdb();
+    });
+  }
+
+  /// Complete, since the first write of a group goes to LMDB directly.
+  std::vector<group_id> groups() const override {
+    std::vector<group_id> result;
+    result.reserve(lmdb_.groups().size());
+    for (auto& [id, log] : lmdb_.groups())
+      result.push_back(id);
+    return result;
+  }
+
+  result_of<recovered_log> recover(group_id group,
+                                   size_t max_recent_bytes) override {
+    auto ok = attempt([&] { journal_ ? empty_journal() : sync_lmdb(); });
+    if (!ok)
+      return ok.error();
+    return guarded([&]() -> result_of<recovered_log> {
+      return lmdb_.recover(group, max_recent_bytes);
+    });
+  }
+
+  result_of<done> commit(std::span<const log_write> batch) override {
+    return attempt([&] {
+      if (!journal_)
+        lmdb_.commit(batch);
+      else if (!write_to_journal(batch))
+        write_through(batch);
+      ++commits_;
+      // The flush of a commit of LMDB makes only the previous one durable.
+      durable_ = journal_ ? commits_ : commits_ - 1;
+    });
+  }
+
+  uint64_t durable_commits() const override {
+    return durable_;
+  }
+
+  result_of<done> sync() override {
+    return attempt([&] {
+      if (durable_ < commits_)
+        sync_lmdb();
+    });
+  }
+
+  size_t free_space() const override {
+    auto result = lmdb_.free_space();
+    return result - std::min(result, pending_bytes_);
+  }
+
+  bool reclaim_space() override {
+    // A full disk does no harm here. If the store fails, the next call says so.
+    if (journal_ && is_due())
+      (void) attempt([&] { take_over(); });
+    auto is_all = true;
+    (void) attempt([&] { is_all = lmdb_.reclaim_space(); });
+    return is_all;
+  }
+
+  std::unique_ptr<log_reader> reader() override {
+    return std::make_unique<journaled_reader>(*this);
+  }
+
+private:
+  /// Reads the newest entries from the overlay, all others from LMDB.
+  class journaled_reader : public log_reader {
+  public:
+    explicit journaled_reader(const journaled_store& store) : store_(store) {
+      // nop
+    }
+
+    result_of<entries> read(group_id group, index_t first, index_t last,
+                            size_t max_bytes) override {
+      if (store_.has_failed_)
+        return failure{errc::storage_failed, "the log store has failed"};
+      if (first >= last)
+        return failure{errc::invalid_argument, "the range of entries is empty"};
+      // The overlay is cleared only when LMDB has all its entries, so an entry
+      // that is not found here is found there.
+      if (auto newest = store_.overlay_.read(group, first, last, max_bytes))
+        return std::move(*newest);
+      auto result = guarded([&]() -> result_of<entries> {
+        return store_.lmdb_.read(txn_, group, first, last, max_bytes);
+      });
+      if (!result)
+        txn_.reset();
+      return result;
+    }
+
+  private:
+    const journaled_store& store_;
+    std::optional<lmdb::transaction> txn_;
+  };
+
+  /// Runs `f` unless the store has failed. Every error but `no_space` makes the
+  /// store and its readers refuse everything from then on.
+  template <class F>
+  result_of<done> attempt(F f) {
+    if (has_failed_)
+      return failure_;
+    try {
+      f();
+      return done{};
+    } catch (const storage_error& x) {
+      if (x.why().code == errc::no_space)
+        return x.why();
+      failure_.text = x.what();
+    } catch (const std::exception& x) {
+      failure_.text = x.what();
+    }
+    has_failed_ = true;
+    return failure_;
+  }
+
+  void sync_lmdb() {
+    lmdb_.sync();
+    durable_ = commits_;
+  }
+
+  // -- opening ----------------------------------------------------------------
+
+  /// Checks whether LMDB knows of a journal. Any other file is ignored.
+  bool has_journal() const {
+    return lmdb_.mark().ring != 0;
+  }
+
+  void set_mark(const journal_mark& to) {
+    lmdb_.commit({}, to);
+    lmdb_.sync();
+  }
+
+  void forget_journal() {
+    if (has_journal())
+      set_mark(journal_mark{});
+  }
+
+  /// Copies what an earlier process left in the journal to LMDB.
+  void take_over_what_was_left() {
+    auto mark = lmdb_.mark();
+    auto left = tail_journal{lmdb_.path(), mark.ring}.recover(mark.taken);
+    std::vector<log_write> writes;
+    size_t bytes = 0;
+    for (auto& batch : left.batches) {
+      decode_batch(batch.content, writes);
+      bytes += batch.content.size();
+      mark.taken = batch.last;
+      if (bytes < bytes_at_the_start)
+        continue;
+      lmdb_.commit(writes, mark);
+      writes.clear();
+      bytes = 0;
+    }
+    // Numbers that may already be in the ring are not reused.
+    mark.taken = left.newest;
+    if (mark.taken != lmdb_.mark().taken || !writes.empty())
+      lmdb_.commit(writes, mark);
+    lmdb_.sync();
+  }
+
+  /// Opens the journal, whose content is in LMDB. Creates a new one with this id
+  /// if there is none of this size.
+  void open_journal(uint64_t new_ring, size_t bytes) {
+    constexpr auto block = tail_journal::block_size;
+    if (has_journal())
+      journal_.emplace(lmdb_.path(), lmdb_.mark().ring);
+    if (!journal_ || journal_->size() != bytes / block * block) {
+      forget_journal();
+      // LMDB learns of the journal only when that is complete.
+      tail_journal::create(lmdb_.path(), new_ring, bytes);
+      set_mark({.ring = new_ring, .taken = 0});
+      journal_.emplace(lmdb_.path(), new_ring);
+    }
+    journal_->restart(lmdb_.mark().taken);
+  }
+
+  // -- writing, with a journal ------------------------------------------------
+
+  /// Stores a batch in the journal.
+  /// @returns False if the batch must be written through instead.
+  bool write_to_journal(std::span<const log_write> batch) {
+    auto bytes = appended_bytes(batch);
+    if (journal_is_broken_ || bytes >= large_batch
+        || !can_be_taken_over(batch, bytes))
+      return false;
+    auto content = encode_batch(batch);
+    if (!journal_->can_hold(content.size()))
+      return false;
+    if (!journal_->has_space_for(content.size()))
+      empty_journal();
+    try {
+      journal_->write(content);
+    } catch (const storage_error& x) {
+      if (x.why().code != errc::no_space)
+        throw;
+      // The file system copies on write and has no free block. The batch may or
+      // may not be in the journal; writing it to LMDB settles that.
+      journal_is_broken_ = true;
+      return false;
+    }
+    for (auto& x : batch)
+      pending_entries_ += x.append.size();
+    pending_bytes_ += bytes;
+    pending_.insert(pending_.end(), batch.begin(), batch.end());
+    overlay_.add(batch);
+    return true;
+  }
+
+  /// Checks that the batch can be copied to LMDB later, whatever happens. The
+  /// journal must not accept anything else, since its content counts as
+  /// durable.
+  bool can_be_taken_over(std::span<const log_write> batch, size_t bytes) const {
+    for (auto& x : batch) {
+      // A new group needs a table, and their number is limited.
+      if (!lmdb_.groups().contains(x.group))
+        return false;
+      // Rare. And so only LMDB has to know where a log begins.
+      if (x.base)
+        return false;
+    }
+    return lmdb_.contiguous_space() > pending_bytes_ + bytes;
+  }
+
+  /// Stores a batch in LMDB directly, after everything in the journal. Durable
+  /// when it returns.
+  void write_through(std::span<const log_write> batch) {
+    auto all = pending_;
+    all.insert(all.end(), batch.begin(), batch.end());
+    lmdb_.commit(all, newest_mark());
+    lmdb_.sync();
+    forget_pending();
+    journal_->restart(journal_->newest());
+    journal_is_broken_ = false;
+  }
+
+  /// Checks whether there is enough in the journal to copy it to LMDB.
+  bool is_due() const {
+    auto blocks = journal_->newest() - lmdb_.mark().taken;
+    return pending_entries_ >= entries_at_a_time
+           || blocks >= journal_->blocks() / share_in_use;
+  }
+
+  /// Copies the journal to LMDB.
+  void take_over() {
+    auto taken_before = lmdb_.mark().taken;
+    if (taken_before == journal_->newest())
+      return;
+    lmdb_.commit(pending_, newest_mark());
+    forget_pending();
+    // This commit made the previous one durable.
+    journal_->release(taken_before);
+  }
+
+  /// Does the same and syncs LMDB. Then the whole ring is free.
+  void empty_journal() {
+    take_over();
+    lmdb_.sync();
+    journal_->release(journal_->newest());
+  }
+
+  journal_mark newest_mark() const {
+    return {lmdb_.mark().ring, journal_->newest()};
+  }
+
+  void forget_pending() {
+    overlay_.clear();
+    pending_.clear();
+    pending_entries_ = 0;
+    pending_bytes_ = 0;
+  }
+
+  lmdb_store lmdb_;
+  /// `nullopt` if the settings ask for none.
+  std::optional<tail_journal> journal_;
+  /// The writes that are in the journal, but not in LMDB.
+  std::vector<log_write> pending_;
+  size_t pending_entries_ = 0;
+  size_t pending_bytes_ = 0;
+  log_overlay overlay_;
+  /// Set if a write to the journal failed for lack of space. The next
+  /// write-through makes the journal usable again.
+  bool journal_is_broken_ = false;
+  uint64_t commits_ = 0;
+  uint64_t durable_ = 0;
+  /// Readers look at this, too. Only the writer needs the reason.
+  std::atomic<bool> has_failed_ = false;
+  failure failure_{errc::storage_failed, ""};
 };
 
 } // namespace
 
-journaled_store::journaled_store(std::unique_ptr<lmdb_store> below,
-                                 uint64_t ring, size_t bytes)
-  : below_(std::move(below)),
-    journal_(prepare_journal(*below_, ring, bytes)),
-    taken_(journal_.newest()) {
-  // nop
-}
-
-void journaled_store::take_over(lmdb_store& below) {
-  if (!has_journal(below))
-    return;
-  auto mark = *below.mark();
-  auto left = open_journal(below).recover(mark.taken);
-  std::vector<log_write> writes;
-  size_t bytes = 0;
-  for (auto& batch : left.batches) {
-    auto some = decode_batch(batch.content);
-    std::move(some.begin(), some.end(), std::back_inserter(writes));
-    bytes += batch.content.size();
-    mark.taken = batch.last;
-    if (bytes < bytes_at_the_start)
-      continue;
-    check(below.commit(writes, mark));
-    writes.clear();
-    bytes = 0;
-  }
-  // Numbers that may already be in the ring are not reused.
-  mark.taken = left.newest;
-  if (mark.taken != below.mark()->taken || !writes.empty())
-    check(below.commit(writes, mark));
-  check(below.sync());
-}
-
-void journaled_store::remove(lmdb_store& from) {
-  take_over(from);
-  // LMDB must forget the journal first: one that it knows must exist.
-  if (has_journal(from))
-    set_mark(from, {});
-  std::error_code ignored;
-  std::filesystem::remove(from.path() + "/journal", ignored);
-}
-
-result_of<done> journaled_store::bootstrap(cluster_id cluster,
-                                           configuration_ptr initial) {
-  return below_->bootstrap(cluster, std::move(initial));
-}
-
-result_of<recovered_log> journaled_store::recover(group_id group,
-                                                  size_t max_recent_bytes) {
-  if (auto ok = empty_journal(); !ok)
-    return ok.error();
-  return below_->recover(group, max_recent_bytes);
-}
-
-result_of<done> journaled_store::commit(std::span<const log_write> batch) {
-  if (auto& why = below_->failed())
-    return *why;
-  auto written = write_to_journal(batch);
-  if (!written)
-    return written.error();
-  if (!*written)
-    if (auto ok = write_through(batch); !ok)
-      return ok;
-  ++commits_;
-  return done{};
-}
-
-result_of<done> journaled_store::sync() {
-  if (auto& why = below_->failed())
-    return *why;
-  return done{};
-}
-
-size_t journaled_store::free_space() const {
-  auto result = below_->free_space();
-  return result - std::min(result, pending_bytes_);
-}
-
-bool journaled_store::reclaim_space() {
-  // A full disk does no harm here. If the store failed, the next call says so.
-  if (!below_->failed() && is_due())
-    (void) take_over();
-  return below_->reclaim_space();
-}
-
-std::unique_ptr<log_reader> journaled_store::reader() {
-  return std::make_unique<journaled_reader>(below_->reader(), overlay_,
-                                            below_->has_failed());
-}
-
-journal_mark journaled_store::mark() const {
-  return {below_->mark()->ring, journal_.newest()};
-}
-
-bool journaled_store::is_due() const {
-  return pending_entries_ >= entries_at_a_time
-         || journal_.newest() - taken_ >= journal_.blocks() / share_in_use;
-}
-
-result_of<done> journaled_store::take_over() {
-  if (taken_ == journal_.newest())
-    return done{};
-  if (auto ok = below_->commit(pending_, mark()); !ok)
-    return ok;
-  forget_pending();
-  // This commit made the previous one durable.
-  journal_.release(taken_);
-  taken_ = journal_.newest();
-  return done{};
-}
-
-result_of<done> journaled_store::empty_journal() {
-  if (auto ok = take_over(); !ok)
-    return ok;
-  if (auto ok = below_->sync(); !ok)
-    return ok;
-  journal_.release(taken_);
-  return done{};
-}
-
-result_of<done>
-journaled_store::write_through(std::span<const log_write> batch) {
-  auto all = pending_;
-  all.insert(all.end(), batch.begin(), batch.end());
-  if (auto ok = below_->commit(all, mark()); !ok)
-    return ok;
-  if (auto ok = below_->sync(); !ok)
-    return ok;
-  forget_pending();
-  taken_ = journal_.newest();
-  journal_.restart(taken_);
-  journal_is_broken_ = false;
-  return done{};
-}
-
-bool journaled_store::can_be_taken_over(
-  std::span<const log_write> batch) const {
-  for (auto& x : batch) {
-    // A new group needs a table, and their number is limited.
-    if (!below_->has(x.group))
-      return false;
-    // Rare. And so only LMDB has to know where a log begins.
-    if (x.base)
-      return false;
-  }
-  return below_->contiguous_space() > pending_bytes_ + bytes_of(batch);
-}
-
-result_of<bool>
-journaled_store::write_to_journal(std::span<const log_write> batch) {
-  if (journal_is_broken_ || bytes_of(batch) >= large_batch
-      || !can_be_taken_over(batch))
-    return false;
-  auto content = encode_batch(batch);
-  if (!journal_.can_hold(content.size()))
-    return false;
-  if (!journal_.has_space_for(content.size()))
-    if (auto ok = empty_journal(); !ok)
-      return ok.error();
-  try {
-    journal_.write(content);
-  } catch (const storage_error& x) {
-    if (x.why().code != errc::no_space)
-      return below_->give_up(x.why());
-    // The file system copies on write and has no free block. The batch may or
-    // may not be in the journal; writing it to LMDB settles that.
-    journal_is_broken_ = true;
-    return false;
-  }
-  for (auto& x : batch)
-    pending_entries_ += x.append.size();
-  pending_bytes_ += bytes_of(batch);
-  pending_.insert(pending_.end(), batch.begin(), batch.end());
-  overlay_.add(batch);
-  return true;
-}
-
-void journaled_store::forget_pending() {
-  overlay_.clear();
-  pending_.clear();
-  pending_entries_ = 0;
-  pending_bytes_ = 0;
-}
-
 result_of<std::unique_ptr<log_store>> open_log_store(const store_settings& xs) {
-  auto below = lmdb_store::open(xs);
-  if (!below)
-    return below.error();
-  using store_ptr = std::unique_ptr<log_store>;
-  auto result = guarded([&]() -> result_of<store_ptr> {
-    if (xs.journal_bytes == 0) {
-      journaled_store::remove(**below);
-      return store_ptr{std::move(*below)};
-    }
-    return store_ptr{std::make_unique<journaled_store>(
-      std::move(*below), xs.incarnation.value, xs.journal_bytes)};
+  CAF_RAFT_ASSERT(xs.id && xs.incarnation);
+  CAF_RAFT_ASSERT(xs.codec.encode != nullptr && xs.codec.decode != nullptr);
+  auto result = guarded([&]() -> result_of<std::unique_ptr<log_store>> {
+    return {std::make_unique<journaled_store>(xs)};
   });
   if (!result)
     return failure{result.error().code, "cannot use the data directory "

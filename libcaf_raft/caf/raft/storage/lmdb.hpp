@@ -18,13 +18,9 @@ namespace caf::raft::storage::lmdb {
 /// The handle of one tree of keys and values.
 using table = MDB_dbi;
 
-/// Calls `End` when the pointer to an object of LMDB is destroyed.
-template <class T, void (*End)(T*)>
-struct ended_by {
-  void operator()(T* x) const {
-    End(x);
-  }
-};
+/// Owns an object of LMDB, together with the function that ends it.
+template <class T>
+using owned = std::unique_ptr<T, void (*)(T*)>;
 
 struct environment_info {
   size_t page_size;
@@ -60,7 +56,7 @@ public:
   }
 
 private:
-  std::unique_ptr<MDB_env, ended_by<MDB_env, mdb_env_close>> env_;
+  owned<MDB_env> env_{nullptr, mdb_env_close};
 };
 
 /// A transaction. The destructor aborts it unless it was committed. A write
@@ -112,7 +108,7 @@ public:
   }
 
 private:
-  std::unique_ptr<MDB_txn, ended_by<MDB_txn, mdb_txn_abort>> txn_;
+  owned<MDB_txn> txn_{nullptr, mdb_txn_abort};
 };
 
 /// A position in a table. Must not outlive its transaction.
@@ -150,7 +146,7 @@ public:
 private:
   bool move(MDB_cursor_op operation);
 
-  std::unique_ptr<MDB_cursor, ended_by<MDB_cursor, mdb_cursor_close>> cursor_;
+  owned<MDB_cursor> cursor_{nullptr, mdb_cursor_close};
   MDB_val key_{};
   MDB_val value_{};
 };

@@ -3,16 +3,13 @@
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/file.hpp"
 #include "caf/raft/storage/group_log.hpp"
-#include "caf/raft/storage/headroom.hpp"
 #include "caf/raft/storage/lmdb.hpp"
-#include "caf/raft/storage/lmdb_reader.hpp"
 #include "caf/raft/storage/log_store.hpp"
 #include "caf/raft/storage/records.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
-#include <atomic>
 #include <map>
-#include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 
@@ -41,8 +38,7 @@ struct store_settings {
   unsigned max_groups = 1024;
 
   /// The size of the journal in bytes; zero for none. A journal of another size
-  /// is replaced. `lmdb_store` alone writes none, but reserves space as it is
-  /// best behind one.
+  /// is replaced.
   size_t journal_bytes = 0;
 };
 
@@ -50,130 +46,97 @@ struct store_settings {
 /// reserved. LMDB needs some of it for itself.
 size_t space_for_records(size_t reserved);
 
-/// The log of all groups of a node in one LMDB environment.
+/// The logs of all groups of a node in one LMDB environment. Functions that are
+/// named as in `log_store` do the same, but throw `storage_error`. After a write
+/// has thrown anything but `no_space`, the state on disk is unknown, and the
+/// object must not be used again.
 ///
 /// A commit costs one flush. The flush makes all earlier commits durable; the
 /// commit itself is then atomic, but may still be lost with the power.
 /// docs/storage.md explains why, and describes the files.
-class lmdb_store : public log_store {
+class lmdb_store {
 public:
   /// Locks the directory and verifies everything but the entries. Everything
-  /// that it finds is durable.
-  /// @returns `storage_failed` with the reason if the directory is in use,
-  ///          belongs to another server, has a newer format or is damaged;
-  ///          `no_space` if there is no space to create it.
-  static result_of<std::unique_ptr<lmdb_store>> open(const store_settings& xs);
-
-  const identity& owner() const override {
-    return owner_;
-  }
-
-  result_of<done> bootstrap(cluster_id cluster,
-                            configuration_ptr initial) override;
-
-  std::vector<group_id> groups() const override;
-
-  result_of<recovered_log> recover(group_id group,
-                                   size_t max_recent_bytes) override;
-
-  result_of<done> commit(std::span<const log_write> batch) override;
-
-  /// Stores writes from a journal together with the new mark. `durable_commits`
-  /// does not count this.
-  result_of<done> commit(std::span<const log_write> batch,
-                         const journal_mark& mark);
-
-  /// `nullopt` if there never was a journal.
-  const std::optional<journal_mark>& mark() const {
-    return mark_;
-  }
-
-  uint64_t durable_commits() const override {
-    return durable_;
-  }
-
-  result_of<done> sync() override;
-
-  size_t free_space() const override;
-
-  /// Like `free_space`, but without the pages that compaction freed: they may be too
-  /// scattered for entries that need several adjacent pages.
-  size_t contiguous_space() const;
-
-  bool reclaim_space() override;
-
-  std::unique_ptr<log_reader> reader() override;
-
-  /// Whether the group was ever written to.
-  bool has(group_id group) const {
-    return groups_.contains(group);
-  }
+  /// that it finds is durable. The text of an error calls the directory "it".
+  explicit lmdb_store(const store_settings& settings);
 
   /// The absolute path of the directory.
   const std::string& path() const {
     return dir_.path();
   }
 
-  /// Why the store refuses everything; `nullopt` if it has not failed.
-  const std::optional<failure>& failed() const {
-    return failed_;
+  const identity& owner() const {
+    return owner_;
   }
 
-  /// Whether the store has failed. Thread-safe.
-  const std::atomic<bool>& has_failed() const {
-    return tables_.failed;
+  /// All groups that were ever written to.
+  const std::map<group_id, group_log>& groups() const {
+    return groups_;
   }
 
-  /// Makes the store and its readers refuse everything from now on.
-  /// @returns `why`, with the code `storage_failed`.
-  failure give_up(failure why);
+  journal_mark mark() const {
+    return mark_.value_or(journal_mark{});
+  }
+
+  /// Stores the cluster and its initial configuration, as one commit.
+  void bootstrap(cluster_id cluster, configuration_ptr initial);
+
+  /// @param mark Is stored in the same transaction.
+  void commit(std::span<const log_write> batch,
+              const std::optional<journal_mark>& mark = std::nullopt);
+
+  void sync();
+
+  /// Does not sync.
+  recovered_log recover(group_id group, size_t max_recent_bytes) const;
+
+  /// Reads the newest commit, as `log_reader::read` does. Any thread may call
+  /// this, concurrently with the writer.
+  /// @param txn Belongs to the caller, who reuses it for every read, but resets
+  ///            it after an error. It holds no pages between two reads.
+  entries read(std::optional<lmdb::transaction>& txn, group_id group,
+               index_t first, index_t last, size_t max_bytes) const;
+
+  size_t free_space() const;
+
+  /// Like `free_space`, but without the pages that compaction freed: they may be too
+  /// scattered for entries that need several adjacent pages.
+  size_t contiguous_space() const;
+
+  bool reclaim_space();
 
 private:
-  /// The groups that a transaction changes, in their new state.
-  using changes = std::map<group_id, group_log>;
-
-  explicit lmdb_store(const store_settings& settings);
-
-  void open_log();
-
   void load_identity(const lmdb::transaction& txn);
 
   void load_groups(lmdb::transaction& txn);
 
-  result_of<done> commit(std::span<const log_write> batch,
-                         const journal_mark* mark);
-
-  void store(lmdb::transaction& txn, changes& updated,
-             std::span<const log_write> batch);
-
-  void store(lmdb::transaction& txn, const journal_mark& mark);
-
-  group_log& change(lmdb::transaction& txn, changes& updated, group_id group);
-
-  void store_base(lmdb::transaction& txn, const group_log& log);
+  void store(lmdb::transaction& txn, group_log& log, const log_write& x);
 
   /// Runs `f` in a write transaction and commits it.
   /// @param bytes How much it adds.
   template <class F>
-  result_of<done> write(size_t bytes, F f);
+  void write(size_t bytes, F f);
 
-  result_of<done> make_durable();
+  /// Decides whether a transaction has failed only for lack of space.
+  bool is_merely_full(const storage_error& why);
 
-  /// Decides whether the disk is merely full, or the store has failed.
-  /// @returns The error to report: `no_space` or `storage_failed`.
-  failure judge(const storage_error& why);
+  /// The table of a group's entries. Thread-safe.
+  lmdb::table table_of(group_id group) const;
 
+  /// The end of LMDB's last page, in bytes.
   uint64_t used() const;
 
-  /// How many pages the entries of a group occupy.
-  size_t pages(group_id group) const;
+  /// How many bytes are reserved after that page. Writing there needs no free
+  /// blocks.
+  size_t reserved() const;
 
-  /// How much space to reserve: as much as the settings say, and the overhead
-  /// of the groups.
-  size_t wanted_space() const;
+  /// The size beyond which nothing is reserved.
+  uint64_t limit() const;
 
-  /// How much space a transaction needs besides its records.
-  size_t overhead() const;
+  /// Reserves more space. Only between two transactions: zeros written during
+  /// one could overwrite its pages.
+  /// @returns False if the disk is full.
+  bool reserve(size_t bytes);
 
   store_settings settings_;
   // Members are destroyed in reverse order: LMDB must be closed before all
@@ -182,17 +145,19 @@ private:
   directory dir_;
   file data_;
   lmdb::environment env_;
-  log_tables tables_;
-  headroom headroom_;
   lmdb::table main_ = 0;
   identity owner_;
+  /// `nullopt` if there never was a journal.
   std::optional<journal_mark> mark_;
+  /// The writer locks this to change `groups_`, other threads to read it.
+  mutable std::mutex groups_mutex_;
   std::map<group_id, group_log> groups_;
-  /// Whether the newest transaction is durable.
+  /// The end of the reserved space in `data_`.
+  uint64_t reserved_end_ = 0;
+  /// The size that `data_` has at least.
+  uint64_t file_size_ = 0;
+  /// False while the newest transaction is not durable.
   bool is_synced_ = true;
-  uint64_t commits_ = 0;
-  uint64_t durable_ = 0;
-  std::optional<failure> failed_;
 };
 
 } // namespace caf::raft::storage

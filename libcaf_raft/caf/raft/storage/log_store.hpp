@@ -41,12 +41,20 @@ struct recovered_log {
   std::vector<placed_configuration> configurations;
   /// The newest entries, up to a limit in bytes.
   entries recent;
+
+  /// Takes note of the next entry, but does not add it to `recent`.
+  void add(const entry& x) {
+    if (term_starts.empty() || term_starts.back().term != x.term())
+      term_starts.push_back(x.id());
+    if (x.configuration())
+      configurations.push_back({x.index(), x.configuration()});
+  }
 };
 
 /// Reads the log concurrently with the writer, on another thread.
 class log_reader {
 public:
-  virtual ~log_reader();
+  virtual ~log_reader() = default;
 
   /// Reads entries from `first` on.
   /// @param last      The end of the range, exclusive.
@@ -61,6 +69,9 @@ public:
   read(group_id group, index_t first, index_t last, size_t max_bytes) = 0;
 };
 
+/// Returns the size of the records that these writes append.
+size_t appended_bytes(std::span<const log_write> batch);
+
 /// The durable log of all groups of a node. There is an implementation with
 /// LMDB and a simulated one. Calls must not overlap, and `sync` must run on the
 /// thread of the commits before it.
@@ -69,7 +80,7 @@ public:
 /// `durable_commits`.
 class log_store {
 public:
-  virtual ~log_store();
+  virtual ~log_store() = default;
 
   virtual const identity& owner() const = 0;
 

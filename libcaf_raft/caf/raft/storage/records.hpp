@@ -12,16 +12,17 @@
 #include <string>
 #include <string_view>
 
-/// The small records of a data directory, all in LMDB's main table. A value is
-/// little-endian and follows a checksum that is seeded with the key, so that a
-/// record under the wrong key is detected.
+/// The small records of a data directory, all in LMDB's main table. Numbers have
+/// 64 bits and are little-endian. Each record is sealed with its key
+/// (sealed.hpp), so that a record under the wrong key is detected.
 ///
 ///     format       the version of this layout
 ///     identity     server id, incarnation, cluster, initial configuration
 ///     commit       the number of the LMDB transaction that wrote last
 ///     journal      id of the journal, and its last block that is in LMDB;
 ///                  absent if there never was a journal
-///     state.GROUP  term, vote, id of the last entry, checksum of the log
+///     state.GROUP  term, vote, term and index of the last entry, checksum of
+///                  the log
 ///     base.GROUP   the entry before the first one, the configuration as of it
 ///                  and the index of that; at first 0@0 without a configuration
 ///     log.GROUP    LMDB's own: the table with the entries, by index
@@ -31,8 +32,8 @@ namespace caf::raft::storage {
 
 /// The newest version that this code reads and writes: with a journal. A
 /// directory that never had a journal has version 1.
-constexpr uint32_t format_version = 2;
-constexpr uint32_t format_without_journal = 1;
+constexpr uint64_t format_version = 2;
+constexpr uint64_t format_without_journal = 1;
 
 /// Encodes configurations. The store defines no encoding of its own; nodes use
 /// `wire/configuration_codec`.
@@ -41,17 +42,17 @@ struct configuration_codec {
   result_of<configuration_ptr> (*decode)(bytes_view from) = nullptr;
 };
 
-/// Stored with every commit that changes a group.
+/// The record `state.GROUP`, stored with every commit that changes the group.
 struct group_state {
   hard_state promise;
   /// The last entry; the base if the log is empty.
   entry_id last;
   /// The XOR of the checksums of all entries. Detects an old entry that comes
   /// back through a damaged page.
-  uint32_t sum = 0;
+  uint64_t sum = 0;
 };
 
-/// What LMDB knows of the journal. Ring 0 means that there is none.
+/// The record `journal`. Ring 0 means that there is none.
 struct journal_mark {
   uint64_t ring = 0;
   /// The number of the last block whose writes are in LMDB.
@@ -75,32 +76,15 @@ std::string key_of(std::string_view prefix, group_id group);
 /// @returns `nullopt` if the key is of another kind.
 std::optional<group_id> group_of(std::string_view prefix, std::string_view key);
 
-bytes encode_format(uint32_t version);
+// The decoders throw `storage_error` if the bytes are damaged.
 
 bytes encode_identity(const identity& x, const configuration_codec& codec);
 
-bytes encode_commit(uint64_t transaction);
-
-bytes encode_mark(const journal_mark& x);
-
-bytes encode_state(std::string_view key, const group_state& x);
+identity decode_identity(bytes_view record, const configuration_codec& codec);
 
 /// @param x Without `members` if the group has no configuration of its own.
 bytes encode_base(std::string_view key, const log_base& x,
                   const configuration_codec& codec);
-
-// The decoders throw `storage_error` if the record is damaged.
-
-/// @returns The version, whether it is supported or not.
-uint32_t decode_format(bytes_view record);
-
-identity decode_identity(bytes_view record, const configuration_codec& codec);
-
-uint64_t decode_commit(bytes_view record);
-
-journal_mark decode_mark(bytes_view record);
-
-group_state decode_state(std::string_view key, bytes_view record);
 
 log_base decode_base(std::string_view key, bytes_view record,
                      const configuration_codec& codec);

@@ -12,6 +12,7 @@
 #include <cerrno>
 #include <fcntl.h>
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -31,6 +32,21 @@ struct file_header {
 
 static_assert(sizeof(file_header) == tail_journal::block_size);
 static_assert(sizeof(journal_block) == tail_journal::block_size);
+
+/// Begins a write in a batch. Each entry follows as the size of its record, in
+/// 64 bits, and the record, which has its own checksum.
+struct write_header {
+  group_id group;
+  uint64_t flags;
+  hard_state state;
+  index_t truncate_from;
+  index_t first_index;
+  uint64_t entries;
+};
+
+/// The flags of a write.
+constexpr uint64_t with_state = 1;
+constexpr uint64_t with_truncation = 2;
 
 /// "cafraftj", little-endian.
 constexpr uint64_t journal_magic = 0x6a74666172666163;
@@ -85,7 +101,61 @@ file open_durable(const std::string& path) {
   }
 }
 
+/// Removes the next bytes from the rest of a batch, and returns them.
+bytes_view take_bytes(bytes_view& rest, uint64_t size) {
+  if (size > rest.size())
+    throw damage("a batch in the journal is truncated");
+  auto result = rest.first(size);
+  rest = rest.subspan(size);
+  return result;
+}
+
 } // namespace
+
+bytes encode_batch(std::span<const log_write> batch) {
+  size_t size = 0;
+  for (auto& x : batch)
+    size += sizeof(write_header) + size_in_bytes(x.append)
+            + x.append.size() * sizeof(uint64_t);
+  bytes result;
+  result.reserve(size);
+  for (auto& x : batch) {
+    CAF_RAFT_ASSERT(!x.base);
+    auto flags = (x.state ? with_state : 0)
+                 | (x.truncate_from ? with_truncation : 0);
+    auto state = x.state.value_or(hard_state{});
+    auto first = x.append.empty() ? index_t{} : x.append.front().index();
+    auto count = x.append.size();
+    write_header header{x.group, flags, state, x.truncate_from, first, count};
+    append_bytes(result, view_of(header));
+    for (auto& y : x.append) {
+      append_bytes(result, view_of(uint64_t{y.record().size()}));
+      append_bytes(result, y.record());
+    }
+  }
+  return result;
+}
+
+void decode_batch(bytes_view from, std::vector<log_write>& to) {
+  auto memory = std::make_shared<const bytes>(from.begin(), from.end());
+  for (bytes_view rest = *memory; !rest.empty();) {
+    auto header = read_as<write_header>(take_bytes(rest, sizeof(write_header)));
+    auto& write = to.emplace_back();
+    write.group = header.group;
+    if ((header.flags & with_state) != 0)
+      write.state = header.state;
+    if ((header.flags & with_truncation) != 0)
+      write.truncate_from = header.truncate_from;
+    for (uint64_t i = 0; i < header.entries; ++i) {
+      auto size = read_as<uint64_t>(take_bytes(rest, sizeof(uint64_t)));
+      auto x = entry::parse(header.first_index + i, take_bytes(rest, size),
+                            memory);
+      if (!x)
+        throw damage("an entry in the journal is damaged: " + x.error().text);
+      write.append.push_back(std::move(*x));
+    }
+  }
+}
 
 void tail_journal::create(const std::string& directory, uint64_t ring,
                           size_t size) {

@@ -1,15 +1,27 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/data/log_write.hpp"
 #include "caf/raft/storage/file.hpp"
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
 namespace caf::raft::storage {
+
+/// Encodes writes as the content of a batch.
+/// @pre No write has a base.
+bytes encode_batch(std::span<const log_write> batch);
+
+/// Appends the writes of a batch to `to`. They lack their numbers, which mean
+/// nothing in another process, and their configurations are not attached. The
+/// entries share memory.
+/// Throws `storage_error` if this is not a batch or an entry fails its checksum.
+void decode_batch(bytes_view from, std::vector<log_write>& to);
 
 /// A block of the journal as it is on disk, little-endian.
 struct journal_block {
