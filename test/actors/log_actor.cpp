@@ -115,8 +115,8 @@ private:
 struct fixture : virtual_process {
   fixture() {
     auto give_up = [this](const failure& why) { end = why.text; };
-    log = spawn_at<log_actor_state>(sys.system(), placement::scheduled, disk,
-                                    logger{}, fatal_handler{give_up});
+    log = spawn_log_actor(sys.system(), placement::scheduled, disk, logger{},
+                          fatal_handler{give_up});
     run();
   }
 

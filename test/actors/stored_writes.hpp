@@ -23,8 +23,8 @@ inline stored_reports reports_of(virtual_process& process,
   testing::sim_disk disk{server_id{1}, incarnation_t{11}};
   auto& sys = process.sys.system();
   collector<term_stored, log_stored> listener{sys};
-  auto real = spawn_at<log_actor_state>(sys, placement::scheduled, disk.open(),
-                                        logger{}, fatal_handler{});
+  auto real = spawn_log_actor(sys, placement::scheduled, disk.open(), logger{},
+                              fatal_handler{});
   process.tell(real, recover_group{write.group, 0, listener.as<log_client>()});
   process.tell(real,
                report_stored{write.group, listener.as<stored_listener>()});

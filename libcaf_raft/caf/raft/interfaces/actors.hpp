@@ -48,6 +48,10 @@ struct wake {
   uint64_t generation = 0;
 };
 
+/// Called when the process must stop because the state of its disk is unknown.
+/// Does not return in a real node.
+using fatal_handler = std::function<void(const failure&)>;
+
 // -- the log ------------------------------------------------------------------
 
 /// Stores one write after all that were sent before it. Acknowledged

@@ -1,11 +1,16 @@
 #include "caf/raft/node/log_actor.hpp"
 
+#include "caf/raft/data/durable.hpp"
 #include "caf/raft/data/large_command.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <deque>
+#include <map>
+#include <optional>
 #include <span>
 #include <utility>
+#include <vector>
 
 namespace caf::raft {
 
@@ -39,22 +44,8 @@ constexpr auto disk_is_full
 /// reserved, or as much as there is.
 constexpr size_t enough_space = 8 << 20;
 
-/// Whether a write contains a term or a vote, which must be durable before it
-/// is answered.
-bool has_promise(std::span<const log_write> writes) {
-  return std::any_of(writes.begin(), writes.end(),
-                     [](const log_write& x) { return x.state.has_value(); });
-}
-
 /// A disk needs a noticeable time for more bytes at once.
 constexpr size_t large_batch = 1 << 20;
-
-size_t bytes_in(std::span<const log_write> writes) {
-  size_t result = 0;
-  for (auto& x : writes)
-    result += size_in_bytes(x.append);
-  return result;
-}
 
 bool has_large_command(const log_write& x) {
   return std::any_of(x.append.begin(), x.append.end(), [](const entry& y) {
@@ -62,288 +53,318 @@ bool has_large_command(const log_write& x) {
   });
 }
 
+class log_actor_state {
+public:
+  using handle = log_actor;
+  static constexpr const char* name = "raft.log";
+
+  log_actor_state(scheduled_actor* self,
+                  std::shared_ptr<storage::log_store> store, logger say,
+                  fatal_handler fatal)
+    : self_(self),
+      store_(std::move(store)),
+      say_(std::move(say)),
+      fatal_(std::move(fatal)),
+      // Commits made while the store was opened have no clients to notify.
+      newest_commit_(store_->durable_commits()) {
+    // nop
+  }
+
+  void on(const recover_group& msg) {
+    auto content = store_->recover(msg.group, msg.max_recent_bytes);
+    if (!content)
+      say_.error(content.error().text);
+    groups_[msg.group].server = msg.server;
+    post(self_, msg.server, recovered{std::move(content)});
+    // Reserve space first, so that the first writes are not refused.
+    reclaim_up_to(enough_space);
+    reported_space_ = 0;
+    report_free_space();
+    post_self(self_, sync_if_idle{});
+  }
+
+  void on(const report_stored& msg) {
+    auto& client = groups_[msg.group];
+    client.role = msg.to;
+    if (client.stored)
+      post(self_, client.role, log_stored{*client.stored});
+  }
+
+  void on(store& msg) {
+    auto& x = msg.write;
+    auto term = x.state ? x.state->term : term_t{};
+    receipts_.push_back({x.group, x.number, msg.since, term});
+    queue_.push_back(std::move(x));
+    drain_soon();
+  }
+
+  void on(const bootstrap_cluster& msg) {
+    bootstrapping_ = msg;
+    bootstrap();
+  }
+
+  void on(drain) {
+    draining_ = false;
+    if (commit_some() && !queue_.empty())
+      drain_soon();
+    // Also after a failure for lack of space: earlier commits still need a sync.
+    post_self(self_, sync_if_idle{});
+  }
+
+  void on(sync_if_idle) {
+    if (failed_ || draining_)
+      return;
+    sync();
+    reclaim_soon();
+  }
+
+  void on(wake) {
+    reclaiming_ = false;
+    if (failed_)
+      return;
+    reclaim_space();
+    bootstrap();
+    report_free_space();
+    if (is_full_ && !queue_.empty())
+      drain_soon();
+    if (!space_is_all_)
+      reclaim_soon();
+    else if (is_full_)
+      retry_after(full_disk_retry_interval);
+    else if (store_->free_space() < enough_space)
+      retry_after(short_of_space_retry_interval);
+  }
+
+  void on(const stop_log& msg) {
+    while (commit_some())
+      ; // nop
+    sync();
+    post(self_, msg.reply_to, stopped{});
+    self_->quit();
+  }
+
+private:
+  /// The actors that are told of the writes of a group.
+  struct client {
+    log_client server;
+    /// None before the first role.
+    stored_listener role;
+    /// The newest write that is durable, if there is one.
+    std::optional<durable<write_id>> stored;
+  };
+
+  /// The facts that are reported when a write is durable.
+  struct receipt {
+    group_id group;
+    write_id number;
+    /// When the write was sent to the log.
+    time_point since;
+    /// None if it contains neither a term nor a vote.
+    term_t term;
+    /// Its commit, as `log_store::durable_commits` counts; zero while it is
+    /// queued.
+    uint64_t commit = 0;
+  };
+
+  // -- commits ----------------------------------------------------------------
+
+  void drain_soon() {
+    if (!std::exchange(draining_, true))
+      post_self(self_, drain{});
+  }
+
+  /// How many writes are committed, but not reported as durable.
+  size_t unconfirmed() const {
+    return receipts_.size() - queue_.size();
+  }
+
+  /// Commits the queued writes up to the first change between small and large
+  /// commands, since no small write should wait for the bytes of a large one.
+  /// @returns Whether a batch was committed.
+  bool commit_some() {
+    if (failed_ || queue_.empty())
+      return false;
+    auto space = store_->free_space();
+    auto is_large = has_large_command(queue_.front());
+    auto end = std::find_if(queue_.begin(), queue_.end(), [&](auto& x) {
+      return has_large_command(x) != is_large;
+    });
+    std::span batch{queue_.begin(), end};
+    // Without the journal, a small commit would become durable only with this one.
+    if (is_large && !newest_is_large_)
+      sync();
+    if (failed_)
+      return false;
+    if (auto size = storage::appended_bytes(batch); size >= large_batch)
+      tell_space(space, size);
+    if (!is_stored(store_->commit(batch)))
+      return false;
+    ++newest_commit_;
+    newest_is_large_ = is_large;
+    auto has_promise = false;
+    for (size_t i = 0; i < batch.size(); ++i) {
+      receipts_[unconfirmed() + i].commit = newest_commit_;
+      has_promise |= batch[i].state.has_value();
+    }
+    queue_.erase(queue_.begin(), end);
+    // A term or a vote must be durable before it is answered.
+    if (has_promise)
+      sync();
+    else
+      report_durable();
+    // Under load there is no idle moment. So reserve at once as much space as the
+    // commit has used, and one step more while less than wanted is reserved.
+    if (!failed_)
+      reclaim_up_to(space);
+    report_free_space();
+    return true;
+  }
+
+  void bootstrap() {
+    if (failed_ || !bootstrapping_)
+      return;
+    auto& [cluster, initial, reply_to] = *bootstrapping_;
+    if (!is_stored(store_->bootstrap(cluster, initial)))
+      return;
+    post(self_, reply_to, cluster_bootstrapped{cluster, initial});
+    bootstrapping_ = std::nullopt;
+  }
+
+  void sync() {
+    if (!failed_ && unconfirmed() > 0 && succeeded(store_->sync()))
+      report_durable();
+  }
+
+  void report_durable() {
+    auto durable = store_->durable_commits();
+    // For each group the time of its first write, and the newest number and term.
+    std::map<group_id, receipt> sums;
+    while (unconfirmed() > 0 && receipts_.front().commit <= durable) {
+      auto& x = receipts_.front();
+      auto& sum = sums.try_emplace(x.group, x).first->second;
+      sum.number = x.number;
+      sum.term = std::max(sum.term, x.term);
+      receipts_.pop_front();
+    }
+    for (auto& [group, sum] : sums) {
+      auto& client = groups_[group];
+      client.stored = durability_witness::make(sum.number);
+      // The server must know of a durable term before the role acts on it.
+      if (sum.term)
+        post(self_, client.server,
+             term_stored{durability_witness::make(sum.term)});
+      post(self_, client.role, log_stored{*client.stored, sum.since});
+    }
+    report_free_space();
+  }
+
+  /// Like `succeeded`, but after `no_space` the caller's work is tried again.
+  bool is_stored(const result_of<done>& result) {
+    if (result || result.error().code != errc::no_space)
+      return succeeded(result);
+    if (!std::exchange(is_full_, true))
+      say_.error(result.error().text);
+    reported_space_ = 0;
+    tell_space(0);
+    retry_after(full_disk_retry_interval);
+    return false;
+  }
+
+  /// Ends the process if a call of the store has failed.
+  bool succeeded(const result_of<done>& result) {
+    if (result)
+      return true;
+    failed_ = true;
+    say_.error(result.error().text);
+    fatal_(result.error());
+    return false;
+  }
+
+  // -- space ------------------------------------------------------------------
+
+  void reclaim_soon() {
+    if (!std::exchange(reclaiming_, true))
+      post_self(self_, wake{});
+  }
+
+  void retry_after(timespan time) {
+    if (!std::exchange(reclaiming_, true))
+      wake_at(self_, now(self_) + time, wake{});
+  }
+
+  /// Reserves space for one step, and on until this much is free.
+  void reclaim_up_to(size_t bytes) {
+    do
+      reclaim_space();
+    while (!space_is_all_ && store_->free_space() < bytes);
+  }
+
+  void reclaim_space() {
+    space_is_all_ = store_->reclaim_space();
+    // If reserving space broke the store, only its next call reports that. Ask at
+    // once, so that no one relies on this member until its next write. There is
+    // nothing to sync.
+    if (space_is_all_ && !failed_ && unconfirmed() == 0)
+      succeeded(store_->sync());
+  }
+
+  void report_free_space() {
+    auto space = store_->free_space();
+    auto was_full = is_full_;
+    if (space < full_below && space_is_all_ && !was_full) {
+      is_full_ = true;
+      say_.error(disk_is_full);
+      reclaim_soon();
+    } else if (space >= full_below && was_full && queue_.empty()
+               && !bootstrapping_) {
+      is_full_ = false;
+      say_.info("the disk has free space again");
+    }
+    auto [less, more] = std::minmax(space, reported_space_);
+    if (more - less < free_space_step && was_full == is_full_)
+      return;
+    reported_space_ = space;
+    tell_space(space);
+  }
+
+  void tell_space(size_t space, size_t about_to_write = 0) {
+    auto problem = is_full_ ? disk_is_full : "";
+    for (auto& [group, client] : groups_)
+      post(self_, client.server, disk_space{space, problem, about_to_write});
+  }
+
+  scheduled_actor* self_;
+  std::shared_ptr<storage::log_store> store_;
+  logger say_;
+  fatal_handler fatal_;
+  std::map<group_id, client> groups_;
+  /// The writes that are not committed yet.
+  std::vector<log_write> queue_;
+  /// One for each write that was not reported as durable, oldest first. The
+  /// last ones are those of `queue_`.
+  std::deque<receipt> receipts_;
+  /// A bootstrap that waits for free disk space.
+  std::optional<bootstrap_cluster> bootstrapping_;
+  /// The number of the newest commit.
+  uint64_t newest_commit_;
+  /// The newest commit contains large commands.
+  bool newest_is_large_ = false;
+  bool draining_ = false;
+  bool reclaiming_ = false;
+  /// The last step reserved as much disk space as wanted, or as there is.
+  bool space_is_all_ = false;
+  bool is_full_ = false;
+  bool failed_ = false;
+  size_t reported_space_ = 0;
+};
+
 } // namespace
 
-log_actor_state::log_actor_state(scheduled_actor* self,
-                                 std::shared_ptr<storage::log_store> store,
-                                 logger log, fatal_handler fatal)
-  : self_(self),
-    store_(std::move(store)),
-    log_(std::move(log)),
-    fatal_(std::move(fatal)),
-    // Commits made while the store was opened have no clients to notify.
-    newest_commit_(store_->durable_commits()) {
-  // nop
-}
-
-log_actor::behavior_type log_actor_state::make_behavior() {
-  return {
-    [this](const recover_group& msg) { on(msg); },
-    [this](const report_stored& msg) { on(msg); },
-    [this](store& msg) { on(msg); },
-    [this](const bootstrap_cluster& msg) { on(msg); },
-    [this](drain msg) { on(msg); },
-    [this](sync_if_idle msg) { on(msg); },
-    [this](wake msg) { on(msg); },
-    [this](const stop_log& msg) { on(msg); },
-  };
-}
-
-void log_actor_state::on(const recover_group& msg) {
-  auto content = store_->recover(msg.group, msg.max_recent_bytes);
-  if (!content)
-    log_.error(content.error().text);
-  groups_[msg.group].server = msg.server;
-  post(self_, msg.server, recovered{std::move(content)});
-  // Reserve space first, so that the first writes are not refused.
-  while (!reclaim_space() && store_->free_space() < enough_space)
-    ; // nop
-  reported_space_ = 0;
-  report_free_space();
-  post_self(self_, sync_if_idle{});
-}
-
-void log_actor_state::on(const report_stored& msg) {
-  auto& client = groups_[msg.group];
-  client.role = msg.to;
-  if (client.stored)
-    post(self_, client.role, log_stored{*client.stored});
-}
-
-void log_actor_state::on(store& msg) {
-  queue_.push_back(std::move(msg.write));
-  queued_since_.push_back(msg.since);
-  drain_soon();
-}
-
-void log_actor_state::drain_soon() {
-  if (draining_)
-    return;
-  draining_ = true;
-  post_self(self_, drain{});
-}
-
-void log_actor_state::on(const bootstrap_cluster& msg) {
-  bootstrapping_ = msg;
-  bootstrap();
-}
-
-void log_actor_state::on(drain) {
-  draining_ = false;
-  if (commit_some() && !queue_.empty())
-    drain_soon();
-  // Also after a failure for lack of space: earlier commits still need a sync.
-  post_self(self_, sync_if_idle{});
-}
-
-void log_actor_state::on(sync_if_idle) {
-  if (failed_ || draining_)
-    return;
-  sync();
-  reclaim_soon();
-}
-
-void log_actor_state::on(wake) {
-  reclaiming_ = false;
-  if (failed_)
-    return;
-  reclaim_space();
-  bootstrap();
-  report_free_space();
-  if (!problem_.empty() && !queue_.empty())
-    drain_soon();
-  if (!space_is_all_)
-    reclaim_soon();
-  else if (!problem_.empty())
-    retry_after(full_disk_retry_interval);
-  else if (store_->free_space() < enough_space)
-    retry_after(short_of_space_retry_interval);
-}
-
-void log_actor_state::reclaim_soon() {
-  if (reclaiming_)
-    return;
-  reclaiming_ = true;
-  post_self(self_, wake{});
-}
-
-void log_actor_state::retry_after(timespan time) {
-  if (reclaiming_)
-    return;
-  reclaiming_ = true;
-  wake_at(self_, now(self_) + time, wake{});
-}
-
-/// @returns Whether as much space as wanted is reserved, or no more can be.
-bool log_actor_state::reclaim_space() {
-  space_is_all_ = store_->reclaim_space();
-  // If reserving space broke the store, only its next call reports that. Ask at
-  // once, so that no one relies on this member until its next write. There is
-  // nothing to sync.
-  if (space_is_all_ && !failed_ && unconfirmed_.empty())
-    if (auto ok = store_->sync(); !ok)
-      fail(ok.error());
-  return space_is_all_;
-}
-
-void log_actor_state::on(const stop_log& msg) {
-  while (commit_some())
-    ; // nop
-  sync();
-  post(self_, msg.reply_to, stopped{});
-  self_->quit();
-}
-
-/// How many of the queued writes go into the next commit: up to the first
-/// change between small and large commands, since no small write should wait
-/// for the bytes of a large one.
-size_t log_actor_state::next_batch() const {
-  auto first = queue_.begin();
-  auto is_large = has_large_command(*first);
-  auto last = std::find_if(first, queue_.end(), [&](const log_write& x) {
-    return has_large_command(x) != is_large;
-  });
-  return static_cast<size_t>(last - first);
-}
-
-/// @returns Whether a batch was committed.
-bool log_actor_state::commit_some() {
-  if (failed_ || queue_.empty())
-    return false;
-  auto space = store_->free_space();
-  auto count = next_batch();
-  auto batch = std::span{queue_}.first(count);
-  auto is_large = has_large_command(batch.front());
-  // Without the journal, a small commit would become durable only with this one.
-  if (is_large && !unconfirmed_.empty() && !unconfirmed_.back().is_large)
-    sync();
-  if (failed_)
-    return false;
-  if (auto size = bytes_in(batch); size >= large_batch)
-    for (auto& [group, client] : groups_)
-      post(self_, client.server, disk_space{space, problem_, size});
-  if (auto ok = store_->commit(batch); !ok) {
-    refused(ok.error());
-    return false;
-  }
-  commit_record record{++newest_commit_, {}, is_large};
-  for (size_t i = 0; i < count; ++i) {
-    auto& write = batch[i];
-    auto term = write.state ? write.state->term : term_t{};
-    add(record.writes, write.group, {write.number, queued_since_[i], term});
-  }
-  unconfirmed_.push_back(std::move(record));
-  auto promise = has_promise(batch);
-  auto n = static_cast<std::ptrdiff_t>(count);
-  queue_.erase(queue_.begin(), queue_.begin() + n);
-  queued_since_.erase(queued_since_.begin(), queued_since_.begin() + n);
-  if (promise)
-    sync();
-  else
-    report_durable();
-  // Under load there is no idle moment. So reserve at once as much space as the
-  // commit has used, and one step more while less than wanted is reserved.
-  while (!failed_ && !reclaim_space() && store_->free_space() < space)
-    ; // nop
-  report_free_space();
-  return true;
-}
-
-void log_actor_state::bootstrap() {
-  if (failed_ || !bootstrapping_)
-    return;
-  if (auto ok = store_->bootstrap(bootstrapping_->cluster,
-                                  bootstrapping_->initial);
-      !ok) {
-    refused(ok.error());
-    return;
-  }
-  post(self_, bootstrapping_->reply_to,
-       cluster_bootstrapped{bootstrapping_->cluster, bootstrapping_->initial});
-  bootstrapping_ = std::nullopt;
-}
-
-void log_actor_state::sync() {
-  if (failed_ || unconfirmed_.empty())
-    return;
-  if (auto ok = store_->sync(); !ok) {
-    fail(ok.error());
-    return;
-  }
-  report_durable();
-}
-
-void log_actor_state::add(writes_by_group& to, group_id group,
-                          const committed_writes& writes) {
-  auto [i, is_first] = to.try_emplace(group, writes);
-  if (is_first)
-    return;
-  i->second.newest = writes.newest;
-  i->second.term = std::max(i->second.term, writes.term);
-}
-
-void log_actor_state::report_durable() {
-  auto durable = store_->durable_commits();
-  writes_by_group newest;
-  while (!unconfirmed_.empty() && unconfirmed_.front().number <= durable) {
-    for (auto& [group, writes] : unconfirmed_.front().writes)
-      add(newest, group, writes);
-    unconfirmed_.pop_front();
-  }
-  for (auto& [group, writes] : newest) {
-    auto& client = groups_[group];
-    client.stored = durability_witness::make(writes.newest);
-    // The server must know of a durable term before the role acts on it.
-    if (writes.term)
-      post(self_, client.server,
-           term_stored{durability_witness::make(writes.term)});
-    post(self_, client.role, log_stored{*client.stored, writes.since});
-  }
-  report_free_space();
-}
-
-void log_actor_state::report_free_space() {
-  auto space = store_->free_space();
-  auto was_full = !problem_.empty();
-  if (space < full_below && space_is_all_ && !was_full) {
-    problem_ = disk_is_full;
-    log_.error(problem_);
-    reclaim_soon();
-  } else if (space >= full_below && was_full && queue_.empty()
-             && !bootstrapping_) {
-    problem_.clear();
-    log_.info("the disk has free space again");
-  }
-  auto change = std::max(space, reported_space_)
-                - std::min(space, reported_space_);
-  if (change < free_space_step && was_full != problem_.empty())
-    return;
-  reported_space_ = space;
-  for (auto& [group, client] : groups_)
-    post(self_, client.server, disk_space{space, problem_});
-}
-
-void log_actor_state::refused(const failure& error) {
-  if (error.code == errc::no_space)
-    no_space(error);
-  else
-    fail(error);
-}
-
-void log_actor_state::no_space(const failure& error) {
-  if (problem_.empty())
-    log_.error(error.text);
-  problem_ = disk_is_full;
-  reported_space_ = 0;
-  for (auto& [group, client] : groups_)
-    post(self_, client.server, disk_space{0, problem_});
-  retry_after(full_disk_retry_interval);
-}
-
-void log_actor_state::fail(const failure& error) {
-  failed_ = true;
-  log_.error(error.text);
-  fatal_(error);
+log_actor spawn_log_actor(actor_system& sys, placement where,
+                          std::shared_ptr<storage::log_store> store, logger say,
+                          fatal_handler fatal) {
+  return spawn_at<log_actor_state>(sys, where, std::move(store), std::move(say),
+                                   std::move(fatal));
 }
 
 } // namespace caf::raft

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "caf/raft/interfaces/actors.hpp"
-#include "caf/raft/node/log_actor.hpp"
 #include "caf/raft/storage/log_store.hpp"
 
 #include <memory>

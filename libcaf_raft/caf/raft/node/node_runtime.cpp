@@ -20,8 +20,7 @@ node_runtime::node_runtime(actor_system& sys,
     rng_(cfg_.seed) {
   // Each actor keeps the directory open until it ends.
   auto handles = storage::share_directory(store_, std::move(snapshots));
-  log_ = spawn_at<log_actor_state>(sys_, cfg_.where.log, store_, cfg_.log,
-                                   cfg_.fatal);
+  log_ = spawn_log_actor(sys_, cfg_.where.log, store_, cfg_.log, cfg_.fatal);
   reader_ = spawn_at<log_reader_state>(sys_, cfg_.where.log_reader,
                                        handles.reader, cfg_.fatal);
   snapshotter_ = spawn_at<snapshotter_state>(

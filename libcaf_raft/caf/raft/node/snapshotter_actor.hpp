@@ -2,7 +2,6 @@
 
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
-#include "caf/raft/node/log_actor.hpp"
 #include "caf/raft/storage/snapshot_store.hpp"
 
 #include <list>

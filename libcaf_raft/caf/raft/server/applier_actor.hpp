@@ -3,7 +3,6 @@
 #include "caf/raft/data/member_identity.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
-#include "caf/raft/node/log_actor.hpp"
 #include "caf/raft/state_machine.hpp"
 
 #include <deque>
