@@ -14,32 +14,70 @@ constexpr size_t usual_space = 64 << 20;
 
 constexpr size_t free_space_step = 4 << 20;
 
-size_t size_of(std::span<const log_write> batch) {
-  size_t result = 0;
-  for (auto& x : batch)
-    result += size_in_bytes(x.append);
+failure not_open() {
+  return {errc::storage_failed, "the directory was closed"};
+}
+
+failure bad_checksum() {
+  return {errc::storage_failed, "an entry fails its checksum"};
+}
+
+/// The effect of a write on a log.
+struct log_change {
+  /// The last index before the appended entries. If a new base replaced the log,
+  /// the last index at which the old log may have the same entry.
+  index_t kept;
+  /// The size of the entries that a new base removed.
+  size_t freed = 0;
+};
+
+log_change apply_to(sim_disk::group_log& to, const log_write& write) {
+  log_change result;
+  std::optional<index_t> kept_of_replaced;
+  if (write.base && write.base->id != to.base) {
+    auto id = write.base->id;
+    CAF_RAFT_ASSERT(id.index > to.base.index);
+    auto end = to.log.end();
+    if (auto* same = to.find(id.index); same != nullptr && same->id() == id)
+      end = to.log.begin() + (id.index - to.base.index);
+    else
+      kept_of_replaced = std::min(to.last_index(), id.index - 1);
+    result.freed = size_in_bytes({to.log.begin(), end});
+    to.log.erase(to.log.begin(), end);
+    to.base = id;
+    to.base_configuration = write.base->members;
+    to.base_configuration_index = write.base->members_index;
+  }
+  if (write.state)
+    to.state = *write.state;
+  if (write.truncate_from && write.truncate_from <= to.last_index()) {
+    CAF_RAFT_ASSERT(write.truncate_from > to.base.index);
+    to.log.resize(write.truncate_from - to.base.index - 1);
+  }
+  result.kept = kept_of_replaced.value_or(to.last_index());
+  for (auto& x : write.append) {
+    CAF_RAFT_ASSERT(x.index() == to.last_index() + 1);
+    to.log.push_back(x);
+  }
   return result;
 }
 
-void add_runs(const sim_disk::group_log& from, storage::recovered_log& to) {
+storage::recovered_log as_recovered(const sim_disk::group_log& from,
+                                    size_t max_recent_bytes) {
+  storage::recovered_log result;
+  result.state = from.state;
+  result.base = from.base;
+  result.base_configuration = from.base_configuration;
+  result.base_configuration_index = from.base_configuration_index;
+  result.last_index = from.last_index();
+  auto left = size_in_bytes(from.log);
   for (auto& x : from.log) {
-    if (to.term_starts.empty() || to.term_starts.back().term != x.term())
-      to.term_starts.push_back(x.id());
-    if (x.configuration())
-      to.configurations.push_back({x.index(), x.configuration()});
+    result.add(x);
+    if (left <= max_recent_bytes)
+      result.recent.push_back(x);
+    left -= x.record().size();
   }
-}
-
-void add_recent(const entries& from, size_t max_bytes, entries& to) {
-  size_t bytes = 0;
-  auto first = from.end();
-  while (first != from.begin()) {
-    bytes += (first - 1)->record().size();
-    if (bytes > max_bytes)
-      break;
-    --first;
-  }
-  to.assign(first, from.end());
+  return result;
 }
 
 } // namespace
@@ -58,6 +96,202 @@ const entry* sim_disk::group_log::find(index_t index) const {
   return &log[index - base.index - 1];
 }
 
+// -- the store through which actors use the disk ------------------------------
+
+// With real files, the model decides whether a call fails, and the real store
+// gives the answer.
+
+class sim_disk::reader : public storage::log_reader {
+public:
+  explicit reader(std::shared_ptr<mount> in) : mount_(std::move(in)) {
+    // nop
+  }
+
+  result_of<entries> read(group_id group, index_t first, index_t last,
+                          size_t max_bytes) override {
+    auto* disk = mount_->disk;
+    if (disk == nullptr)
+      return not_open();
+    if (mount_->is_closed) {
+      disk->complain("was closed while its log was being read");
+      return not_open();
+    }
+    auto* log = disk->find(group);
+    if (log == nullptr || log->find(first) == nullptr)
+      return failure{errc::compacted, "there is no such entry"};
+    entries result;
+    size_t bytes = 0;
+    for (auto i = first; i < last && i <= log->last_index(); ++i) {
+      if (disk->damaged_.contains({group, i}))
+        return bad_checksum();
+      bytes += log->find(i)->record().size();
+      if (!result.empty() && bytes > max_bytes)
+        break;
+      result.push_back(*log->find(i));
+    }
+    if (disk->files_)
+      return disk->files_->reader().read(group, first, last, max_bytes);
+    return result;
+  }
+
+private:
+  std::shared_ptr<mount> mount_;
+};
+
+class sim_disk::store : public storage::log_store {
+public:
+  store(std::shared_ptr<mount> in, storage::identity owner)
+    : mount_(std::move(in)),
+      owner_(std::move(owner)) {
+    // nop
+  }
+
+  ~store() override {
+    mount_->is_closed = true;
+    // From now on another process may open the directory.
+    if (auto* disk = mount_->disk; disk && disk->snapshots_.is_open())
+      disk->complain("was closed while somebody could write its snapshots");
+  }
+
+  const storage::identity& owner() const override {
+    return owner_;
+  }
+
+  result_of<done> bootstrap(cluster_id cluster,
+                            configuration_ptr initial) override {
+    auto* disk = mount_->disk;
+    if (disk == nullptr)
+      return not_open();
+    if (disk->files_) {
+      if (auto ok = disk->files_->log().bootstrap(cluster, initial); !ok)
+        return ok;
+      disk->make_durable();
+    }
+    owner_.cluster = cluster;
+    owner_.initial = initial;
+    disk->form(cluster, std::move(initial));
+    return done{};
+  }
+
+  std::vector<group_id> groups() const override {
+    std::vector<group_id> result;
+    if (mount_->disk != nullptr)
+      for (auto& [id, log] : mount_->disk->groups())
+        result.push_back(id);
+    return result;
+  }
+
+  result_of<storage::recovered_log> recover(group_id group,
+                                            size_t max_recent) override {
+    if (auto ok = sync(); !ok)
+      return ok.error();
+    auto& disk = *mount_->disk;
+    const group_log empty;
+    auto& log = disk.find(group) ? *disk.find(group) : empty;
+    for (auto& [damaged_group, index] : disk.damaged_)
+      if (damaged_group == group && log.find(index) != nullptr)
+        return bad_checksum();
+    auto known = as_recovered(log, max_recent);
+    if (!disk.files_)
+      return known;
+    auto found = disk.files_->log().recover(group, max_recent);
+    if (!found)
+      disk.differs(found.error().text);
+    else if (auto how = difference(known, *found, log.log))
+      disk.differs("found " + *how);
+    return found;
+  }
+
+  result_of<done> commit(std::span<const log_write> batch) override {
+    auto* disk = mount_->disk;
+    if (disk == nullptr)
+      return not_open();
+    ++disk->operations_;
+    if (disk->failing_ || is_broken_)
+      return failed();
+    auto size = storage::appended_bytes(batch);
+    if (size > disk->free_space_)
+      return failure{errc::no_space, "no space left on device"};
+    if (disk->files_)
+      if (auto ok = disk->files_->commit(batch); !ok)
+        return ok;
+    disk->free_space_ -= size;
+    disk->bytes_written_ += size;
+    unsafe_commit newest{{batch.begin(), batch.end()}, {}};
+    for (auto& x : batch) {
+      if (disk->observer_ != nullptr)
+        disk->observer_->on_store(*disk, x);
+      auto change = apply_to(disk->groups_[x.group], x);
+      disk->free_space_ = std::min(usual_space,
+                                   disk->free_space_ + change.freed);
+      auto& kept = newest.kept.try_emplace(x.group, change.kept).first->second;
+      kept = std::min(kept, change.kept);
+    }
+    ++commits_;
+    // The flush of this commit has made the previous one durable.
+    disk->make_durable();
+    disk->unsafe_ = std::move(newest);
+    if (disk->write_through_)
+      disk->make_durable();
+    return done{};
+  }
+
+  uint64_t durable_commits() const override {
+    auto* disk = mount_->disk;
+    if (disk == nullptr)
+      return 0;
+    if (disk->files_)
+      return disk->files_->log().durable_commits();
+    return disk->unsafe_ && !disk->lying_ ? commits_ - 1 : commits_;
+  }
+
+  result_of<done> sync() override {
+    auto* disk = mount_->disk;
+    if (disk == nullptr)
+      return not_open();
+    if (is_broken_)
+      return failed();
+    if (disk->unsafe_ && !disk->lying_) {
+      ++disk->operations_;
+      if (disk->failing_)
+        return failed();
+      disk->make_durable();
+    }
+    return disk->files_ ? disk->files_->log().sync() : done{};
+  }
+
+  size_t free_space() const override {
+    return mount_->disk == nullptr ? 0 : mount_->disk->free_space_;
+  }
+
+  bool reclaim_space() override {
+    auto* disk = mount_->disk;
+    if (disk == nullptr)
+      return true;
+    auto is_all = !disk->files_ || disk->files_->log().reclaim_space();
+    if (disk->full_)
+      return is_all;
+    auto& space = disk->free_space_;
+    space = std::min(usual_space, space + free_space_step);
+    return is_all && space == usual_space;
+  }
+
+  std::unique_ptr<storage::log_reader> reader() override {
+    return std::make_unique<sim_disk::reader>(mount_);
+  }
+
+private:
+  failure failed() {
+    is_broken_ = true;
+    return {errc::storage_failed, "input/output error"};
+  }
+
+  std::shared_ptr<mount> mount_;
+  storage::identity owner_;
+  uint64_t commits_ = 0;
+  bool is_broken_ = false;
+};
+
 // -- lifecycle ----------------------------------------------------------------
 
 sim_disk::sim_disk(server_id id, incarnation_t incarnation)
@@ -69,6 +303,33 @@ sim_disk::sim_disk(server_id id, incarnation_t incarnation)
 
 sim_disk::~sim_disk() {
   kill();
+}
+
+std::shared_ptr<storage::log_store> sim_disk::open() {
+  kill();
+  make_durable();
+  failing_ = false;
+  storage::identity owner{id_, incarnation_, cluster_, initial_};
+  if (journal_of_files_)
+    open_files(owner);
+  mount_ = std::make_shared<mount>();
+  mount_->disk = this;
+  if (observer_ != nullptr)
+    observer_->on_opened(*this);
+  return std::make_shared<store>(mount_, std::move(owner));
+}
+
+void sim_disk::open_files(const storage::identity& owner) {
+  if (!files_)
+    files_ = std::make_unique<disk_files>();
+  write_through_ = *journal_of_files_ != 0;
+  if (auto ok = files_->open(owner, *journal_of_files_); !ok) {
+    differs(ok.error().text);
+    files_ = nullptr;
+    return;
+  }
+  snapshots_.use_files(files_->path(),
+                       [this](const std::string& text) { differs(text); });
 }
 
 void sim_disk::kill() {
@@ -83,16 +344,14 @@ void sim_disk::kill() {
 void sim_disk::lose_power(random_source& rng) {
   kill();
   snapshots_.lose_power(rng);
-  auto kept = rng() % (unsafe_.size() + 1);
-  if (files_ && kept < unsafe_.size())
-    files_->take_back_newest();
-  while (unsafe_.size() > kept) {
-    auto& writes = unsafe_.back();
-    for (auto i = writes.rbegin(); i != writes.rend(); ++i)
-      take_back(*i);
-    unsafe_.pop_back();
+  if (rng() % 2 == 0 && unsafe_) {
+    if (files_)
+      files_->take_back_newest();
+    for (auto& x : unsafe_->writes)
+      groups_[x.group] = durable_[x.group];
+    unsafe_ = std::nullopt;
   }
-  unsafe_.clear();
+  make_durable();
 }
 
 void sim_disk::wipe(incarnation_t incarnation) {
@@ -104,7 +363,8 @@ void sim_disk::wipe(incarnation_t incarnation) {
   cluster_ = cluster_id{};
   initial_ = nullptr;
   groups_.clear();
-  unsafe_.clear();
+  durable_.clear();
+  unsafe_ = std::nullopt;
   damaged_.clear();
 }
 
@@ -123,11 +383,6 @@ void sim_disk::damage(group_id group, index_t index) {
   damaged_.emplace(group, index);
 }
 
-failure sim_disk::failed() {
-  broken_ = true;
-  return {errc::storage_failed, "input/output error"};
-}
-
 // -- content ------------------------------------------------------------------
 
 void sim_disk::form(cluster_id cluster, configuration_ptr initial) {
@@ -137,9 +392,11 @@ void sim_disk::form(cluster_id cluster, configuration_ptr initial) {
 }
 
 void sim_disk::put(group_id group, hard_state state, entries log) {
+  make_durable();
   auto& to = groups_[group];
   to.state = state;
   to.log = std::move(log);
+  durable_[group] = to;
 }
 
 const sim_disk::group_log* sim_disk::find(group_id group) const {
@@ -148,174 +405,33 @@ const sim_disk::group_log* sim_disk::find(group_id group) const {
 }
 
 hard_state sim_disk::durable_state(group_id group) const {
-  for (auto& writes : unsafe_)
-    for (auto& x : writes)
-      if (x.group == group && x.changed_state)
-        return x.state;
-  auto* found = find(group);
-  return found == nullptr ? hard_state{} : found->state;
+  auto i = durable_.find(group);
+  return i == durable_.end() ? hard_state{} : i->second.state;
 }
 
 index_t sim_disk::durable_index(group_id group) const {
   auto* found = find(group);
   auto result = found == nullptr ? index_t{} : found->last_index();
-  for (auto& writes : unsafe_)
-    for (auto& x : writes)
-      if (x.group == group)
-        result = std::min(result, x.kept);
+  if (unsafe_ && unsafe_->kept.contains(group))
+    result = std::min(result, unsafe_->kept.at(group));
   return result;
 }
 
-// -- operations of the stores -------------------------------------------------
-
-storage::identity sim_disk::identity() const {
-  return {id_, incarnation_, cluster_, initial_};
+void sim_disk::make_durable() {
+  if (unsafe_)
+    for (auto& x : unsafe_->writes)
+      apply_to(durable_[x.group], x);
+  unsafe_ = std::nullopt;
 }
 
-result_of<done> sim_disk::commit(std::span<const log_write> batch) {
-  ++operations_;
-  if (failing_ || broken_)
-    return failed();
-  auto size = size_of(batch);
-  if (size > free_space_)
-    return failure{errc::no_space, "no space left on device"};
-  if (files_)
-    if (auto ok = files_->commit(batch); !ok)
-      return ok;
-  free_space_ -= size;
-  bytes_written_ += size;
-  commit_record record;
-  for (auto& x : batch) {
-    if (observer_ != nullptr)
-      observer_->on_store(*this, x);
-    record.push_back(apply(x));
-  }
-  ++commits_;
-  // The flush of this commit has made the earlier ones durable.
-  unsafe_.clear();
-  if (!write_through_)
-    unsafe_.push_back(std::move(record));
-  return done{};
+void sim_disk::differs(const std::string& text) {
+  complain("does not contain what was stored: " + text);
 }
 
-sim_disk::undo sim_disk::apply(const log_write& write) {
-  auto& to = groups_[write.group];
-  undo result;
-  result.group = write.group;
-  auto replaced = false;
-  if (write.base && write.base->id != to.base) {
-    result.before = to;
-    replaced = !begin_after(*write.base, to);
-  }
-  if (write.state) {
-    result.state = to.state;
-    result.changed_state = true;
-    to.state = *write.state;
-  }
-  if (write.truncate_from && write.truncate_from <= to.last_index()) {
-    CAF_RAFT_ASSERT(write.truncate_from > to.base.index);
-    auto from = to.log.begin() + (write.truncate_from - to.base.index - 1);
-    result.removed.assign(from, to.log.end());
-    to.log.erase(from, to.log.end());
-  }
-  result.kept = to.last_index();
-  if (replaced)
-    result.kept = std::min(result.before->last_index(), to.base.index - 1);
-  for (auto& x : write.append) {
-    CAF_RAFT_ASSERT(x.index() == to.last_index() + 1);
-    to.log.push_back(x);
-  }
-  return result;
-}
-
-bool sim_disk::begin_after(const log_base& base, group_log& log) {
-  CAF_RAFT_ASSERT(base.id.index > log.base.index);
-  auto* same = log.find(base.id.index);
-  auto has_it = same != nullptr && same->id() == base.id;
-  auto last = has_it ? log.log.begin() + (base.id.index - log.base.index)
-                     : log.log.end();
-  free_space_ = std::min(usual_space,
-                         free_space_ + size_in_bytes({log.log.begin(), last}));
-  log.log.erase(log.log.begin(), last);
-  log.base = base.id;
-  log.base_configuration = base.members;
-  log.base_configuration_index = base.members_index;
-  return has_it;
-}
-
-void sim_disk::take_back(undo& step) {
-  auto& to = groups_[step.group];
-  if (step.before) {
-    to = std::move(*step.before);
-    return;
-  }
-  if (step.changed_state)
-    to.state = step.state;
-  to.log.resize(step.kept - to.base.index);
-  for (auto& x : step.removed)
-    to.log.push_back(std::move(x));
-}
-
-result_of<done> sim_disk::sync() {
-  if (broken_)
-    return failed();
-  if (unsafe_.empty() || lying_)
-    return done{};
-  ++operations_;
-  if (failing_)
-    return failed();
-  unsafe_.clear();
-  return done{};
-}
-
-result_of<storage::recovered_log> sim_disk::recover(group_id group,
-                                                    size_t max_recent) {
-  if (auto ok = sync(); !ok)
-    return ok.error();
-  storage::recovered_log result;
-  auto* found = find(group);
-  if (found == nullptr)
-    return result;
-  for (auto i = damaged_.lower_bound({group, found->base.index});
-       i != damaged_.end() && i->first == group; ++i)
-    if (found->find(i->second) != nullptr)
-      return failure{errc::storage_failed, "an entry fails its checksum"};
-  result.state = found->state;
-  result.base = found->base;
-  result.base_configuration = found->base_configuration;
-  result.base_configuration_index = found->base_configuration_index;
-  result.last_index = found->last_index();
-  add_runs(*found, result);
-  add_recent(found->log, max_recent, result.recent);
-  return result;
-}
-
-result_of<entries> sim_disk::read(group_id group, index_t first, index_t last,
-                                  size_t max_bytes) const {
-  auto* found = find(group);
-  if (found == nullptr || found->find(first) == nullptr)
-    return failure{errc::compacted, "there is no such entry"};
-  entries result;
-  size_t bytes = 0;
-  for (auto i = first; i < last; ++i) {
-    auto* x = found->find(i);
-    if (x == nullptr)
-      break;
-    if (damaged_.count({group, i}) > 0)
-      return failure{errc::storage_failed, "an entry fails its checksum"};
-    bytes += x->record().size();
-    if (!result.empty() && bytes > max_bytes)
-      break;
-    result.push_back(*x);
-  }
-  return result;
-}
-
-bool sim_disk::reclaim_space() {
-  if (free_space_ >= usual_space || full_)
-    return true;
-  free_space_ = std::min(usual_space, free_space_ + free_space_step);
-  return free_space_ >= usual_space;
+void sim_disk::complain(const std::string& text) {
+  if (observer_ != nullptr)
+    observer_->on_difference(*this, "the directory of member " + to_string(id_)
+                                      + " " + text);
 }
 
 } // namespace caf::raft::testing

@@ -5,7 +5,6 @@
 #include "caf/raft/testing/sim_snapshots.hpp"
 #include "caf/raft/testing/sim_system.hpp"
 
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -19,8 +18,6 @@ namespace caf::raft::storage {
 class log_store;
 
 struct identity;
-
-struct recovered_log;
 
 } // namespace caf::raft::storage
 
@@ -50,6 +47,9 @@ public:
 /// The data directory of a member. It gives the guarantees of LMDB and no
 /// others: commits are atomic, and are durable only after the next commit or a
 /// sync. Outlives the stores that are opened on it.
+///
+/// This is a model in memory. The invariants read it after every message, and
+/// the real store is compared with it (`use_files`).
 class sim_disk {
 public:
   /// The stored state of one group. The first entry follows `base`.
@@ -89,8 +89,8 @@ public:
   /// The process ends, but the machine stays up. Nothing is lost.
   void kill();
 
-  /// The machine loses power. Of the commits that are not durable, a random
-  /// number of the oldest survive.
+  /// The machine loses power. If the newest commit is not durable, chance
+  /// decides whether it survives.
   void lose_power(random_source& rng);
 
   /// Replaces the directory by an empty one.
@@ -164,7 +164,7 @@ public:
   /// Stores the initial configuration, as the bootstrap of a cluster does.
   void form(cluster_id cluster, configuration_ptr initial);
 
-  /// Sets the stored state of a group.
+  /// Sets the stored state of a group. Everything is durable afterwards.
   void put(group_id group, hard_state state, entries log);
 
   /// Null if nothing was ever written for the group.
@@ -211,38 +211,16 @@ private:
     bool is_closed = false;
   };
 
-  /// How to undo one write.
-  struct undo {
-    group_id group;
-    hard_state state;
-    bool changed_state = false;
-    entries removed;
-    /// The last index before the appended entries. If a new base replaced the
-    /// log, the last index at which the old log may have the same entry.
-    index_t kept;
-    /// The previous log, if the write had a base.
-    std::optional<group_log> before;
+  /// The newest commit, while it is not durable.
+  struct unsafe_commit {
+    std::vector<log_write> writes;
+    /// For each group in it, the last index up to which the log is the same with
+    /// and without the commit.
+    std::map<group_id, index_t> kept;
   };
 
-  using commit_record = std::vector<undo>;
-
-  storage::identity identity() const;
-  result_of<done> commit(std::span<const log_write> batch);
-  result_of<done> sync();
-  result_of<storage::recovered_log> recover(group_id group, size_t max_recent);
-  result_of<entries> read(group_id group, index_t first, index_t last,
-                          size_t max_bytes) const;
-  bool reclaim_space();
-  undo apply(const log_write& write);
-  /// @returns Whether the log contained the entry of the base. Otherwise the
-  ///          whole log is deleted.
-  bool begin_after(const log_base& base, group_log& log);
-  void take_back(undo& step);
-  failure failed();
-  void open_files();
-  result_of<storage::recovered_log>
-  recover_files(group_id group, size_t max_recent,
-                const storage::recovered_log& known);
+  void make_durable();
+  void open_files(const storage::identity& owner);
   void differs(const std::string& text);
   void complain(const std::string& text);
 
@@ -251,15 +229,14 @@ private:
   cluster_id cluster_;
   configuration_ptr initial_;
   std::map<group_id, group_log> groups_;
-  /// Commits that are not durable yet, oldest first.
-  std::deque<commit_record> unsafe_;
-  uint64_t commits_ = 0;
+  /// The same without the unsafe commit.
+  std::map<group_id, group_log> durable_;
+  std::optional<unsafe_commit> unsafe_;
   uint64_t operations_ = 0;
   uint64_t bytes_written_ = 0;
   size_t free_space_;
   bool full_ = false;
   bool failing_ = false;
-  bool broken_ = false;
   bool write_through_ = false;
   bool lying_ = false;
   std::set<std::pair<group_id, index_t>> damaged_;
