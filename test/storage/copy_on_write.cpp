@@ -85,7 +85,7 @@ TEST_CASE("a lock file that btrfs copies is replaced unless it is in use") {
   auto settings = settings_for(dir.path());
   open_store(settings);
   child tool{[&](int out) {
-    auto env = lmdb::environment::open(dir / "log", {MDB_RDONLY, 1 << 30, 16});
+    auto env = open_as_tool(dir, MDB_RDONLY);
     if (write(out, "x", 1) == 1)
       child::wait();
   }};

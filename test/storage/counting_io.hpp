@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <string>
 #include <utility>
+#include <vector>
 
 namespace caf::raft::test {
 
@@ -52,6 +54,23 @@ public:
 
 private:
   off_t written_ = 0;
+};
+
+/// Records in which order files and directories were flushed.
+struct flush_recorder : io_hooks {
+  int flush(int fd) override {
+    paths.push_back(path_of(fd));
+    return 0;
+  }
+
+  /// The position of the first flush of a path, counted from one; zero if there
+  /// was none.
+  size_t first(const std::string& path) const {
+    auto i = std::find(paths.begin(), paths.end(), path);
+    return i == paths.end() ? 0 : static_cast<size_t>(i - paths.begin() + 1);
+  }
+
+  std::vector<std::string> paths;
 };
 
 } // namespace caf::raft::test

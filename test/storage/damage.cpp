@@ -26,7 +26,7 @@ struct damaged_log {
   }
 
   void change(const std::function<void(MDB_txn*, lmdb::table)>& how) {
-    auto env = lmdb::environment::open(dir / "log", {MDB_NOTLS, 1 << 30, 16});
+    auto env = open_as_tool(dir, MDB_NOTLS);
     lmdb::transaction txn{env, lmdb::transaction::access::write};
     how(txn.native(), *txn.open_table("log.1", false));
     txn.put(txn.main_table(), commit_key, seal(commit_key, txn.id()));
@@ -142,10 +142,7 @@ TEST_CASE("a truncation that finds damage makes the store fail") {
   damaged_log log;
   log.remove(90);
   auto store = open_store(log.settings);
-  log_write write;
-  write.group = group;
-  write.truncate_from = index_t{80};
-  auto result = commit(*store, write);
+  auto result = commit(*store, truncating(80));
   REQUIRE_FALSE(result);
   CHECK(result.error().code == errc::storage_failed);
   CHECK_FALSE(store->sync());

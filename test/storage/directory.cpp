@@ -2,15 +2,14 @@
 
 #include "caf/raft/storage/storage_error.hpp"
 #include "storage/child.hpp"
+#include "storage/counting_io.hpp"
 #include "storage/fixture.hpp"
-#include "storage/io.hpp"
 
 #include <doctest/doctest.h>
 
 #include <fcntl.h>
 #include <filesystem>
 #include <optional>
-#include <set>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -32,16 +31,6 @@ failure why_no_directory(const std::string& path) {
   return {};
 }
 
-/// Records what was flushed.
-struct flush_recorder : io_hooks {
-  int flush(int fd) override {
-    paths.insert(path_of(fd));
-    return 0;
-  }
-
-  std::set<std::string> paths;
-};
-
 } // namespace
 
 TEST_CASE("a directory is created with the missing ones above it") {
@@ -60,9 +49,9 @@ TEST_CASE("a directory is made durable with all above it") {
     dir.make_durable();
   }
   auto top = fs::canonical(tmp.path());
-  CHECK(flushes.paths.contains(dir.path()));
-  CHECK(flushes.paths.contains((top / "a").string()));
-  CHECK(flushes.paths.contains(top.string()));
+  CHECK(flushes.first(dir.path()) > 0);
+  CHECK(flushes.first((top / "a").string()) > 0);
+  CHECK(flushes.first(top.string()) > 0);
 }
 
 TEST_CASE("a directory cannot be opened twice in one process") {

@@ -211,8 +211,8 @@ std::vector<contents> work(const store_settings& settings, uint64_t seed) {
   if (!opened)
     return {now};
   auto& store = **opened;
-  while (settings.journal_bytes != 0 && !store.reclaim_space())
-    ; // nop
+  if (settings.journal_bytes != 0)
+    reclaim_space(store);
   std::vector<contents> after_commit;
   auto promised = now;
   for (auto i = 0; i < 6; ++i) {

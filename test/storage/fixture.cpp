@@ -77,9 +77,21 @@ store_ptr open_store(const storage::store_settings& xs) {
   if (!result)
     FAIL(result.error().text);
   // The journal accepts only what fits into the reserved space of LMDB.
-  while (xs.journal_bytes != 0 && !(*result)->reclaim_space())
-    ; // nop
+  if (xs.journal_bytes != 0)
+    reclaim_space(**result);
   return std::move(*result);
+}
+
+size_t reclaim_space(storage::log_store& store) {
+  size_t steps = 1;
+  while (!store.reclaim_space())
+    ++steps;
+  return steps;
+}
+
+storage::lmdb::environment open_as_tool(const temp_dir& dir, unsigned flags) {
+  return storage::lmdb::environment::open(
+    dir / "log", {.flags = flags, .map_size = 1 << 30, .max_tables = 16});
 }
 
 failure why_not(const storage::store_settings& xs) {
@@ -114,6 +126,22 @@ log_write appending(entries xs, group_id to) {
   return result;
 }
 
+log_write truncating(uint64_t from, entries xs) {
+  auto result = appending(std::move(xs));
+  result.truncate_from = index_t{from};
+  return result;
+}
+
+log_write with_state(uint64_t term, uint64_t vote, group_id to) {
+  auto result = appending({}, to);
+  result.state = hard_state{term_t{term}, server_id{vote}};
+  return result;
+}
+
+entry_id id_of(uint64_t term, uint64_t index) {
+  return {term_t{term}, index_t{index}};
+}
+
 result_of<done> commit(storage::log_store& store, log_write write) {
   return store.commit(std::span{&write, 1});
 }
@@ -140,6 +168,10 @@ bool same(const entry& x, const entry& y) {
 bool same(const entries& xs, const entries& ys) {
   auto pairwise = [](const entry& x, const entry& y) { return same(x, y); };
   return std::equal(xs.begin(), xs.end(), ys.begin(), ys.end(), pairwise);
+}
+
+bool contains(const std::string& text, const std::string& part) {
+  return text.find(part) != std::string::npos;
 }
 
 uint64_t generator::operator()() {

@@ -64,6 +64,13 @@ using store_ptr = std::unique_ptr<storage::log_store>;
 /// Opens a store, which must succeed. With a journal it also reserves space.
 store_ptr open_store(const storage::store_settings& xs);
 
+/// Reserves all the space that the store wants, or can get.
+/// @returns How many steps that took.
+size_t reclaim_space(storage::log_store& store);
+
+/// Opens the log in a data directory with LMDB alone, as a tool would.
+storage::lmdb::environment open_as_tool(const temp_dir& dir, unsigned flags);
+
 /// Opens a store, which must fail.
 /// @returns The error.
 failure why_not(const storage::store_settings& xs);
@@ -82,6 +89,13 @@ entries make_entries(uint64_t first, uint64_t term, size_t count,
 
 log_write appending(entries xs, group_id to = group);
 
+/// Removes the entries from `from` on, then appends `xs`.
+log_write truncating(uint64_t from, entries xs = {});
+
+log_write with_state(uint64_t term, uint64_t vote, group_id to = group);
+
+entry_id id_of(uint64_t term, uint64_t index);
+
 result_of<done> commit(storage::log_store& store, log_write write);
 
 /// Commits a write, which must succeed.
@@ -93,6 +107,8 @@ storage::recovered_log recovered(storage::log_store& store,
 bool same(const entry& x, const entry& y);
 
 bool same(const entries& xs, const entries& ys);
+
+bool contains(const std::string& text, const std::string& part);
 
 /// A small random number generator with the same numbers on all platforms.
 class generator {

@@ -45,12 +45,13 @@ private:
   off_t written_ = 0;
 };
 
-size_t reclaim_space(log_store& store) {
-  size_t steps = 1;
-  while (!store.reclaim_space())
-    ++steps;
-  return steps;
-}
+/// A directory on a disk that is not full yet.
+struct fixture {
+  full_disk disk;
+  hooked hook{disk};
+  temp_dir dir;
+  store_settings settings = settings_for(dir.path());
+};
 
 /// An entry whose record has this size, including the header.
 entry of_size(size_t record_size, uint64_t index) {
@@ -59,11 +60,8 @@ entry of_size(size_t record_size, uint64_t index) {
 
 } // namespace
 
-TEST_CASE("space is reserved in small steps, up to the configured size") {
-  fast_io fast;
-  hooked hook{fast};
-  temp_dir dir;
-  auto settings = settings_for(dir.path());
+TEST_CASE_FIXTURE(
+  fixture, "space is reserved in small steps, up to the configured size") {
   settings.reserve_bytes = 8 * MiB;
   {
     auto store = open_store(settings);
@@ -89,11 +87,7 @@ TEST_CASE("space is reserved in small steps, up to the configured size") {
   CHECK(reclaim_space(*store) < 8);
 }
 
-TEST_CASE("a thousand groups leave space for commands") {
-  fast_io fast;
-  hooked hook{fast};
-  temp_dir dir;
-  auto settings = settings_for(dir.path());
+TEST_CASE_FIXTURE(fixture, "a thousand groups leave space for commands") {
   settings.reserve_bytes = 8 * MiB;
   auto store = open_store(settings);
   std::vector<log_write> first;
@@ -105,9 +99,8 @@ TEST_CASE("a thousand groups leave space for commands") {
   CHECK(store->free_space() > 3 * MiB);
 }
 
-TEST_CASE("a store works without reserved space") {
-  temp_dir dir;
-  auto store = open_store(settings_for(dir.path()));
+TEST_CASE_FIXTURE(fixture, "a store works without reserved space") {
+  auto store = open_store(settings);
   CHECK(store->reclaim_space());
   CHECK(store->free_space() == 0);
   put(*store, appending(make_entries(1, 1, 10)));
@@ -120,16 +113,13 @@ TEST_CASE(
     for (size_t batch_bytes : {size_t{1}, size_t{64} << 10, MiB}) {
       CAPTURE(record_size);
       CAPTURE(batch_bytes);
-      full_disk disk;
-      hooked hook{disk};
-      temp_dir dir;
-      auto settings = settings_for(dir.path());
+      fixture f;
       // The worst size needs the most space.
-      settings.reserve_bytes = (record_size == 4088 ? 32 : 6) * MiB;
-      auto store = open_store(settings);
+      f.settings.reserve_bytes = (record_size == 4088 ? 32 : 6) * MiB;
+      auto store = open_store(f.settings);
       auto reader = store->reader();
       reclaim_space(*store);
-      disk.is_full = true;
+      f.disk.is_full = true;
       uint64_t index = 1;
       auto per_batch = std::clamp<size_t>(batch_bytes / record_size, 1, 2000);
       // There may be too many tiny commits to make all of them.
@@ -147,11 +137,8 @@ TEST_CASE(
     }
 }
 
-TEST_CASE("free_space() leaves space for the page copies of many groups") {
-  full_disk disk;
-  hooked hook{disk};
-  temp_dir dir;
-  auto settings = settings_for(dir.path());
+TEST_CASE_FIXTURE(
+  fixture, "free_space() leaves space for the page copies of many groups") {
   settings.reserve_bytes = 16 * MiB;
   auto store = open_store(settings);
   constexpr uint64_t groups = 100;
@@ -176,11 +163,8 @@ TEST_CASE("free_space() leaves space for the page copies of many groups") {
   }
 }
 
-TEST_CASE("a full disk refuses commits, loses nothing and recovers") {
-  full_disk disk;
-  hooked hook{disk};
-  temp_dir dir;
-  auto settings = settings_for(dir.path());
+TEST_CASE_FIXTURE(fixture,
+                  "a full disk refuses commits, loses nothing and recovers") {
   auto store = open_store(settings);
   uint64_t index = 1;
   auto next = [&] { return appending(make_entries(index, 1, 10, 500)); };
@@ -222,11 +206,8 @@ TEST_CASE("a full disk refuses commits, loses nothing and recovers") {
   }()));
 }
 
-TEST_CASE("on a full disk terms are stored in the reserved space") {
-  full_disk disk;
-  hooked hook{disk};
-  temp_dir dir;
-  auto settings = settings_for(dir.path());
+TEST_CASE_FIXTURE(fixture,
+                  "on a full disk terms are stored in the reserved space") {
   settings.reserve_bytes = 4 * MiB;
   auto store = open_store(settings);
   reclaim_space(*store);
@@ -234,23 +215,13 @@ TEST_CASE("on a full disk terms are stored in the reserved space") {
   uint64_t index = 1;
   for (; store->free_space() > 10'000; index += 10)
     put(*store, appending(make_entries(index, 1, 10, 500)));
-  for (uint64_t term = 2; term < 300; ++term) {
-    log_write write;
-    write.group = group;
-    write.state = hard_state{term_t{term}, server_id{1}};
-    put(*store, write);
-  }
-  log_write write;
-  write.group = group;
-  write.truncate_from = index_t{2};
-  put(*store, write);
+  for (uint64_t term = 2; term < 300; ++term)
+    put(*store, with_state(term, 1));
+  put(*store, truncating(2));
 }
 
-TEST_CASE("on a full disk compaction makes space for new entries") {
-  full_disk disk;
-  hooked hook{disk};
-  temp_dir dir;
-  auto settings = settings_for(dir.path());
+TEST_CASE_FIXTURE(fixture,
+                  "on a full disk compaction makes space for new entries") {
   settings.reserve_bytes = 6 * MiB;
   size_t payload_size = 500;
   SUBCASE("without a journal") {
@@ -296,24 +267,19 @@ TEST_CASE("on a full disk compaction makes space for new entries") {
   CHECK(log.last_index == index_t{next - 1});
 }
 
-TEST_CASE("on a full disk existing directories open and new ones are refused") {
-  full_disk disk;
-  hooked hook{disk};
-  temp_dir dir;
+TEST_CASE_FIXTURE(
+  fixture,
+  "on a full disk existing directories open and new ones are refused") {
   disk.is_full = true;
-  auto why = why_not(settings_for(dir.path()));
+  auto why = why_not(settings);
   CHECK(why.code == errc::no_space);
   disk.is_full = false;
-  open_store(settings_for(dir.path()));
+  open_store(settings);
   disk.is_full = true;
-  open_store(settings_for(dir.path()));
+  open_store(settings);
 }
 
-TEST_CASE("a full map does not make the store fail") {
-  fast_io fast;
-  hooked hook{fast};
-  temp_dir dir;
-  auto settings = settings_for(dir.path());
+TEST_CASE_FIXTURE(fixture, "a full map does not make the store fail") {
   settings.map_size = 4 * MiB;
   settings.reserve_bytes = 16 * MiB;
   auto store = open_store(settings);
@@ -330,10 +296,7 @@ TEST_CASE("a full map does not make the store fail") {
   CHECK(result.error().code == errc::no_space);
   CHECK(store->free_space() == 0);
   CHECK(recovered(*store).last_index == index_t{index - 1});
-  log_write truncation;
-  truncation.group = group;
-  truncation.truncate_from = index_t{index - 100};
-  put(*store, truncation);
+  put(*store, truncating(index - 100));
   // Freed pages are reused after two further commits.
   REQUIRE(store->commit({}));
   REQUIRE(store->commit({}));

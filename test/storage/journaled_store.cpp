@@ -49,16 +49,6 @@ struct fixture {
   }
 };
 
-log_write truncating(uint64_t from, entries xs = {}) {
-  auto result = appending(std::move(xs));
-  result.truncate_from = index_t{from};
-  return result;
-}
-
-bool contains(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
-
 } // namespace
 
 TEST_CASE_FIXTURE(fixture, "a commit is one write to the journal") {
@@ -212,9 +202,7 @@ TEST_CASE_FIXTURE(
   fixture, "writes that are only in the journal are found at the start") {
   put(*store, appending({}, group_id{2}));
   write(20);
-  log_write vote;
-  vote.group = group_id{2};
-  vote.state = hard_state{term_t{9}, server_id{3}};
+  auto vote = with_state(9, 3, group_id{2});
   put(*store, vote);
   put(*store, truncating(15, make_entries(15, 2, 2)));
   auto check = [&] {

@@ -3,12 +3,11 @@
 #include "caf/raft/storage/meta_pages.hpp"
 #include "caf/raft/storage/sealed.hpp"
 #include "storage/child.hpp"
+#include "storage/counting_io.hpp"
 #include "storage/fixture.hpp"
-#include "storage/io.hpp"
 
 #include <doctest/doctest.h>
 
-#include <algorithm>
 #include <array>
 #include <fcntl.h>
 #include <filesystem>
@@ -36,33 +35,12 @@ void patch(const std::string& path, off_t offset,
 
 /// Stores a record without the store's knowledge.
 void plant(const temp_dir& dir, std::string_view key, bytes_view value) {
-  auto env = lmdb::environment::open(dir / "log", {MDB_NOTLS, 1 << 30, 16});
+  auto env = open_as_tool(dir, MDB_NOTLS);
   lmdb::transaction txn{env, lmdb::transaction::access::write};
   txn.put(txn.main_table(), key, value);
   txn.put(txn.main_table(), commit_key, seal(commit_key, txn.id()));
   txn.commit();
 }
-
-bool contains(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
-
-/// Records in which order files and directories were flushed.
-struct flush_recorder : io_hooks {
-  int flush(int fd) override {
-    paths.push_back(path_of(fd));
-    return 0;
-  }
-
-  /// The position of the first flush of a path, counted from one; zero if there
-  /// was none.
-  size_t first(const std::string& path) const {
-    auto i = std::find(paths.begin(), paths.end(), path);
-    return i == paths.end() ? 0 : static_cast<size_t>(i - paths.begin() + 1);
-  }
-
-  std::vector<std::string> paths;
-};
 
 } // namespace
 
@@ -202,7 +180,7 @@ TEST_CASE("a truncated file is refused") {
   }
   uint64_t used = 0;
   {
-    auto env = lmdb::environment::open(dir / "log", {0, 1 << 30, 16});
+    auto env = open_as_tool(dir, 0);
     used = (env.info().last_page + 1) * env.info().page_size;
   }
   fs::resize_file(data_path(dir), used);

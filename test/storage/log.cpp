@@ -13,28 +13,10 @@ using namespace caf::raft::test;
 
 namespace {
 
-log_write with_state(uint64_t term, uint64_t vote, group_id to = group) {
-  log_write result;
-  result.group = to;
-  result.state = hard_state{term_t{term}, server_id{vote}};
-  return result;
-}
-
 log_write replacing(entries xs) {
   auto result = appending(std::move(xs));
   result.truncate_from = result.append.front().index();
   return result;
-}
-
-log_write truncating(uint64_t from) {
-  log_write result;
-  result.group = group;
-  result.truncate_from = index_t{from};
-  return result;
-}
-
-entry_id id_of(uint64_t term, uint64_t index) {
-  return {term_t{term}, index_t{index}};
 }
 
 entry configuration_entry(uint64_t index, uint64_t term,

@@ -19,10 +19,6 @@ using namespace caf::raft::test;
 
 namespace {
 
-entry_id id_of(uint64_t term, uint64_t index) {
-  return {term_t{term}, index_t{index}};
-}
-
 log_write beginning_after(const entry_id& id, uint64_t members_index = 0) {
   log_write result;
   result.group = group;
@@ -74,8 +70,7 @@ uint64_t grow_and_compact(log_store& store, const std::string& file,
     put(store, with_entries(beginning_after(id_of(1, last)),
                             make_entries(last + 1, 1, 100, 2000)));
     last += 100;
-    while (!store.reclaim_space())
-      ; // nop
+    reclaim_space(store);
   }
   return std::filesystem::file_size(file) - size;
 }
@@ -93,7 +88,7 @@ TEST_CASE("pages that a dead process was reading are reused") {
   put(*store, appending(make_entries(1, 1, last, 2000)));
   // As mdb_dump(1) does.
   child tool{[&](int out) {
-    auto env = lmdb::environment::open(dir / "log", {MDB_RDONLY, 1 << 30, 16});
+    auto env = open_as_tool(dir, MDB_RDONLY);
     lmdb::transaction txn{env, lmdb::transaction::access::read};
     if (write(out, "x", 1) == 1)
       child::wait();
@@ -111,8 +106,7 @@ TEST_CASE("pages that a dead process was reading are reused") {
 
 TEST_CASE_FIXTURE(fixture, "readers of dead processes do not block ours") {
   child tool{[&](int out) {
-    auto env = lmdb::environment::open(dir / "log",
-                                       {MDB_RDONLY | MDB_NOTLS, 1 << 30, 16});
+    auto env = open_as_tool(dir, MDB_RDONLY | MDB_NOTLS);
     std::vector<lmdb::transaction> txns;
     try {
       for (;;)
@@ -302,8 +296,7 @@ TEST_CASE_FIXTURE(fixture, "pages that compaction freed are reused") {
     put(*store, beginning_after(id_of(2, next - 20)));
   }
   store.reset();
-  lmdb::environment::options options{MDB_NOTLS, 1 << 30, 16};
-  auto env = lmdb::environment::open(dir / "log", options);
+  auto env = open_as_tool(dir, MDB_NOTLS);
   // A hundred entries take 34 pages, so all of them would take 1360.
   CHECK(env.info().last_page < 400);
 }

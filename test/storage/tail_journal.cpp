@@ -108,10 +108,6 @@ struct fixture {
   }
 };
 
-bool contains(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
-
 } // namespace
 
 TEST_CASE_FIXTURE(fixture, "a journal returns the batches that were written") {
