@@ -17,7 +17,7 @@ node_runtime::node_runtime(actor_system& sys,
   auto& [node, server, where] = cfg_;
   // Each actor keeps the directory open until it ends.
   auto handles = storage::share_directory(store, std::move(snapshots));
-  node.log = spawn_at<log_actor_state>(sys_, where, store, node.log_to,
+  node.log = spawn_log_actor(sys_, where, store, node.log_to,
                                        server.fatal);
   server.reader = spawn_at<log_reader_state>(sys_, where, handles.reader,
                                              server.fatal);

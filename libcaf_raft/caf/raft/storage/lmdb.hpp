@@ -18,12 +18,14 @@ namespace caf::raft::storage::lmdb {
 /// The handle of one tree of keys and values.
 using table = MDB_dbi;
 
+/// Owns an object of LMDB, together with the function that ends it.
+template <class T>
+using owned = std::unique_ptr<T, void (*)(T*)>;
+
 struct environment_info {
   size_t page_size;
   /// Only pages up to this one may be in use.
   uint64_t last_page;
-  /// The number of the newest commit.
-  uint64_t transaction;
 };
 
 /// An LMDB environment: a directory with `data.mdb` and `lock.mdb`.
@@ -54,13 +56,7 @@ public:
   }
 
 private:
-  struct closer {
-    void operator()(MDB_env* x) const {
-      mdb_env_close(x);
-    }
-  };
-
-  std::unique_ptr<MDB_env, closer> env_;
+  owned<MDB_env> env_{nullptr, mdb_env_close};
 };
 
 /// A transaction. The destructor aborts it unless it was committed. A write
@@ -112,13 +108,7 @@ public:
   }
 
 private:
-  struct aborter {
-    void operator()(MDB_txn* x) const {
-      mdb_txn_abort(x);
-    }
-  };
-
-  std::unique_ptr<MDB_txn, aborter> txn_;
+  owned<MDB_txn> txn_{nullptr, mdb_txn_abort};
 };
 
 /// A position in a table. Must not outlive its transaction.
@@ -156,13 +146,7 @@ public:
 private:
   bool move(MDB_cursor_op operation);
 
-  struct closer {
-    void operator()(MDB_cursor* x) const {
-      mdb_cursor_close(x);
-    }
-  };
-
-  std::unique_ptr<MDB_cursor, closer> cursor_;
+  owned<MDB_cursor> cursor_{nullptr, mdb_cursor_close};
   MDB_val key_{};
   MDB_val value_{};
 };
