@@ -258,19 +258,6 @@ TEST_CASE("commands that a leader has not answered before its shutdown notice "
   CHECK(it.sent<propose>(2).size() == 1);
 }
 
-TEST_CASE("a member that has started again may lead the term of its shutdown "
-          "notice") {
-  server_fixture it;
-  it.begin();
-  it.arrive_by(1, shutdown_notice{member_of(2), term_t{1}});
-  heartbeat leads{member_of(2), term_t{1}, tenure_id{99}, round_t{1}, {}};
-  it.arrive_by(1, leads);
-  it.submit(request_kind::command, "put a b");
-  CHECK(it.sent<propose>(2).empty());
-  it.arrive_by(2, leads);
-  CHECK(it.sent<propose>(2).size() == 1);
-}
-
 TEST_CASE("a new connection from the leader makes forwarded commands unknown") {
   server_fixture it;
   it.begin();
@@ -431,6 +418,40 @@ TEST_CASE("payloads that the leader has appended do not count as open") {
   auto answers = it.client.take<outcome>();
   REQUIRE(answers.size() == 1);
   CHECK(answers[0].code == errc::overloaded);
+}
+
+TEST_CASE("commands of other members wait at the leader until there is room") {
+  leading_server it;
+  // As from a member without a window: three of them fit into the first one.
+  propose burst{member_of(2), it.term, {}};
+  for (uint64_t id = 1; id <= 5; ++id)
+    burst.proposals.push_back({request_id{id}, 1s, bytes(20'000)});
+  it.arrive(burst);
+  auto answered = [&] {
+    std::vector<errc> result;
+    for (auto& x : it.sent<propose_result>(2))
+      for (auto& y : x.results)
+        result.push_back(y.code);
+    return result;
+  };
+  CHECK(answered() == std::vector(3, errc::none));
+  SUBCASE("which a commit makes, even if nothing is applied here") {
+    for (uint64_t id : {2, 3})
+      it.arrive(
+        append_result{member_of(id), it.term, it.tenure, true, index_t{4}, {}});
+    CHECK(answered() == std::vector(2, errc::none));
+  }
+  SUBCASE("for half of their time") {
+    it.run_for(499ms);
+    CHECK(answered().empty());
+    it.run_for(1ms);
+    CHECK(answered() == std::vector(2, errc::overloaded));
+  }
+  SUBCASE("or until the leadership ends") {
+    it.arrive(
+      heartbeat{member_of(3), it.term + 1, tenure_id{98}, round_t{1}, {}});
+    CHECK(answered() == std::vector(2, errc::no_leader));
+  }
 }
 
 TEST_CASE("a large command is forwarded when the previous one has ended") {

@@ -6,6 +6,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 using namespace caf::raft;
 using namespace caf::raft::testing;
@@ -19,7 +20,8 @@ constexpr group_id group{1};
 struct overloaded_cluster : sim_cluster {
   std::map<errc, size_t> outcomes;
 
-  explicit overloaded_cluster(bool to_leader) : sim_cluster(make_settings()) {
+  explicit overloaded_cluster(bool to_leader, size_t members = 3)
+    : sim_cluster(make_settings(members)) {
     start_all();
     REQUIRE(run_until([&] { return bool{leader(group)}; }, 30s));
     run_for(1s);
@@ -30,8 +32,9 @@ struct overloaded_cluster : sim_cluster {
                              128'000);
   }
 
-  static cluster_settings make_settings() {
+  static cluster_settings make_settings(size_t members) {
     cluster_settings result;
+    result.members = members;
     result.seed = 11;
     return result;
   }
@@ -41,15 +44,13 @@ struct overloaded_cluster : sim_cluster {
            [this](const outcome& x) { ++outcomes[x.code]; });
   }
 
-  /// Writes 8 values of 64 KB a second.
-  void write_for(timespan time, bool at_leader) {
-    std::string value(64'000, 'x');
-    for (auto end = now() + time; now() < end; run_for(125ms)) {
-      auto at = leader(group);
-      if (!at_leader)
-        at = at == ids()[0] ? ids()[1] : ids()[0];
-      write(at, value);
-    }
+  /// Writes 512 KB a second, at these members in turn.
+  void write_for(timespan time, const std::vector<server_id>& at, size_t size) {
+    std::string value(size, 'x');
+    auto pause = timespan{1s} * static_cast<int64_t>(size) / 512'000;
+    size_t turn = 0;
+    for (auto end = now() + time; now() < end; run_for(pause))
+      write(at[turn++ % at.size()], value);
   }
 };
 
@@ -57,21 +58,37 @@ struct overloaded_cluster : sim_cluster {
 
 TEST_CASE("an overloaded cluster commits as much as its links carry and "
           "refuses the rest") {
-  overloaded_cluster sim{false};
-  auto at_leader = true;
+  enum class clients_of { leader, follower, all } where = clients_of::all;
+  size_t members = 3;
+  size_t size = 64'000;
   SUBCASE("for clients of the leader") {
-    at_leader = true;
+    where = clients_of::leader;
   }
   SUBCASE("for clients of another member") {
-    at_leader = false;
+    where = clients_of::follower;
   }
+  SUBCASE("for clients of all members") {
+    // nop
+  }
+  SUBCASE("for small commands at all members") {
+    size = 8'000;
+  }
+  SUBCASE("for clients of seven members") {
+    members = 7;
+  }
+  overloaded_cluster sim{false, members};
   auto first = sim.leader(group);
+  auto at = sim.ids();
+  if (where == clients_of::leader)
+    at = {first};
+  else if (where == clients_of::follower)
+    at = {first == at[0] ? at[1] : at[0]};
   // Longer than any request waits. Only the second half is representative.
-  sim.write_for(30s, at_leader);
+  sim.write_for(30s, at, size);
   sim.outcomes.clear();
-  sim.write_for(30s, at_leader);
-  // A value takes half a second on the link.
-  CHECK(sim.outcomes[errc::none] > 45);
+  sim.write_for(30s, at, size);
+  // Three quarters of what the links carry.
+  CHECK(sim.outcomes[errc::none] * size > 30 * 96'000);
   CHECK(sim.outcomes[errc::overloaded] > 100);
   CHECK(sim.outcomes[errc::outcome_unknown] == 0);
   CHECK(sim.leader(group) == first);

@@ -14,11 +14,11 @@ TEST_CASE("a command is done once the entry with its id is applied") {
   CHECK(as_text(taken[0].command) == "put");
   CHECK(taken[0].time_left == 5s);
   CHECK(!x.open.has_waiting_commands());
-  CHECK(!x.open.appended(taken[0].id, errc::none, at(4, 2)));
+  CHECK(!x.appended(taken[0].id, errc::none, at(4, 2)));
   CHECK(x.apply({at(3, 2)}).empty());
   CHECK(x.apply({at(4, 2)}) == endings{{7, errc::none, at(4, 2), "4@2"}});
-  CHECK(x.open.empty());
-  CHECK(!x.open.next_deadline());
+  CHECK(x.open.size() == 0);
+  CHECK(x.open.next_deadline() == time_point::max());
 }
 
 TEST_CASE("a command whose entry was replaced fails as not done, §3.5") {
@@ -38,7 +38,7 @@ TEST_CASE("an appended command stays open when the role ends") {
   requests_fixture x;
   x.appended_command(1, at(4, 2));
   x.open.role_ended();
-  CHECK(endings_of(x.open.connection_lost(other)).empty());
+  CHECK(x.lose_connection(other).empty());
   CHECK(!x.open.has_waiting_commands());
   CHECK(x.apply({at(4, 2)}) == endings{{1, errc::none, at(4, 2), "4@2"}});
 }
@@ -86,10 +86,10 @@ TEST_CASE(
   REQUIRE(again.size() == 3);
   x.apply({at(1, 1)});
   // They keep their order, and answers to the first attempt are ignored.
-  CHECK(!x.open.appended(first[0].id, errc::none, at(2, 1)));
+  CHECK(!x.appended(first[0].id, errc::none, at(2, 1)));
   for (auto& y : again)
-    CHECK(!x.open.appended(y.id, errc::none,
-                           at(3 + static_cast<uint64_t>(&y - &again[0]), 2)));
+    CHECK(!x.appended(y.id, errc::none,
+                      at(3 + static_cast<uint64_t>(&y - &again[0]), 2)));
   CHECK(x.apply({at(2, 1), at(3, 2), at(4, 2), at(5, 2)})
         == endings{{1, errc::none, at(3, 2), "3@2"},
                    {2, errc::none, at(4, 2), "4@2"},
@@ -108,7 +108,7 @@ TEST_CASE("a forwarded command without an answer is never sent again") {
   SUBCASE("its outcome is unknown when the connection breaks") {
     x.command(2);
     x.to_other(server_id{3});
-    CHECK(endings_of(x.open.connection_lost(other))
+    CHECK(x.lose_connection(other)
           == endings{{1, errc::outcome_unknown, {}, ""}});
     CHECK(!x.open.has_waiting_commands());
     CHECK(x.open.size() == 1);
@@ -121,23 +121,23 @@ TEST_CASE(
   x.command(1);
   x.command(2);
   auto first = x.to_other();
-  CHECK(!x.open.appended(first[0].id, errc::none, at(2, 1)));
+  CHECK(!x.appended(first[0].id, errc::none, at(2, 1)));
   x.command(3);
   x.to_other(server_id{3});
   x.command(4);
   x.open.refused_up_to({other, term_t{1}});
   // Appended commands and those at other members are not affected. Later
   // answers of the first leader are ignored.
-  CHECK(!x.open.appended(first[1].id, errc::none, at(3, 1)));
+  CHECK(!x.appended(first[1].id, errc::none, at(3, 1)));
   auto again = x.to_role();
   REQUIRE(again.size() == 2);
-  CHECK(!x.open.appended(again[0].id, errc::none, at(3, 2)));
-  CHECK(!x.open.appended(again[1].id, errc::none, at(4, 2)));
+  CHECK(!x.appended(again[0].id, errc::none, at(3, 2)));
+  CHECK(!x.appended(again[1].id, errc::none, at(4, 2)));
   CHECK(x.apply({at(2, 1), at(3, 2), at(4, 2)})
         == endings{{1, errc::none, at(2, 1), "2@1"},
                    {2, errc::none, at(3, 2), "3@2"},
                    {4, errc::none, at(4, 2), "4@2"}});
-  CHECK(endings_of(x.open.connection_lost(server_id{3}))
+  CHECK(x.lose_connection(server_id{3})
         == endings{{3, errc::outcome_unknown, {}, ""}});
 }
 
@@ -152,14 +152,14 @@ TEST_CASE("a shutdown notice covers commands forwarded up to its term") {
   x.open.refused_up_to({other, term_t{2}});
   auto again = x.to_role();
   REQUIRE(again.size() == 2);
-  CHECK(!x.open.appended(again[0].id, errc::none, at(5, 4)));
-  CHECK(!x.open.appended(again[1].id, errc::none, at(6, 4)));
+  CHECK(!x.appended(again[0].id, errc::none, at(5, 4)));
+  CHECK(!x.appended(again[1].id, errc::none, at(6, 4)));
   CHECK(x.apply({at(5, 4), at(6, 4)})
         == endings{{1, errc::none, at(5, 4), "5@4"},
                    {2, errc::none, at(6, 4), "6@4"}});
-  CHECK(endings_of(x.open.connection_lost(other))
+  CHECK(x.lose_connection(other)
         == endings{{3, errc::outcome_unknown, {}, ""}});
-  CHECK(endings_of(x.open.connection_lost(server_id{3}))
+  CHECK(x.lose_connection(server_id{3})
         == endings{{4, errc::outcome_unknown, {}, ""}});
 }
 
@@ -170,11 +170,11 @@ TEST_CASE(
     x.command(term);
     x.to_other(other, term_t{term});
   }
-  CHECK(endings_of(x.open.connection_lost(other))
+  CHECK(x.lose_connection(other)
         == endings{{1, errc::outcome_unknown, {}, ""},
                    {2, errc::outcome_unknown, {}, ""},
                    {3, errc::outcome_unknown, {}, ""}});
-  CHECK(x.open.empty());
+  CHECK(x.open.size() == 0);
 }
 
 TEST_CASE("an answer that arrives after the role has ended still counts") {
@@ -183,8 +183,8 @@ TEST_CASE("an answer that arrives after the role has ended still counts") {
   x.command(2);
   auto taken = x.to_other();
   x.open.role_ended();
-  CHECK(!x.open.appended(taken[0].id, errc::none, at(4, 2)));
-  CHECK(!x.open.appended(taken[1].id, errc::no_leader, {}));
+  CHECK(!x.appended(taken[0].id, errc::none, at(4, 2)));
+  CHECK(!x.appended(taken[1].id, errc::no_leader, {}));
   CHECK(x.open.has_waiting_commands());
   CHECK(x.apply({at(4, 2)}) == endings{{1, errc::none, at(4, 2), "4@2"}});
   CHECK(x.expire(5s) == endings{{2, errc::no_leader, {}, ""}});
@@ -194,9 +194,9 @@ TEST_CASE("a refused command waits for the next leader") {
   requests_fixture x;
   x.command(1);
   auto taken = x.to_other();
-  CHECK(!x.open.appended(taken[0].id, errc::no_leader, {}));
+  CHECK(!x.appended(taken[0].id, errc::no_leader, {}));
   CHECK(x.open.has_waiting_commands());
-  x.open.leader_known();
+  x.open.leader_is({other, term_t{2}});
   CHECK(x.to_role().size() == 1);
 }
 
@@ -207,7 +207,7 @@ TEST_CASE("after a refusal, nothing is sent to the same leader for half a "
   x.query(2);
   auto taken = x.to_other();
   auto attempt = x.open.request_read_index();
-  x.open.appended(taken[0].id, errc::no_leader, {});
+  x.appended(taken[0].id, errc::no_leader, {});
   x.open.read_confirmed(attempt, errc::no_leader, {});
   auto next = settings{}.heartbeat_interval / 2;
   CHECK(x.open.next_deadline() == t0 + next);
@@ -225,14 +225,14 @@ TEST_CASE("a repeated refusal does not count for the second attempt") {
   requests_fixture x;
   x.command(1);
   auto first = x.to_other();
-  CHECK(!x.open.appended(first[0].id, errc::no_leader, {}));
-  x.open.leader_known();
+  CHECK(!x.appended(first[0].id, errc::no_leader, {}));
+  x.open.leader_is({other, term_t{2}});
   auto second = x.to_other();
   CHECK(first[0].id != second[0].id);
-  CHECK(!x.open.appended(first[0].id, errc::no_leader, {}));
+  CHECK(!x.appended(first[0].id, errc::no_leader, {}));
   CHECK(!x.open.has_waiting_commands());
-  CHECK(!x.open.appended(second[0].id, errc::none, at(4, 2)));
-  CHECK(!x.open.appended(second[0].id, errc::no_leader, {}));
+  CHECK(!x.appended(second[0].id, errc::none, at(4, 2)));
+  CHECK(!x.appended(second[0].id, errc::no_leader, {}));
   CHECK(!x.open.has_waiting_commands());
   CHECK(x.apply({at(4, 2)}) == endings{{1, errc::none, at(4, 2), "4@2"}});
 }
@@ -242,10 +242,10 @@ TEST_CASE("any other error is returned to the client") {
     requests_fixture x;
     x.command(1);
     auto taken = x.to_other();
-    auto end = x.open.appended(taken[0].id, code, {});
+    auto end = x.appended(taken[0].id, code, {});
     REQUIRE(end.has_value());
     CHECK(ending_of(*end) == ending{1, code, {}, ""});
-    CHECK(x.open.empty());
+    CHECK(x.open.size() == 0);
   }
 }
 
@@ -255,7 +255,7 @@ TEST_CASE("a command whose entry was applied before its id was known has an "
   x.command(1);
   auto taken = x.to_other();
   x.apply({at(4, 2)});
-  auto end = x.open.appended(taken[0].id, errc::none, at(4, 2));
+  auto end = x.appended(taken[0].id, errc::none, at(4, 2));
   REQUIRE(end.has_value());
   CHECK(ending_of(*end) == ending{1, errc::outcome_unknown, at(4, 2), ""});
 }
@@ -266,8 +266,8 @@ TEST_CASE("results that arrive out of order are settled in log order") {
     x.command(i);
   auto taken = x.to_other();
   for (auto [i, index] : {std::pair{0, 6}, {2, 4}, {1, 5}})
-    CHECK(!x.open.appended(taken[static_cast<size_t>(i)].id, errc::none,
-                           at(static_cast<uint64_t>(index), 2)));
+    CHECK(!x.appended(taken[static_cast<size_t>(i)].id, errc::none,
+                      at(static_cast<uint64_t>(index), 2)));
   CHECK(x.apply({at(4, 2), at(5, 2)})
         == endings{{3, errc::none, at(4, 2), "4@2"},
                    {2, errc::none, at(5, 2), "5@2"}});
@@ -291,46 +291,65 @@ TEST_CASE("commands are sent in messages of limited size") {
   CHECK(sizes(unlimited, unlimited) == 0);
 }
 
-TEST_CASE("commands are forwarded only as fast as the leader answers") {
+TEST_CASE("commands that come back keep their place before newer ones") {
   requests_fixture x;
-  for (int i = 1; i <= 4; ++i)
-    x.command(i, std::string(forwarding_window::initial_size / 2, 'x'));
-  auto taken = x.to_other();
+  x.command(1, "first");
+  auto taken = x.to_role();
+  x.command(2, "second");
+  x.appended(taken[0].id, errc::no_leader, {});
+  x.open.leader_is({other, term_t{2}});
+  taken = x.to_other();
   REQUIRE(taken.size() == 2);
+  CHECK(as_text(taken[0].command) == "first");
+}
+
+TEST_CASE("commands are sent only as fast as they are done") {
+  requests_fixture x;
+  // Three of them fit.
+  for (int i = 1; i <= 5; ++i)
+    x.command(i, std::string(command_window::least * 3 / 10, 'x'));
+  auto taken = x.to_other();
+  REQUIRE(taken.size() == 3);
   CHECK(x.to_other().empty());
-  SUBCASE("a quick answer makes space for more") {
-    x.open.appended(taken[0].id, errc::none, at(4, 2));
+  SUBCASE("there is room again when they are applied") {
+    for (uint64_t i = 0; i < 3; ++i)
+      x.appended(taken[i].id, errc::none, at(4 + i, 2));
+    CHECK(x.to_other().empty());
+    x.apply({at(4, 2), at(5, 2), at(6, 2)});
     CHECK(x.to_other().size() == 2);
   }
-  SUBCASE("a refusal, too") {
-    x.open.appended(taken[0].id, errc::no_space, {});
+  SUBCASE("or refused") {
+    for (auto& y : taken)
+      x.appended(y.id, errc::no_space, {});
     CHECK(x.to_other().size() == 2);
   }
-  SUBCASE("one that is too large says nothing about the way to the leader") {
-    x.open.appended(taken[0].id, errc::too_large, {});
-    x.open.time_is(t0 + 400ms);
-    x.open.appended(taken[1].id, errc::none, at(4, 2));
-    CHECK(x.to_other().size() == 2);
+  SUBCASE("but not when the clients of appended ones give up") {
+    for (uint64_t i = 0; i < 3; ++i)
+      x.appended(taken[i].id, errc::none, at(4 + i, 2));
+    CHECK(x.expire(5s).size() == 5);
+    x.deadline = t0 + 10s;
+    x.command(6);
+    CHECK(x.to_other().empty());
   }
-  SUBCASE("a leader at a third member does not wait for them") {
-    CHECK(x.to_other(server_id{3}).size() == 2);
+  SUBCASE("commands without an answer are lost when their time is up") {
+    CHECK(x.expire(5s).size() == 5);
+    x.deadline = t0 + 10s;
+    x.command(6, std::string(command_window::least * 3 / 10, 'x'));
+    CHECK(x.to_other().size() == 1);
   }
-  SUBCASE("commands for an earlier term are still on the same link") {
-    CHECK(x.to_other(other, term_t{2}).empty());
+  SUBCASE("the next leader does not wait for them") {
+    CHECK(x.to_other(server_id{3}, term_t{2}).size() == 2);
   }
   SUBCASE("a new connection is empty") {
-    x.open.connection_lost(other);
+    x.lose_connection(other);
     CHECK(x.to_other().size() == 2);
-  }
-  SUBCASE("our own role gets everything") {
-    CHECK(x.to_role().size() == 2);
   }
   SUBCASE("what still waits after half of its time is refused") {
     CHECK(x.open.next_deadline() == t0 + 2500ms);
     CHECK(x.expire(2499ms).empty());
     CHECK(
       x.expire(2500ms)
-      == endings{{3, errc::overloaded, {}, ""}, {4, errc::overloaded, {}, ""}});
+      == endings{{4, errc::overloaded, {}, ""}, {5, errc::overloaded, {}, ""}});
   }
   SUBCASE("what waits for a leader keeps all of its time") {
     x.open.role_ended();
@@ -351,7 +370,7 @@ TEST_CASE("requests above the limits are refused") {
   CHECK(x.command(2, std::string(11, 'x')) == errc::overloaded);
   CHECK(x.query(2, std::string(10, 'x')) == errc::none);
   CHECK(x.command(3, "") == errc::overloaded);
-  CHECK(!x.open.add_local_query(3, x.deadline));
+  CHECK(!x.local_query(3));
   CHECK(x.open.size() == 2);
   CHECK(x.open.size_in_bytes() == 30);
   x.expire(5s);
@@ -363,7 +382,7 @@ TEST_CASE("payloads are released as soon as they cannot be needed again") {
   x.command(1, std::string(20, 'x'));
   auto taken = x.to_other();
   CHECK(x.open.size_in_bytes() == 20);
-  x.open.appended(taken[0].id, errc::none, at(4, 2));
+  x.appended(taken[0].id, errc::none, at(4, 2));
   CHECK(x.open.size_in_bytes() == 0);
   x.query(2, std::string(20, 'x'));
   x.open.read_confirmed(x.open.request_read_index(), errc::none, index_t{1});
@@ -384,9 +403,9 @@ TEST_CASE("request ids of one run of the process match nothing in the next") {
   auto old_batch = before.open.request_read_index();
   after.to_other();
   after.open.request_read_index();
-  CHECK(!after.open.appended(old[0].id, errc::none, at(4, 2)));
+  CHECK(!after.appended(old[0].id, errc::none, at(4, 2)));
   after.open.read_confirmed(old_batch, errc::none, index_t{1});
-  CHECK(after.open.has_unconfirmed_reads());
+  CHECK(after.awaits_read_index());
   CHECK(after.expire(5s)
         == endings{{1, errc::outcome_unknown, {}, ""},
                    {2, errc::no_leader, {}, ""}});
@@ -406,9 +425,10 @@ TEST_CASE("a member that shuts down answers each open request once") {
   x.open.request_read_index();
   x.query(6);
   x.open.read_confirmed(x.open.request_read_index(), errc::none, index_t{9});
-  x.open.add_local_query(7, x.deadline);
+  x.local_query(7);
   x.query(8);
-  auto ended = endings_of(x.open.close());
+  x.open.close();
+  auto ended = x.ended();
   std::sort(ended.begin(), ended.end(),
             [](auto& a, auto& b) { return a.client < b.client; });
   auto unknown = errc::outcome_unknown;
@@ -422,7 +442,7 @@ TEST_CASE("a member that shuts down answers each open request once") {
                    {6, never, {}, ""},
                    {7, never, {}, ""},
                    {8, never, {}, ""}});
-  CHECK(x.open.empty());
+  CHECK(x.open.size() == 0);
   CHECK(x.open.size_in_bytes() == 0);
-  CHECK(!x.open.next_deadline());
+  CHECK(x.open.next_deadline() == time_point::max());
 }

@@ -5,6 +5,7 @@
 #include "core/fixture.hpp"
 
 #include <initializer_list>
+#include <optional>
 #include <ostream>
 #include <string>
 #include <utility>
@@ -57,12 +58,65 @@ struct requests_fixture {
   /// The queries that could be answered after the last call of `apply`.
   std::vector<query_request> ready;
 
+  /// @returns Why the request has ended at once; `none` if it has not.
+  errc add(open_kind kind, size_t client, std::string_view text = {}) {
+    open.add({kind, client, deadline, to_bytes(text)});
+    auto end = only_end();
+    return end ? end->code : errc::none;
+  }
+
   errc command(size_t client, std::string_view text = "command") {
-    return open.add_command(client, to_bytes(text), deadline);
+    return add(open_kind::command, client, text);
   }
 
   errc query(size_t client, std::string_view text = "query") {
-    return open.add_query(client, to_bytes(text), deadline);
+    return add(open_kind::query, client, text);
+  }
+
+  /// @returns Its number; none if it was refused.
+  request_id local_query(size_t client) {
+    add(open_kind::local_query, client);
+    auto taken = open.take_ready_queries();
+    return taken.empty() ? request_id{} : taken[0].id;
+  }
+
+  /// The requests that have ended since the last call.
+  endings ended() {
+    return endings_of(open.take_ended());
+  }
+
+  /// The same, if there is at most one.
+  std::optional<ended_request> only_end() {
+    auto all = open.take_ended();
+    REQUIRE(all.size() <= 1);
+    return all.empty() ? std::nullopt : std::optional{all[0]};
+  }
+
+  std::optional<ended_request> appended(request_id id, errc code,
+                                        entry_id entry) {
+    open.appended(id, code, entry);
+    return only_end();
+  }
+
+  std::optional<ended_request> answered(request_id id) {
+    open.answered(id, errc::none, bytes{});
+    return only_end();
+  }
+
+  std::vector<ended_request> applied(index_t last,
+                                     std::vector<applied_answer> answers) {
+    open.applied(last, std::move(answers));
+    return open.take_ended();
+  }
+
+  endings lose_connection(server_id member) {
+    open.connection_lost(member);
+    return ended();
+  }
+
+  /// Returns whether a timer runs for an answer about a read index.
+  bool awaits_read_index() const {
+    return open.next_deadline() < deadline;
   }
 
   std::vector<proposal> to_role() {
@@ -79,7 +133,7 @@ struct requests_fixture {
     command(client);
     auto taken = to_other();
     REQUIRE(taken.size() == 1);
-    REQUIRE(!open.appended(taken[0].id, errc::none, entry));
+    REQUIRE(!appended(taken[0].id, errc::none, entry));
   }
 
   /// The leader answers an attempt.
@@ -99,13 +153,15 @@ struct requests_fixture {
     std::vector<applied_answer> answers;
     for (auto& x : entries)
       answers.push_back({x, to_bytes(to_string(x))});
-    auto result = endings_of(open.applied(last, std::move(answers)));
+    auto result = endings_of(applied(last, std::move(answers)));
     ready = open.take_ready_queries();
     return result;
   }
 
-  endings expire(timespan after) {
-    return endings_of(open.expire(t0 + after));
+  endings expire(timespan after, bool gets_entries = true) {
+    open.time_is(t0 + after);
+    open.expire(gets_entries);
+    return ended();
   }
 };
 

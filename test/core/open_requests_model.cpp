@@ -31,6 +31,7 @@ public:
 
   void step() {
     now_ += timespan{1 + draw(3)};
+    open_.time_is(now_);
     switch (draw(16)) {
       case 0:
       case 1:
@@ -68,14 +69,17 @@ public:
           leader_leaves();
         break;
       default:
-        told(open_.expire(now_));
+        open_.expire(true);
     }
+    answer_reads();
+    tell_ended();
   }
 
   /// Ends all open requests and compares the answers with the log.
   void finish() {
-    told(open_.close());
-    REQUIRE(open_.empty());
+    open_.close();
+    tell_ended();
+    REQUIRE(open_.size() == 0);
     REQUIRE(open_.size_in_bytes() == 0);
     REQUIRE(told_.size() == arrived_.size());
     std::map<size_t, int> times;
@@ -131,7 +135,7 @@ private:
     log_.push_back({term_, 0});
     ours_ = draw(2) == 0;
     first_own_ = log_.size();
-    open_.leader_known();
+    open_.leader_is({ours_ ? this_member : other, term_});
   }
 
   /// Our own role ends after all its answers have arrived.
@@ -148,7 +152,7 @@ private:
     to_leader_.clear();
     if (draw(2) == 0)
       results_.clear();
-    told(open_.connection_lost(other));
+    open_.connection_lost(other);
   }
 
   /// The leader shuts down. Its notice follows its last answer, and commands in
@@ -188,29 +192,22 @@ private:
   void arrive() {
     auto client = ++last_client_;
     auto deadline = now_ + timespan{20 + draw(200)};
+    arrived_.insert(client);
     if (draw(3) == 0) {
-      auto code = draw(2) == 0
-                    ? open_.add_barrier(client, deadline)
-                    : open_.add_query(client, to_bytes("q"), deadline);
-      if (code == errc::none) {
-        arrived_.insert(client);
-        // The read must see everything committed up to this point.
-        must_see_[client] = index_t{commit_};
-      }
-      return;
+      auto kind = draw(2) == 0 ? open_kind::barrier : open_kind::query;
+      // The read must see everything committed up to this point.
+      must_see_[client] = index_t{commit_};
+      return open_.add({kind, client, deadline});
     }
     auto text = std::to_string(client);
     // Some are large, and several come from one source.
     if (draw(8) == 0)
       text.resize(40'000, ' ');
-    open_.time_is(now_);
-    if (open_.add_command(client, to_bytes(text), deadline, draw(5))
-        == errc::none)
-      arrived_.insert(client);
+    open_.add({open_kind::command, client, deadline, to_bytes(text), draw(5)});
   }
 
   void send() {
-    told(open_.expire(now_));
+    open_.expire(true);
     for (auto& x : open_.take_commands({ours_ ? this_member : other, term_},
                                        1 + draw(5), unlimited))
       to_leader_.push_back(
@@ -227,7 +224,6 @@ private:
       if (draw(4) != 0)
         read_results_.pop_front();
       open_.read_confirmed(x.id, x.code, x.index);
-      answer_reads();
     }
   }
 
@@ -237,8 +233,7 @@ private:
     results_.pop_front();
     if (!ours_ && draw(4) == 0)
       results_.push_back(x);
-    if (auto end = open_.appended(x.id, x.code, x.entry))
-      told(*end);
+    open_.appended(x.id, x.code, x.entry);
   }
 
   void apply() {
@@ -249,26 +244,16 @@ private:
       answers.push_back({{log_[i].term, index_t{i + 1}},
                          to_bytes(std::to_string(log_[i].client))});
     applied_ = last;
-    told(open_.applied(index_t{last}, std::move(answers)));
-    answer_reads();
+    open_.applied(index_t{last}, std::move(answers));
   }
 
   void answer_reads() {
-    for (auto& x : open_.take_reached_barriers())
-      answered(x);
     for (auto& x : open_.take_ready_queries())
-      if (auto end = open_.answered(x.id))
-        answered(*end);
+      open_.answered(x.id, errc::none, bytes{});
   }
 
-  void answered(const ended_request& read) {
-    REQUIRE(must_see_.at(read.client).value <= applied_);
-    ++reads;
-    told(read);
-  }
-
-  void told(const std::vector<ended_request>& xs) {
-    for (auto& x : xs)
+  void tell_ended() {
+    for (auto& x : open_.take_ended())
       told(x);
   }
 
@@ -278,9 +263,11 @@ private:
     REQUIRE(arrived_.count(client) == 1);
     REQUIRE(told_.insert(client).second);
     auto is_query = must_see_.count(client) == 1;
-    if (is_query) {
-      REQUIRE((x.code == errc::none || x.code == errc::no_leader
-               || x.code == errc::overloaded));
+    if (is_query && x.code == errc::none) {
+      REQUIRE(must_see_.at(client).value <= applied_);
+      ++reads;
+    } else if (is_query) {
+      REQUIRE((x.code == errc::no_leader || x.code == errc::overloaded));
     } else if (x.code == errc::none) {
       ++done;
       REQUIRE(as_text(x.answer) == std::to_string(client));
@@ -351,22 +338,23 @@ TEST_CASE("after a step-down, thousands of requests are each answered once") {
   for (size_t i = 0; i < 9000; ++i)
     REQUIRE((i % 3 == 0 ? x.query(i) : x.command(i)) == errc::none);
   auto taken = x.to_role();
+  REQUIRE(taken.size() >= 1200);
   x.open.request_read_index();
-  for (size_t i = 0; i < 2000; ++i)
-    x.open.appended(taken[i].id, errc::none, at(i + 1, 1));
+  for (size_t i = 0; i < 1200; ++i)
+    x.appended(taken[i].id, errc::none, at(i + 1, 1));
   x.open.role_ended();
   std::vector<entry_id> entries;
   for (uint64_t i = 1; i <= 1000; ++i)
     entries.push_back(at(i, 1));
-  for (uint64_t i = 1001; i <= 2000; ++i)
+  for (uint64_t i = 1001; i <= 1200; ++i)
     entries.push_back(at(i, 2));
-  auto ended = x.apply(index_t{2000}, entries);
-  CHECK(ended.size() == 2000);
+  auto ended = x.apply(index_t{1200}, entries);
+  CHECK(ended.size() == 1200);
   CHECK(std::count_if(ended.begin(), ended.end(),
                       [](auto& y) { return y.code == errc::none; })
         == 1000);
   auto rest = x.expire(5s);
-  CHECK(rest.size() == 7000);
+  CHECK(rest.size() == 7800);
   CHECK(std::all_of(rest.begin(), rest.end(),
                     [](auto& y) { return y.code == errc::no_leader; }));
 }

@@ -13,9 +13,9 @@ TEST_CASE("a query is answered once its read index is applied, §6.4") {
   auto attempt = x.open.request_read_index();
   CHECK(attempt);
   CHECK(!x.open.request_read_index());
-  CHECK(x.open.has_unconfirmed_reads());
+  CHECK(x.awaits_read_index());
   CHECK(x.confirm(attempt, index_t{4}).empty());
-  CHECK(!x.open.has_unconfirmed_reads());
+  CHECK(!x.awaits_read_index());
   x.apply({at(3, 2)});
   CHECK(x.ready.empty());
   x.apply({at(4, 2)});
@@ -23,12 +23,12 @@ TEST_CASE("a query is answered once its read index is applied, §6.4") {
   CHECK(as_text(x.ready[0].payload) == "get");
   CHECK(as_text(x.ready[1].payload) == "get it");
   for (size_t i = 0; i < 2; ++i) {
-    auto end = x.open.answered(x.ready[i].id);
+    auto end = x.answered(x.ready[i].id);
     REQUIRE(end.has_value());
     CHECK(ending_of(*end) == ending{i + 1, errc::none, {}, ""});
-    CHECK(!x.open.answered(x.ready[i].id));
+    CHECK(!x.answered(x.ready[i].id));
   }
-  CHECK(x.open.empty());
+  CHECK(x.open.size() == 0);
 }
 
 TEST_CASE("a query is ready at once if its read index is already applied") {
@@ -43,13 +43,11 @@ TEST_CASE(
   "a barrier ends without the state machine, once its index is applied") {
   requests_fixture x;
   x.query(1);
-  CHECK(x.open.add_barrier(2, x.deadline) == errc::none);
-  x.open.read_confirmed(x.open.request_read_index(), errc::none, index_t{4});
-  CHECK(x.open.take_reached_barriers().empty());
-  x.open.applied(index_t{4}, {});
-  CHECK(endings_of(x.open.take_reached_barriers())
-        == endings{{2, errc::none, {}, ""}});
-  CHECK(x.open.take_ready_queries().size() == 1);
+  CHECK(x.add(open_kind::barrier, 2) == errc::none);
+  CHECK(x.confirm(x.open.request_read_index(), index_t{4}).empty());
+  CHECK(x.ended().empty());
+  CHECK(x.apply({at(4, 2)}) == endings{{2, errc::none, {}, ""}});
+  CHECK(x.ready.size() == 1);
 }
 
 TEST_CASE("a late answer to an earlier attempt confirms a read, §6.4") {
@@ -63,13 +61,13 @@ TEST_CASE("a late answer to an earlier attempt confirms a read, §6.4") {
   SUBCASE("repeated after a time") {
     x.expire(500ms);
   }
-  CHECK(!x.open.has_unconfirmed_reads());
+  CHECK(!x.awaits_read_index());
   CHECK(x.open.has_waiting_queries());
   auto second = x.open.request_read_index();
   CHECK(second > first);
   x.apply({at(4, 2)});
   CHECK(x.confirm(first, index_t{4}).size() == 1);
-  CHECK(!x.open.has_unconfirmed_reads());
+  CHECK(!x.awaits_read_index());
   CHECK(x.confirm(second, index_t{4}).empty());
 }
 
@@ -85,8 +83,8 @@ TEST_CASE(
   x.apply({at(4, 2)});
   auto ready = x.confirm(first, index_t{3});
   REQUIRE(ready.size() == 1);
-  CHECK(x.open.answered(ready[0].id)->client == 1);
-  CHECK(x.open.has_unconfirmed_reads());
+  CHECK(x.answered(ready[0].id)->client == 1);
+  CHECK(x.awaits_read_index());
   // The answer to the newest attempt confirms all earlier reads.
   x.query(4);
   auto third = x.open.request_read_index();
@@ -102,11 +100,11 @@ TEST_CASE(
   x.expire(500ms);
   auto second = x.open.request_read_index();
   x.open.read_confirmed(first, errc::no_leader, {});
-  CHECK(x.open.has_unconfirmed_reads());
+  CHECK(x.awaits_read_index());
   CHECK(!x.open.request_read_index());
   x.open.read_confirmed(second, errc::no_leader, {});
-  CHECK(!x.open.has_unconfirmed_reads());
-  x.open.leader_known();
+  CHECK(x.open.has_waiting_queries());
+  x.open.leader_is({other, term_t{2}});
   CHECK(x.open.request_read_index() > second);
 }
 
@@ -155,22 +153,21 @@ TEST_CASE("a query that times out lacks a leader only until it is confirmed") {
     REQUIRE(ready.size() == 1);
     CHECK(x.expire(5s) == endings{{1, errc::overloaded, {}, ""}});
     CHECK(x.open.busy_for(t0 + 6s) == 6s);
-    CHECK(!x.open.answered(ready[0].id));
+    CHECK(!x.answered(ready[0].id));
     CHECK(x.open.busy_for(t0 + 6s) == 0s);
     return;
   }
-  CHECK(endings_of(x.open.expire(t0 + 5s, gets_entries))
-        == endings{{1, expected, {}, ""}});
-  CHECK(x.open.empty());
+  CHECK(x.expire(5s, gets_entries) == endings{{1, expected, {}, ""}});
+  CHECK(x.open.size() == 0);
 }
 
 TEST_CASE("a local query waits only for the state machine") {
   requests_fixture x;
-  auto id = x.open.add_local_query(1, x.deadline);
+  auto id = x.local_query(1);
   CHECK(id);
   CHECK(!x.open.has_waiting_queries());
   x.open.role_ended();
-  auto end = x.open.answered(id);
+  auto end = x.answered(id);
   REQUIRE(end.has_value());
   CHECK(ending_of(*end) == ending{1, errc::none, {}, ""});
 }

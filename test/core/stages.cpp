@@ -76,9 +76,9 @@ TEST_CASE(
   x.open.time_is(t0 + 2ms);
   x.open.released({index_t{4}, t0 + 1ms, t0 + 2ms});
   x.open.time_is(t0 + 3ms);
-  REQUIRE(!x.open.appended(taken[0].id, errc::none, at(4, 2)));
+  REQUIRE(!x.appended(taken[0].id, errc::none, at(4, 2)));
   x.open.time_is(t0 + 5ms);
-  auto ended = x.open.applied(index_t{4}, {{at(4, 2), {}}});
+  auto ended = x.applied(index_t{4}, {{at(4, 2), {}}});
   REQUIRE(ended.size() == 1);
   CHECK(ms_of(ended[0].times) == spans{0, 3, 0, 0, 2});
   CHECK(ended[0].times.total() == 5ms);
@@ -94,11 +94,11 @@ TEST_CASE("the stages of a command add up to the time from arrival to answer") {
   at_ms(2);
   auto taken = x.to_role();
   at_ms(5);
-  REQUIRE(!x.open.appended(taken[0].id, errc::none, at(4, 2)));
+  REQUIRE(!x.appended(taken[0].id, errc::none, at(4, 2)));
   at_ms(15);
   x.open.released({index_t{4}, t0 + 12ms, t0 + 15ms});
   at_ms(16);
-  auto ended = x.open.applied(index_t{4}, {{at(4, 2), {}}});
+  auto ended = x.applied(index_t{4}, {{at(4, 2), {}}});
   REQUIRE(ended.size() == 1);
   CHECK(ms_of(ended[0].times) == spans{2, 3, 7, 10, 1});
   CHECK(ended[0].times.total() == 16ms);
@@ -114,7 +114,7 @@ TEST_CASE("entries of one release that are applied one after the other differ "
   x.open.released({index_t{5}, t0 + 10ms, t0 + 10ms});
   for (uint64_t i = 4; i <= 5; ++i) {
     x.open.time_is(t0 + 10ms + i * 1ms);
-    auto ended = x.open.applied(index_t{i}, {{at(i, 2), {}}});
+    auto ended = x.applied(index_t{i}, {{at(i, 2), {}}});
     REQUIRE(ended.size() == 1);
     CHECK(ms_of(ended[0].times)
           == spans{0, 0, 10, 10, static_cast<int64_t>(i)});
@@ -128,13 +128,13 @@ TEST_CASE("a refused command counts as queued until the next attempt") {
   x.open.time_is(t0 + 1ms);
   auto taken = x.to_other();
   x.open.time_is(t0 + 3ms);
-  x.open.appended(taken[0].id, errc::no_leader, {});
+  x.appended(taken[0].id, errc::no_leader, {});
   x.open.time_is(t0 + 7ms);
-  x.open.leader_known();
+  x.open.leader_is({other, term_t{2}});
   taken = x.to_role();
-  REQUIRE(!x.open.appended(taken[0].id, errc::none, at(4, 2)));
+  REQUIRE(!x.appended(taken[0].id, errc::none, at(4, 2)));
   x.open.released({index_t{4}, t0 + 7ms, t0 + 7ms});
-  auto ended = x.open.applied(index_t{4}, {{at(4, 2), {}}});
+  auto ended = x.applied(index_t{4}, {{at(4, 2), {}}});
   CHECK(ms_of(ended[0].times) == spans{7, 0, 0, 0, 0});
 }
 
@@ -148,11 +148,11 @@ TEST_CASE("a query has the stages queue, quorum and apply") {
   auto ready = x.confirm(attempt, index_t{});
   REQUIRE(ready.size() == 1);
   x.open.time_is(t0 + 9ms);
-  auto end = x.open.answered(ready[0].id);
+  auto end = x.answered(ready[0].id);
   CHECK(ms_of(end->times) == spans{1, 0, 0, 3, 5});
-  auto local = x.open.add_local_query(2, x.deadline);
+  auto local = x.local_query(2);
   x.open.time_is(t0 + 11ms);
-  CHECK(ms_of(x.open.answered(local)->times) == spans{0, 0, 0, 0, 2});
+  CHECK(ms_of(x.answered(local)->times) == spans{0, 0, 0, 0, 2});
 }
 
 TEST_CASE("a stage that a request skipped takes no time") {

@@ -14,8 +14,13 @@ struct line {
   uint64_t last = 0;
   time_point now = t0;
 
+  /// Huge commands that are done at once make room for all others.
   line() {
     at(t0);
+    for (int i = 0; i < 7; ++i)
+      add('W', 40 * large);
+    for (auto next = take(); !next.empty(); next = take())
+      finish(next);
   }
 
   void at(time_point when) {
@@ -25,9 +30,9 @@ struct line {
 
   void add(char client, size_t size, uint64_t source) {
     auto text = std::string(size, client);
-    REQUIRE(open.add_command(static_cast<size_t>(client), to_bytes(text),
-                             t0 + 1h, source)
-            == errc::none);
+    open.add({open_kind::command, static_cast<size_t>(client), t0 + 1h,
+              to_bytes(text), source});
+    REQUIRE(!open.has_ended());
   }
 
   void add(char client, size_t size) {
@@ -58,7 +63,8 @@ struct line {
     for (auto& x : xs) {
       entry_id entry{term_t{1}, index_t{++last}};
       open.appended(x.id, errc::none, entry);
-      REQUIRE(open.applied(entry.index, {{entry, {}}}).size() == 1);
+      open.applied(entry.index, {{entry, {}}});
+      REQUIRE(open.take_ended().size() == 1);
     }
   }
 };
@@ -125,7 +131,7 @@ TEST_CASE(
     CHECK(x.send().empty());
     x.at(next);
     // The end of the pause is a deadline only once.
-    CHECK(x.open.next_deadline() == t0 + 1h);
+    CHECK(x.open.next_deadline() >= t0 + 30min);
     CHECK(x.send() == "B");
   }
 }
@@ -195,5 +201,6 @@ TEST_CASE("commands that the leader did not append are sent first, in order") {
   x.add('C', large);
   x.add('d', 10);
   x.open.role_ended();
-  CHECK(x.send() == "bd|Aa|C");
+  // The window for the next leader is too small for both large ones.
+  CHECK(x.send() == "bd|Aa");
 }

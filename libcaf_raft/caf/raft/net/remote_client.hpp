@@ -3,8 +3,8 @@
 #include "caf/raft/core/requests/remote_requests.hpp"
 #include "caf/raft/data/remote_messages.hpp"
 #include "caf/raft/interfaces/actors.hpp"
+#include "caf/raft/server/event_subscribers.hpp"
 #include "caf/raft/server/reply_address.hpp"
-#include "caf/raft/server/status_requests.hpp"
 
 #include <map>
 #include <optional>
@@ -98,7 +98,7 @@ private:
   /// When a member has last named a leader.
   time_point leader_named_at_;
   configuration_ptr members_;
-  status_requests subscribers_;
+  event_subscribers subscribers_;
 };
 
 } // namespace caf::raft

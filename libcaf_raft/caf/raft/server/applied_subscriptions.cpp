@@ -24,10 +24,7 @@ applied_subscriptions::applied_subscriptions(scheduled_actor* self,
   // nop
 }
 
-void applied_subscriptions::add(const subscribe_applied& msg) {
-  // Numbered from the highest number down, so that the numbers never match
-  // those of log pages (status_requests).
-  request_id id{~(++last_).value};
+void applied_subscriptions::add(const subscribe_applied& msg, request_id id) {
   open_[id] = {actor_cast<weak_actor_ptr>(msg.who),
                std::max(msg.from, index_t{1}), false};
   go_on(id);

@@ -16,7 +16,8 @@ public:
   applied_subscriptions(scheduled_actor* self, group_id group,
                         log_reader_actor reader);
 
-  void add(const subscribe_applied& msg);
+  /// @param id For its reads of the log; differs from those of all others.
+  void add(const subscribe_applied& msg, request_id id);
 
   /// The state machine has applied all entries up to this one.
   void applied(index_t last);
@@ -52,7 +53,6 @@ private:
   index_t applied_;
   /// By the ids of their reads.
   std::map<request_id, subscription> open_;
-  request_id last_;
 };
 
 } // namespace caf::raft

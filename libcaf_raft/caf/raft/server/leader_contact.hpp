@@ -37,16 +37,12 @@ public:
   /// @param is_connected Whether there is a connection to it. Without one, the
   ///                     message may be the last one of a process that has
   ///                     ended.
-  /// @returns Whether this ends its silence.
-  bool heard(time_point now, bool is_connected) {
+  void heard(time_point now, bool is_connected) {
     heard_ = now;
     // On a new connection the leader cannot have heard us yet.
     if (is_connected && (is_silent_ || !is_unheard_))
       reached_ = now;
-    if (!is_silent_ || !is_connected)
-      return false;
-    is_silent_ = false;
-    return true;
+    is_silent_ &= !is_connected;
   }
 
   /// The connection to a member was lost.

@@ -3,8 +3,6 @@
 #include "caf/raft/core/messages.hpp"
 #include "caf/raft/wire/codec.hpp"
 
-#include <algorithm>
-
 namespace caf::raft {
 
 void member_connections::changed(const peer_changed& msg) {
@@ -22,17 +20,10 @@ void member_connections::send(server_id to, const message& msg) const {
          send_frame{wire::encode(group_, msg), core::lane_of(msg)});
 }
 
-peer_actor member_connections::find_connected(server_id id) const {
-  auto i = peers_.find(id);
-  return i != peers_.end() && is_connected(id) ? i->second : peer_actor{};
-}
-
-std::strong_ordering member_connections::arrived(const member_identity& from,
-                                                 uint64_t connection) {
-  auto& newest = spoke_on_[from];
-  auto result = connection <=> newest;
-  newest = std::max(newest, connection);
-  return result;
+bool member_connections::takes_requests(server_id id, term_t term) const {
+  auto i = left_in_.find(id);
+  return peers_.contains(id) && is_connected(id)
+         && (i == left_in_.end() || i->second < term);
 }
 
 } // namespace caf::raft

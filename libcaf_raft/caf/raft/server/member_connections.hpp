@@ -3,9 +3,11 @@
 #include "caf/raft/data/member_identity.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 
+#include <algorithm>
 #include <compare>
 #include <map>
 #include <set>
+#include <utility>
 
 namespace caf::raft {
 
@@ -33,8 +35,9 @@ public:
     return peers_;
   }
 
-  /// Returns the peer of a connected member; null if there is no connection.
-  peer_actor find_connected(server_id id) const;
+  /// Returns whether there is a connection to a member, and it has sent no
+  /// shutdown notice for this term or a later one.
+  bool takes_requests(server_id id, term_t term) const;
 
   /// All members to which there is a connection.
   const std::set<server_id>& connected() const {
@@ -58,7 +61,16 @@ public:
   /// @returns How its connection compares with the newest one on which this
   ///          incarnation of the sender has sent a message before.
   std::strong_ordering arrived(const member_identity& from,
-                               uint64_t connection);
+                               uint64_t connection) {
+    auto& newest = spoke_on_[from];
+    return connection <=> std::exchange(newest, std::max(newest, connection));
+  }
+
+  /// A member has sent a shutdown notice: it does not lead this term or an
+  /// earlier one.
+  void left(server_id id, term_t term) {
+    left_in_[id] = std::max(left_in_[id], term);
+  }
 
 private:
   scheduled_actor* self_;
@@ -67,6 +79,7 @@ private:
   std::set<server_id> connected_;
   std::map<server_id, size_t> accepted_bodies_;
   std::map<member_identity, uint64_t> spoke_on_;
+  std::map<server_id, term_t> left_in_;
 };
 
 } // namespace caf::raft

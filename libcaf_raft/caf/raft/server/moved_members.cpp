@@ -2,70 +2,50 @@
 
 #include "caf/raft/core/membership.hpp"
 
-#include <utility>
+#include <algorithm>
 
 namespace caf::raft {
 
-void moved_members::announced(const member_identity& who,
-                              const std::string& address,
-                              const placed_configuration& committed) {
-  if (address.empty()) {
-    moved_.erase(who.id);
-    return;
-  }
-  moved_[who.id] = {who.incarnation, address, {}, {}};
-  changed(committed);
+void moved_members::announced(const member_seen& msg) {
+  if (msg.address.empty())
+    moved_.erase(msg.member.id);
+  else
+    moved_[msg.member.id] = {msg};
 }
 
-void moved_members::changed(const placed_configuration& committed) {
-  if (committed.value == nullptr)
-    return;
+void moved_members::compare(const configuration& committed, time_point now) {
   std::erase_if(moved_, [&](auto& kvp) {
-    auto* known = core::find_member(*committed.value, kvp.first);
-    return known != nullptr ? known->address == kvp.second.address
-                            : core::is_removed(*committed.value, kvp.first);
+    auto* known = core::find_member(committed, kvp.first);
+    return known != nullptr ? known->address == kvp.second.content.address
+                            : core::is_removed(committed, kvp.first);
   });
   for (auto& [id, x] : moved_) {
-    auto* known = core::find_member(*committed.value, id);
+    auto* known = core::find_member(committed, id);
     if (known == nullptr || known->address == x.replaces)
       continue;
     if (!x.replaces.empty())
-      x.next = now(self_) + doubt;
+      x.next = now + doubt;
     x.replaces = known->address;
   }
 }
 
-void moved_members::report(const leader_route& route,
-                           const placed_configuration& committed) {
-  if (moved_.empty() || !route || committed.value == nullptr)
-    return;
-  auto time = now(self_);
-  for (auto& [id, x] : moved_) {
-    member_identity who{id, x.incarnation};
-    if (time < x.next || !core::names(*committed.value, who))
-      continue;
-    x.next = time + retry_;
-    if (route.role) {
-      roles_.tell(member_seen{who, x.address, false});
-      continue;
+std::vector<member_seen> moved_members::take_due(const configuration& committed,
+                                                 time_point now,
+                                                 timespan retry) {
+  std::vector<member_seen> result;
+  for (auto& [id, x] : moved_)
+    if (now >= x.next && core::names(committed, x.content.member)) {
+      x.next = now + retry;
+      result.push_back(x.content);
     }
-    // Refused if the leader knows a newer configuration: that may have a newer
-    // address. No client waits for the answer, so it needs no number.
-    change wanted{
-      change_kind::address, {{id, x.address}}, committed.index, false};
-    others_.send(route.leader,
-                 request_change{me_, route.term, {}, std::move(wanted)});
-  }
+  return result;
 }
 
-std::optional<time_point> moved_members::next_deadline() const {
-  std::optional<time_point> result;
-  if (moved_.empty())
-    return result;
-  auto time = now(self_);
-  for (auto& [unused, x] : moved_)
-    if (x.next > time && (!result || x.next < *result))
-      result = x.next;
+time_point moved_members::next_deadline(time_point now) const {
+  auto result = time_point::max();
+  for (auto& [id, x] : moved_)
+    if (x.next > now)
+      result = std::min(result, x.next);
   return result;
 }
 

@@ -1,14 +1,10 @@
 #pragma once
 
-#include "caf/raft/data/member_identity.hpp"
-#include "caf/raft/interfaces/actors.hpp"
-#include "caf/raft/server/client_requests.hpp"
-#include "caf/raft/server/member_connections.hpp"
-#include "caf/raft/server/role_host.hpp"
+#include "caf/raft/interfaces/role_messages.hpp"
 
 #include <map>
-#include <optional>
 #include <string>
+#include <vector>
 
 namespace caf::raft {
 
@@ -17,58 +13,40 @@ namespace caf::raft {
 /// not know it, and it does not find them.
 class moved_members {
 public:
-  /// @param retry  The time between two reports to the leader.
-  /// @param roles  Like `others`, must outlive this object.
-  moved_members(scheduled_actor* self, member_identity me, timespan retry,
-                const role_host& roles, const member_connections& others)
-    : self_(self),
-      me_(me),
-      retry_(retry),
-      roles_(roles),
-      others_(others) {
-    // nop
-  }
-
-  /// A member has said at which address it is.
-  /// @param address Empty: it has closed the connection on which it said so, and
-  ///                may move again.
-  void announced(const member_identity& who, const std::string& address,
-                 const placed_configuration& committed);
-
-  /// The committed configuration has changed.
-  void changed(const placed_configuration& committed);
-
-  /// Tells the leader, if there is a route to it. It may refuse: it changes one
-  /// thing at a time.
-  void report(const leader_route& route, const placed_configuration& committed);
-
-  /// When to report again.
-  std::optional<time_point> next_deadline() const;
-
-  bool empty() const {
-    return moved_.empty();
-  }
-
   /// If the configuration gets yet another address, the member may have moved
   /// again, and its connection may belong to a process that has ended. That is
   /// noticed within this time.
   static constexpr timespan doubt = std::chrono::seconds(10);
 
+  /// A member has said at which address it is. Without an address: it has closed
+  /// the connection on which it said so, and may move again. Call `compare` next.
+  void announced(const member_seen& msg);
+
+  /// Forgets the members whose addresses are in the committed configuration.
+  void compare(const configuration& committed, time_point now);
+
+  /// Returns the members that the leader must be told of now. It may refuse: it
+  /// changes one thing at a time.
+  /// @param retry The time until they are returned again.
+  std::vector<member_seen> take_due(const configuration& committed,
+                                    time_point now, timespan retry);
+
+  /// When to call `take_due` again; `time_point::max()` if there is no need.
+  time_point next_deadline(time_point now) const;
+
+  bool empty() const {
+    return moved_.empty();
+  }
+
 private:
   struct announcement {
-    incarnation_t incarnation;
-    std::string address;
+    member_seen content;
     /// The address in the configuration. Empty if it does not name the member.
-    std::string replaces;
+    std::string replaces{};
     /// Not to be reported before this time.
-    time_point next;
+    time_point next{};
   };
 
-  scheduled_actor* self_;
-  member_identity me_;
-  timespan retry_;
-  const role_host& roles_;
-  const member_connections& others_;
   std::map<server_id, announcement> moved_;
 };
 

@@ -8,9 +8,9 @@ namespace caf::raft {
 
 /// Where the outcomes of requests go: one by one, or several in a message.
 struct reply_address {
-  client_actor alone;
+  client_actor alone{};
   /// Used if there is no `alone`.
-  batch_client_actor batch;
+  batch_client_actor batch{};
 };
 
 /// Sends a single outcome.

@@ -2,7 +2,6 @@
 
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/messages.hpp"
-#include "caf/raft/data/deadline.hpp"
 #include "caf/raft/detail/type_tree.hpp"
 
 #include <utility>
@@ -32,14 +31,12 @@ server_state::server_state(scheduled_actor* self,
     others_(self, env_.group),
     applier_(spawn_applier(self, env_)),
     roles_(self, env_, applier_, tenure_id{rng_()}),
-    clients_(self, env_.group, env_.me, env_.cfg, rng_()),
-    leadership_(self, env_.seed),
-    checks_(self),
-    membership_(self, env_.group, env_.me, env_.seed),
-    reports_(self),
+    open_(env_.me.id, env_.cfg, rng_()),
+    clients_(self),
+    forwarded_(env_, roles_, others_),
+    subscribers_(self),
     subscriptions_(self, env_.group, env_.reader),
-    snapshots_(self, env_.cfg, rng_()),
-    moved_(self, env_.me, env_.cfg.election_timeout, roles_, others_) {
+    snapshots_(self, env_.cfg, rng_()) {
   auto me = actor_cast<server_actor>(self_);
   waiting_for_ = "the log is being read";
   post(self_, env_.log,
@@ -47,98 +44,29 @@ server_state::server_state(scheduled_actor* self,
   post(self_, env_.snapshotter, recover_snapshot{env_.group, me});
 }
 
-server_actor::behavior_type server_state::make_behavior() {
-  return {
-    [this](submit& msg) { on(msg); },
-    [this](const get_status& msg) { on(msg); },
-    [this](const get_log& msg) { on(msg); },
-    [this](const transfer_leadership& msg) { on(msg); },
-    [this](const change_members& msg) { on(msg); },
-    [this](const ask_is_leader& msg) { on(msg); },
-    [this](const subscribe& msg) { on(msg); },
-    [this](const request_snapshot& msg) { on(msg); },
-    [this](const stop_group& msg) { on(msg); },
-    [this](const confirm_leadership& msg) { on(msg); },
-    [this](const subscribe_applied& msg) { subscriptions_.add(msg); },
-    [this](submit_batch& msg) { on(msg); },
-    [this](const formed& msg) { on(msg); },
-    [this](const not_formed& msg) { on(msg); },
-    [this](received& msg) { on(msg); },
-    [this](const peer_changed& msg) { on(msg); },
-    [this](const new_peers& msg) { on(msg); },
-    [this](const member_seen& msg) { on(msg); },
-    [this](connections_reported& msg) { on(msg); },
-    [this](recovered& msg) { on(msg); },
-    [this](const term_stored& msg) { on(msg); },
-    [this](const disk_space& msg) { on(msg); },
-    [this](const log_read& msg) { on(msg); },
-    [this](const snapshot_recovered& msg) { on(msg); },
-    [this](const snapshot_taken& msg) { on(msg); },
-    [this](const chunk_received& msg) { on(msg); },
-    [this](const role_ended& msg) { on(msg); },
-    [this](const log_stored& msg) { roles_.tell(msg); },
-    [this](const log_too_old& msg) { on(msg); },
-    [this](const commands_appended& msg) { on(msg); },
-    [this](const own_commands_appended& msg) { on(msg); },
-    [this](role_answer& msg) { on(msg); },
-    [this](const commit_known& msg) { commit_reached(msg.commit); },
-    [this](const members_known& msg) { on(msg); },
-    [this](const leader_known& msg) { on(msg); },
-    [this](const role_report& msg) { on(msg); },
-    [this](const snapshot_installed& msg) { on(msg); },
-    [this](entries_applied& msg) { on(msg); },
-    [this](queries_answered& msg) { on(msg); },
-    [this](const snapshot_loaded& msg) { on(msg); },
-    [this](forward_waiting msg) { on(msg); },
-    [this](wake msg) { on(msg); },
-  };
-}
+// -- the end of each turn -----------------------------------------------------
 
-// -- from clients -------------------------------------------------------------
-
-void server_state::on(submit& msg) {
-  if (removed_at_)
-    return refuse_as_removed(msg);
-  auto source = msg.reply_to ? msg.reply_to.id() : 0;
-  batched_request one{msg.id, msg.kind, std::move(msg.payload), msg.time_left,
-                      source};
-  accept({&one, 1}, {msg.reply_to, {}});
-}
-
-void server_state::on(submit_batch& msg) {
-  if (removed_at_)
-    return refuse_as_removed(msg);
-  accept(msg.requests, {{}, msg.reply_to});
-  clients_.send_batches();
-}
-
-void server_state::accept(std::span<batched_request> requests,
-                          const reply_address& to) {
-  auto time = now(self_);
-  auto must_forward = false;
-  run_queries local;
-  for (auto& x : requests)
-    if (x.kind == request_kind::local_query)
-      clients_.add_local_query(x, to, time, local);
-    else if (clients_.add(x, to, time))
-      must_forward = true;
-  if (!local.queries.empty())
-    post(self_, applier_, std::move(local));
+void server_state::turn_ends() {
   // Requests that arrive together are forwarded together: a batch costs the
   // same, whatever is in it.
-  if (!must_forward)
-    arm();
-  else if (has_more_messages(self_))
-    forward_soon();
-  else
-    forward_requests();
-}
-
-void server_state::forward_soon() {
-  if (forward_pending_)
-    return;
-  forward_pending_ = true;
-  post_self(self_, forward_waiting{});
+  if (open_.has_waiting() && !forward_pending_) {
+    forward_pending_ = has_more_messages(self_);
+    if (forward_pending_)
+      post_self(self_, forward_waiting{});
+    else
+      forward_requests();
+  }
+  if (forwarded_.has_waiting() && !roles_.is_ending())
+    forwarded_.pass_on(now_);
+  if (auto queries = open_.take_ready_queries(); !queries.empty())
+    post(self_, applier_, run_queries{std::move(queries)});
+  if (open_.has_ended())
+    clients_.answer(open_.take_ended(), committed_);
+  if (!moved_.empty())
+    report_moved_members();
+  if (shutdown_)
+    continue_stop();
+  set_timer();
 }
 
 void server_state::on(forward_waiting) {
@@ -146,38 +74,34 @@ void server_state::on(forward_waiting) {
   forward_requests();
 }
 
-void server_state::forward_requests() {
-  auto route = route_to_leader();
-  clients_.forward(route);
-  membership_.forward(route);
-  moved_.report(route, committed_);
-  forward_transfers(route);
-  arm();
-  continue_stop();
+/// Keeps one timer pending, for the nearest of all deadlines.
+void server_state::set_timer() {
+  constexpr auto never = time_point::max();
+  auto nearest = std::min({
+    open_.next_deadline(),
+    // They are refused when the role has ended.
+    roles_.is_ending() ? never : forwarded_.next_deadline(),
+    snapshots_.next_deadline().value_or(never),
+    shutdown_ ? shutdown_->deadline() : never,
+    moved_.empty() ? never : moved_.next_deadline(now_),
+  });
+  if (nearest >= wake_at_)
+    return;
+  wake_at_ = nearest;
+  wake_at(self_, nearest, wake{++wake_generation_});
 }
 
-leader_route server_state::route_to_leader() const {
-  leader_route result;
-  auto& leader = roles_.leader();
-  if (!leader.id() || roles_.is_ending()
-      || shutdown_.has_left(leader.id(), roles_.term()))
-    return result;
-  result.leader = leader.id();
-  result.term = roles_.term();
-  // Without a connection, forwarded requests would be lost and their outcome
-  // would be unknown.
-  if (leads_here())
-    result.role = roles_.role();
-  else if (!leader.is_silent())
-    result.peer = others_.find_connected(leader.id());
-  if (result.peer)
-    result.max_body_size = others_.accepted_bodies().at(leader.id());
-  result.lacks_space = result.peer && !disk_.problem.empty();
-  return result;
+void server_state::on(wake msg) {
+  if (msg.generation != wake_generation_)
+    return;
+  wake_at_ = time_point::max();
+  open_.expire(roles_.leader().id() && disk_space_.problem.empty());
+  snapshots_.expire(now_);
+  take_snapshot_if_due();
 }
 
-bool server_state::leads_here() const {
-  return roles_.leader().id() == env_.me.id && !roles_.is_ending();
+time_point server_state::deadline_of(timespan time_left) const {
+  return raft::deadline_of(now_, time_left, env_.cfg.request_timeout);
 }
 
 // -- from other members -------------------------------------------------------
@@ -268,13 +192,15 @@ bool server_state::is_newest_connection(const member_identity& from,
                                         uint64_t number) {
   auto order = others_.arrived(from, number);
   if (order > 0) {
-    clients_.connection_lost(from.id);
-    membership_.connection_lost(from.id);
-    shutdown_.returned(from.id);
+    open_.connection_lost(from.id);
     type_conflicts_.erase(from);
-    forward_soon();
   }
   return order >= 0;
+}
+
+bool server_state::was_removed(server_id id) const {
+  return committed_.value != nullptr && !core::is_joint(*committed_.value)
+         && core::is_removed(*committed_.value, id);
 }
 
 void server_state::on_peer_message(message& msg) {
@@ -294,7 +220,7 @@ void server_state::on_peer_message(message& msg) {
   }
   if (auto* vote = std::get_if<vote_result>(&msg);
       vote != nullptr && roles_.is_present(vote->tenure))
-    votes_.add(*vote, now(self_));
+    votes_[from] = {*vote, now_};
   switch (roles_.check_term(msg)) {
     case core::term_verdict::deliver:
       dispatch(msg);
@@ -309,112 +235,102 @@ void server_state::on_peer_message(message& msg) {
   }
 }
 
-/// Delivers a message of the present term. (A pre-vote asks about the next
-/// term.)
+/// Delivers a message of the present term (a pre-vote asks about the next one),
+/// or the answer of our own role to a request.
 void server_state::dispatch(message& msg) {
-  auto from_leader = [this](auto& x) {
-    leader_speaks();
+  auto& leader = roles_.leader();
+  auto from_leader = [&](auto& x) {
+    leader.heard(now_, others_.is_connected(leader.id()));
     roles_.tell(std::move(x));
   };
-  std::visit(
-    overloaded{
-      [&](append_entries& x) {
-        if (machine_needs_snapshot_ && !x.prev.index)
-          return refuse_machine(index_t{});
-        from_leader(x);
-      },
-      [&](heartbeat& x) {
-        roles_.leader().set_unheard(x.unheard);
-        from_leader(x);
-      },
-      [&](install_snapshot& x) { from_leader(x); },
-      [this](propose& x) {
-        roles_.tell(append_commands{x.from.id, std::move(x.proposals)});
-      },
-      [this](propose_result& x) {
-        clients_.appended(x.results);
-        forward_soon();
-      },
-      [this](read_index_result& x) {
-        if (x.term == roles_.term() && x.from.id == roles_.leader().id()
-            && x.commit)
-          roles_.tell(commit_known{x.commit});
-        if (x.from.id == env_.me.id)
-          checks_.answer(x.id, x.code, roles_.term());
-        clients_.read_confirmed(x.id, x.code, x.index, applier_);
-        if (clients_.requests().has_waiting())
-          forward_soon();
-      },
-      [this](transfer_result& x) { transfer_answered(x); },
-      [this](change_result& x) {
-        membership_.decided(x, now(self_) + env_.cfg.heartbeat_interval / 2);
-        forward_soon();
-      },
-      [this](shutdown_notice& x) { on_shutdown_notice(x); },
-      [this](shutdown_notice_result& x) {
-        shutdown_.acknowledged(x.from.id);
-        continue_stop();
-      },
-      [](removal_notice&) { /* handled before */ },
-      [this](auto& x) { roles_.tell(std::move(x)); },
+  auto handlers = overloaded{
+    [&](append_entries& x) {
+      if (machine_needs_snapshot_ && !x.prev.index)
+        return refuse_machine(index_t{});
+      from_leader(x);
     },
-    msg);
+    [&](heartbeat& x) {
+      leader.set_unheard(x.unheard);
+      from_leader(x);
+    },
+    [&](install_snapshot& x) { from_leader(x); },
+    [&](propose& x) { forwarded_.add(x, now_); },
+    [&](propose_result& x) { note_results(x.results); },
+    [&](read_index_result& x) {
+      if (x.term == roles_.term() && x.from.id == leader.id() && x.commit)
+        roles_.tell(commit_known{x.commit});
+      open_.read_confirmed(x.id, x.code, x.index);
+    },
+    [&](transfer_result& x) {
+      // Without an id, it was for the shutdown.
+      if (shutdown_ && !x.id && x.code != errc::none && roles_.leads())
+        shutdown_->has_no_successor = true;
+      open_.decided(x);
+    },
+    [&](change_result& x) { open_.decided(x); },
+    [&](shutdown_notice& x) { on_shutdown_notice(x); },
+    [&](shutdown_notice_result& x) { stop_without(x.from.id); },
+    [](removal_notice&) { /* handled before */ },
+    [&](auto& x) { roles_.tell(std::move(x)); },
+  };
+  std::visit(handlers, msg);
 }
 
-void server_state::leader_speaks() {
-  auto& leader = roles_.leader();
-  if (leader.heard(now(self_), others_.is_connected(leader.id())))
-    forward_soon();
-}
-
-// -- from the role ------------------------------------------------------------
-
-void server_state::on(const commands_appended& msg) {
-  if (msg.origin != env_.me.id)
-    return others_.send(msg.origin,
-                        propose_result{env_.me, roles_.term(), msg.results});
-  clients_.appended(msg.results);
-  forward_soon();
-}
-
-void server_state::on(const own_commands_appended& msg) {
-  clients_.appended_here(msg.commands);
-}
+// -- from the role and the applier --------------------------------------------
 
 void server_state::on(role_answer& msg) {
   dispatch(msg.body);
 }
 
-// -- from the applier ---------------------------------------------------------
+void server_state::on(const log_stored& msg) {
+  roles_.tell(msg);
+}
+
+void server_state::on(const commit_known& msg) {
+  forwarded_.committed(msg.commit, now_);
+}
 
 void server_state::on(entries_applied& msg) {
-  for (auto& x : msg.released)
+  for (auto& x : msg.released) {
     commit_reached(x.commit_index);
-  membership_.commit_reached(commit_index_);
+    note_appended(x.appended);
+    open_.released({x.last, x.stored, x.committed});
+  }
   applied_index_ = msg.last;
   subscriptions_.applied(applied_index_);
-  clients_.applied(msg, applier_);
-  // Large commands wait until earlier ones are applied.
-  if (clients_.requests().has_waiting() || !membership_.empty())
-    forward_soon();
+  open_.applied(msg.last, std::move(msg.answers));
   snapshots_.applied(msg);
   take_snapshot_if_due();
   // A snapshot may have arrived before the entries that it covers were applied.
   if (told_snapshot_ != snapshots_.newest())
     tell_role_of_snapshot();
-  continue_stop();
 }
 
 void server_state::commit_reached(index_t index) {
   if (index <= commit_index_)
     return;
   commit_index_ = index;
-  reports_.publish(event(group_event::kind_t::commit));
+  forwarded_.committed(index, now_);
+  subscribers_.publish(event(group_event::kind_t::commit));
 }
 
-void server_state::on(queries_answered& msg) {
-  clients_.answered(msg);
-  continue_stop();
+// -- subscribers --------------------------------------------------------------
+
+void server_state::on(const subscribe& msg) {
+  subscribers_.add(msg, event(group_event::kind_t::role));
+}
+
+void server_state::on(const subscribe_applied& msg) {
+  subscriptions_.add(msg, open_.next_id());
+}
+
+group_event server_state::event(group_event::kind_t kind) const {
+  auto is = [this](core::role_kind x) { return roles_.kind() == x; };
+  auto role = is(core::role_kind::leader)          ? role_name::leader
+              : is(core::role_kind::candidate)     ? role_name::candidate
+              : is(core::role_kind::pre_candidate) ? role_name::pre_candidate
+                                                   : role_name::follower;
+  return {kind, roles_.term(), role, roles_.leader().id(), commit_index_};
 }
 
 // -- from the node and the log ------------------------------------------------
@@ -440,8 +356,8 @@ void server_state::on(recovered& msg) {
   if (!initial_)
     waiting_for_ = "waiting to join or bootstrap a cluster";
   begin();
-  for (auto id : std::exchange(held_reports_, {}))
-    ask_for_report(id);
+  if (!roles_.is_running())
+    report_without_role();
 }
 
 void server_state::on(const peer_changed& msg) {
@@ -450,12 +366,9 @@ void server_state::on(const peer_changed& msg) {
     tell_removed(msg.id);
   } else {
     roles_.leader().lost(msg.id);
-    clients_.connection_lost(msg.id);
-    membership_.connection_lost(msg.id);
-    shutdown_.acknowledged(msg.id);
-    continue_stop();
+    open_.connection_lost(msg.id);
+    stop_without(msg.id);
   }
-  forward_soon();
   roles_.tell(msg);
 }
 
@@ -469,47 +382,10 @@ void server_state::on(const term_stored& msg) {
 }
 
 void server_state::on(const disk_space& msg) {
-  disk_ = msg;
+  disk_space_ = msg;
   // A later role must not take this write for a new one.
-  disk_.about_to_write = 0;
+  disk_space_.about_to_write = 0;
   roles_.tell(msg);
-}
-
-// -- deadlines ----------------------------------------------------------------
-
-time_point server_state::deadline_of(timespan time_left) const {
-  return raft::deadline_of(now(self_), time_left, env_.cfg.request_timeout);
-}
-
-/// Keeps one timer pending, for the nearest of all deadlines.
-void server_state::arm() {
-  auto nearest = clients_.requests().next_deadline();
-  for (auto& other : {leadership_.next_deadline(), membership_.next_deadline(),
-                      snapshots_.next_deadline(), shutdown_.deadline(),
-                      moved_.next_deadline()})
-    if (other && (!nearest || *other < *nearest))
-      nearest = other;
-  if (!nearest || (armed_for_ && *armed_for_ <= *nearest))
-    return;
-  armed_for_ = nearest;
-  wake_at(self_, *nearest, wake{++wake_generation_});
-}
-
-void server_state::on(wake msg) {
-  if (msg.generation != wake_generation_)
-    return;
-  armed_for_.reset();
-  auto time = now(self_);
-  clients_.expire(time, roles_.leader().id() && disk_.problem.empty());
-  leadership_.expire(time);
-  membership_.expire(time);
-  snapshots_.expire(time);
-  take_snapshot_if_due();
-  continue_stop();
-  if (clients_.requests().has_waiting() || !membership_.empty()
-      || !moved_.empty())
-    forward_soon();
-  arm();
 }
 
 } // namespace caf::raft

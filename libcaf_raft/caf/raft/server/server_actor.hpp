@@ -1,33 +1,32 @@
 #pragma once
 
+#include "caf/raft/core/requests/open_requests.hpp"
+#include "caf/raft/data/deadline.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/server/applied_subscriptions.hpp"
-#include "caf/raft/server/client_requests.hpp"
-#include "caf/raft/server/leadership_checks.hpp"
-#include "caf/raft/server/leadership_waiters.hpp"
+#include "caf/raft/server/event_subscribers.hpp"
+#include "caf/raft/server/forwarded_commands.hpp"
 #include "caf/raft/server/member_connections.hpp"
-#include "caf/raft/server/member_shutdown.hpp"
-#include "caf/raft/server/membership_requests.hpp"
 #include "caf/raft/server/moved_members.hpp"
 #include "caf/raft/server/role_host.hpp"
 #include "caf/raft/server/server_setup.hpp"
 #include "caf/raft/server/snapshot_scheduler.hpp"
-#include "caf/raft/server/status_requests.hpp"
-#include "caf/raft/server/vote_replies.hpp"
+#include "caf/raft/server/waiting_clients.hpp"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
 #include <random>
-#include <span>
+#include <set>
 #include <string>
+#include <variant>
 #include <vector>
 
 namespace caf::raft {
 
 /// The permanent address of a group's member. It dispatches messages: to its
-/// role, to the applier, and to the objects that keep the requests of clients
-/// and of other members.
+/// role, to the applier, and to the table of its clients' requests.
 class server_state {
 public:
   using handle = server_actor;
@@ -36,9 +35,16 @@ public:
   server_state(scheduled_actor* self,
                const std::shared_ptr<server_setup>& setup);
 
-  handle::behavior_type make_behavior();
+  /// All messages enter here. Handlers only note what has changed: `turn_ends`
+  /// does what follows for requests, the timer and a shutdown.
+  template <class T>
+  void take(T& msg) {
+    now_ = now(self_);
+    open_.time_is(now_);
+    on(msg);
+    turn_ends();
+  }
 
-private:
   // -- from clients -----------------------------------------------------------
 
   void on(submit& msg);
@@ -49,11 +55,12 @@ private:
   void on(const change_members& msg);
   void on(const ask_is_leader& msg);
   void on(const subscribe& msg);
+  void on(const subscribe_applied& msg);
   void on(const request_snapshot& msg);
   void on(const stop_group& msg);
   void on(const confirm_leadership& msg);
 
-  // -- from the node, the connections, the log --------------------------------
+  // -- from the node, the connections, the log, the snapshotter ---------------
 
   void on(const formed& msg);
   void on(const not_formed& msg);
@@ -66,51 +73,86 @@ private:
   void on(const term_stored& msg);
   void on(const disk_space& msg);
   void on(const log_read& msg);
+  void on(const snapshot_recovered& msg);
+  void on(const snapshot_taken& msg);
+  void on(const chunk_received& msg);
 
   // -- from the role, the applier and itself ----------------------------------
 
   void on(const role_ended& msg);
+  void on(const log_stored& msg);
   void on(const log_too_old& msg);
   void on(const commands_appended& msg);
   void on(const own_commands_appended& msg);
   void on(role_answer& msg);
+  void on(const commit_known& msg);
   void on(const members_known& msg);
   void on(const leader_known& msg);
   void on(const role_report& msg);
+  void on(const snapshot_installed& msg);
   void on(entries_applied& msg);
   void on(queries_answered& msg);
+  void on(const snapshot_loaded& msg);
   void on(forward_waiting);
   void on(wake msg);
 
-  // -- requests of clients and messages of other members ----------------------
+private:
+  /// A question about the status, or for a page of the log, whose bounds are in
+  /// the status.
+  using question = std::variant<connections_reported, get_log>;
 
-  void accept(std::span<batched_request> requests, const reply_address& to);
-  /// Forwards the requests that wait for a leader, once all messages that are
-  /// already here were handled.
-  void forward_soon();
-  void forward_requests();
-  leader_route route_to_leader() const;
-  /// Whether this member is known to lead, and can still do so.
-  bool leads_here() const;
+  /// How far the shutdown of this member has come.
+  struct shutdown {
+    /// When it stops at the latest, as requested.
+    time_point limit;
+    /// The same for the wait for acknowledgements; void if it leads again.
+    time_point notice_limit = time_point::max();
+    /// Empty if the member was only removed.
+    std::vector<stop_listener> listeners{};
+    /// This leader steps down without a transfer.
+    bool has_no_successor = false;
+    /// Set once the notice is sent.
+    std::optional<std::set<server_id>> unacknowledged{};
+
+    time_point deadline() const {
+      return std::min(limit, notice_limit);
+    }
+
+    void end_by(time_point when) {
+      notice_limit = std::min(notice_limit, when);
+    }
+  };
+
+  // -- turns, and messages of other members -----------------------------------
+
+  void turn_ends();
+  void set_timer();
+  /// When a request has to be answered whose client waits for that long.
+  time_point deadline_of(timespan time_left) const;
   void compare_types(const member_identity& from, const std::string& types);
   bool may_be_repeated(const message& msg) const;
   bool is_newest_connection(const member_identity& from, uint64_t number);
+  /// Returns whether a committed configuration has removed that member.
+  bool was_removed(server_id id) const;
   void on_peer_message(message& msg);
   void dispatch(message& msg);
-  void leader_speaks();
   /// Entries up to this index are committed.
   void commit_reached(index_t index);
-  /// When a request has to be answered whose client waits for that long.
-  time_point deadline_of(timespan time_left) const;
-  void arm();
+  group_event event(group_event::kind_t kind) const;
+
+  // -- requests of clients (server_requests.cpp) ------------------------------
+
+  void accept(waiting_clients::client from, timespan time_left,
+              core::new_request&& x);
+  server_id reachable_leader() const;
+  template <class Request>
+  void ask(server_id leader, const Request& msg) const;
+  void forward_requests();
+  void forward_commands(core::leader_of_term to);
+  void note_results(const std::vector<proposal_result>& results);
+  void note_appended(const std::vector<appended_command>& xs);
 
   // -- snapshots (server_snapshots.cpp) ---------------------------------------
-
-  void on(const snapshot_recovered& msg);
-  void on(const snapshot_taken& msg);
-  void on(const chunk_received& msg);
-  void on(const snapshot_installed& msg);
-  void on(const snapshot_loaded& msg);
 
   /// Gives the state machine its initial state, and adapts the log to it.
   /// @returns False if the log needs a snapshot that is missing, or if the state
@@ -126,31 +168,25 @@ private:
   /// cluster.
   void begin();
   void start_role(next_tenure next);
-  void leader_changed();
-  void transfer_answered(const transfer_result& msg);
-  void forward_transfers(const leader_route& route);
 
-  // -- status and events (server_status.cpp) ----------------------------------
+  // -- status (server_status.cpp) ---------------------------------------------
 
-  void ask_for_report(request_id id);
-  void report(request_id id, const status& value);
+  void ask_for_report(question x);
+  void report(ticket id, const status& value);
+  void report_without_role();
+  void read_page(const get_log& msg, const status& bounds);
   status status_without_role() const;
   bool lacks_group_state(const status& value) const;
   std::string type_conflict_with(server_id id) const;
   void add_own_part(status& to) const;
   void add_symptoms(symptoms& to) const;
-  group_event event(group_event::kind_t kind) const;
 
   // -- members (server_membership.cpp) ----------------------------------------
 
-  /// Returns whether a committed configuration has removed that member.
-  bool was_removed(server_id id) const;
+  void report_moved_members();
   void tell_removed(server_id id);
   void tell_all_removed();
   void on_removed(index_t at);
-  void refuse_as_removed(const submit& msg);
-  void refuse_as_removed(const submit_batch& msg);
-  void refuse_as_removed(const transfer_leadership& msg);
   void end_as_removed();
 
   // -- shutdown (server_shutdown.cpp) -----------------------------------------
@@ -159,6 +195,7 @@ private:
   void continue_stop();
   bool announce_shutdown();
   term_t newest_term_left() const;
+  void stop_without(server_id id);
   void on_shutdown_notice(const shutdown_notice& msg);
   void finish();
   void end_last_role();
@@ -169,8 +206,12 @@ private:
   member_connections others_;
   applier_actor applier_;
   role_host roles_;
-  vote_replies votes_;
-  member_shutdown shutdown_;
+  /// The time of the present turn.
+  time_point now_{};
+  /// When the newest timer fires, and its number.
+  time_point wake_at_ = time_point::max();
+  uint64_t wake_generation_ = 0;
+  std::optional<shutdown> shutdown_;
 
   // -- known before the first role --------------------------------------------
 
@@ -181,14 +222,14 @@ private:
 
   // -- the log ----------------------------------------------------------------
 
-  disk_space disk_;
+  disk_space disk_space_;
   /// The newest durable term.
   term_t stored_term_;
   index_t commit_index_;
   index_t applied_index_;
   /// The snapshot that the present role was told of.
   snapshot_head_ptr told_snapshot_;
-  /// Whether the state machine is still loading a snapshot.
+  /// The state machine is still loading a snapshot.
   bool loading_ = false;
   /// The state machine has a state of its own disk, but the log is empty.
   bool machine_needs_snapshot_ = false;
@@ -196,22 +237,25 @@ private:
   /// The newest term that had a leader, and how many there were.
   term_t led_term_;
   uint64_t leader_changes_ = 0;
+  /// The last answers to our requests for votes while no leader is known, and
+  /// when they came. For people.
+  std::map<server_id, std::pair<vote_result, time_point>> votes_;
 
   // -- clients ----------------------------------------------------------------
 
-  client_requests clients_;
-  leadership_waiters leadership_;
-  leadership_checks checks_;
-  membership_requests membership_;
-  status_requests reports_;
+  core::open_requests open_;
+  waiting_clients clients_;
+  forwarded_commands forwarded_;
+  /// A `forward_waiting` is in the mailbox.
+  bool forward_pending_ = false;
+  event_subscribers subscribers_;
   applied_subscriptions subscriptions_;
   snapshot_scheduler snapshots_;
-  /// Status requests that arrived before the log was read. An early answer
-  /// could make the term seem to decrease later.
-  std::vector<request_id> held_reports_;
-  bool forward_pending_ = false;
-  uint64_t wake_generation_ = 0;
-  std::optional<time_point> armed_for_;
+  /// Questions that no role has answered.
+  std::map<ticket, question> questions_;
+  ticket last_ticket_;
+  /// Pages that wait for their entries, by the ids of the reads.
+  std::map<request_id, std::pair<log_page_receiver, log_page>> pages_;
 
   // -- members ----------------------------------------------------------------
 

@@ -1,4 +1,3 @@
-#include "caf/raft/core/change_plan.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/server/server_actor.hpp"
 
@@ -9,60 +8,39 @@
 
 namespace caf::raft {
 
-namespace {
-
-const char* const removed_text
-  = "this member was removed from its group; ask another member";
-
-} // namespace
-
-// -- for clients --------------------------------------------------------------
-
-void server_state::on(const change_members& msg) {
-  if (auto ok = core::check_request(msg.what); !ok) {
-    post(self_, msg.reply_to,
-         members_changed{msg.id, ok.error().code, ok.error().text, {}, {}, 0});
-    return;
-  }
-  if (removed_at_) {
-    post(self_, msg.reply_to,
-         members_changed{msg.id, errc::removed, removed_text, {}, {}, 0});
-    return;
-  }
-  membership_.add(msg, deadline_of(msg.time_left));
-  forward_soon();
-}
-
-void server_state::refuse_as_removed(const submit& msg) {
-  post(self_, msg.reply_to,
-       outcome{msg.id, errc::removed, {}, {}, removed_text, {}});
-}
-
-void server_state::refuse_as_removed(const submit_batch& msg) {
-  outcome_batch answer;
-  for (auto& x : msg.requests)
-    answer.outcomes.push_back({x.id, errc::removed, {}, {}, removed_text, {}});
-  post(self_, msg.reply_to, std::move(answer));
-}
-
-void server_state::refuse_as_removed(const transfer_leadership& msg) {
-  post(self_, msg.reply_to,
-       outcome{msg.id, errc::removed, {}, {}, removed_text, {}});
-}
-
-// -- from other members -------------------------------------------------------
+// -- new addresses ------------------------------------------------------------
 
 void server_state::on(const member_seen& msg) {
   if (!msg.unformed) {
-    moved_.announced(msg.member, msg.address, committed_);
+    moved_.announced(msg);
     if (msg.address.empty())
       return;
+    if (committed_.value)
+      moved_.compare(*committed_.value, now_);
     // The member may have learned of its cluster after its connection was made.
     tell_removed(msg.member.id);
   }
   roles_.tell(msg);
-  if (!moved_.empty())
-    forward_soon();
+}
+
+void server_state::report_moved_members() {
+  auto leader = reachable_leader();
+  if (!leader || !committed_.value)
+    return;
+  for (auto& x :
+       moved_.take_due(*committed_.value, now_, env_.cfg.election_timeout)) {
+    if (leader == env_.me.id) {
+      roles_.tell(x);
+      continue;
+    }
+    // Refused if the leader knows a newer configuration: that may have a newer
+    // address. No client waits for the answer, so it needs no number.
+    change wanted{.kind = change_kind::address,
+                  .members = {{x.member.id, x.address}},
+                  .only_at = committed_.index};
+    others_.send(leader, request_change{env_.me, roles_.term(), request_id{},
+                                        std::move(wanted)});
+  }
 }
 
 // -- from the log -------------------------------------------------------------
@@ -76,22 +54,16 @@ void server_state::on(const members_known& msg) {
     admitted_at_ = committed_.index;
   post(self_, env_.node,
        configuration_known{env_.group, msg.newest, msg.committed});
-  moved_.changed(committed_);
+  if (committed_.value)
+    moved_.compare(*committed_.value, now_);
   // The leader that removed them may have ended before it told them.
   if (is_new)
     tell_all_removed();
-  membership_.committed(msg);
-  if (!membership_.empty() || !moved_.empty())
-    forward_soon();
+  open_.committed(committed_.value, msg.reached);
   // The applier reports it later, perhaps after the end of a removed member.
   commit_reached(msg.commit);
   if (was_removed(env_.me.id))
     on_removed(committed_.index);
-}
-
-bool server_state::was_removed(server_id id) const {
-  return committed_.value != nullptr && !core::is_joint(*committed_.value)
-         && core::is_removed(*committed_.value, id);
 }
 
 /// Ends the process. Without its directory, the cluster readmits the member as
@@ -129,13 +101,8 @@ void server_state::on_removed(index_t at) {
   removed_at_ = at;
   env_.log_to.warning("this member was removed by the configuration at index "
                       + to_string(at) + " and stops");
-  if (shutdown_.is_under_way())
-    return;
-  shutdown_.begin_as_removed(now(self_) + 2 * env_.cfg.election_timeout);
-  arm();
-  // Entries that were committed together with the removal are applied and
-  // answered first.
-  forward_soon();
+  if (!shutdown_)
+    shutdown_ = shutdown{.limit = now_ + 2 * env_.cfg.election_timeout};
 }
 
 /// The server stays, to answer that the member was removed.
@@ -148,8 +115,7 @@ void server_state::end_as_removed() {
   initial_ = nullptr;
   waiting_for_ = removed_text;
   // The last role may have ended before it was asked.
-  for (auto id : reports_.unanswered())
-    report(id, status_without_role());
+  report_without_role();
   if (env_.removed)
     env_.removed(env_.group);
 }

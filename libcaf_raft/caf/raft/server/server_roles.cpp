@@ -48,7 +48,7 @@ void server_state::begin() {
   state.voted_for = log_->state.voted_for;
   state.commit_index = log_->base.index;
   first->released = log_->base.index;
-  first->free_space.reported(usable_space(disk_));
+  first->free_space.reported(usable_space(disk_space_));
   state.log = tail_of(std::move(*log_), initial_, env_.cfg.recent_log_bytes);
   log_ = storage::recovered_log{};
   stored_term_ = state.term;
@@ -59,22 +59,23 @@ void server_state::begin() {
   first->committed = state.log.configuration_at(state.commit_index);
   on(members_known{first->newest, first->committed, {}});
   if (is_alone(state))
-    start_role({first, core::role_kind::candidate, state.term + 1, false});
+    start_role({first, core::role_kind::candidate, state.term + 1});
   else
-    start_role({first, core::role_kind::follower, state.term, false});
+    start_role({first, core::role_kind::follower, state.term});
 }
 
 void server_state::start_role(next_tenure next) {
-  shutdown_.tenure_begins();
+  if (shutdown_)
+    shutdown_->has_no_successor = false;
   roles_.start(std::move(next), snapshots_.newest(), others_, rng_());
   // Repeat what earlier roles were told, then deliver what has arrived between
   // two roles.
   tell_role_of_snapshot();
-  roles_.tell(disk_);
-  for (auto id : reports_.unanswered())
-    roles_.tell(report_role{ticket{id.value}});
+  roles_.tell(disk_space_);
+  for (auto& [id, unused] : questions_)
+    roles_.tell(report_role{id});
   if (!env_.address.empty())
-    roles_.tell(member_seen{env_.me, env_.address, false});
+    roles_.tell(member_seen{env_.me, env_.address});
 }
 
 void server_state::on(const role_ended& msg) {
@@ -83,13 +84,12 @@ void server_state::on(const role_ended& msg) {
   auto next = roles_.ended(msg);
   // Everything that the role has not answered by now was not appended, except
   // for the commands that it names here.
-  checks_.refuse_all();
-  clients_.appended_here(msg.appended);
-  clients_.requests().role_ended();
-  membership_.role_ended();
+  note_appended(msg.appended);
+  open_.role_ended();
+  forwarded_.refuse_all();
   start_role(std::move(next));
-  reports_.publish(event(group_event::kind_t::role));
-  leader_changed();
+  subscribers_.publish(event(group_event::kind_t::role));
+  subscribers_.publish(event(group_event::kind_t::leader));
   while (auto held = roles_.take_held())
     on_peer_message(*held);
 }
@@ -100,86 +100,23 @@ void server_state::on(const leader_known& msg) {
   auto& leader = roles_.leader();
   if (!roles_.is_present(msg.tenure) || leader.id() == msg.leader)
     return;
-  leader.found(msg.leader,
-               msg.leader == env_.me.id || others_.is_connected(msg.leader),
-               now(self_));
+  auto is_here = msg.leader == env_.me.id;
+  leader.found(msg.leader, is_here || others_.is_connected(msg.leader), now_);
   // After a failed pre-vote, the same leader is found again.
   if (std::exchange(led_term_, roles_.term()) != roles_.term())
     ++leader_changes_;
   env_.log_to.info("member " + to_string(msg.leader) + " leads term "
                    + to_string(roles_.term()));
-  if (env_.list_problem && msg.leader == env_.me.id)
+  if (is_here && env_.list_problem)
     if (auto problem = env_.list_problem(*newest_); !problem.empty())
       env_.log_to.warning(problem);
-  leader_changed();
-}
-
-void server_state::leader_changed() {
-  if (auto leader = roles_.leader().id()) {
-    votes_.clear();
-    auto is_here = leader == env_.me.id;
-    if (is_here && shutdown_.is_under_way())
-      transfer_before_stop();
-    clients_.requests().leader_known();
-    leadership_.leader_is(leader, env_.me.id);
-    if (is_here)
-      tell_all_removed();
-  }
-  reports_.publish(event(group_event::kind_t::leader));
-  continue_stop();
-  forward_soon();
-}
-
-void server_state::on(const ask_is_leader& msg) {
-  leadership_.add(msg, deadline_of(msg.time_left));
-  arm();
-  if (auto leader = roles_.leader().id())
-    leadership_.leader_is(leader, env_.me.id);
-}
-
-void server_state::on(const confirm_leadership& msg) {
-  if (roles_.leads() && !roles_.is_ending())
-    roles_.tell(read_index{env_.me, roles_.term(),
-                           checks_.add(msg, clients_.requests().next_id())});
-  else
-    checks_.refuse(msg);
-}
-
-void server_state::on(const transfer_leadership& msg) {
-  if (removed_at_)
-    return refuse_as_removed(msg);
-  leadership_.add(msg, deadline_of(msg.time_left));
-  arm();
-  if (auto leader = roles_.leader().id(); leader && msg.to == leader)
-    leadership_.leader_is(leader, env_.me.id);
-  forward_transfers(route_to_leader());
-}
-
-/// Transfers wait until there is a route to a leader.
-void server_state::forward_transfers(const leader_route& route) {
-  if (!route)
-    return;
-  for (auto& x : leadership_.take_waiting()) {
-    request_transfer request{env_.me, route.term, x.id, x.to};
-    if (route.role)
-      roles_.tell(request);
-    else
-      others_.send(route.leader, request);
-  }
-}
-
-void server_state::transfer_answered(const transfer_result& msg) {
-  if (msg.text.empty())
-    leadership_.settled(msg.id, msg.code, msg.to, roles_.leader().id());
-  else
-    leadership_.refuse(msg.id, {msg.code, msg.text});
-  // This transfer was for the shutdown, which need not wait for one if no other
-  // member can take over.
-  if (!msg.id && msg.code != errc::none && roles_.leads()
-      && shutdown_.is_under_way()) {
-    shutdown_.nobody_takes_over();
-    continue_stop();
-  }
+  votes_.clear();
+  if (is_here && shutdown_)
+    transfer_before_stop();
+  open_.leader_is({msg.leader, roles_.term()});
+  if (is_here)
+    tell_all_removed();
+  subscribers_.publish(event(group_event::kind_t::leader));
 }
 
 } // namespace caf::raft

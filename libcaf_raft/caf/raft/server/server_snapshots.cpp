@@ -97,7 +97,6 @@ void server_state::on(const request_snapshot& msg) {
       && newest->last.index == applied_index_)
     snapshots_.have(*newest);
   take_snapshot_if_due();
-  arm();
 }
 
 void server_state::take_snapshot_if_due() {
@@ -114,7 +113,6 @@ void server_state::on(const snapshot_taken& msg) {
                            now(self_)))
     tell_role_of_snapshot();
   take_snapshot_if_due();
-  arm();
 }
 
 /// Tells the role of a snapshot only after the state machine has applied all
@@ -141,9 +139,6 @@ void server_state::on(const snapshot_installed& msg) {
   auto last = msg.head->last.index;
   machine_needs_snapshot_ = false;
   commit_reached(last);
-  membership_.jumped_to(last);
-  if (!membership_.empty())
-    forward_soon();
   loading_ = last > applied_index_;
 }
 
@@ -151,14 +146,11 @@ void server_state::on(const snapshot_loaded& msg) {
   loading_ = false;
   env_.log_to.info("the state machine has loaded snapshot "
                    + to_string(msg.head->last));
-  entries_applied report;
-  report.last = msg.head->last.index;
-  applied_index_ = std::max(applied_index_, report.last);
+  applied_index_ = std::max(applied_index_, msg.head->last.index);
   subscriptions_.applied(applied_index_);
-  clients_.applied(report, applier_);
+  open_.applied(msg.head->last.index, {});
   snapshots_.begin_after(*msg.head);
   tell_role_of_snapshot();
-  continue_stop();
 }
 
 } // namespace caf::raft

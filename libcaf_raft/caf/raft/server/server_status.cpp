@@ -1,16 +1,25 @@
 #include "caf/raft/server/server_actor.hpp"
 
+#include <algorithm>
 #include <utility>
 
-// The status of a server, pages of its log, and its events.
+// The status of a server, and pages of its log.
 
 namespace caf::raft {
 
-// -- status and log -----------------------------------------------------------
+namespace {
+
+/// The limits of a page of the log (`get_log`).
+constexpr uint64_t max_page_entries = 10'000;
+constexpr size_t max_page_bytes = 4 << 20;
+
+} // namespace
+
+// -- status -------------------------------------------------------------------
 
 void server_state::on(const get_status& msg) {
   if (!msg.connections)
-    return ask_for_report(reports_.ask(msg));
+    return ask_for_report(connections_reported{msg, {}});
   connections_receiver me = actor_cast<server_actor>(self_);
   post(self_, env_.node, report_connections{msg, me});
 }
@@ -21,20 +30,26 @@ void server_state::on(connections_reported& msg) {
       x.connected = false;
       x.problem = text;
     }
-  ask_for_report(reports_.ask(msg.question, std::move(msg.connections)));
+  ask_for_report(std::move(msg));
 }
 
 void server_state::on(const get_log& msg) {
-  ask_for_report(reports_.ask(msg));
+  ask_for_report(msg);
 }
 
-void server_state::ask_for_report(request_id id) {
+/// Questions wait until the log is read. An early answer could make the term seem
+/// to decrease later.
+void server_state::ask_for_report(question x) {
+  questions_.emplace(++last_ticket_, std::move(x));
   if (roles_.is_running())
-    roles_.tell(report_role{ticket{id.value}});
+    roles_.tell(report_role{last_ticket_});
   else if (log_)
-    report(id, status_without_role());
-  else
-    held_reports_.push_back(id);
+    report_without_role();
+}
+
+void server_state::report_without_role() {
+  while (!questions_.empty())
+    report(questions_.begin()->first, status_without_role());
 }
 
 void server_state::on(const role_report& msg) {
@@ -58,13 +73,13 @@ void server_state::on(const role_report& msg) {
   }
   if (value.leader && value.leader != env_.me.id)
     value.symptoms.is_leader_unreachable
-      = roles_.leader().is_unreachable(now(self_), env_.cfg.election_timeout);
+      = roles_.leader().is_unreachable(now_, env_.cfg.election_timeout);
   if (value.waiting_for.empty() && lacks_group_state(value))
     value.waiting_for = "the state of the group has not arrived yet";
   for (auto id : others_.connected())
     if (!value.leader && value.waiting_for.empty())
       value.waiting_for = type_conflict_with(id);
-  report(request_id{msg.id.value}, value);
+  report(msg.id, value);
 }
 
 /// @returns Empty if the member is not ignored.
@@ -107,12 +122,12 @@ status server_state::status_without_role() const {
 void server_state::add_own_part(status& to) const {
   to.cluster = cluster_;
   to.types = env_.types;
-  to.trouble = disk_.problem;
-  to.log_free_bytes = disk_.free_space;
+  to.trouble = disk_space_.problem;
+  to.log_free_bytes = disk_space_.free_space;
   to.leader_changes = leader_changes_;
-  to.open_requests = clients_.requests().size();
-  to.open_bytes = clients_.requests().size_in_bytes();
-  to.snapshot = snapshots_.describe(now(self_));
+  to.open_requests = open_.size();
+  to.open_bytes = open_.size_in_bytes();
+  to.snapshot = snapshots_.describe(now_);
   if (env_.certificate)
     to.certificate = env_.certificate();
   if (env_.list_problem && to.role == role_name::leader)
@@ -121,49 +136,62 @@ void server_state::add_own_part(status& to) const {
 }
 
 void server_state::add_symptoms(symptoms& to) const {
-  auto time = now(self_);
   to.election_timeout = env_.cfg.election_timeout;
   to.is_removed = removed_at_.has_value();
   to.is_loading = loading_;
-  to.votes = votes_.describe(time);
-  if (auto oldest = clients_.requests().oldest())
-    to.oldest_request = time - *oldest;
-  to.query_runs = clients_.requests().busy_for(time);
+  for (auto& [id, x] : votes_)
+    to.votes.push_back({id, x.first.granted, x.first.reason, now_ - x.second});
+  if (auto oldest = open_.oldest())
+    to.oldest_request = now_ - *oldest;
+  to.query_runs = open_.busy_for(now_);
   to.takes_snapshot = snapshots_.is_under_way();
   to.snapshot_problem = snapshots_.problem();
 }
 
-void server_state::report(request_id id, const status& value) {
-  auto* page = reports_.page(id, value);
-  if (page == nullptr) {
-    reports_.answer(id, value);
-  } else if (page->first == page->last) {
-    reports_.answer_page(id, log_read{id, page->first, entries{}});
-  } else {
-    log_read_receiver me = actor_cast<server_actor>(self_);
-    post(self_, env_.reader,
-         read_log{id, env_.group, page->first, page->last, 4 << 20, me});
-  }
+void server_state::report(ticket id, const status& value) {
+  auto found = questions_.extract(id);
+  if (!found)
+    return;
+  if (auto* page = std::get_if<get_log>(&found.mapped()))
+    return read_page(*page, value);
+  auto& asked = std::get<connections_reported>(found.mapped());
+  status_report result{asked.question.id, value};
+  result.value.symptoms.connections = std::move(asked.connections);
+  post(self_, asked.question.reply_to, std::move(result));
+}
+
+// -- pages of the log ---------------------------------------------------------
+
+void server_state::read_page(const get_log& msg, const status& bounds) {
+  log_page page;
+  page.id = msg.id;
+  page.first_index = bounds.first_index;
+  page.last_index = bounds.last_index;
+  page.commit_index = bounds.commit_index;
+  auto end = bounds.last_index + 1;
+  auto first = std::min(std::max(msg.from, bounds.first_index), end);
+  auto last = std::min(first + std::min(msg.limit, max_page_entries), end);
+  if (first == last)
+    return post(self_, msg.reply_to, std::move(page));
+  auto id = open_.next_id();
+  pages_[id] = {msg.reply_to, std::move(page)};
+  log_read_receiver me = actor_cast<server_actor>(self_);
+  post(self_, env_.reader,
+       read_log{id, env_.group, first, last, max_page_bytes, me});
 }
 
 void server_state::on(const log_read& msg) {
-  subscriptions_.take(msg);
-  reports_.answer_page(msg.id, msg);
-}
-
-// -- events -------------------------------------------------------------------
-
-void server_state::on(const subscribe& msg) {
-  reports_.add(msg, event(group_event::kind_t::role));
-}
-
-group_event server_state::event(group_event::kind_t kind) const {
-  auto is = [this](core::role_kind x) { return roles_.kind() == x; };
-  auto role = is(core::role_kind::leader)          ? role_name::leader
-              : is(core::role_kind::candidate)     ? role_name::candidate
-              : is(core::role_kind::pre_candidate) ? role_name::pre_candidate
-                                                   : role_name::follower;
-  return {kind, roles_.term(), role, roles_.leader().id(), commit_index_};
+  auto found = pages_.extract(msg.id);
+  if (!found)
+    return subscriptions_.take(msg);
+  auto& [to, page] = found.mapped();
+  if (msg.content) {
+    page.content = *msg.content;
+  } else {
+    page.code = msg.content.error().code;
+    page.text = msg.content.error().text;
+  }
+  post(self_, to, std::move(page));
 }
 
 } // namespace caf::raft

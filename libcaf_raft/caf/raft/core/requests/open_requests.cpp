@@ -5,79 +5,68 @@
 
 #include <algorithm>
 #include <iterator>
-#include <set>
-#include <utility>
 
 namespace caf::raft::core {
+
+namespace {
+
+constexpr term_t any_term{UINT64_MAX};
+
+} // namespace
 
 open_requests::open_requests(server_id me, const settings& cfg, uint64_t first)
   : me_(me),
     cfg_(cfg),
-    last_id_(first) {
+    last_id_(first),
+    window_(cfg.request_timeout) {
   // nop
 }
 
 // -- new requests -------------------------------------------------------------
 
-errc open_requests::add_command(size_t client, bytes payload,
-                                time_point deadline, uint64_t source) {
-  if (auto code = admit(payload.size()); code != errc::none)
-    return code;
-  auto& queue = queue_for(payload.size(), source);
-  add(queue, client, std::move(payload), deadline).source = source;
-  return errc::none;
+void open_requests::add(new_request&& x) {
+  if (auto code = admit(x); code != errc::none)
+    return refuse(x, code);
+  auto& queue = queue_for(x);
+  auto i = queue.insert(queue.end(), request{std::move(x)});
+  i->list = &queue;
+  i->deadline_place = deadlines_.emplace_hint(deadlines_.end(), i->deadline, i);
+  i->at.arrived = now_;
+  bytes_ += i->payload.size();
+  if (i->kind == open_kind::local_query) {
+    run(i);
+  } else if (is_wish(i->kind)) {
+    ++wishes_;
+    settle(i);
+  }
 }
 
-errc open_requests::add_query(size_t client, bytes payload,
-                              time_point deadline) {
-  if (auto code = admit(payload.size()); code != errc::none)
-    return code;
-  add(waiting_queries_, client, std::move(payload), deadline);
-  return errc::none;
-}
-
-errc open_requests::add_barrier(size_t client, time_point deadline) {
-  auto code = add_query(client, {}, deadline);
-  if (code == errc::none)
-    waiting_queries_.back().is_barrier = true;
-  return code;
-}
-
-request_id open_requests::add_local_query(size_t client, time_point deadline) {
-  if (admit(0) != errc::none)
-    return {};
-  auto& query = add(running_queries_, client, {}, deadline);
-  query.stage = request_stage::running;
-  busy_since_ = busy_since_.value_or(now_);
-  return query.id;
-}
-
-errc open_requests::admit(size_t size) const {
-  if (size > cfg_.max_command_bytes)
+errc open_requests::admit(const new_request& x) const {
+  if (is_wish(x.kind))
+    return errc::none;
+  // The state machine gets the payload of a local query at once.
+  auto kept = x.kind == open_kind::local_query ? 0 : x.payload.size();
+  if (kept > cfg_.max_command_bytes)
     return errc::too_large;
-  auto full = by_id_.size() >= cfg_.max_open_requests
-              || bytes_ + size
+  auto full = size() >= cfg_.max_open_requests
+              || bytes_ + kept
                    > std::max(cfg_.max_open_bytes, cfg_.max_command_bytes);
   return full ? errc::overloaded : errc::none;
 }
 
-open_requests::request& open_requests::add(request_list& to, size_t client,
-                                           bytes payload, time_point deadline) {
-  auto& x = to.emplace_back();
-  x.id = ++last_id_;
-  x.client = client;
-  x.size = payload.size();
-  x.payload = std::move(payload);
-  x.deadline = deadline;
-  x.deadline_place = deadlines_.add(deadline, x.id);
-  x.list = &to;
-  x.at.arrived = now_;
-  bytes_ += x.size;
-  by_id_.emplace(x.id, std::prev(to.end()));
-  return x;
+/// Returns the list at whose end a new request waits.
+open_requests::request_list& open_requests::queue_for(const new_request& x) {
+  if (x.kind == open_kind::who_leads)
+    return pending_wishes_;
+  if (x.kind != open_kind::command)
+    return x.details ? waiting_wishes_ : waiting_queries_;
+  auto is_before = [&](const request& y) { return y.source == x.source; };
+  auto must_queue = is_large_command(x.payload.size())
+                    || std::any_of(large_.begin(), large_.end(), is_before);
+  return must_queue ? large_ : small_;
 }
 
-// -- commands to the leader ---------------------------------------------------
+// -- to the leader ------------------------------------------------------------
 
 std::vector<proposal> open_requests::take_commands(leader_of_term to,
                                                    size_t max_count,
@@ -85,236 +74,220 @@ std::vector<proposal> open_requests::take_commands(leader_of_term to,
   std::vector<proposal> result;
   if (retry_commands_at_ || !has_waiting_commands())
     return result;
-  if (std::exchange(leader_, to) != to)
-    pacing_.leader_changed();
+  // Commands at earlier leaders do not delay anything at this one.
+  if (std::exchange(window_to_, to) != to) {
+    window_ = command_window{cfg_.request_timeout};
+    std::erase_if(sent_, [](auto& x) { return x.second.empty(); });
+  }
+  window_.forget_lost(now_);
+  if (!returned_.empty())
+    place_returned();
+  auto& sent = sent_[to];
   size_t size = 0;
-  while (result.size() < max_count) {
-    auto* queue = next_queue(result.empty());
-    if (queue == nullptr)
+  while (result.size() < max_count && has_waiting_commands()) {
+    auto i = (small_.empty() ? large_ : small_).begin();
+    command_window::command next{i->payload.size(), i->source, !result.empty()};
+    size += next.size;
+    lacks_room_ = !window_.has_room(next, now_);
+    if (lacks_room_ || (next.has_company && size > max_bytes))
       break;
-    auto i = queue->begin();
-    size += i->size;
-    if (!result.empty() && size > max_bytes)
-      break;
+    send(i, sent);
+    window_.sent(i->id, next, i->deadline - now_, now_);
     // Keep the payload, since the leader may refuse the command.
     result.push_back({i->id, i->deadline - now_, i->payload});
-    if (is_large_command(i->size))
-      pacing_.sent(i->size);
-    i->sent_to = to;
-    i->at.sent = now_;
-    move(i, request_stage::sent, sent_, sent_.end());
-    if (is_forwarded(*i))
-      window_to(to.leader).sent(i->size);
   }
   return result;
 }
 
-std::vector<ended_request> open_requests::refuse_commands(errc code) {
-  std::vector<ended_request> result;
+std::vector<std::pair<request_id, const new_request*>>
+open_requests::take_wishes(leader_of_term to) {
+  std::vector<std::pair<request_id, const new_request*>> result;
+  while (!retry_wishes_at_ && !waiting_wishes_.empty()) {
+    auto i = waiting_wishes_.begin();
+    send(i, sent_[to]);
+    result.emplace_back(i->id, &*i);
+  }
+  return result;
+}
+
+/// Places all commands again: one that comes back is before the others from its
+/// source.
+void open_requests::place_returned() {
   for (auto* queue : {&small_, &large_})
     while (!queue->empty())
-      result.push_back(finish(queue->begin(), code));
-  return result;
-}
-
-/// Returns the list at whose end a new command waits.
-open_requests::request_list& open_requests::queue_for(size_t size,
-                                                      uint64_t source) {
-  auto is_before = [&](const request& x) { return x.source == source; };
-  auto must_queue = is_large_command(size)
-                    || std::any_of(large_.begin(), large_.end(), is_before);
-  return must_queue ? large_ : small_;
-}
-
-/// Returns the list whose first command may be sent now; null if there is none.
-/// @param is_first Whether it is the first command of a message.
-open_requests::request_list* open_requests::next_queue(bool is_first) {
-  is_held_back_ = leader_.leader != me_
-                  && !window_to(leader_.leader).has_space();
-  if (is_held_back_)
-    return nullptr;
-  if (!small_.empty()) {
-    pacing_.small_sent(small_.front().source, now_);
-    return &small_;
+      move(queue->begin(), request_stage::waiting, returned_);
+  std::set<uint64_t> has_large;
+  while (!returned_.empty()) {
+    auto i = returned_.begin();
+    if (is_large_command(i->payload.size()))
+      has_large.insert(i->source);
+    move(i, request_stage::waiting,
+         has_large.contains(i->source) ? large_ : small_);
   }
-  if (large_.empty())
-    return nullptr;
-  auto& x = large_.front();
-  auto may_send = !is_large_command(x.size)
-                  || pacing_.may_send(x.size, x.source, is_first, now_);
-  return may_send ? &large_ : nullptr;
 }
 
-/// Whether this is a large command that the present leader has not finished.
-bool open_requests::delays_others(const request& x) const {
-  auto is_there = x.stage == request_stage::sent
-                  || x.stage == request_stage::appended;
-  return is_there && is_large_command(x.size) && x.sent_to == leader_;
+void open_requests::refuse_writes(errc code) {
+  for (auto* queue : {&returned_, &small_, &large_})
+    while (!queue->empty())
+      finish(queue->begin(), code);
+  for (auto next = waiting_wishes_.begin(); next != waiting_wishes_.end();)
+    if (auto i = next++;
+        i->kind == open_kind::change && !i->details->what.dry_run)
+      finish(i, code);
 }
 
-/// Whether this command is on its way to another member.
-bool open_requests::is_forwarded(const request& x) const {
-  return x.stage == request_stage::sent && x.sent_to.leader != me_;
+/// Each attempt has a new number, so that answers to earlier ones match nothing.
+void open_requests::send(iterator i, request_list& sent) {
+  i->id = next_id();
+  i->at.sent = now_;
+  move(i, request_stage::sent, sent);
 }
 
-forwarding_window& open_requests::window_to(server_id member) {
-  return windows_.try_emplace(member, cfg_.election_timeout).first->second;
-}
+// -- answers of the leader ----------------------------------------------------
 
-// -- commands at the leader ---------------------------------------------------
-
-std::optional<ended_request> open_requests::appended(request_id id, errc code,
-                                                     entry_id entry) {
-  if (code == errc::no_leader && !retry_commands_at_)
-    retry_commands_at_ = now_ + cfg_.heartbeat_interval / 2;
-  auto found = by_id_.find(id);
-  if (found == by_id_.end() || found->second->stage != request_stage::sent)
-    return std::nullopt;
-  auto i = found->second;
-  // One that is too large may not have left this member.
-  if (is_forwarded(*i) && code != errc::too_large)
-    window_to(i->sent_to.leader).answered(i->size, i->at.sent, now_);
-  if (code == errc::no_leader) {
-    take_back(i);
-    auto& queue = queue_for(i->size, i->source);
-    move(i, request_stage::waiting, queue, queue.end());
-    return std::nullopt;
-  }
-  if (code != errc::none)
-    return finish(i, code);
-  i->entry = entry;
-  i->at.accepted = now_;
-  // The entry was applied here before we knew that it is ours, so the state
+void open_requests::appended(request_id id, errc code, entry_id entry) {
+  window_.answered(id, code == errc::none ? entry.index : index_t{});
+  window_.done(applied_, now_);
+  auto found = take_answer(open_kind::command, id, code);
+  if (!found)
+    return;
+  auto i = *found;
+  if (code == errc::none)
+    i->entry = entry;
+  // If the entry was applied here before we knew that it is ours, the state
   // machine's answer is lost.
-  if (entry.index <= applied_)
-    return finish(i, errc::outcome_unknown);
-  if (is_forwarded(*i))
-    window_to(i->sent_to.leader).ended(i->size);
+  if (code != errc::none || entry.index <= applied_) {
+    finish(i, code != errc::none ? code : errc::outcome_unknown);
+    return;
+  }
+  i->at.accepted = now_;
   take_payload(*i);
   auto& others = appended_[entry.term];
   auto place = others.end();
   while (place != others.begin() && std::prev(place)->entry > entry)
     --place;
-  move(i, request_stage::appended, others, place);
+  move(i, request_stage::accepted, others);
+  others.splice(place, others, i);
+}
+
+/// Returns the request that the leader has answered; empty if it is not open
+/// under this number, or if it waits again because the code is `no_leader`.
+std::optional<open_requests::iterator>
+open_requests::take_answer(open_kind kind, request_id id, errc code) {
+  for (auto& [leader, xs] : sent_) {
+    auto i = find(xs, id);
+    if (!i || (*i)->kind != kind)
+      continue;
+    if (code != errc::no_leader)
+      return i;
+    auto& retry_at = is_wish(kind) ? retry_wishes_at_ : retry_commands_at_;
+    retry_at = retry_at.value_or(now_ + cfg_.heartbeat_interval / 2);
+    take_back(*i);
+  }
   return std::nullopt;
 }
 
-/// The leader did not append this command. It gets a new number, so that
-/// answers to the earlier attempt match nothing.
+/// The request had no effect, and waits again.
 void open_requests::take_back(iterator i) {
-  if (delays_others(*i))
-    pacing_.refused(i->size);
-  if (is_forwarded(*i))
-    window_to(i->sent_to.leader).ended(i->size);
-  by_id_.erase(i->id);
-  deadlines_.cancel(i->deadline_place);
-  i->id = ++last_id_;
-  i->deadline_place = deadlines_.add(i->deadline, i->id);
-  by_id_.emplace(i->id, i);
+  move(i, request_stage::waiting,
+       is_wish(i->kind) ? waiting_wishes_ : returned_);
 }
 
-void open_requests::refused_up_to(leader_of_term last) {
-  request_list all;
-  for (auto next = sent_.begin(); next != sent_.end();) {
-    auto i = next++;
-    if (i->sent_to.leader == last.leader && i->sent_to.term <= last.term) {
-      take_back(i);
-      move(i, request_stage::waiting, all, all.end());
-    }
-  }
-  // Place all commands again: one that comes back may be before or after others
-  // from its source.
-  for (auto* queue : {&small_, &large_})
-    while (!queue->empty())
-      move(queue->begin(), request_stage::waiting, all, all.end());
-  std::set<uint64_t> has_large;
-  while (!all.empty()) {
-    auto i = all.begin();
-    if (is_large_command(i->size))
-      has_large.insert(i->source);
-    auto& queue = has_large.count(i->source) > 0 ? large_ : small_;
-    move(i, request_stage::waiting, queue, queue.end());
-  }
-  ask_again();
+// -- changes of leadership ----------------------------------------------------
+
+void open_requests::leader_is(leader_of_term x) {
+  leader_ = x;
+  lacks_room_ = false;
+  retry_commands_at_.reset();
+  retry_wishes_at_.reset();
+  retry_reads_at_.reset();
+  for (auto i : all_wishes())
+    settle(i);
 }
 
 void open_requests::role_ended() {
-  leader_known();
-  refused_up_to({me_, leader_.term});
+  leader_is({});
+  refused_up_to({me_, any_term});
+  for (auto i : all_wishes())
+    if (i->kind == open_kind::still_leads)
+      give_up(i);
 }
 
-void open_requests::leader_known() {
-  is_held_back_ = false;
-  retry_commands_at_.reset();
-  retry_reads_at_.reset();
+void open_requests::refused_up_to(leader_of_term last) {
+  for (auto i : abandon(last))
+    take_back(i);
 }
 
-std::vector<ended_request> open_requests::connection_lost(server_id member) {
-  std::vector<ended_request> result;
-  for (auto next = sent_.begin(); next != sent_.end();) {
-    auto i = next++;
-    if (i->sent_to.leader == member)
-      result.push_back(give_up(i));
+void open_requests::connection_lost(server_id member) {
+  for (auto i : abandon({member, any_term}))
+    give_up(i);
+}
+
+/// Expects no more answers from a member for the terms up to this one.
+/// @returns The commands and wishes that it has not answered.
+std::vector<open_requests::iterator>
+open_requests::abandon(leader_of_term last) {
+  std::vector<iterator> result;
+  for (auto& [to, xs] : sent_)
+    if (to.leader == last.leader && to.term <= last.term)
+      for (auto i = xs.begin(); i != xs.end(); ++i)
+        result.push_back(i);
+  if (window_to_.leader == last.leader && window_to_.term <= last.term) {
+    window_to_ = {};
+    lacks_room_ = false;
   }
-  // The next connection may take another way.
-  windows_.erase(member);
   ask_again();
   return result;
 }
 
-// -- applied commands ---------------------------------------------------------
+// -- applied entries ----------------------------------------------------------
 
-std::vector<ended_request>
-open_requests::applied(index_t last, std::vector<applied_answer> answers) {
+void open_requests::applied(index_t last, std::vector<applied_answer> answers) {
   CAF_RAFT_ASSERT(last >= applied_);
+  if (answers.size() < last - applied_)
+    skipped_ = last - answers.size();
   applied_ = last;
-  std::vector<ended_request> result;
+  window_.done(last, now_);
   for (auto i = appended_.begin(); i != appended_.end();) {
-    finish_applied(i->second, answers, result);
+    finish_applied(i->second, answers);
     i = i->second.empty() ? appended_.erase(i) : std::next(i);
   }
   releases_.forget_up_to(last);
-  return result;
+  run_reads();
+  if (!pending_wishes_.empty())
+    settle_wishes();
 }
 
 /// Ends the commands whose index was applied.
 /// @param xs Commands that were appended in one term, in order.
 void open_requests::finish_applied(request_list& xs,
-                                   std::vector<applied_answer>& answers,
-                                   std::vector<ended_request>& result) {
+                                   std::vector<applied_answer>& answers) {
   auto there = answers.begin();
   while (!xs.empty() && xs.front().entry.index <= applied_) {
     auto entry = xs.front().entry;
     while (there != answers.end() && there->entry.index < entry.index)
       ++there;
-    if (there == answers.end() || there->entry.index != entry.index) {
-      result.push_back(finish(xs.begin(), errc::outcome_unknown));
-    } else if (there->entry.term != entry.term) {
-      result.push_back(finish(xs.begin(), errc::no_leader));
-    } else {
-      result.push_back(finish(xs.begin(), errc::none));
-      result.back().answer = std::move(there->answer);
-    }
+    if (there == answers.end() || there->entry.index != entry.index)
+      finish(xs.begin(), errc::outcome_unknown);
+    else if (there->entry.term != entry.term)
+      finish(xs.begin(), errc::no_leader);
+    else
+      finish(xs.begin(), errc::none).answer = std::move(there->answer);
   }
 }
 
-// -- read indexes (§6.4) ------------------------------------------------------
+// -- queries (§6.4) -----------------------------------------------------------
 
 request_id open_requests::request_read_index() {
-  if (retry_reads_at_)
+  if (retry_reads_at_ || !has_waiting_queries())
     return {};
-  // Queries leave their list when their time is up.
-  if (asked_queries_.empty())
-    attempt_state_ = attempt_state::none;
-  if (!has_waiting_queries())
-    return {};
-  newest_attempt_ = ++last_id_;
-  attempt_state_ = attempt_state::sent;
+  newest_attempt_ = next_id();
+  must_ask_again_ = false;
   while (!waiting_queries_.empty()) {
     auto i = waiting_queries_.begin();
-    i->attempt = newest_attempt_;
+    i->id = newest_attempt_;
     i->at.sent = now_;
-    move(i, request_stage::asked, asked_queries_, asked_queries_.end());
+    move(i, request_stage::asked, asked_queries_);
   }
   if (!ask_again_at_)
     ask_again_at_ = now_ + cfg_.election_timeout / 2;
@@ -325,160 +298,144 @@ void open_requests::read_confirmed(request_id attempt, errc code,
                                    index_t index) {
   if (code == errc::none) {
     confirm(attempt, index);
-  } else if (has_unconfirmed_reads() && attempt == newest_attempt_) {
+  } else if (attempt == newest_attempt_ && !must_ask_again_) {
     if (code == errc::no_leader && !retry_reads_at_)
       retry_reads_at_ = now_ + cfg_.heartbeat_interval / 2;
     ask_again();
   }
-  if (!has_unconfirmed_reads())
+  if (asked_queries_.empty())
     ask_again_at_.reset();
 }
 
 /// The leader has confirmed this read index for all queries that arrived before
 /// an attempt.
 void open_requests::confirm(request_id attempt, index_t index) {
-  if (attempt > last_id_)
+  if (attempt > newest_attempt_)
     return;
   auto& to = confirmed_queries_;
   auto place = to.end();
   while (place != to.begin() && std::prev(place)->read_index > index)
     --place;
-  while (!asked_queries_.empty() && asked_queries_.front().attempt <= attempt) {
+  while (!asked_queries_.empty() && asked_queries_.front().id <= attempt) {
     auto i = asked_queries_.begin();
+    if (i->kind == open_kind::still_leads) {
+      finish(i, errc::none).entry.term = leader_.term;
+      continue;
+    }
     i->read_index = index;
     i->at.accepted = now_;
-    move(i, request_stage::confirmed, to, place);
+    move(i, request_stage::confirmed, to);
+    to.splice(place, to, i);
   }
-  if (asked_queries_.empty())
-    attempt_state_ = attempt_state::none;
+  run_reads();
 }
 
-/// The answers to all attempts may be lost.
 void open_requests::ask_again() {
-  attempt_state_ = asked_queries_.empty() ? attempt_state::none
-                                          : attempt_state::lost;
+  must_ask_again_ = true;
   ask_again_at_.reset();
 }
 
-// -- queries that can be answered ---------------------------------------------
-
-std::vector<ended_request> open_requests::take_reached_barriers() {
-  std::vector<ended_request> result;
-  for (auto i = confirmed_queries_.begin();
-       i != confirmed_queries_.end() && i->read_index <= applied_;) {
-    auto x = i++;
-    if (x->is_barrier)
-      result.push_back(finish(x, errc::none));
-  }
-  return result;
-}
-
-std::vector<query_request> open_requests::take_ready_queries() {
-  std::vector<query_request> result;
+/// Ends the barriers whose read index is applied, and runs such queries.
+void open_requests::run_reads() {
   while (!confirmed_queries_.empty()
          && confirmed_queries_.front().read_index <= applied_) {
     auto i = confirmed_queries_.begin();
-    result.push_back({i->id, take_payload(*i)});
-    move(i, request_stage::running, running_queries_, running_queries_.end());
-    busy_since_ = busy_since_.value_or(now_);
+    if (i->kind == open_kind::barrier)
+      finish(i, errc::none);
+    else
+      run(i);
   }
-  return result;
 }
 
-std::optional<ended_request> open_requests::answered(request_id id) {
-  std::optional<ended_request> result;
-  auto i = by_id_.find(id);
-  if (i != by_id_.end() && i->second->stage == request_stage::running)
-    result = finish(i->second, errc::none);
+void open_requests::run(iterator i) {
+  i->id = next_id();
+  auto is_local = i->kind == open_kind::local_query;
+  ready_.push_back({i->id, take_payload(*i), is_local});
+  move(i, request_stage::running, running_queries_);
+  busy_since_ = busy_since_.value_or(now_);
+}
+
+void open_requests::answered(request_id id, errc code, bytes answer,
+                             std::string text) {
+  if (auto i = find(running_queries_, id)) {
+    auto& end = finish(*i, code);
+    end.answer = std::move(answer);
+    end.text = std::move(text);
+  }
   busy_since_ = running_queries_.empty() ? std::nullopt : std::optional{now_};
-  return result;
 }
 
 // -- deadlines ----------------------------------------------------------------
 
-std::optional<time_point> open_requests::next_deadline() const {
-  auto result = deadlines_.nearest();
-  auto pause_end = large_.empty() ? std::nullopt : pacing_.pause_end(now_);
-  for (auto& x : {pause_end, retry_commands_at_, retry_reads_at_, ask_again_at_,
-                  refuse_at(small_), refuse_at(large_)})
-    if (x && (!result || *x < *result))
-      result = x;
+time_point open_requests::next_deadline() const {
+  auto result = std::min(refuse_at(small_), refuse_at(large_));
+  if (!deadlines_.empty())
+    result = std::min(result, deadlines_.begin()->first);
+  if (!large_.empty() && window_.pause_end() > now_)
+    result = std::min(result, window_.pause_end());
+  for (auto& x :
+       {retry_commands_at_, retry_wishes_at_, retry_reads_at_, ask_again_at_})
+    result = std::min(result, x.value_or(result));
   return result;
 }
 
-/// Returns when to refuse the first command of a queue if it must still wait
-/// for other commands on their way to the leader.
-std::optional<time_point>
-open_requests::refuse_at(const request_list& queue) const {
-  if (!is_held_back_ || queue.empty())
-    return std::nullopt;
-  auto& first = queue.front();
-  // The leader needs the other half of the time to append and commit it.
-  return first.at.arrived + (first.deadline - first.at.arrived) / 2;
+/// Returns when to refuse the first command of a queue if there is still no room.
+time_point open_requests::refuse_at(const request_list& queue) const {
+  if (!lacks_room_ || queue.empty())
+    return time_point::max();
+  return half_time(queue.front().at.arrived, queue.front().deadline);
 }
 
-std::vector<ended_request> open_requests::expire(time_point now,
-                                                 bool gets_entries) {
-  now_ = now;
-  std::vector<ended_request> result;
-  while (auto id = deadlines_.due(now)) {
-    auto i = by_id_.at(*id);
+void open_requests::expire(bool gets_entries) {
+  auto is_busy = busy_for(now_) >= cfg_.election_timeout;
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now_) {
+    auto i = deadlines_.begin()->second;
     auto is_late = i->stage == request_stage::running
-                   || (i->stage == request_stage::confirmed && gets_entries);
-    result.push_back(is_late ? finish(i, errc::overloaded) : give_up(i));
-    result.back().is_late_read = is_late;
+                   || (i->list == &confirmed_queries_ && gets_entries);
+    auto& end = is_late ? finish(i, errc::overloaded) : give_up(i);
+    end.is_late_read = is_late;
+    end.found_machine_busy = is_busy;
   }
   for (auto* queue : {&small_, &large_})
-    for (auto when = refuse_at(*queue); when && *when <= now;
-         when = refuse_at(*queue))
-      result.push_back(finish(queue->begin(), errc::overloaded));
-  for (auto* hold : {&retry_commands_at_, &retry_reads_at_})
-    if (*hold && **hold <= now)
+    while (refuse_at(*queue) <= now_)
+      finish(queue->begin(), errc::overloaded);
+  for (auto* hold : {&retry_commands_at_, &retry_wishes_at_, &retry_reads_at_})
+    if (*hold && **hold <= now_)
       hold->reset();
-  if (ask_again_at_ && *ask_again_at_ <= now)
+  if (ask_again_at_ && *ask_again_at_ <= now_)
     ask_again();
-  return result;
 }
 
-std::vector<ended_request> open_requests::close() {
-  std::vector<ended_request> result;
-  auto give_up_all = [&](request_list& xs) {
-    while (!xs.empty())
-      result.push_back(give_up(xs.begin()));
-  };
-  for (auto* xs : {&small_, &large_, &sent_})
-    give_up_all(*xs);
-  for (auto& [term, xs] : appended_)
-    give_up_all(xs);
-  for (auto* xs : {&waiting_queries_, &asked_queries_, &confirmed_queries_,
-                   &running_queries_})
-    give_up_all(*xs);
-  attempt_state_ = attempt_state::none;
+void open_requests::close() {
+  while (!deadlines_.empty())
+    give_up(deadlines_.begin()->second).is_ended_by_stop = true;
   ask_again_at_.reset();
-  return result;
 }
 
 // -- all requests -------------------------------------------------------------
 
-/// Looks only at the first request of each list: they are nearly in order of
-/// arrival, and there may be thousands.
 std::optional<time_point> open_requests::oldest() const {
   std::optional<time_point> result;
-  auto look_at = [&](const request_list& xs) {
-    if (!xs.empty() && (!result || xs.front().at.arrived < *result))
-      result = xs.front().at.arrived;
-  };
-  for (auto* xs : {&small_, &large_, &sent_, &waiting_queries_, &asked_queries_,
-                   &confirmed_queries_, &running_queries_})
-    look_at(*xs);
-  for (auto& [term, xs] : appended_)
-    look_at(xs);
+  for (auto& [deadline, i] : deadlines_)
+    if (!is_wish(i->kind) && (!result || i->at.arrived < *result))
+      result = i->at.arrived;
   return result;
 }
 
-void open_requests::move(iterator i, request_stage stage, request_list& to,
-                         iterator before) {
-  to.splice(before, *i->list, i);
+/// Answers come in order, so this is nearly always the first request.
+/// @pre `xs` is in order of the numbers.
+std::optional<open_requests::iterator> open_requests::find(request_list& xs,
+                                                           request_id id) {
+  if (xs.empty() || xs.back().id < id)
+    return std::nullopt;
+  auto i = std::find_if(xs.begin(), xs.end(),
+                        [id](const request& x) { return x.id >= id; });
+  return i->id == id ? std::optional{i} : std::nullopt;
+}
+
+/// Moves a request to the end of a list.
+void open_requests::move(iterator i, request_stage stage, request_list& to) {
+  to.splice(to.end(), *i->list, i);
   i->list = &to;
   i->stage = stage;
 }
@@ -488,29 +445,33 @@ bytes open_requests::take_payload(request& x) {
   return std::exchange(x.payload, {});
 }
 
-ended_request open_requests::finish(iterator i, errc code) {
-  ended_request result{i->client, code, i->entry, {}, {}};
-  if (code == errc::none)
-    result.times = i->entry.index
-                     ? command_stages(i->at, releases_.find(i->entry.index),
-                                      now_)
-                     : query_stages(i->at, now_);
-  if (delays_others(*i))
-    pacing_.ended(i->size, i->at.sent, now_);
-  if (is_forwarded(*i))
-    window_to(i->sent_to.leader).ended(i->size);
+/// @returns The result, until the next request ends.
+ended_request& open_requests::finish(iterator i, errc code) {
+  auto& result = ended_.emplace_back();
+  result.kind = i->kind;
+  result.code = code;
+  result.client = i->client;
+  result.entry = i->entry;
+  if (is_wish(i->kind))
+    --wishes_;
+  else if (code == errc::none && i->kind == open_kind::command)
+    result.times = command_stages(i->at, releases_.find(i->entry.index), now_);
+  else if (code == errc::none)
+    result.times = query_stages(i->at, now_);
   bytes_ -= i->payload.size();
-  deadlines_.cancel(i->deadline_place);
-  by_id_.erase(i->id);
+  deadlines_.erase(i->deadline_place);
   i->list->erase(i);
   return result;
 }
 
 /// Ends an unfinished request: as `no_leader` if it certainly changed nothing,
 /// else as `outcome_unknown`.
-ended_request open_requests::give_up(iterator i) {
+ended_request& open_requests::give_up(iterator i) {
+  // A committed change is made: learners are promoted without the client.
+  if (i->kind == open_kind::change && i->stage == request_stage::confirmed)
+    return finish(i, errc::none);
   auto may_be_done = i->stage == request_stage::sent
-                     || i->stage == request_stage::appended;
+                     || i->stage == request_stage::accepted;
   return finish(i, may_be_done ? errc::outcome_unknown : errc::no_leader);
 }
 

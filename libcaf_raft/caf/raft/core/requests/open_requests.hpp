@@ -1,24 +1,20 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
-#include "caf/raft/core/requests/deadlines.hpp"
-#include "caf/raft/core/requests/forwarding_window.hpp"
-#include "caf/raft/core/requests/large_command_pacing.hpp"
+#include "caf/raft/core/requests/command_window.hpp"
 #include "caf/raft/core/requests/stages.hpp"
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/data/state_machine_work.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/settings.hpp"
-#include "caf/raft/stage_times.hpp"
-#include "caf/raft/time.hpp"
-#include "caf/raft/types.hpp"
 
-#include <cstddef>
-#include <cstdint>
 #include <list>
 #include <map>
+#include <memory>
 #include <optional>
-#include <unordered_map>
+#include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
 namespace caf::raft::core {
@@ -28,32 +24,77 @@ struct leader_of_term {
   server_id leader;
   term_t term;
 
-  bool operator==(const leader_of_term&) const = default;
+  auto operator<=>(const leader_of_term&) const = default;
+};
+
+/// The first four are those of `request_kind`. The others are rare: they are
+/// called *wishes*, and the limits for open requests do not apply to them.
+enum class open_kind : uint8_t {
+  command,
+  query,
+  local_query,
+  barrier,
+  change,
+  transfer,
+  /// `ask_is_leader`
+  who_leads,
+  /// `confirm_leadership`; only while this member leads.
+  still_leads,
+};
+
+constexpr bool is_wish(open_kind x) {
+  return x >= open_kind::change;
+}
+
+/// The content of a change of the members, or of a transfer.
+struct wish {
+  change what{};
+  bool wait_for_voters = false;
+  /// The next leader; none until the leader has chosen one.
+  server_id successor{};
+};
+
+struct new_request {
+  open_kind kind = open_kind::command;
+  /// Identifies the client in the result.
+  size_t client = 0;
+  time_point deadline{};
+  bytes payload{};
+  /// Commands from one source are sent in their order.
+  uint64_t source = 0;
+  /// Only for a change or a transfer.
+  std::unique_ptr<wish> details{};
 };
 
 /// A request that has ended, and its result.
 struct ended_request {
-  /// The client that waits for the result, as it was given to `add_command` or
-  /// `add_query`.
-  size_t client = 0;
-  errc code = errc::none;
-  /// The entry of a command that was appended.
-  entry_id entry{};
-  bytes answer{};
-  /// Set if the request was answered.
-  stage_times times{};
+  open_kind kind = open_kind::command;
   /// A query or barrier whose time was up while it waited for this member.
   bool is_late_read = false;
+  /// Its time was up while the state machine was busy with a long query.
+  bool found_machine_busy = false;
+  bool is_ended_by_stop = false;
+  errc code = errc::none;
+  size_t client = 0;
+  /// The entry of a command that was appended. For `still_leads`, only the term.
+  entry_id entry{};
+  bytes answer{};
+  /// Why the leader or the state machine has refused it, if they said so.
+  std::string text{};
+  /// Set if the request was answered.
+  stage_times times{};
+  /// Only for a change, if the leader's answer has ended it.
+  placed_configuration members{};
 };
 
-/// The open requests of a member's clients. They outlive tenures: no role keeps
-/// a promise to a client. Each request ends exactly once.
+/// All requests of a member's clients that need a leader or the state machine.
+/// They outlive tenures: no role keeps a promise to a client. Each request ends
+/// exactly once, and then is in `take_ended`.
 ///
 /// A command is
 /// - *waiting* for a leader: certainly not appended. If its time is up, it ends
 ///   as `no_leader`: it was not executed, and never will be. If it waits for
-///   others on their way to the leader, it ends as `overloaded` after half of
-///   its time;
+///   room (`command_window`), it ends as `overloaded` after half of its time;
 /// - *sent* to the leader, here or at another member, which has not answered:
 ///   it may have been appended. (Our own role usually answers only when the
 ///   entry is applied.) It is sent again only if the leader refuses it, so it is
@@ -62,18 +103,24 @@ struct ended_request {
 ///   arrives on a newer connection. But if our own leadership ends, or if the
 ///   other member sends a shutdown notice in that term or a later one, commands
 ///   without an answer were not appended, and wait again;
-/// - *appended*, as an entry with a known id. When the state machine here has
+/// - *accepted*, as an entry with a known id. When the state machine here has
 ///   applied that index, the command is done if the entry there has that term.
 ///   If it has another term, the command will never be executed, and ends as
 ///   `no_leader` (log matching, §3.5). If its time is up before, or if a
 ///   snapshot skips the entry, it ends as `outcome_unknown`.
 ///
+/// Changes and transfers have the same stages, and only end differently. A
+/// change is *confirmed* when its entry is committed, and done when no joint
+/// configuration is in force; if its entry is replaced, it waits again. A
+/// transfer is done when the successor leads.
+///
 /// A query is *waiting* for a leader, *asked* until the leader has confirmed a
 /// read index (§6.4), *confirmed* until that index is applied here, and
-/// *running* while the state machine works on it. A barrier ends before that.
-/// Neither changes anything, so the leader is asked again when in doubt. If their
-/// time is up, they end as `no_leader` until they are confirmed, and as
-/// `overloaded` when they only wait for this member.
+/// *running* while the state machine works on it. A barrier ends before that,
+/// `still_leads` as soon as it is confirmed, or with the tenure. None of them
+/// changes anything, so the leader is asked again when in doubt. If their time is
+/// up, they end as `no_leader` until they are confirmed, and as `overloaded` when
+/// they only wait for this member.
 ///
 /// Each attempt to send something has its own number, and numbers start at
 /// random in each run of the process. So an answer to an earlier run matches
@@ -81,7 +128,6 @@ struct ended_request {
 /// (`read_confirmed` says which).
 class open_requests {
 public:
-  /// @param me    This member. What is sent to it goes to its own role.
   /// @param first A random number.
   open_requests(server_id me, const settings& cfg, uint64_t first);
 
@@ -94,38 +140,40 @@ public:
     now_ = now;
   }
 
-  // -- new requests -----------------------------------------------------------
-
-  /// @param client Identifies the client in the result.
-  /// @param source Commands from one source are sent in their order.
-  /// @returns `overloaded` or `too_large`; `none` if the command was accepted.
-  errc add_command(size_t client, bytes payload, time_point deadline,
-                   uint64_t source = 0);
-
-  errc add_query(size_t client, bytes payload, time_point deadline);
-
-  /// Adds a query that ends when the state machine could answer it
-  /// (`request_kind::barrier`).
-  errc add_barrier(size_t client, time_point deadline);
-
-  /// Adds a query that waits only for the state machine, which already has it.
-  /// @returns Its number; none if this member is overloaded.
-  request_id add_local_query(size_t client, time_point deadline);
-
+  /// Returns a number that is larger than all before.
   request_id next_id() {
     return ++last_id_;
   }
 
-  bool empty() const {
-    return by_id_.empty();
+  // -- from and to clients ----------------------------------------------------
+
+  /// The request may end at once, for example as `overloaded` or `too_large`.
+  void add(new_request&& x);
+
+  /// Ends a request instead of adding it.
+  void refuse(const new_request& x, errc code) {
+    ended_.push_back({.kind = x.kind, .code = code, .client = x.client});
   }
 
+  bool has_ended() const {
+    return !ended_.empty();
+  }
+
+  std::vector<ended_request> take_ended() {
+    return std::exchange(ended_, {});
+  }
+
+  /// The number of open requests, without wishes.
   size_t size() const {
-    return by_id_.size();
+    return deadlines_.size() - wishes_;
   }
 
-  /// When the oldest open request arrived, or one that is hardly younger; empty
-  /// if there is none.
+  /// The size of the payloads that are kept.
+  size_t size_in_bytes() const {
+    return bytes_;
+  }
+
+  /// When the oldest of these requests arrived; empty if there is none.
   std::optional<time_point> oldest() const;
 
   /// For how long the state machine has had queries without answering one, even
@@ -134,37 +182,42 @@ public:
     return now - busy_since_.value_or(now);
   }
 
-  /// The size of the payloads that are kept.
-  size_t size_in_bytes() const {
-    return bytes_;
-  }
+  /// Returns whether a member that stops has requests to answer first. It waits
+  /// for a transfer only during the election, and for no question about leaders.
+  bool delays_stop() const;
 
   // -- to the leader ----------------------------------------------------------
 
   bool has_waiting_commands() const {
-    return !small_.empty() || !large_.empty();
+    return !small_.empty() || !large_.empty() || !returned_.empty();
   }
 
-  /// Whether to ask the leader for a read index, for the first time or again.
+  /// Returns whether to ask for a read index, for the first time or again.
   bool has_waiting_queries() const {
-    return !waiting_queries_.empty() || attempt_state_ == attempt_state::lost;
+    return !waiting_queries_.empty()
+           || (must_ask_again_ && !asked_queries_.empty());
   }
 
   bool has_waiting() const {
-    return has_waiting_commands() || has_waiting_queries();
+    return has_waiting_commands() || has_waiting_queries()
+           || !waiting_wishes_.empty();
   }
 
-  /// Takes waiting commands to send to the leader, in order of arrival, except
-  /// that small ones overtake large ones of other sources. Call it until it
-  /// returns none. If the leader is another member, the rest may have to wait
-  /// for its answers (`forwarding_window`).
+  /// Takes the waiting commands for which there is room, in order of arrival,
+  /// except that small ones overtake large ones of other sources. Call it until
+  /// it returns none.
   /// @param max_bytes The limit for the size of the payloads. The first command
   ///                  may exceed it.
   std::vector<proposal> take_commands(leader_of_term to, size_t max_count,
                                       size_t max_bytes);
 
-  /// Ends all waiting commands instead of sending them.
-  std::vector<ended_request> refuse_commands(errc code);
+  /// Takes the waiting changes and transfers, with their numbers. The pointers
+  /// are valid until the next event.
+  std::vector<std::pair<request_id, const new_request*>>
+  take_wishes(leader_of_term to);
+
+  /// Ends the waiting commands and changes instead of sending them.
+  void refuse_writes(errc code);
 
   /// Starts one attempt to get a read index for all queries that have none.
   /// @returns The number of this attempt; none if the leader need not be asked,
@@ -173,16 +226,14 @@ public:
 
   // -- from the leader --------------------------------------------------------
 
-  /// A leader is known. It has not refused anything yet.
-  void leader_known();
-
   /// The leader appended a command (`none`), or did not and never will. If it
   /// refused with `no_leader`, the command waits again. An answer that comes
   /// after the tenure counts, too, as long as the command is open.
-  /// @returns The end of the request, if this ends it: for example, because
-  ///          there is no free space.
-  std::optional<ended_request> appended(request_id id, errc code,
-                                        entry_id entry);
+  void appended(request_id id, errc code, entry_id entry);
+
+  /// The same for a change and for a transfer.
+  void decided(const change_result& msg);
+  void decided(const transfer_result& msg);
 
   /// The leader answered an attempt: with a read index, or with an error.
   ///
@@ -193,26 +244,29 @@ public:
   /// it.
   void read_confirmed(request_id attempt, errc code, index_t index);
 
-  /// Whether queries wait for the answer to the newest attempt.
-  bool has_unconfirmed_reads() const {
-    return attempt_state_ == attempt_state::sent;
-  }
-
   // -- changes of leadership --------------------------------------------------
 
-  /// Our own role has ended, and all of its answers have been processed.
+  /// A leader is known, or none. It has not refused anything yet.
+  void leader_is(leader_of_term x);
+
+  /// Our own role has ended, and has named all that it has appended.
   void role_ended();
 
-  /// A member will not append any command that was sent to it up to a term and
+  /// A member will not accept any request that was sent to it up to a term and
   /// that it has not answered. These wait for the next leader, before newer
-  /// commands.
+  /// ones.
   void refused_up_to(leader_of_term last);
 
-  /// The connection to a member broke. Commands that were sent to it, or its
+  /// The connection to a member broke. Requests that were sent to it, or its
   /// answers, may be lost.
-  std::vector<ended_request> connection_lost(server_id member);
+  void connection_lost(server_id member);
 
-  // -- from the state machine -------------------------------------------------
+  // -- from the log and the state machine -------------------------------------
+
+  /// Configurations were committed. They are reported before they are applied.
+  /// @param reached The entries of all of them since the last call.
+  void committed(configuration_ptr newest,
+                 const std::vector<entry_id>& reached);
 
   /// These entries may be applied. Some may be ours although the leader has not
   /// answered yet.
@@ -224,38 +278,35 @@ public:
   /// @param answers Its answers in order of the entries: to every entry since
   ///                the last report, whatever its kind. An entry that is
   ///                missing was skipped by a snapshot.
-  std::vector<ended_request> applied(index_t last,
-                                     std::vector<applied_answer> answers);
-
-  /// Ends the barriers whose read index is applied. There may be some after
-  /// `read_confirmed` and after `applied`.
-  std::vector<ended_request> take_reached_barriers();
+  void applied(index_t last, std::vector<applied_answer> answers);
 
   /// Takes the queries that the state machine can answer now.
-  /// @pre `take_reached_barriers` was called after the last event.
-  std::vector<query_request> take_ready_queries();
+  std::vector<query_request> take_ready_queries() {
+    return std::exchange(ready_, {});
+  }
 
-  /// The state machine answered a query.
-  std::optional<ended_request> answered(request_id id);
+  /// The state machine answered a query, or refused it with a reason.
+  void answered(request_id id, errc code, bytes answer, std::string text = {});
 
   // -- deadlines --------------------------------------------------------------
 
-  /// When to call `expire`, and then to send what waits.
-  std::optional<time_point> next_deadline() const;
+  /// When to call `expire`, and then to send what waits; `time_point::max()` if
+  /// there is no need.
+  time_point next_deadline() const;
 
-  /// @param gets_entries Whether this member has a leader and can store its
-  ///                     entries. If not, a confirmed query lacks a leader, too.
-  std::vector<ended_request> expire(time_point now, bool gets_entries = true);
+  /// @param gets_entries False if this member has no leader or cannot store its
+  ///                     entries. Then a confirmed query lacks a leader, too.
+  void expire(bool gets_entries);
 
   /// Ends all requests, because the member stops.
-  std::vector<ended_request> close();
+  void close();
 
 private:
   /// How far a request has come, as described above.
   enum class request_stage : uint8_t {
     waiting,
     sent,
-    appended,
+    accepted,
     asked,
     confirmed,
     running,
@@ -265,97 +316,90 @@ private:
 
   /// Moving a request to another list allocates nothing.
   using request_list = std::list<request>;
+  using iterator = request_list::iterator;
+  using deadline_table = std::multimap<time_point, iterator>;
 
-  struct request {
-    request_id id;
-    size_t client = 0;
-    uint64_t source = 0;
-    bytes payload;
-    bool is_barrier = false;
-    /// The size of the payload, even if that is not kept any more.
-    size_t size = 0;
-    time_point deadline{};
-    deadlines::place_t deadline_place = 0;
+  struct request : new_request {
     request_stage stage = request_stage::waiting;
     /// The list that contains it.
     request_list* list = nullptr;
-    /// The leader that a command was sent to last.
-    leader_of_term sent_to;
-    /// The entry of a command that was appended.
-    entry_id entry;
-    /// The first attempt that was made for a query.
-    request_id attempt;
+    deadline_table::iterator deadline_place{};
+    /// The number with which it was sent last. While a query is asked, the first
+    /// attempt that was made for it.
+    request_id id{};
+    /// The entry of a command or a change that was appended.
+    entry_id entry{};
     /// The index that must be applied before a query.
-    index_t read_index;
+    index_t read_index{};
     /// When it reached these stages.
-    stamps at;
-  };
-
-  using iterator = request_list::iterator;
-
-  /// The state of the newest attempt to get a read index.
-  enum class attempt_state : uint8_t {
-    /// No query waits for the answer.
-    none,
-    sent,
-    /// The answer may be lost: ask again.
-    lost,
+    stamps at{};
   };
 
   // -- commands ---------------------------------------------------------------
 
-  request_list& queue_for(size_t size, uint64_t source);
-  request_list* next_queue(bool is_first);
+  request_list& queue_for(const new_request& x);
+  void place_returned();
+  void finish_applied(request_list& xs, std::vector<applied_answer>& answers);
+  time_point refuse_at(const request_list& queue) const;
+
+  // -- all that is sent once --------------------------------------------------
+
+  void send(iterator i, request_list& sent);
+  std::optional<iterator> take_answer(open_kind kind, request_id id, errc code);
   void take_back(iterator i);
-  bool delays_others(const request& x) const;
-  bool is_forwarded(const request& x) const;
-  forwarding_window& window_to(server_id member);
-  void finish_applied(request_list& xs, std::vector<applied_answer>& answers,
-                      std::vector<ended_request>& result);
+  std::vector<iterator> abandon(leader_of_term last);
 
   // -- queries ----------------------------------------------------------------
 
   void confirm(request_id attempt, index_t index);
   void ask_again();
+  void run_reads();
+  void run(iterator i);
+
+  // -- wishes (open_wishes.cpp) -----------------------------------------------
+
+  std::vector<iterator> all_wishes() const;
+  void settle_wishes();
+  void settle(iterator i);
+  void settle_change(iterator i);
 
   // -- all requests -----------------------------------------------------------
 
-  errc admit(size_t size) const;
-  request& add(request_list& to, size_t client, bytes payload,
-               time_point deadline);
-  static void move(iterator i, request_stage stage, request_list& to,
-                   iterator before);
+  errc admit(const new_request& x) const;
+  static std::optional<iterator> find(request_list& xs, request_id id);
+  static void move(iterator i, request_stage stage, request_list& to);
   bytes take_payload(request& x);
-  ended_request finish(iterator i, errc code);
-  ended_request give_up(iterator i);
-  std::optional<time_point> refuse_at(const request_list& queue) const;
+  ended_request& finish(iterator i, errc code);
+  ended_request& give_up(iterator i);
 
   server_id me_;
   settings cfg_;
   time_point now_{};
   request_id last_id_;
-  std::unordered_map<request_id, iterator> by_id_;
-  deadlines deadlines_;
+  /// All requests. Those that arrive are nearly always the last.
+  deadline_table deadlines_;
   size_t bytes_ = 0;
-  /// The last entry that the state machine has applied.
+  std::vector<ended_request> ended_;
+  leader_of_term leader_;
+  /// Commands and wishes without an answer, in order of their numbers.
+  std::map<leader_of_term, request_list> sent_;
+  /// The last entry that the state machine has applied, and the last one that a
+  /// snapshot has skipped.
   index_t applied_;
-  std::optional<time_point> busy_since_;
+  index_t skipped_;
 
   // -- commands ---------------------------------------------------------------
 
   /// Waiting commands. Small ones after a large one from the same source are
-  /// in `large_`, too.
+  /// in `large_`, too. Those that a leader has not appended come before both.
   request_list small_;
   request_list large_;
-  large_command_pacing pacing_;
-  std::map<server_id, forwarding_window> windows_;
-  /// Whether commands wait since the window is full.
-  bool is_held_back_ = false;
-  /// Sent commands, in the order in which they were sent.
-  request_list sent_;
-  /// The leader that commands were sent to last.
-  leader_of_term leader_;
-  /// Appended commands by term, in order of their index.
+  request_list returned_;
+  /// For the leader that commands were sent to last.
+  command_window window_;
+  leader_of_term window_to_;
+  bool lacks_room_ = false;
+  /// Accepted commands by term, in order of their index.
   std::map<term_t, request_list> appended_;
   /// The releases of entries that are not applied yet.
   releases releases_;
@@ -367,15 +411,30 @@ private:
   /// In order of their read index.
   request_list confirmed_queries_;
   request_list running_queries_;
+  std::vector<query_request> ready_;
+  std::optional<time_point> busy_since_;
   request_id newest_attempt_;
-  attempt_state attempt_state_ = attempt_state::none;
+  /// The answers to all attempts may be lost.
+  bool must_ask_again_ = false;
+
+  // -- wishes -----------------------------------------------------------------
+
+  size_t wishes_ = 0;
+  request_list waiting_wishes_;
+  /// These need not be sent.
+  request_list pending_wishes_;
+  configuration_ptr committed_;
+  /// The configurations that were committed while wishes are open. The answer of
+  /// the leader may arrive after the commit.
+  std::set<entry_id> reached_;
 
   // -- pauses -----------------------------------------------------------------
 
   /// The leader has refused commands: it is transferring leadership, or does
   /// not lead any more. Do not send commands before this time. The same for
-  /// reads.
+  /// wishes and reads.
   std::optional<time_point> retry_commands_at_;
+  std::optional<time_point> retry_wishes_at_;
   std::optional<time_point> retry_reads_at_;
   /// When to ask for a read index again, since the answer may be lost.
   std::optional<time_point> ask_again_at_;

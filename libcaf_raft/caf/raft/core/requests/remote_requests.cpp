@@ -79,7 +79,7 @@ request_id remote_requests::add(remote_kind kind, bytes payload,
   x.kind = kind;
   x.payload = std::move(payload);
   x.deadline = deadline;
-  x.place = deadlines_.add(deadline, id);
+  deadlines_.emplace(deadline, id);
   bytes_ += size;
   waiting_.insert(id);
   return id;
@@ -153,8 +153,8 @@ void remote_requests::forget_attempts(request& x) {
 
 std::vector<remote_requests::ended> remote_requests::expire(time_point now) {
   std::vector<ended> result;
-  while (auto id = deadlines_.due(now))
-    result.push_back(give_up(*id));
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now)
+    result.push_back(give_up(deadlines_.begin()->second));
   for (auto& [id, x] : open_)
     if (!x.sent_to.empty() && x.kind != remote_kind::command
         && is_silent(x.sent_to, now))
@@ -181,16 +181,18 @@ void remote_requests::erase(request_id id) {
   auto& x = i->second;
   forget_attempts(x);
   waiting_.erase(id);
-  deadlines_.cancel(x.place);
+  deadlines_.erase({x.deadline, id});
   bytes_ -= x.payload.size();
   open_.erase(i);
 }
 
 std::optional<time_point> remote_requests::next_deadline(time_point now) const {
-  auto result = deadlines_.nearest();
+  if (deadlines_.empty())
+    return std::nullopt;
+  auto result = deadlines_.begin()->first;
   for (auto id : waiting_)
     if (auto& x = open_.at(id); x.not_before > now)
-      result = std::min(*result, x.not_before);
+      result = std::min(result, x.not_before);
   return result;
 }
 

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "caf/raft/core/requests/deadlines.hpp"
 #include "caf/raft/data/remote_messages.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/time.hpp"
@@ -11,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace caf::raft::core {
@@ -101,7 +101,6 @@ private:
     remote_kind kind = remote_kind::query;
     bytes payload;
     time_point deadline;
-    deadlines::place_t place = 0;
     /// The member that has it. Empty: none.
     std::string sent_to;
     /// The numbers that it was sent with, and whose answers may still come.
@@ -126,7 +125,7 @@ private:
   std::set<request_id> waiting_;
   /// The requests that were sent, by the numbers of their attempts.
   std::map<uint64_t, request_id> attempts_;
-  deadlines deadlines_;
+  std::set<std::pair<time_point, request_id>> deadlines_;
   size_t bytes_ = 0;
   request_id last_;
   uint64_t last_attempt_ = 0;

@@ -1,0 +1,114 @@
+#include "caf/raft/core/requests/command_window.hpp"
+
+#include "caf/raft/data/large_command.hpp"
+#include "caf/raft/entry.hpp"
+
+#include <algorithm>
+
+namespace caf::raft::core {
+
+namespace {
+
+/// How many bytes of large commands may be under way beside small ones. A
+/// single command may be larger.
+constexpr size_t max_beside_small = 256 << 10;
+
+/// How long after a small command more of them are expected.
+constexpr timespan small_counts_for = std::chrono::milliseconds(100);
+
+constexpr timespan longest_pause = std::chrono::milliseconds(50);
+
+} // namespace
+
+bool command_window::has_room(const command& x, time_point now) const {
+  // Nothing may have been done since the limit was set, so look at the oldest
+  // entry, too.
+  if (!appended_.empty()
+      && now - appended_.front().at > appended_.front().time_left / 2)
+    return false;
+  auto fits = bytes_ + x.size <= limit_;
+  if (!is_large_command(x.size))
+    return fits;
+  return (fits || (large_bytes_ == 0 && bytes_ < limit_))
+         && !delays_small_ones(x, now);
+}
+
+bool command_window::delays_small_ones(const command& large,
+                                       time_point now) const {
+  auto& small = newest_small_.source != large.source ? newest_small_
+                                                     : other_small_;
+  if (now - small.at > small_counts_for)
+    return false;
+  return large.has_company || now < pause_end_
+         || (large_bytes_ > 0 && large_bytes_ + large.size > max_beside_small);
+}
+
+void command_window::sent(request_id id, const command& x, timespan time_left,
+                          time_point now) {
+  if (unanswered_.empty() || unanswered_.back().at != now)
+    unanswered_.push_back({now});
+  auto& to = unanswered_.back();
+  to.time_left = std::min(to.time_left, std::max(time_left, least_time_));
+  to.last = id;
+  to.bytes += entry::header_size + x.size;
+  bytes_ += entry::header_size + x.size;
+  to.bytes_with_earlier = bytes_;
+  if (is_large_command(x.size)) {
+    to.large_bytes += x.size;
+    large_bytes_ += x.size;
+    return;
+  }
+  if (newest_small_.source != x.source)
+    other_small_ = newest_small_;
+  newest_small_ = {x.source, now};
+}
+
+void command_window::answered(request_id id, index_t entry) {
+  while (!unanswered_.empty() && unanswered_.front().last <= id) {
+    if (entry) {
+      appended_.emplace_back(unanswered_.front()).entry = entry;
+      unanswered_.pop_front();
+    } else {
+      release_first(unanswered_);
+    }
+  }
+}
+
+void command_window::done(index_t last, time_point now) {
+  while (!appended_.empty() && appended_.front().entry <= last) {
+    measure(appended_.front(), now);
+    release_first(appended_);
+  }
+}
+
+void command_window::forget_lost(time_point now) {
+  while (!unanswered_.empty()
+         && now - unanswered_.front().at >= unanswered_.front().time_left) {
+    measure(unanswered_.front(), now);
+    release_first(unanswered_);
+  }
+}
+
+void command_window::measure(const batch& x, time_point now) {
+  auto took = now - x.at;
+  last_took_ = took;
+  if (x.large_bytes > 0)
+    pause_end_ = now + std::min(took, longest_pause);
+  if (took <= x.time_left / 4) {
+    limit_ = std::max(limit_, 2 * x.bytes_with_earlier);
+  } else if (took > x.time_left / 2) {
+    // The bytes that would have been done in half of the time.
+    auto part = static_cast<double>(x.time_left.count())
+                / (2 * static_cast<double>(took.count()));
+    auto fits = static_cast<double>(x.bytes_with_earlier) * part;
+    limit_ = std::clamp(static_cast<size_t>(fits), least, limit_);
+  }
+}
+
+void command_window::release_first(std::deque<batch>& xs) {
+  bytes_ -= xs.front().bytes;
+  large_bytes_ -= xs.front().large_bytes;
+  xs.pop_front();
+}
+
+} // namespace caf::raft::core

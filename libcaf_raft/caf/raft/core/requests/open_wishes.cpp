@@ -1,0 +1,121 @@
+#include "caf/raft/core/membership.hpp"
+#include "caf/raft/core/requests/open_requests.hpp"
+
+#include <algorithm>
+
+// How changes of the members, transfers and questions about the leader end.
+
+namespace caf::raft::core {
+
+namespace {
+
+/// Returns whether all members that a change wants as voters are voters.
+bool has_voters(const configuration& conf, const change& what) {
+  for (auto& wanted : what.members)
+    for (auto& x : conf.members) {
+      auto is_meant = wanted.id ? wanted.id == x.id
+                                : wanted.address == x.address;
+      if (is_meant && wanted.voter && !is_voter(conf, x.id))
+        return false;
+    }
+  return true;
+}
+
+} // namespace
+
+void open_requests::decided(const change_result& msg) {
+  auto found = take_answer(open_kind::change, msg.id, msg.code);
+  if (!found)
+    return;
+  auto i = *found;
+  if (msg.code != errc::none || i->details->what.dry_run
+      || (!msg.entry.index && !i->details->wait_for_voters)) {
+    auto& end = finish(i, msg.code);
+    end.text = msg.text;
+    end.members = {msg.newest, std::make_shared<configuration>(msg.members)};
+    return;
+  }
+  i->entry = msg.entry;
+  // If nothing had to be appended, the change is already committed.
+  move(i, msg.entry.index ? request_stage::accepted : request_stage::confirmed,
+       pending_wishes_);
+  settle(i);
+}
+
+void open_requests::decided(const transfer_result& msg) {
+  auto found = take_answer(open_kind::transfer, msg.id, msg.code);
+  if (!found)
+    return;
+  if (msg.code != errc::none) {
+    finish(*found, msg.code).text = msg.text;
+    return;
+  }
+  (*found)->details->successor = msg.to;
+  move(*found, request_stage::accepted, pending_wishes_);
+  // The election may have been noticed before this answer.
+  settle(*found);
+}
+
+void open_requests::committed(configuration_ptr newest,
+                              const std::vector<entry_id>& reached) {
+  committed_ = std::move(newest);
+  reached_.insert(reached.begin(), reached.end());
+  settle_wishes();
+  if (wishes_ == 0)
+    reached_.clear();
+}
+
+bool open_requests::delays_stop() const {
+  auto is_awaited = [this](iterator i) {
+    return i->kind == open_kind::change
+           || (i->kind == open_kind::transfer && !leader_.leader
+               && i->stage != request_stage::waiting);
+  };
+  return size() > 0 || std::ranges::any_of(all_wishes(), is_awaited);
+}
+
+/// Looks at all open requests, so it is only for rare events.
+std::vector<open_requests::iterator> open_requests::all_wishes() const {
+  std::vector<iterator> result;
+  for (auto& [deadline, i] : deadlines_)
+    if (is_wish(i->kind))
+      result.push_back(i);
+  return result;
+}
+
+void open_requests::settle_wishes() {
+  for (auto next = pending_wishes_.begin(); next != pending_wishes_.end();)
+    settle(next++);
+}
+
+/// Ends a wish if it is fulfilled.
+void open_requests::settle(iterator i) {
+  auto leader = leader_.leader;
+  if (i->kind == open_kind::change)
+    settle_change(i);
+  else if (leader && i->kind == open_kind::who_leads)
+    finish(i, errc::none).answer = {std::byte{leader == me_}};
+  else if (leader && i->details && i->details->successor == leader)
+    finish(i, errc::none);
+}
+
+void open_requests::settle_change(iterator i) {
+  if (i->stage == request_stage::accepted) {
+    if (reached_.contains(i->entry)) {
+      i->stage = request_stage::confirmed;
+    } else if (i->entry.index <= skipped_) {
+      give_up(i);
+      return;
+    } else if (i->entry.index <= applied_) {
+      // Another entry took the place of this one: the change was not made.
+      take_back(i);
+    }
+  }
+  if (i->stage != request_stage::confirmed || committed_ == nullptr
+      || is_joint(*committed_))
+    return;
+  if (!i->details->wait_for_voters || has_voters(*committed_, i->details->what))
+    finish(i, errc::none);
+}
+
+} // namespace caf::raft::core

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "caf/raft/client.hpp"
+
+#include <vector>
+
+namespace caf::raft {
+
+/// The subscribers to the events of a group.
+class event_subscribers {
+public:
+  explicit event_subscribers(scheduled_actor* self) : self_(self) {
+    // nop
+  }
+
+  /// @param now The present state, which is sent as one event of each kind.
+  void add(const subscribe& msg, group_event now) {
+    all_.push_back(actor_cast<weak_actor_ptr>(msg.who));
+    for (auto kind : {group_event::kind_t::role, group_event::kind_t::leader,
+                      group_event::kind_t::commit}) {
+      now.kind = kind;
+      post(self_, msg.who, now);
+    }
+  }
+
+  void publish(const group_event& event) {
+    std::erase_if(all_, [&](const weak_actor_ptr& x) {
+      auto subscriber = actor_cast<strong_actor_ptr>(x);
+      if (subscriber)
+        post(self_, actor_cast<subscriber_actor>(subscriber), event);
+      return !subscriber;
+    });
+  }
+
+private:
+  scheduled_actor* self_;
+  /// Weak references: a subscription ends with its subscriber.
+  std::vector<weak_actor_ptr> all_;
+};
+
+} // namespace caf::raft

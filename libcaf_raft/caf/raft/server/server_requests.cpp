@@ -1,0 +1,199 @@
+#include "caf/raft/core/change_plan.hpp"
+#include "caf/raft/server/server_actor.hpp"
+#include "caf/raft/wire/codec.hpp"
+
+#include <utility>
+
+// The requests of this member's clients: into the table of open requests, from
+// there to the leader and the state machine, and their answers back.
+
+namespace caf::raft {
+
+using core::open_kind;
+
+namespace {
+
+open_kind kind_of(request_kind x) {
+  switch (x) {
+    case request_kind::command:
+      return open_kind::command;
+    case request_kind::local_query:
+      return open_kind::local_query;
+    case request_kind::barrier:
+      return open_kind::barrier;
+    default:
+      return open_kind::query;
+  }
+}
+
+} // namespace
+
+// -- from clients -------------------------------------------------------------
+
+void server_state::on(submit& msg) {
+  accept({msg.id, {.alone = msg.reply_to}}, msg.time_left,
+         {.kind = kind_of(msg.kind),
+          .payload = std::move(msg.payload),
+          .source = msg.reply_to ? msg.reply_to.id() : 0});
+}
+
+void server_state::on(submit_batch& msg) {
+  for (auto& x : msg.requests)
+    accept({x.id, {.batch = msg.reply_to}}, x.time_left,
+           {.kind = kind_of(x.kind),
+            .payload = std::move(x.payload),
+            .source = x.source});
+}
+
+void server_state::on(const change_members& msg) {
+  if (auto ok = core::check_request(msg.what); !ok) {
+    members_changed refusal;
+    refusal.id = msg.id;
+    refusal.code = ok.error().code;
+    refusal.text = ok.error().text;
+    return post(self_, msg.reply_to, std::move(refusal));
+  }
+  core::wish details{.what = msg.what, .wait_for_voters = msg.wait_for_voters};
+  accept({.id = msg.id, .listener = msg.reply_to}, msg.time_left,
+         {.kind = open_kind::change,
+          .details = std::make_unique<core::wish>(std::move(details))});
+}
+
+void server_state::on(const transfer_leadership& msg) {
+  core::wish details{.successor = msg.to};
+  accept({msg.id, {.alone = msg.reply_to}}, msg.time_left,
+         {.kind = open_kind::transfer,
+          .details = std::make_unique<core::wish>(std::move(details))});
+}
+
+void server_state::on(const ask_is_leader& msg) {
+  accept({msg.id, {.alone = msg.reply_to}}, msg.time_left,
+         {.kind = open_kind::who_leads});
+}
+
+void server_state::on(const confirm_leadership& msg) {
+  accept({msg.id, {.alone = msg.reply_to}}, longest_wait,
+         {.kind = open_kind::still_leads});
+}
+
+void server_state::accept(waiting_clients::client from, timespan time_left,
+                          core::new_request&& x) {
+  x.client = clients_.add(std::move(from));
+  x.deadline = deadline_of(time_left);
+  if (x.kind == open_kind::still_leads
+      && (!roles_.leads() || roles_.is_ending()))
+    open_.refuse(x, errc::no_leader);
+  else if (removed_at_ && x.kind < open_kind::who_leads)
+    open_.refuse(x, errc::removed);
+  else
+    open_.add(std::move(x));
+}
+
+// -- to the leader ------------------------------------------------------------
+
+/// Returns the leader if requests can be sent to it now. Without a connection
+/// they would be lost, and their outcome would be unknown.
+server_id server_state::reachable_leader() const {
+  auto& leader = roles_.leader();
+  auto is_reachable
+    = leader.id() == env_.me.id
+      || (!leader.is_silent()
+          && others_.takes_requests(leader.id(), roles_.term()));
+  return is_reachable && !roles_.is_ending() ? leader.id() : server_id{};
+}
+
+template <class Request>
+void server_state::ask(server_id leader, const Request& msg) const {
+  if (leader == env_.me.id)
+    roles_.tell(msg);
+  else
+    others_.send(leader, msg);
+}
+
+void server_state::forward_requests() {
+  core::leader_of_term to{reachable_leader(), roles_.term()};
+  if (!to.leader)
+    return;
+  // This member could not store the entries, and so not learn the outcome.
+  if (to.leader != env_.me.id && !disk_space_.problem.empty())
+    open_.refuse_writes(errc::no_space);
+  if (open_.has_waiting_commands())
+    forward_commands(to);
+  if (auto attempt = open_.request_read_index())
+    ask(to.leader, read_index{env_.me, to.term, attempt});
+  for (auto& [id, x] : open_.take_wishes(to))
+    if (x->kind == open_kind::change)
+      ask(to.leader, request_change{env_.me, to.term, id, x->details->what});
+    else
+      ask(to.leader,
+          request_transfer{env_.me, to.term, id, x->details->successor});
+}
+
+void server_state::forward_commands(core::leader_of_term to) {
+  auto is_here = to.leader == env_.me.id;
+  auto max_body = is_here ? accepted_body_size
+                          : others_.accepted_bodies().at(to.leader);
+  auto limits = env_.cfg;
+  wire::fit_batches(limits, max_body);
+  auto is_too_large = [&](const proposal& x) {
+    return x.command.size() > wire::max_command_size(max_body);
+  };
+  for (;;) {
+    auto commands = open_.take_commands(to, limits.max_append_entries,
+                                        limits.max_append_bytes);
+    if (commands.empty())
+      return;
+    if (is_here) {
+      roles_.tell(append_commands{env_.me.id, std::move(commands)});
+      continue;
+    }
+    for (auto& x : commands)
+      if (is_too_large(x))
+        open_.appended(x.id, errc::too_large, entry_id{});
+    std::erase_if(commands, is_too_large);
+    if (!commands.empty())
+      others_.send(to.leader, propose{env_.me, to.term, std::move(commands)});
+  }
+}
+
+// -- from the leader ----------------------------------------------------------
+
+void server_state::on(const commands_appended& msg) {
+  if (msg.origin == env_.me.id)
+    note_results(msg.results);
+  else
+    forwarded_.answer(msg);
+}
+
+void server_state::note_results(const std::vector<proposal_result>& results) {
+  for (auto& x : results)
+    open_.appended(x.id, x.code, x.entry);
+}
+
+void server_state::on(const own_commands_appended& msg) {
+  note_appended(msg.commands);
+}
+
+/// Our own role has appended these commands, at the times that it names.
+void server_state::note_appended(const std::vector<appended_command>& xs) {
+  for (auto& x : xs) {
+    open_.time_is(x.at);
+    open_.appended(x.id, errc::none, x.entry);
+  }
+  open_.time_is(now_);
+}
+
+// -- from the state machine, and to clients -----------------------------------
+
+void server_state::on(queries_answered& msg) {
+  for (auto& x : msg.answers)
+    if (x.too_early)
+      open_.answered(x.id, errc::no_leader, bytes{},
+                     "no leader has confirmed the state of this member since "
+                     "it started");
+    else
+      open_.answered(x.id, x.error.empty() ? errc::none : errc::rejected,
+                     std::move(x.answer), x.error);
+}
+
+} // namespace caf::raft

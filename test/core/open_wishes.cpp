@@ -1,0 +1,128 @@
+#include "caf/raft/core/membership.hpp"
+
+#include "core/open_requests_fixture.hpp"
+
+using namespace caf::raft;
+using namespace caf::raft::core;
+using namespace caf::raft::core::test;
+
+namespace {
+
+constexpr server_id third{3};
+
+/// Client 1 has a change or a transfer, which is sent to the other member.
+struct sent_wish : requests_fixture {
+  request_id id;
+
+  explicit sent_wish(open_kind kind) {
+    open.leader_is({other, term_t{1}});
+    open.add({.kind = kind,
+              .client = 1,
+              .deadline = deadline,
+              .details = std::make_unique<wish>()});
+    id = send();
+    REQUIRE(id);
+  }
+
+  request_id send() {
+    auto taken = open.take_wishes({other, term_t{1}});
+    return taken.empty() ? request_id{} : taken[0].first;
+  }
+
+  void append_change(entry_id entry) {
+    change_result answer;
+    answer.id = id;
+    answer.entry = entry;
+    open.decided(answer);
+  }
+
+  void commit(entry_id entry) {
+    open.committed(std::make_shared<configuration>(), {entry});
+  }
+
+  errc code() {
+    auto end = only_end();
+    REQUIRE(end.has_value());
+    return end->code;
+  }
+};
+
+} // namespace
+
+TEST_CASE("a change is done when its entry is committed") {
+  sent_wish x{open_kind::change};
+  SUBCASE("after the answer of the leader") {
+    x.append_change(at(1, 1));
+    CHECK(x.ended().empty());
+    x.commit(at(1, 1));
+  }
+  SUBCASE("before it") {
+    x.commit(at(1, 1));
+    CHECK(x.apply({at(1, 1)}).empty());
+    x.append_change(at(1, 1));
+  }
+  CHECK(x.code() == errc::none);
+}
+
+TEST_CASE("a change whose entry was replaced is sent again") {
+  sent_wish x{open_kind::change};
+  x.append_change(at(1, 1));
+  CHECK(x.apply({at(1, 2)}).empty());
+  CHECK(x.send() > x.id);
+}
+
+TEST_CASE("a change whose entry is skipped by a snapshot has an unknown "
+          "outcome") {
+  sent_wish x{open_kind::change};
+  SUBCASE("after the answer of the leader") {
+    x.append_change(at(4, 1));
+    x.open.applied(index_t{8}, {});
+  }
+  SUBCASE("before it") {
+    x.open.applied(index_t{8}, {});
+    x.append_change(at(4, 1));
+  }
+  CHECK(x.code() == errc::outcome_unknown);
+}
+
+TEST_CASE("a transfer is done when the successor leads") {
+  sent_wish x{open_kind::transfer};
+  x.open.decided(transfer_result{{}, term_t{1}, x.id, errc::none, third});
+  x.open.role_ended();
+  CHECK(x.open.delays_stop());
+  x.open.leader_is({other, term_t{2}});
+  CHECK_FALSE(x.open.delays_stop());
+  CHECK(x.ended().empty());
+  x.open.leader_is({third, term_t{3}});
+  CHECK(x.code() == errc::none);
+}
+
+TEST_CASE("changes and transfers are sent again only if they had no effect") {
+  for (auto kind : {open_kind::change, open_kind::transfer}) {
+    sent_wish lost{kind};
+    lost.open.connection_lost(other);
+    CHECK(lost.code() == errc::outcome_unknown);
+    sent_wish refused{kind};
+    refused.open.refused_up_to({other, term_t{1}});
+    CHECK(refused.send() > refused.id);
+  }
+}
+
+TEST_CASE("an answer of another kind matches no request") {
+  sent_wish x{open_kind::transfer};
+  x.append_change(at(1, 1));
+  CHECK(!x.appended(x.id, errc::no_space, {}));
+  CHECK(x.expire(5s) == endings{{1, errc::outcome_unknown, {}, ""}});
+}
+
+TEST_CASE("wishes do not count as open requests") {
+  settings cfg;
+  cfg.max_open_requests = 1;
+  requests_fixture x{cfg};
+  CHECK(x.add(open_kind::who_leads, 1) == errc::none);
+  CHECK_FALSE(x.open.oldest());
+  CHECK_FALSE(x.open.delays_stop());
+  CHECK(x.command(2) == errc::none);
+  CHECK(x.add(open_kind::still_leads, 3) == errc::none);
+  CHECK(x.open.size() == 1);
+}
