@@ -7,7 +7,7 @@
 #include "caf/raft/node_address.hpp"
 #include "caf/raft/remote_group.hpp"
 #include "caf/raft/server/reply_address.hpp"
-#include "caf/raft/server/status_requests.hpp"
+#include "caf/raft/server/event_subscribers.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
 #include <algorithm>
@@ -398,7 +398,7 @@ private:
   /// When a member has last named a leader.
   time_point leader_named_at_;
   configuration_ptr members_;
-  status_requests subscribers_{self_};
+  event_subscribers subscribers_{self_};
 };
 
 } // namespace

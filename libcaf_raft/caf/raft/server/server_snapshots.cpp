@@ -137,9 +137,6 @@ void server_state::on(const snapshot_installed& msg) {
   auto last = msg.head->last.index;
   machine_needs_snapshot_ = false;
   commit_reached(last);
-  membership_.jumped_to(last);
-  if (!membership_.empty())
-    forward_soon();
   loading_ = last > applied_index_;
 }
 
@@ -147,15 +144,12 @@ void server_state::on(const snapshot_loaded& msg) {
   loading_ = false;
   env_.log_to.info("the state machine has loaded snapshot "
                    + to_string(msg.head->last));
-  entries_applied report;
-  report.last = msg.head->last.index;
-  applied_index_ = std::max(applied_index_, report.last);
+  applied_index_ = std::max(applied_index_, msg.head->last.index);
   subscriptions_.applied(applied_index_);
-  clients_.applied(report, applier_);
+  open_.applied(msg.head->last.index, {});
   snapshots_.have(*msg.head);
   retention_.begun_after(msg.head->size);
   tell_role_of_snapshot();
-  continue_stop();
 }
 
 } // namespace caf::raft
