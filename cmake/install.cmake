@@ -70,8 +70,9 @@ install(EXPORT caf_raft NAMESPACE caf_raft:: DESTINATION ${package}
         FILE caf_raftTargets.cmake)
 
 configure_file(cmake/caf_raftConfig.cmake.in caf_raftConfig.cmake @ONLY)
+# Programs that were written for an earlier release build with every later one.
 write_basic_package_version_file(
-  caf_raftConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+  caf_raftConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${PROJECT_BINARY_DIR}/caf_raftConfig.cmake
               ${PROJECT_BINARY_DIR}/caf_raftConfigVersion.cmake
               cmake/caf_raft_dependencies.cmake cmake/FindCAF.cmake

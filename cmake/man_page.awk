@@ -3,7 +3,7 @@
 # for a section about each command. CLI11 prints them in two columns; the second one
 # begins at character 31.
 #
-#     awk -v program=build/kvctl -v version=0.1.0 -f man_page.awk kvctl.1.in
+#     awk -v program=build/kvctl -v version=0.2.0 -f man_page.awk kvctl.1.in
 
 function escaped(text) {
   gsub(/\\/, "\\e", text)

@@ -72,7 +72,7 @@ if(CAF_RAFT_DEBIAN)
   set_target_properties(caf_raft_shared PROPERTIES OUTPUT_NAME caf_raft)
   list(APPEND libraries caf_raft_shared)
 endif()
-# Before 1.0, a minor version may break what was there.
+# Before 1.0, a minor version may change the binary interface.
 set_target_properties(
   ${libraries} PROPERTIES
   VERSION ${PROJECT_VERSION}

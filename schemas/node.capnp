@@ -53,6 +53,9 @@ struct Hello {
 
   lane @8 :Lane;
 
+  release @9 :UInt32;
+  # The sender's release: 1002003 stands for 1.2.3. Zero before 0.2.0.
+
   enum Lane {
     messages @0;
 
@@ -74,14 +77,17 @@ struct Welcome {
   incarnation @3 :UInt64;
 
   maxBodySize @4 :UInt32;
-  # The largest body that the sender accepts on this connection. Zero means
-  # 4390936 bytes.
+  # The largest body that the sender accepts on this connection: 257 MiB.
+  # Only the first release sends zero.
 
   acceptsUrgent @5 :Bool;
   # Whether the sender accepts connections whose `lane` is `urgent`.
 
   acceptsTypes @6 :Bool;
   # Whether the sender knows `MachineTypes`.
+
+  release @7 :UInt32;
+  # As in `Hello`.
 }
 
 struct Refusal {

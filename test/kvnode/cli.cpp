@@ -1,5 +1,6 @@
 #include "kvnode/cli.hpp"
 
+#include "caf/raft/data/release.hpp"
 #include "kvnode/support/temporary_file.hpp"
 
 #include <doctest/doctest.h>
@@ -391,4 +392,8 @@ TEST_CASE("--help lists all options, and --version prints the version") {
     CHECK_MESSAGE(help.find(option) != std::string::npos, option);
   CHECK(help.find("KVNODE_DATA_DIR") != std::string::npos);
   CHECK(told({"--version"}) == "kvnode " CAF_RAFT_VERSION "\n");
+}
+
+TEST_CASE("the library states the version of the project to other members") {
+  CHECK(to_string(caf::raft::this_release) == CAF_RAFT_VERSION);
 }

@@ -3,6 +3,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(consumer LANGUAGES C CXX)
 
+# Each later version is accepted, too.
 find_package(caf_raft 0.1 REQUIRED)
 
 file(GLOB sources ../../examples/counter/*.cpp)

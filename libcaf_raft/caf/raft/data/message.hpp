@@ -4,6 +4,7 @@
 #include "caf/raft/data/member_identity.hpp"
 #include "caf/raft/data/message_members.hpp"
 #include "caf/raft/data/message_snapshots.hpp"
+#include "caf/raft/data/release.hpp"
 #include "caf/raft/entry.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/symptoms.hpp"
@@ -287,6 +288,8 @@ struct hello {
   std::optional<index_t> newest_configuration;
   /// What the connection carries.
   lane carries = lane::messages;
+  /// None before 0.2.0.
+  release_t release = this_release;
 
   bool operator==(const hello&) const = default;
 };
@@ -303,12 +306,14 @@ struct welcome {
   server_id id;
   incarnation_t incarnation;
   /// The largest message body that the member accepts after the handshake.
+  /// The same in all releases but the first, which sends zero.
   size_t max_body_size = accepted_body_size;
-  /// Whether the member accepts connections for urgent messages. False for the
-  /// first release.
+  /// Members with 0.1.0 open a connection for urgent messages only if it is set.
   bool accepts_urgent = true;
   /// Whether the member knows `machine_types`.
   bool accepts_types = true;
+  /// None before 0.2.0.
+  release_t release = this_release;
 
   bool operator==(const welcome&) const = default;
 };
