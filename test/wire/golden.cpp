@@ -6,6 +6,9 @@
 
 #include <doctest/doctest.h>
 
+#include <array>
+#include <span>
+
 using namespace caf::raft;
 using namespace caf::raft::wire;
 using namespace sample;
@@ -34,22 +37,52 @@ TEST_CASE("the encoding of a hello does not change") {
             server_id{2},     incarnation_t{0xaa},
             "127.0.0.1:9021", server_id{1},
             index_t{7}};
+  msg.release = release_t{2'000};
   CHECK(hex(encode(msg)->view())
-        == "5241465468000000\n"
-           "0101073d54aae245\n"
-           "000000000c000000\n"
+        == "5241465470000000\n"
+           "01012cb5b4ea2faf\n"
+           "000000000d000000\n"
            "0000000001000100\n"
            "0000000000000000\n"
-           "0000000006000100\n"
+           "0000000007000100\n"
            "0100000001000000\n"
            "8877665544332211\n"
            "0200000000000000\n"
            "aa00000000000000\n"
            "0100000000000000\n"
            "0700000000000000\n"
+           "d007000000000000\n"
            "010000007a000000\n"
            "3132372e302e302e\n"
            "313a393032310000\n");
+}
+
+TEST_CASE("a hello of 0.1.0 is read, and has no release") {
+  // The bytes above without the word for the release.
+  std::array<uint64_t, 13> words{0x0000000c00000000,
+                                 0x0001000100000000,
+                                 0,
+                                 0x0001000600000000,
+                                 0x0000000100000001,
+                                 0x1122334455667788,
+                                 2,
+                                 0xaa,
+                                 1,
+                                 7,
+                                 0x0000007a00000001,
+                                 0x2e302e302e373231,
+                                 0x0000313230393a31};
+  auto result = sample::decode_node(body{std::as_bytes(std::span{words})});
+  REQUIRE(result);
+  CHECK(std::get<hello>(*result)
+        == hello{.version = protocol_version,
+                 .cluster = cluster_id{0x1122334455667788},
+                 .id = server_id{2},
+                 .incarnation = incarnation_t{0xaa},
+                 .address = "127.0.0.1:9021",
+                 .to = server_id{1},
+                 .newest_configuration = index_t{7},
+                 .release = {}});
 }
 
 TEST_CASE("the encoding of an append_entries with entries does not change") {

@@ -47,13 +47,9 @@ TEST_CASE("the samples contain every kind of message between nodes") {
   CHECK(std::count(seen.begin(), seen.end(), true) == std::ssize(seen));
 }
 
-TEST_CASE(
-  "a welcome without a body size limit means the limit of the first release") {
-  // A field that the writer does not know is read as zero.
-  welcome old{1, cluster_id{7}, server_id{2}, incarnation_t{3}, 0};
-  auto result = sample::decode_node(body{encode(old)});
-  REQUIRE(result);
-  CHECK(std::get<welcome>(*result).max_body_size == unstated_body_size);
+TEST_CASE("a zero byte does not end a text") {
+  std::string text{"a\0b", 3};
+  CHECK(sent(text) == text);
 }
 
 TEST_CASE("the messages of a handshake fit the handshake size limit") {

@@ -29,13 +29,6 @@ frame_ptr encode(const node_message& msg);
 /// protocol versions.
 inline constexpr size_t max_handshake_body_size = 4096;
 
-/// The largest body that a member with these settings sends after the
-/// handshake. Covers an `append_entries` within the limits or with one entry of
-/// maximum size, a `propose` or `propose_result` of at most
-/// `max_append_entries` proposals and `max_append_bytes` of commands or with
-/// one larger command, and all messages between nodes.
-size_t max_body_size(const settings& xs);
-
 /// The largest command that can be sent to a member that accepts bodies of this
 /// size.
 size_t max_command_size(size_t accepted_body);

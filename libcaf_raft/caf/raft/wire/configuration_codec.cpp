@@ -1,11 +1,8 @@
 #include "caf/raft/wire/configuration_codec.hpp"
 
-#include "caf/raft/wire/configuration_struct.hpp"
-#include "caf/raft/wire/limits.hpp"
-#include "caf/raft/wire/single_segment.hpp"
+#include "caf/raft/wire/codec_parts.hpp"
 
 #include <algorithm>
-#include <cstring>
 #include <functional>
 #include <memory>
 
@@ -41,32 +38,17 @@ member read(schema::Member::Reader from) {
           from.getReturns()};
 }
 
-/// Whether `ids` are ascending and each belongs to a member.
-bool all_are_members(const std::vector<server_id>& ids,
-                     const std::vector<member>& members) {
-  auto ascending = [](server_id x, server_id y) { return x < y; };
-  auto by_id = [](const member& x, server_id id) { return x.id < id; };
-  auto is_member = [&](server_id id) {
-    auto i = std::lower_bound(members.begin(), members.end(), id, by_id);
-    return i != members.end() && i->id == id;
-  };
-  return std::adjacent_find(ids.begin(), ids.end(), std::not_fn(ascending))
-           == ids.end()
-         && std::all_of(ids.begin(), ids.end(), is_member);
+template <class Range, class Projection = std::identity>
+bool ascends(const Range& xs, Projection key = {}) {
+  return std::ranges::adjacent_find(xs, std::greater_equal{}, key) == xs.end();
 }
 
-void check(const configuration& conf) {
-  auto not_ascending = [](const member& x, const member& y) {
-    return x.id >= y.id;
-  };
-  auto& xs = conf.members;
-  require(std::adjacent_find(xs.begin(), xs.end(), not_ascending) == xs.end(),
-          "the members are not in the order of their ids");
-  require(!conf.voters.empty(), "a configuration has no voter");
-  require(all_are_members(conf.voters, xs),
-          "the voters are not members in the order of their ids");
-  require(all_are_members(conf.outgoing, xs),
-          "the outgoing voters are not members in the order of their ids");
+/// Returns whether `ids` are ascending and each belongs to a member.
+/// @pre The members are ascending.
+bool all_are_members(const std::vector<server_id>& ids,
+                     const std::vector<member>& members) {
+  return ascends(ids)
+         && std::ranges::includes(members, ids, std::less{}, &member::id);
 }
 
 } // namespace
@@ -88,7 +70,7 @@ void write_configuration(schema::Configuration::Builder to,
     auto& x = conf.members[i];
     auto out = members[i];
     out.setId(x.id.value);
-    out.setAddress({x.address.data(), x.address.size()});
+    out.setAddress(text_of(x.address));
     out.setIncarnation(x.incarnation.value);
     out.setPromote(x.promote);
     out.setLeave(x.leave);
@@ -110,13 +92,14 @@ configuration read_configuration(schema::Configuration::Reader from) {
   result.voters = read(from.getVoters());
   result.outgoing = read(from.getOutgoing());
   result.removed = read(from.getRemoved());
-  check(result);
+  require(ascends(result.members, &member::id),
+          "the members are not in the order of their ids");
+  require(!result.voters.empty(), "a configuration has no voter");
+  require(all_are_members(result.voters, result.members),
+          "the voters are not members in the order of their ids");
+  require(all_are_members(result.outgoing, result.members),
+          "the outgoing voters are not members in the order of their ids");
   return result;
-}
-
-std::string read_address(capnp::Text::Reader from) {
-  require(from.size() <= max_address_size, "an address is too long");
-  return {from.begin(), from.size()};
 }
 
 bytes encode_configuration(const configuration& conf) {
@@ -131,15 +114,12 @@ bytes encode_configuration(const configuration& conf) {
 }
 
 result_of<configuration_ptr> decode_configuration(bytes_view payload) {
-  std::vector<uint64_t> aligned;
-  if (reinterpret_cast<uintptr_t>(payload.data()) % sizeof(uint64_t) != 0) {
-    aligned.resize((payload.size() + 7) / sizeof(uint64_t));
-    std::memcpy(aligned.data(), payload.data(), payload.size());
-    payload = {reinterpret_cast<const std::byte*>(aligned.data()),
-               payload.size()};
-  }
+  std::vector<uint64_t> aligned(payload.size() / sizeof(uint64_t) + 1);
+  auto* first = reinterpret_cast<std::byte*>(aligned.data());
+  std::ranges::copy(payload, first);
   return read_message<schema::Configuration>(
-    payload, [](schema::Configuration::Reader from) -> configuration_ptr {
+    {first, payload.size()},
+    [](schema::Configuration::Reader from) -> configuration_ptr {
       return std::make_shared<configuration>(read_configuration(from));
     });
 }

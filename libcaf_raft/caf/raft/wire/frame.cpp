@@ -10,27 +10,28 @@
 #include <cstddef>
 #include <cstring>
 #include <limits>
+#include <utility>
 
 namespace caf::raft::wire {
 
 namespace {
 
+/// The bytes "RAFT", in this order.
+constexpr uint32_t frame_magic = 0x54464152;
+
+constexpr uint8_t frame_version = 1;
+
 struct frame_header {
-  uint32_t magic;
-  uint32_t size;
-  uint8_t version;
-  uint8_t type;
-  uint16_t check;
-  uint32_t crc;
+  uint32_t magic = frame_magic;
+  uint32_t size = 0;
+  uint8_t version = frame_version;
+  uint8_t type = 0;
+  uint16_t check = 0;
+  uint32_t crc = 0;
 };
 
 static_assert(sizeof(frame_header) == frame_header_size);
 static_assert(frame_header_words * sizeof(uint64_t) == frame_header_size);
-
-/// The bytes "RAFT", in this order.
-constexpr uint32_t magic = 0x54464152;
-
-constexpr uint8_t frame_version = 1;
 
 /// How many bytes are reserved ahead of those that have arrived, at least,
 /// unless the frame is smaller.
@@ -63,7 +64,7 @@ uint32_t checksum(const std::byte* header, bytes_view body) {
 
 /// What is wrong with a header; empty if nothing.
 std::string complaint(const frame_header& header, size_t max_body_size) {
-  if (header.magic != magic)
+  if (header.magic != frame_magic)
     return "the peer does not speak this protocol";
   if (header.version != frame_version)
     return fmt::format("the peer sends frames of version {}", header.version);
@@ -92,12 +93,8 @@ frame_ptr make_frame(frame_type type, std::unique_ptr<uint64_t[]> words,
                      size_t body_words) {
   auto body_size = body_words * sizeof(uint64_t);
   CAF_RAFT_ASSERT(body_size <= std::numeric_limits<uint32_t>::max());
-  frame_header header{magic,
-                      static_cast<uint32_t>(body_size),
-                      frame_version,
-                      static_cast<uint8_t>(type),
-                      0,
-                      0};
+  frame_header header{.size = static_cast<uint32_t>(body_size),
+                      .type = static_cast<uint8_t>(type)};
   header.check = check_of(header);
   auto* first = reinterpret_cast<std::byte*>(words.get());
   std::memcpy(first, &header, sizeof(header));
@@ -107,20 +104,17 @@ frame_ptr make_frame(frame_type type, std::unique_ptr<uint64_t[]> words,
     frame{std::move(words), frame_header_size + body_size});
 }
 
-frame_reader::frame_reader(size_t max_body_size)
-  : max_body_size_(max_body_size) {
-  // nop
-}
-
-void frame_reader::limit(size_t max_body_size) {
-  max_body_size_ = max_body_size;
-}
-
 void frame_reader::feed(bytes_view arrived) {
   if (broken_ || arrived.empty())
     return;
-  if (capacity_ - last_ < arrived.size())
-    grow(arrived);
+  if (capacity_ - last_ < arrived.size()) {
+    // Move the remaining bytes to a block with enough space.
+    capacity_ = wanted_capacity(arrived);
+    auto block = make_block(capacity_);
+    std::copy(at(first_), at(last_), reinterpret_cast<std::byte*>(block.get()));
+    block_ = std::move(block);
+    last_ -= std::exchange(first_, 0);
+  }
   std::memcpy(at(last_), arrived.data(), arrived.size());
   last_ += arrived.size();
 }
@@ -146,19 +140,6 @@ std::byte* frame_reader::at(size_t offset) const {
   return reinterpret_cast<std::byte*>(block_.get()) + offset;
 }
 
-/// Moves the remaining bytes to a new block with space for `arrived`.
-void frame_reader::grow(bytes_view arrived) {
-  auto capacity = wanted_capacity(arrived);
-  auto block = make_block(capacity);
-  auto left = last_ - first_;
-  if (left > 0)
-    std::memcpy(block.get(), at(first_), left);
-  block_ = std::move(block);
-  capacity_ = capacity;
-  first_ = 0;
-  last_ = left;
-}
-
 size_t frame_reader::wanted_capacity(bytes_view arrived) const {
   auto left = last_ - first_;
   auto total = left + arrived.size();
@@ -167,8 +148,7 @@ size_t frame_reader::wanted_capacity(bytes_view arrived) const {
   // The header may be split between the block and `arrived`.
   std::array<std::byte, frame_header_size> joined;
   auto split = std::min(left, frame_header_size);
-  if (split > 0)
-    std::memcpy(joined.data(), at(first_), split);
+  std::copy_n(at(first_), split, joined.data());
   std::memcpy(joined.data() + split, arrived.data(), frame_header_size - split);
   auto header = read_header(joined.data());
   if (!complaint(header, max_body_size_).empty())

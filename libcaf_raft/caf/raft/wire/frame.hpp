@@ -10,7 +10,8 @@
 
 namespace caf::raft::wire {
 
-/// The version of frames and handshake.
+/// The version of frames and handshake. Members refuse any other, so it is not
+/// the number of the release (data/release.hpp).
 inline constexpr uint32_t protocol_version = 1;
 
 enum class frame_type : uint8_t {
@@ -76,14 +77,18 @@ class frame_reader {
 public:
   /// @param max_body_size A larger frame is an error. Use a small limit until
   ///                      the handshake is done, see `limit`.
-  explicit frame_reader(size_t max_body_size);
+  explicit frame_reader(size_t max_body_size) : max_body_size_(max_body_size) {
+    // nop
+  }
 
   frame_reader(const frame_reader&) = delete;
 
   frame_reader& operator=(const frame_reader&) = delete;
 
   /// Changes the size limit for all frames that `next` has not examined yet.
-  void limit(size_t max_body_size);
+  void limit(size_t max_body_size) {
+    max_body_size_ = max_body_size;
+  }
 
   /// Adds a copy of received bytes, in pieces of any size. Call `next` until it
   /// returns nothing before adding more; otherwise all bytes stay in memory.
@@ -97,8 +102,6 @@ public:
 
 private:
   std::byte* at(size_t offset) const;
-
-  void grow(bytes_view arrived);
 
   size_t wanted_capacity(bytes_view arrived) const;
 

@@ -1,265 +1,210 @@
 #include "caf/raft/wire/codec.hpp"
-#include "caf/raft/wire/configuration_struct.hpp"
-#include "caf/raft/wire/limits.hpp"
-#include "caf/raft/wire/single_segment.hpp"
-#include "caf/raft/wire/text.hpp"
+#include "caf/raft/wire/codec_parts.hpp"
 
 #include <node.capnp.h>
 
-#include <string>
+// The messages between nodes.
 
 namespace caf::raft::wire {
 
 namespace {
 
 using schema::NodeMessage;
+using NodeBuilder = NodeMessage::Builder;
+using NodeReader = NodeMessage::Reader;
+using Reason = schema::Refusal::Reason;
+using Verdict = schema::IntroductionAnswer::Verdict;
 
-using reason_type = schema::Refusal::Reason;
+/// In the order of `node_message`; see `write_union`.
+constexpr std::tuple node_kinds{
+  std::pair{&NodeBuilder::initHello, &NodeReader::getHello},
+  std::pair{&NodeBuilder::initWelcome, &NodeReader::getWelcome},
+  std::pair{&NodeBuilder::initRefusal, &NodeReader::getRefusal},
+  std::pair{&NodeBuilder::initIntroduce, &NodeReader::getIntroduce},
+  std::pair{&NodeBuilder::initIntroductionAnswer,
+            &NodeReader::getIntroductionAnswer},
+  std::pair{&NodeBuilder::initBootstrapped, &NodeReader::getBootstrapped},
+  std::pair{&NodeBuilder::initMachineTypes, &NodeReader::getMachineTypes},
+};
 
-using verdict_type = schema::IntroductionAnswer::Verdict;
-
-template <class T, class U>
-constexpr bool same(T x, U y) {
-  return static_cast<uint16_t>(x) == static_cast<uint16_t>(y);
-}
-
-static_assert(same(refusal_reason::version, reason_type::VERSION)
-              && same(refusal_reason::wrong_cluster, reason_type::WRONG_CLUSTER)
-              && same(refusal_reason::wrong_id, reason_type::WRONG_ID)
+static_assert(same(refusal_reason::version, Reason::VERSION)
+              && same(refusal_reason::wrong_cluster, Reason::WRONG_CLUSTER)
+              && same(refusal_reason::wrong_id, Reason::WRONG_ID)
               && same(refusal_reason::wrong_incarnation,
-                      reason_type::WRONG_INCARNATION)
-              && same(refusal_reason::busy, reason_type::BUSY)
-              && same(refusal_reason::malformed, reason_type::MALFORMED));
+                      Reason::WRONG_INCARNATION)
+              && same(refusal_reason::busy, Reason::BUSY)
+              && same(refusal_reason::malformed, Reason::MALFORMED));
 
-static_assert(same(introduction_verdict::waiting, verdict_type::WAITING)
-              && same(introduction_verdict::differs, verdict_type::DIFFERS)
+static_assert(same(introduction_verdict::waiting, Verdict::WAITING)
+              && same(introduction_verdict::differs, Verdict::DIFFERS)
               && same(introduction_verdict::lost_directory,
-                      verdict_type::LOST_DIRECTORY)
+                      Verdict::LOST_DIRECTORY)
               && same(introduction_verdict::not_a_member,
-                      verdict_type::NOT_A_MEMBER));
+                      Verdict::NOT_A_MEMBER));
 
-// -- the size of each message in words, without its union ---------------------
+// -- the handshake ------------------------------------------------------------
 
-size_t words_of(const hello& msg) {
-  return capnp::sizeInWords<schema::Hello>()
-         + words_of_text(msg.address.size());
+/// Copies the fields in which a hello or a welcome describes its sender; see
+/// `copy_field`.
+template <class Struct, class Message>
+void copy_sender(Struct io, Message& msg) {
+  using R = typename capnp::FromAny<Struct>::Reader;
+  using B = typename capnp::FromAny<Struct>::Builder;
+  copy_field(io, msg.version, &R::getVersion, &B::setVersion);
+  copy_field(io, msg.release.value, &R::getRelease, &B::setRelease);
+  copy_field(io, msg.cluster.value, &R::getCluster, &B::setCluster);
+  copy_field(io, msg.id.value, &R::getId, &B::setId);
+  copy_field(io, msg.incarnation.value, &R::getIncarnation, &B::setIncarnation);
 }
 
-size_t words_of(const welcome&) {
-  return capnp::sizeInWords<schema::Welcome>();
-}
-
-size_t words_of(const refusal&) {
-  return capnp::sizeInWords<schema::Refusal>() + words_of_text(max_text_size);
-}
-
-size_t words_of(const introduce& msg) {
-  auto result = capnp::sizeInWords<schema::Introduce>()
-                + words_of_text(msg.address.size());
-  for (auto& x : msg.initial_members)
-    result += 1 + words_of_text(x.size());
-  return result;
-}
-
-size_t words_of(const introduction_answer&) {
-  return capnp::sizeInWords<schema::IntroductionAnswer>()
-         + words_of_text(max_text_size);
-}
-
-size_t words_of(const bootstrapped& msg) {
-  auto result = capnp::sizeInWords<schema::Bootstrapped>()
-                + words_of_configuration(msg.initial);
-  return msg.members ? result + words_of_configuration(*msg.members) : result;
-}
-
-size_t words_of(const machine_types& msg) {
-  return capnp::sizeInWords<schema::MachineTypes>()
-         + words_of_text(msg.description.size());
-}
-
-// -- one function per message -------------------------------------------------
-
-void write(NodeMessage::Builder to, const hello& msg) {
-  auto out = to.initHello();
-  out.setVersion(msg.version);
-  out.setCluster(msg.cluster.value);
-  out.setId(msg.id.value);
-  out.setIncarnation(msg.incarnation.value);
-  out.setTo(msg.to.value);
-  out.setAddress(text_of(msg.address));
+void write(schema::Hello::Builder to, const hello& msg) {
+  copy_sender(to, msg);
+  to.setTo(msg.to.value);
+  to.setAddress(text_of(msg.address));
   if (msg.newest_configuration)
-    out.getNewestConfiguration().setIndex(msg.newest_configuration->value);
-  else
-    out.getNewestConfiguration().setNone();
-  out.setLane(static_cast<schema::Hello::Lane>(msg.carries));
+    to.getNewestConfiguration().setIndex(msg.newest_configuration->value);
+  to.setLane(static_cast<schema::Hello::Lane>(msg.carries));
 }
 
-void write(NodeMessage::Builder to, const welcome& msg) {
-  auto out = to.initWelcome();
-  out.setVersion(msg.version);
-  out.setCluster(msg.cluster.value);
-  out.setId(msg.id.value);
-  out.setIncarnation(msg.incarnation.value);
-  out.setMaxBodySize(static_cast<uint32_t>(msg.max_body_size));
-  out.setAcceptsUrgent(msg.accepts_urgent);
-  out.setAcceptsTypes(msg.accepts_types);
+void read(schema::Hello::Reader from, hello& msg) {
+  require(from.getId() != 0, "a hello without an id");
+  require(from.getIncarnation() != 0, "a hello without an incarnation");
+  require(from.hasAddress(), "a hello without an address");
+  copy_sender(from, msg);
+  msg.to = server_id{from.getTo()};
+  msg.address = read_address(from.getAddress());
+  auto newest = from.getNewestConfiguration();
+  require(newest.isNone() || newest.isIndex(),
+          "a hello whose newest configuration is unknown");
+  if (newest.isIndex())
+    msg.newest_configuration = index_t{newest.getIndex()};
+  require(from.getLane() <= schema::Hello::Lane::URGENT, "an unknown lane");
+  msg.carries = static_cast<lane>(from.getLane());
 }
 
-void write(NodeMessage::Builder to, const refusal& msg) {
-  auto out = to.initRefusal();
-  out.setReason(static_cast<reason_type>(msg.reason));
-  out.setText(text_of(cut(msg.text)));
+void write(schema::Welcome::Builder to, const welcome& msg) {
+  copy_sender(to, msg);
+  to.setMaxBodySize(static_cast<uint32_t>(msg.max_body_size));
+  to.setAcceptsUrgent(msg.accepts_urgent);
+  to.setAcceptsTypes(msg.accepts_types);
 }
 
-void write(NodeMessage::Builder to, const introduce& msg) {
-  auto out = to.initIntroduce();
-  out.setAddress(text_of(msg.address));
-  out.setTo(msg.to.value);
-  auto list = out.initInitialMembers(msg.initial_members.size());
+void read(schema::Welcome::Reader from, welcome& msg) {
+  require(from.getId() != 0, "a welcome without an id");
+  require(from.getIncarnation() != 0, "a welcome without an incarnation");
+  copy_sender(from, msg);
+  msg.max_body_size = from.getMaxBodySize();
+  msg.accepts_urgent = from.getAcceptsUrgent();
+  msg.accepts_types = from.getAcceptsTypes();
+}
+
+void write(schema::Refusal::Builder to, const refusal& msg) {
+  to.setReason(static_cast<Reason>(msg.reason));
+  to.setText(text_of(cut(msg.text)));
+}
+
+void read(schema::Refusal::Reader from, refusal& msg) {
+  require(from.getReason() <= Reason::MALFORMED,
+          "the reason of a refusal is unknown");
+  msg = {static_cast<refusal_reason>(from.getReason()), read_text(from)};
+}
+
+// -- after the handshake ------------------------------------------------------
+
+void write(schema::Introduce::Builder to, const introduce& msg) {
+  to.setAddress(text_of(msg.address));
+  to.setTo(msg.to.value);
+  auto list = to.initInitialMembers(msg.initial_members.size());
   for (uint32_t i = 0; i < msg.initial_members.size(); ++i)
     list.set(i, text_of(msg.initial_members[i]));
 }
 
-void write(NodeMessage::Builder to, const introduction_answer& msg) {
-  auto out = to.initIntroductionAnswer();
-  out.setVerdict(static_cast<verdict_type>(msg.verdict));
-  out.setText(text_of(cut(msg.text)));
-}
-
-void write(NodeMessage::Builder to, const bootstrapped& msg) {
-  auto out = to.initBootstrapped();
-  out.setCluster(msg.cluster.value);
-  write_configuration(out.initInitial(), msg.initial);
-  if (msg.members)
-    write_configuration(out.initMembers(), *msg.members);
-}
-
-void write(NodeMessage::Builder to, const machine_types& msg) {
-  auto out = to.initMachineTypes();
-  out.setGroup(msg.group.value);
-  out.setDescription(text_of(msg.description));
-}
-
-hello read(member_identity, schema::Hello::Reader from) {
-  require(from.getId() != 0, "a hello without an id");
-  require(from.getIncarnation() != 0, "a hello without an incarnation");
-  require(from.hasAddress(), "a hello without an address");
-  hello result{from.getVersion(),
-               cluster_id{from.getCluster()},
-               server_id{from.getId()},
-               incarnation_t{from.getIncarnation()},
-               read_address(from.getAddress()),
-               server_id{from.getTo()},
-               std::nullopt,
-               lane::messages};
-  auto newest = from.getNewestConfiguration();
-  using newest_type = schema::Hello::NewestConfiguration;
-  require(newest.which() <= newest_type::INDEX,
-          "a hello whose newest configuration is unknown");
-  if (newest.isIndex())
-    result.newest_configuration = index_t{newest.getIndex()};
-  auto carries = static_cast<uint16_t>(from.getLane());
-  require(carries <= static_cast<uint16_t>(lane::urgent), "an unknown lane");
-  result.carries = static_cast<lane>(carries);
-  return result;
-}
-
-welcome read(member_identity, schema::Welcome::Reader from) {
-  require(from.getId() != 0, "a welcome without an id");
-  require(from.getIncarnation() != 0, "a welcome without an incarnation");
-  auto stated = from.getMaxBodySize();
-  return {from.getVersion(),
-          cluster_id{from.getCluster()},
-          server_id{from.getId()},
-          incarnation_t{from.getIncarnation()},
-          stated != 0 ? stated : unstated_body_size,
-          from.getAcceptsUrgent(),
-          from.getAcceptsTypes()};
-}
-
-refusal read(member_identity, schema::Refusal::Reader from) {
-  require(from.getReason() <= reason_type::MALFORMED,
-          "the reason of a refusal is unknown");
-  return {static_cast<refusal_reason>(from.getReason()),
-          read_text(from.hasText(), from.getText())};
-}
-
-introduce read(member_identity sender, schema::Introduce::Reader from) {
+void read(schema::Introduce::Reader from, introduce& msg) {
   require(from.hasAddress(), "an introduction without an address");
   require(from.hasInitialMembers(), "an introduction without a list");
-  introduce result{
-    sender, read_address(from.getAddress()), incarnation_t{from.getTo()}, {}};
+  msg.address = read_address(from.getAddress());
+  msg.to = incarnation_t{from.getTo()};
   auto list = from.getInitialMembers();
   require(list.size() <= max_initial_members, "a list of too many members");
   for (auto x : list)
-    result.initial_members.push_back(read_address(x));
-  return result;
+    msg.initial_members.push_back(read_address(x));
 }
 
-introduction_answer read(member_identity sender,
-                         schema::IntroductionAnswer::Reader from) {
-  require(from.getVerdict() <= verdict_type::NOT_A_MEMBER,
+void write(schema::IntroductionAnswer::Builder to,
+           const introduction_answer& msg) {
+  to.setVerdict(static_cast<Verdict>(msg.verdict));
+  to.setText(text_of(cut(msg.text)));
+}
+
+void read(schema::IntroductionAnswer::Reader from, introduction_answer& msg) {
+  require(from.getVerdict() <= Verdict::NOT_A_MEMBER,
           "the verdict on an introduction is unknown");
-  return {sender, static_cast<introduction_verdict>(from.getVerdict()),
-          read_text(from.hasText(), from.getText())};
+  msg.verdict = static_cast<introduction_verdict>(from.getVerdict());
+  msg.text = read_text(from);
 }
 
-bootstrapped read(member_identity sender, schema::Bootstrapped::Reader from) {
+void write(schema::Bootstrapped::Builder to, const bootstrapped& msg) {
+  to.setCluster(msg.cluster.value);
+  write_configuration(to.initInitial(), msg.initial);
+  if (msg.members)
+    write_configuration(to.initMembers(), *msg.members);
+}
+
+void read(schema::Bootstrapped::Reader from, bootstrapped& msg) {
   require(from.hasInitial(), "a bootstrap without an initial configuration");
-  bootstrapped result{sender, cluster_id{from.getCluster()},
-                      read_configuration(from.getInitial())};
+  msg.cluster = cluster_id{from.getCluster()};
+  msg.initial = read_configuration(from.getInitial());
   if (from.hasMembers())
-    result.members = read_configuration(from.getMembers());
-  return result;
+    msg.members = read_configuration(from.getMembers());
 }
 
-machine_types read(member_identity, schema::MachineTypes::Reader from) {
+void write(schema::MachineTypes::Builder to, const machine_types& msg) {
+  to.setGroup(msg.group.value);
+  to.setDescription(text_of(msg.description));
+}
+
+void read(schema::MachineTypes::Reader from, machine_types& msg) {
   require(from.hasDescription(), "types without a description");
   auto text = from.getDescription();
-  return {group_id{from.getGroup()}, {text.begin(), text.size()}};
+  msg = {group_id{from.getGroup()}, {text.begin(), text.size()}};
 }
 
-node_message read(member_identity sender, NodeMessage::Reader from) {
-  switch (from.which()) {
-    case NodeMessage::HELLO:
-      return read(sender, required(from.hasHello(), from.getHello()));
-    case NodeMessage::WELCOME:
-      return read(sender, required(from.hasWelcome(), from.getWelcome()));
-    case NodeMessage::REFUSAL:
-      return read(sender, required(from.hasRefusal(), from.getRefusal()));
-    case NodeMessage::INTRODUCE:
-      return read(sender, required(from.hasIntroduce(), from.getIntroduce()));
-    case NodeMessage::INTRODUCTION_ANSWER:
-      return read(sender, required(from.hasIntroductionAnswer(),
-                                   from.getIntroductionAnswer()));
-    case NodeMessage::BOOTSTRAPPED:
-      return read(sender,
-                  required(from.hasBootstrapped(), from.getBootstrapped()));
-    case NodeMessage::MACHINE_TYPES:
-      return read(sender,
-                  required(from.hasMachineTypes(), from.getMachineTypes()));
+/// Returns the most words that the body of a frame takes.
+size_t words_of(const node_message& msg) {
+  auto result = fixed_words + words_of_text(max_text_size);
+  if (auto* x = std::get_if<hello>(&msg))
+    result += words_of_text(x->address.size());
+  if (auto* x = std::get_if<introduce>(&msg)) {
+    result += words_of_text(x->address.size());
+    for (auto& address : x->initial_members)
+      result += 1 + words_of_text(address.size());
   }
-  throw malformed{"a message is of a kind that this version does not know"};
+  if (auto* x = std::get_if<bootstrapped>(&msg))
+    result += words_of_configuration(x->initial)
+              + (x->members ? words_of_configuration(*x->members) : 0);
+  if (auto* x = std::get_if<machine_types>(&msg))
+    result += words_of_text(x->description.size());
+  return result;
 }
 
 } // namespace
 
 frame_ptr encode(const node_message& msg) {
-  // Table, pointer to the root and the root.
-  constexpr auto front = table_words + 1 + capnp::sizeInWords<NodeMessage>();
-  auto capacity = std::visit([](const auto& x) { return words_of(x); }, msg)
-                  + front;
-  auto words = std::make_unique<uint64_t[]>(frame_header_words + capacity);
-  auto used = build_message<NodeMessage>(
-    words.get() + frame_header_words, capacity, [&](NodeMessage::Builder to) {
-      std::visit([to](const auto& x) { write(to, x); }, msg);
-    });
-  return make_frame(frame_type::node, std::move(words), used);
+  auto fill = [&](NodeBuilder root) {
+    write_union<node_kinds>(root, msg, [](auto to, auto& x) { write(to, x); });
+  };
+  return build_frame<NodeMessage>(frame_type::node, words_of(msg), fill);
 }
 
-result_of<node_message> decode_node(member_identity from, bytes_view body) {
-  return read_message<NodeMessage>(body, [&](NodeMessage::Reader root) {
-    return read(from, root);
+result_of<node_message> decode_node(member_identity sender, bytes_view body) {
+  return read_message<NodeMessage>(body, [&](NodeReader root) {
+    node_message result;
+    read_union<node_kinds>(root, result, [&](auto from, auto& x) {
+      if constexpr (requires { x.from; })
+        x.from = sender;
+      read(from, x);
+    });
+    return result;
   });
 }
 

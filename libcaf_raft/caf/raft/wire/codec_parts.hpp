@@ -1,0 +1,226 @@
+#pragma once
+
+#include "caf/raft/bytes.hpp"
+#include "caf/raft/configuration.hpp"
+#include "caf/raft/error.hpp"
+#include "caf/raft/wire/frame.hpp"
+#include "caf/raft/wire/limits.hpp"
+
+#include <capnp/any.h>
+#include <capnp/message.h>
+#include <configuration.capnp.h>
+
+#include <cstdint>
+#include <cstring>
+#include <memory>
+#include <string>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+// The parts that the codecs share.
+//
+// All our Cap'n Proto messages are a segment table of one word and one segment:
+// the standard format, which all tools of Cap'n Proto read. A writer knows the
+// maximum size in advance, so it builds the message directly in the buffer that
+// is sent. A reader accepts no other format.
+
+namespace caf::raft::wire {
+
+/// The size of the segment table in words.
+inline constexpr size_t table_words = 1;
+
+/// Enough words for the table, the root and any struct in it, without the
+/// texts and lists that they point to.
+inline constexpr size_t fixed_words = 24;
+
+/// Thrown by decoding functions; `read_message` turns it into an error.
+struct malformed {
+  std::string why;
+};
+
+/// @throws malformed unless `ok`.
+inline void require(bool ok, const char* reason) {
+  if (!ok)
+    throw malformed{reason};
+}
+
+/// Requires a pointer to be set. If it is not, Cap'n Proto reads a struct of
+/// zeros or an empty list.
+inline void require_part(bool is_there) {
+  require(is_there, "a part of the message is missing");
+}
+
+/// Compares a member of one of our enumerations with that of a schema. They are
+/// converted by their numbers.
+template <class Ours, class Theirs>
+constexpr bool same(Ours x, Theirs y) {
+  return static_cast<uint16_t>(x) == static_cast<uint16_t>(y);
+}
+
+// -- whole messages -----------------------------------------------------------
+
+/// Returns the only segment of a message.
+/// @throws malformed if it has another form.
+inline kj::ArrayPtr<const capnp::word> segment_of(bytes_view message) {
+  require(reinterpret_cast<uintptr_t>(message.data()) % sizeof(uint64_t) == 0,
+          "the message is not aligned");
+  require(message.size() % sizeof(uint64_t) == 0,
+          "the message is not made of whole words");
+  auto words = message.size() / sizeof(uint64_t);
+  require(words > table_words, "the message is empty");
+  uint64_t table;
+  std::memcpy(&table, message.data(), sizeof(table));
+  require(table == static_cast<uint64_t>(words - table_words) << 32,
+          "the message is not one whole segment");
+  auto* first = reinterpret_cast<const capnp::word*>(message.data());
+  return kj::arrayPtr(first + table_words, words - table_words);
+}
+
+/// Decodes a message whose root is a `Root`.
+/// @param message 8-byte aligned.
+/// @param decode  Called with a `Root::Reader`; may throw `malformed`.
+/// @returns The result of `decode`, or `invalid_argument` with the reason if
+///          the message is malformed.
+template <class Root, class F>
+auto read_message(bytes_view message, F decode)
+  -> result_of<std::invoke_result_t<F&, typename Root::Reader>> {
+  try {
+    auto segment = segment_of(message);
+    // Everything can be read about twice, so a message with many pointers to
+    // one large object is an error instead of much work. None of our messages
+    // nests deeper than five pointers.
+    capnp::SegmentArrayMessageReader reader{
+      kj::arrayPtr(&segment, 1),
+      {.traversalLimitInWords = 2 * segment.size() + 1024, .nestingLimit = 8}};
+    return decode(reader.getRoot<Root>());
+  } catch (const malformed& x) {
+    return failure{errc::invalid_argument, x.why};
+  } catch (const kj::Exception& x) {
+    return failure{errc::invalid_argument, x.getDescription().cStr()};
+  }
+}
+
+/// Builds a message in place, segment table included.
+/// @param at    Must be zero, except for words that `fill` overwrites.
+/// @param words The space at `at`. Too little is a broken invariant and ends
+///              the process.
+/// @param fill  Called with a `Root::Builder`.
+/// @returns The size of the message in words.
+template <class Root, class F>
+size_t build_message(uint64_t* at, size_t words, F fill) noexcept {
+  auto* segment = reinterpret_cast<capnp::word*>(at + table_words);
+  capnp::FlatMessageBuilder builder{kj::arrayPtr(segment, words - table_words)};
+  fill(builder.initRoot<Root>());
+  auto used = builder.getSegmentsForOutput()[0].size();
+  // The table: the number of segments minus one, and the size of the first.
+  *at = static_cast<uint64_t>(used) << 32;
+  return table_words + used;
+}
+
+/// Builds a message of at most so many words in a new frame.
+template <class Root, class F>
+frame_ptr build_frame(frame_type type, size_t words, F fill) {
+  auto all = std::make_unique<uint64_t[]>(frame_header_words + words);
+  auto used = build_message<Root>(all.get() + frame_header_words, words, fill);
+  return make_frame(type, std::move(all), used);
+}
+
+// -- fields -------------------------------------------------------------------
+
+/// Copies a field in either direction: a constant `x` to a builder, any other
+/// from a reader. So one line describes the field for encoder and decoder.
+template <class Struct, class T, class Value, class Reader, class Builder>
+void copy_field(Struct io, T& x, Value (Reader::*get)() const,
+                void (Builder::*set)(Value)) {
+  if constexpr (std::is_const_v<T>)
+    (io.*set)(static_cast<Value>(x));
+  else
+    x = static_cast<T>((io.*get)());
+}
+
+// -- unions -------------------------------------------------------------------
+
+// The root of a frame is a union of structs, which share its only pointer. Our
+// variant has the same members in the same order. `Kinds` is a tuple with a pair
+// of functions for each: `initX` of the builder and `getX` of the reader.
+
+/// Calls `write` with a builder for the content of `msg`, and that content.
+template <auto& Kinds, size_t I = 0, class Builder, class Variant, class F>
+void write_union(Builder to, const Variant& msg, F write) {
+  if constexpr (I < std::variant_size_v<Variant>) {
+    if (msg.index() != I)
+      return write_union<Kinds, I + 1>(to, msg, write);
+    auto init = std::get<I>(Kinds).first;
+    write((to.*init)(), std::get<I>(msg));
+  }
+}
+
+/// Gives `msg` the kind that the union has, and calls `read` with a reader and
+/// the content to fill.
+template <auto& Kinds, size_t I = 0, class Reader, class Variant, class F>
+void read_union(Reader from, Variant& msg, F read) {
+  if constexpr (I < std::variant_size_v<Variant>) {
+    if (static_cast<size_t>(from.which()) != I)
+      return read_union<Kinds, I + 1>(from, msg, read);
+    auto pointers = capnp::AnyStruct::Reader{from}.getPointerSection();
+    require_part(pointers.size() > 0 && !pointers[0].isNull());
+    auto get = std::get<I>(Kinds).second;
+    read((from.*get)(), msg.template emplace<I>());
+  } else {
+    throw malformed{"a message is of a kind that this version does not know"};
+  }
+}
+
+// -- texts --------------------------------------------------------------------
+
+/// The size of a text in words, with the zero byte that Cap'n Proto adds.
+inline size_t words_of_text(size_t size) {
+  return size / sizeof(uint64_t) + 1;
+}
+
+/// Unlike the implicit conversion, this does not stop at a zero byte.
+inline capnp::Text::Reader text_of(const std::string& text) {
+  return {text.data(), text.size()};
+}
+
+/// Shortens an error text to `max_text_size` bytes, without splitting a UTF-8
+/// character.
+inline std::string cut(const std::string& text) {
+  if (text.size() <= max_text_size)
+    return text;
+  auto size = max_text_size;
+  while (size > 0 && (static_cast<unsigned char>(text[size]) & 0xc0) == 0x80)
+    --size;
+  return text.substr(0, size);
+}
+
+/// Reads the field `text` of a struct.
+/// @throws malformed if it is missing or too long.
+template <class Reader>
+std::string read_text(Reader from) {
+  require(from.hasText(), "a text is missing");
+  auto text = from.getText();
+  require(text.size() <= max_text_size, "a text is too long");
+  return {text.begin(), text.size()};
+}
+
+/// @throws malformed if the address is longer than `max_address_size`.
+inline std::string read_address(capnp::Text::Reader from) {
+  require(from.size() <= max_address_size, "an address is too long");
+  return {from.begin(), from.size()};
+}
+
+// -- configurations (configuration_codec.cpp) ---------------------------------
+
+/// The most words that the struct takes, without the pointer to it.
+size_t words_of_configuration(const configuration& conf);
+
+void write_configuration(schema::Configuration::Builder to,
+                         const configuration& conf);
+
+/// @throws malformed if the configuration breaks its rules.
+configuration read_configuration(schema::Configuration::Reader from);
+
+} // namespace caf::raft::wire

@@ -1,0 +1,453 @@
+#include "caf/raft/assert.hpp"
+#include "caf/raft/wire/codec.hpp"
+#include "caf/raft/wire/codec_parts.hpp"
+#include "caf/raft/wire/configuration_codec.hpp"
+
+#include <raft.capnp.h>
+
+#include <algorithm>
+#include <cstring>
+#include <limits>
+
+// The messages of a group. `copy_fields` writes and reads their plain fields. A
+// message with lists, texts or rules has its own `write` and `read` for these.
+
+namespace caf::raft::wire {
+
+namespace {
+
+using schema::Code;
+using schema::Envelope;
+using Builder = Envelope::Builder;
+using Reader = Envelope::Reader;
+
+/// In the order of `message`; see `write_union`.
+constexpr std::tuple group_kinds{
+  std::pair{&Builder::initRequestVote, &Reader::getRequestVote},
+  std::pair{&Builder::initVoteResult, &Reader::getVoteResult},
+  std::pair{&Builder::initAppendEntries, &Reader::getAppendEntries},
+  std::pair{&Builder::initAppendResult, &Reader::getAppendResult},
+  std::pair{&Builder::initHeartbeat, &Reader::getHeartbeat},
+  std::pair{&Builder::initHeartbeatResult, &Reader::getHeartbeatResult},
+  std::pair{&Builder::initCommitNotice, &Reader::getCommitNotice},
+  std::pair{&Builder::initTimeoutNow, &Reader::getTimeoutNow},
+  std::pair{&Builder::initPropose, &Reader::getPropose},
+  std::pair{&Builder::initProposeResult, &Reader::getProposeResult},
+  std::pair{&Builder::initReadIndex, &Reader::getReadIndex},
+  std::pair{&Builder::initReadIndexResult, &Reader::getReadIndexResult},
+  std::pair{&Builder::initRequestTransfer, &Reader::getRequestTransfer},
+  std::pair{&Builder::initTransferResult, &Reader::getTransferResult},
+  std::pair{&Builder::initShutdownNotice, &Reader::getShutdownNotice},
+  std::pair{&Builder::initShutdownNoticeResult,
+            &Reader::getShutdownNoticeResult},
+  std::pair{&Builder::initInstallSnapshot, &Reader::getInstallSnapshot},
+  std::pair{&Builder::initInstallResult, &Reader::getInstallResult},
+  std::pair{&Builder::initRequestChange, &Reader::getRequestChange},
+  std::pair{&Builder::initChangeResult, &Reader::getChangeResult},
+  std::pair{&Builder::initRemovalNotice, &Reader::getRemovalNotice},
+};
+
+static_assert(same(errc::none, Code::NONE)
+              && same(errc::no_leader, Code::NO_LEADER)
+              && same(errc::overloaded, Code::OVERLOADED)
+              && same(errc::no_space, Code::NO_SPACE)
+              && same(errc::outcome_unknown, Code::OUTCOME_UNKNOWN)
+              && same(errc::rejected, Code::REJECTED)
+              && same(errc::invalid_argument, Code::INVALID_ARGUMENT)
+              && same(errc::too_large, Code::TOO_LARGE)
+              && same(errc::compacted, Code::COMPACTED)
+              && same(errc::storage_failed, Code::STORAGE_FAILED)
+              && same(errc::wrong_cluster, Code::WRONG_CLUSTER)
+              && same(errc::removed, Code::REMOVED));
+
+static_assert(same(change_kind::add, schema::ChangeKind::ADD)
+              && same(change_kind::remove, schema::ChangeKind::REMOVE)
+              && same(change_kind::set, schema::ChangeKind::SET)
+              && same(change_kind::promote, schema::ChangeKind::PROMOTE)
+              && same(change_kind::demote, schema::ChangeKind::DEMOTE)
+              && same(change_kind::address, schema::ChangeKind::ADDRESS));
+
+/// The frame that is being decoded.
+struct origin {
+  size_t body_size;
+  const std::shared_ptr<const void>& owner;
+
+  /// Returns whether a list of this many elements, each of at least this size,
+  /// fits into the frame. Must be checked before memory is allocated for it.
+  bool holds(size_t elements, size_t min_element_size) const {
+    return elements <= body_size / min_element_size;
+  }
+};
+
+// -- plain fields -------------------------------------------------------------
+
+constexpr size_t words_of_bytes(size_t n) {
+  return (n + sizeof(uint64_t) - 1) / sizeof(uint64_t);
+}
+
+capnp::Data::Reader data_of(bytes_view x) {
+  return {reinterpret_cast<const kj::byte*>(x.data()), x.size()};
+}
+
+bytes_view view_of(capnp::Data::Reader x) {
+  return {reinterpret_cast<const std::byte*>(x.begin()), x.size()};
+}
+
+/// Copies those of these fields that `msg` has; see `copy_field`. A name has
+/// the same meaning in all messages.
+/// @param msg A message, an element of one of its lists, or an `entry_id`.
+template <class Struct, class Message>
+void copy_fields(Struct io, Message& msg) {
+  using R = typename capnp::FromAny<Struct>::Reader;
+  using B = typename capnp::FromAny<Struct>::Builder;
+  if constexpr (requires { msg.term; })
+    copy_field(io, msg.term.value, &R::getTerm, &B::setTerm);
+  if constexpr (requires { msg.tenure; })
+    copy_field(io, msg.tenure.value, &R::getTenure, &B::setTenure);
+  if constexpr (requires { msg.id; })
+    copy_field(io, msg.id.value, &R::getId, &B::setId);
+  if constexpr (requires { msg.round; })
+    copy_field(io, msg.round.value, &R::getRound, &B::setRound);
+  if constexpr (requires { msg.commit; })
+    copy_field(io, msg.commit.value, &R::getCommit, &B::setCommit);
+  if constexpr (requires { msg.index; })
+    copy_field(io, msg.index.value, &R::getIndex, &B::setIndex);
+  if constexpr (requires { msg.to; })
+    copy_field(io, msg.to.value, &R::getTo, &B::setTo);
+  if constexpr (requires { msg.acknowledged; })
+    copy_field(io, msg.acknowledged.value, &R::getAcknowledged,
+               &B::setAcknowledged);
+  if constexpr (requires { msg.incarnation; })
+    copy_field(io, msg.incarnation.value, &R::getIncarnation,
+               &B::setIncarnation);
+  if constexpr (requires { msg.pre_vote; })
+    copy_field(io, msg.pre_vote, &R::getPreVote, &B::setPreVote);
+  if constexpr (requires { msg.transfer; })
+    copy_field(io, msg.transfer, &R::getTransfer, &B::setTransfer);
+  if constexpr (requires { msg.granted; })
+    copy_field(io, msg.granted, &R::getGranted, &B::setGranted);
+  if constexpr (requires { msg.success; })
+    copy_field(io, msg.success, &R::getSuccess, &B::setSuccess);
+  if constexpr (requires { msg.next; })
+    copy_field(io, msg.next, &R::getNext, &B::setNext);
+  if constexpr (requires { msg.question; })
+    copy_field(io, msg.question, &R::getQuestion, &B::setQuestion);
+  if constexpr (requires { msg.last; })
+    copy_fields(io.getLast(), msg.last);
+  if constexpr (requires { msg.prev; })
+    copy_fields(io.getPrev(), msg.prev);
+  if constexpr (requires { msg.hint; })
+    copy_fields(io.getHint(), msg.hint);
+  if constexpr (requires { msg.entry; })
+    copy_fields(io.getEntry(), msg.entry);
+  if constexpr (requires { msg.code; }) {
+    // A builder still has zero here.
+    require(io.getCode() <= Code::REMOVED, "an error code is unknown");
+    copy_field(io, msg.code, &R::getCode, &B::setCode);
+  }
+}
+
+// -- elections ----------------------------------------------------------------
+
+void write(schema::VoteResult::Builder to, const vote_result& msg) {
+  to.setReason(static_cast<uint8_t>(msg.reason));
+}
+
+void read(schema::VoteResult::Reader from, vote_result& msg) {
+  // A newer version may give reasons that we do not know.
+  if (from.getReason() <= static_cast<uint8_t>(vote_refusal::newer_log))
+    msg.reason = static_cast<vote_refusal>(from.getReason());
+}
+
+// -- replication --------------------------------------------------------------
+
+/// Does not copy the records: the entries keep the owner of the frame alive.
+/// `encode_append` writes them.
+void read(schema::AppendEntries::Reader from, append_entries& msg,
+          const origin& in) {
+  auto [term, index] = msg.prev;
+  require(term <= msg.term,
+          "the previous entry is of a later term than the message");
+  require_part(from.hasEntries());
+  auto records = from.getEntries();
+  // An empty record and the pointer to it.
+  require(in.holds(records.size(), entry::header_size + sizeof(uint64_t)),
+          "more entries than fit into the message");
+  require(records.size() <= std::numeric_limits<uint64_t>::max() - index.value,
+          "the indexes of the entries overflow");
+  msg.entries.reserve(records.size());
+  for (auto record : records) {
+    auto x = entry::parse(++index, view_of(record), in.owner);
+    if (!x)
+      throw malformed{x.error().text};
+    require(x->term() >= term, "the terms of the entries decrease");
+    term = x->term();
+    require(term <= msg.term, "an entry is of a later term than the message");
+    if (auto attached = attach_configuration(*x); !attached)
+      throw malformed{attached.error().text};
+    msg.entries.push_back(std::move(*x));
+  }
+}
+
+// -- forwarded commands -------------------------------------------------------
+
+void write(schema::Propose::Builder to, const propose& msg) {
+  auto proposals = to.initProposals(msg.proposals.size());
+  for (uint32_t i = 0; i < msg.proposals.size(); ++i) {
+    auto& x = msg.proposals[i];
+    auto time_left = std::clamp(x.time_left, timespan::zero(), max_time_left);
+    proposals[i].setId(x.id.value);
+    proposals[i].setTimeLeft(static_cast<uint64_t>(time_left.count()));
+    proposals[i].setCommand(data_of(x.command));
+  }
+}
+
+void read(schema::Propose::Reader from, propose& msg, const origin& in) {
+  require_part(from.hasProposals());
+  auto proposals = from.getProposals();
+  require(in.holds(proposals.size(), sizeof(uint64_t)),
+          "more proposals than fit into the message");
+  msg.proposals.reserve(proposals.size());
+  for (auto x : proposals) {
+    require(x.getTimeLeft() <= static_cast<uint64_t>(max_time_left.count()),
+            "the remaining time of a client is too long");
+    require_part(x.hasCommand());
+    auto command = view_of(x.getCommand());
+    msg.proposals.push_back({request_id{x.getId()},
+                             timespan{static_cast<int64_t>(x.getTimeLeft())},
+                             bytes(command.begin(), command.end())});
+  }
+}
+
+void write(schema::ProposeResult::Builder to, const propose_result& msg) {
+  auto results = to.initResults(msg.results.size());
+  for (uint32_t i = 0; i < msg.results.size(); ++i)
+    copy_fields(results[i], msg.results[i]);
+}
+
+void read(schema::ProposeResult::Reader from, propose_result& msg,
+          const origin& in) {
+  require_part(from.hasResults());
+  auto results = from.getResults();
+  require(in.holds(results.size(), sizeof(uint64_t)),
+          "more results than fit into the message");
+  msg.results.reserve(results.size());
+  for (auto x : results)
+    copy_fields(x, msg.results.emplace_back());
+}
+
+// -- snapshots ----------------------------------------------------------------
+
+void write(schema::InstallSnapshot::Builder to, const install_snapshot& msg) {
+  copy_fields(to, msg.head);
+  to.setMembersIndex(msg.head.members_index.value);
+  to.setSize(msg.head.size);
+  to.setChecksum(msg.head.checksum);
+  to.setTime(msg.head.time.time_since_epoch().count());
+  if (msg.head.plain) {
+    to.setHasPlain(true);
+    to.setPlainSize(msg.head.plain->size);
+    to.setPlainChecksum(msg.head.plain->checksum);
+  }
+  to.setNumber(msg.number);
+  write_configuration(to.initMembers(), *msg.head.members);
+  if (msg.chunk)
+    to.setChunk(data_of(*msg.chunk));
+}
+
+/// The size of the content needs no further check: a receiver never allocates
+/// more memory for a snapshot than its sender has sent.
+void read(schema::InstallSnapshot::Reader from, install_snapshot& msg) {
+  auto& head = msg.head;
+  copy_fields(from, head);
+  head.members_index = index_t{from.getMembersIndex()};
+  head.size = from.getSize();
+  head.checksum = from.getChecksum();
+  head.time = wall_time{timespan{from.getTime()}};
+  if (from.getHasPlain())
+    head.plain = {from.getPlainSize(), from.getPlainChecksum()};
+  require(!head.plain || head.plain->size <= head.size,
+          "a part of a snapshot is larger than the whole");
+  require(head.last.index && head.last.term, "a snapshot covers no entry");
+  require(head.members_index <= head.last.index,
+          "the configuration of a snapshot is newer than the snapshot");
+  require(head.size < uint64_t{1} << 60, "a snapshot is too large");
+  require_part(from.hasMembers());
+  head.members
+    = std::make_shared<configuration>(read_configuration(from.getMembers()));
+  require(head.last.term <= msg.term,
+          "a snapshot is of a later term than the message");
+  msg.number = from.getNumber();
+  require(msg.number <= head.chunks(),
+          "a snapshot has no chunk of this number");
+  if (msg.number == head.chunks())
+    return;
+  require_part(from.hasChunk());
+  auto chunk = view_of(from.getChunk());
+  auto left = head.size - msg.number * snapshot_chunk_bytes;
+  require(chunk.size() == std::min<uint64_t>(left, snapshot_chunk_bytes),
+          "a chunk has the wrong size");
+  msg.chunk = std::make_shared<const bytes>(chunk.begin(), chunk.end());
+}
+
+// -- changes of the members ---------------------------------------------------
+
+void write(schema::RequestChange::Builder to, const request_change& msg) {
+  to.setKind(static_cast<schema::ChangeKind>(msg.what.kind));
+  to.setDryRun(msg.what.dry_run);
+  if (msg.what.only_at)
+    to.getOnlyAt().setIndex(msg.what.only_at->value);
+  auto members = to.initMembers(msg.what.members.size());
+  for (uint32_t i = 0; i < msg.what.members.size(); ++i) {
+    auto& x = msg.what.members[i];
+    members[i].setId(x.id.value);
+    members[i].setAddress(text_of(x.address));
+    members[i].setVoter(x.voter);
+  }
+}
+
+void read(schema::RequestChange::Reader from, request_change& msg) {
+  require(from.getKind() <= schema::ChangeKind::ADDRESS,
+          "a kind of change is unknown");
+  msg.what.kind = static_cast<change_kind>(from.getKind());
+  msg.what.dry_run = from.getDryRun();
+  auto only_at = from.getOnlyAt();
+  require(only_at.isAnywhere() || only_at.isIndex(),
+          "the condition of a change is unknown");
+  if (only_at.isIndex())
+    msg.what.only_at = index_t{only_at.getIndex()};
+  require(from.hasMembers(), "a change without a list of members");
+  require(from.getMembers().size() <= max_initial_members,
+          "a change of too many members");
+  for (auto x : from.getMembers()) {
+    require(x.hasAddress(), "a member has no address");
+    msg.what.members.push_back(
+      {server_id{x.getId()}, read_address(x.getAddress()), x.getVoter()});
+  }
+}
+
+void write(schema::ChangeResult::Builder to, const change_result& msg) {
+  to.setText(text_of(cut(msg.text)));
+  to.setNewest(msg.newest.value);
+  // A configuration without voters means that there is none.
+  if (!msg.members.voters.empty())
+    write_configuration(to.initMembers(), msg.members);
+}
+
+void read(schema::ChangeResult::Reader from, change_result& msg) {
+  msg.text = read_text(from);
+  msg.newest = index_t{from.getNewest()};
+  if (from.hasMembers())
+    msg.members = read_configuration(from.getMembers());
+}
+
+// -- sizes --------------------------------------------------------------------
+
+/// Returns the most words that the body of a frame takes.
+/// @pre `msg` is no `append_entries`.
+size_t words_of(const message& msg) {
+  auto result = fixed_words;
+  if (auto* forwarded = std::get_if<propose>(&msg))
+    for (auto& x : forwarded->proposals)
+      result += capnp::sizeInWords<schema::Proposal>()
+                + words_of_bytes(x.command.size());
+  if (auto* x = std::get_if<propose_result>(&msg))
+    result += x->results.size() * capnp::sizeInWords<schema::ProposalResult>();
+  if (auto* x = std::get_if<install_snapshot>(&msg))
+    result += words_of_configuration(*x->head.members)
+              + words_of_bytes(x->chunk ? x->chunk->size() : 0);
+  if (auto* request = std::get_if<request_change>(&msg))
+    for (auto& x : request->what.members)
+      result += capnp::sizeInWords<schema::WantedMember>()
+                + words_of_text(x.address.size());
+  if (auto* x = std::get_if<change_result>(&msg))
+    result += words_of_text(max_text_size) + words_of_configuration(x->members);
+  return result;
+}
+
+/// Space for everything except entries and proposals, configurations included.
+constexpr size_t fixed = 64 << 10;
+
+/// The overhead of a list element: a pointer for an entry, four words for a
+/// result, three words and padding for a proposal.
+constexpr size_t per_entry = 4 * sizeof(uint64_t);
+
+} // namespace
+
+size_t max_command_size(size_t accepted_body) {
+  return accepted_body - std::min(accepted_body, fixed);
+}
+
+void fit_batches(settings& xs, size_t accepted_body) {
+  auto entries = std::min(xs.max_append_entries, accepted_body / per_entry);
+  auto beside = std::min(fixed + entries * per_entry, accepted_body / 2);
+  xs.max_append_bytes = std::min(xs.max_append_bytes, accepted_body - beside);
+}
+
+// -- frames -------------------------------------------------------------------
+
+frame_ptr encode_append(group_id group, const append_entries& head,
+                        std::span<const entry> xs) {
+  // The table, the pointer to the root, two structs, the pointers to records.
+  auto front = table_words + 1 + capnp::sizeInWords<Envelope>()
+               + capnp::sizeInWords<schema::AppendEntries>() + xs.size();
+  auto capacity = front;
+  for (auto& x : xs)
+    capacity += words_of_bytes(x.record().size());
+  // Cap'n Proto allocates in the order of the calls, so the records come last.
+  // They overwrite all their words, so only the words before them are cleared.
+  std::unique_ptr<uint64_t[]> words{
+    new uint64_t[frame_header_words + capacity]};
+  std::memset(words.get(), 0, (frame_header_words + front) * sizeof(uint64_t));
+  auto fill = [&](Builder root) {
+    root.setGroup(group.value);
+    auto to = root.initAppendEntries();
+    copy_fields(to, head);
+    auto records = to.initEntries(xs.size());
+    for (uint32_t i = 0; i < xs.size(); ++i) {
+      CAF_RAFT_ASSERT(xs[i].index() == head.prev.index + 1 + i);
+      records.set(i, data_of(xs[i].record()));
+    }
+  };
+  auto* body = words.get() + frame_header_words;
+  auto used = build_message<Envelope>(body, capacity, fill);
+  CAF_RAFT_ASSERT(used == capacity);
+  return make_frame(frame_type::group, std::move(words), used);
+}
+
+frame_ptr encode(group_id group, const message& msg) {
+  if (auto* x = std::get_if<append_entries>(&msg))
+    return encode_append(group, *x, x->entries);
+  auto fill = [&](Builder root) {
+    root.setGroup(group.value);
+    if (auto* x = std::get_if<heartbeat>(&msg))
+      root.setUnheard(x->unheard);
+    write_union<group_kinds>(root, msg, [](auto to, const auto& x) {
+      copy_fields(to, x);
+      if constexpr (requires { write(to, x); })
+        write(to, x);
+    });
+  };
+  return build_frame<Envelope>(frame_type::group, words_of(msg), fill);
+}
+
+result_of<envelope> decode_group(member_identity sender, bytes_view body,
+                                 const std::shared_ptr<const void>& owner) {
+  origin in{body.size(), owner};
+  return read_message<Envelope>(body, [&](Reader root) {
+    envelope result{.group = group_id{root.getGroup()}, .body = {}};
+    read_union<group_kinds>(root, result.body, [&](auto from, auto& x) {
+      x.from = sender;
+      copy_fields(from, x);
+      if constexpr (requires { read(from, x); })
+        read(from, x);
+      else if constexpr (requires { read(from, x, in); })
+        read(from, x, in);
+    });
+    if (auto* x = std::get_if<heartbeat>(&result.body))
+      x->unheard = root.getUnheard();
+    return result;
+  });
+}
+
+} // namespace caf::raft::wire
