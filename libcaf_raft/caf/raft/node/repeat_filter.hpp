@@ -2,6 +2,8 @@
 
 #include "caf/raft/time.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <map>
 #include <string>
 
@@ -15,18 +17,40 @@ public:
   /// one every ten seconds.
   /// @param matter What the line is about, for example "to member 2".
   bool passes(const std::string& matter, const std::string& line,
-              time_point now);
+              time_point now) {
+    if (records_.size() >= max_matters && !records_.contains(matter))
+      records_.clear();
+    record fresh{.allowance = max_allowance, .counted = now};
+    auto& x = records_.try_emplace(matter, fresh).first->second;
+    if (line == x.line && now - x.said < same_again)
+      return false;
+    auto more = (now - x.counted) / refill_interval;
+    x.allowance = std::min(x.allowance + more, max_allowance);
+    x.counted += more * refill_interval;
+    if (x.allowance == 0)
+      return false;
+    --x.allowance;
+    x.line = line;
+    x.said = now;
+    return true;
+  }
 
 private:
+  static constexpr auto same_again = std::chrono::minutes(1);
+  static constexpr auto refill_interval = std::chrono::seconds(10);
+  static constexpr int64_t max_allowance = 6;
+
+  /// Unknown nodes create new matters without limit. Above this, all are
+  /// forgotten, which only lets some lines pass again.
+  static constexpr size_t max_matters = 1024;
+
   struct record {
-    std::string line;
-    time_point said;
+    std::string line{};
+    time_point said{};
     /// How many lines may pass, counted up to the time `counted`.
     int64_t allowance = 0;
     time_point counted;
   };
-
-  record& find(const std::string& matter, time_point now);
 
   std::map<std::string, record> records_;
 };

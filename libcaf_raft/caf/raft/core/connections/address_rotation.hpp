@@ -2,6 +2,7 @@
 
 #include "caf/raft/time.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -36,16 +37,35 @@ public:
 
   /// An attempt at the current address begins.
   /// @returns When it must end, if that is earlier than its usual time limit.
-  std::optional<time_point> begin(time_point now);
+  std::optional<time_point> begin(time_point now) {
+    if (current_ == 0) {
+      first_tried_at_ = now;
+      return std::nullopt;
+    }
+    auto end = std::max(first_tried_at_ + attempt_, now) + spare_time;
+    return end < now + attempt_ ? std::optional{end} : std::nullopt;
+  }
 
   /// The node has answered at the current address, which is the first one from
   /// now on.
-  void on_answer();
+  void on_answer() {
+    auto i = addresses_.begin() + static_cast<std::ptrdiff_t>(current_);
+    std::rotate(addresses_.begin(), i, addresses_.end());
+    restart();
+  }
 
   /// The attempt has failed.
   /// @returns Whether another one should follow at once. If not, all addresses
   ///          have been tried.
-  bool on_failure(time_point now);
+  bool on_failure(time_point now) {
+    if (tried_ + 1 >= addresses_.size()) {
+      restart();
+      return false;
+    }
+    auto is_first_due = current_ != 0 && now - first_tried_at_ > spare_time;
+    current_ = is_first_due ? 0 : ++tried_;
+    return true;
+  }
 
   /// The next attempt is at the first address.
   void restart() {
