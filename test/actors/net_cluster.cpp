@@ -71,12 +71,12 @@ caf::actor spawn_log(caf::actor_system& sys) {
 class running_node {
 public:
   explicit running_node(node_setup setup) : env(std::move(setup)) {
-    env.log = caf::actor_cast<log_actor>(log);
+    env.disk = caf::actor_cast<log_actor>(log);
     env.net = net;
-    env.log_to = logger{[to = seen](log_level, std::string_view line) {
-                          to->push(std::string{line});
-                        },
-                        {}};
+    env.say = logger{[to = seen](log_level, std::string_view line) {
+                       to->push(std::string{line});
+                     },
+                     {}};
     node = spawn_at<node_state>(proc.sys, placement::io_thread, env);
     post_from_outside(
       node,

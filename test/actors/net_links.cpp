@@ -15,7 +15,7 @@ TEST_CASE("messages follow after a hello and a welcome") {
   auto& up = both.opener.ups()[0];
   CHECK(up.remote == member_identity{server_id{2}, incarnation_t{22}});
   CHECK(up.cluster == cluster_id{7});
-  CHECK(up.max_body_size == welcome_of_2().max_body_size);
+  CHECK(up.release == this_release);
   both.opener.send(heartbeat_frame(1));
   both.opener.send(wire::encode(
     node_message{introduce{{}, "a:1", incarnation_t{22}, {"a:1", "b:2"}}}));
@@ -116,6 +116,13 @@ TEST_CASE("a welcome from another member, cluster or version ends the link") {
   CHECK(refused_by_opener(answer) == refusal_reason::wrong_cluster);
   answer = welcome_of_2();
   answer.version = 2;
+  CHECK(refused_by_opener(answer) == refusal_reason::version);
+  answer = welcome_of_2();
+  answer.release = previous_release - 1;
+  CHECK(refused_by_opener(answer) == refusal_reason::version);
+  // The first release.
+  answer.release = {};
+  answer.max_body_size = 0;
   CHECK(refused_by_opener(answer) == refusal_reason::version);
 }
 

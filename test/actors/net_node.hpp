@@ -37,14 +37,14 @@ struct node_fixture : virtual_process {
     = collector<formed, not_formed, new_peers, peer_changed, member_seen>;
 
   explicit node_fixture(node_setup env) {
-    env.log = log.as<log_actor>();
+    env.disk = log.as<log_actor>();
     env.net = network;
-    env.log_to = logger{[this](log_level level, std::string_view text) {
-                          lines.emplace_back(text);
-                          if (level == log_level::error)
-                            errors.emplace_back(text);
-                        },
-                        {}};
+    env.say = logger{[this](log_level level, std::string_view text) {
+                       lines.emplace_back(text);
+                       if (level == log_level::error)
+                         errors.emplace_back(text);
+                     },
+                     {}};
     env.seed = 5;
     env.place = placement::scheduled;
     node = spawn_at<node_state>(sys.system(), placement::scheduled, env);

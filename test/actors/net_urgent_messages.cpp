@@ -26,7 +26,7 @@ send_frame urgent(uint64_t round) {
 
 /// A peer actor whose connection for messages is up.
 struct busy_peer : virtual_process {
-  explicit busy_peer(bool accepts_urgent = true) {
+  busy_peer() {
     peer_state::setup env;
     env.id = server_id{2};
     env.address = "b:2";
@@ -35,17 +35,13 @@ struct busy_peer : virtual_process {
     env.net = network;
     peer = spawn_at<peer_state>(sys.system(), placement::scheduled, env);
     run();
-    up(lane::messages, accepts_urgent);
+    up(lane::messages);
     node.take<peer_link_changed>();
   }
 
-  void up(lane carries, bool accepts_urgent = true) {
-    tell(peer, link_up{{server_id{2}, incarnation_t{22}},
-                       cluster_id{7},
-                       carries,
-                       accepted_body_size,
-                       {},
-                       accepts_urgent});
+  void up(lane carries) {
+    tell(peer,
+         link_up{{server_id{2}, incarnation_t{22}}, cluster_id{7}, carries});
   }
 
   fake_transport::attempt& last() {
@@ -168,13 +164,6 @@ TEST_CASE("the newest urgent frames wait for their connection") {
   auto sent = f.last().wire.take<send_frame>();
   REQUIRE(sent.size() == side_connection::max_waiting);
   CHECK(sent.back().frame == last);
-}
-
-TEST_CASE("a member with the first release gets no connection for urgent "
-          "messages") {
-  busy_peer f{false};
-  f.tell(f.peer, held_up{heartbeat_frame(1)});
-  CHECK(f.network->attempts.size() == 1);
 }
 
 TEST_CASE("votes, heartbeats and acknowledgements are urgent") {

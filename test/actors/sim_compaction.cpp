@@ -170,41 +170,6 @@ TEST_CASE("all members can start with their snapshots") {
     CHECK(x.read_locally(id, "k3") == before);
 }
 
-TEST_CASE("a member of the first release can load the snapshot of a newer "
-          "one, and can be updated") {
-  for (uint64_t seed = 1; seed <= 5; ++seed) {
-    CAPTURE(seed);
-    auto cfg = compacting(seed, 20);
-    cfg.make_first_machine = [] {
-      return std::make_unique<sample_store>(
-        sample_store::release::with_first_library);
-    };
-    cluster x{cfg};
-    // Updates member 1. Member 3 was not started with the first release.
-    x.sim.crash(server_id{1}, crash_kind::process);
-    x.sim.start(server_id{1});
-    x.write(10, 5);
-    server_id old{2};
-    x.take_away(old);
-    x.write(90, 20, big);
-    auto base = x.sim.disk(x.sim.leader()).find(one)->base.index;
-    REQUIRE(base > x.sim.disk(old).find(one)->last_index());
-    auto& snapshots = x.sim.disk(old).snapshots();
-    x.sim.start(old);
-    // Some members are updated in the middle of the transfer.
-    auto is_updated = seed % 2 == 0;
-    if (is_updated) {
-      REQUIRE(x.sim.run_until([&] { return snapshots.received(one) > 0; }, 9s));
-      x.sim.crash(old, crash_kind::process);
-      x.sim.start(old);
-    }
-    x.await_level();
-    CHECK(snapshots.chunks_written() >= 4);
-    CHECK(x.read_locally(old, "k7") == x.read_locally(x.sim.leader(), "k7"));
-    CHECK(snapshots.newest(one)->plain.has_value() == is_updated);
-  }
-}
-
 TEST_CASE("a member that was down for long catches up with a snapshot") {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     CAPTURE(seed);

@@ -74,7 +74,7 @@ TEST_CASE("a member that is alone in its list bootstraps at once") {
 TEST_CASE("only the bootstrap member bootstraps the cluster") {
   auto other = make(2);
   CHECK_FALSE(other.is_bootstrap_member());
-  CHECK(other.bootstrap_member() == server_id{1});
+  CHECK(cluster_bootstrap::bootstrap_member == server_id{1});
   auto to_other = introduction(1);
   to_other.to = incarnation_of(2);
   CHECK(other.on_introduce(to_other).verdict == waiting);

@@ -83,6 +83,11 @@ TEST_CASE("a connection is refused with the reason") {
     reason = refusal_reason::version;
     expect({"version 2", "member 1 at host1:9021", "version 1"});
   }
+  SUBCASE("a release before the previous one") {
+    msg.release = previous_release - 1;
+    reason = refusal_reason::version;
+    expect({"too old", "update it to version", previous_release_name});
+  }
   SUBCASE("meant for another member") {
     msg.to = server_id{3};
     reason = refusal_reason::wrong_id;

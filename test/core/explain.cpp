@@ -1,5 +1,6 @@
 #include "caf/raft/explain.hpp"
 
+#include "caf/raft/data/release.hpp"
 #include "core/fixture.hpp"
 
 #include <functional>
@@ -192,6 +193,15 @@ TEST_CASE("certificates are not blamed on the network") {
     }
     CHECK(!advises("network"));
   }
+}
+
+TEST_CASE("a release that is too old is not blamed on the network") {
+  auto x = leading();
+  lose(x, 2);
+  x.symptoms.connections[0].problem = release_problem(release_t{});
+  auto found = explain(x).at(0);
+  CHECK(found.text.find(previous_release_name) != std::string::npos);
+  CHECK(found.advice == "Update the members by one release at a time.");
 }
 
 TEST_CASE("no election is promised without a majority") {

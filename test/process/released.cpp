@@ -1,4 +1,5 @@
-// Compatibility with the disk and wire formats of the first release (b33bb28).
+// Compatibility with the data of all releases, and with members of the previous
+// one.
 
 #include "process/support/testing.hpp"
 

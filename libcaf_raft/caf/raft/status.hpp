@@ -148,6 +148,9 @@ struct status {
   raft::symptoms symptoms;
   /// See `state_machine::describe_types`; empty if types are not checked.
   std::string types{};
+  /// The version of this library that the member runs, for example "0.2.0".
+  /// Those of the other members are in `symptoms::connections`.
+  std::string version{};
 };
 
 } // namespace caf::raft

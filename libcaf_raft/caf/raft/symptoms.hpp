@@ -45,6 +45,9 @@ struct connection_status {
   /// Why TLS does not protect the connection, for people. Empty if it does, or
   /// if the settings do not ask for it.
   std::string tls_problem{};
+  /// The version of this library that the member runs, as in `status::version`.
+  /// Empty without a connection.
+  std::string version{};
 };
 
 /// A snapshot that the leader sends to another member.

@@ -13,13 +13,6 @@ timespan bootstrap_guard::listening_time(std::string_view address,
   return is_local ? pause : pause + one_attempt;
 }
 
-bootstrap_guard::bootstrap_guard(std::optional<time_point> listening_since,
-                                 timespan wait)
-  : quiet_since_(listening_since),
-    wait_(wait) {
-  // nop
-}
-
 void bootstrap_guard::on_listening(time_point now) {
   if (!quiet_since_)
     quiet_since_ = now;

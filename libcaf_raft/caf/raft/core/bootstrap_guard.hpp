@@ -33,7 +33,11 @@ public:
   ///                        they cannot yet.
   /// @param wait For how long no member of a running cluster must have been
   ///             connected.
-  bootstrap_guard(std::optional<time_point> listening_since, timespan wait);
+  bootstrap_guard(std::optional<time_point> listening_since, timespan wait)
+    : quiet_since_(listening_since),
+      wait_(wait) {
+    // nop
+  }
 
   /// Others can connect to us from now on.
   void on_listening(time_point now);

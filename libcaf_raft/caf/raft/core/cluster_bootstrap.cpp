@@ -16,21 +16,8 @@ std::string named(server_id id, std::string_view address) {
   return fmt::format("member {} at {}", id.value, address);
 }
 
-std::string named(const configuration& conf, server_id id) {
-  auto* ptr = find_member(conf, id);
-  return named(id, ptr == nullptr ? "an unknown address" : ptr->address);
-}
-
-std::string list(const std::vector<std::string>& addresses) {
-  return fmt::format("{}", fmt::join(addresses, ","));
-}
-
 std::string hex(incarnation_t x) {
   return fmt::format("{:016x}", x.value);
-}
-
-failure not_let_in(std::string why) {
-  return {errc::rejected, std::move(why)};
 }
 
 /// The text for a lost directory: for the member itself, and for those that
@@ -56,11 +43,7 @@ cluster_bootstrap::cluster_bootstrap(member_identity self,
 }
 
 bool cluster_bootstrap::is_bootstrap_member() const {
-  return self_.id == bootstrap_member() && !joining_;
-}
-
-server_id cluster_bootstrap::bootstrap_member() const {
-  return server_id{1};
+  return self_.id == bootstrap_member && !joining_;
 }
 
 bool cluster_bootstrap::is_initial(server_id id) const {
@@ -79,12 +62,12 @@ std::string cluster_bootstrap::objection_to(const introduce& msg) const {
     return fmt::format(
       "{} was started with another --cluster list than {}: "
       "its list is {}, the other is {}; start all members with the same list",
-      sender, describe(self_.id), list(msg.initial_members),
-      list(initial_members_));
+      sender, describe(self_.id), fmt::join(msg.initial_members, ","),
+      fmt::join(initial_members_, ","));
   if (!is_initial(msg.from.id))
     return fmt::format("{} is not in its own --cluster list, {}; start it with "
                        "another --id, or with --join",
-                       sender, list(initial_members_));
+                       sender, fmt::join(initial_members_, ","));
   if (msg.from.id == self_.id)
     return fmt::format("{} has the id of {}: two members were started with the "
                        "same --id",
@@ -138,9 +121,9 @@ std::optional<configuration> cluster_bootstrap::complete() const {
       || introductions_.size() + 1 != initial_members_.size())
     return std::nullopt;
   std::vector<member> members{
-    {self_.id, initial_members_.front(), self_.incarnation, false}};
+    {self_.id, initial_members_.front(), self_.incarnation}};
   for (auto& [id, msg] : introductions_)
-    members.push_back({id, msg.address, msg.from.incarnation, false});
+    members.push_back({id, msg.address, msg.from.incarnation});
   return bootstrap_configuration(std::move(members));
 }
 
@@ -148,7 +131,7 @@ std::optional<configuration> cluster_bootstrap::complete() const {
 
 std::optional<introduce>
 cluster_bootstrap::introduction_to(member_identity other) {
-  if (other.id == bootstrap_member() && !joining_) {
+  if (other.id == bootstrap_member && !joining_) {
     if (left_.count(other.incarnation) > 0)
       return std::nullopt;
     if (introduced_to_ && *introduced_to_ != other)
@@ -172,42 +155,45 @@ result_of<done> cluster_bootstrap::check(const bootstrapped& msg) const {
   auto from
     = fmt::format("the initial configuration of cluster {}, from member {},",
                   to_string(msg.cluster), msg.from.id.value);
+  auto reject = [&](const std::string& problem) {
+    return failure{errc::rejected, from + " " + problem};
+  };
   if (!msg.cluster)
-    return not_let_in(from + " has no cluster id");
+    return reject("has no cluster id");
   if (auto valid = validate(msg.initial); !valid)
-    return not_let_in(from + " is invalid: " + valid.error().text);
-  if (msg.members)
-    if (auto valid = validate(*msg.members); !valid)
-      return not_let_in(from + " comes with an invalid later configuration: "
-                        + valid.error().text);
-  auto* own = find_member(msg.members ? *msg.members : msg.initial, self_.id);
+    return reject("is invalid: " + valid.error().text);
+  auto& members = msg.members ? *msg.members : msg.initial;
+  if (auto valid = validate(members); !valid)
+    return reject("comes with an invalid later configuration: "
+                  + valid.error().text);
+  auto* own = find_member(members, self_.id);
   if (own == nullptr)
-    return not_let_in(
-      fmt::format("{} does not name {}: the sender may belong to another "
+    return reject(
+      fmt::format("does not name {}: the sender may belong to another "
                   "cluster that used this address before",
-                  from, describe(self_.id)));
+                  describe(self_.id)));
   if (own->incarnation != self_.incarnation)
-    return not_let_in(
-      lost(describe(self_.id), from, own->incarnation, self_.incarnation));
+    return failure{errc::rejected, lost(describe(self_.id), from,
+                                        own->incarnation, self_.incarnation)};
   auto& address = initial_members_[self_.id.value - 1];
   if (own->address != address)
-    return not_let_in(fmt::format("{} has member {} at {}, but it was started "
-                                  "with {}; start it with its former --cluster "
-                                  "list",
-                                  from, self_.id.value, own->address, address));
+    return reject(
+      fmt::format("has member {} at {}, but it was started with {}; "
+                  "start it with its former --cluster list",
+                  self_.id.value, own->address, address));
   // Reject an old disk of the bootstrap member that replaced the one to which
   // we introduced ourselves last.
-  auto* named_there = find_member(msg.initial, this->bootstrap_member());
-  auto is_from_bootstrap_member = msg.from.id == this->bootstrap_member()
+  auto* named_there = find_member(msg.initial, bootstrap_member);
+  auto is_from_bootstrap_member = msg.from.id == bootstrap_member
                                   && !msg.members;
   if (is_from_bootstrap_member && introduced_to_
       && (msg.from != *introduced_to_ || named_there == nullptr
           || named_there->incarnation != introduced_to_->incarnation))
-    return not_let_in(fmt::format(
-      "{} is from incarnation {} of {}, but member {} has introduced itself to "
-      "incarnation {} since",
-      from, hex(msg.from.incarnation), describe(this->bootstrap_member()),
-      self_.id.value, hex(introduced_to_->incarnation)));
+    return reject(fmt::format("is from incarnation {} of {}, but member {} has "
+                              "introduced itself to incarnation {} since",
+                              hex(msg.from.incarnation),
+                              describe(bootstrap_member), self_.id.value,
+                              hex(introduced_to_->incarnation)));
   return done{};
 }
 
@@ -220,46 +206,39 @@ std::string cluster_bootstrap::waiting_for() const {
   if (joining_) {
     auto result = "waiting for a leader that has " + describe(self_.id)
                   + " in its configuration";
-    for (auto& [id, answer] : answers_)
-      return result + "; " + answer.text;
-    return result;
+    return answers_.empty() ? result
+                            : result + "; " + answers_.begin()->second.text;
   }
   std::vector<std::string> missing;
   std::string details;
-  auto add = [&](const std::string& text) {
-    if (!text.empty())
-      details += "; " + text;
-  };
   for (uint64_t i = 1; i <= initial_members_.size(); ++i) {
     server_id id{i};
     if (id == self_.id)
       continue;
     if (is_bootstrap_member() ? introductions_.count(id) == 0
-                              : id == bootstrap_member())
+                              : id == bootstrap_member)
       missing.push_back(describe(id));
     if (auto j = objections_.find(id); j != objections_.end())
-      add(j->second);
+      details += "; " + j->second;
     auto j = answers_.find(id);
-    if (j != answers_.end()
-        && (id == bootstrap_member()
+    if (j != answers_.end() && !j->second.text.empty()
+        && (id == bootstrap_member
             || j->second.verdict != introduction_verdict::waiting))
-      add(j->second.text);
+      details += "; " + j->second.text;
   }
   if (missing.empty())
     return "all members are present";
-  auto missing_members = fmt::format("{}", fmt::join(missing, ", "));
-  return is_bootstrap_member()
-           ? fmt::format("waiting for {} to come up{}", missing_members,
-                         details)
-           : fmt::format("waiting for {} to bootstrap the cluster{}",
-                         missing_members, details);
+  auto step = is_bootstrap_member() ? "come up" : "bootstrap the cluster";
+  return fmt::format("waiting for {} to {}{}", fmt::join(missing, ", "), step,
+                     details);
 }
 
 std::optional<introduction_answer>
 answer_unformed(member_identity self, const configuration& initial,
                 const configuration& members, const introduce& msg) {
   auto sender = named(msg.from.id, msg.address);
-  auto here = named(members, self.id);
+  auto* own = find_member(members, self.id);
+  auto here = named(self.id, own ? own->address : "an unknown address");
   auto* known = find_member(members, msg.from.id);
   if (is_removed(members, msg.from.id))
     return introduction_answer{
@@ -315,22 +294,6 @@ std::string list_problem(const std::vector<std::string>& list,
     count, count == 1 ? "" : "s", fmt::join(unknown, ", "));
 }
 
-namespace {
-
-refusal refuse_cluster(const hello& self, const hello& msg) {
-  auto here = named(self.id, self.address);
-  auto sender = named(msg.id, msg.address);
-  return {
-    refusal_reason::wrong_cluster,
-    fmt::format(
-      "{} belongs to cluster {}, but {} belongs to cluster {}: the directory "
-      "of one of them was used before in another cluster; check the addresses, "
-      "or start that member with an empty data directory",
-      sender, to_string(msg.cluster), here, to_string(self.cluster))};
-}
-
-} // namespace
-
 std::optional<refusal> check_hello(const hello& self,
                                    const placed_configuration& committed,
                                    const hello& msg) {
@@ -341,6 +304,9 @@ std::optional<refusal> check_hello(const hello& self,
                    fmt::format("{} speaks version {} of the protocol, and {} "
                                "version {}: run the same release on both",
                                sender, msg.version, here, self.version)};
+  auto too_old = release_problem(msg.release ? msg.release : unstated_release);
+  if (!too_old.empty())
+    return refusal{refusal_reason::version, sender + " " + too_old};
   if (msg.to != self.id)
     return refusal{refusal_reason::wrong_id,
                    fmt::format("{} expected member {} at this address, but "
@@ -354,7 +320,13 @@ std::optional<refusal> check_hello(const hello& self,
   if (!msg.cluster)
     return std::nullopt;
   if (self.cluster && msg.cluster != self.cluster)
-    return refuse_cluster(self, msg);
+    return refusal{
+      refusal_reason::wrong_cluster,
+      fmt::format(
+        "{} belongs to cluster {}, but {} belongs to cluster {}: the directory "
+        "of one of them was used before in another cluster; check the "
+        "addresses, or start that member with an empty data directory",
+        sender, to_string(msg.cluster), here, to_string(self.cluster))};
   if (committed.value == nullptr || !msg.newest_configuration)
     return std::nullopt;
   auto* known = find_member(*committed.value, msg.id);

@@ -19,6 +19,9 @@ namespace caf::raft::core {
 /// stores the initial configuration, once and for ever, and sends it to them.
 class cluster_bootstrap {
 public:
+  /// The id of the bootstrap member: the lowest one.
+  static constexpr server_id bootstrap_member{1};
+
   /// @param initial_members The addresses of the initial members in order of
   ///                        id. The first one has id 1.
   /// @param joining Whether this member joins a running cluster. It bootstraps
@@ -33,9 +36,6 @@ public:
   }
 
   bool is_bootstrap_member() const;
-
-  /// The id of the bootstrap member: the lowest one.
-  server_id bootstrap_member() const;
 
   // -- the bootstrap member ---------------------------------------------------
 
@@ -130,8 +130,9 @@ std::string list_problem(const std::vector<std::string>& list,
                          const configuration& members);
 
 /// Checks whether to accept a connection (docs/membership.md, "Who is let in").
-/// The versions must match, so must the id that the sender expects here, and
-/// the cluster ids, if both have one. The sender need not be in our
+/// The sender's release must not be too old. The protocol versions must match,
+/// so must the id that the sender expects here, and the cluster ids, if both
+/// have one. The sender need not be in our
 /// configuration. Its incarnation is wrong only if a committed configuration
 /// names another one, and is newer than any that the sender has stored:
 /// configurations have an order, incarnations have none. An unformed sender is

@@ -99,19 +99,26 @@ std::string with_problems(const status& x, const ids& xs) {
   return fmt::format("{}", fmt::join(result, ", "));
 }
 
-/// Returns what helps against lost connections: `usual`, unless TLS refuses
-/// some of them.
+/// Returns what helps against lost connections: `usual`, unless TLS or the
+/// release of the member is the reason for some of them.
 std::string help_with(const status& x, const ids& xs, std::string usual) {
-  auto is_refused = [&](server_id id) {
-    return connection_to(x, id)->problem.find("with TLS") != std::string::npos;
+  auto count = [&](const char* words) {
+    return std::ranges::count_if(xs, [&](server_id id) {
+      return connection_to(x, id)->problem.find(words) != std::string::npos;
+    });
   };
-  if (std::none_of(xs.begin(), xs.end(), is_refused))
-    return usual;
-  std::string result = "All members need valid certificates of an authority "
-                       "that the others trust, the same TLS mode, and right "
-                       "clocks.";
-  return std::all_of(xs.begin(), xs.end(), is_refused) ? result
-                                                       : result + " " + usual;
+  auto refused = count("with TLS");
+  auto too_old = count("too old");
+  std::vector<std::string> result;
+  if (refused > 0)
+    result.emplace_back("All members need valid certificates of an authority "
+                        "that the others trust, the same TLS mode, and right "
+                        "clocks.");
+  if (too_old > 0)
+    result.emplace_back("Update the members by one release at a time.");
+  if (result.empty() || refused + too_old < std::ssize(xs))
+    result.push_back(std::move(usual));
+  return fmt::format("{}", fmt::join(result, " "));
 }
 
 // -- a process that is not a member -------------------------------------------

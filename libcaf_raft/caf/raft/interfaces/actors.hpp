@@ -194,11 +194,10 @@ struct link_up {
   /// None if the other node does not belong to a cluster yet.
   cluster_id cluster;
   lane carries = lane::messages;
-  size_t max_body_size = accepted_body_size;
+  release_t release = this_release;
   /// See `connection_status`.
   std::string tls_problem{};
   /// As in `welcome`.
-  bool accepts_urgent = false;
   bool accepts_types = false;
 };
 
@@ -423,7 +422,8 @@ struct peer_link_changed {
   std::optional<refusal> refused;
   /// Only failures are reported if this is not `messages`.
   lane carries = lane::messages;
-  size_t max_body_size = accepted_body_size;
+  /// None without a connection.
+  release_t release{};
   /// The address that was tried.
   std::string address{};
   std::string tls_problem{};

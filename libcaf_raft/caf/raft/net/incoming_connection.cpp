@@ -16,14 +16,6 @@ namespace {
 constexpr size_t max_type_bytes = 64 << 20;
 constexpr size_t least_type_bytes = 256;
 
-/// Whether this message is allowed after the handshake.
-bool may_follow(const node_message& msg) {
-  return std::holds_alternative<introduce>(msg)
-         || std::holds_alternative<introduction_answer>(msg)
-         || std::holds_alternative<bootstrapped>(msg)
-         || std::holds_alternative<machine_types>(msg);
-}
-
 } // namespace
 
 incoming_connection::incoming_connection(scheduled_actor* self,
@@ -44,33 +36,22 @@ void incoming_connection::start(timespan limit) {
 }
 
 void incoming_connection::on(wake msg) {
-  if (msg.generation == handshake_timer)
-    on_handshake_deadline();
-}
-
-void incoming_connection::on_handshake_deadline() {
+  if (msg.generation != handshake_timer)
+    return;
   if (state_ == state_t::hello)
-    end("no hello in time");
+    close("no hello in time");
   else if (state_ == state_t::asked)
     refuse({refusal_reason::busy, "the node did not answer in time"});
 }
 
-void incoming_connection::on_hello_frame(const wire::received_frame& frame) {
-  if (frame.type != wire::frame_type::node)
-    return malformed("expected a hello");
-  auto msg = wire::decode_node(member_identity{}, frame.body);
-  if (!msg)
-    return malformed(msg.error().text);
-  auto* content = std::get_if<hello>(&*msg);
-  if (content == nullptr)
-    return malformed("expected a hello");
-  if (auto ok = stream_.check(content->id, content->address); !ok)
+void incoming_connection::on_hello(const hello& msg) {
+  if (auto ok = stream_.check(msg.id, msg.address); !ok)
     return refuse({refusal_reason::wrong_id, ok.error().text});
   state_ = state_t::asked;
-  from_ = {content->id, content->incarnation};
-  cluster_ = content->cluster;
-  carries_ = content->carries;
-  post(self_, owner_, hello_received{*content, me(), origin_});
+  from_ = {msg.id, msg.incarnation};
+  cluster_ = msg.cluster;
+  carries_ = msg.carries;
+  post(self_, owner_, hello_received{msg, me(), origin_});
 }
 
 void incoming_connection::on(const admitted& msg) {
@@ -95,15 +76,16 @@ void incoming_connection::on(const route_table_ptr& msg) {
 
 void incoming_connection::on_bytes(bytes_view arrived) {
   heard_message_ = false;
-  if (!arrived.empty())
+  if (!arrived.empty() && state_ != state_t::down)
     read_frames(arrived);
-  if (!heard_message_ && routes_)
-    repeat_heartbeats();
+  if (heard_message_ || !routes_)
+    return;
+  for (auto& x : heartbeats_.on_partial_message(now(self_)))
+    if (auto i = routes_->servers.find(x.group); i != routes_->servers.end())
+      post(self_, i->second, received{std::move(x.body), number_, true});
 }
 
 void incoming_connection::read_frames(bytes_view arrived) {
-  if (state_ == state_t::down)
-    return;
   if (state_ == state_t::asked)
     return malformed("data before the answer to the hello");
   reader_.feed(arrived);
@@ -118,22 +100,16 @@ void incoming_connection::read_frames(bytes_view arrived) {
 }
 
 void incoming_connection::on_frame(const wire::received_frame& frame) {
-  if (state_ == state_t::hello)
-    return on_hello_frame(frame);
   if (state_ == state_t::asked)
     return malformed("data before the answer to the hello");
-  if (frame.type == wire::frame_type::group) {
-    auto msg = wire::decode_group(from_, frame.body, frame.owner);
-    if (!msg)
-      return malformed(msg.error().text);
-    return on_message(*msg);
+  if (frame.type == wire::frame_type::node) {
+    auto msg = wire::decode_node(from_, frame.body);
+    return msg ? on_message(*msg) : malformed(msg.error().text);
   }
-  auto msg = wire::decode_node(from_, frame.body);
-  if (!msg)
-    return malformed(msg.error().text);
-  if (!may_follow(*msg))
-    return malformed("a second handshake");
-  on_message(*msg);
+  if (state_ == state_t::hello)
+    return malformed("expected a hello");
+  auto msg = wire::decode_group(from_, frame.body, frame.owner);
+  return msg ? on_message(*msg) : malformed(msg.error().text);
 }
 
 void incoming_connection::on_message(envelope& msg) {
@@ -153,6 +129,12 @@ void incoming_connection::on_message(envelope& msg) {
 }
 
 void incoming_connection::on_message(node_message& msg) {
+  auto* greeting = std::get_if<hello>(&msg);
+  if (state_ == state_t::hello)
+    return greeting ? on_hello(*greeting) : malformed("expected a hello");
+  if (greeting || std::holds_alternative<welcome>(msg)
+      || std::holds_alternative<refusal>(msg))
+    return malformed("a second handshake");
   heard_message_ = true;
   if (auto* types = std::get_if<machine_types>(&msg))
     return keep(*types);
@@ -166,27 +148,19 @@ void incoming_connection::keep(machine_types& msg) {
   types_[msg.group] = std::make_shared<std::string>(std::move(msg.description));
 }
 
-void incoming_connection::repeat_heartbeats() {
-  for (auto& x : heartbeats_.on_partial_message(now(self_)))
-    if (auto i = routes_->servers.find(x.group); i != routes_->servers.end())
-      post(self_, i->second, received{std::move(x.body), number_, true});
-}
-
 // -- the end ------------------------------------------------------------------
 
 void incoming_connection::on(stop) {
-  end("closed by us");
+  close("closed by us");
 }
 
 void incoming_connection::on_closed(const std::string& reason) {
-  if (state_ != state_t::down)
-    report_end(reason, std::nullopt);
+  report_end(reason, std::nullopt);
 }
 
 void incoming_connection::on_refused(const std::string& problem) {
-  if (state_ != state_t::down)
-    report_end("refused: " + problem,
-               refusal{refusal_reason::malformed, problem});
+  report_end("refused: " + problem,
+             refusal{refusal_reason::malformed, problem});
 }
 
 void incoming_connection::malformed(const std::string& reason) {
@@ -197,19 +171,21 @@ void incoming_connection::refuse(const refusal& error) {
   if (state_ == state_t::down)
     return;
   stream_.out(wire::encode(node_message{error}));
-  end("refused: " + error.text, error);
-}
-
-void incoming_connection::end(const std::string& reason,
-                              const std::optional<refusal>& refused) {
-  if (state_ == state_t::down)
-    return;
   stream_.close();
-  report_end(reason, refused);
+  report_end("refused: " + error.text, error);
 }
 
+void incoming_connection::close(const std::string& reason) {
+  if (state_ != state_t::down)
+    stream_.close();
+  report_end(reason, std::nullopt);
+}
+
+/// Only the first call counts.
 void incoming_connection::report_end(const std::string& reason,
                                      const std::optional<refusal>& refused) {
+  if (state_ == state_t::down)
+    return;
   state_ = state_t::down;
   post(self_, owner_,
        incoming_closed{from_, me(), origin_, reason, refused,

@@ -61,19 +61,16 @@ public:
 private:
   enum class state_t : uint8_t { hello, asked, up, down };
 
-  void on_handshake_deadline();
   void read_frames(bytes_view arrived);
   void on_frame(const wire::received_frame& frame);
-  void on_hello_frame(const wire::received_frame& frame);
+  void on_hello(const hello& msg);
   void on_message(envelope& msg);
   void on_message(node_message& msg);
   void keep(machine_types& msg);
-  void repeat_heartbeats();
 
   void malformed(const std::string& reason);
   void refuse(const refusal& error);
-  void end(const std::string& reason,
-           const std::optional<refusal>& refused = std::nullopt);
+  void close(const std::string& reason);
   void report_end(const std::string& reason,
                   const std::optional<refusal>& refused);
   incoming_connection_actor me() const;

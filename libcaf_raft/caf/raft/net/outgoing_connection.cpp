@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include <string_view>
+#include <array>
 #include <utility>
 #include <variant>
 
@@ -14,30 +14,21 @@ namespace {
 
 constexpr size_t mebibyte = 1 << 20;
 
-std::string_view to_string(refusal_reason reason) {
-  switch (reason) {
-    case refusal_reason::version:
-      return "different protocol version";
-    case refusal_reason::wrong_cluster:
-      return "different cluster";
-    case refusal_reason::wrong_id:
-      return "different member id";
-    case refusal_reason::wrong_incarnation:
-      return "different incarnation";
-    case refusal_reason::busy:
-      return "too many connections";
-    case refusal_reason::malformed:
-      return "malformed message";
-  }
-  return "unknown";
-}
-
 std::string refusal_text(const refusal& error) {
-  return error.text.empty() ? std::string{to_string(error.reason)} : error.text;
+  // In the order of `refusal_reason`. The decoder accepts no other numbers.
+  constexpr std::array reasons{
+    "different protocol version", "different cluster",    "different member id",
+    "different incarnation",      "too many connections", "malformed message"};
+  return error.text.empty() ? reasons.at(static_cast<size_t>(error.reason))
+                            : error.text;
 }
 
-/// What is wrong with an answer; `nullopt` if nothing. The other side has
-/// checked the same against its own state.
+/// Of the releases that state no number, only the first one states no size.
+release_t release_of(const welcome& msg) {
+  return msg.release || msg.max_body_size == 0 ? msg.release : unstated_release;
+}
+
+/// Returns what is wrong with an answer; `nullopt` if nothing.
 std::optional<refusal> complaint(const hello& me, const welcome& msg) {
   if (msg.version != me.version)
     return refusal{refusal_reason::version,
@@ -53,6 +44,8 @@ std::optional<refusal> complaint(const hello& me, const welcome& msg) {
                    fmt::format("the peer belongs to cluster {}, not to {}: its "
                                "data directory was used before",
                                to_string(msg.cluster), to_string(me.cluster))};
+  if (auto text = release_problem(release_of(msg)); !text.empty())
+    return refusal{refusal_reason::version, text};
   return std::nullopt;
 }
 
@@ -100,37 +93,37 @@ void outgoing_connection::on_bytes(bytes_view arrived) {
 }
 
 void outgoing_connection::on_frame(const wire::received_frame& frame) {
+  auto unexpected = "unexpected message: expected an answer to the hello";
   if (frame.type != wire::frame_type::node)
-    return close("unexpected message: expected an answer to the hello");
+    return close(unexpected);
   auto msg = wire::decode_node(member_identity{}, frame.body);
   if (!msg)
     return close("malformed message: " + msg.error().text);
   if (auto* error = std::get_if<refusal>(&*msg))
-    end("refused: " + refusal_text(*error), *error);
+    close("refused: " + refusal_text(*error), *error);
   else if (auto* answer = std::get_if<welcome>(&*msg))
     on_welcome(*answer);
   else
-    close("unexpected message: expected an answer to the hello");
+    close(unexpected);
 }
 
 void outgoing_connection::on_welcome(const welcome& msg) {
   if (state_ != state_t::handshake)
     return close("the peer answered the hello twice");
   if (auto error = complaint(me_, msg))
-    return end(error->text, error);
+    return close(error->text, error);
   auto tls_problem = stream_.check(msg.id, {});
   if (!tls_problem)
-    return end("cannot be reached with TLS: " + tls_problem.error().text,
-               refusal{refusal_reason::wrong_id, tls_problem.error().text});
+    return close("cannot be reached with TLS: " + tls_problem.error().text,
+                 refusal{refusal_reason::wrong_id, tls_problem.error().text});
   state_ = state_t::up;
   post(self_, owner_,
-       link_up{{msg.id, msg.incarnation},
-               msg.cluster,
-               me_.carries,
-               msg.max_body_size,
-               *tls_problem,
-               msg.accepts_urgent,
-               msg.accepts_types});
+       link_up{.remote = {msg.id, msg.incarnation},
+               .cluster = msg.cluster,
+               .carries = me_.carries,
+               .release = release_of(msg),
+               .tls_problem = *tls_problem,
+               .accepts_types = msg.accepts_types});
 }
 
 // -- sending ------------------------------------------------------------------
@@ -189,30 +182,26 @@ void outgoing_connection::on(stop) {
 }
 
 void outgoing_connection::on_closed(const std::string& reason) {
-  if (state_ != state_t::down)
-    report_end(reason, std::nullopt);
+  report_end(reason, std::nullopt);
 }
 
 void outgoing_connection::on_refused(const std::string& problem) {
+  report_end("cannot be reached with TLS: " + problem,
+             refusal{refusal_reason::malformed, problem});
+}
+
+void outgoing_connection::close(const std::string& reason,
+                                const std::optional<refusal>& refused) {
   if (state_ != state_t::down)
-    report_end("cannot be reached with TLS: " + problem,
-               refusal{refusal_reason::malformed, problem});
-}
-
-void outgoing_connection::close(const std::string& reason) {
-  end(reason, std::nullopt);
-}
-
-void outgoing_connection::end(const std::string& reason,
-                              const std::optional<refusal>& refused) {
-  if (state_ == state_t::down)
-    return;
-  stream_.close();
+    stream_.close();
   report_end(reason, refused);
 }
 
+/// Only the first call counts.
 void outgoing_connection::report_end(const std::string& reason,
                                      const std::optional<refusal>& refused) {
+  if (state_ == state_t::down)
+    return;
   state_ = state_t::down;
   post(self_, owner_,
        link_down{reason, refused, me_.carries, stream_.next_is_plain()});

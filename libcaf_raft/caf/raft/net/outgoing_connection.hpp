@@ -89,8 +89,8 @@ private:
   void watch_progress();
   void on_frame(const wire::received_frame& frame);
   void on_welcome(const welcome& msg);
-  void close(const std::string& reason);
-  void end(const std::string& reason, const std::optional<refusal>& refused);
+  void close(const std::string& reason,
+             const std::optional<refusal>& refused = std::nullopt);
   void report_end(const std::string& reason,
                   const std::optional<refusal>& refused);
 

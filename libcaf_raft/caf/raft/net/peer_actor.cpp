@@ -66,7 +66,7 @@ void peer_state::on(const send_frame& msg) {
 
 /// Lets a copy of an urgent frame overtake the others.
 void peer_state::on(const held_up& msg) {
-  if (up_ && !outdated_ && accepts_urgent_ && urgent_.may_do(now(self_)))
+  if (up_ && !outdated_ && urgent_.may_do(now(self_)))
     urgent_.send({msg.frame, lane::urgent}, addresses_.current(), env_.me);
 }
 
@@ -77,7 +77,6 @@ void peer_state::on(const link_up& msg) {
     return;
   up_ = true;
   seen_ = false;
-  accepts_urgent_ = msg.accepts_urgent;
   accepts_types_ = msg.accepts_types;
   if (accepts_types_)
     for (auto& x : types_)
@@ -93,7 +92,7 @@ void peer_state::on(const link_up& msg) {
                          {},
                          {},
                          lane::messages,
-                         msg.max_body_size,
+                         msg.release,
                          addresses_.current(),
                          msg.tls_problem});
 }
@@ -118,7 +117,7 @@ void peer_state::on(const link_down& msg) {
                          msg.reason,
                          msg.refused,
                          lane::messages,
-                         accepted_body_size,
+                         release_t{},
                          addresses_.current()});
   if (!outdated_ && !was_up && addresses_.on_failure(now(self_)))
     return dial();

@@ -68,7 +68,6 @@ private:
   bool up_ = false;
   side_connection bulk_;
   side_connection urgent_;
-  bool accepts_urgent_ = false;
   bool accepts_types_ = false;
   /// The frames that describe the state machines of this node.
   std::vector<send_frame> types_;

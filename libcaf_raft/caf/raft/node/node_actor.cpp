@@ -1,7 +1,7 @@
 #include "caf/raft/node/node_actor.hpp"
 
 #include "caf/raft/core/membership.hpp"
-#include "caf/raft/wire/codec.hpp"
+#include "caf/raft/wire/frame.hpp"
 
 #include <fmt/format.h>
 
@@ -16,63 +16,55 @@ namespace {
 /// members, and few enough to limit the cost of unknown nodes.
 constexpr size_t max_peers = 128;
 
+/// Returns whether a hello is from this address and states no release.
+bool may_be_older(const hello& sender, const std::string& address) {
+  return !sender.release && sender.address == address;
+}
+
 } // namespace
 
 node_state::node_state(scheduled_actor* self, node_setup env)
   : self_(self),
     env_(std::move(env)),
     rng_(env_.seed),
-    peers_(self, {env_.net, rng_(), env_.place}),
-    inbound_(self) {
+    peers_(self, env_.net, rng_(), env_.place),
+    next_introduction_(now(self) + introduction_interval) {
   if (!is_formed() && env_.id && env_.id.value <= env_.initial_members.size())
     bootstrap_.emplace(self_id(), env_.initial_members, env_.join);
   if (bootstrap_ && bootstrap_->is_bootstrap_member())
     guard_.emplace(env_.is_listening ? std::optional{now(self_)} : std::nullopt,
                    env_.bootstrap_wait);
-}
-
-node_actor::behavior_type node_state::make_behavior() {
-  rebuild_routes();
   keep_peers();
-  next_introduction_ = now(self_) + introduction_interval;
-  bootstrap_if_complete();
-  check_again_later();
-  return {
-    [this](const hello_received& msg) { on(msg); },
-    [this](const node_message_received& msg) { on(msg); },
-    [this](const incoming_closed& msg) { on(msg); },
-    [this](const peer_link_changed& msg) { on(msg); },
-    [this](const raft::add_group& msg) { on(msg); },
-    [this](const remove_group& msg) { on(msg); },
-    [this](const configuration_known& msg) { on(msg); },
-    [this](const report_connections& msg) { on(msg); },
-    [this](const cluster_bootstrapped& msg) { on(msg); },
-    [this](listening msg) { on(msg); },
-    [this](wake msg) { on(msg); },
-    [this](stop msg) { on(msg); },
-  };
+  bootstrap_when_due();
 }
 
 // -- connections --------------------------------------------------------------
 
 void node_state::on(const hello_received& msg) {
   auto& sender = msg.content;
-  if (auto error = check(sender))
+  auto judge = core::judge_of_incarnations(known_);
+  if (auto error = core::check_hello(me(), judge, sender))
     return refuse(msg, *error);
-  auto ours = is_formed() && sender.cluster == env_.cluster;
-  auto routes = ours ? routes_ : nullptr;
+  if (!peers_.has(sender.id) && peers_.size() >= max_peers)
+    return refuse(msg,
+                  {refusal_reason::busy,
+                   fmt::format("{} knows {} other nodes, which is its limit",
+                               describe(env_.id), peers_.size())});
+  auto old = too_old_.find(sender.id);
+  if (old != too_old_.end() && may_be_older(sender, old->second.address)) {
+    old->second.waiting = msg;
+    return;
+  }
   if (sender.carries != lane::messages)
-    return inbound_.admit(sender, msg.connection, answer(), routes);
+    return admit(msg);
   auto sought_at = peers_.has(sender.id) ? peers_.address_of(sender.id)
                                          : sender.address;
   if (peers_.meet(sender, me()))
     tell_peers();
-  inbound_.admit(sender, msg.connection, answer(), routes);
-  env_.log_to.debug(
+  admit(msg);
+  env_.say.debug(
     fmt::format("member {} connected from {}", sender.id.value, msg.origin));
-  if (sender.cluster)
-    peers_.has_formed(sender.id, sender.cluster);
-  if (ours)
+  if (is_ours(sender))
     tell_servers(
       member_seen{{sender.id, sender.incarnation}, sender.address, false});
   if (guard_ && sender.cluster) {
@@ -83,6 +75,46 @@ void node_state::on(const hello_received& msg) {
     say(log_level::warning, "address of " + to_string(sender.id),
         fmt::format("member {} reports the address {}, but was expected at {}",
                     sender.id.value, sender.address, sought_at));
+}
+
+/// The connection replaces an earlier one of the same incarnation for the same
+/// lane.
+void node_state::admit(const hello_received& msg) {
+  auto& sender = msg.content;
+  auto is_main = sender.carries == lane::messages;
+  std::erase_if(inbound_, [&](const inbound& x) {
+    // Old chunks and urgent messages must not arrive after the messages of a
+    // new connection, so that ends their connections.
+    auto ends = x.sender.id == sender.id
+                && (x.sender.carries == sender.carries
+                      ? x.sender.incarnation == sender.incarnation
+                      : is_main);
+    if (ends)
+      post(self_, x.connection, stop{});
+    return ends;
+  });
+  auto number = is_main ? ++last_inbound_number_ : 0;
+  // Urgent messages are copies of those on the connection for messages, so they
+  // count as if they had arrived there.
+  if (sender.carries == lane::urgent)
+    for (auto& x : inbound_)
+      if (x.is_main_of({sender.id, sender.incarnation}))
+        number = x.number;
+  inbound_.push_back({sender, msg.connection, number});
+  auto routes = is_ours(sender) ? std::make_shared<route_table>(routes_)
+                                : nullptr;
+  welcome answer{wire::protocol_version, env_.cluster, env_.id,
+                 env_.incarnation};
+  post(self_, msg.connection, admitted{routes, answer, number});
+}
+
+/// Returns the nodes that have a connection for messages to us.
+std::set<server_id> node_state::inbound_ids() const {
+  std::set<server_id> result;
+  for (auto& x : inbound_)
+    if (x.sender.carries == lane::messages)
+      result.insert(x.sender.id);
+  return result;
 }
 
 void node_state::refuse(const hello_received& msg, const refusal& error) {
@@ -107,21 +139,30 @@ void node_state::on(const incoming_closed& msg) {
         fmt::format("the connection from {} ({}) was {}", sender, msg.origin,
                     msg.reason));
   else
-    env_.log_to.debug(fmt::format("the connection from {} ({}) ended: {}",
-                                  sender, msg.origin, msg.reason));
+    env_.say.debug(fmt::format("the connection from {} ({}) ended: {}", sender,
+                               msg.origin, msg.reason));
   if (guard_ && !known && msg.may_be_member)
     guard_->on_misunderstood(now(self_));
+  for (auto& [id, x] : too_old_)
+    if (x.waiting && x.waiting->connection == msg.connection)
+      x.waiting.reset();
+  auto i = std::ranges::find(inbound_, msg.connection, &inbound::connection);
   // It was never admitted, or was replaced by another one.
-  if (!inbound_.remove(msg.connection))
+  if (i == inbound_.end())
     return;
-  if (!inbound_.has(msg.from.id))
+  auto carried = i->sender.carries;
+  inbound_.erase(i);
+  if (carried != lane::messages)
+    return;
+  auto is_gone = !inbound_ids().contains(msg.from.id);
+  if (is_gone)
     tell_servers(member_seen{msg.from, {}, false});
   if (bootstrap_) {
     bootstrap_->on_gone(msg.from.id);
-    if (guard_ && !inbound_.has(msg.from.id))
+    if (guard_ && is_gone)
       guard_->on_gone(msg.from.id, now(self_));
     say_for_whom_we_wait();
-    check_again_later();
+    bootstrap_when_due();
   }
   keep_peers();
 }
@@ -130,6 +171,24 @@ void node_state::on(const peer_link_changed& msg) {
   auto was_connected = peers_.remote(msg.id).has_value();
   if (!peers_.on(msg))
     return;
+  say_link(msg, was_connected);
+  if (msg.carries != lane::messages)
+    return;
+  judge_release(msg);
+  tell_links();
+  if (!msg.connected)
+    return keep_peers();
+  if (bootstrap_) {
+    introduce_ourselves(msg.remote);
+  } else if (!msg.cluster) {
+    // Its introduction may have arrived before we could reach it.
+    report_unformed(msg.id);
+    send_initial_configuration(msg.remote);
+  }
+}
+
+/// @param lost Whether there was a connection before.
+void node_state::say_link(const peer_link_changed& msg, bool lost) {
   auto matter = "to " + to_string(msg.id);
   auto peer = describe(msg.id);
   // A failure at a further address of the member is less serious: another node
@@ -156,42 +215,45 @@ void node_state::on(const peer_link_changed& msg) {
   else if (msg.refused)
     say(elsewhere ? log_level::info : log_level::error, matter,
         fmt::format("{} {}", peer, msg.reason));
-  else if (was_connected)
-    say(log_level::info, matter,
-        fmt::format("lost the connection to {}: {}", peer, msg.reason));
   else
     say(log_level::info, matter,
-        fmt::format("cannot reach {}: {}", peer, msg.reason));
-  tell_links();
-  if (!msg.connected)
-    return keep_peers();
-  if (bootstrap_) {
-    introduce_ourselves(msg.remote);
-  } else if (!msg.cluster) {
-    // Its introduction may have arrived before we could reach it.
-    report_unformed(msg.id);
-    send_initial_configuration(msg.remote);
-  }
+        fmt::format("{} {}: {}",
+                    lost ? "lost the connection to" : "cannot reach", peer,
+                    msg.reason));
 }
 
-std::optional<refusal> node_state::check(const hello& msg) const {
-  if (auto error = core::check_hello(me(), core::judge_of_incarnations(known_),
-                                     msg))
-    return error;
-  if (!peers_.has(msg.id) && peers_.size() >= max_peers)
-    return refusal{refusal_reason::busy,
-                   fmt::format("{} knows {} other nodes, which is its limit",
-                               describe(env_.id), peers_.size())};
-  return std::nullopt;
+/// Refuses the connections from a member with the first release. Its hello is
+/// the same as that of `unstated_release`; only its welcome differs. So the
+/// result of our own attempt to connect decides. After such a welcome, a hello
+/// waits for the next attempt: the member may have been updated in between. It
+/// does not hasten that attempt, or both nodes would dial without a pause.
+void node_state::judge_release(const peer_link_changed& msg) {
+  auto old = too_old_.find(msg.id);
+  if (msg.refused && msg.refused->reason == refusal_reason::version) {
+    refusal error{refusal_reason::version,
+                  fmt::format("member {} at {} {}", msg.id.value, msg.address,
+                              msg.reason)};
+    for (auto& x : inbound_)
+      if (x.sender.id == msg.id && may_be_older(x.sender, msg.address))
+        post(self_, x.connection, not_admitted{error});
+    auto before = std::exchange(too_old_[msg.id], {.address = msg.address});
+    if (before.waiting)
+      refuse(*before.waiting, error);
+  } else if (old != too_old_.end()
+             && (msg.connected || msg.address == old->second.address)) {
+    auto waiting = std::move(old->second.waiting);
+    too_old_.erase(old);
+    if (waiting)
+      on(*waiting);
+  }
 }
 
 // -- groups -------------------------------------------------------------------
 
 void node_state::on(const raft::add_group& msg) {
-  auto& x = groups_[msg.group];
-  x.server = msg.server;
+  routes_.servers[msg.group] = msg.server;
   known_.erase(msg.group);
-  rebuild_routes();
+  send_routes();
   // Before the server knows a peer, and can send anything.
   if (!msg.types.empty())
     peers_.announce({msg.group, msg.types});
@@ -201,25 +263,25 @@ void node_state::on(const raft::add_group& msg) {
   else
     post(self_, msg.server, not_formed{waiting_for()});
   for (auto id : connected_)
-    post(self_, msg.server, peer_changed{id, true, peers_.accepts(id)});
-  for (auto& x : inbound_.hellos())
-    if (is_formed() && x.cluster == env_.cluster)
+    post(self_, msg.server, peer_changed{id, true});
+  for (auto& [x, connection, number] : inbound_)
+    if (x.carries == lane::messages && is_ours(x))
       post(self_, msg.server,
            member_seen{{x.id, x.incarnation}, x.address, false});
 }
 
 void node_state::on(const remove_group& msg) {
   known_.erase(msg.group);
-  if (groups_.erase(msg.group) > 0)
-    rebuild_routes();
+  if (routes_.servers.erase(msg.group) > 0)
+    send_routes();
 }
 
 void node_state::on(const configuration_known& msg) {
-  if (groups_.count(msg.group) == 0 || !msg.newest.value)
+  if (!routes_.servers.contains(msg.group) || !msg.newest.value)
     return;
   known_[msg.group] = {msg.newest, msg.committed};
   keep_peers();
-  peers_.say(me());
+  peers_.set_hello(me());
 }
 
 void node_state::on(const report_connections& msg) {
@@ -228,18 +290,19 @@ void node_state::on(const report_connections& msg) {
 }
 
 void node_state::on(stop) {
-  peers_.stop_all();
-  inbound_.stop_all();
+  for (auto& [id, peer] : peers_.table())
+    post(self_, peer, stop{});
+  for (auto& x : inbound_)
+    post(self_, x.connection, stop{});
   self_->quit();
 }
 
-void node_state::rebuild_routes() {
-  auto routes = std::make_shared<route_table>();
-  for (auto& [id, x] : groups_)
-    routes->servers.emplace(id, x.server);
-  routes_ = std::move(routes);
-  if (is_formed())
-    inbound_.set_routes(env_.cluster, routes_);
+/// Sends the present routes to all connections from our cluster.
+void node_state::send_routes() {
+  auto routes = std::make_shared<const route_table>(routes_);
+  for (auto& x : inbound_)
+    if (is_ours(x.sender))
+      post(self_, x.connection, routes);
 }
 
 /// Keeps peers for the members of every group's newest configuration and of its
@@ -255,8 +318,7 @@ void node_state::keep_peers() {
   auto add = [&](server_id id, const std::string& address) {
     auto& known = wanted[id];
     // A removed member may have had our address.
-    if (address != env_.address
-        && std::find(known.begin(), known.end(), address) == known.end())
+    if (address != env_.address && std::ranges::count(known, address) == 0)
       known.push_back(address);
   };
   auto add_members = [&](const configuration_ptr& conf) {
@@ -278,8 +340,9 @@ void node_state::keep_peers() {
     if (!known || wanted.count(server_id{i + 1}) > 0)
       add(server_id{i + 1}, env_.initial_members[i]);
   wanted.erase(env_.id);
-  if (peers_.keep(wanted, inbound_.ids(), me()))
+  if (peers_.keep(wanted, inbound_ids(), me()))
     tell_peers();
+  std::erase_if(too_old_, [this](auto& x) { return !peers_.has(x.first); });
 }
 
 void node_state::tell_peers() {
@@ -294,7 +357,7 @@ void node_state::tell_links() {
       tell_servers(peer_changed{id, false});
   for (auto id : connected)
     if (connected_.count(id) == 0)
-      tell_servers(peer_changed{id, true, peers_.accepts(id)});
+      tell_servers(peer_changed{id, true});
   connected_ = std::move(connected);
 }
 
@@ -308,10 +371,6 @@ hello node_state::me() const {
           env_.address,           server_id{},  stored};
 }
 
-welcome node_state::answer() const {
-  return {wire::protocol_version, env_.cluster, env_.id, env_.incarnation};
-}
-
 bool node_state::is_known() const {
   auto has_us = [this](const configuration_ptr& conf) {
     return conf != nullptr
@@ -320,7 +379,7 @@ bool node_state::is_known() const {
   };
   if (known_.empty())
     return has_us(env_.initial);
-  return std::any_of(known_.begin(), known_.end(), [&](auto& x) {
+  return std::ranges::any_of(known_, [&](auto& x) {
     return has_us(x.second.newest.value) || has_us(x.second.committed.value);
   });
 }
@@ -333,7 +392,7 @@ std::string node_state::describe(server_id id) const {
 void node_state::say(log_level level, const std::string& matter,
                      const std::string& line) {
   if (filter_.passes(matter, line, now(self_)))
-    env_.log_to.say(level, line);
+    env_.say.say(level, line);
 }
 
 } // namespace caf::raft

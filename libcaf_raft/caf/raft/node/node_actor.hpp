@@ -6,7 +6,6 @@
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
 #include "caf/raft/net/transport.hpp"
-#include "caf/raft/node/inbound_connections.hpp"
 #include "caf/raft/node/node_peers.hpp"
 #include "caf/raft/node/repeat_filter.hpp"
 
@@ -47,9 +46,9 @@ struct node_setup {
   bool is_listening = true;
   /// The only cluster that this member may join; zero: any.
   cluster_id expected_cluster;
-  log_actor log;
+  log_actor disk;
   std::shared_ptr<transport> net;
-  logger log_to;
+  logger say;
   /// Must be unpredictable: the cluster id is drawn from it.
   uint64_t seed = 0;
   /// Where the peer actors run.
@@ -66,53 +65,51 @@ public:
 
   node_state(scheduled_actor* self, node_setup env);
 
-  handle::behavior_type make_behavior();
-
-private:
-  // -- connections (node_actor.cpp) -------------------------------------------
-
   void on(const hello_received& msg);
-  void refuse(const hello_received& msg, const refusal& error);
   void on(const incoming_closed& msg);
   void on(const peer_link_changed& msg);
-
-  // -- groups (node_actor.cpp) ------------------------------------------------
-
   void on(const raft::add_group& msg);
   void on(const remove_group& msg);
   void on(const configuration_known& msg);
   void on(const report_connections& msg);
   void on(stop);
-
-  void rebuild_routes();
-  void keep_peers();
-  void tell_peers();
-  void tell_links();
-  template <class T>
-  void tell_servers(const T& msg) {
-    for (auto& [unused, group] : groups_)
-      post(self_, group.server, msg);
-  }
-
-  // -- bootstrap (node_bootstrap.cpp) -----------------------------------------
-
   void on(const node_message_received& msg);
   void on(const cluster_bootstrapped& msg);
   void on(listening);
   void on(wake msg);
 
-  void on(const node_message_received& envelope, const introduce& msg);
-  void on(const node_message_received& envelope,
-          const introduction_answer& msg);
-  void on(const node_message_received& envelope, const bootstrapped& msg);
+private:
+  // -- connections and groups (node_actor.cpp) --------------------------------
+
+  void admit(const hello_received& msg);
+  std::set<server_id> inbound_ids() const;
+  void refuse(const hello_received& msg, const refusal& error);
+  void say_link(const peer_link_changed& msg, bool lost);
+  void judge_release(const peer_link_changed& msg);
+  void send_routes();
+  void keep_peers();
+  void tell_peers();
+  void tell_links();
+
+  template <class T>
+  void tell_servers(const T& msg) {
+    for (auto& [group, server] : routes_.servers)
+      post(self_, server, msg);
+  }
+
+  // -- bootstrap (node_bootstrap.cpp) -----------------------------------------
+
+  /// @param theirs The cluster in the sender's hello.
+  void on(cluster_id theirs, const introduce& msg);
+  void on(cluster_id theirs, const introduction_answer& msg);
+  void on(cluster_id theirs, const bootstrapped& msg);
 
   void introduce_ourselves(const member_identity& to);
   void report_unformed(server_id id);
   void answer_introduction(const introduce& msg);
   void send_initial_configuration(const member_identity& to);
-  void bootstrap_if_complete();
+  void bootstrap_when_due();
   void bootstrap(cluster_id cluster, const configuration& initial);
-  void check_again_later();
   void say_for_whom_we_wait();
   std::string waiting_for() const;
 
@@ -126,9 +123,12 @@ private:
     return {env_.id, env_.incarnation};
   }
 
+  /// Returns whether this node and the sender belong to the same cluster.
+  bool is_ours(const hello& sender) const {
+    return is_formed() && sender.cluster == env_.cluster;
+  }
+
   hello me() const;
-  welcome answer() const;
-  std::optional<refusal> check(const hello& msg) const;
 
   /// Whether some group has, or had, this node among its members.
   bool is_known() const;
@@ -140,8 +140,25 @@ private:
   /// @param matter What the line is about; see `repeat_filter::passes`.
   void say(log_level level, const std::string& matter, const std::string& line);
 
-  struct group {
-    server_actor server;
+  /// An incoming connection that was admitted.
+  struct inbound {
+    hello sender;
+    incoming_connection_actor connection;
+    /// As in `admitted`.
+    uint64_t number = 0;
+
+    /// Returns whether this is the connection for messages of that process.
+    bool is_main_of(const member_identity& x) const {
+      return sender.carries == lane::messages && sender.id == x.id
+             && sender.incarnation == x.incarnation;
+    }
+  };
+
+  /// An address at which a release answered that is too old.
+  struct old_member {
+    std::string address;
+    /// A hello from there that waits for the result of our next attempt.
+    std::optional<hello_received> waiting{};
   };
 
   scheduled_actor* self_;
@@ -149,14 +166,16 @@ private:
   std::mt19937_64 rng_;
   repeat_filter filter_;
   node_peers peers_;
-  inbound_connections inbound_;
-  std::map<group_id, group> groups_;
+  std::vector<inbound> inbound_;
+  uint64_t last_inbound_number_ = 0;
+  /// The servers of the groups.
+  route_table routes_;
   core::members_by_group known_;
   /// The members that came with an initial configuration that does not name
   /// this node. Their addresses are used until a group has a newer
   /// configuration.
   configuration_ptr taken_in_by_;
-  route_table_ptr routes_;
+  std::map<server_id, old_member> too_old_;
   /// The connected peers, as last reported to the servers.
   std::set<server_id> connected_;
   std::string told_waiting_for_;

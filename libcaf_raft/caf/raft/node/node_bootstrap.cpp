@@ -15,17 +15,16 @@ namespace caf::raft {
 
 void node_state::on(const node_message_received& msg) {
   if (auto* x = std::get_if<introduce>(&msg.body))
-    on(msg, *x);
+    on(msg.cluster, *x);
   else if (auto* x = std::get_if<introduction_answer>(&msg.body))
-    on(msg, *x);
+    on(msg.cluster, *x);
   else if (auto* x = std::get_if<bootstrapped>(&msg.body))
-    on(msg, *x);
+    on(msg.cluster, *x);
 }
 
-void node_state::on(const node_message_received& envelope,
-                    const introduce& msg) {
+void node_state::on(cluster_id theirs, const introduce& msg) {
   // Outdated: the sender belongs to a cluster by now.
-  if (envelope.cluster)
+  if (theirs)
     return;
   if (is_formed()) {
     report_unformed(msg.from.id);
@@ -39,25 +38,22 @@ void node_state::on(const node_message_received& envelope,
         verdict.text);
   peers_.send(msg.from, verdict);
   say_for_whom_we_wait();
-  bootstrap_if_complete();
-  check_again_later();
+  bootstrap_when_due();
 }
 
-void node_state::on(const node_message_received& envelope,
-                    const introduction_answer& msg) {
+void node_state::on(cluster_id theirs, const introduction_answer& msg) {
   if (!bootstrap_)
     return;
   bootstrap_->on_answer(msg);
-  if (guard_ && envelope.cluster)
+  if (guard_ && theirs)
     guard_->on_answer(msg);
   if (msg.verdict == introduction_verdict::lost_directory)
     say(log_level::error, "directory", msg.text);
   say_for_whom_we_wait();
 }
 
-void node_state::on(const node_message_received& envelope,
-                    const bootstrapped& msg) {
-  if (!bootstrap_ || bootstrapping_ || envelope.cluster != msg.cluster)
+void node_state::on(cluster_id theirs, const bootstrapped& msg) {
+  if (!bootstrap_ || bootstrapping_ || theirs != msg.cluster)
     return;
   auto fits = bootstrap_->check(msg);
   if (fits && env_.expected_cluster && msg.cluster != env_.expected_cluster)
@@ -66,14 +62,12 @@ void node_state::on(const node_message_received& envelope,
                                "started for cluster {}",
                                describe(msg.from.id), to_string(msg.cluster),
                                to_string(env_.expected_cluster))};
-  if (fits) {
-    if (msg.members)
-      taken_in_by_ = std::make_shared<const configuration>(*msg.members);
-    bootstrap(msg.cluster, msg.initial);
-  } else {
-    say(log_level::error, "bootstrapped by " + to_string(msg.from.id),
-        fits.error().text);
-  }
+  if (!fits)
+    return say(log_level::error, "bootstrapped by " + to_string(msg.from.id),
+               fits.error().text);
+  if (msg.members)
+    taken_in_by_ = std::make_shared<const configuration>(*msg.members);
+  bootstrap(msg.cluster, msg.initial);
 }
 
 void node_state::on(const cluster_bootstrapped& msg) {
@@ -82,14 +76,17 @@ void node_state::on(const cluster_bootstrapped& msg) {
   bootstrap_.reset();
   guard_.reset();
   auto count = msg.initial->members.size();
-  env_.log_to.info(fmt::format("joined cluster {} with {} initial member{}",
-                               to_string(msg.cluster), count,
-                               count == 1 ? "" : "s"));
+  env_.say.info(fmt::format("joined cluster {} with {} initial member{}",
+                            to_string(msg.cluster), count,
+                            count == 1 ? "" : "s"));
   // The peers connect again with the new hello. Nodes without a cluster get the
   // initial configuration then.
-  peers_.say(me());
-  inbound_.expel_others(me());
-  inbound_.set_routes(env_.cluster, routes_);
+  peers_.set_hello(me());
+  // Connections from other clusters end. Nodes without a cluster stay connected.
+  for (auto& x : inbound_)
+    if (auto error = core::check_hello(me(), placed_configuration{}, x.sender))
+      post(self_, x.connection, not_admitted{*error});
+  send_routes();
   keep_peers();
   tell_servers(formed{env_.cluster, env_.initial});
 }
@@ -99,8 +96,7 @@ void node_state::on(listening) {
     return;
   guard_->on_listening(now(self_));
   say_for_whom_we_wait();
-  bootstrap_if_complete();
-  check_again_later();
+  bootstrap_when_due();
 }
 
 void node_state::on(wake msg) {
@@ -112,8 +108,7 @@ void node_state::on(wake msg) {
       introduce_ourselves(*peers_.remote(id));
     say_for_whom_we_wait();
   }
-  bootstrap_if_complete();
-  check_again_later();
+  bootstrap_when_due();
 }
 
 void node_state::introduce_ourselves(const member_identity& to) {
@@ -136,9 +131,9 @@ void node_state::introduce_ourselves(const member_identity& to) {
 /// and address.
 void node_state::report_unformed(server_id id) {
   auto reached = peers_.remote(id);
-  for (auto& x : inbound_.hellos())
-    if (!x.cluster && reached == member_identity{x.id, x.incarnation})
-      tell_servers(member_seen{*reached, x.address, true});
+  for (auto& x : inbound_)
+    if (reached && x.is_main_of(*reached) && !x.sender.cluster)
+      tell_servers(member_seen{*reached, x.sender.address, true});
 }
 
 /// Answers a member without a cluster; we belong to one.
@@ -160,46 +155,38 @@ void node_state::send_initial_configuration(const member_identity& to) {
     peers_.send(to, *msg);
 }
 
-void node_state::bootstrap_if_complete() {
-  if (!bootstrap_ || bootstrapping_ || env_.expected_cluster || !guard_)
+/// Creates the cluster if it may be created. Sets the timer for the earliest
+/// time for that, or for the next introduction.
+void node_state::bootstrap_when_due() {
+  if (!bootstrap_)
     return;
+  auto next = next_introduction_;
   auto initial = bootstrap_->complete();
-  auto from = guard_->may_bootstrap_at();
-  if (!initial || !from || now(self_) < *from)
-    return;
-  // Unique even if two nodes have the same seed: no other directory has our
-  // incarnation.
-  bootstrap(cluster_id{(rng_() ^ env_.incarnation.value) | 1}, *initial);
+  auto due = guard_ ? guard_->may_bootstrap_at() : std::nullopt;
+  if (initial && due && !bootstrapping_ && !env_.expected_cluster) {
+    // The id is unique even if two nodes have the same seed: no other directory
+    // has our incarnation.
+    if (now(self_) >= *due)
+      bootstrap(cluster_id{(rng_() ^ env_.incarnation.value) | 1}, *initial);
+    else
+      next = std::min(next, *due);
+  }
+  wake_at(self_, next, wake{++timer_});
 }
 
 void node_state::bootstrap(cluster_id cluster, const configuration& initial) {
   bootstrapping_ = true;
   bootstrap_client me = actor_cast<node_actor>(self_);
-  post(self_, env_.log,
+  post(self_, env_.disk,
        bootstrap_cluster{cluster,
                          std::make_shared<const configuration>(initial), me});
-}
-
-/// Sets the timer for the next introduction, or for the earliest time at which
-/// the cluster may be created.
-void node_state::check_again_later() {
-  if (!bootstrap_)
-    return;
-  auto next = next_introduction_;
-  if (guard_ && !bootstrapping_ && bootstrap_->complete())
-    if (auto from = guard_->may_bootstrap_at(); from && *from > now(self_))
-      next = std::min(next, *from);
-  ++timer_;
-  wake_at(self_, next, wake{timer_});
 }
 
 void node_state::say_for_whom_we_wait() {
   auto text = waiting_for();
   say(log_level::info, "bootstrap", text);
-  if (text == told_waiting_for_)
-    return;
-  told_waiting_for_ = text;
-  tell_servers(not_formed{text});
+  if (std::exchange(told_waiting_for_, text) != text)
+    tell_servers(not_formed{text});
 }
 
 std::string node_state::waiting_for() const {

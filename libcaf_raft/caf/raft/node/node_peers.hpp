@@ -14,21 +14,24 @@
 
 namespace caf::raft {
 
-/// The possible addresses of each other node, in the order in which they are
-/// tried.
-using address_book = std::map<server_id, std::vector<std::string>>;
+/// The possible addresses of another node, in the order in which they are tried.
+using address_list = std::vector<std::string>;
+
+using address_book = std::map<server_id, address_list>;
 
 /// The peer actors of a node, one for each other node that it knows. Part of
 /// the node actor.
 class node_peers {
 public:
-  struct setup {
-    std::shared_ptr<transport> net;
-    uint64_t seed = 0;
-    placement place = placement::io_thread;
-  };
-
-  node_peers(scheduled_actor* self, setup env);
+  /// @param place Where the peer actors run.
+  node_peers(scheduled_actor* self, std::shared_ptr<transport> net,
+             uint64_t seed, placement place)
+    : self_(self),
+      net_(std::move(net)),
+      place_(place),
+      rng_(seed) {
+    // nop
+  }
 
   // -- members ----------------------------------------------------------------
 
@@ -43,20 +46,18 @@ public:
 
   /// Handles a hello of another node: adds a peer for it, or tells the existing
   /// one that the node is up. Replaces a peer that looks for the node at
-  /// another address.
+  /// another address. Records the node's cluster.
   /// @returns Whether there is a new peer.
   bool meet(const hello& sender, const hello& me);
 
   /// Gives all peers the hello to send from now on.
-  void say(const hello& me);
+  void set_hello(const hello& me);
 
   /// Lets all peers, also later ones, describe a state machine of this node.
   void announce(const machine_types& types);
 
-  void stop_all();
-
   bool has(server_id id) const {
-    return peers_.count(id) > 0;
+    return peers_.contains(id);
   }
 
   size_t size() const {
@@ -83,44 +84,30 @@ public:
   /// Returns the state of all connections, for people.
   std::vector<connection_status> describe() const;
 
-  /// The largest message body that the node accepts, in bytes, as it last
-  /// reported.
-  size_t accepts(server_id id) const;
-
-  /// Records that the other node belongs to this cluster.
-  void has_formed(server_id id, cluster_id cluster);
-
   /// Whether the node is connected and has not reported a cluster yet.
   bool is_unformed(server_id id) const;
 
   /// Sends a message if the connected node has this identity, incarnation
   /// included.
-  /// @returns Whether it has.
-  bool send(const member_identity& to, const node_message& msg);
+  void send(const member_identity& to, const node_message& msg);
 
 private:
   struct peer {
     peer_actor handle;
-    std::vector<std::string> addresses;
-    std::optional<member_identity> remote;
-    cluster_id cluster;
-    size_t max_body_size = accepted_body_size;
-    /// Why the last attempt to connect failed, or the connection was lost.
-    std::string problem{};
-    /// See `connection_status`.
-    std::string tls_problem{};
+    address_list addresses;
+    /// The newest report on the connection for messages.
+    peer_link_changed link{};
     /// The node has said hello, and our attempt to reach it has not ended.
     bool dialled_back = false;
   };
 
-  void add(server_id id, const std::vector<std::string>& addresses,
-           const hello& me);
+  void add(server_id id, const address_list& addresses, const hello& me);
   bool is_elsewhere(const peer& known, const hello& sender, const hello& me);
-  std::vector<std::string>
-  with_last_seen(server_id id, const std::vector<std::string>& addresses) const;
+  address_list with_last_seen(server_id id, address_list addresses) const;
 
   scheduled_actor* self_;
-  setup env_;
+  std::shared_ptr<transport> net_;
+  placement place_;
   std::mt19937_64 rng_;
   std::map<server_id, peer> peers_;
   std::vector<send_frame> types_;

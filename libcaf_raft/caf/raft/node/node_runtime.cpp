@@ -39,9 +39,9 @@ node_runtime::node_runtime(actor_system& sys,
     cfg_.address, cfg_.bootstrap_wait, handshake_timeout);
   node.is_listening = cfg_.is_listening;
   node.expected_cluster = cfg_.expected_cluster;
-  node.log = log_;
+  node.disk = log_;
   node.net = net_;
-  node.log_to = cfg_.log;
+  node.say = cfg_.log;
   node.seed = rng_();
   node.place = cfg_.where.front;
   node_ = spawn_at<node_state>(sys_, cfg_.where.front, std::move(node));

@@ -107,6 +107,7 @@ status server_state::status_without_role() const {
 void server_state::add_own_part(status& to) const {
   to.cluster = cluster_;
   to.types = env_.types;
+  to.version = to_string(this_release);
   to.trouble = disk_.problem;
   to.log_free_bytes = disk_.free_space;
   to.leader_changes = leader_changes_;

@@ -126,9 +126,10 @@ void sim_cluster::start(server_id id) {
   cfg.join = x.joins;
   cfg.groups = cfg_.groups;
   cfg.cfg = settings_of(id);
-  cfg.is_first_release = cfg_.make_first_machine && x.starts < id.value % 3;
-  cfg.make_machine = cfg.is_first_release ? cfg_.make_first_machine
-                                          : cfg_.make_machine;
+  auto is_old = cfg_.make_first_machine && x.starts < id.value % 3;
+  auto usual = is_old ? sim_release::previous : sim_release::current;
+  cfg.release = x.own_release.value_or(usual);
+  cfg.make_machine = is_old ? cfg_.make_first_machine : cfg_.make_machine;
   cfg.make_machine_of = cfg_.make_machine_of;
   cfg.seed = rng_();
   cfg.log = cfg_.log;
@@ -170,6 +171,10 @@ void sim_cluster::start(server_id id) {
 
 void sim_cluster::set_tls(server_id id, tls_mode mode) {
   members_.at(id).own_tls = mode;
+}
+
+void sim_cluster::set_release(server_id id, sim_release release) {
+  members_.at(id).own_release = release;
 }
 
 void sim_cluster::replace_certificate(server_id id, server_id named) {

@@ -47,7 +47,7 @@ struct cluster_settings {
   node::machine_factory make_machine = [] {
     return std::make_unique<sample_store>();
   };
-  /// If set, two of three members begin with the first release and with this
+  /// If set, two of three members begin with the previous release and with this
   /// state machine. They are updated at their first or second restart.
   node::machine_factory make_first_machine;
   /// Formats commands and answers in reports of violations.
@@ -192,6 +192,9 @@ public:
 
   /// Sets from a member's next start on whether its connections are encrypted.
   void set_tls(server_id id, tls_mode mode);
+
+  /// Sets the release that a member claims to run from its next start on.
+  void set_release(server_id id, sim_release release);
 
   /// Gives a member a new certificate.
   /// @param named The member that it names.
@@ -385,6 +388,7 @@ private:
     uint64_t moves = 0;
     std::optional<settings> own_settings;
     std::optional<tls_mode> own_tls;
+    std::optional<sim_release> own_release;
     /// The number of starts, and whether `shut_down` was called since the last
     /// one.
     uint64_t starts = 0;

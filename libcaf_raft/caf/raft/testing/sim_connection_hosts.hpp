@@ -6,7 +6,6 @@
 #include "caf/raft/net/secure_stream.hpp"
 #include "caf/raft/net/transport.hpp"
 #include "caf/raft/testing/sim_messages.hpp"
-#include "caf/raft/wire/limits.hpp"
 
 #include <memory>
 #include <string>
@@ -73,16 +72,14 @@ public:
 
   static constexpr const char* name = "sim.incoming";
 
-  /// @param is_first_release Whether it tells no more of itself than the first
-  ///                         release does.
   sim_incoming_state(scheduled_actor* self, std::shared_ptr<byte_stream> stream,
                      node_actor owner, tls_policy_ptr tls = {},
-                     bool is_first_release = false)
+                     sim_release release = sim_release::current)
     : self_(self),
       stream_(std::move(stream)),
       secured_(*stream_, std::move(tls)),
       connection_(self, secured_, std::move(owner)),
-      is_first_release_(is_first_release) {
+      release_(release) {
     // nop
   }
 
@@ -90,10 +87,13 @@ public:
     connection_.start();
     return {
       [this](admitted msg) {
-        if (is_first_release_) {
-          msg.answer.max_body_size = wire::unstated_body_size;
-          msg.answer.accepts_urgent = false;
+        if (release_ != sim_release::current) {
+          msg.answer.release = {};
           msg.answer.accepts_types = false;
+        }
+        if (release_ == sim_release::first) {
+          msg.answer.max_body_size = 0;
+          msg.answer.accepts_urgent = false;
         }
         connection_.on(msg);
       },
@@ -116,7 +116,7 @@ private:
   std::shared_ptr<byte_stream> stream_;
   secure_stream secured_;
   incoming_connection connection_;
-  bool is_first_release_;
+  sim_release release_;
 };
 
 } // namespace caf::raft::testing

@@ -243,7 +243,7 @@ sim_process::sim_process(sim_network& net, sim_disk& disk,
     member_(cfg.member),
     sys_(cfg.now, cfg.date_lag),
     transport_(std::make_shared<sim_transport>(net, sys_, cfg.member, cfg.tls,
-                                               cfg.is_first_release)) {
+                                               cfg.release)) {
   node_runtime_settings parts;
   parts.initial_members = cfg.addresses;
   parts.address = cfg.addresses[cfg.member.value - 1];

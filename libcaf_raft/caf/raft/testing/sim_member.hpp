@@ -101,7 +101,7 @@ struct process_settings {
   application_start application;
   /// Null: no TLS.
   std::shared_ptr<tls_policy> tls;
-  /// Whether this member looks to the others as if it ran the first release.
+  /// Has no effect; see `release`.
   bool is_first_release = false;
   /// If set, used instead of `make_machine`.
   machine_factory_of make_machine_of;
@@ -109,6 +109,7 @@ struct process_settings {
   timespan date_lag{};
   /// Whether the listener gets the states of the state machine.
   bool shows_states = false;
+  sim_release release = sim_release::current;
 };
 
 /// The process of a member between a start and its end: all its real actors in

@@ -10,6 +10,15 @@
 
 namespace caf::raft::testing {
 
+/// The release that a simulated member claims to run in its handshakes.
+enum class sim_release {
+  current,
+  /// The one before: it states no number, and accepts no description of types.
+  previous,
+  /// The others refuse it.
+  first,
+};
+
 /// Bytes arrived.
 struct stream_bytes {
   std::shared_ptr<const bytes> content;

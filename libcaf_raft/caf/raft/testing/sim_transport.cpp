@@ -55,12 +55,12 @@ private:
 
 sim_transport::sim_transport(sim_network& net, sim_system& sys,
                              server_id member, tls_policy_ptr tls,
-                             bool is_first_release)
+                             sim_release release)
   : net_(net),
     sys_(sys),
     member_(member),
     tls_(std::move(tls)),
-    is_first_release_(is_first_release) {
+    release_(release) {
   // nop
 }
 
@@ -70,10 +70,13 @@ outgoing_connection_actor sim_transport::connect(const std::string& address,
   if (ended_)
     return outgoing_connection_actor{};
   auto towards = net_.open({me.id, me.incarnation}, address);
+  auto greeting = me;
+  if (release_ != sim_release::current)
+    greeting.release = {};
   auto result
     = spawn_at<sim_outgoing_state>(sys_.system(), placement::scheduled,
                                    std::make_shared<sim_stream>(net_, towards),
-                                   me, std::move(owner), tls_, address);
+                                   greeting, std::move(owner), tls_, address);
   net_.set_owner(sim_network::other(towards), result);
   return result;
 }
@@ -86,7 +89,7 @@ result_of<std::string> sim_transport::listen(const std::string& address,
     return spawn_at<sim_incoming_state>(
       sys_.system(), placement::scheduled,
       std::make_shared<sim_stream>(net_, sim_network::other(towards)), owner,
-      tls_, is_first_release_);
+      tls_, release_);
   });
   return address;
 }

@@ -14,10 +14,8 @@ namespace caf::raft::testing {
 /// run their real code; only the sockets are replaced.
 class sim_transport : public transport {
 public:
-  /// @param is_first_release Whether this member looks to the others as if it
-  ///                         ran the first release.
   sim_transport(sim_network& net, sim_system& sys, server_id member,
-                tls_policy_ptr tls, bool is_first_release = false);
+                tls_policy_ptr tls, sim_release release = sim_release::current);
 
   outgoing_connection_actor connect(const std::string& address, const hello& me,
                                     peer_actor owner) override;
@@ -37,7 +35,7 @@ private:
   sim_system& sys_;
   server_id member_;
   tls_policy_ptr tls_;
-  bool is_first_release_;
+  sim_release release_;
   bool ended_ = false;
 };
 

@@ -69,10 +69,7 @@ cluster_settings settings_of(const swarm_plan& plan,
         is_later ? sample_store::release::later : sample_store::release::usual);
     };
   if (plan.applications.updated_library)
-    result.make_first_machine = [] {
-      return std::make_unique<sample_store>(
-        sample_store::release::with_first_library);
-    };
+    result.make_first_machine = result.make_machine;
   result.events = options.events;
   result.log = options.log;
   return result;

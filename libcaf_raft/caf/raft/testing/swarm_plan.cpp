@@ -303,9 +303,6 @@ void draw_applications(random_source& rng, swarm_plan& to) {
   x.unknown_commands = to.seed % 8 == 3;
   x.updated_library = to.seed % 8 == 7;
   x.machines_on_disk = to.seed % 16 == 12;
-  // The first release accepts no larger commands, also not from the log.
-  if (x.updated_library)
-    to.workload.long_percent = 0;
   // Each member gets a clock of its own in place of this one.
   if (chance(rng, 30))
     to.cluster.group.wall_clock = [] { return wall_time{}; };
@@ -422,7 +419,7 @@ std::string describe(const swarm_plan& plan) {
     {plan.cluster.tls != tls_mode::off, "TLS"},
     {group.wall_clock != nullptr, "times in the log"},
     {uses.two_releases, "two releases of the application"},
-    {uses.updated_library, "members of the first release"},
+    {uses.updated_library, "members of the previous release"},
     {uses.unknown_commands, "unknown commands"},
     {uses.subscribers, "subscribers"},
     {uses.leader_works, "work of the leader"},

@@ -140,7 +140,7 @@ struct application_plan {
   /// Whether members run two releases of the application, of which the newer one
   /// stores one member more of each element of its state.
   bool two_releases = false;
-  /// Whether members begin with the first release of this library and are
+  /// Whether members begin with the previous release of this library and are
   /// updated one after the other.
   bool updated_library = false;
   /// Each member has a client that sends commands of a later release, which no

@@ -3,6 +3,8 @@
 #include "caf/raft/core/cluster_bootstrap.hpp"
 #include "caf/raft/core/membership.hpp"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 namespace caf::raft::core {
@@ -14,18 +16,10 @@ bool lists(const placed_configuration& conf, const member_identity& identity) {
 }
 
 /// Ranks answers: the lower, the more helpful to the operator.
-int rank(introduction_verdict verdict) {
-  switch (verdict) {
-    case introduction_verdict::lost_directory:
-      return 0;
-    case introduction_verdict::waiting:
-      return 1;
-    case introduction_verdict::differs:
-      return 2;
-    case introduction_verdict::not_a_member:
-      return 3;
-  }
-  return 4;
+ptrdiff_t rank(introduction_verdict verdict) {
+  using enum introduction_verdict;
+  constexpr std::array order{lost_directory, waiting, differs, not_a_member};
+  return std::ranges::find(order, verdict) - order.begin();
 }
 
 } // namespace

@@ -13,7 +13,7 @@ constexpr timespan attempt_delay = std::chrono::milliseconds(250);
 
 void dial_order::on_found(const std::vector<std::string>& addresses) {
   auto contains = [](auto& xs, auto& x) {
-    return std::find(xs.begin(), xs.end(), x) != xs.end();
+    return std::ranges::find(xs, x) != xs.end();
   };
   auto first_failed = addresses_.end() - static_cast<ptrdiff_t>(failed_);
   std::vector<std::string> result;

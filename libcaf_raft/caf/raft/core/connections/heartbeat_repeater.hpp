@@ -13,7 +13,7 @@ namespace caf::raft::core {
 /// Keeps a member alive for the groups of this node while a large message from
 /// it arrives. Its heartbeats, and its answers to heartbeats, use the same
 /// connection and wait behind that message, maybe for longer than an election
-/// timeout. (Copies overtake it, unless one side has the first release.) But the
+/// timeout. (Copies overtake it only while many bytes wait at the sender.) But the
 /// bytes that arrive show that the member is alive. So its last heartbeat is
 /// delivered again. That is always safe: it confirms no newer read and answers
 /// nothing new.
