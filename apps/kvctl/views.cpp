@@ -49,16 +49,14 @@ std::string vote_of(const json& member) {
 std::vector<std::string> status_row(const member_status& x) {
   auto& from = x.status;
   if (from.is_null())
-    return {x.endpoint, "-", "-", "-", "-", "-", "-", x.problem};
+    return {x.endpoint, "-", "-", "-", "-", "-", "-", "-", x.problem};
   auto note = from.at("trouble").is_null() ? from.at("waiting_for")
                                            : from.at("trouble");
-  return {x.endpoint,
-          cell(from.at("id")),
-          cell(from.at("role")),
-          cell(from.at("term")),
-          cell(from.at("leader")),
-          cell(from.at("commit_index")),
-          cell(from.at("applied_index")),
+  return {x.endpoint, cell(from.at("id")), cell(from.at("role")),
+          cell(from.at("term")), cell(from.at("leader")),
+          cell(from.at("commit_index")), cell(from.at("applied_index")),
+          // Later versions say which they are.
+          cell(from.value("version", json("0.1.0"))),
           note.is_null() ? "" : cell(note)};
 }
 
@@ -159,9 +157,15 @@ std::string value_rows(const json& page) {
 }
 
 std::string members_table(const json& members) {
-  std::vector<std::vector<std::string>> rows{{"ID", "ADDRESS", "VOTE"}};
+  // The answer to a change has no versions.
+  auto has_versions
+    = std::any_of(members.begin(), members.end(),
+                  [](const json& x) { return x.contains("version"); });
+  std::vector<std::vector<std::string>> rows{
+    {"ID", "ADDRESS", "VOTE", has_versions ? "VERSION" : ""}};
   for (auto& x : members)
-    rows.push_back({cell(x.at("id")), cell(x.at("address")), vote_of(x)});
+    rows.push_back({cell(x.at("id")), cell(x.at("address")), vote_of(x),
+                    has_versions ? cell(x.value("version", json{})) : ""});
   return table(rows);
 }
 
@@ -192,7 +196,7 @@ find_leader(const std::vector<member_status>& members) {
 std::string status_text(const std::vector<member_status>& members) {
   std::vector<std::vector<std::string>> rows{{"ENDPOINT", "MEMBER", "ROLE",
                                               "TERM", "LEADER", "COMMITTED",
-                                              "APPLIED", "NOTE"}};
+                                              "APPLIED", "VERSION", "NOTE"}};
   for (auto& x : members)
     rows.push_back(status_row(x));
   auto result = table(rows);

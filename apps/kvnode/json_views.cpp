@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <optional>
 
 namespace kvnode {
@@ -99,6 +100,23 @@ json members_view(const raft::configuration& from) {
   return result;
 }
 
+/// Like `members_view`, with the version of this member and of those that it is
+/// connected to.
+json members_with_versions(const raft::status& from) {
+  if (!from.members.value)
+    return json::array();
+  std::map<raft::server_id, std::string> versions{{from.id, from.version}};
+  for (auto& x : from.symptoms.connections)
+    versions.emplace(x.id, x.version);
+  auto result = members_view(*from.members.value);
+  for (auto& member : result) {
+    auto& version = versions[raft::server_id{member["id"].get<uint64_t>()}];
+    if (!version.empty())
+      member["version"] = version;
+  }
+  return result;
+}
+
 /// Sets the fields of an entry other than its index and term.
 void set_content(json& to, const raft::entry& from, size_t max_value) {
   switch (from.kind()) {
@@ -174,8 +192,7 @@ std::string status_json(const raft::status& from, const http_counters& counts) {
     {"first_index", from.first_index.value},
     {"last_index", from.last_index.value},
     {"snapshot_index", from.snapshot_index.value},
-    {"members",
-     from.members.value ? members_view(*from.members.value) : json::array()},
+    {"members", members_with_versions(from)},
   };
   if (from.role == raft::role_name::leader) {
     result["peers"] = peers_view(from);
@@ -186,6 +203,7 @@ std::string status_json(const raft::status& from, const http_counters& counts) {
   result["cluster_id"] = from.cluster ? json(raft::to_string(from.cluster))
                                       : json(nullptr);
   result["incarnation"] = fmt::format("{:016x}", from.incarnation.value);
+  result["version"] = from.version;
   result["waiting_for"] = text_or_null(from.waiting_for);
   result["trouble"] = text_or_null(from.trouble);
   result["leader_unreachable"] = from.symptoms.is_leader_unreachable;
@@ -196,11 +214,9 @@ std::string status_json(const raft::status& from, const http_counters& counts) {
 }
 
 std::string members_json(const raft::status& from) {
-  json result{{"index", nullptr}, {"members", json::array()}};
-  if (from.members.value) {
+  json result{{"index", nullptr}, {"members", members_with_versions(from)}};
+  if (from.members.value)
     result["index"] = from.members.index.value;
-    result["members"] = members_view(*from.members.value);
-  }
   return dump(result);
 }
 

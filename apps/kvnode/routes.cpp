@@ -38,7 +38,7 @@ constexpr auto bad_encoding
 // -- the member and its group -------------------------------------------------
 
 plan status(const call&) {
-  return {ask_status{}, answer_kind::status};
+  return {ask_status{.connections = true}, answer_kind::status};
 }
 
 plan metrics(const call&) {
@@ -92,7 +92,8 @@ plan members(const call& x) {
     case http_method::put:
       return change_all(parse_all_members(x.request, x.query));
     default:
-      return with_tags({ask_status{}, answer_kind::members}, x.request);
+      return with_tags({ask_status{.connections = true}, answer_kind::members},
+                       x.request);
   }
 }
 
@@ -133,7 +134,7 @@ plan health(const call& x) {
 }
 
 plan explanation(const call& x) {
-  plan result{ask_status{true}, answer_kind::explanation};
+  plan result{ask_status{.connections = true}, answer_kind::explanation};
   result.then.as_text = prefers_text(x.request.accept.value_or(""));
   return result;
 }

@@ -451,3 +451,13 @@ test('a member that waits for its first cluster is shown', () => {
   assert.deepEqual(all.cluster().members.map(x => x.id), [1]);
   assert.deepEqual(all.said(), ['Member 1 waits for member 2. ']);
 });
+
+test('a member tells its version; otherwise those that are connected to it do', () => {
+  const x = new Example;
+  const versions = () => x.cluster().members.map(y => y.version);
+  x.of(1).status.version = '0.2.0';
+  x.loses(3, 10_000);
+  assert.deepEqual(versions(), ['0.2.0', '0.1.0', null]);
+  x.of(1).status.members[2].version = '0.2.1';
+  assert.deepEqual(versions(), ['0.2.0', '0.1.0', '0.2.1']);
+});

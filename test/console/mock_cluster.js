@@ -182,7 +182,7 @@ export class MockCluster {
           last_ack_ms: x.isUp ? 40 : Date.now() - x.silentSince,
           round_trip_us: x.isUp ? x.roundTrip * 1000 : null,
           usual_ack_us: (x.roundTrip + x.disk) * 1000}))} : {}),
-      cluster_id: clusterId, waiting_for: null, trouble: null,
+      cluster_id: clusterId, version: '0.2.0', waiting_for: null, trouble: null,
       stages_us: {write: {total: member.writes.stage},
                   read: {total: member.reads.stage},
                   log: {store: member.log.stage}},

@@ -12,7 +12,7 @@ member_status answered(std::string endpoint, std::string_view status) {
 
 const auto leader = answered("h:1", R"({
   "id":1,"role":"leader","term":5,"leader":1,
-  "commit_index":9,"applied_index":8,
+  "commit_index":9,"applied_index":8,"version":"0.2.0",
   "members":[{"id":1,"address":"h:11","voter":true},
              {"id":2,"address":"h:12","voter":true}],
   "peers":[{"id":2,"match_index":7,"next_index":8,"state":"replicate",
@@ -78,6 +78,16 @@ TEST_CASE("members are shown with their vote") {
            "2   h:2      voter until the change is complete\n");
 }
 
+TEST_CASE("members are shown with their versions, as far as they are known") {
+  auto members = json::parse(R"([
+    {"id":1,"address":"h:1","voter":true,"version":"0.2.0"},
+    {"id":2,"address":"h:2","voter":true}])");
+  CHECK(members_table(members)
+        == "ID  ADDRESS  VOTE   VERSION\n"
+           "1   h:1      voter  0.2.0\n"
+           "2   h:2      voter  -\n");
+}
+
 TEST_CASE("the leader of the highest term counts") {
   auto found = find_leader({down, outdated, candidate, leader});
   REQUIRE(found);
@@ -110,18 +120,18 @@ TEST_CASE("an explanation has a row for each finding, and what helps below") {
 }
 
 TEST_CASE("the status has a row for each endpoint, and the leader's peers") {
-  CHECK(
-    status_text({leader, candidate, down})
-    == "ENDPOINT  MEMBER  ROLE       TERM  LEADER  COMMITTED  APPLIED  NOTE\n"
-       "h:1       1       leader     5     1       9          8        "
-       "the disk is full\n"
-       "h:3       3       candidate  6     -       9          9        "
-       "a leader\n"
-       "h:4       -       -          -     -       -          -        "
-       "Connection refused\n"
-       "\n"
-       "PEER  STORED  STATE      LAST ANSWER\n"
-       "2     7       replicate  12 ms ago\n");
+  CHECK(status_text({leader, candidate, down})
+        == "ENDPOINT  MEMBER  ROLE       TERM  LEADER  COMMITTED  APPLIED  "
+           "VERSION  NOTE\n"
+           "h:1       1       leader     5     1       9          8        "
+           "0.2.0    the disk is full\n"
+           "h:3       3       candidate  6     -       9          9        "
+           "0.1.0    a leader\n"
+           "h:4       -       -          -     -       -          -        "
+           "-        Connection refused\n"
+           "\n"
+           "PEER  STORED  STATE      LAST ANSWER\n"
+           "2     7       replicate  12 ms ago\n");
 }
 
 TEST_CASE("a peer that has never answered has no last answer") {

@@ -251,6 +251,25 @@ TEST_CASE("the status has all documented fields") {
   CHECK(all["http"]["requests"] == 5);
 }
 
+TEST_CASE("status and members have the versions that the member knows") {
+  http_counters counts;
+  auto x = sample_status();
+  x.version = "0.2.0";
+  x.symptoms.connections = {{.id = server_id{2}, .address = {}, .problem = {}}};
+  for (auto kind : {answer_kind::status, answer_kind::members}) {
+    auto members = [&] {
+      return parsed(make_answer(asked(kind), x, counts))["members"];
+    };
+    x.symptoms.connections[0].version = "0.1.0";
+    CHECK(members()[0]["version"] == "0.2.0");
+    CHECK(members()[1]["version"] == "0.1.0");
+    x.symptoms.connections[0].version.clear();
+    CHECK_FALSE(members()[1].contains("version"));
+  }
+  auto all = parsed(make_answer(asked(answer_kind::status), x, counts));
+  CHECK(all["version"] == "0.2.0");
+}
+
 TEST_CASE("pages of other origins read the status if they name the cluster") {
   http_counters counts;
   auto plan = asked(answer_kind::status);

@@ -81,7 +81,8 @@ TEST_CASE("requests to /members are parsed as membership changes") {
         == "set 1@a:1 0@b:2~");
   // The answer of GET /members can be sent back.
   CHECK(put(R"({"index":7,"members":[{"id":1,"address":"a:1","voter":true},)"
-            R"({"id":2,"address":"b:2","voter":false,"promote":true}]})")
+            R"({"id":2,"address":"b:2","voter":false,"promote":true,)"
+            R"("version":"0.1.0"}]})")
         == "set 1@a:1 2@b:2");
   for (auto bad : {"[]", "{}", R"([{"voter":true}])", "[1]"})
     CHECK(put(bad) == "400");

@@ -24,6 +24,7 @@
  * @property {boolean} isStuck Whether its disk stores nothing.
  * @property {Peer | null} peer What the leader says about it.
  * @property {boolean} leads
+ * @property {string | null} version Null if nobody who answers is connected to it.
  * @property {'up' | 'down' | 'unknown'} state
  * @property {boolean} isNew Whether it was added and has never taken part.
  * @property {number | null} silence For how long nobody has heard from it, in
@@ -116,6 +117,19 @@ function refusalOf(id, current) {
 }
 
 /**
+ * @param {number} id
+ * @param {Status | null} status Its own answer.
+ * @param {Contact[]} current Those that answer this page.
+ */
+function versionOf(id, status, current) {
+  // Later versions say which they are.
+  if (status)
+    return status.version ?? '0.1.0';
+  return current.flatMap(x => x.status.members)
+    .find(x => x.id === id && x.version)?.version ?? null;
+}
+
+/**
  * @param {Member} member
  * @param {Contact | undefined} contact
  * @param {Peer | null} peer
@@ -175,6 +189,7 @@ export function clusterOf(contacts, now) {
       answersFor: answer ? now - answer.since : 0,
       isStuck: answer?.explained.some(x => x.code === 'disk_stuck') ?? false,
       peer, leads, refusal: refusalOf(member.id, current),
+      version: versionOf(member.id, status, current),
       ...life,
       // Only this page does not hear from a leader that others follow.
       state: isFollowed ? 'unknown' : life.state,

@@ -159,6 +159,7 @@ export class MemberDialog {
       h('div', {}, h('dt', {}, name), h('dd', {}, value));
     return h('dl.details', {},
       row('Role', `${roleOf(x)}${member.leave ? ', will be removed' : ''}`),
+      row('Version', x.version ?? 'not known'),
       row('Address for members', h('code', {}, member.address)),
       row('Console', address ? h('a', {href: address}, address) : 'this page'),
       status && [

@@ -89,6 +89,7 @@ function memberRow(x, finding, history, open) {
     measured('log', x.leads || x.behind === null ? null : number(x.behind)),
     measured('disk', x.isStuck ? 'stuck' : disk === undefined ? null : duration(disk)),
     measured('network', x.roundTrip === null ? null : duration(x.roundTrip)),
+    x.version ?? '–',
   ];
 }
 
@@ -98,6 +99,7 @@ const columns = [
   {title: 'Behind', look: 'number', hint: 'Entries of the leader that it lacks'},
   {title: 'Disk', look: 'number', hint: 'How long its disk takes to store a write'},
   {title: 'Network', look: 'number', hint: 'From the leader to it and back'},
+  {title: 'Version', look: 'number'},
 ];
 
 /** @param {Cluster} cluster */

@@ -27,6 +27,8 @@ export interface Member {
   promote?: boolean;
   leave?: boolean;
   outgoing_voter?: boolean;
+  /** Absent if the member that answers has no connection to it. */
+  version?: string;
 }
 
 export interface Peer {
@@ -64,6 +66,7 @@ export interface Status {
   peers?: Peer[];
   leader_uptime_ms?: number;
   cluster_id: string | null;
+  version?: string;
   waiting_for: string | null;
   trouble: string | null;
   stages_us: Record<string, Record<string, Stage>>;
