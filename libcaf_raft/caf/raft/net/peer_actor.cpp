@@ -53,7 +53,7 @@ void peer_state::on(const send_frame& msg) {
 
 /// Lets a copy of an urgent frame overtake the others.
 void peer_state::on(const held_up& msg) {
-  if (up_ && !outdated_ && accepts_urgent_ && urgent_.may_do(now(self_)))
+  if (up_ && !outdated_ && urgent_.may_do(now(self_)))
     urgent_.send({msg.frame, lane::urgent}, addresses_.current(), env_.me);
 }
 
@@ -64,7 +64,6 @@ void peer_state::on(const link_up& msg) {
     return;
   up_ = true;
   seen_ = false;
-  accepts_urgent_ = msg.accepts_urgent;
   accepts_types_ = msg.accepts_types;
   if (accepts_types_)
     for (auto& x : types_)
@@ -77,7 +76,7 @@ void peer_state::on(const link_up& msg) {
                          .connected = true,
                          .remote = msg.remote,
                          .cluster = msg.cluster,
-                         .max_body_size = msg.max_body_size,
+                         .release = msg.release,
                          .address = addresses_.current(),
                          .tls_problem = msg.tls_problem});
 }
