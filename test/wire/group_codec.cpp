@@ -267,32 +267,20 @@ TEST_CASE(
     settings largest;
     largest.max_command_bytes = largest_command;
     CHECK(max_body_size(largest) <= accepted_body_size);
-    CHECK(max_command_size(accepted_body_size) >= largest_command);
   }
-  SUBCASE("batches and commands are fitted to the limit") {
-    auto accepted = max_body_size(settings{});
-    xs.max_append_bytes = 100 << 20;
-    fit_batches(xs, accepted);
+  SUBCASE("batches are fitted to the largest frame") {
+    xs.max_append_bytes = 1 << 30;
     xs.max_command_bytes = 1;
-    CHECK(max_body_size(xs) <= accepted);
-    // A command above the limit of a batch is sent alone.
-    auto command_size = max_command_size(accepted);
-    CHECK(command_size >= settings{}.max_command_bytes);
-    append_entries alone;
-    alone.term = term_t{1};
-    alone.entries = commands({}, term_t{1}, {command_size});
-    CHECK(size_of(alone) <= accepted + frame_header_size);
-    propose forwarded;
-    forwarded.proposals.push_back({{}, {}, bytes(command_size)});
-    CHECK(size_of(forwarded) <= accepted + frame_header_size);
+    fit_batches(xs);
+    CHECK(max_body_size(xs) <= accepted_body_size);
     auto usual = settings{};
-    fit_batches(usual, accepted);
+    fit_batches(usual);
     CHECK(usual.max_append_bytes == settings{}.max_append_bytes);
   }
   SUBCASE("limits above the largest frame") {
     xs.max_append_bytes = top;
     xs.max_append_entries = top;
-    fit_batches(xs, accepted_body_size);
+    fit_batches(xs);
     CHECK(xs.max_append_bytes < accepted_body_size);
   }
 }

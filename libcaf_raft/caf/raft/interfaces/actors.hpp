@@ -244,8 +244,6 @@ using resolver_actor
 struct peer_changed {
   server_id id;
   bool connected = false;
-  /// The largest message body that the member accepts.
-  size_t max_body_size = accepted_body_size;
 };
 
 /// Replaces the table of peers.

@@ -6,8 +6,8 @@
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/node_address.hpp"
 #include "caf/raft/remote_group.hpp"
-#include "caf/raft/server/reply_address.hpp"
 #include "caf/raft/server/event_subscribers.hpp"
+#include "caf/raft/server/reply_address.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
 #include <algorithm>

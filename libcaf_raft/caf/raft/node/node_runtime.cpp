@@ -5,6 +5,7 @@
 #include "caf/raft/node/snapshotter_actor.hpp"
 #include "caf/raft/server/server_actor.hpp"
 #include "caf/raft/storage/directory_handles.hpp"
+#include "caf/raft/wire/codec.hpp"
 
 namespace caf::raft {
 
@@ -17,12 +18,11 @@ node_runtime::node_runtime(actor_system& sys,
   auto& [node, server, where] = cfg_;
   // Each actor keeps the directory open until it ends.
   auto handles = storage::share_directory(store, std::move(snapshots));
-  node.log = spawn_log_actor(sys_, where, store, node.log_to,
-                                       server.fatal);
+  node.log = spawn_log_actor(sys_, where, store, node.log_to, server.fatal);
   server.reader = spawn_at<log_reader_state>(sys_, where, handles.reader,
                                              server.fatal);
-  server.snapshotter = spawn_snapshotter(
-    sys_, where, handles.snapshots, node.log_to, server.fatal);
+  server.snapshotter = spawn_snapshotter(sys_, where, handles.snapshots,
+                                         node.log_to, server.fatal);
   auto& me = store->owner();
   node.id = me.id;
   node.incarnation = me.incarnation;
@@ -42,6 +42,7 @@ server_actor node_runtime::add_group(group_settings cfg) {
   auto setup = std::make_shared<server_setup>(cfg_.server);
   setup->group = cfg.group;
   setup->cfg = cfg.cfg;
+  wire::fit_batches(setup->cfg);
   auto types = cfg.types();
   setup->types = types;
   setup->applied_by_machine = cfg.machine->applied_index();

@@ -4,7 +4,6 @@
 #include "caf/raft/core/leader_membership.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/wire/codec.hpp"
-#include "caf/raft/wire/limits.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -112,13 +111,6 @@ errc leader_state::check(server_id origin, const proposal& x,
 
 bool leader_state::is_member(server_id id) const {
   return core::find_member(leader_.state.members(), id) != nullptr;
-}
-
-/// Such a member does not announce the largest message that it accepts.
-bool leader_state::runs_first_release(server_id peer) const {
-  auto i = setup_.accepted_bodies.find(peer);
-  return i != setup_.accepted_bodies.end()
-         && i->second == wire::unstated_body_size;
 }
 
 // -- entries to the disk and the followers ------------------------------------
@@ -378,9 +370,6 @@ void leader_state::on(const request_vote& msg) {
 }
 
 void leader_state::on(const peer_changed& msg) {
-  auto had_first_version = runs_first_release(msg.id);
-  if (msg.connected)
-    setup_.accepted_bodies[msg.id] = msg.max_body_size;
   auto* peer = core::find_peer(leader_, msg.id);
   if (peer != nullptr)
     core::on_peer_reset(*peer);
@@ -394,9 +383,6 @@ void leader_state::on(const peer_changed& msg) {
                                   .round = leader_.round,
                                   .commit = index_t{},
                                   .unheard = true});
-  // Its release has changed, and with it the part of a snapshot that it loads.
-  if (runs_first_release(msg.id) != had_first_version)
-    peer->snapshot.reset();
   replicate(*peer, now());
   send_heartbeat(*peer);
 }

@@ -71,7 +71,6 @@ private:
 
   void describe(status& result) const override;
   bool is_member(server_id id) const;
-  bool runs_first_release(server_id peer) const;
 
   /// Sets a timer for entries, chunks or reads that may be sent at `when`, even
   /// if no answer arrives.

@@ -6,12 +6,10 @@
 namespace caf::raft {
 
 void member_connections::changed(const peer_changed& msg) {
-  if (msg.connected) {
+  if (msg.connected)
     connected_.insert(msg.id);
-    accepted_bodies_[msg.id] = msg.max_body_size;
-  } else {
+  else
     connected_.erase(msg.id);
-  }
 }
 
 void member_connections::send(server_id to, const message& msg) const {

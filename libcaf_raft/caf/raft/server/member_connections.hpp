@@ -48,11 +48,6 @@ public:
     return connected_.count(id) > 0;
   }
 
-  /// The largest message body that each member accepts, as it announced last.
-  const std::map<server_id, size_t>& accepted_bodies() const {
-    return accepted_bodies_;
-  }
-
   // -- from the others --------------------------------------------------------
 
   /// Notes that a message has arrived.
@@ -77,7 +72,6 @@ private:
   group_id group_;
   peer_table peers_;
   std::set<server_id> connected_;
-  std::map<server_id, size_t> accepted_bodies_;
   std::map<member_identity, uint64_t> spoke_on_;
   std::map<server_id, term_t> left_in_;
 };

@@ -24,8 +24,6 @@ struct role_setup {
   log_reader_actor reader;
   snapshotter_actor snapshotter;
   peer_table peers;
-  /// The largest message body that each member accepts, as far as known.
-  std::map<server_id, size_t> accepted_bodies;
   logger say;
   core::role_kind kind = core::role_kind::follower;
   /// A random number for the election timeout.

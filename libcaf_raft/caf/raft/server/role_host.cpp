@@ -45,7 +45,6 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
   setup.reader = env_.reader;
   setup.snapshotter = env_.snapshotter;
   setup.peers = others.peers();
-  setup.accepted_bodies = others.accepted_bodies();
   setup.say = env_.log_to;
   setup.kind = kind_;
   setup.draw = draw;

@@ -1,6 +1,5 @@
 #include "caf/raft/core/change_plan.hpp"
 #include "caf/raft/server/server_actor.hpp"
-#include "caf/raft/wire/codec.hpp"
 
 #include <utility>
 
@@ -130,28 +129,14 @@ void server_state::forward_requests() {
 }
 
 void server_state::forward_commands(core::leader_of_term to) {
-  auto is_here = to.leader == env_.me.id;
-  auto max_body = is_here ? accepted_body_size
-                          : others_.accepted_bodies().at(to.leader);
-  auto limits = env_.cfg;
-  wire::fit_batches(limits, max_body);
-  auto is_too_large = [&](const proposal& x) {
-    return x.command.size() > wire::max_command_size(max_body);
-  };
   for (;;) {
-    auto commands = open_.take_commands(to, limits.max_append_entries,
-                                        limits.max_append_bytes);
+    auto commands = open_.take_commands(to, env_.cfg.max_append_entries,
+                                        env_.cfg.max_append_bytes);
     if (commands.empty())
       return;
-    if (is_here) {
+    if (to.leader == env_.me.id)
       roles_.tell(append_commands{env_.me.id, std::move(commands)});
-      continue;
-    }
-    for (auto& x : commands)
-      if (is_too_large(x))
-        open_.appended(x.id, errc::too_large, entry_id{});
-    std::erase_if(commands, is_too_large);
-    if (!commands.empty())
+    else
       others_.send(to.leader, propose{env_.me, to.term, std::move(commands)});
   }
 }

@@ -135,10 +135,6 @@ public:
     return view_->read(to, wanted);
   }
 
-  std::optional<uint64_t> size_for_first_release() const override {
-    return view_->size_for_first_release();
-  }
-
 private:
   std::unique_ptr<state_view> view_;
   bool& exists_;

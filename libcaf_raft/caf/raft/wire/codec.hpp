@@ -29,12 +29,8 @@ frame_ptr encode(const node_message& msg);
 /// protocol versions.
 inline constexpr size_t max_handshake_body_size = 4096;
 
-/// The largest command that can be sent to a member that accepts bodies of this
-/// size.
-size_t max_command_size(size_t accepted_body);
-
-/// Lowers `max_append_bytes` so that all batches fit into bodies of this size.
-void fit_batches(settings& xs, size_t accepted_body);
+/// Lowers `max_append_bytes` so that all batches fit into a frame.
+void fit_batches(settings& xs);
 
 /// Decodes the body of a frame of type `frame_type::group`.
 /// @param from  The sender, as the handshake established it.

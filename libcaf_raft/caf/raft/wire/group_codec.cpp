@@ -371,14 +371,12 @@ constexpr size_t per_entry = 4 * sizeof(uint64_t);
 
 } // namespace
 
-size_t max_command_size(size_t accepted_body) {
-  return accepted_body - std::min(accepted_body, fixed);
-}
-
-void fit_batches(settings& xs, size_t accepted_body) {
-  auto entries = std::min(xs.max_append_entries, accepted_body / per_entry);
-  auto beside = std::min(fixed + entries * per_entry, accepted_body / 2);
-  xs.max_append_bytes = std::min(xs.max_append_bytes, accepted_body - beside);
+void fit_batches(settings& xs) {
+  auto entries = std::min(xs.max_append_entries,
+                          accepted_body_size / per_entry);
+  auto beside = std::min(fixed + entries * per_entry, accepted_body_size / 2);
+  xs.max_append_bytes = std::min(xs.max_append_bytes,
+                                 accepted_body_size - beside);
 }
 
 // -- frames -------------------------------------------------------------------

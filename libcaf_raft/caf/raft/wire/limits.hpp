@@ -9,9 +9,6 @@
 
 namespace caf::raft::wire {
 
-/// The largest body that a member accepts if its `welcome` does not state one.
-inline constexpr size_t unstated_body_size = 4'390'936;
-
 /// The longest address of a member, in bytes.
 inline constexpr size_t max_address_size = 256;
 
