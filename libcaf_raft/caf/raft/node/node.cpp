@@ -190,7 +190,7 @@ node_runtime_settings runtime_settings_of(const node_settings& cfg,
   result.node.is_listening = false;
   result.node.expected_cluster = cfg.cluster;
   result.node.seed = seed;
-  result.node.log_to = say;
+  result.node.say = say;
   result.node.place = placement::io_thread;
   result.blocking_place = placement::detached;
   result.server.list_problem

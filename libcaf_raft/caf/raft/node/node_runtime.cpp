@@ -18,11 +18,11 @@ node_runtime::node_runtime(actor_system& sys,
   auto& [node, server, where] = cfg_;
   // Each actor keeps the directory open until it ends.
   auto handles = storage::share_directory(store, std::move(snapshots));
-  node.log = spawn_log_actor(sys_, where, store, node.log_to, server.fatal);
+  node.disk = spawn_log_actor(sys_, where, store, node.say, server.fatal);
   server.reader = spawn_at<log_reader_state>(sys_, where, handles.reader,
                                              server.fatal);
   server.snapshotter = spawn_snapshotter(sys_, where, handles.snapshots,
-                                         node.log_to, server.fatal);
+                                         node.say, server.fatal);
   auto& me = store->owner();
   node.id = me.id;
   node.incarnation = me.incarnation;
@@ -33,7 +33,7 @@ node_runtime::node_runtime(actor_system& sys,
   node.seed = rng_();
   server.me = {node.id, node.incarnation};
   server.address = node.address;
-  server.log = node.log;
+  server.disk = node.disk;
   server.role_place = node.place;
   server.node = spawn_at<node_state>(sys_, node.place, node);
 }
@@ -58,7 +58,7 @@ server_actor node_runtime::add_group(group_settings cfg) {
   };
   setup->machine_use = cfg.machine_use;
   setup->seed = rng_();
-  setup->log_to = cfg_.node.log_to.of_group(cfg.group);
+  setup->say = cfg_.node.say.of_group(cfg.group);
   auto result = spawn_at<server_state>(sys_, cfg_.node.place, std::move(setup));
   post_from_outside(actors().node, raft::add_group{cfg.group, result, types});
   return result;
@@ -69,7 +69,7 @@ void node_runtime::stop(const stop_listener& reply_to) {
   post_from_outside(actors().node, raft::stop{});
   post_from_outside(actors().reader, raft::stop{});
   post_from_outside(actors().snapshotter, raft::stop{});
-  post_from_outside(actors().log, stop_log{reply_to});
+  post_from_outside(actors().disk, stop_log{reply_to});
 }
 
 } // namespace caf::raft

@@ -24,13 +24,13 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
   auto begun = core::start_tenure(std::move(from.state), next.role, next.term,
                                   ++tenure_, snapshot);
   if (begun.is_log_replaced) {
-    env_.log_to.info("the log is replaced by snapshot "
-                     + to_string(snapshot->last));
+    env_.say.info("the log is replaced by snapshot "
+                  + to_string(snapshot->last));
     from.released = std::max(from.released, snapshot->last.index);
   }
   for (auto& write : begun.writes) {
     from.writes.sent(write.number, size_in_bytes(write.append), now(self_));
-    post(self_, env_.log, store{std::move(write), now(self_)});
+    post(self_, env_.disk, store{std::move(write), now(self_)});
   }
   from.state = std::move(begun.state);
   kind_ = begun.role;
@@ -41,18 +41,18 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
   setup.cfg = env_.cfg;
   setup.server = actor_cast<server_actor>(self_);
   setup.applier = applier_;
-  setup.disk = env_.log;
+  setup.disk = env_.disk;
   setup.reader = env_.reader;
   setup.snapshotter = env_.snapshotter;
   setup.peers = others.peers();
-  setup.say = env_.log_to;
+  setup.say = env_.say;
   setup.kind = kind_;
   setup.draw = draw;
   setup.handoff = std::move(next.from);
   setup.term_write = begun.term_write;
   setup.transfer = next.transfer;
   role_ = spawn_role(self_->system(), env_.role_place, std::move(setup));
-  post(self_, env_.log, report_stored{env_.group, role_});
+  post(self_, env_.disk, report_stored{env_.group, role_});
 }
 
 next_tenure role_host::ended(const role_ended& msg) {

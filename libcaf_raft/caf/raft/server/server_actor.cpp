@@ -15,7 +15,7 @@ applier_actor spawn_applier(scheduled_actor* self, const server_setup& env) {
   applier_state::setup setup{env.group,        env.me,
                              env.make_machine, env.reader,
                              env.snapshotter,  actor_cast<server_actor>(self),
-                             env.log_to,       env.fatal,
+                             env.say,          env.fatal,
                              env.machine_use};
   return spawn_at<applier_state>(self->system(), env.applier_place,
                                  std::move(setup));
@@ -40,7 +40,7 @@ server_state::server_state(scheduled_actor* self,
     retention_(rng_(), env_.cfg) {
   auto me = actor_cast<server_actor>(self_);
   waiting_for_ = "the log is being read";
-  post(self_, env_.log,
+  post(self_, env_.disk,
        recover_group{env_.group, env_.cfg.recent_log_bytes, me});
   post(self_, env_.snapshotter, recover_snapshot{env_.group, me});
 }
@@ -160,7 +160,7 @@ void server_state::compare_types(const member_identity& from,
   auto& text = type_conflicts_[from];
   text = "the state machine of member " + to_string(from.id)
          + " has other types, so its messages are ignored: " + conflict;
-  env_.log_to.error(text);
+  env_.say.error(text);
 }
 
 /// Returns whether to accept a heartbeat, or the answer to one, that is delivered
@@ -347,7 +347,7 @@ void server_state::on(const not_formed& msg) {
 
 void server_state::on(recovered& msg) {
   if (!msg.log) {
-    env_.log_to.error(msg.log.error().text);
+    env_.say.error(msg.log.error().text);
     env_.fatal(msg.log.error());
     return;
   }

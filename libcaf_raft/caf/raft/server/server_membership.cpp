@@ -99,8 +99,8 @@ void server_state::on_removed(index_t at) {
   if (removed_at_)
     return;
   removed_at_ = at;
-  env_.log_to.warning("this member was removed by the configuration at index "
-                      + to_string(at) + " and stops");
+  env_.say.warning("this member was removed by the configuration at index "
+                   + to_string(at) + " and stops");
   if (!shutdown_)
     shutdown_ = shutdown{.limit = now_ + 2 * env_.cfg.election_timeout};
 }

@@ -105,11 +105,11 @@ void server_state::on(const leader_known& msg) {
   // After a failed pre-vote, the same leader is found again.
   if (std::exchange(led_term_, roles_.term()) != roles_.term())
     ++leader_changes_;
-  env_.log_to.info("member " + to_string(msg.leader) + " leads term "
-                   + to_string(roles_.term()));
+  env_.say.info("member " + to_string(msg.leader) + " leads term "
+                + to_string(roles_.term()));
   if (is_here && env_.list_problem)
     if (auto problem = env_.list_problem(*newest_); !problem.empty())
-      env_.log_to.warning(problem);
+      env_.say.warning(problem);
   votes_.clear();
   if (is_here && shutdown_)
     transfer_before_stop();

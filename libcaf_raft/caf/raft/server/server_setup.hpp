@@ -18,7 +18,7 @@ struct server_setup {
   settings cfg;
   /// The identity of this member.
   member_identity me;
-  log_actor log;
+  log_actor disk;
   log_reader_actor reader;
   snapshotter_actor snapshotter;
   node_actor node;
@@ -36,7 +36,7 @@ struct server_setup {
   /// The address that this member announces to the leader; empty if it
   /// announces none.
   std::string address;
-  logger log_to;
+  logger say;
   fatal_handler fatal;
   /// Called when this member was removed from the group and has stopped.
   std::function<void(group_id)> removed;

@@ -16,7 +16,7 @@ namespace caf::raft {
 
 void server_state::on(const snapshot_recovered& msg) {
   if (!msg.newest) {
-    env_.log_to.error(msg.newest.error().text);
+    env_.say.error(msg.newest.error().text);
     env_.fatal(msg.newest.error());
     return;
   }
@@ -37,7 +37,7 @@ bool server_state::begin_with_snapshot(role_handoff& first) {
                   "data directory away and restart this member with an "
                   "empty one",
                   env_.group.value, base.index.value)};
-    env_.log_to.error(reason.text);
+    env_.say.error(reason.text);
     env_.fatal(reason);
     return false;
   }
@@ -58,9 +58,8 @@ bool server_state::begin_with_snapshot(role_handoff& first) {
     // The previous process may have stored the snapshot and ended before it
     // replaced the log.
     if (auto write = core::install_found(state, head)) {
-      env_.log_to.info("the log is replaced by snapshot "
-                       + to_string(head->last));
-      post(self_, env_.log, store{std::move(*write), now(self_)});
+      env_.say.info("the log is replaced by snapshot " + to_string(head->last));
+      post(self_, env_.disk, store{std::move(*write), now(self_)});
     }
     state.installing = write_id{};
     snapshots_.have(*head);
@@ -142,8 +141,8 @@ void server_state::on(const snapshot_installed& msg) {
 
 void server_state::on(const snapshot_loaded& msg) {
   loading_ = false;
-  env_.log_to.info("the state machine has loaded snapshot "
-                   + to_string(msg.head->last));
+  env_.say.info("the state machine has loaded snapshot "
+                + to_string(msg.head->last));
   applied_index_ = std::max(applied_index_, msg.head->last.index);
   subscriptions_.applied(applied_index_);
   open_.applied(msg.head->last.index, {});

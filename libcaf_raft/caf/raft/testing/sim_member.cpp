@@ -248,7 +248,7 @@ sim_process::sim_process(sim_network& net, sim_disk& disk,
   parts.node.bootstrap_wait = usual_bootstrap_wait;
   parts.node.net = transport_;
   parts.node.place = placement::scheduled;
-  parts.node.log_to = logger{cfg.log, to_string(cfg.member) + " "};
+  parts.node.say = logger{cfg.log, to_string(cfg.member) + " "};
   parts.server.fatal = [to = link_, id = member_](const failure& why) {
     if (*to != nullptr)
       (*to)->on_fatal(id, why);
@@ -262,7 +262,7 @@ sim_process::sim_process(sim_network& net, sim_disk& disk,
   auto snapshots = disk.snapshots().open();
   runtime_ = std::make_unique<node_runtime>(sys_.system(), std::move(log),
                                             std::move(snapshots), parts);
-  log_job_ = sim_system::job_of(runtime_->actors().log);
+  log_job_ = sim_system::job_of(runtime_->actors().disk);
   reader_job_ = sim_system::job_of(runtime_->actors().reader);
   snapshotter_job_ = sim_system::job_of(runtime_->actors().snapshotter);
   for (auto id : cfg.groups) {
