@@ -17,11 +17,10 @@ namespace kvnode {
 namespace raft = caf::raft;
 
 /// The part of the group's interface that the HTTP server uses.
-using group_front = raft::handle<
-  caf::result<void>(raft::submit_batch), caf::result<void>(raft::get_status),
-  caf::result<void>(raft::get_log), caf::result<void>(raft::change_members),
-  caf::result<void>(raft::transfer_leadership),
-  caf::result<void>(raft::request_snapshot)>;
+using group_front
+  = raft::receiver_of<raft::submit_batch, raft::get_status, raft::get_log,
+                      raft::change_members, raft::transfer_leadership,
+                      raft::request_snapshot>;
 
 /// The body of an answer to `GET /metrics`.
 struct metrics_written {
@@ -33,11 +32,10 @@ struct metrics_written {
 struct end_replies {};
 
 /// Passes replies on to a worker.
-using http_replies_actor = raft::handle<
-  caf::result<void>(raft::outcome_batch), caf::result<void>(raft::outcome),
-  caf::result<void>(raft::status_report), caf::result<void>(raft::log_page),
-  caf::result<void>(raft::members_changed), caf::result<void>(metrics_written),
-  caf::result<void>(end_replies)>;
+using http_replies_actor
+  = raft::receiver_of<raft::outcome_batch, raft::outcome, raft::status_report,
+                      raft::log_page, raft::members_changed, metrics_written,
+                      end_replies>;
 
 /// Asks for the body of an answer to `GET /metrics`.
 struct write_metrics {
@@ -47,7 +45,7 @@ struct write_metrics {
   http_replies_actor reply_to;
 };
 
-using metrics_writer_actor = raft::handle<caf::result<void>(write_metrics)>;
+using metrics_writer_actor = raft::receiver_of<write_metrics>;
 
 } // namespace kvnode
 

@@ -2,7 +2,7 @@
 
 #include "kvnode/http_worker.hpp"
 
-#include <caf/raft/compat.hpp>
+#include <caf/raft/actor.hpp>
 
 #include <pthread.h>
 

@@ -2,7 +2,7 @@
 
 #include "kvnode/metrics_writer.hpp"
 
-#include <caf/raft/compat.hpp>
+#include <caf/raft/actor.hpp>
 
 #include <utility>
 #include <variant>

@@ -12,7 +12,7 @@
 #include "kvnode/text.hpp"
 #include "kvnode/tls_stream.hpp"
 
-#include <caf/raft/compat.hpp>
+#include <caf/raft/actor.hpp>
 #include <caf/raft/net/certificate_watch.hpp>
 #include <caf/raft/net/repeated_task.hpp>
 #include <caf/raft/net/tcp_socket.hpp>

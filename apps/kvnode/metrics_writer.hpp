@@ -2,7 +2,7 @@
 
 #include "kvnode/http_actors.hpp"
 
-#include <caf/raft/compat.hpp>
+#include <caf/raft/actor.hpp>
 
 namespace kvnode {
 

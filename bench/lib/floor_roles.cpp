@@ -2,7 +2,7 @@
 #include "floor.hpp"
 #include "floor_disk.hpp"
 
-#include <caf/raft/compat.hpp>
+#include <caf/raft/actor.hpp>
 #include <caf/raft/node.hpp>
 
 #include <caf/actor_system.hpp>

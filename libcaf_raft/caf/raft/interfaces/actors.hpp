@@ -16,8 +16,8 @@
 // keep their order across actors, too: what a role tells the server before it
 // releases entries arrives there before the applier's report on these entries.
 
+#include "caf/raft/actor.hpp"
 #include "caf/raft/client.hpp"
-#include "caf/raft/compat.hpp"
 #include "caf/raft/core/raft_state.hpp"
 #include "caf/raft/data/durable.hpp"
 #include "caf/raft/data/log_write.hpp"
@@ -98,13 +98,11 @@ struct cluster_bootstrapped {
   configuration_ptr initial;
 };
 
-using log_client
-  = handle<caf::result<void>(recovered), caf::result<void>(term_stored),
-           caf::result<void>(disk_space)>;
+using log_client = receiver_of<recovered, term_stored, disk_space>;
 
-using stored_listener = handle<caf::result<void>(log_stored)>;
+using stored_listener = receiver_of<log_stored>;
 
-using bootstrap_client = handle<caf::result<void>(cluster_bootstrapped)>;
+using bootstrap_client = receiver_of<cluster_bootstrapped>;
 
 /// Reads what the log of a group holds. From then on, `server` is told of
 /// durable terms and of the space on disk.
@@ -140,10 +138,8 @@ struct drain {};
 struct sync_if_idle {};
 
 using log_actor
-  = handle<caf::result<void>(recover_group), caf::result<void>(report_stored),
-           caf::result<void>(store), caf::result<void>(bootstrap_cluster),
-           caf::result<void>(drain), caf::result<void>(sync_if_idle),
-           caf::result<void>(wake), caf::result<void>(stop_log)>;
+  = receiver_of<recover_group, report_stored, store, bootstrap_cluster, drain,
+                sync_if_idle, wake, stop_log>;
 
 /// The answer to `read_log`.
 struct log_read {
@@ -152,7 +148,7 @@ struct log_read {
   result_of<entries> content = failure{};
 };
 
-using log_read_receiver = handle<caf::result<void>(log_read)>;
+using log_read_receiver = receiver_of<log_read>;
 
 /// Reads entries from the log.
 struct read_log {
@@ -165,16 +161,13 @@ struct read_log {
   log_read_receiver reply_to;
 };
 
-using log_reader_actor
-  = handle<caf::result<void>(read_log), caf::result<void>(stop)>;
+using log_reader_actor = receiver_of<read_log, stop>;
 
 // -- snapshots ----------------------------------------------------------------
 
-using snapshotter_actor = handle<
-  caf::result<void>(recover_snapshot), caf::result<void>(begin_snapshot),
-  caf::result<void>(write_chunk), caf::result<void>(abandon_snapshot),
-  caf::result<void>(receive_chunk), caf::result<void>(read_chunk),
-  caf::result<void>(dispose), caf::result<void>(wake), caf::result<void>(stop)>;
+using snapshotter_actor
+  = receiver_of<recover_snapshot, begin_snapshot, write_chunk, abandon_snapshot,
+                receive_chunk, read_chunk, dispose, wake, stop>;
 
 // -- peers and connections ----------------------------------------------------
 
@@ -226,18 +219,13 @@ struct new_hello {
 /// the peer tries again at once.
 struct peer_seen {};
 
-using peer_actor
-  = handle<caf::result<void>(send_frame), caf::result<void>(held_up),
-           caf::result<void>(link_up), caf::result<void>(link_down),
-           caf::result<void>(new_hello), caf::result<void>(peer_seen),
-           caf::result<void>(wake), caf::result<void>(stop)>;
+using peer_actor = receiver_of<send_frame, held_up, link_up, link_down,
+                               new_hello, peer_seen, wake, stop>;
 
 using peer_table = std::map<server_id, peer_actor>;
 
 using resolver_actor
-  = handle<caf::result<void>(resolve_name), caf::result<void>(name_looked_up),
-           caf::result<void>(address_tried), caf::result<void>(wake),
-           caf::result<void>(stop)>;
+  = receiver_of<resolve_name, name_looked_up, address_tried, wake, stop>;
 
 /// The connection to a member was made or lost. Messages in flight to it may be
 /// lost.
@@ -257,7 +245,7 @@ struct connections_reported {
   std::vector<connection_status> connections;
 };
 
-using connections_receiver = handle<caf::result<void>(connections_reported)>;
+using connections_receiver = receiver_of<connections_reported>;
 
 /// Asks the node for its connections, to answer a client's question.
 struct report_connections {
@@ -267,34 +255,23 @@ struct report_connections {
 
 // -- roles --------------------------------------------------------------------
 
-using role_actor = handle<
+using role_actor = receiver_of<
   // from other members
-  caf::result<void>(request_vote), caf::result<void>(vote_result),
-  caf::result<void>(append_entries), caf::result<void>(append_result),
-  caf::result<void>(heartbeat), caf::result<void>(heartbeat_result),
-  caf::result<void>(commit_notice), caf::result<void>(timeout_now),
-  caf::result<void>(install_snapshot), caf::result<void>(install_result),
+  request_vote, vote_result, append_entries, append_result, heartbeat,
+  heartbeat_result, commit_notice, timeout_now, install_snapshot,
+  install_result,
   // from the server
-  caf::result<void>(append_commands), caf::result<void>(await_commit),
-  caf::result<void>(read_index), caf::result<void>(request_transfer),
-  caf::result<void>(request_change), caf::result<void>(commit_known),
-  caf::result<void>(member_seen), caf::result<void>(report_role),
-  caf::result<void>(disk_space), caf::result<void>(peer_changed),
-  caf::result<void>(new_peers), caf::result<void>(snapshot_stored),
-  caf::result<void>(chunk_received), caf::result<void>(end_role),
+  append_commands, await_commit, read_index, request_transfer, request_change,
+  commit_known, member_seen, report_role, disk_space, peer_changed, new_peers,
+  snapshot_stored, chunk_received, end_role,
   // from the log (or an earlier role), its reader, the snapshotter and itself
-  caf::result<void>(log_stored), caf::result<void>(log_read),
-  caf::result<void>(chunk_read), caf::result<void>(role_wake)>;
+  log_stored, log_read, chunk_read, role_wake>;
 
 // -- the applier --------------------------------------------------------------
 
-using applier_actor
-  = handle<caf::result<void>(apply_entries), caf::result<void>(run_queries),
-           caf::result<void>(log_read), caf::result<void>(wake),
-           caf::result<void>(start_applying), caf::result<void>(load_snapshot),
-           caf::result<void>(take_snapshot), caf::result<void>(chunk_read),
-           caf::result<void>(chunk_written), caf::result<void>(view_more),
-           caf::result<void>(stop)>;
+using applier_actor = receiver_of<apply_entries, run_queries, log_read, wake,
+                                  start_applying, load_snapshot, take_snapshot,
+                                  chunk_read, chunk_written, view_more, stop>;
 
 // -- the server ---------------------------------------------------------------
 
@@ -315,38 +292,26 @@ struct not_formed {
   std::string waiting_for;
 };
 
-using server_actor = handle<
+using server_actor = receiver_of<
   // from clients: the interface of group_actor
-  caf::result<void>(submit), caf::result<void>(get_status),
-  caf::result<void>(get_log), caf::result<void>(transfer_leadership),
-  caf::result<void>(change_members), caf::result<void>(ask_is_leader),
-  caf::result<void>(subscribe), caf::result<void>(request_snapshot),
-  caf::result<void>(stop_group), caf::result<void>(confirm_leadership),
-  caf::result<void>(subscribe_applied), caf::result<void>(submit_batch),
+  submit, get_status, get_log, transfer_leadership, change_members,
+  ask_is_leader, subscribe, request_snapshot, stop_group, confirm_leadership,
+  subscribe_applied, submit_batch,
   // from the node and the connections
-  caf::result<void>(formed), caf::result<void>(not_formed),
-  caf::result<void>(received), caf::result<void>(peer_changed),
-  caf::result<void>(new_peers), caf::result<void>(member_seen),
-  caf::result<void>(connections_reported),
+  formed, not_formed, received, peer_changed, new_peers, member_seen,
+  connections_reported,
   // from the log and its reader
-  caf::result<void>(recovered), caf::result<void>(term_stored),
-  caf::result<void>(disk_space), caf::result<void>(log_read),
+  recovered, term_stored, disk_space, log_read,
   // from the snapshotter
-  caf::result<void>(snapshot_recovered), caf::result<void>(snapshot_taken),
-  caf::result<void>(chunk_received),
+  snapshot_recovered, snapshot_taken, chunk_received,
   // from the role
-  caf::result<void>(role_ended), caf::result<void>(log_stored),
-  caf::result<void>(log_too_old), caf::result<void>(commands_appended),
-  caf::result<void>(own_commands_appended), caf::result<void>(role_answer),
-  caf::result<void>(commit_known), caf::result<void>(members_known),
-  caf::result<void>(leader_known), caf::result<void>(role_report),
-  caf::result<void>(snapshot_installed),
+  role_ended, log_stored, log_too_old, commands_appended, own_commands_appended,
+  role_answer, commit_known, members_known, leader_known, role_report,
+  snapshot_installed,
   // from the applier
-  caf::result<void>(entries_applied), caf::result<void>(queries_answered),
-  caf::result<void>(snapshot_loaded),
+  entries_applied, queries_answered, snapshot_loaded,
   // from itself
-  caf::result<void>(snapshot_wake), caf::result<void>(forward_waiting),
-  caf::result<void>(wake)>;
+  snapshot_wake, forward_waiting, wake>;
 
 /// The actor that `while_leading` has started has ended.
 struct work_ended {};
@@ -378,9 +343,7 @@ struct not_admitted {
 };
 
 using incoming_connection_actor
-  = handle<caf::result<void>(admitted), caf::result<void>(not_admitted),
-           caf::result<void>(route_table_ptr), caf::result<void>(wake),
-           caf::result<void>(stop)>;
+  = receiver_of<admitted, not_admitted, route_table_ptr, wake, stop>;
 
 /// A node has connected and sent its hello.
 struct hello_received {
@@ -453,13 +416,11 @@ struct configuration_known {
   placed_configuration committed;
 };
 
-using node_actor = handle<
-  caf::result<void>(hello_received), caf::result<void>(node_message_received),
-  caf::result<void>(incoming_closed), caf::result<void>(peer_link_changed),
-  caf::result<void>(add_group), caf::result<void>(remove_group),
-  caf::result<void>(configuration_known), caf::result<void>(report_connections),
-  caf::result<void>(cluster_bootstrapped), caf::result<void>(listening),
-  caf::result<void>(wake), caf::result<void>(stop)>;
+using node_actor
+  = receiver_of<hello_received, node_message_received, incoming_closed,
+                peer_link_changed, add_group, remove_group, configuration_known,
+                report_connections, cluster_bootstrapped, listening, wake,
+                stop>;
 
 /// To the acceptor: accepts connections for a node at this address instead of
 /// the previous one.
@@ -476,27 +437,20 @@ struct listen_at {
 
 /// Answers the messages of remote clients (data/remote_messages.hpp).
 using remote_gateway_actor
-  = handle<caf::result<void>(std::string), caf::result<void>(outcome),
-           caf::result<void>(status_report), caf::result<void>(stopped)>;
+  = receiver_of<std::string, outcome, status_report, stopped>;
 
-using remote_dialer_actor
-  = handle<caf::result<void>(dial_remote), caf::result<void>(name_resolved),
-           caf::result<void>(stop)>;
+using remote_dialer_actor = receiver_of<dial_remote, name_resolved, stop>;
 
 /// Stands in for a server. So it has the interface of `group_actor`, too.
-using remote_client_actor = handle<
+using remote_client_actor = receiver_of<
   // from clients
-  caf::result<void>(submit), caf::result<void>(get_status),
-  caf::result<void>(get_log), caf::result<void>(transfer_leadership),
-  caf::result<void>(change_members), caf::result<void>(ask_is_leader),
-  caf::result<void>(subscribe), caf::result<void>(request_snapshot),
-  caf::result<void>(stop_group), caf::result<void>(confirm_leadership),
-  caf::result<void>(subscribe_applied), caf::result<void>(submit_batch),
+  submit, get_status, get_log, transfer_leadership, change_members,
+  ask_is_leader, subscribe, request_snapshot, stop_group, confirm_leadership,
+  subscribe_applied, submit_batch,
   // from gateways and the dialer
-  caf::result<void>(std::string), caf::result<void>(remote_found),
-  caf::result<void>(remote_lost),
+  std::string, remote_found, remote_lost,
   // from itself
-  caf::result<void>(wake)>;
+  wake>;
 
 } // namespace caf::raft
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/compat.hpp"
+#include "caf/raft/actor.hpp"
 
 #include <caf/actor.hpp>
 
@@ -20,7 +20,7 @@ struct remote_found {
   std::string reason;
 };
 
-using remote_listener = handle<caf::result<void>(remote_found)>;
+using remote_listener = receiver_of<remote_found>;
 
 /// Connects to the member that has published its group at `HOST:PORT`.
 struct dial_remote {

@@ -3,7 +3,7 @@
 // Messages between the snapshotter and a server, a role or an applier.
 // actors.hpp lists the sender and receiver of each.
 
-#include "caf/raft/compat.hpp"
+#include "caf/raft/actor.hpp"
 #include "caf/raft/data/snapshot.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/time.hpp"
@@ -60,13 +60,12 @@ struct chunk_read {
   server_id asked_for;
 };
 
-using snapshot_client = handle<caf::result<void>(snapshot_recovered),
-                               caf::result<void>(snapshot_taken),
-                               caf::result<void>(chunk_received)>;
+using snapshot_client
+  = receiver_of<snapshot_recovered, snapshot_taken, chunk_received>;
 
-using view_client = handle<caf::result<void>(chunk_written)>;
+using view_client = receiver_of<chunk_written>;
 
-using chunk_receiver = handle<caf::result<void>(chunk_read)>;
+using chunk_receiver = receiver_of<chunk_read>;
 
 // -- to the snapshotter -------------------------------------------------------
 

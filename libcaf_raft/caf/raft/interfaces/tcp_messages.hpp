@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/compat.hpp"
+#include "caf/raft/actor.hpp"
 #include "caf/raft/core/connections/dial_order.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/time.hpp"
@@ -26,7 +26,7 @@ struct name_resolved {
   std::string problem;
 };
 
-using name_receiver = handle<caf::result<void>(name_resolved)>;
+using name_receiver = receiver_of<name_resolved>;
 
 /// Looks up a name. The answer is sent when the lookup ends, or after
 /// `patience` with the result of an earlier lookup.
@@ -62,7 +62,7 @@ struct stop_accepting {};
 /// This node connects to a node on another machine.
 struct node_is_elsewhere {};
 
-using address_watcher = handle<caf::result<void>(node_is_elsewhere)>;
+using address_watcher = receiver_of<node_is_elsewhere>;
 
 /// To an incoming connection: it must end, since a newer one needs its slot.
 struct give_way {};

@@ -227,11 +227,8 @@ std::string why_not_connected() {
 class tcp_outgoing_state {
 public:
   using handle
-    = raft::handle<caf::result<void>(send_frame), caf::result<void>(wake),
-                   caf::result<void>(stop), caf::result<void>(name_resolved),
-                   caf::result<void>(io::new_data_msg),
-                   caf::result<void>(io::data_transferred_msg),
-                   caf::result<void>(io::connection_closed_msg)>;
+    = raft::receiver_of<send_frame, wake, stop, name_resolved, io::new_data_msg,
+                        io::data_transferred_msg, io::connection_closed_msg>;
   static constexpr const char* name = "raft.outgoing";
 
   tcp_outgoing_state(scheduled_actor* self, tcp_destination to, const hello& me,
@@ -398,12 +395,9 @@ private:
 class tcp_incoming_state {
 public:
   using handle
-    = raft::handle<caf::result<void>(admitted), caf::result<void>(not_admitted),
-                   caf::result<void>(route_table_ptr), caf::result<void>(wake),
-                   caf::result<void>(give_way), caf::result<void>(stop),
-                   caf::result<void>(io::new_data_msg),
-                   caf::result<void>(io::data_transferred_msg),
-                   caf::result<void>(io::connection_closed_msg)>;
+    = raft::receiver_of<admitted, not_admitted, route_table_ptr, wake, give_way,
+                        stop, io::new_data_msg, io::data_transferred_msg,
+                        io::connection_closed_msg>;
   static constexpr const char* name = "raft.incoming";
 
   tcp_incoming_state(scheduled_actor* self, const tcp_settings& cfg,

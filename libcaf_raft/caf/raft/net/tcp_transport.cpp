@@ -33,11 +33,8 @@ constexpr timespan own_name_patience = std::chrono::seconds(1);
 constexpr timespan listen_retry_interval = std::chrono::seconds(1);
 
 using acceptor_actor
-  = handle<caf::result<void>(listen_at), caf::result<void>(stop_accepting),
-           caf::result<void>(node_is_elsewhere),
-           caf::result<void>(name_resolved), caf::result<void>(wake),
-           caf::result<void>(io::new_connection_msg),
-           caf::result<void>(io::acceptor_closed_msg), caf::result<void>(stop)>;
+  = receiver_of<listen_at, stop_accepting, node_is_elsewhere, name_resolved,
+                wake, io::new_connection_msg, io::acceptor_closed_msg, stop>;
 
 /// Owns the listening sockets, and spawns a broker for each connection.
 ///

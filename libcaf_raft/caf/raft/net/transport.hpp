@@ -62,9 +62,7 @@ public:
 
 /// A connection that we opened; it only sends frames. Sends `link_up` and
 /// `link_down` to its owner, `link_down` last.
-using outgoing_connection_actor
-  = handle<caf::result<void>(send_frame), caf::result<void>(wake),
-           caf::result<void>(stop)>;
+using outgoing_connection_actor = receiver_of<send_frame, wake, stop>;
 
 /// Makes and accepts connections, over TCP or the simulated network.
 class transport {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/compat.hpp"
+#include "caf/raft/actor.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/net/transport.hpp"
 

@@ -20,9 +20,7 @@ namespace caf::raft::testing {
 class sim_outgoing_state {
 public:
   using handle
-    = raft::handle<caf::result<void>(send_frame), caf::result<void>(wake),
-                   caf::result<void>(stop), caf::result<void>(stream_bytes),
-                   caf::result<void>(stream_ended)>;
+    = raft::receiver_of<send_frame, wake, stop, stream_bytes, stream_ended>;
 
   static constexpr const char* name = "sim.outgoing";
 
@@ -64,11 +62,8 @@ private:
 /// Hosts an incoming connection.
 class sim_incoming_state {
 public:
-  using handle
-    = raft::handle<caf::result<void>(admitted), caf::result<void>(not_admitted),
-                   caf::result<void>(route_table_ptr), caf::result<void>(wake),
-                   caf::result<void>(stop), caf::result<void>(stream_bytes),
-                   caf::result<void>(stream_ended)>;
+  using handle = raft::receiver_of<admitted, not_admitted, route_table_ptr,
+                                   wake, stop, stream_bytes, stream_ended>;
 
   static constexpr const char* name = "sim.incoming";
 

@@ -184,10 +184,8 @@ private:
   const scheduled_actor* snapshotter_job_;
   std::map<group_id, group_actor> groups_;
 
-  using client_handle
-    = handle<caf::result<void>(outcome), caf::result<void>(status_report),
-             caf::result<void>(group_event), caf::result<void>(members_changed),
-             caf::result<void>(stopped)>;
+  using client_handle = receiver_of<outcome, status_report, group_event,
+                                    members_changed, stopped>;
 
   std::map<group_id, client_handle> clients_;
   /// What `application_start` has returned.

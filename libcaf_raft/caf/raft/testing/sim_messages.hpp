@@ -30,8 +30,7 @@ struct stream_ended {
 };
 
 /// The actor that owns one end of a stream.
-using stream_owner
-  = handle<caf::result<void>(stream_bytes), caf::result<void>(stream_ended)>;
+using stream_owner = receiver_of<stream_bytes, stream_ended>;
 
 } // namespace caf::raft::testing
 

@@ -65,7 +65,7 @@ public:
 
 private:
   /// Client and gateways exchange strings.
-  using text_receiver = handle<caf::result<void>(std::string)>;
+  using text_receiver = receiver_of<std::string>;
 
   /// A connection. At each end an actor stands in for the other side.
   struct connection {

@@ -63,7 +63,7 @@ private:
 /// Takes a step of its work every few milliseconds.
 class leader_worker {
 public:
-  using handle = raft::handle<caf::result<void>(wake)>;
+  using handle = raft::receiver_of<wake>;
   static constexpr const char* name = "sim.leader_worker";
 
   leader_worker(scheduled_actor* self, std::function<void()> step)

@@ -21,8 +21,7 @@ struct early_release {
 
 class later_client {
 public:
-  using handle
-    = raft::handle<caf::result<void>(outcome), caf::result<void>(wake)>;
+  using handle = raft::receiver_of<outcome, wake>;
   static constexpr const char* name = "sim.later_client";
 
   later_client(scheduled_actor* self, group_of<early_release> group,
