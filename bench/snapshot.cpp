@@ -3,7 +3,7 @@
 
 #include "lib/figures.hpp"
 
-#include "kvnode/kv_store.hpp"
+#include "kvnode/store/kv_store.hpp"
 
 #include <CLI/CLI.hpp>
 

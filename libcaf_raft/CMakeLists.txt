@@ -14,23 +14,25 @@ endfunction()
 caf_raft_collect_sources(data caf/raft/*.cpp caf/raft/data/*.cpp
                          caf/raft/detail/*.cpp)
 caf_raft_collect_sources(core caf/raft/core/*.cpp caf/raft/core/*/*.cpp)
+caf_raft_collect_sources(cluster caf/raft/cluster/*.cpp)
 caf_raft_collect_sources(storage caf/raft/storage/*.cpp)
 caf_raft_collect_sources(wire caf/raft/wire/*.cpp)
 caf_raft_collect_sources(actors caf/raft/server/*.cpp caf/raft/node/*.cpp
-                         caf/raft/net/*.cpp)
+                         caf/raft/net/*.cpp caf/raft/remote/*.cpp)
 caf_raft_collect_sources(testing caf/raft/testing/*.cpp)
 
 caf_raft_add_layer(data SOURCES ${data}
                    LINK fmt::fmt PkgConfig::CAF_RAFT_ISAL)
 target_include_directories(caf_raft_data PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 caf_raft_add_layer(core SOURCES ${core} LINK caf_raft_data)
+caf_raft_add_layer(cluster SOURCES ${cluster} LINK caf_raft_core)
 caf_raft_add_layer(storage SOURCES ${storage}
                    LINK caf_raft_data PkgConfig::CAF_RAFT_LMDB)
 caf_raft_add_layer(wire SOURCES ${wire} LINK caf_raft_data CapnProto::capnp)
 caf_raft_target_schema(caf_raft_wire raft code members node configuration)
 caf_raft_add_layer(
   actors SOURCES ${actors}
-  LINK caf_raft_core caf_raft_storage caf_raft_wire CAF::core CAF::io OpenSSL::SSL)
+  LINK caf_raft_cluster caf_raft_storage caf_raft_wire CAF::core CAF::io OpenSSL::SSL)
 caf_raft_target_precompiled(caf_raft_actors ${CAF_HEADERS})
 
 # caf_raft_add_library(NAME [SHARED EXCLUDE_FROM_ALL]): the library from the
@@ -39,8 +41,8 @@ function(caf_raft_add_library name)
   add_library(
     ${name} ${ARGN}
     $<TARGET_OBJECTS:caf_raft_data> $<TARGET_OBJECTS:caf_raft_core>
-    $<TARGET_OBJECTS:caf_raft_storage> $<TARGET_OBJECTS:caf_raft_wire>
-    $<TARGET_OBJECTS:caf_raft_actors>)
+    $<TARGET_OBJECTS:caf_raft_cluster> $<TARGET_OBJECTS:caf_raft_storage>
+    $<TARGET_OBJECTS:caf_raft_wire> $<TARGET_OBJECTS:caf_raft_actors>)
   add_library(caf_raft::${name} ALIAS ${name})
   target_compile_features(${name} PUBLIC cxx_std_20)
   target_include_directories(

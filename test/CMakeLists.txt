@@ -53,6 +53,7 @@ endfunction()
 
 caf_raft_add_test_program(data caf_raft_data)
 caf_raft_add_test_program(core caf_raft_core caf_raft_data)
+caf_raft_add_test_program(cluster caf_raft_cluster caf_raft_core caf_raft_data)
 caf_raft_add_test_program(storage caf_raft_storage caf_raft_data)
 # A store must return the same logs with and without the journal.
 foreach(name log log_base)
@@ -127,6 +128,7 @@ set(test_headers <doctest/doctest.h> <fmt/format.h>)
 foreach(name data core storage wire kvctl)
   caf_raft_target_precompiled(test_${name} ${test_headers})
 endforeach()
+caf_raft_target_precompiled_by(test_cluster test_core)
 caf_raft_target_precompiled(test_kvnode ${test_headers} ${CAF_HEADERS}
                             <nlohmann/json.hpp>)
 caf_raft_target_precompiled(test_actors ${test_headers} ${CAF_HEADERS})

@@ -6,7 +6,7 @@ pkg_check_modules(CAF_RAFT_PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-co
 
 # Everything but main, for the tests and the bench programs.
 set(main ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
-caf_raft_collect_sources(sources *.cpp)
+caf_raft_collect_sources(sources *.cpp */*.cpp)
 list(REMOVE_ITEM sources ${main})
 add_library(kvnode_lib STATIC ${sources})
 caf_raft_target_schema(kvnode_lib kv)

@@ -1,6 +1,6 @@
-#include "caf/raft/net/remote_client.hpp"
+#include "caf/raft/remote/remote_client.hpp"
 
-#include "caf/raft/data/remote_messages.hpp"
+#include "caf/raft/data/remote_protocol.hpp"
 #include "net_fakes.hpp"
 
 #include <doctest/doctest.h>

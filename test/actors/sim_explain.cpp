@@ -1,4 +1,4 @@
-// What members say about the causes of real trouble. test/core/explain.cpp has
+// What members say about the causes of real trouble. test/cluster/explain.cpp has
 // every finding.
 
 #include "sim_fixture.hpp"

@@ -1,6 +1,6 @@
-#include "kvnode/access.hpp"
+#include "kvnode/requests/access.hpp"
 
-#include "kvnode/routes.hpp"
+#include "kvnode/requests/routes.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "kvnode/cli.hpp"
+#include "kvnode/options/cli.hpp"
 
 #include "caf/raft/data/release.hpp"
 #include "kvnode/support/temporary_file.hpp"

@@ -1,6 +1,6 @@
-#include "kvnode/client_files.hpp"
+#include "kvnode/options/client_files.hpp"
 
-#include "kvnode/commands.hpp"
+#include "kvnode/options/commands.hpp"
 
 #include <caf/raft/net/pem.hpp>
 

@@ -1,8 +1,8 @@
-#include "kvnode/commands.hpp"
+#include "kvnode/options/commands.hpp"
 
+#include "kvnode/requests/tokens.hpp"
 #include "kvnode/support/saved_text.hpp"
 #include "kvnode/support/temporary_file.hpp"
-#include "kvnode/tokens.hpp"
 
 #include <caf/raft/net/tls_context.hpp>
 

@@ -1,6 +1,6 @@
-#include "kvnode/console.hpp"
+#include "kvnode/requests/console.hpp"
 
-#include "kvnode/routes.hpp"
+#include "kvnode/requests/routes.hpp"
 
 #include <doctest/doctest.h>
 

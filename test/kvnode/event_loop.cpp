@@ -1,4 +1,4 @@
-#include "kvnode/event_loop.hpp"
+#include "kvnode/http/event_loop.hpp"
 
 #include <doctest/doctest.h>
 

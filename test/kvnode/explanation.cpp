@@ -1,6 +1,6 @@
-#include "kvnode/explanation.hpp"
+#include "kvnode/requests/explanation.hpp"
 
-#include "kvnode/request_fields.hpp"
+#include "kvnode/requests/request_fields.hpp"
 
 #include <doctest/doctest.h>
 

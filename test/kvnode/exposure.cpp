@@ -1,4 +1,4 @@
-#include "kvnode/exposure.hpp"
+#include "kvnode/options/exposure.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "kvnode/host_lookup.hpp"
+#include "kvnode/process/host_lookup.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
-#include "kvnode/http_message.hpp"
-#include "kvnode/answers.hpp"
+#include "kvnode/requests/http_message.hpp"
+#include "kvnode/requests/answers.hpp"
 
 #include <doctest/doctest.h>
 

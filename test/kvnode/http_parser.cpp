@@ -1,4 +1,4 @@
-#include "kvnode/http_parser.hpp"
+#include "kvnode/http/http_parser.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // One client of the HTTP server, without sockets. The test decides what time it
 // is, what the client takes, and what the group answers.
 
-#include "kvnode/http_session.hpp"
+#include "kvnode/http/http_session.hpp"
 
 #include "kvnode/support/http_text.hpp"
 

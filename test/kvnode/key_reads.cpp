@@ -1,6 +1,6 @@
 // Reads that the threads for HTTP look up themselves.
 
-#include "kvnode/key_reads.hpp"
+#include "kvnode/http/key_reads.hpp"
 
 #include "kvnode/support/http_fixture.hpp"
 

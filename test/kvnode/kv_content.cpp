@@ -1,4 +1,4 @@
-#include "kvnode/kv_content.hpp"
+#include "kvnode/store/kv_content.hpp"
 
 #include "kvnode/support/kv_fixture.hpp"
 

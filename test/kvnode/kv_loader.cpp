@@ -1,4 +1,4 @@
-#include "kvnode/kv_loader.hpp"
+#include "kvnode/store/kv_loader.hpp"
 
 #include "kvnode/support/kv_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "kvnode/kv_store.hpp"
+#include "kvnode/store/kv_store.hpp"
 
 #include "kvnode/support/kv_fixture.hpp"
 

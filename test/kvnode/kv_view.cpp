@@ -1,4 +1,4 @@
-#include "kvnode/kv_view.hpp"
+#include "kvnode/store/kv_view.hpp"
 
 #include "kvnode/support/kv_fixture.hpp"
 

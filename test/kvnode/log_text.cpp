@@ -1,4 +1,4 @@
-#include "kvnode/log_text.hpp"
+#include "kvnode/process/log_text.hpp"
 
 #include <doctest/doctest.h>
 

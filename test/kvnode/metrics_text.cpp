@@ -1,4 +1,4 @@
-#include "kvnode/metrics_text.hpp"
+#include "kvnode/requests/metrics_text.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Values of options in the forms in which people type and save them.
 
-#include "kvnode/cli.hpp"
+#include "kvnode/options/cli.hpp"
 #include "kvnode/support/saved_text.hpp"
 #include "kvnode/support/temporary_file.hpp"
 

@@ -1,4 +1,4 @@
-#include "kvnode/program_output.hpp"
+#include "kvnode/process/program_output.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "kvnode/response_queue.hpp"
+#include "kvnode/http/response_queue.hpp"
 
 #include "kvnode/support/http_text.hpp"
 

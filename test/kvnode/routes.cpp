@@ -1,6 +1,6 @@
-#include "kvnode/routes.hpp"
+#include "kvnode/requests/routes.hpp"
 
-#include "kvnode/request_fields.hpp"
+#include "kvnode/requests/request_fields.hpp"
 #include "kvnode/support/route_text.hpp"
 
 #include <doctest/doctest.h>

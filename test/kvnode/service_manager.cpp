@@ -1,4 +1,4 @@
-#include "kvnode/service_manager.hpp"
+#include "kvnode/process/service_manager.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "kvnode/shutdown_delay.hpp"
+#include "kvnode/process/shutdown_delay.hpp"
 
 #include "kvnode/support/temporary_file.hpp"
 

@@ -1,4 +1,4 @@
-#include "kvnode/answers.hpp"
+#include "kvnode/requests/answers.hpp"
 
 #include "kvnode/support/http_text.hpp"
 

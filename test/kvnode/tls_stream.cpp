@@ -1,7 +1,7 @@
 // Clients with and without TLS at one end of a socket pair, the server's stream
 // at the other.
 
-#include "kvnode/tls_stream.hpp"
+#include "kvnode/http/tls_stream.hpp"
 
 #include "kvnode/support/http_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "kvnode/tokens.hpp"
+#include "kvnode/requests/tokens.hpp"
 
 #include "kvnode/support/saved_text.hpp"
 #include "kvnode/support/temporary_file.hpp"

@@ -1,4 +1,4 @@
-#include "kvnode/turn_pacing.hpp"
+#include "kvnode/http/turn_pacing.hpp"
 
 #include <doctest/doctest.h>
 

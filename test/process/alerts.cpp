@@ -1,8 +1,8 @@
 // Causes the fault of each alert, and asks Prometheus' own tool whether the alert fires.
 // The members are simulated, since some faults have to last for minutes.
 
-#include "kvnode/answers.hpp"
-#include "kvnode/metrics_text.hpp"
+#include "kvnode/requests/answers.hpp"
+#include "kvnode/requests/metrics_text.hpp"
 #include "process/support/testing.hpp"
 
 #include "caf/raft/testing/sim_cluster.hpp"

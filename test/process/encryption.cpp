@@ -3,7 +3,7 @@
 #include "process/support/testing.hpp"
 
 #include "caf/raft/net/tls_context.hpp"
-#include "kvnode/commands.hpp"
+#include "kvnode/options/commands.hpp"
 
 #include <fstream>
 #include <functional>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "kvnode/http_actors.hpp"
-#include "kvnode/kv_store.hpp"
+#include "kvnode/http/http_actors.hpp"
+#include "kvnode/store/kv_store.hpp"
 
 #include <caf/raft/compat.hpp>
 

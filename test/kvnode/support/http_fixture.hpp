@@ -1,6 +1,6 @@
 #pragma once
 
-#include "kvnode/http_server.hpp"
+#include "kvnode/http/http_server.hpp"
 #include "kvnode/support/fake_group.hpp"
 
 #include <caf/actor_system.hpp>

@@ -2,7 +2,7 @@
 
 // A store, its contents and its snapshots.
 
-#include "kvnode/kv_store.hpp"
+#include "kvnode/store/kv_store.hpp"
 
 #include <doctest/doctest.h>
 

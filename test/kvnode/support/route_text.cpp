@@ -1,6 +1,6 @@
 #include "kvnode/support/route_text.hpp"
 
-#include "kvnode/kv_codec.hpp"
+#include "kvnode/store/kv_codec.hpp"
 
 #include <doctest/doctest.h>
 

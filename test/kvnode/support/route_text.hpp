@@ -2,7 +2,7 @@
 
 // Requests and their plans as text, for table tests.
 
-#include "kvnode/routes.hpp"
+#include "kvnode/requests/routes.hpp"
 
 #include <string>
 #include <string_view>

@@ -2,7 +2,7 @@
 
 #include "caf/raft/net/tls_context.hpp"
 
-#include "kvnode/commands.hpp"
+#include "kvnode/options/commands.hpp"
 
 #include <algorithm>
 #include <csignal>

@@ -286,7 +286,7 @@ struct hello {
   /// The member that the sender expects to reach.
   server_id to;
   /// The index of the newest configuration that the sender has stored; empty if
-  /// the sender must not be judged by it (`core::newest_stored`).
+  /// the sender must not be judged by it (`newest_stored`).
   std::optional<index_t> newest_configuration;
   /// What the connection carries.
   lane carries = lane::messages;

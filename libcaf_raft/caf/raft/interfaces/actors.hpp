@@ -435,7 +435,7 @@ struct listen_at {
 
 // -- processes that are no members --------------------------------------------
 
-/// Answers the messages of remote clients (data/remote_messages.hpp).
+/// Answers the messages of remote clients (data/remote_protocol.hpp).
 using remote_gateway_actor
   = receiver_of<std::string, outcome, status_report, stopped>;
 
@@ -454,4 +454,4 @@ using remote_client_actor = receiver_of<
 
 } // namespace caf::raft
 
-#include "caf/raft/interfaces/type_ids.hpp"
+#include "caf/raft/interfaces/message_ids.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "caf/raft/actor.hpp"
-#include "caf/raft/core/connections/dial_order.hpp"
+#include "caf/raft/cluster/dial_order.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/time.hpp"
 
@@ -21,7 +21,7 @@ struct name_resolved {
   /// `HOST:PORT`, as in the request.
   std::string name;
   /// Empty if no lookup has found an address yet.
-  core::dial_order addresses;
+  dial_order addresses;
   /// Why the newest lookup failed; empty if it succeeded.
   std::string problem;
 };

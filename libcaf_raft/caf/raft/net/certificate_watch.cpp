@@ -1,6 +1,6 @@
 #include "caf/raft/net/certificate_watch.hpp"
 
-#include "caf/raft/core/connections/renewal.hpp"
+#include "caf/raft/cluster/renewal.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -39,7 +39,7 @@ void certificate_watch::warn(wall_time now) {
   auto period = certificate_->period();
   auto x = status_of(period, now);
   auto is_early = now < period.from;
-  if (!is_early && !core::should_renew(x.lifetime, x.left))
+  if (!is_early && !should_renew(x.lifetime, x.left))
     return;
   next_warning_ = now + warning_interval;
   // The end is reported when it comes, not up to a day later.
@@ -58,7 +58,7 @@ void certificate_watch::warn(wall_time now) {
   else
     say_.warning(fmt::format("the certificate expires in {}, at {}: replace "
                              "its file before",
-                             core::text_of_time(x.left), date_text(x.expires)));
+                             text_of_time(x.left), date_text(x.expires)));
 }
 
 certificate_status status_of(const certificate_period& period, wall_time now) {

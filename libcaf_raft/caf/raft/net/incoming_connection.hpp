@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/core/connections/heartbeat_repeater.hpp"
+#include "caf/raft/cluster/heartbeat_repeater.hpp"
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/net/secure_stream.hpp"
@@ -87,7 +87,7 @@ private:
   lane carries_ = lane::messages;
   route_table_ptr routes_;
   uint64_t number_ = 0;
-  core::heartbeat_repeater heartbeats_;
+  heartbeat_repeater heartbeats_;
   /// Descriptions that wait for the first message of their group that has a
   /// route, and the size of all that have arrived.
   std::map<group_id, std::shared_ptr<const std::string>> types_;

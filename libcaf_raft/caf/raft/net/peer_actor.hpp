@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/core/connections/address_rotation.hpp"
+#include "caf/raft/cluster/address_rotation.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/net/transport.hpp"
 
@@ -123,7 +123,7 @@ private:
 /// One other node: keeps a connection for messages to it, and others for bulk
 /// data and urgent frames when needed. Drops frames while there is none. If the
 /// node has several possible addresses, tries them in turn
-/// (`core::address_rotation`); the handshake tells whether the right node
+/// (`address_rotation`); the handshake tells whether the right node
 /// answers.
 class peer_state {
 public:
@@ -167,7 +167,7 @@ private:
 
   scheduled_actor* self_;
   setup env_;
-  core::address_rotation addresses_;
+  address_rotation addresses_;
   std::mt19937_64 rng_;
   /// Null between two attempts. There is never a second one: a connection
   /// counts until it has sent `link_down`.

@@ -1,6 +1,6 @@
 #include "caf/raft/net/resolver_actor.hpp"
 
-#include "caf/raft/core/connections/name_table.hpp"
+#include "caf/raft/cluster/name_table.hpp"
 
 #include <memory>
 #include <mutex>
@@ -97,7 +97,7 @@ private:
 
   scheduled_actor* self_;
   lookup_function look_up_;
-  core::name_table names_;
+  name_table names_;
   std::vector<waiting_request> waiting_;
   std::shared_ptr<way_back> way_back_ = std::make_shared<way_back>();
 };

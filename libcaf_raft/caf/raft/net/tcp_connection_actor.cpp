@@ -1,7 +1,7 @@
 #include "caf/raft/net/tcp_connection_actor.hpp"
 
 #include "caf/raft/assert.hpp"
-#include "caf/raft/core/connections/listening.hpp"
+#include "caf/raft/cluster/listening.hpp"
 #include "caf/raft/net/incoming_connection.hpp"
 #include "caf/raft/net/outgoing_connection.hpp"
 
@@ -323,7 +323,7 @@ private:
         on_failure(made.error().text);
         continue;
       }
-      if (!core::is_loopback(address))
+      if (!is_loopback(address))
         post(self_, to_.acceptor, node_is_elsewhere{});
       tried_since_ = now(self_);
       wake_at(self_, tried_since_ + time, wake{address_timer + tried_});
@@ -377,7 +377,7 @@ private:
   scheduled_actor* self_;
   tcp_destination to_;
   bool is_name_ = numeric_address(to_.address).empty();
-  core::dial_order addresses_;
+  dial_order addresses_;
   /// How many addresses were tried; the last one may still be in progress.
   size_t tried_ = 0;
   time_point tried_since_;

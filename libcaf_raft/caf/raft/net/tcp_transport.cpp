@@ -1,7 +1,7 @@
 #include "caf/raft/net/tcp_transport.hpp"
 
 #include "caf/raft/assert.hpp"
-#include "caf/raft/core/connections/listening.hpp"
+#include "caf/raft/cluster/listening.hpp"
 #include "caf/raft/net/tcp_connection_actor.hpp"
 #include "caf/raft/wire/codec.hpp"
 
@@ -40,7 +40,7 @@ using acceptor_actor
 ///
 /// If the host name of this machine has no address yet, waits for one. If the
 /// name resolves to a loopback address but members run on other machines,
-/// listens on all interfaces (core/connections/listening.hpp).
+/// listens on all interfaces (cluster/listening.hpp).
 class acceptor_state {
 public:
   using handle = acceptor_actor;
@@ -72,7 +72,7 @@ public:
 
   void on(node_is_elsewhere) {
     if (!std::exchange(nodes_elsewhere_, true) && !doormen_.empty()
-        && core::is_name_on_loopback(own_))
+        && is_name_on_loopback(own_))
       open();
   }
 
@@ -130,8 +130,7 @@ private:
 
   void open() {
     close();
-    auto sockets
-      = tcp_listener::bind(core::where_to_listen(own_, nodes_elsewhere_));
+    auto sockets = tcp_listener::bind(where_to_listen(own_, nodes_elsewhere_));
     if (!sockets)
       return on_failure(sockets.error());
     if (auto ok = sockets->listen(peer_backlog); !ok)
@@ -145,7 +144,7 @@ private:
            + own_.port);
     // A loopback address is enough if all members run on this machine. We know
     // that after we have connected to them.
-    if (core::is_name_on_loopback(own_) && !nodes_elsewhere_)
+    if (is_name_on_loopback(own_) && !nodes_elsewhere_)
       check_again_later();
     else
       say_where();
@@ -183,7 +182,7 @@ private:
   void say_where() const {
     auto text = fmt::format("listening for other members at {}",
                             fmt::join(listening_at_, " and "));
-    if (!core::is_name_on_loopback(own_))
+    if (!is_name_on_loopback(own_))
       return cfg_.say.info(text);
     text += fmt::format(". {} resolves to a loopback address on this machine, ",
                         own_.host);
@@ -231,7 +230,7 @@ private:
   bool nodes_elsewhere_ = cfg_.is_alone;
   /// Has no owner while no connections are accepted.
   listen_at wanted_;
-  core::own_address own_;
+  own_address own_;
   std::vector<io::accept_handle> doormen_;
   /// Numeric addresses, for people.
   std::vector<std::string> listening_at_;

@@ -1,8 +1,8 @@
 #include "caf/raft/node.hpp"
 
 #include "caf/raft/assert.hpp"
+#include "caf/raft/cluster/cluster_bootstrap.hpp"
 #include "caf/raft/compat/message_types.hpp"
-#include "caf/raft/core/cluster_bootstrap.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/net/certificate_watch.hpp"
 #include "caf/raft/net/countdown.hpp"
@@ -196,7 +196,7 @@ node_runtime_settings runtime_settings_of(const node_settings& cfg,
   result.server.list_problem
     = [list = cfg.members, otherwise = wildcard_problem(result.node.address)](
         const configuration& members) {
-        auto problem = core::list_problem(list, members);
+        auto problem = list_problem(list, members);
         return problem.empty() ? otherwise : problem;
       };
   result.server.removed = cfg.on_removed;

@@ -42,8 +42,8 @@ node_state::node_state(scheduled_actor* self, node_setup env)
 
 void node_state::on(const hello_received& msg) {
   auto& sender = msg.content;
-  auto judge = core::judge_of_incarnations(known_);
-  if (auto error = core::check_hello(me(), judge, sender))
+  auto judge = judge_of_incarnations(known_);
+  if (auto error = check_hello(me(), judge, sender))
     return refuse(msg, *error);
   if (!peers_.has(sender.id) && peers_.size() >= max_peers)
     return refuse(msg,
@@ -366,7 +366,7 @@ void node_state::tell_links() {
 hello node_state::me() const {
   std::optional<index_t> stored;
   if (is_formed())
-    stored = core::newest_stored(self_id(), *env_.initial, known_);
+    stored = newest_stored(self_id(), *env_.initial, known_);
   return {wire::protocol_version, env_.cluster, env_.id, env_.incarnation,
           env_.address,           server_id{},  stored};
 }

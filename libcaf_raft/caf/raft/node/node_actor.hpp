@@ -1,8 +1,8 @@
 #pragma once
 
-#include "caf/raft/core/bootstrap_guard.hpp"
-#include "caf/raft/core/cluster_bootstrap.hpp"
-#include "caf/raft/core/connections/admission.hpp"
+#include "caf/raft/cluster/admission.hpp"
+#include "caf/raft/cluster/bootstrap_guard.hpp"
+#include "caf/raft/cluster/cluster_bootstrap.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
 #include "caf/raft/net/transport.hpp"
@@ -170,7 +170,7 @@ private:
   uint64_t last_inbound_number_ = 0;
   /// The servers of the groups.
   route_table routes_;
-  core::members_by_group known_;
+  members_by_group known_;
   /// The members that came with an initial configuration that does not name
   /// this node. Their addresses are used until a group has a newer
   /// configuration.
@@ -180,9 +180,9 @@ private:
   std::set<server_id> connected_;
   std::string told_waiting_for_;
   /// Set while this node is an initial member without a cluster.
-  std::optional<core::cluster_bootstrap> bootstrap_;
+  std::optional<cluster_bootstrap> bootstrap_;
   /// Set while this node is the bootstrap member and has no cluster.
-  std::optional<core::bootstrap_guard> guard_;
+  std::optional<bootstrap_guard> guard_;
   time_point next_introduction_;
   /// Whether the log actor was asked to store the initial configuration.
   bool bootstrapping_ = false;

@@ -84,7 +84,7 @@ void node_state::on(const cluster_bootstrapped& msg) {
   peers_.set_hello(me());
   // Connections from other clusters end. Nodes without a cluster stay connected.
   for (auto& x : inbound_)
-    if (auto error = core::check_hello(me(), placed_configuration{}, x.sender))
+    if (auto error = check_hello(me(), placed_configuration{}, x.sender))
       post(self_, x.connection, not_admitted{*error});
   send_routes();
   keep_peers();
@@ -138,7 +138,7 @@ void node_state::report_unformed(server_id id) {
 
 /// Answers a member without a cluster; we belong to one.
 void node_state::answer_introduction(const introduce& msg) {
-  auto verdict = core::answer_unformed(self_id(), *env_.initial, known_, msg);
+  auto verdict = answer_unformed(self_id(), *env_.initial, known_, msg);
   if (!verdict)
     return send_initial_configuration(msg.from);
   auto level = verdict->verdict == introduction_verdict::waiting
@@ -150,8 +150,8 @@ void node_state::answer_introduction(const introduce& msg) {
 
 /// Does nothing if no configuration names this incarnation of the member.
 void node_state::send_initial_configuration(const member_identity& to) {
-  if (auto msg = core::bootstrapped_for(self_id(), env_.cluster, *env_.initial,
-                                        known_, to))
+  if (auto msg = bootstrapped_for(self_id(), env_.cluster, *env_.initial,
+                                  known_, to))
     peers_.send(to, *msg);
 }
 

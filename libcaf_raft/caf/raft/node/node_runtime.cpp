@@ -28,7 +28,7 @@ node_runtime::node_runtime(actor_system& sys,
   node.incarnation = me.incarnation;
   node.cluster = me.cluster;
   node.initial = me.initial;
-  node.bootstrap_wait = core::bootstrap_guard::listening_time(
+  node.bootstrap_wait = bootstrap_guard::listening_time(
     node.address, node.bootstrap_wait, handshake_timeout);
   node.seed = rng_();
   server.me = {node.id, node.incarnation};

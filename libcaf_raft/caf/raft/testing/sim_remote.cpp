@@ -1,7 +1,7 @@
 #include "caf/raft/testing/sim_remote.hpp"
 
-#include "caf/raft/net/remote_client.hpp"
-#include "caf/raft/server/remote_gateway.hpp"
+#include "caf/raft/remote/remote_client.hpp"
+#include "caf/raft/remote/remote_gateway.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>

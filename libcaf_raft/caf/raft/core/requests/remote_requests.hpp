@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/data/remote_messages.hpp"
+#include "caf/raft/data/remote_protocol.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"

@@ -1,0 +1,160 @@
+#include "kvnode/http/http_connection.hpp"
+
+#include "kvnode/http/http_worker.hpp"
+
+#include <sys/epoll.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace kvnode {
+
+http_connection::http_connection(http_worker& worker, uint64_t number,
+                                 std::unique_ptr<http_stream> stream)
+  : worker_(worker),
+    number_(number),
+    stream_(std::move(stream)),
+    session_(worker.settings(), worker.statistics(), worker.tally(), *this),
+    watched_(EPOLLIN) {
+  if (!worker_.loop().watch(stream_->fd(), watched_, *this))
+    close();
+}
+
+http_connection::~http_connection() {
+  worker_.loop().forget(*this);
+}
+
+// -- events -------------------------------------------------------------------
+
+void http_connection::on_event(uint32_t events) {
+  worker_.look_at_clock();
+  writing_ = state::done;
+  if ((events & EPOLLIN) != 0 || reading_ == state::awaits_output)
+    receive();
+  else if ((events & (EPOLLERR | EPOLLHUP)) != 0)
+    // The client is gone: it would not even read its answers.
+    close();
+  worker_.changed(*this);
+}
+
+void http_connection::on_alarm() {
+  worker_.look_at_clock();
+  if (!is_closed() && handshake_deadline() <= now())
+    close();
+  session_.expire();
+  worker_.changed(*this);
+}
+
+/// @returns How many bytes have arrived.
+size_t http_connection::receive() {
+  auto to = worker_.buffer();
+  auto result = stream_->read(to);
+  if (result.bytes > 0)
+    session_.receive({to.data(), result.bytes});
+  if (result.bytes > to.size() / 2)
+    worker_.expect_more();
+  reading_ = result.state;
+  if (reading_ == state::ended)
+    session_.end_input();
+  else if (reading_ == state::not_encrypted)
+    session_.refuse(bad_request("this port accepts only https"));
+  else if (reading_ == state::broken)
+    close();
+  return result.bytes;
+}
+
+// -- the end of a turn --------------------------------------------------------
+
+void http_connection::end_turn() {
+  while (!is_closed() && session_.go_on() && writing_ == state::done)
+    send();
+  if (is_closed())
+    return;
+  // Also if the client has finished first: with TLS, it could otherwise not know
+  // whether somebody has cut off the last answer.
+  auto is_last = session_.is_lingering()
+                 || (session_.is_over() && session_.unsent().empty());
+  if (is_last && !std::exchange(has_finished_, true))
+    stream_->finish();
+  if (session_.is_over())
+    return close();
+  uint32_t wanted = 0;
+  // While reading has to wait for output, it would be reported again and again
+  // that there is something to read.
+  if (reading_ != state::awaits_output
+      && (session_.wants_input() || writing_ == state::awaits_input))
+    wanted |= EPOLLIN;
+  if (writing_ == state::awaits_output || reading_ == state::awaits_output)
+    wanted |= EPOLLOUT;
+  if (wanted != std::exchange(watched_, wanted))
+    worker_.loop().change(stream_->fd(), wanted, *this);
+  auto next = std::min(session_.end_turn(), handshake_deadline());
+  worker_.loop().set_alarm(*this, next);
+}
+
+/// Starts the time for a handshake when it is first seen.
+/// @returns `max()` if there is no handshake.
+raft::time_point http_connection::handshake_deadline() {
+  if (!stream_->is_in_handshake())
+    return raft::time_point::max();
+  handshake_by_ = std::min(handshake_by_,
+                           now() + worker_.settings().handshake_timeout);
+  return handshake_by_;
+}
+
+void http_connection::send() {
+  auto result = stream_->write(session_.unsent());
+  session_.sent(result.bytes);
+  writing_ = result.state;
+  if (writing_ == state::broken)
+    close();
+}
+
+void http_connection::close() {
+  stream_ = nullptr;
+}
+
+// -- shutdown -----------------------------------------------------------------
+
+void http_connection::finish() {
+  auto left = worker_.settings().max_waiting_bytes
+              + worker_.settings().limits.max_body;
+  while (!is_closed() && session_.wants_input() && left > 0) {
+    auto arrived = receive();
+    if (arrived == 0)
+      break;
+    left -= std::min(left, arrived);
+  }
+  session_.finish();
+  worker_.changed(*this);
+}
+
+void http_connection::finish_now() {
+  session_.answer_all();
+  end_turn();
+  close();
+  worker_.changed(*this);
+}
+
+// -- http_session::host -------------------------------------------------------
+
+raft::time_point http_connection::now() const {
+  return worker_.now();
+}
+
+raft::time_point http_connection::look_at_clock() {
+  worker_.look_at_clock();
+  return worker_.now();
+}
+
+void http_connection::ask(raft::request_id id, plan::step& request,
+                          raft::timespan time_left) {
+  worker_.ask(*this, id, request, time_left);
+}
+
+void http_connection::ask_metrics(raft::request_id id,
+                                  const raft::status& member) {
+  worker_.ask_metrics(*this, id, member);
+}
+
+} // namespace kvnode

@@ -1,0 +1,90 @@
+#pragma once
+
+#include "kvnode/http/event_loop.hpp"
+#include "kvnode/http/http_session.hpp"
+#include "kvnode/http/http_stream.hpp"
+#include "kvnode/http/turn_pacing.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+
+namespace kvnode {
+
+class http_worker;
+
+/// Connects a session with its socket, its worker and the time.
+class http_connection final : public event_loop::watcher,
+                              private http_session::host {
+public:
+  /// @param number Names the connection, also towards the group.
+  http_connection(http_worker& worker, uint64_t number,
+                  std::unique_ptr<http_stream> stream);
+
+  ~http_connection();
+
+  uint64_t number() const {
+    return number_;
+  }
+
+  http_session& session() {
+    return session_;
+  }
+
+  /// Whether the connection has ended and can be removed.
+  bool is_closed() const {
+    return stream_ == nullptr;
+  }
+
+  /// Sends what can be sent, and prepares for the next event.
+  void end_turn();
+
+  /// Answers the requests that have arrived, also those that are still in the
+  /// kernel, and closes.
+  void finish();
+
+  /// Answers all requests at once, and closes.
+  void finish_now();
+
+  /// Set by the worker while the connection waits for its `end_turn`.
+  bool is_changed = false;
+
+  /// Used by the worker.
+  turn_pacing::client pace;
+
+  // -- event_loop::watcher ----------------------------------------------------
+
+  void on_event(uint32_t events) override;
+  void on_alarm() override;
+
+private:
+  using state = transfer::state_t;
+
+  // -- http_session::host
+  raft::time_point now() const override;
+  raft::time_point look_at_clock() override;
+  void ask(raft::request_id id, plan::step& request,
+           raft::timespan time_left) override;
+  void ask_metrics(raft::request_id id, const raft::status& member) override;
+
+  size_t receive();
+  void send();
+  raft::time_point handshake_deadline();
+  void close();
+
+  http_worker& worker_;
+  uint64_t number_;
+  std::unique_ptr<http_stream> stream_;
+  http_session session_;
+  /// The events that are reported to us.
+  uint32_t watched_ = 0;
+  /// What became of the last attempts to read and to write.
+  state reading_ = state::done;
+  state writing_ = state::done;
+  /// `max()` until a handshake begins.
+  raft::time_point handshake_by_ = raft::time_point::max();
+  /// Whether the sending side is closed.
+  bool has_finished_ = false;
+};
+
+} // namespace kvnode

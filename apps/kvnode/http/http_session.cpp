@@ -1,0 +1,520 @@
+#include "kvnode/http/http_session.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <variant>
+
+namespace kvnode {
+
+namespace {
+
+using raft::time_point;
+
+/// How much earlier than we the group gives up on a request, at most: its
+/// answer says more about the outcome than ours.
+constexpr raft::timespan max_headstart = std::chrono::milliseconds(100);
+
+/// The largest buffer that a session keeps while it is empty, in bytes. Many
+/// clients are idle most of the time.
+constexpr size_t max_spare_bytes = 2 << 10;
+
+/// How much waiting input and how many unread answers a client may have however
+/// much the others have, in bytes. So ordinary clients are served while others
+/// reach the limits.
+constexpr size_t guaranteed_bytes = 4 << 10;
+
+/// Incomplete headers that take more memory than this, in bytes, get only half
+/// of the limit for waiting input. The rest stays for ordinary clients.
+constexpr size_t large_header_bytes = 16 << 10;
+
+void free_if_empty(std::string& buffer) {
+  if (buffer.empty() && buffer.capacity() > max_spare_bytes)
+    buffer.shrink_to_fit();
+}
+
+/// Whether the answer may contain values, which can be large.
+bool may_be_large(const plan& todo) {
+  auto* asked = std::get_if<ask_store>(&todo.first);
+  return std::holds_alternative<ask_log>(todo.first)
+         || std::holds_alternative<ask_key>(todo.first)
+         || (asked != nullptr && asked->kind != raft::request_kind::command);
+}
+
+/// Whether `http_settings::status_timeout` applies. Metrics and explanations are
+/// needed most when the member is busy.
+bool is_urgent(const plan& todo) {
+  auto kind = todo.then.kind;
+  return std::holds_alternative<ask_status>(todo.first)
+         && !todo.then.next_by_status
+         && (kind == answer_kind::status || kind == answer_kind::members
+             || kind == answer_kind::health);
+}
+
+/// Whether a request may change something. One that is answered at once does
+/// not.
+bool changes_something(const plan& todo) {
+  if (todo.then.next || todo.then.next_by_status)
+    return true;
+  if (auto* asked = std::get_if<ask_store>(&todo.first))
+    return asked->kind == raft::request_kind::command;
+  return std::holds_alternative<ask_leadership>(todo.first)
+         || std::holds_alternative<ask_snapshot>(todo.first)
+         || std::holds_alternative<ask_change>(todo.first);
+}
+
+http_answer refusal_for_memory() {
+  return error_answer(429, "overloaded",
+                      "other requests that are arriving take too much memory; "
+                      "nothing was done");
+}
+
+} // namespace
+
+http_session::http_session(const http_settings& cfg, http_statistics& all,
+                           http_tally& own, host& owner)
+  : cfg_(cfg),
+    all_(all),
+    own_(own),
+    owner_(owner),
+    parser_(cfg.limits),
+    held_(all.unread_bytes),
+    pending_(all.pending_bytes),
+    waiting_share_(all.waiting_bytes) {
+  // nop
+}
+
+// -- from the client ----------------------------------------------------------
+
+void http_session::receive(std::string_view arrived) {
+  if (phase_ != phase_t::open)
+    return;
+  arrived_ = owner_.now();
+  resume_by_ = time_point::max();
+  is_beginning_ = false;
+  if (waiting_.empty()) {
+    waiting_ = arrived.substr(take_requests(arrived));
+  } else {
+    waiting_ += arrived;
+    take_waiting();
+  }
+  limit_waiting();
+  // Between requests a client can move to another member without losing one.
+  if (all_.is_stopping && wants_more() && !is_receiving()
+      && queue_.end_with_last())
+    phase_ = phase_t::closing;
+}
+
+void http_session::end_input() {
+  auto owes = !queue_.empty() || !wants_more() || !unsent().empty();
+  all_arrived_ = true;
+  if (phase_ == phase_t::lingering || !owes)
+    phase_ = phase_t::over;
+}
+
+bool http_session::wants_input() const {
+  if (all_arrived_)
+    return false;
+  if (phase_ != phase_t::open || wants_more())
+    return true;
+  return waiting_.size() <= cfg_.max_waiting_bytes
+         && all_.waiting_bytes <= cfg_.max_all_waiting_bytes / 2;
+}
+
+/// Whether it is time for the complete requests in `waiting_`.
+bool http_session::wants_waiting() const {
+  // Wait until several have been answered: parsing has a cost per call.
+  return !wants_more() && queue_.size() <= cfg_.max_open_requests / 2;
+}
+
+void http_session::take_waiting() {
+  take_held();
+  if (wants_waiting())
+    waiting_.erase(0, take_requests(waiting_));
+}
+
+/// Parses requests and begins to handle them.
+/// @returns How many bytes were consumed.
+size_t http_session::take_requests(std::string_view from) {
+  auto rest = from;
+  while (!rest.empty() && may_take_more()) {
+    auto [state, consumed] = parser_.feed(rest);
+    rest.remove_prefix(consumed);
+    if (state == http_parser::state_t::incomplete) {
+      is_beginning_ = true;
+      check_header();
+      break;
+    }
+    receive_by_ = time_point::max();
+    idle_by_ = time_point::max();
+    invited_ = false;
+    has_checked_header_ = false;
+    if (state == http_parser::state_t::broken) {
+      refuse(parser_.refusal());
+    } else {
+      auto request = parser_.request();
+      auto todo = route(request, cfg_.routes);
+      if (must_wait(todo)) {
+        held_request_ = std::move(todo);
+        break;
+      }
+      // `receive` cannot mark an answer that is written at once.
+      if (all_.is_stopping && rest.empty()
+          && std::holds_alternative<http_answer>(todo.first))
+        request.keep_alive = false;
+      begin(request, std::move(todo));
+      parser_.next();
+    }
+  }
+  if (phase_ != phase_t::open)
+    return from.size();
+  return from.size() - rest.size();
+}
+
+/// Whether a request has to wait for the answers to all earlier ones. A read
+/// sees the writes before it on its connection, and none after it (RFC 9112,
+/// 9.3.2).
+bool http_session::must_wait(const plan& todo) const {
+  return !queue_.empty() && !std::holds_alternative<http_answer>(todo.first)
+         && changes_something(todo) != has_changed_;
+}
+
+/// Begins the request that had to wait, if it need not any more.
+void http_session::take_held() {
+  if (!held_request_ || phase_ != phase_t::open || !queue_.empty())
+    return;
+  begin(parser_.request(), *std::exchange(held_request_, std::nullopt));
+  parser_.next();
+}
+
+bool http_session::may_take_more() const {
+  // `taken_` also counts requests that are answered at once: thousands in one
+  // turn would delay all other clients.
+  return phase_ == phase_t::open && !held_request_
+         && taken_ < cfg_.max_open_requests
+         && queue_.size() < cfg_.max_open_requests && has_room_for_answers();
+}
+
+bool http_session::has_room_for_answers() const {
+  return unsent().size() < cfg_.max_unread_bytes
+         && (unsent().size() + queue_.held_bytes() < guaranteed_bytes
+             || all_.unread_bytes <= cfg_.max_held_bytes);
+}
+
+/// Whether no complete request is waiting.
+bool http_session::wants_more() const {
+  return !held_request_ && (waiting_.empty() || is_beginning_);
+}
+
+/// Whether a part of a request has arrived.
+bool http_session::is_receiving() const {
+  return wants_more() && (parser_.in_request() || !waiting_.empty());
+}
+
+/// Answers a request before its body has arrived if its page or its token may
+/// not send it, or if other bodies take too much memory.
+void http_session::check_header() {
+  // Chunks may need more memory each time.
+  if (!parser_.has_header() || (has_checked_header_ && reserve_body()))
+    return;
+  auto is_first = !std::exchange(has_checked_header_, true);
+  auto request = parser_.request();
+  request.body = {};
+  // Routed once: if the tokens changed in between, a write would be accepted
+  // without its body.
+  auto todo = route(request, cfg_.routes);
+  // Health checks, for example, use no body. Without a token, a few of them
+  // could take the memory for the bodies of all others.
+  auto is_stranger = cfg_.routes.tokens != nullptr && !todo.then.has_token;
+  if (!is_stranger && !is_forbidden(todo)) {
+    if (is_first && reserve_body())
+      return;
+    todo.first = refusal_for_memory();
+  }
+  // The body is not received, so no other request can follow.
+  request.keep_alive = false;
+  begin(request, std::move(todo));
+}
+
+/// Counts the memory of the body that is arriving.
+/// @returns False if it takes more than before and others take too much.
+bool http_session::reserve_body() {
+  auto kept = queue_.kept_bytes();
+  auto wanted = parser_.body_bytes() + kept;
+  if (wanted <= pending_.get())
+    return true;
+  pending_.set(wanted);
+  return pending_.others() + kept < cfg_.max_pending_bytes;
+}
+
+/// Returns this client's part of `http_statistics::waiting_bytes`.
+size_t http_session::waiting_bytes() const {
+  auto all = (waiting_.empty() ? 0 : waiting_.capacity())
+             + parser_.header_bytes();
+  return all - std::min(all, guaranteed_bytes);
+}
+
+/// Refuses the next request if this client's waiting input has grown, and that
+/// of all clients takes too much memory.
+void http_session::limit_waiting() {
+  auto wanted = waiting_bytes();
+  if (wanted <= waiting_share_.get())
+    return;
+  waiting_share_.set(wanted);
+  auto is_large = is_receiving()
+                  && parser_.header_bytes() + waiting_.size()
+                       > large_header_bytes;
+  if (all_.waiting_bytes > cfg_.max_all_waiting_bytes / (is_large ? 2 : 1))
+    refuse(refusal_for_memory());
+}
+
+void http_session::begin(const http_request& request, plan todo) {
+  ++taken_;
+  ++own_.requests;
+  if (may_be_large(todo) && all_.unread_bytes > cfg_.max_held_bytes)
+    todo.first = error_answer(429, "overloaded",
+                              "other clients have too many unread answers");
+  // Values that arrive in one piece were not checked before.
+  if (todo.then.kept_bytes > 0 && pending_.others() >= cfg_.max_pending_bytes)
+    todo.first = refusal_for_memory();
+  if (!std::holds_alternative<http_answer>(todo.first))
+    has_changed_ = changes_something(todo);
+  answer_form form{request.method == http_method::head, !request.keep_alive,
+                   request.http_1_0, todo.then.cors};
+  if (form.header.empty())
+    form.header = header_for_others(cfg_.routes.origins);
+  if (form.last)
+    phase_ = phase_t::closing;
+  auto limit = is_urgent(todo)
+                 ? std::min(cfg_.request_timeout, cfg_.status_timeout)
+                 : cfg_.request_timeout;
+  todo.then.method = request.method;
+  if (todo.then.kind == answer_kind::health)
+    todo.then.is_stopping = all_.is_stopping;
+  todo.then.arrived = arrived_;
+  todo.then.taken = todo.then.timed ? owner_.look_at_clock() : owner_.now();
+  auto deadline = todo.then.taken + limit;
+  carry_out(queue_.open(std::move(todo.then), form, deadline), todo.first);
+}
+
+void http_session::refuse(const http_answer& answer) {
+  if (phase_ != phase_t::open)
+    return;
+  phase_ = phase_t::closing;
+  answer_form form{.last = true,
+                   .header = header_for_others(cfg_.routes.origins)};
+  settle(queue_.open(reply_plan{}, form, time_point::max()), answer);
+}
+
+/// Sends "100 Continue" if the client waits for it. Clients read in order, so
+/// all earlier requests must be answered first.
+void http_session::invite_body() {
+  if (phase_ != phase_t::open || invited_ || !queue_.empty()
+      || !parser_.awaits_continue())
+    return;
+  invited_ = true;
+  answers_ += "HTTP/1.1 100 Continue\r\n\r\n";
+}
+
+// -- the group ----------------------------------------------------------------
+
+void http_session::carry_out(raft::request_id id, plan::step& step) {
+  if (auto* answer = std::get_if<http_answer>(&step))
+    settle(id, *answer);
+  else
+    owner_.ask(id, step, time_left(id));
+}
+
+raft::timespan http_session::time_left(raft::request_id id) const {
+  auto all = cfg_.request_timeout;
+  auto passed = owner_.now() - queue_.find(id)->taken;
+  // Not zero, which would mean the group's default.
+  return std::max<raft::timespan>(all - std::min(all / 10, max_headstart)
+                                    - passed,
+                                  std::chrono::milliseconds(1));
+}
+
+/// Continues with the second step, once the version of the key is known.
+void http_session::continue_after(raft::request_id id,
+                                  const raft::outcome& reply) {
+  auto& asked = *queue_.find(id);
+  auto decoded = decode_answer(reply.answer);
+  if (!decoded)
+    return settle(id, make_answer(asked, reply));
+  auto current = decoded->kind == answer::kind_t::found ? decoded->version
+                                                        : version_t{};
+  continue_with(id, asked.next(current));
+}
+
+void http_session::continue_with(raft::request_id id, plan rest) {
+  auto& asked = *queue_.find(id);
+  rest.then.method = asked.method;
+  rest.then.timed = asked.timed;
+  rest.then.arrived = asked.arrived;
+  rest.then.taken = asked.taken;
+  queue_.replace(id, rest.then);
+  carry_out(id, rest.first);
+}
+
+void http_session::on(raft::request_id id, const raft::outcome& reply) {
+  auto* asked = queue_.find(id);
+  if (asked == nullptr)
+    return;
+  if (asked->next && reply.code == raft::errc::none)
+    return continue_after(id, reply);
+  settle_timed(id, reply);
+}
+
+void http_session::on(raft::request_id id, const looked_up& reply) {
+  auto* asked = queue_.find(id);
+  if (asked == nullptr)
+    return;
+  if (asked->next)
+    return continue_with(id, asked->next(reply.result.version));
+  settle_timed(id, reply);
+}
+
+template <class Reply>
+void http_session::settle_timed(raft::request_id id, const Reply& reply) {
+  auto& asked = *queue_.find(id);
+  auto answer = make_answer(asked, reply);
+  if (asked.timed)
+    answer.timing = timing_text(asked, reply.times, owner_.now());
+  settle(id, answer);
+}
+
+void http_session::on(raft::request_id id, const raft::status_report& reply) {
+  auto* asked = queue_.find(id);
+  if (asked == nullptr)
+    return;
+  if (asked->next_by_status)
+    continue_with(id, asked->next_by_status(reply.value));
+  else if (asked->kind == answer_kind::metrics)
+    owner_.ask_metrics(id, reply.value);
+  else
+    settle(id, make_answer(*asked, reply.value, all_.totals()));
+}
+
+void http_session::on(raft::request_id id, const raft::log_page& reply) {
+  settle(id, make_answer(reply));
+}
+
+void http_session::on(raft::request_id id, const raft::members_changed& reply) {
+  auto* asked = queue_.find(id);
+  if (asked == nullptr)
+    return;
+  auto answer = make_answer(*asked, reply);
+  if (answer.status == 409 && asked->member)
+    continue_with(id, find_member(*asked->member, reply.index, answer));
+  else
+    settle(id, answer);
+}
+
+void http_session::on(raft::request_id id, const std::string& metrics) {
+  settle(id, metrics_answer(metrics));
+}
+
+void http_session::settle(raft::request_id id, const http_answer& answer) {
+  if (auto* asked = queue_.find(id))
+    own_.count_answer(asked->method, answer.status);
+  queue_.settle(id, answer, answers_);
+}
+
+// -- to the client ------------------------------------------------------------
+
+bool http_session::go_on() {
+  take_waiting();
+  limit_waiting();
+  if (phase_ == phase_t::open && all_arrived_ && wants_more())
+    phase_ = phase_t::closing;
+  invite_body();
+  auto owes = !queue_.empty() || !unsent().empty();
+  if (phase_ == phase_t::closing && !owes)
+    phase_ = all_arrived_ ? phase_t::over : phase_t::lingering;
+  return !unsent().empty();
+}
+
+void http_session::sent(size_t n) {
+  if (n == 0)
+    return;
+  stall_by_ = time_point::max();
+  push_by_ = time_point::max();
+  sent_ += n;
+  // Erasing costs as much as there is after it.
+  if (sent_ > answers_.size() / 2)
+    answers_.erase(0, std::exchange(sent_, 0));
+}
+
+// -- time ---------------------------------------------------------------------
+
+/// Starts a deadline when it begins to apply, and clears it when it no longer
+/// does.
+void http_session::set_deadline(time_point& deadline, bool applies,
+                                raft::timespan time) const {
+  if (!applies)
+    deadline = time_point::max();
+  else if (deadline == time_point::max())
+    deadline = owner_.now() + time;
+}
+
+time_point http_session::end_turn() {
+  taken_ = 0;
+  held_.set(unsent().size() + queue_.held_bytes());
+  if (phase_ != phase_t::open) {
+    // These requests are not handled any more, so free their memory.
+    held_request_.reset();
+    waiting_.clear();
+    parser_.next();
+  }
+  waiting_share_.set(waiting_bytes());
+  auto held = held_request_ ? parser_.request().body.size() : 0;
+  pending_.set(parser_.body_bytes() + held + queue_.kept_bytes());
+  free_if_empty(answers_);
+  free_if_empty(waiting_);
+  auto is_open = phase_ == phase_t::open;
+  auto is_stuck = !unsent().empty();
+  auto is_idle = !is_receiving() && queue_.empty() && !is_stuck;
+  auto is_pushed = is_stuck && !all_arrived_ && !wants_input();
+  set_deadline(receive_by_, is_open && is_receiving(), cfg_.receive_timeout);
+  set_deadline(resume_by_, is_open && is_receiving(), cfg_.pause_timeout);
+  set_deadline(idle_by_, is_open && is_idle, cfg_.idle_timeout);
+  set_deadline(stall_by_, is_stuck, cfg_.stall_timeout);
+  set_deadline(push_by_, is_pushed, cfg_.push_timeout);
+  set_deadline(linger_by_, phase_ == phase_t::lingering, cfg_.linger);
+  if (wants_waiting() && may_take_more())
+    // They go on in the next turn.
+    return owner_.now();
+  return std::min({queue_.nearest_deadline(), receive_by_, resume_by_, idle_by_,
+                   stall_by_, push_by_, linger_by_});
+}
+
+void http_session::expire() {
+  auto now = owner_.now();
+  for (auto id : queue_.late(now))
+    settle(id, late_answer(*queue_.find(id)));
+  if (std::min(receive_by_, resume_by_) <= now)
+    refuse(error_answer(408, "timeout", "the request did not arrive in time"));
+  if (idle_by_ <= now)
+    phase_ = phase_t::closing;
+  if (std::min({stall_by_, push_by_, linger_by_}) <= now)
+    phase_ = phase_t::over;
+}
+
+// -- the end ------------------------------------------------------------------
+
+void http_session::finish() {
+  if (phase_ != phase_t::open)
+    return;
+  if (is_receiving())
+    return refuse(error_answer(
+      503, "stopping", "this member is shutting down; nothing was done"));
+  queue_.end_with_last();
+  phase_ = phase_t::closing;
+}
+
+void http_session::answer_all() {
+  for (auto id : queue_.late(time_point::max()))
+    settle(id, late_answer(*queue_.find(id)));
+}
+
+} // namespace kvnode

@@ -1,0 +1,100 @@
+#pragma once
+
+#include "kvnode/http/http_parser.hpp"
+#include "kvnode/http/http_stream.hpp"
+#include "kvnode/requests/routes.hpp"
+
+#include <caf/raft/bytes.hpp>
+#include <caf/raft/time.hpp>
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <string_view>
+
+namespace kvnode {
+
+/// Copies the value that a key has in the present state of this member, on any
+/// thread.
+/// @returns The version of the value; zero: there is no such key.
+using key_lookup
+  = std::function<version_t(std::string_view key, raft::bytes& value)>;
+
+/// The limits of the HTTP server, and how it runs.
+struct http_settings {
+  /// With 1, the node's I/O thread serves all clients. With more, this many
+  /// other threads do.
+  size_t threads = 1;
+
+  /// How many connections the I/O thread serves although there are others. For
+  /// a few clients a change of threads takes longer than the rest of a read.
+  /// Among many clients, these hardly count.
+  size_t max_on_io_thread = 4;
+
+  /// If set, the threads look up keys themselves (`key_reads`).
+  key_lookup look_up;
+
+  /// How bytes are sent and received: as they are, or encrypted.
+  stream_opener open_stream = &open_plain_stream;
+
+  http_parser::limits limits;
+  route_options routes;
+
+  /// Limit from the last byte of a request to its answer.
+  raft::timespan request_timeout = std::chrono::seconds(5);
+
+  /// The same for the status, the members and the health: a member that takes
+  /// longer is too busy to serve, which a load balancer has to know soon.
+  raft::timespan status_timeout = std::chrono::milliseconds(350);
+
+  /// How long a client may take for the handshake of TLS.
+  raft::timespan handshake_timeout = std::chrono::seconds(10);
+
+  /// Limit from the first byte of a request to its last.
+  raft::timespan receive_timeout = std::chrono::seconds(30);
+
+  /// How long a client may pause within a request. One that is gone must not
+  /// keep the memory for its body until the limit above, which can be long.
+  raft::timespan pause_timeout = std::chrono::seconds(30);
+
+  /// How long a connection may be idle between requests.
+  raft::timespan idle_timeout = std::chrono::seconds(120);
+
+  /// How long a client may leave its answers unread.
+  raft::timespan stall_timeout = std::chrono::seconds(30);
+
+  /// The same for a client that goes on sending requests.
+  raft::timespan push_timeout = std::chrono::seconds(5);
+
+  /// How long a client may take to close the connection after us.
+  raft::timespan linger = std::chrono::seconds(2);
+
+  size_t max_connections = 100'000;
+
+  /// How many requests of one connection may be in progress, and how many are
+  /// taken in one turn; others wait.
+  size_t max_open_requests = 64;
+
+  /// While a client has more unread bytes than this, its requests wait.
+  size_t max_unread_bytes = 1 << 20;
+
+  /// While the unread bytes of all clients exceed this limit, requests that may
+  /// have a large answer are refused, and those of clients with unread answers
+  /// wait.
+  size_t max_held_bytes = 256 << 20;
+
+  /// While the other request bodies that the group has not got yet take this much
+  /// memory, a body is refused. So one is accepted whatever its size.
+  size_t max_pending_bytes = 256 << 20;
+
+  /// While the waiting requests of a connection exceed this limit, nothing is
+  /// read from it.
+  size_t max_waiting_bytes = 256 << 10;
+
+  /// Limit of `http_statistics::waiting_bytes`. Above half of it, nothing is
+  /// read from connections with waiting requests, and large incomplete headers
+  /// are refused. Above all of it, all connections that add to it are.
+  size_t max_all_waiting_bytes = 64 << 20;
+};
+
+} // namespace kvnode

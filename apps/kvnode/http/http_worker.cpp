@@ -1,0 +1,203 @@
+#include "kvnode/http/http_worker.hpp"
+
+#include "kvnode/http/metrics_writer.hpp"
+
+#include <caf/raft/actor.hpp>
+
+#include <utility>
+#include <variant>
+
+namespace kvnode {
+
+namespace {
+
+/// Enough to receive a large value with few system calls.
+constexpr size_t buffer_size = 64 << 10;
+
+} // namespace
+
+http_worker::http_worker(http_environment& env, size_t number,
+                         bool is_on_io_thread)
+  : env_(env),
+    tally_(env.statistics.of(number)),
+    is_on_io_thread_(is_on_io_thread),
+    buffer_(buffer_size) {
+  if (env.cfg.look_up)
+    reads_.emplace(env.cfg.look_up);
+}
+
+// -- turns --------------------------------------------------------------------
+
+void http_worker::run() {
+  auto start = event_loop::now();
+  while (!is_stopped_) {
+    turn(true);
+    auto next = pacing_.next_turn(start);
+    if (!std::exchange(expects_more_, false))
+      rest_until(next);
+    start = event_loop::now();
+  }
+}
+
+/// Answers requests, but takes no new ones.
+void http_worker::rest_until(raft::time_point end) {
+  while (!is_stopped_ && loop_.run_tasks_until(end))
+    end_turn();
+}
+
+void http_worker::turn(bool waits) {
+  if (loop_.turn(waits))
+    expect_more();
+  end_turn();
+}
+
+void http_worker::changed(http_connection& x) {
+  if (!std::exchange(x.is_changed, true))
+    changed_.push_back(&x);
+}
+
+void http_worker::end_turn() {
+  // The group can begin while we send answers.
+  send_batch();
+  for (auto* x : changed_) {
+    x->is_changed = false;
+    x->end_turn();
+    if (!x->is_closed())
+      continue;
+    connections_.erase(x->number());
+    --tally_.connections;
+  }
+  changed_.clear();
+  send_batch();
+  if (is_finishing_ && connections_.empty() && !std::exchange(has_ended_, true))
+    env_.ended.report();
+}
+
+// -- connections --------------------------------------------------------------
+
+void http_worker::add(uint64_t number, raft::tcp_socket socket, bool refuse) {
+  look_at_clock();
+  auto stream = env_.cfg.open_stream(std::move(socket));
+  auto& added = connections_[number];
+  added = std::make_unique<http_connection>(*this, number, std::move(stream));
+  if (refuse)
+    added->session().refuse(
+      error_answer(503, "overloaded", "too many connections"));
+  changed(*added);
+}
+
+void http_worker::finish() {
+  look_at_clock();
+  auto is_second = std::exchange(is_finishing_, true);
+  for (auto& [number, x] : connections_)
+    if (is_second)
+      x->finish_now();
+    else
+      x->finish();
+  end_turn();
+  if (!is_second)
+    env_.taken.report();
+}
+
+// -- requests and replies -----------------------------------------------------
+
+raft::request_id http_worker::remember(const http_connection& from,
+                                       raft::request_id id) {
+  asked_.emplace(++last_id_, origin{from.number(), id});
+  return last_id_;
+}
+
+void http_worker::ask(http_connection& from, raft::request_id id,
+                      plan::step& request, raft::timespan time_left) {
+  if (!is_on_io_thread_)
+    pacing_.asked(from.pace);
+  auto ours = remember(from, id);
+  auto add = [&](raft::request_kind kind, raft::bytes payload) {
+    batch_.requests.push_back(
+      {ours, kind, std::move(payload), time_left, from.number()});
+  };
+  if (auto* store = std::get_if<ask_store>(&request)) {
+    add(store->kind, std::move(store->payload));
+  } else if (auto* one = std::get_if<ask_key>(&request)) {
+    if (!reads_ || !reads_->take(ours, *one, time_left))
+      add(one->kind, encode(query{.op = query::op_t::get, .key = one->key}));
+  } else {
+    send_batch();
+    ask_alone(ours, request, time_left);
+  }
+}
+
+/// Sends one of the rare requests that are not for the store.
+void http_worker::ask_alone(raft::request_id id, plan::step& request,
+                            raft::timespan time_left) {
+  auto send = [this](auto msg) {
+    raft::post_from_outside(env_.group, std::move(msg));
+  };
+  if (auto* status = std::get_if<ask_status>(&request))
+    send(raft::get_status{id, replies_, status->connections});
+  else if (auto* log = std::get_if<ask_log>(&request))
+    send(raft::get_log{id, log->from, log->limit, replies_});
+  else if (auto* leadership = std::get_if<ask_leadership>(&request))
+    send(raft::transfer_leadership{id, leadership->to, time_left, replies_});
+  else if (std::holds_alternative<ask_snapshot>(request))
+    send(raft::request_snapshot{id, time_left, replies_});
+  else if (auto* change = std::get_if<ask_change>(&request))
+    send(raft::change_members{id, std::move(change->change),
+                              change->wait_for_voters, time_left, replies_});
+}
+
+void http_worker::send_batch() {
+  if (reads_)
+    reads_->ask(batch_.requests);
+  if (batch_.requests.empty())
+    return;
+  batch_.reply_to = replies_;
+  raft::post_from_outside(env_.group, std::exchange(batch_, {}));
+}
+
+/// Writing takes too long for a thread that serves clients.
+void http_worker::ask_metrics(const http_connection& from, raft::request_id id,
+                              const raft::status& member) {
+  auto& all = env_.statistics;
+  http_numbers http{all.answers(), all.totals().connections,
+                    env_.cfg.max_connections, all.unread_bytes};
+  auto writer = raft::spawn_at<metrics_writer>(env_.system,
+                                               raft::placement::scheduled);
+  raft::post_from_outside(writer, write_metrics{remember(from, id), member,
+                                                std::move(http), replies_});
+}
+
+void http_worker::answer(const raft::outcome_batch& replies) {
+  for (auto& x : replies.outcomes) {
+    if (reads_)
+      reads_->settle(x, [this](auto id, const auto& y) { answer(id, y); });
+    else
+      answer(x);
+  }
+}
+
+void http_worker::answer(const metrics_written& reply) {
+  answer(reply.id, reply.text);
+}
+
+// -- replies of the group -----------------------------------------------------
+
+http_replies_state::http_replies_state(caf::scheduled_actor* self,
+                                       http_worker* worker,
+                                       std::shared_ptr<raft::countdown> over)
+  : self_(self),
+    worker_(*worker),
+    over_(std::move(over)) {
+  if (!worker_.is_on_io_thread())
+    return;
+  worker_.begin(caf::actor_cast<http_replies_actor>(self_));
+  watch_.emplace(self_->system(), worker_.loop().descriptor(),
+                 [worker] { worker->turn(false); });
+}
+
+http_replies_state::~http_replies_state() {
+  watch_.reset();
+  over_->report();
+}
+
+} // namespace kvnode

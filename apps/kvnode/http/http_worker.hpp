@@ -1,0 +1,257 @@
+#pragma once
+
+#include "kvnode/http/descriptor_watch.hpp"
+#include "kvnode/http/event_loop.hpp"
+#include "kvnode/http/http_actors.hpp"
+#include "kvnode/http/http_connection.hpp"
+#include "kvnode/http/http_settings.hpp"
+#include "kvnode/http/key_reads.hpp"
+#include "kvnode/http/turn_pacing.hpp"
+#include "kvnode/requests/http_counters.hpp"
+
+#include <caf/raft/net/countdown.hpp>
+
+#include <caf/actor_system.hpp>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+namespace kvnode {
+
+/// Shared by the workers of a server.
+struct http_environment {
+  http_environment(caf::actor_system& sys, group_front to, http_settings x,
+                   size_t workers)
+    : system(sys),
+      group(std::move(to)),
+      cfg(std::move(x)),
+      statistics(workers),
+      taken(workers),
+      ended(workers) {
+    // nop
+  }
+
+  caf::actor_system& system;
+  group_front group;
+  http_settings cfg;
+  http_statistics statistics;
+  /// The workers have sent all requests to the group that had arrived before
+  /// they had to finish.
+  raft::countdown taken;
+  /// The workers have finished, and their connections have ended.
+  raft::countdown ended;
+};
+
+/// Serves some of the connections, on one thread. In each turn it handles all
+/// that has happened, sends the new commands and queries to the group in one
+/// message, so that the group's thread is woken once, and then sends the answers.
+class http_worker {
+public:
+  /// @param number Its place in the statistics.
+  /// @param is_on_io_thread Whether it runs on the node's I/O thread, on which
+  ///                        replies arrive, instead of a thread of its own.
+  http_worker(http_environment& env, size_t number, bool is_on_io_thread);
+
+  // -- for any thread ---------------------------------------------------------
+
+  http_tally& tally() {
+    return tally_;
+  }
+
+  /// Calls a function on the worker's thread, after those that were posted
+  /// before.
+  void post(std::function<void()> task) {
+    loop_.post(std::move(task));
+  }
+
+  // -- for the I/O thread -----------------------------------------------------
+
+  bool is_on_io_thread() const {
+    return is_on_io_thread_;
+  }
+
+  /// Answers requests.
+  /// @param reply Has the id that `ask` has given to the group.
+  template <class Reply>
+  void take(Reply reply) {
+    if (is_on_io_thread_) {
+      look_at_clock();
+      answer(reply);
+      end_turn();
+    } else {
+      post([this, reply = std::move(reply)] {
+        look_at_clock();
+        answer(reply);
+      });
+    }
+  }
+
+  // -- for the worker's thread ------------------------------------------------
+
+  /// Call this before the first turn.
+  void begin(const http_replies_actor& replies) {
+    replies_ = replies;
+  }
+
+  /// Runs until `stop` is called.
+  void run();
+
+  void stop() {
+    is_stopped_ = true;
+  }
+
+  /// @param waits Whether to wait if nothing has happened.
+  void turn(bool waits);
+
+  /// Serves a new connection, which the tally counts already.
+  /// @param refuse Whether to answer only that there are too many.
+  void add(uint64_t number, raft::tcp_socket socket, bool refuse);
+
+  /// Answers the requests that have arrived, accepts no others, and ends the
+  /// connections. If called again: at once.
+  void finish();
+
+  // -- for its connections and the acceptor -----------------------------------
+
+  event_loop& loop() {
+    return loop_;
+  }
+
+  const http_settings& settings() const {
+    return env_.cfg;
+  }
+
+  http_statistics& statistics() {
+    return env_.statistics;
+  }
+
+  /// The time of the last `look_at_clock`. A request needs the time in several
+  /// places, and each look at the clock costs as much as a few of them.
+  raft::time_point now() const {
+    return now_;
+  }
+
+  /// Call this when something has happened.
+  void look_at_clock() {
+    now_ = event_loop::now();
+  }
+
+  /// Where to put received bytes. Used again by the next connection.
+  std::span<char> buffer() {
+    return buffer_;
+  }
+
+  /// `end_turn` of this connection is called at the end of the turn.
+  void changed(http_connection& x);
+
+  /// A client has probably sent more than was received in this turn.
+  void expect_more() {
+    expects_more_ = true;
+  }
+
+  /// Sends a request to the group, at once or at the end of the turn. Requests
+  /// keep their order.
+  /// @param request Not an `http_answer`. Is moved from.
+  void ask(http_connection& from, raft::request_id id, plan::step& request,
+           raft::timespan time_left);
+
+  void ask_metrics(const http_connection& from, raft::request_id id,
+                   const raft::status& member);
+
+private:
+  /// The connection that sent a request, and the request's id there.
+  struct origin {
+    uint64_t connection = 0;
+    raft::request_id id;
+  };
+
+  raft::request_id remember(const http_connection& from, raft::request_id id);
+
+  void ask_alone(raft::request_id id, plan::step& request,
+                 raft::timespan time_left);
+  void send_batch();
+
+  void answer(const raft::outcome_batch& replies);
+  void answer(const metrics_written& reply);
+
+  template <class Reply>
+  void answer(const Reply& reply) {
+    answer(reply.id, reply);
+  }
+
+  template <class Reply>
+  void answer(raft::request_id id, const Reply& reply) {
+    auto asked = asked_.extract(id);
+    if (asked.empty())
+      return;
+    auto found = connections_.find(asked.mapped().connection);
+    if (found == connections_.end())
+      return;
+    found->second->session().on(asked.mapped().id, reply);
+    changed(*found->second);
+  }
+
+  void end_turn();
+  void rest_until(raft::time_point end);
+
+  http_environment& env_;
+  http_tally& tally_;
+  bool is_on_io_thread_;
+  event_loop loop_;
+  http_replies_actor replies_;
+  /// The commands and queries of this turn.
+  raft::submit_batch batch_;
+  /// Only if the workers look up keys themselves.
+  std::optional<key_reads> reads_;
+  std::vector<char> buffer_;
+  std::unordered_map<uint64_t, std::unique_ptr<http_connection>> connections_;
+  /// Those whose `end_turn` has to be called.
+  std::vector<http_connection*> changed_;
+  std::unordered_map<raft::request_id, origin> asked_;
+  raft::request_id last_id_;
+  turn_pacing pacing_;
+  raft::time_point now_ = event_loop::now();
+  /// More events are ready, so the next turn begins at once.
+  bool expects_more_ = false;
+  bool is_finishing_ = false;
+  bool has_ended_ = false;
+  bool is_stopped_ = false;
+};
+
+/// Gives the replies of the group to a worker. If that runs on the I/O thread,
+/// this actor also calls it whenever something has happened.
+class http_replies_state {
+public:
+  using handle = http_replies_actor;
+  static constexpr const char* name = "kvnode.http_replies";
+
+  /// @param over Gets a report when the worker is not used any more.
+  http_replies_state(caf::scheduled_actor* self, http_worker* worker,
+                     std::shared_ptr<raft::countdown> over);
+
+  ~http_replies_state();
+
+  template <class Reply>
+  void take(Reply& msg) {
+    worker_.take(std::move(msg));
+  }
+
+  void take(end_replies&) {
+    self_->quit();
+  }
+
+private:
+  caf::scheduled_actor* self_;
+  http_worker& worker_;
+  std::shared_ptr<raft::countdown> over_;
+  std::optional<descriptor_watch> watch_;
+};
+
+} // namespace kvnode

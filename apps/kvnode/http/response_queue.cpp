@@ -1,0 +1,81 @@
+#include "kvnode/http/response_queue.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace kvnode {
+
+raft::request_id response_queue::open(reply_plan plan, const answer_form& form,
+                                      raft::time_point deadline) {
+  kept_bytes_ += plan.kept_bytes;
+  slots_.push_back({std::move(plan), form, deadline, false, {}});
+  return id_of(slots_.size() - 1);
+}
+
+bool response_queue::is_open(raft::request_id id) const {
+  return id >= first_ && id - first_ < slots_.size()
+         && !slots_[id - first_].settled;
+}
+
+const reply_plan* response_queue::find(raft::request_id id) const {
+  return is_open(id) ? &slots_[id - first_].plan : nullptr;
+}
+
+void response_queue::replace(raft::request_id id, const reply_plan& plan) {
+  if (!is_open(id))
+    return;
+  auto& old = slots_[id - first_].plan;
+  kept_bytes_ += plan.kept_bytes - old.kept_bytes;
+  old = plan;
+}
+
+void response_queue::settle(raft::request_id id, const http_answer& answer,
+                            std::string& out) {
+  if (!is_open(id))
+    return;
+  auto& found = slots_[id - first_];
+  found.settled = true;
+  if (auto kept = std::exchange(found.plan.kept_bytes, 0); kept > 0) {
+    kept_bytes_ -= kept;
+    found.plan.next = nullptr;
+  }
+  auto is_first = id == first_;
+  append(is_first ? out : found.text, answer, found.form);
+  if (!is_first) {
+    held_bytes_ += found.text.size();
+    return;
+  }
+  slots_.pop_front();
+  ++first_;
+  while (!slots_.empty() && slots_.front().settled) {
+    out += slots_.front().text;
+    held_bytes_ -= slots_.front().text.size();
+    slots_.pop_front();
+    ++first_;
+  }
+}
+
+bool response_queue::end_with_last() {
+  if (slots_.empty() || slots_.back().settled)
+    return false;
+  slots_.back().form.last = true;
+  return true;
+}
+
+std::vector<raft::request_id> response_queue::late(raft::time_point now) const {
+  std::vector<raft::request_id> result;
+  for (size_t i = 0; i < slots_.size(); ++i)
+    if (!slots_[i].settled && slots_[i].deadline <= now)
+      result.push_back(id_of(i));
+  return result;
+}
+
+raft::time_point response_queue::nearest_deadline() const {
+  auto result = raft::time_point::max();
+  for (auto& x : slots_)
+    if (!x.settled)
+      result = std::min(result, x.deadline);
+  return result;
+}
+
+} // namespace kvnode

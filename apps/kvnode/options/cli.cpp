@@ -1,0 +1,582 @@
+#include "kvnode/options/cli.hpp"
+
+#include "kvnode/options/option_values.hpp"
+#include "kvnode/options/option_variables.hpp"
+#include "kvnode/requests/access.hpp"
+#include "kvnode/requests/member_routes.hpp"
+#include "kvnode/text.hpp"
+
+#include <CLI/CLI.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <memory>
+#include <thread>
+
+namespace kvnode {
+
+namespace {
+
+using raft::errc;
+using raft::failure;
+
+failure bad(std::string text) {
+  // CLI11's messages may have several lines.
+  for (auto& c : text)
+    if (c == '\n')
+      c = ' ';
+  while (!text.empty() && text.back() == ' ')
+    text.pop_back();
+  return {errc::invalid_argument, std::move(text)};
+}
+
+/// The values as given, before they are converted and checked against each
+/// other.
+struct raw_options {
+  uint64_t id = 1;
+  std::vector<std::string> cluster;
+  std::string listen;
+  std::string cluster_id;
+  uint16_t port = 9121;
+  std::string host = "127.0.0.1";
+  /// Zero: not given.
+  uint64_t http_threads = 0;
+  std::string data_dir;
+  std::string journal = "on";
+  bool join = false;
+  uint64_t bootstrap_wait = raft::node_settings{}.bootstrap_wait
+                            / std::chrono::milliseconds(1);
+  /// Zero: not given.
+  uint64_t election_timeout = 0;
+  uint64_t heartbeat = 100;
+  /// Zero: not given.
+  uint64_t snapshot_entries = 0;
+  /// Zero: not given.
+  uint64_t request_timeout = 0;
+  uint64_t max_value = 1 << 20;
+  uint64_t shutdown_delay = options{}.shutdown_delay
+                            / std::chrono::milliseconds(1);
+  std::string dialect = "none";
+  std::string log_level = "info";
+  std::string log_format = "text";
+  std::string tls_cert;
+  std::string tls_key;
+  std::string tls_ca;
+  std::string tls_client_ca;
+  /// Empty: not given.
+  std::string tls_peers;
+  /// Empty: not given.
+  std::string tls_clients;
+  std::string tokens;
+  std::vector<std::string> origins;
+};
+
+constexpr uint64_t one_day_ms = 24 * 60 * 60 * 1000;
+
+constexpr uint64_t usual_election_timeout = 1000;
+
+/// For clusters of several members: after each start they have no leader for at
+/// least this long. A lone member leads at once, whatever the timeout.
+constexpr auto longest_election_timeout = std::chrono::hours(1);
+
+constexpr uint64_t usual_request_timeout = 5000;
+
+constexpr uint64_t most_http_threads = 64;
+
+/// More threads than this find nothing to do: then the member's own thread is
+/// busy all the time.
+constexpr unsigned most_usual_http_threads = 16;
+
+/// One thread for each core. On two cores the member's thread needs less CPU
+/// for both jobs than two threads that wake each other.
+size_t usual_http_threads() {
+  auto cores = std::thread::hardware_concurrency();
+  return cores > 2 ? std::min(cores, most_usual_http_threads) : 1;
+}
+
+/// Space in a command for the key and the condition, in bytes.
+constexpr size_t command_overhead = 16 << 10;
+
+constexpr auto an_address = "HOST:PORT or http://HOST:PORT, IPv6 in brackets";
+
+void describe_member(CLI::App& app, raw_options& xs) {
+  app.add_option("--id", xs.id, "This member's id: its position in --cluster")
+    ->type_name("N")
+    ->transform(number_between(1, raft::max_member_id))
+    ->capture_default_str();
+  app
+    .add_option("--cluster", xs.cluster,
+                "Raft addresses of the initial members in order of id: "
+                "HOST:PORT or http://HOST:PORT [127.0.0.1:9021]")
+    ->type_name("URL[,URL...]")
+    ->transform(text_of(std::string{an_address} + ", separated by commas"))
+    ->allow_extra_args(false);
+  app
+    .add_option("--listen", xs.listen,
+                "Accept peers at this address instead of this member's entry "
+                "in --cluster")
+    ->type_name("ADDR")
+    ->transform(text_of(an_address));
+  app
+    .add_option("--cluster-id", xs.cluster_id,
+                "Refuse a data directory or peers of another cluster: 16 "
+                "hexadecimal digits, as shown by /status")
+    ->type_name("TEXT")
+    ->transform(text_of("16 hexadecimal digits, as shown by /status"));
+  app
+    .add_option("--data-dir", xs.data_dir,
+                "Directory for durable state; members stored in it take "
+                "precedence over --cluster [kvnode-N]")
+    ->type_name("DIR")
+    ->transform(path_of("a directory"));
+  app
+    .add_option(
+      "--journal", xs.journal,
+      "on: write to a journal first, one flush per commit; off: write "
+      "to LMDB only, two flushes per commit")
+    ->type_name("NAME")
+    ->transform(one_of({{"on"}, {"off"}}))
+    ->capture_default_str();
+  app.add_flag("--join", xs.join,
+               "Join a running cluster instead of bootstrapping one");
+  app
+    .add_option("--bootstrap-wait", xs.bootstrap_wait,
+                "How long member 1 waits at its first start for members that "
+                "already know it before it bootstraps a cluster")
+    ->type_name("MS")
+    ->transform(number_between(0, one_day_ms))
+    ->capture_default_str();
+}
+
+void describe_raft(CLI::App& app, raw_options& xs) {
+  app
+    .add_option("--election-timeout", xs.election_timeout,
+                "Start an election after a random time in [MS, 2*MS) without a "
+                "leader; the default is longer if --max-value is above 16 MiB")
+    ->type_name("MS")
+    ->transform(number_between(1, one_day_ms))
+    ->default_str(std::to_string(usual_election_timeout));
+  app
+    .add_option("--heartbeat", xs.heartbeat,
+                "Interval between the heartbeats of an idle leader")
+    ->type_name("MS")
+    ->transform(number_between(1, one_day_ms))
+    ->capture_default_str();
+  app
+    .add_option("--snapshot-entries", xs.snapshot_entries,
+                "Take a snapshot every N applied entries and remove the log "
+                "before it, except for N/10 entries; by default less often if "
+                "the state is large")
+    ->type_name("N")
+    ->transform(number_between(1, uint64_t{1} << 40))
+    ->default_str(std::to_string(raft::settings{}.snapshot_entries));
+}
+
+void describe_http(CLI::App& app, raw_options& xs) {
+  app
+    .add_option("--port", xs.port, "Port of the HTTP server; 0: any free port")
+    ->type_name("P")
+    ->transform(number_between(0, 65535))
+    ->capture_default_str();
+  app.add_option("--host", xs.host, "Address of the HTTP server")
+    ->type_name("ADDR")
+    ->transform(text_of("an address of this machine, or 0.0.0.0 for all"))
+    ->capture_default_str();
+  app
+    .add_option("--http-threads", xs.http_threads,
+                "Threads that serve HTTP clients; 1: the thread of the member "
+                "does that, too [one for each core, at most 16; 1 if there are "
+                "two]")
+    ->type_name("N")
+    ->transform(number_between(1, most_http_threads));
+  app
+    .add_option("--request-timeout", xs.request_timeout,
+                "Answer every HTTP request within this time; the default is "
+                "longer if --max-value is above 16 MiB")
+    ->type_name("MS")
+    ->transform(number_between(1, one_day_ms))
+    ->default_str(std::to_string(usual_request_timeout));
+  app
+    .add_option("--max-value", xs.max_value,
+                "Maximum size of a value; use the same for all members")
+    ->type_name("BYTES")
+    ->transform(number_between(1, uint64_t{64} << 20))
+    ->capture_default_str();
+  app
+    .add_option("--shutdown-delay", xs.shutdown_delay,
+                "After SIGTERM, serve for this time while /readyz says 503, so "
+                "that load balancers can turn to other members")
+    ->type_name("MS")
+    ->transform(number_between(0, one_day_ms))
+    ->capture_default_str();
+  app
+    .add_option("--dialect", xs.dialect,
+                "ckite: also accept CKite's two GET requests that change state")
+    ->type_name("NAME")
+    ->transform(one_of({{"none"}, {"ckite"}}))
+    ->capture_default_str();
+}
+
+void describe_encryption(CLI::App& app, raw_options& xs) {
+  auto modes = one_of({{"off"}, {"optional"}, {"required"}});
+  auto file = path_of("the name of a PEM file");
+  app
+    .add_option("--tls-cert", xs.tls_cert,
+                "Certificate of this member, then those between it and the "
+                "authority")
+    ->type_name("FILE")
+    ->transform(file);
+  app.add_option("--tls-key", xs.tls_key, "Key of that certificate")
+    ->type_name("FILE")
+    ->transform(file);
+  app
+    .add_option("--tls-ca", xs.tls_ca,
+                "Authority that issues the certificates of all members")
+    ->type_name("FILE")
+    ->transform(file);
+  app
+    .add_option("--tls-peers", xs.tls_peers,
+                "TLS between members: off, optional (while switching) or "
+                "required [required with --tls-ca, else off]")
+    ->type_name("MODE")
+    ->transform(modes);
+  app
+    .add_option("--tls-clients", xs.tls_clients,
+                "TLS for clients: off, optional or required [required with "
+                "--tls-cert, else off]")
+    ->type_name("MODE")
+    ->transform(modes);
+  app
+    .add_option("--tls-client-ca", xs.tls_client_ca,
+                "Clients need a certificate of this authority")
+    ->type_name("FILE")
+    ->transform(file);
+}
+
+void describe_access(CLI::App& app, raw_options& xs) {
+  app
+    .add_option(
+      "--tokens", xs.tokens,
+      "Clients need a token whose hash is in this file (kvnode token)")
+    ->type_name("FILE")
+    ->transform(path_of("the name of a file"));
+  app
+    .add_option("--allow-origin", xs.origins,
+                "Web pages of these origins may read and write: "
+                "https://app.example.com, or * for all")
+    ->type_name("ORIGIN[,ORIGIN...]")
+    ->transform(text_of("origins such as https://app.example.com, separated by "
+                        "commas"))
+    ->allow_extra_args(false);
+}
+
+void describe(CLI::App& app, raw_options& xs) {
+  describe_member(app, xs);
+  describe_http(app, xs);
+  describe_encryption(app, xs);
+  describe_access(app, xs);
+  describe_raft(app, xs);
+  app
+    .set_config("--config", "",
+                "Read options from a file, one per line without "
+                "dashes: port = 9121")
+    ->type_name("FILE")
+    ->transform(path_of("the name of a file"));
+  app.allow_config_extras(CLI::config_extras_mode::error);
+  app.config_formatter(std::make_shared<config_reader>(app));
+  app.add_option("--log-level", xs.log_level, "error, warning, info or debug")
+    ->type_name("NAME")
+    ->transform(
+      one_of({{"error", "err"}, {"warning", "warn"}, {"info"}, {"debug"}}))
+    ->capture_default_str();
+  app
+    .add_option("--log-format", xs.log_format,
+                "text: a line for each event; json: an object on each line")
+    ->type_name("NAME")
+    ->transform(one_of({{"text"}, {"json"}}))
+    ->capture_default_str();
+  // As CLI11 lists subcommands: cmake/man_page.awk reads this.
+  app.footer(
+    "Commands:\n"
+    "  certs                       Make certificates for a test cluster\n"
+    "  token                       Make a token for a client\n\n"
+    "KVNODE_DATA_DIR sets --data-dir, and likewise for all options. "
+    "The command line\ntakes precedence over variables, and these over "
+    "the file.");
+  app.set_version_flag("--version", "kvnode " CAF_RAFT_VERSION,
+                       "Print the version and exit");
+  app.set_help_flag("-h,--help", "Print this help and exit");
+}
+
+raft::log_level level_of(const std::string& name) {
+  if (name == "error")
+    return raft::log_level::error;
+  if (name == "warning")
+    return raft::log_level::warning;
+  return name == "debug" ? raft::log_level::debug : raft::log_level::info;
+}
+
+/// Splits comma-separated lists. Keeps empty entries, since the position of an
+/// entry is its id.
+std::vector<std::string> split(const std::vector<std::string>& lists) {
+  std::vector<std::string> result;
+  for (auto& list : lists) {
+    size_t begin = 0;
+    for (auto end = list.find(','); end != list.npos;
+         end = list.find(',', begin)) {
+      result.push_back(list.substr(begin, end - begin));
+      begin = end + 1;
+    }
+    result.push_back(list.substr(begin));
+  }
+  return result;
+}
+
+/// Parses the addresses of the initial members.
+/// @param may_repeat Whether an address may occur twice: a joining member may
+///                   reuse the address of a removed one.
+raft::result_of<std::vector<std::string>>
+parse_cluster(const std::vector<std::string>& lists, bool may_repeat) {
+  std::vector<std::string> result;
+  auto all = split(lists);
+  for (auto& x : all) {
+    auto address = raft::parse_address(trimmed(x));
+    if (!address)
+      return bad("--cluster: " + address.error().text);
+    if (has_port_0(*address))
+      return bad(fmt::format("--cluster: the port of {} is 0. Expected the "
+                             "port at which peers connect",
+                             *address));
+    if (!may_repeat
+        && std::find(result.begin(), result.end(), *address) != result.end())
+      return bad(fmt::format("--cluster: {} is listed twice", *address));
+    result.push_back(std::move(*address));
+  }
+  return result;
+}
+
+raft::result_of<raft::cluster_id> parse_cluster_id(const std::string& text) {
+  uint64_t value = 0;
+  auto last = text.data() + text.size();
+  auto [end, error] = std::from_chars(text.data(), last, value, 16);
+  if (text.size() != 16 || error != std::errc{} || end != last || value == 0)
+    return bad(fmt::format("--cluster-id: '{}' is not valid. Expected 16 "
+                           "hexadecimal digits, as shown by /status",
+                           text));
+  return raft::cluster_id{value};
+}
+
+raft::result_of<raft::node_settings> make_node(const raw_options& xs) {
+  raft::node_settings result;
+  result.join = xs.join;
+  result.bootstrap_wait = std::chrono::milliseconds(xs.bootstrap_wait);
+  result.id = raft::server_id{xs.id};
+  if (!xs.cluster.empty()) {
+    auto members = parse_cluster(xs.cluster, xs.join);
+    if (!members)
+      return members.error();
+    result.members = *members;
+  }
+  if (xs.id > result.members.size())
+    return bad(
+      fmt::format("--id {} has no entry in --cluster, whose last entry is {}",
+                  xs.id, result.members.size()));
+  if (!xs.listen.empty()) {
+    auto address = raft::parse_address(xs.listen);
+    if (!address)
+      return bad("--listen: " + address.error().text);
+    result.listen = *address;
+  }
+  if (!xs.cluster_id.empty()) {
+    auto cluster = parse_cluster_id(xs.cluster_id);
+    if (!cluster)
+      return cluster.error();
+    result.cluster = *cluster;
+  }
+  result.data_dir = xs.data_dir.empty() ? fmt::format("kvnode-{}", xs.id)
+                                        : xs.data_dir;
+  if (xs.journal == "off")
+    result.journal_bytes = 0;
+  return result;
+}
+
+raft::tls_mode mode_of(const std::string& name) {
+  if (name == "off")
+    return raft::tls_mode::off;
+  return name == "optional" ? raft::tls_mode::optional
+                            : raft::tls_mode::required;
+}
+
+/// Sets the encryption of both ports.
+raft::result_of<raft::done> set_encryption(const raw_options& xs, options& to) {
+  auto has_certificate = !xs.tls_cert.empty();
+  if (has_certificate != !xs.tls_key.empty())
+    return bad("--tls-cert and --tls-key must be used together");
+  auto peers = xs.tls_peers.empty() ? (xs.tls_ca.empty() ? "off" : "required")
+                                    : xs.tls_peers;
+  if (peers != "off" && (!has_certificate || xs.tls_ca.empty()))
+    return bad("TLS between members needs --tls-cert, --tls-key and --tls-ca");
+  auto clients = xs.tls_clients.empty() ? (has_certificate ? "required" : "off")
+                                        : xs.tls_clients;
+  if (clients != "off" && !has_certificate)
+    return bad(
+      fmt::format("--tls-clients {} needs --tls-cert and --tls-key", clients));
+  if (clients == "off" && !xs.tls_client_ca.empty())
+    return bad("--tls-client-ca needs --tls-clients required");
+  to.node.tls.peers = mode_of(peers);
+  to.node.tls.files = {xs.tls_cert, xs.tls_key, xs.tls_ca};
+  to.client_tls = mode_of(clients);
+  to.client_files = {xs.tls_cert, xs.tls_key, xs.tls_client_ca};
+  return raft::done{};
+}
+
+/// Parses origins as browsers send them: `https://app.example.com:8443`.
+raft::result_of<std::vector<std::string>>
+parse_origins(const std::vector<std::string>& lists) {
+  std::vector<std::string> result;
+  for (auto& x : split(lists)) {
+    auto text = trimmed(x);
+    auto origin = text == "*" ? std::string{text} : normalized_origin(text);
+    if (!origin)
+      return bad(fmt::format("--allow-origin: '{}' is not valid. Expected an "
+                             "origin such as https://app.example.com, or *",
+                             text));
+    result.push_back(std::move(*origin));
+  }
+  return result;
+}
+
+/// How long a busy machine may take to copy the largest value: 16 KiB/ms.
+std::chrono::milliseconds copying_time(uint64_t max_value) {
+  constexpr uint64_t bytes_per_ms = 16 << 10;
+  return std::chrono::milliseconds(max_value / bytes_per_ms);
+}
+
+/// Raises the election timeout for large values. A leader sends no heartbeats
+/// while it copies a value of many megabytes, on a busy machine for more than a
+/// second, and must not be deposed for that.
+void allow_for_large_values(raft::settings& to, uint64_t max_value) {
+  auto wanted = copying_time(max_value);
+  if (wanted <= to.election_timeout)
+    return;
+  // The random part only prevents split votes, which do not take longer with
+  // large values.
+  to.election_jitter = to.election_timeout;
+  to.election_timeout = wanted;
+}
+
+raft::result_of<raft::settings> make_group(const raw_options& xs) {
+  using std::chrono::milliseconds;
+  raft::settings result;
+  result.election_timeout = milliseconds(
+    xs.election_timeout != 0 ? xs.election_timeout : usual_election_timeout);
+  if (xs.election_timeout == 0)
+    allow_for_large_values(result, xs.max_value);
+  result.heartbeat_interval = milliseconds(xs.heartbeat);
+  if (result.election_timeout < 2 * result.heartbeat_interval)
+    return bad(fmt::format("--election-timeout {} must be at least twice "
+                           "--heartbeat {}; ten times is usual",
+                           result.election_timeout / milliseconds(1),
+                           xs.heartbeat));
+  // A value is copied several times: from the client, to peers and to the disk.
+  result.request_timeout = xs.request_timeout != 0
+                             ? milliseconds(xs.request_timeout)
+                             : std::max(milliseconds(usual_request_timeout),
+                                        5 * copying_time(xs.max_value));
+  if (xs.snapshot_entries != 0) {
+    result.snapshot_entries = xs.snapshot_entries;
+    // An explicit number applies whatever the size of the state.
+    result.snapshot_ratio = 0;
+  }
+  // Not less than the default: entries accepted by other members, or in earlier
+  // runs, must be replicated, too.
+  result.max_command_bytes = std::max(result.max_command_bytes,
+                                      xs.max_value + command_overhead);
+  result.max_open_bytes = std::max(result.max_open_bytes,
+                                   4 * result.max_command_bytes);
+  if (auto ok = raft::validate(result); !ok)
+    return bad(ok.error().text);
+  return result;
+}
+
+raft::result_of<parsed_options> make_options(const raw_options& xs) {
+  options result;
+  auto node = make_node(xs);
+  if (!node)
+    return node.error();
+  auto group = make_group(xs);
+  if (!group)
+    return group.error();
+  if (node->members.size() > 1
+      && group->election_timeout > longest_election_timeout)
+    return bad(
+      fmt::format("--election-timeout {} is too long: after each start "
+                  "the members would have no leader for that time. "
+                  "Expected at most 3600000",
+                  xs.election_timeout));
+  // In the worst case less than half of the reserve can be used, and up to four
+  // of the largest commands may be uncommitted.
+  node->reserve_bytes = std::max(node->reserve_bytes,
+                                 9 * group->max_command_bytes);
+  result.node = std::move(*node);
+  if (auto ok = set_encryption(xs, result); !ok)
+    return ok.error();
+  auto origins = parse_origins(xs.origins);
+  if (!origins)
+    return origins.error();
+  result.origins = std::move(*origins);
+  result.tokens = xs.tokens;
+  result.group = *group;
+  result.http_host = xs.host;
+  result.http_port = xs.port;
+  result.http_threads = xs.http_threads != 0 ? xs.http_threads
+                                             : usual_http_threads();
+  result.max_value = xs.max_value;
+  result.shutdown_delay = std::chrono::milliseconds(xs.shutdown_delay);
+  result.ckite = xs.dialect == "ckite";
+  result.level = level_of(xs.log_level);
+  result.format = xs.log_format == "json" ? log_format::json : log_format::text;
+  return parsed_options{std::move(result)};
+}
+
+raft::result_of<parsed_options> parse(CLI::App& app, const raw_options& raw,
+                                      const std::vector<std::string>& args) {
+  // CLI11 would take the next argument for the value.
+  for (auto& x : args)
+    if (x.starts_with("--") && x.find('=') == x.size() - 1)
+      return bad(x + " has no value. Omit it to use the default");
+  std::vector<std::string> reversed{args.rbegin(), args.rend()};
+  try {
+    app.parse(reversed);
+  } catch (const CLI::CallForHelp&) {
+    return parsed_options{text_wanted{app.help()}};
+  } catch (const CLI::CallForVersion& ex) {
+    return parsed_options{text_wanted{std::string{ex.what()} + "\n"}};
+  } catch (const CLI::Error& ex) {
+    return bad(std::string{ex.what()} + " (see --help)");
+  }
+  return make_options(raw);
+}
+
+} // namespace
+
+raft::result_of<parsed_options>
+parse_command_line(const std::vector<std::string>& args,
+                   const environment& variables) {
+  CLI::App app{"kvnode: a replicated key-value store with an HTTP interface",
+               "kvnode"};
+  raw_options raw;
+  describe(app, raw);
+  option_variables more{app, args, variables};
+  auto all = more.as_arguments();
+  all.insert(all.end(), args.begin(), args.end());
+  auto result = parse(app, raw, all);
+  if (!result)
+    return bad(more.with_names(result.error().text));
+  return result;
+}
+
+} // namespace kvnode

@@ -1,0 +1,62 @@
+#pragma once
+
+#include "kvnode/process/environment.hpp"
+#include "kvnode/process/log_text.hpp"
+
+#include <caf/raft/error.hpp>
+#include <caf/raft/log.hpp>
+#include <caf/raft/node.hpp>
+#include <caf/raft/settings.hpp>
+#include <caf/raft/tls.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace kvnode {
+
+namespace raft = caf::raft;
+
+/// The options from the command line, the environment and the configuration
+/// file.
+struct options {
+  raft::node_settings node;
+  raft::settings group;
+  std::string http_host = "127.0.0.1";
+  uint16_t http_port = 9121;
+  /// As in `http_settings`.
+  size_t http_threads = 1;
+  size_t max_value = 1 << 20;
+  /// How long the member still serves after SIGTERM.
+  std::chrono::milliseconds shutdown_delay{2500};
+  bool ckite = false;
+  raft::log_level level = raft::log_level::info;
+  log_format format = log_format::text;
+  /// The encryption of the connections of clients.
+  raft::tls_mode client_tls = raft::tls_mode::off;
+  raft::tls_files client_files{};
+  /// The file with the tokens of clients; empty: they need none.
+  std::string tokens{};
+  /// Origins whose pages may use this member, as `allow_origin` takes them.
+  std::vector<std::string> origins{};
+};
+
+/// The result of --help and --version: text to print, after which the program
+/// exits.
+struct text_wanted {
+  std::string text;
+};
+
+using parsed_options = std::variant<options, text_wanted>;
+
+/// Parses `--opt VALUE` and `--opt=VALUE`, variables like `KVNODE_OPT`, and a
+/// file of the same options, in this order of precedence.
+/// @param args The arguments without the program's name.
+/// @returns `invalid_argument` with one line for the operator.
+raft::result_of<parsed_options>
+parse_command_line(const std::vector<std::string>& args,
+                   const environment& variables = {});
+
+} // namespace kvnode

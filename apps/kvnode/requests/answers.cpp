@@ -1,0 +1,347 @@
+#include "kvnode/requests/answers.hpp"
+
+#include "kvnode/requests/explanation.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <ctime>
+#include <iterator>
+#include <string>
+
+namespace kvnode {
+
+namespace {
+
+using raft::errc;
+
+/// Whether a request only reads, so that a failed one has changed nothing.
+bool changes_nothing(answer_kind kind) {
+  return kind != answer_kind::write && kind != answer_kind::leadership
+         && kind != answer_kind::snapshot && kind != answer_kind::change
+         && kind != answer_kind::plain_change;
+}
+
+unsigned status_of(errc code, answer_kind kind) {
+  switch (code) {
+    case errc::none:
+      return 200;
+    case errc::invalid_argument:
+      return 400;
+    case errc::compacted:
+      return 404;
+    case errc::rejected:
+      return 409;
+    case errc::too_large:
+      return 413;
+    case errc::overloaded:
+      return 429;
+    case errc::outcome_unknown:
+    case errc::storage_failed:
+      // After a failed write, the contents of the disk are unknown.
+      return changes_nothing(kind) ? 503 : 504;
+    case errc::no_leader:
+    case errc::no_space:
+    case errc::wrong_cluster:
+    case errc::removed:
+      return 503;
+  }
+  return 503;
+}
+
+/// The default message of an error code.
+std::string_view explain(errc code, answer_kind kind) {
+  switch (code) {
+    case errc::none:
+      return "done";
+    case errc::no_leader:
+      return "no leader or no majority; nothing was done";
+    case errc::overloaded:
+      return "too many requests are waiting; nothing was done";
+    case errc::no_space:
+      return "no space left on the disk; nothing was done";
+    case errc::outcome_unknown:
+      return changes_nothing(kind)
+               ? "no answer in time; nothing was done"
+               : "no answer in time; the change may or may not take effect";
+    case errc::rejected:
+      return "not possible in the current state";
+    case errc::invalid_argument:
+      return "the request is invalid";
+    case errc::too_large:
+      return "the value is too large";
+    case errc::compacted:
+      return "this part of the log has been compacted";
+    case errc::storage_failed:
+      return "the disk of this member failed";
+    case errc::wrong_cluster:
+      return "this member belongs to another cluster";
+    case errc::removed:
+      return "this member was removed from the cluster";
+  }
+  return "";
+}
+
+std::string_view name_of(errc code, answer_kind kind) {
+  if (code == errc::outcome_unknown && changes_nothing(kind))
+    return "timeout";
+  if (code == errc::invalid_argument)
+    return "bad_request";
+  return raft::to_string(code);
+}
+
+http_answer failed(errc code, answer_kind kind, const std::string& text) {
+  return error_answer(status_of(code, kind), name_of(code, kind),
+                      text.empty() ? explain(code, kind) : text);
+}
+
+/// The version in the ETag of a key; none if the key does not exist.
+std::optional<version_t> tag_of(version_t version) {
+  return version ? std::optional{version} : std::nullopt;
+}
+
+http_answer written(const answer& from) {
+  http_answer result;
+  result.status = 204;
+  result.version = tag_of(from.version);
+  return result;
+}
+
+/// Applies If-Match and If-None-Match to a read (RFC 9110, 13.2.2).
+/// @param found The answer without these conditions, with its version if it has
+///              one.
+http_answer checked(const reply_plan& plan, http_answer found) {
+  auto fits = [&](const entity_tags& xs) {
+    return found.version ? xs.fit(*found.version) : xs.any;
+  };
+  if (plan.only && !fits(*plan.only)) {
+    auto result = error_answer(412, "precondition_failed",
+                               "the version does not match");
+    result.version = found.version;
+    return result;
+  }
+  if (!fits(plan.known))
+    return found;
+  http_answer result;
+  result.status = 304;
+  result.version = found.version;
+  return result;
+}
+
+http_answer found(const reply_plan& plan, const answer& from) {
+  http_answer result;
+  result.version = from.version;
+  result.content = http_answer::content_t::octets;
+  result.view = raft::as_text(from.value);
+  return checked(plan, std::move(result));
+}
+
+http_answer of_store(const reply_plan& plan, const answer& from) {
+  switch (from.kind) {
+    case answer::kind_t::done:
+      return written(from);
+    case answer::kind_t::not_found:
+      return error_answer(404, "not_found", "key not found");
+    case answer::kind_t::precondition_failed:
+      return precondition_failed(from.version);
+    case answer::kind_t::found:
+      return found(plan, from);
+    case answer::kind_t::page:
+      return json_answer(page_json(from));
+  }
+  return failed(errc::storage_failed, plan.kind, {});
+}
+
+http_answer of_store(const reply_plan& plan, const raft::bytes& from) {
+  auto decoded = decode_answer(from);
+  return decoded
+           ? of_store(plan, *decoded)
+           : failed(errc::storage_failed, plan.kind, decoded.error().text);
+}
+
+/// Returns "2026-01-31T12:00:00Z".
+std::string utc_text(raft::wall_time x) {
+  auto seconds
+    = std::chrono::duration_cast<std::chrono::seconds>(x.time_since_epoch());
+  time_t time = seconds.count();
+  std::tm parts{};
+  gmtime_r(&time, &parts);
+  char text[32];
+  return {text, std::strftime(text, sizeof(text), "%FT%TZ", &parts)};
+}
+
+/// The certificate as JSON, for people who check by hand that it is renewed.
+std::string certificate_json(const raft::status& status) {
+  if (!status.certificate)
+    return "null";
+  auto& x = *status.certificate;
+  return fmt::format(R"({{"expires":"{}","days_left":{}}})",
+                     utc_text(x.expires), x.left / std::chrono::hours(24));
+}
+
+http_answer of_health(const raft::status& status) {
+  if (!status.waiting_for.empty())
+    return error_answer(503, "no_leader", status.waiting_for);
+  if (!status.trouble.empty())
+    return error_answer(503, "trouble", status.trouble);
+  if (!status.leader)
+    return error_answer(503, "no_leader", "this member knows no leader");
+  if (status.symptoms.is_leader_unreachable)
+    return error_answer(
+      503, "leader_unreachable",
+      fmt::format("this member cannot reach the leader, member {}",
+                  status.leader.value));
+  nlohmann::ordered_json result{{"status", "ok"},
+                                {"leader", status.leader.value}};
+  if (!status.symptoms.list_problem.empty())
+    result["warning"] = status.symptoms.list_problem;
+  return json_answer(result.dump());
+}
+
+/// Adds the certificate, also to an error: that it has expired may be why there
+/// is no leader.
+http_answer with_certificate(http_answer health, const raft::status& status) {
+  health.text.insert(health.text.size() - 1,
+                     fmt::format(R"(,"certificate":{})",
+                                 certificate_json(status)));
+  return health;
+}
+
+http_answer of_status(const reply_plan& plan, const raft::status& status,
+                      const http_counters& counts) {
+  switch (plan.kind) {
+    case answer_kind::members: {
+      auto result = json_answer(members_json(status));
+      // An uncommitted configuration may be replaced by another one at the same
+      // index.
+      if (status.members.value && status.members.index <= status.commit_index)
+        result.version = status.members.index;
+      return checked(plan, std::move(result));
+    }
+    case answer_kind::health: {
+      auto result = plan.is_stopping
+                      ? error_answer(503, "stopping",
+                                     "this member is shutting down")
+                      : of_health(status);
+      return plan.verbose ? with_certificate(std::move(result), status)
+                          : result;
+    }
+    case answer_kind::live:
+      return json_answer(R"({"status":"live"})");
+    case answer_kind::explanation:
+      return explanation_answer(status, plan.as_text);
+    default:
+      return json_answer(status_json(status, counts));
+  }
+}
+
+/// Returns true if this member knows the configuration at this index, and the
+/// wanted member is not in it.
+bool lacks(const raft::status& status, raft::index_t newest,
+           const raft::wanted_member& member) {
+  auto& known = status.members;
+  // An uncommitted one may differ from that of the leader.
+  if (known.value == nullptr || known.index != newest
+      || newest > status.commit_index)
+    return false;
+  auto& all = known.value->members;
+  return std::none_of(all.begin(), all.end(), [&](const raft::member& x) {
+    return member.id ? x.id == member.id : x.address == member.address;
+  });
+}
+
+} // namespace
+
+http_answer make_answer(const reply_plan& plan, const raft::outcome& result) {
+  if (result.code != errc::none)
+    return failed(result.code, plan.kind, result.text);
+  if (plan.kind == answer_kind::snapshot)
+    return json_answer(
+      fmt::format(R"({{"index":{}}})", result.entry.index.value));
+  if (plan.kind != answer_kind::leadership)
+    return of_store(plan, result.answer);
+  return json_answer(plan.to ? fmt::format(R"({{"leader":{}}})", plan.to.value)
+                             : std::string{"{}"});
+}
+
+http_answer make_answer(const reply_plan& plan, const looked_up& reply) {
+  return of_store(plan, reply.result);
+}
+
+std::string timing_text(const reply_plan& plan, const raft::stage_times& times,
+                        raft::time_point now) {
+  std::string result;
+  auto add = [&](std::string_view name, raft::timespan x) {
+    using milliseconds = std::chrono::duration<double, std::milli>;
+    if (x.count() > 0)
+      fmt::format_to(std::back_inserter(result), "{}{};dur={:.3f}",
+                     result.empty() ? "" : ", ", name, milliseconds(x).count());
+  };
+  add("parse", plan.taken - plan.arrived);
+  add("queue", times.queue);
+  add("forward", times.forward);
+  add("append", times.append);
+  add("quorum", times.quorum);
+  add("apply", times.apply);
+  add("total", now - plan.arrived);
+  return result;
+}
+
+http_answer make_answer(const reply_plan& plan, const raft::status& status,
+                        const http_counters& counts) {
+  auto result = of_status(plan, status, counts);
+  // Lets the console of one member show the others. Pages of other origins
+  // cannot do that, since they do not know the cluster's id.
+  if (status.cluster && plan.cors.empty()
+      && plan.cluster == raft::to_string(status.cluster))
+    result.header = "Access-Control-Allow-Origin: *\r\n";
+  return result;
+}
+
+http_answer make_answer(const raft::log_page& page) {
+  if (page.code != errc::none)
+    return failed(page.code, answer_kind::log, page.text);
+  return json_answer(log_json(page));
+}
+
+http_answer make_answer(const reply_plan& plan,
+                        const raft::members_changed& change) {
+  // Only a leader's answer has an index to compare with.
+  if (change.code == errc::rejected && plan.only_at
+      && *plan.only_at != change.index) {
+    auto result = error_answer(412, "precondition_failed", change.text);
+    result.version = change.index;
+    return result;
+  }
+  if (change.code != errc::none)
+    return failed(change.code, plan.kind, change.text);
+  http_answer result;
+  if (plan.kind == answer_kind::plain_change)
+    result.status = 204;
+  else
+    result = json_answer(change_json(change));
+  result.version = change.index;
+  return result;
+}
+
+plan find_member(const raft::wanted_member& member, raft::index_t newest,
+                 const http_answer& refusal) {
+  plan result{ask_status{}, answer_kind::status};
+  result.then.next_by_status = [=](const raft::status& status) -> plan {
+    if (!lacks(status, newest, member))
+      return refusal;
+    return error_answer(
+      404, "not_found",
+      member.id ? fmt::format("there is no member {}", member.id.value)
+                : fmt::format("there is no member at {}", member.address));
+  };
+  return result;
+}
+
+http_answer late_answer(const reply_plan& plan) {
+  return failed(errc::outcome_unknown, plan.kind, {});
+}
+
+} // namespace kvnode

@@ -1,0 +1,15 @@
+#pragma once
+
+#include "kvnode/requests/http_message.hpp"
+
+#include <caf/raft/status.hpp>
+
+namespace kvnode {
+
+/// Answers GET /explain: why there is no leader, or why requests, members and
+/// snapshots wait. docs/explain.md describes the fields and codes.
+/// @param from   The status with its connections.
+/// @param as_text Whether to answer with text for people instead of JSON.
+http_answer explanation_answer(const raft::status& from, bool as_text);
+
+} // namespace kvnode

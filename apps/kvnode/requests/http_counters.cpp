@@ -1,0 +1,30 @@
+#include "kvnode/requests/http_counters.hpp"
+
+namespace kvnode {
+
+void http_tally::add_answers_to(answer_counts& sum) const {
+  for (size_t method = 0; method < num_methods; ++method)
+    for (size_t i = 0; i < num_statuses; ++i)
+      if (auto count = answers_[method * num_statuses + i].load())
+        sum[{static_cast<http_method>(method),
+             static_cast<unsigned>(first_status + i)}]
+          += count;
+}
+
+http_counters http_statistics::totals() const {
+  http_counters result;
+  for (auto& x : tallies_) {
+    result.connections += x.connections;
+    result.requests += x.requests;
+  }
+  return result;
+}
+
+answer_counts http_statistics::answers() const {
+  answer_counts result;
+  for (auto& x : tallies_)
+    x.add_answers_to(result);
+  return result;
+}
+
+} // namespace kvnode

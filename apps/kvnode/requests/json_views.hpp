@@ -1,0 +1,30 @@
+#pragma once
+
+// JSON bodies of answers; docs/kvnode.md describes their fields.
+
+#include "kvnode/requests/http_counters.hpp"
+#include "kvnode/store/kv_codec.hpp"
+
+#include <caf/raft/client.hpp>
+#include <caf/raft/status.hpp>
+
+#include <string>
+
+namespace kvnode {
+
+/// GET /status.
+std::string status_json(const raft::status& from, const http_counters& counts);
+
+/// GET /members.
+std::string members_json(const raft::status& from);
+
+/// The result of a membership change.
+std::string change_json(const raft::members_changed& from);
+
+/// GET /log. Ends early, with `next` set, at 4 MiB of commands.
+std::string log_json(const raft::log_page& from);
+
+/// GET /kv: the items of a page.
+std::string page_json(const answer& from);
+
+} // namespace kvnode

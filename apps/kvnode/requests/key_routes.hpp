@@ -1,0 +1,42 @@
+#pragma once
+
+// Routes for keys and values.
+
+#include "kvnode/requests/http_message.hpp"
+#include "kvnode/requests/routes.hpp"
+#include "kvnode/text.hpp"
+
+#include <functional>
+#include <string_view>
+
+namespace kvnode {
+
+/// A request as its handler sees it.
+struct call {
+  const http_request& request;
+  /// The part of the path after that of the route, percent-encoded.
+  std::string_view rest;
+  const query_string& query;
+};
+
+/// Handles `KEY` with any method.
+plan by_key(const call& x);
+
+/// Reads `KEY`.
+plan read(const call& x);
+
+/// Handles `KEY/VALUE`: writes the last segment as the value.
+plan write_segments(const call& x);
+
+/// Reads a page of keys.
+plan list(const call& x);
+
+/// Adds the conditions of a read: If-Match and If-None-Match.
+plan with_tags(plan result, const http_request& request);
+
+/// Reads the version of a key first, zero if it does not exist, and continues
+/// with the plan that `next` returns.
+plan with_version_of(std::string_view key,
+                     std::function<plan(version_t current)> next);
+
+} // namespace kvnode

@@ -1,0 +1,129 @@
+#include "kvnode/requests/metrics_text.hpp"
+
+#include <caf/raft/metrics.hpp>
+
+#include <prometheus/text_serializer.h>
+
+#include <string_view>
+#include <vector>
+
+namespace kvnode {
+
+namespace {
+
+using raft::metric_kind;
+
+// -- the metrics of the HTTP server -------------------------------------------
+
+std::string_view label_of(http_method method) {
+  switch (method) {
+    case http_method::get:
+      return "GET";
+    case http_method::head:
+      return "HEAD";
+    case http_method::put:
+      return "PUT";
+    case http_method::post:
+      return "POST";
+    case http_method::del:
+      return "DELETE";
+    case http_method::options:
+      return "OPTIONS";
+    case http_method::other:
+      return "other";
+  }
+  return "other";
+}
+
+raft::metric build_info() {
+  return {"kvnode_build_info",
+          "1; the label names the version of the program.",
+          metric_kind::gauge,
+          {{{{"version", CAF_RAFT_VERSION}}, 1, 0, {}}}};
+}
+
+raft::metric request_counts(const answer_counts& from) {
+  raft::metric result{"kvnode_http_requests_total",
+                      "Answered requests by method and status.",
+                      metric_kind::counter,
+                      {}};
+  for (auto& [key, count] : from) {
+    auto& sample = result.samples.emplace_back();
+    sample.labels = {{"method", std::string{label_of(key.first)}},
+                     {"code", std::to_string(key.second)}};
+    sample.value = static_cast<double>(count);
+  }
+  return result;
+}
+
+raft::metric http_gauge(std::string_view name, std::string_view help,
+                        size_t value) {
+  return {
+    name, help, metric_kind::gauge, {{{}, static_cast<double>(value), 0, {}}}};
+}
+
+void add_http(std::vector<raft::metric>& to, const http_numbers& from) {
+  to.push_back(build_info());
+  if (!from.answers.empty())
+    to.push_back(request_counts(from.answers));
+  to.push_back(http_gauge("kvnode_http_connections", "Open connections.",
+                          from.connections));
+  to.push_back(http_gauge("kvnode_http_max_connections",
+                          "Connections beyond this number are refused.",
+                          from.max_connections));
+  to.push_back(http_gauge("kvnode_http_unread_bytes",
+                          "Memory of the answers that clients have not read.",
+                          from.unread_bytes));
+}
+
+// -- as prometheus-cpp has them -----------------------------------------------
+
+prometheus::MetricType type_of(metric_kind kind) {
+  switch (kind) {
+    case metric_kind::counter:
+      return prometheus::MetricType::Counter;
+    case metric_kind::gauge:
+      return prometheus::MetricType::Gauge;
+    case metric_kind::histogram:
+      return prometheus::MetricType::Histogram;
+  }
+  return prometheus::MetricType::Untyped;
+}
+
+/// Sets all kinds of values: the serializer reads only the one of the family.
+prometheus::ClientMetric converted(const raft::metric_sample& from) {
+  prometheus::ClientMetric result;
+  for (auto& [name, value] : from.labels)
+    result.label.push_back({name, value});
+  result.counter.value = from.value;
+  result.gauge.value = from.value;
+  result.histogram.sample_sum = from.value;
+  result.histogram.sample_count = from.count;
+  for (auto& [bound, count] : from.buckets)
+    result.histogram.bucket.push_back({count, bound});
+  return result;
+}
+
+prometheus::MetricFamily converted(const raft::metric& from) {
+  prometheus::MetricFamily result;
+  result.name = from.name;
+  result.help = from.help;
+  result.type = type_of(from.kind);
+  for (auto& x : from.samples)
+    result.metric.push_back(converted(x));
+  return result;
+}
+
+} // namespace
+
+std::string metrics_text(const raft::status& member, const http_numbers& http) {
+  auto all = raft::metrics_of(member);
+  add_http(all, http);
+  std::vector<prometheus::MetricFamily> families;
+  families.reserve(all.size());
+  for (auto& x : all)
+    families.push_back(converted(x));
+  return prometheus::TextSerializer{}.Serialize(families);
+}
+
+} // namespace kvnode

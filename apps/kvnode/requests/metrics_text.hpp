@@ -1,0 +1,25 @@
+#pragma once
+
+#include "kvnode/requests/http_counters.hpp"
+
+#include <caf/raft/status.hpp>
+
+#include <cstddef>
+#include <string>
+
+namespace kvnode {
+
+/// The HTTP server at one moment.
+struct http_numbers {
+  answer_counts answers;
+  size_t connections = 0;
+  size_t max_connections = 0;
+  /// The size of all answers that clients have not read.
+  size_t unread_bytes = 0;
+};
+
+/// Returns the metrics of a member in the text format of Prometheus, version
+/// 0.0.4. docs/metrics.md lists them.
+std::string metrics_text(const raft::status& member, const http_numbers& http);
+
+} // namespace kvnode

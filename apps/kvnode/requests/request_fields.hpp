@@ -1,0 +1,58 @@
+#pragma once
+
+// Parses the parts of a request that several routes use. All errors are
+// `invalid_argument` with a sentence for the client.
+
+#include "kvnode/requests/http_message.hpp"
+#include "kvnode/text.hpp"
+
+#include <caf/raft/client.hpp>
+#include <caf/raft/error.hpp>
+
+#include <optional>
+#include <vector>
+
+namespace kvnode {
+
+/// The maximum size of a key, in bytes after percent-decoding.
+constexpr size_t max_key_size = 4096;
+
+/// The maximum number of items in a page of keys or of the log.
+constexpr uint64_t max_page_items = 1000;
+
+raft::result_of<std::string> decode_key(std::string_view encoded);
+
+/// Parses `*` or a list of entity tags. Accepts tags that a proxy changed when
+/// it compressed an answer: `W/"7"` and `"7-gzip"` count as `"7"`, since they
+/// still stand for one version. Leaves out tags that are none of ours.
+raft::result_of<entity_tags> parse_etags(std::string_view text);
+
+/// Parses If-Match and If-None-Match of a write.
+/// @returns At least one condition, one of which has to hold. If there are
+///          several, all are versions.
+raft::result_of<std::vector<condition>>
+parse_conditions(const http_request& request);
+
+/// Parses whether a read may be answered from this member's copy.
+raft::result_of<raft::request_kind> parse_consistency(const query_string& from);
+
+/// Parses a parameter of the query string; `otherwise` if it is absent.
+raft::result_of<uint64_t> parse_number(const query_string& from,
+                                       std::string_view name,
+                                       uint64_t otherwise);
+
+raft::result_of<uint64_t> parse_page_limit(const query_string& from);
+
+/// Whether a client wants plain text rather than JSON (RFC 9110, 12.5.1).
+/// @param accept The media types that it accepts; empty: any.
+bool prefers_text(std::string_view accept);
+
+/// Whether this is a number as raftexample accepts it, in Go's syntax: decimal
+/// or hexadecimal with `0x`.
+bool is_member_id(std::string_view xs);
+
+/// Parses a number in that syntax.
+/// @returns `nullopt` if it is invalid or zero.
+std::optional<raft::server_id> parse_member_id(std::string_view xs);
+
+} // namespace kvnode

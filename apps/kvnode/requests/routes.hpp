@@ -1,0 +1,153 @@
+#pragma once
+
+// The routes of kvnode's HTTP interface. Maps a request to a plan, without side
+// effects.
+
+#include "kvnode/requests/access.hpp"
+#include "kvnode/requests/http_message.hpp"
+
+#include <caf/raft/client.hpp>
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+
+namespace kvnode {
+
+struct route_options {
+  /// Whether to accept CKite's GETs that change state.
+  bool ckite = false;
+  /// Null: everyone may do everything.
+  std::shared_ptr<const token_file> tokens{};
+  origin_rules origins{};
+};
+
+/// Send a command or a query to the state machine.
+struct ask_store {
+  raft::request_kind kind = raft::request_kind::command;
+  raft::bytes payload;
+};
+
+/// Look up a key in the state machine.
+struct ask_key {
+  raft::request_kind kind = raft::request_kind::query;
+  std::string key;
+};
+
+struct ask_status {
+  /// Whether to include the connections to the other members.
+  bool connections = false;
+};
+
+struct ask_log {
+  raft::index_t from;
+  uint64_t limit = 100;
+};
+
+struct ask_leadership {
+  /// The new leader; none: the best of the others.
+  raft::server_id to;
+};
+
+/// Take a snapshot of this member's state machine.
+struct ask_snapshot {};
+
+struct ask_change {
+  raft::change change;
+  bool wait_for_voters = false;
+};
+
+/// The kind of a request, which decides how its result is answered.
+enum class answer_kind : uint8_t {
+  write,
+  read,
+  list,
+  status,
+  members,
+  metrics,
+  health,
+  live,
+  explanation,
+  log,
+  leadership,
+  snapshot,
+  /// A membership change.
+  change,
+  /// A membership change as raftexample answers it: without content.
+  plain_change,
+};
+
+struct plan;
+
+/// The part of a request that is needed to make its answer.
+struct reply_plan {
+  answer_kind kind = answer_kind::write;
+  /// For the counters.
+  http_method method = http_method::other;
+  /// Reads: the versions that the client already has (If-None-Match).
+  entity_tags known{};
+  /// Reads: the versions that the client accepts (If-Match).
+  std::optional<entity_tags> only{};
+  /// For a read that is only the first step: makes the plan of the second step
+  /// from the version of the key; zero: the key does not exist.
+  std::function<plan(version_t current)> next{};
+  /// The size of the value that `next` keeps.
+  size_t kept_bytes = 0;
+  /// The same for a first step that reads the status.
+  std::function<plan(const raft::status& current)> next_by_status{};
+  /// Transfers of leadership: the new leader.
+  raft::server_id to;
+  /// Membership changes: the index of the configuration that the client has
+  /// seen (If-Match).
+  std::optional<raft::index_t> only_at{};
+  /// Changes of a member that has to exist: which one. Null for the routes of
+  /// raftexample, which have no answer for a missing member.
+  std::shared_ptr<const raft::wanted_member> member{};
+  /// Explanations: whether to answer with text instead of JSON.
+  bool as_text = false;
+  /// The status: the cluster that a page of another origin has named.
+  std::string cluster{};
+  /// Whether the answer has a Server-Timing header.
+  bool timed = false;
+  /// Health: whether to add details.
+  bool verbose = false;
+  /// Health: whether the member is about to shut down.
+  bool is_stopping = false;
+  /// Whether the client has shown a valid token. Some requests need none.
+  bool has_token = false;
+  /// Header lines for the page of another origin that has asked. Points into
+  /// the `route_options`.
+  std::string_view cors{};
+  /// When its last bytes arrived, or later ones if more were received before it
+  /// was parsed.
+  raft::time_point arrived{};
+  /// When the request was parsed.
+  raft::time_point taken{};
+};
+
+/// How to handle a request: the first step and the data for its reply. If the
+/// answer is known at once, it is the step.
+struct plan {
+  using step = std::variant<http_answer, ask_store, ask_key, ask_status,
+                            ask_log, ask_leadership, ask_snapshot, ask_change>;
+
+  template <class Step>
+  plan(Step first, answer_kind kind = answer_kind::write)
+    : first(std::move(first)) {
+    then.kind = kind;
+  }
+
+  step first;
+  reply_plan then;
+};
+
+plan route(const http_request& request, const route_options& options);
+
+/// Whether the page or the token of a request may not send it. That does not
+/// depend on the body.
+bool is_forbidden(const plan& x);
+
+} // namespace kvnode

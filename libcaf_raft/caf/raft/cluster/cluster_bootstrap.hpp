@@ -1,0 +1,149 @@
+#pragma once
+
+#include "caf/raft/configuration.hpp"
+#include "caf/raft/data/message.hpp"
+#include "caf/raft/error.hpp"
+#include "caf/raft/types.hpp"
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace caf::raft {
+
+/// How a member with an empty directory gets the initial configuration
+/// (docs/membership.md). The initial member with the lowest id is the bootstrap
+/// member. When all other initial members have introduced themselves to it, it
+/// stores the initial configuration, once and for ever, and sends it to them.
+class cluster_bootstrap {
+public:
+  /// The id of the bootstrap member: the lowest one.
+  static constexpr server_id bootstrap_member{1};
+
+  /// @param initial_members The addresses of the initial members in order of
+  ///                        id. The first one has id 1.
+  /// @param joining Whether this member joins a running cluster. It bootstraps
+  ///                nothing then, and its list may differ from the others'.
+  /// @pre `self.id` is in the list.
+  cluster_bootstrap(member_identity self,
+                    std::vector<std::string> initial_members,
+                    bool joining = false);
+
+  bool is_joining() const {
+    return joining_;
+  }
+
+  bool is_bootstrap_member() const;
+
+  // -- the bootstrap member ---------------------------------------------------
+
+  /// An unformed member, which has no configuration yet, introduces itself. The
+  /// introduction counts if it is for our current incarnation, has the same
+  /// list of initial members as ours, and has the id and the address of one of
+  /// them. A member that introduces itself again in another incarnation
+  /// replaces its earlier introduction. Members other than the bootstrap member
+  /// compare the lists, too, but record no introductions.
+  /// @returns What differs, or which members are missing; both sides log it.
+  introduction_answer on_introduce(const introduce& msg);
+
+  /// The member disconnected before the cluster was bootstrapped. Its
+  /// introduction counts no more. Its answer is forgotten, too, unless it said
+  /// that our directory was lost.
+  void on_gone(server_id id);
+
+  /// Returns the initial configuration, once every initial member has
+  /// introduced itself: all are voters, each in the incarnation of its
+  /// introduction. Always empty for members other than the bootstrap member.
+  std::optional<configuration> complete() const;
+
+  // -- the other members ------------------------------------------------------
+
+  /// Returns our introduction to another initial member. After an introduction
+  /// to the bootstrap member, we take an initial configuration only from that
+  /// incarnation of it. Its earlier incarnations are ruled out until we
+  /// restart: one of them may have bootstrapped a cluster with us, and the
+  /// current one another.
+  /// @returns Empty if `other` is such an earlier incarnation.
+  std::optional<introduce> introduction_to(member_identity other);
+
+  void on_answer(const introduction_answer& msg);
+
+  /// Checks whether to accept an initial configuration. It, or the later
+  /// configuration that came with it, must name our current incarnation, with
+  /// our id and address. Any formed member may send it. If the bootstrap member
+  /// sends it without a later one, both the sender and the bootstrap member
+  /// that it names must be in the incarnation to which we introduced ourselves
+  /// last.
+  /// @returns `rejected` with the reason.
+  result_of<done> check(const bootstrapped& msg) const;
+
+  // -- all members ------------------------------------------------------------
+
+  /// Returns what we are waiting for, as a sentence for the operator: our
+  /// directory was lost, the lists of the members differ, or members are
+  /// missing.
+  std::string waiting_for() const;
+
+private:
+  /// Returns why an introduction does not count; empty if it does.
+  std::string objection_to(const introduce& msg) const;
+
+  /// Whether the list of initial members has this id.
+  bool is_initial(server_id id) const;
+
+  /// "member 2 at HOST:PORT", as in the list of initial members.
+  std::string describe(server_id id) const;
+
+  member_identity self_;
+  std::vector<std::string> initial_members_;
+  bool joining_;
+  std::map<server_id, introduce> introductions_;
+  std::map<server_id, std::string> objections_;
+  std::map<server_id, introduction_answer> answers_;
+  std::optional<member_identity> introduced_to_;
+  /// Earlier incarnations of the bootstrap member to which we introduced
+  /// ourselves.
+  std::set<incarnation_t> left_;
+};
+
+/// Returns a formed member's answer to an unformed one that introduces itself:
+/// - empty if the initial configuration, or a later committed one, names its
+///   incarnation: send it the initial configuration instead;
+/// - `lost_directory` if the members know its id in another incarnation;
+/// - `not_a_member` if its id was removed, or is unknown;
+/// - `differs` if the members know its id at another address;
+/// - `waiting` if the leader has yet to admit it.
+/// @param initial The initial configuration of our cluster.
+/// @param members The newest committed configuration that we know.
+std::optional<introduction_answer>
+answer_unformed(member_identity self, const configuration& initial,
+                const configuration& members, const introduce& msg);
+
+/// Compares the list that a member was started with to the members that it has
+/// stored. A list may well be outdated, since members come, go and move. But if
+/// it goes on beyond all ids that the cluster has ever had, it was meant for
+/// another cluster, or names members that nobody has added.
+/// @returns That and what helps, for the operator; otherwise nothing.
+std::string list_problem(const std::vector<std::string>& list,
+                         const configuration& members);
+
+/// Checks whether to accept a connection (docs/membership.md, "Who is let in").
+/// The sender's release must not be too old. The protocol versions must match,
+/// so must the id that the sender expects here, and the cluster ids, if both
+/// have one. The sender need not be in our
+/// configuration. Its incarnation is wrong only if a committed configuration
+/// names another one, and is newer than any that the sender has stored:
+/// configurations have an order, incarnations have none. An unformed sender is
+/// always accepted, so that it can be answered.
+/// @param self Our own hello.
+/// @param committed The newest committed configuration that we know, with its
+///                  index; null while unformed.
+/// @returns Empty if the connection is accepted. Otherwise the refusal, with a
+///          text that names both sides and says what to do.
+std::optional<refusal> check_hello(const hello& self,
+                                   const placed_configuration& committed,
+                                   const hello& msg);
+
+} // namespace caf::raft

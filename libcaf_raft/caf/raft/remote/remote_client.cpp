@@ -1,0 +1,412 @@
+#include "caf/raft/remote/remote_client.hpp"
+
+#include "caf/raft/cluster/listening.hpp"
+#include "caf/raft/core/requests/remote_requests.hpp"
+#include "caf/raft/data/deadline.hpp"
+#include "caf/raft/detail/type_tree.hpp"
+#include "caf/raft/node_address.hpp"
+#include "caf/raft/remote_group.hpp"
+#include "caf/raft/server/event_subscribers.hpp"
+#include "caf/raft/server/reply_address.hpp"
+#include "caf/raft/wire/configuration_codec.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+namespace caf::raft {
+
+namespace {
+
+class remote_client_state {
+public:
+  using handle = remote_client_actor;
+  static constexpr const char* name = "raft.remote_client";
+
+  remote_client_state(scheduled_actor* self, remote_dialer_actor dialer,
+                      const std::vector<std::string>& addresses,
+                      std::string types)
+    : self_(self),
+      dialer_(std::move(dialer)),
+      types_(std::move(types)) {
+    for (auto& x : addresses)
+      endpoint_at(x).is_given = true;
+    send_requests();
+  }
+
+  // -- from clients -----------------------------------------------------------
+
+  void on(submit& msg) {
+    add(msg, {.alone = msg.reply_to, .batch = {}});
+    send_requests();
+  }
+
+  void on(submit_batch& msg) {
+    for (auto& x : msg.requests)
+      add(x, {.alone = {}, .batch = msg.reply_to});
+    send_requests();
+  }
+
+  void on(const get_status& msg) {
+    status result;
+    result.term = term_;
+    result.leader = leader_;
+    result.members.value = members_;
+    result.waiting_for = no_member_text;
+    result.symptoms.is_remote = true;
+    if (msg.connections)
+      for (auto& [address, x] : endpoints_)
+        result.symptoms.connections.push_back(
+          {server_id{}, address, x.gateway && x.problem.empty(), x.problem});
+    post(self_, msg.reply_to, status_report{msg.id, std::move(result)});
+  }
+
+  void on(const subscribe& msg) {
+    subscribers_.add(msg, event());
+  }
+
+  void on(const stop_group& msg) {
+    end(requests_.close());
+    know_leader(server_id{});
+    post(self_, dialer_, stop{});
+    post(self_, msg.reply_to, stopped{});
+    self_->quit();
+  }
+
+  // -- requests that need a member --------------------------------------------
+
+  void on(const ask_is_leader& msg) {
+    outcome result;
+    result.id = msg.id;
+    result.answer = {std::byte{0}};
+    post(self_, msg.reply_to, std::move(result));
+  }
+
+  void on(const confirm_leadership& msg) {
+    post(self_, msg.reply_to, failed(msg.id, errc::no_leader, no_member_text));
+  }
+
+  void on(const transfer_leadership& msg) {
+    post(self_, msg.reply_to, needs_member<outcome>(msg.id));
+  }
+
+  void on(const request_snapshot& msg) {
+    post(self_, msg.reply_to, needs_member<outcome>(msg.id));
+  }
+
+  void on(const get_log& msg) {
+    post(self_, msg.reply_to, needs_member<log_page>(msg.id));
+  }
+
+  void on(const change_members& msg) {
+    post(self_, msg.reply_to, needs_member<members_changed>(msg.id));
+  }
+
+  void on(const subscribe_applied&) {
+    // Needs the log of a member.
+  }
+
+  // -- from members, the dialer and the timer ---------------------------------
+
+  void on(const std::string& text) {
+    remote_answer x;
+    if (!from_remote_text(text, x))
+      return;
+    core::attempt_id attempt{x.id};
+    if (x.kind == remote_kind::look)
+      on_look(x);
+    else if (auto id = requests_.answered(attempt, x.code, now(self_)))
+      answer({id, x.code, std::move(x.content),
+              entry_id{term_t{x.term}, index_t{x.index}}, std::move(x.text)});
+    send_requests();
+  }
+
+  void on(const remote_found& msg) {
+    auto i = endpoints_.find(msg.address);
+    if (i == endpoints_.end())
+      return;
+    auto& x = i->second;
+    x.is_dialed = false;
+    x.problem = msg.reason;
+    x.has_answered = false;
+    if (!msg.gateway) {
+      x.pause = std::clamp(2 * x.pause, first_pause, longest_pause);
+      x.next_dial = now(self_) + x.pause;
+      return;
+    }
+    x.pause = timespan{};
+    x.gateway = actor_cast<strong_actor_ptr>(msg.gateway);
+    msg.gateway->attach_functor(
+      [to = actor_cast<handle>(self_), address = msg.address] {
+        post_from_outside(to, remote_lost{address});
+      });
+    look_at(x);
+  }
+
+  void on(const remote_lost& msg) {
+    if (auto i = endpoints_.find(msg.address); i != endpoints_.end()) {
+      i->second.gateway = nullptr;
+      i->second.problem = "the connection was lost";
+    }
+    end(requests_.lost(msg.address));
+    send_requests();
+  }
+
+  void on(wake msg) {
+    if (msg.generation != wake_generation_)
+      return;
+    armed_for_ = time_point::max();
+    auto time = now(self_);
+    end(requests_.expire(time));
+    if (time - leader_named_at_ >= core::remote_requests::max_silence)
+      know_leader(server_id{});
+    if (time >= next_look_)
+      look_at_members(time);
+    send_requests();
+  }
+
+private:
+  /// How often members are looked at.
+  static constexpr timespan look_interval = std::chrono::milliseconds(500);
+
+  /// The pause after a failure to connect; doubled each time.
+  static constexpr timespan first_pause = std::chrono::milliseconds(400);
+  static constexpr timespan longest_pause = std::chrono::seconds(5);
+
+  static constexpr auto no_member_text
+    = "this process is no member of the group; ask one of its members";
+
+  /// An address where a member publishes the group, or has done so.
+  struct endpoint {
+    /// All looks at this member have this id.
+    uint64_t look_id = 0;
+    /// None if there is no connection.
+    strong_actor_ptr gateway;
+    bool is_dialed = false;
+    /// Why there is no connection, or why the member's types do not fit; empty
+    /// if all is well, or before the first attempt has ended.
+    std::string problem;
+    /// The member has answered on this connection.
+    bool has_answered = false;
+    /// When to try again after a failure, and how long to wait after the next.
+    time_point next_dial;
+    timespan pause{};
+    /// The application has named this address.
+    bool is_given = false;
+  };
+
+  struct client {
+    request_id id;
+    reply_address to;
+  };
+
+  template <class Answer = outcome>
+  static Answer failed(request_id id, errc code, const std::string& text) {
+    Answer result;
+    result.id = id;
+    result.code = code;
+    result.text = text;
+    return result;
+  }
+
+  template <class Answer>
+  static Answer needs_member(request_id id) {
+    return failed<Answer>(id, errc::rejected, no_member_text);
+  }
+
+  // -- members ----------------------------------------------------------------
+
+  /// Adds the endpoint if it is new.
+  endpoint& endpoint_at(const std::string& address) {
+    auto& result = endpoints_[address];
+    if (result.look_id == 0)
+      result.look_id = ++last_look_id_;
+    return result;
+  }
+
+  void look_at_members(time_point time) {
+    next_look_ = time + look_interval;
+    for (auto& [address, x] : endpoints_) {
+      if (x.gateway)
+        look_at(x);
+      else if (time >= x.next_dial && !std::exchange(x.is_dialed, true))
+        post(self_, dialer_, dial_remote{address, actor_cast<handle>(self_)});
+    }
+  }
+
+  void look_at(const endpoint& x) {
+    remote_request question{.id = x.look_id, .wants_types = !x.has_answered};
+    post_as_sender(self_, x.gateway, to_remote_text(question));
+  }
+
+  void on_look(const remote_answer& x) {
+    auto i = std::ranges::find_if(endpoints_, [&](auto& y) {
+      return y.second.look_id == x.id;
+    });
+    if (i == endpoints_.end() || !i->second.gateway)
+      return;
+    auto& [address, from] = *i;
+    if (!std::exchange(from.has_answered, true))
+      from.problem = detail::type_conflict(types_, x.types,
+                                           detail::types_of::published_group);
+    if (!from.problem.empty())
+      return;
+    auto time = now(self_);
+    requests_.seen(address, x, time);
+    if (term_t{x.term} < term_)
+      return;
+    auto is_newer = term_t{x.term} > term_;
+    term_ = term_t{x.term};
+    if (x.leader != 0)
+      leader_named_at_ = time;
+    // A member that is cut off knows no leader while the others have one.
+    if (x.leader != 0 || is_newer || !requests_.has_leader(time))
+      know_leader(server_id{x.leader});
+    know_members(address, x.content);
+  }
+
+  void know_leader(server_id leader) {
+    if (std::exchange(leader_, leader) != leader)
+      subscribers_.publish(event());
+  }
+
+  group_event event() const {
+    return {group_event::kind_t::leader, term_, role_name::follower, leader_,
+            index_t{}};
+  }
+
+  /// Adds the members of this configuration to the known endpoints, and forgets
+  /// those that the application has not named and that are gone.
+  void know_members(const std::string& told_by, bytes_view members) {
+    auto found = wire::decode_configuration(members);
+    if (!found)
+      return;
+    members_ = *found;
+    auto port = told_by.substr(told_by.rfind(':'));
+    std::set<std::string> present;
+    for (auto& x : members_->members) {
+      auto address = x.address.substr(0, x.address.rfind(':')) + port;
+      // A loopback address means another machine here than it does there.
+      auto is_elsewhere = is_loopback(address) && !is_loopback(told_by);
+      if (!is_wildcard(address) && !is_elsewhere)
+        present.insert(address);
+    }
+    for (auto& x : present)
+      endpoint_at(x);
+    std::erase_if(endpoints_, [&](auto& kvp) {
+      auto& [address, x] = kvp;
+      return !x.is_given && !x.gateway && !x.is_dialed
+             && !present.contains(address);
+    });
+  }
+
+  // -- requests ---------------------------------------------------------------
+
+  /// @pre Not for a barrier.
+  static remote_kind remote_kind_of(request_kind kind) {
+    if (kind == request_kind::command)
+      return remote_kind::command;
+    return kind == request_kind::query ? remote_kind::query
+                                       : remote_kind::local_query;
+  }
+
+  /// @tparam Request `submit` or `batched_request`.
+  template <class Request>
+  void add(Request& x, const reply_address& to) {
+    if (x.kind == request_kind::barrier)
+      return send_outcome(self_, to, needs_member<outcome>(x.id));
+    auto end = deadline_of(now(self_), x.time_left, remote_request_timeout);
+    auto id = requests_.add(remote_kind_of(x.kind), std::move(x.payload), end);
+    if (id)
+      clients_[id] = {x.id, to};
+    else
+      send_outcome(self_, to,
+                   failed(x.id, errc::overloaded,
+                          "too many requests are waiting in this process"));
+  }
+
+  /// Sends what can be sent, and sets the timer.
+  void send_requests() {
+    refuse_if_no_member_fits();
+    auto time = now(self_);
+    for (auto& x : requests_.take(time))
+      post_as_sender(self_, endpoints_.at(x.to).gateway,
+                     to_remote_text(x.content));
+    auto next = std::min(next_look_,
+                         requests_.next_deadline(time).value_or(next_look_));
+    if (armed_for_ <= next)
+      return;
+    armed_for_ = next;
+    wake_at(self_, next, wake{++wake_generation_});
+  }
+
+  void refuse_if_no_member_fits() {
+    std::string text;
+    for (auto& [address, x] : endpoints_) {
+      if (x.problem.empty())
+        return;
+      if (x.gateway)
+        text = "nothing was done, since the state machine at " + address
+               + " has other types: " + x.problem;
+    }
+    if (!text.empty())
+      for (auto& x : requests_.close())
+        answer(failed(x.request, errc::invalid_argument, text));
+  }
+
+  void end(const std::vector<core::remote_requests::ended>& requests) {
+    for (auto& x : requests)
+      answer(failed(x.request, x.code, why_unanswered(x.code)));
+  }
+
+  std::string why_unanswered(errc code) const {
+    if (code == errc::outcome_unknown)
+      return "the member that had the request did not answer; it may or may "
+             "not "
+             "have been executed";
+    std::string text = "no member with a leader was reached in time; the "
+                       "request was not executed and never will be";
+    for (auto& [address, x] : endpoints_)
+      if (!x.problem.empty())
+        return text + " (" + address + ": " + x.problem + ")";
+    return text;
+  }
+
+  /// @param result Has the id that `requests_` has given to the request.
+  void answer(outcome result) {
+    auto asker = std::move(clients_.at(result.id));
+    clients_.erase(result.id);
+    result.id = asker.id;
+    send_outcome(self_, asker.to, std::move(result));
+  }
+
+  scheduled_actor* self_;
+  remote_dialer_actor dialer_;
+  std::string types_;
+  std::map<std::string, endpoint> endpoints_;
+  uint64_t last_look_id_ = 0;
+  core::remote_requests requests_;
+  std::map<request_id, client> clients_;
+  time_point next_look_ = now(self_);
+  time_point armed_for_ = time_point::max();
+  uint64_t wake_generation_ = 0;
+  // The state of the group, as the newest answer has told it.
+  term_t term_;
+  server_id leader_;
+  /// When a member has last named a leader.
+  time_point leader_named_at_;
+  configuration_ptr members_;
+  event_subscribers subscribers_{self_};
+};
+
+} // namespace
+
+remote_client_actor
+spawn_remote_client(const remote_dialer_actor& dialer, placement where,
+                    std::vector<std::string> addresses, std::string types) {
+  return spawn_at<remote_client_state>(dialer.home_system(), where, dialer,
+                                       std::move(addresses), std::move(types));
+}
+
+} // namespace caf::raft

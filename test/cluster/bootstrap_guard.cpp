@@ -1,0 +1,123 @@
+#include "caf/raft/cluster/bootstrap_guard.hpp"
+
+#include "core/fixture.hpp"
+
+using namespace caf::raft;
+using namespace caf::raft::core;
+using namespace caf::raft::core::test;
+
+namespace {
+
+constexpr timespan wait = 1s;
+
+hello member_of_a_cluster(uint64_t id) {
+  hello result;
+  result.cluster = cluster_id{0x77};
+  result.id = server_id{id};
+  result.incarnation = incarnation_of(id);
+  result.address = make_member(id).address;
+  result.to = server_id{1};
+  return result;
+}
+
+introduction_answer answer(introduction_verdict verdict) {
+  return {member_sender(2), verdict, "the text of member 2"};
+}
+
+} // namespace
+
+TEST_CASE(
+  "a member on a reachable address listens for one connection attempt longer") {
+  auto time = [](std::string_view address, timespan pause = 1s) {
+    return bootstrap_guard::listening_time(address, pause, 2s);
+  };
+  CHECK(time("db-1.example.com:9021") == 3s);
+  CHECK(time("192.0.2.7:9021") == 3s);
+  CHECK(time("[2001:db8::1]:9021") == 3s);
+  // On a loopback address an attempt to connect fails at once.
+  CHECK(time("127.0.0.1:9021") == 1s);
+  CHECK(time("127.0.1.1:9021") == 1s);
+  CHECK(time("[::1]:9021") == 1s);
+  CHECK(time("localhost:9021") == 1s);
+  // No other member can know this address, or none is expected.
+  CHECK(time("127.0.0.1:0") == 0s);
+  CHECK(time("192.0.2.7:0") == 0s);
+  CHECK(time("192.0.2.7:9021", 0s) == 0s);
+}
+
+TEST_CASE(
+  "a cluster is bootstrapped when no member has connected for the whole wait") {
+  bootstrap_guard x{t0, wait};
+  CHECK(x.may_bootstrap_at() == t0 + wait);
+  CHECK(x.waiting_for().starts_with("listening for members"));
+  CHECK(bootstrap_guard{t0, {}}.may_bootstrap_at() == t0);
+}
+
+TEST_CASE("the wait begins when other members can connect") {
+  bootstrap_guard x{std::nullopt, wait};
+  CHECK_FALSE(x.may_bootstrap_at());
+  CHECK(x.waiting_for()
+        == "waiting for an address at which other members can "
+           "connect");
+  // A member that connects before that counts.
+  x.on_member(member_of_a_cluster(2));
+  x.on_listening(t0 + 5s);
+  CHECK_FALSE(x.may_bootstrap_at());
+  x.on_gone(server_id{2}, t0 + 7s);
+  CHECK(x.may_bootstrap_at() == t0 + 7s + wait);
+  // Listening at another address changes nothing.
+  x.on_listening(t0 + 9s);
+  CHECK(x.may_bootstrap_at() == t0 + 7s + wait);
+}
+
+TEST_CASE(
+  "no cluster is bootstrapped while a member of a running one is connected") {
+  bootstrap_guard x{t0, wait};
+  x.on_member(member_of_a_cluster(2));
+  x.on_member(member_of_a_cluster(3));
+  CHECK_FALSE(x.may_bootstrap_at());
+  CHECK(x.waiting_for().find("member 2 at host2:9021 belongs to the running "
+                             "cluster 0000000000000077")
+        == 0);
+  x.on_gone(server_id{2}, t0 + 5s);
+  CHECK_FALSE(x.may_bootstrap_at());
+  // It may come back: the wait starts again.
+  x.on_gone(server_id{3}, t0 + 7s);
+  CHECK(x.may_bootstrap_at() == t0 + 7s + wait);
+  // A node that was never connected as a member changes nothing.
+  x.on_gone(server_id{4}, t0 + 9s);
+  CHECK(x.may_bootstrap_at() == t0 + 7s + wait);
+}
+
+TEST_CASE("a member that a running cluster knows never bootstraps another") {
+  // `differs` means that the cluster has this id at another address.
+  for (auto verdict :
+       {introduction_verdict::lost_directory, introduction_verdict::waiting,
+        introduction_verdict::differs}) {
+    bootstrap_guard x{t0, wait};
+    x.on_member(member_of_a_cluster(2));
+    x.on_answer(answer(verdict));
+    x.on_gone(server_id{2}, t0 + 1s);
+    CHECK_FALSE(x.may_bootstrap_at());
+    CHECK(x.waiting_for() == "the text of member 2");
+  }
+}
+
+TEST_CASE("a cluster that does not know this member does not keep it from "
+          "bootstrapping") {
+  bootstrap_guard x{t0, wait};
+  x.on_member(member_of_a_cluster(2));
+  x.on_answer(answer(introduction_verdict::not_a_member));
+  x.on_gone(server_id{2}, t0 + 1s);
+  CHECK(x.may_bootstrap_at() == t0 + 1s + wait);
+}
+
+TEST_CASE("the wait starts again when somebody cannot say who it is") {
+  bootstrap_guard x{t0, wait};
+  x.on_misunderstood(t0 + 900ms);
+  CHECK(x.may_bootstrap_at() == t0 + 900ms + wait);
+  CHECK(x.waiting_for().starts_with("somebody connects"));
+  bootstrap_guard y{std::nullopt, wait};
+  y.on_misunderstood(t0);
+  CHECK_FALSE(y.may_bootstrap_at());
+}
