@@ -307,10 +307,9 @@ TEST_CASE("a command has the latest time before it, also after a snapshot") {
 TEST_CASE("a restarted member answers no local query before it has applied "
           "what it had before") {
   applier_fixture it{false};
-  it.tell(it.applier, start_applying{{},
-                                     {},
-                                     {index_t{}, initial_of_three()},
-                                     entry_id{term_t{1}, index_t{2}}});
+  it.tell(it.applier,
+          start_applying{.members = {index_t{}, initial_of_three()},
+                         .log_end = entry_id{term_t{1}, index_t{2}}});
   CHECK(it.refuses_local_query());
   it.tell(it.applier, apply_entries{{index_t{1}}, entries_up_to(1)});
   CHECK(it.refuses_local_query());
@@ -323,7 +322,7 @@ TEST_CASE("a new member answers no local query before it has applied the entry "
   applier_fixture it{false};
   auto before = std::make_shared<configuration>(*initial_of_three());
   before->members[0].incarnation = incarnation_t{99};
-  it.tell(it.applier, start_applying{{}, {}, {index_t{}, before}});
+  it.tell(it.applier, start_applying{.members = {index_t{}, before}});
   CHECK(it.refuses_local_query());
   it.tell(it.applier, apply_entries{{index_t{1}}, entries_up_to(1)});
   CHECK(it.refuses_local_query());

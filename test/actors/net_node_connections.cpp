@@ -278,7 +278,8 @@ TEST_CASE("a node reports its connections, and why one is missing") {
   collector<connections_reported> client{f.sys.system()};
   f.link(2, ours);
   f.unlink(3);
-  f.tell(f.node, report_connections{get_status{request_id{5}, {}, true},
+  f.tell(f.node, report_connections{get_status{.id = request_id{5},
+                                               .connections = true},
                                     client.as<connections_receiver>()});
   auto answers = client.take<connections_reported>();
   REQUIRE(answers.size() == 1);

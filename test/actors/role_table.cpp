@@ -86,10 +86,17 @@ std::vector<line> table() {
     row("a request for a pre-vote with an older log", vote(true, older_entry),
         "sends vote_result no;", "sends vote_result no;",
         "sends vote_result no;", "sends vote_result no;"),
-    row("a vote", vote_result{peer, term, ours, false, true}, nothing, nothing,
-        nothing, nothing),
-    row("a pre-vote", vote_result{peer, term + 1, ours, true, true}, nothing,
-        "ends, next 2;", nothing, nothing),
+    row(
+      "a vote",
+      vote_result{.from = peer, .term = term, .tenure = ours, .granted = true},
+      nothing, nothing, nothing, nothing),
+    row("a pre-vote",
+        vote_result{.from = peer,
+                    .term = term + 1,
+                    .tenure = ours,
+                    .pre_vote = true,
+                    .granted = true},
+        nothing, "ends, next 2;", nothing, nothing),
     row("entries that match", append(last_entry, 1),
         "stores entries;follows 2;", follows, follows, dies),
     row("entries that do not match", append(newer_entry, 1),
@@ -249,7 +256,9 @@ TEST_CASE("each role acts on writes that have become durable") {
   }
   SUBCASE("a candidate counts its own vote") {
     stage it{role_t::candidate};
-    CHECK(it.after(vote_result{peer, term, ours, false, true}) == "");
+    CHECK(it.after(vote_result{
+            .from = peer, .term = term, .tenure = ours, .granted = true})
+          == "");
     CHECK(it.after_stored() == "ends, next 3;");
   }
   SUBCASE("a leader counts itself") {

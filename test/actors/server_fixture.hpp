@@ -106,8 +106,10 @@ struct server_fixture : virtual_process {
     // Its own vote counts when it is durable.
     store_all();
     for (uint64_t id : {2, 3})
-      arrive(vote_result{member_of(id), asked[0].term, asked[0].tenure, false,
-                         true});
+      arrive(vote_result{.from = member_of(id),
+                         .term = asked[0].term,
+                         .tenure = asked[0].tenure,
+                         .granted = true});
     sent(2);
     sent(3);
     return asked[0].term;

@@ -52,7 +52,7 @@ TEST_CASE("a member that has not started refuses forwarded requests at once") {
   REQUIRE(transfers.size() == 1);
   CHECK(transfers[0].code == errc::no_leader);
   // Messages between roles are dropped: they are repeated.
-  it.arrive(request_vote{member_of(2), term_t{3}, {}, false, false, {}});
+  it.arrive(request_vote{.from = member_of(2), .term = term_t{3}});
   CHECK(it.sent(2).empty());
 }
 
@@ -65,7 +65,8 @@ TEST_CASE("messages to a role that has just ended go to the next one") {
     it.rng = testing::random_source{seed};
     it.begin();
     it.follow(2, 1);
-    append_entries msg{member_of(2), term_t{1}, tenure_id{99}, {}, {}, {}};
+    append_entries msg{
+      .from = member_of(2), .term = term_t{1}, .tenure = tenure_id{99}};
     msg.entries.push_back(
       entry::make(index_t{1}, term_t{1}, entry_kind::command, {}));
     // The election timeout expires. At the same moment a message of the leader
@@ -88,7 +89,8 @@ TEST_CASE("a role knows what the log has reported to the one before it") {
   server_fixture it;
   collector<group_event> subscriber{it.sys.system()};
   it.begin();
-  append_entries msg{member_of(2), term_t{1}, tenure_id{99}, {}, {}, {}};
+  append_entries msg{
+    .from = member_of(2), .term = term_t{1}, .tenure = tenure_id{99}};
   msg.entries.push_back(
     entry::make(index_t{1}, term_t{1}, entry_kind::noop, {}));
   it.arrive(msg);
@@ -116,8 +118,10 @@ TEST_CASE("a read that the leader refused is not repeated at once") {
   auto asked = it.sent<read_index>(2);
   REQUIRE(asked.size() == 1);
   auto refuse = [&] {
-    it.arrive(read_index_result{
-      member_of(2), term_t{1}, asked[0].id, errc::no_leader, {}, {}});
+    it.arrive(read_index_result{.from = member_of(2),
+                                .term = term_t{1},
+                                .id = asked[0].id,
+                                .code = errc::no_leader});
   };
   refuse();
   CHECK(it.sent<read_index>(2).empty());
@@ -209,13 +213,11 @@ TEST_CASE("a member that knows a leader, but has nothing from it, waits") {
   it.follow(2, 1);
   it.store_all();
   CHECK(waits_for() == "the state of the group has not arrived yet");
-  it.arrive(
-    append_entries{member_of(2),
-                   term_t{1},
-                   tenure_id{99},
-                   {},
-                   {},
-                   {entry::make(index_t{1}, term_t{1}, entry_kind::noop, {})}});
+  it.arrive(append_entries{
+    .from = member_of(2),
+    .term = term_t{1},
+    .tenure = tenure_id{99},
+    .entries = {entry::make(index_t{1}, term_t{1}, entry_kind::noop, {})}});
   CHECK(waits_for().empty());
 }
 

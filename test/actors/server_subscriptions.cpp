@@ -20,7 +20,7 @@ struct subscription_fixture : server_fixture {
   }
 
   void apply_up_to(uint64_t last) {
-    tell(server, entries_applied{index_t{last}, 0, 0, {}, {}});
+    tell(server, entries_applied{.last = index_t{last}});
   }
 
   /// Takes the only order to read the log.

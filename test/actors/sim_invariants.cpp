@@ -7,13 +7,16 @@ TEST_CASE("a correct run violates no invariant") {
   f.promise(0, 2, 1);
   f.promise(1, 2, 1);
   f.sync(1);
-  f.rules.on_sent(server_id{1}, {one, vote_result{from(2), term_t{2},
-                                                  tenure_id{}, false, true}});
+  f.rules.on_sent(server_id{1}, {one, vote_result{.from = from(2),
+                                                  .term = term_t{2},
+                                                  .tenure = tenure_id{},
+                                                  .granted = true}});
   f.append(0, {command(1, 2)});
   f.append(1, {command(1, 2)});
   f.sync(0);
   f.sync(1);
-  f.send(append_result{from(2), term_t{2}, {}, true, index_t{1}, {}});
+  f.send(append_result{
+    .from = from(2), .term = term_t{2}, .success = true, .index = index_t{1}});
   f.apply(0, 1);
   f.apply(1, 1);
   f.rules.on_done(one, {term_t{2}, index_t{1}});
@@ -28,8 +31,8 @@ TEST_CASE("two leaders in one term are detected") {
   f.promise(1, 4, 2);
   f.sync(0);
   f.sync(1);
-  f.send(heartbeat{from(1), term_t{3}, {}, {}, {}});
-  f.send(heartbeat{from(2), term_t{4}, {}, {}, {}});
+  f.send(heartbeat{.from = from(1), .term = term_t{3}});
+  f.send(heartbeat{.from = from(2), .term = term_t{4}});
   CHECK(!f.rules.violation());
   group_event role;
   role.role = role_name::leader;
@@ -41,7 +44,7 @@ TEST_CASE("two leaders in one term are detected") {
 TEST_CASE("a leader whose own vote is not durable is detected") {
   fixture f;
   f.promise(0, 3, 1);
-  f.send(heartbeat{from(1), term_t{3}, {}, {}, {}});
+  f.send(heartbeat{.from = from(1), .term = term_t{3}});
   CHECK(f.complains_of("leads term 3 before its own vote is durable"));
 }
 
@@ -50,7 +53,7 @@ TEST_CASE("a leader that removes entries is detected") {
   f.append(0, {command(1, 2), command(2, 2)});
   f.promise(0, 3, 1);
   f.sync(0);
-  f.send(heartbeat{from(1), term_t{3}, {}, {}, {}});
+  f.send(heartbeat{.from = from(1), .term = term_t{3}});
   CHECK(!f.rules.violation());
   f.append(0, {command(2, 3)}, 2);
   CHECK(f.complains_of("leads term 3 but removes entries from 2 on"));
@@ -101,7 +104,7 @@ TEST_CASE("two votes in one term are detected") {
   fixture f;
   f.promise(0, 3, 8);
   f.sync(0);
-  vote_result yes{from(1), term_t{3}, {}, false, true};
+  vote_result yes{.from = from(1), .term = term_t{3}, .granted = true};
   f.rules.on_sent(server_id{8}, {one, yes});
   CHECK(!f.rules.violation());
   f.rules.on_sent(server_id{9}, {one, yes});
@@ -126,21 +129,27 @@ TEST_CASE("promises that are not durable are detected") {
   SUBCASE("a vote") {
     fixture f;
     f.promise(0, 3, 9);
-    f.send(vote_result{from(1), term_t{3}, {}, false, true});
+    f.send(vote_result{.from = from(1), .term = term_t{3}, .granted = true});
     CHECK(f.complains_of("before the vote is durable"));
   }
   SUBCASE("entries") {
     fixture f;
     f.promise(0, 3, 0);
     f.append(0, {command(1, 3)});
-    f.send(append_result{from(1), term_t{3}, {}, true, index_t{1}, {}});
+    f.send(append_result{.from = from(1),
+                         .term = term_t{3},
+                         .success = true,
+                         .index = index_t{1}});
     CHECK(f.complains_of("acknowledges entry 1 before it is durable"));
   }
   SUBCASE("a term") {
     fixture f;
     f.append(0, {command(1, 3)});
     f.sync(0);
-    f.send(append_result{from(1), term_t{3}, {}, true, index_t{1}, {}});
+    f.send(append_result{.from = from(1),
+                         .term = term_t{3},
+                         .success = true,
+                         .index = index_t{1}});
     CHECK(f.complains_of("before that term is durable"));
   }
 }

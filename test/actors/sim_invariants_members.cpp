@@ -67,9 +67,9 @@ struct with_demoted_member : fixture {
   }
 
   void ask_2(uint64_t candidate) {
-    rules.on_sent(
-      server_id{2},
-      {one, request_vote{from(candidate), term_t{2}, {}, true, false, {}}});
+    rules.on_sent(server_id{2}, {one, request_vote{.from = from(candidate),
+                                                   .term = term_t{2},
+                                                   .pre_vote = true}});
   }
 };
 
@@ -77,7 +77,7 @@ struct with_demoted_member : fixture {
 
 TEST_CASE("a learner that campaigns is detected") {
   with_demoted_member f;
-  request_vote asks{from(2), term_t{2}, {}, true, false, {}};
+  request_vote asks{.from = from(2), .term = term_t{2}, .pre_vote = true};
   SUBCASE("without a reason") {
     f.send(asks);
     CHECK(f.complains_of("member 2 campaigns, but is not a voter"));
@@ -98,9 +98,10 @@ TEST_CASE("a learner that campaigns is detected") {
 TEST_CASE("a learner that has never been a voter must not campaign") {
   fixture f;
   f.append(1, {with_voters(1, {server_id{1}})});
-  f.rules.on_sent(server_id{2},
-                  {one, request_vote{from(1), term_t{2}, {}, true, false, {}}});
-  f.send(request_vote{from(2), term_t{2}, {}, true, false, {}});
+  f.rules.on_sent(
+    server_id{2},
+    {one, request_vote{.from = from(1), .term = term_t{2}, .pre_vote = true}});
+  f.send(request_vote{.from = from(2), .term = term_t{2}, .pre_vote = true});
   CHECK(f.complains_of("member 2 campaigns, but is not a voter"));
 }
 
@@ -117,7 +118,7 @@ TEST_CASE("a false shutdown notice is detected") {
     f.sync(0);
     f.send(msg);
     CHECK(!f.rules.violation());
-    f.send(heartbeat{from(1), term_t{3}, {}, {}, {}});
+    f.send(heartbeat{.from = from(1), .term = term_t{3}});
     CHECK(f.complains_of(
       "member 1 leads term 3, in which it sent a shutdown notice"));
   }

@@ -153,8 +153,8 @@ TEST_CASE("a removed learner learns of it even if the leader crashes at once") {
     server_id four{4};
     sim.add_member(four);
     sim.start(four);
-    change add{
-      change_kind::add, {{four, sim_cluster::address(four), false}}, {}, false};
+    change add{.kind = change_kind::add,
+               .members = {{four, sim_cluster::address(four), false}}};
     REQUIRE(change_at(it.sim, it.follower(), add) == errc::none);
     REQUIRE(sim.run_until(
       [&] { return sim.view(four).commit_index > index_t{}; }, 10s));

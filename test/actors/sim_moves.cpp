@@ -46,7 +46,8 @@ constexpr group_id one{1};
 void add(sim_cluster& sim, server_id id) {
   sim.add_member(id);
   sim.start(id);
-  change wanted{change_kind::add, {{id, sim.present_address(id)}}, {}, false};
+  change wanted{.kind = change_kind::add,
+                .members = {{id, sim.present_address(id)}}};
   REQUIRE(change_at(sim, sim.leader(), std::move(wanted)) == errc::none);
 }
 

@@ -117,5 +117,5 @@ TEST_CASE("the names of a certificate are read") {
   CHECK(names_of(2, {"DB2", "10.0.0.2", "*.example.com", "::1"})
         == certificate_names{
           {server_id{2}}, {"db2", "*.example.com"}, {"10.0.0.2", "::1"}, true});
-  CHECK(names_of(0, {}) == certificate_names{{}, {}, {}, false});
+  CHECK(names_of(0, {}) == certificate_names{.is_for_servers = false});
 }

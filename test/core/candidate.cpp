@@ -138,8 +138,11 @@ TEST_CASE("only the first answer of each voter counts") {
 TEST_CASE("a pre-candidate asks about the next term and keeps its vote, §9.6") {
   auto self = make_pre_candidate(conf({1, 2, 3}));
   CHECK(ask(self)
-        == request_vote{member_sender(1), term_t{6}, self.state.tenure, true,
-                        false, at(2, 2)});
+        == request_vote{.from = member_sender(1),
+                        .term = term_t{6},
+                        .tenure = self.state.tenure,
+                        .pre_vote = true,
+                        .last = at(2, 2)});
   CHECK(self.state.state() == hard_state{term_t{5}, server_id{3}});
   // It has no leader.
   CHECK(self.state.leader == server_id{});
@@ -166,8 +169,10 @@ TEST_CASE("a granted pre-vote of another term does not count") {
 TEST_CASE(
   "a vote request has the candidate's term and tells if the leader caused it") {
   CHECK(ask(make_candidate(conf({1, 2, 3})))
-        == request_vote{member_sender(1), term_t{5}, tenure_id{1005}, false,
-                        false, at(2, 2)});
+        == request_vote{.from = member_sender(1),
+                        .term = term_t{5},
+                        .tenure = tenure_id{1005},
+                        .last = at(2, 2)});
   CHECK(ask(make_candidate(conf({1, 2, 3}), true)).transfer);
 }
 

@@ -37,7 +37,10 @@ TEST_CASE("votes are given first come, first served, one per term, §3.4") {
   auto first = vote_of(2, at(2, 1));
   CHECK(grant_vote(self, first));
   CHECK(vote_answer(self, first, true)
-        == vote_result{member_sender(1), term_t{5}, tenure_id{9}, false, true});
+        == vote_result{.from = member_sender(1),
+                       .term = term_t{5},
+                       .tenure = tenure_id{9},
+                       .granted = true});
   CHECK(self.state() == hard_state{term_t{5}, server_id{2}});
   CHECK_FALSE(grant_vote(self, vote_of(3, at(9, 4))));
   CHECK(self.voted_for == server_id{2});
@@ -99,9 +102,16 @@ TEST_CASE("a pre-vote tells whether the member would vote in that term, §9.6") 
   // It promises nothing.
   CHECK(self.voted_for == server_id{3});
   CHECK(vote_answer(self, rows[0].msg, true)
-        == vote_result{member_sender(1), term_t{6}, tenure_id{9}, true, true});
+        == vote_result{.from = member_sender(1),
+                       .term = term_t{6},
+                       .tenure = tenure_id{9},
+                       .pre_vote = true,
+                       .granted = true});
   CHECK(vote_answer(self, rows[0].msg, false)
-        == vote_result{member_sender(1), term_t{5}, tenure_id{9}, true, false});
+        == vote_result{.from = member_sender(1),
+                       .term = term_t{5},
+                       .tenure = tenure_id{9},
+                       .pre_vote = true});
 }
 
 TEST_CASE("a refusal names its reason") {
@@ -140,7 +150,10 @@ TEST_CASE("an election is due after a timeout without a leader, §3.4") {
   on_heartbeat(self, beat(), t0 + 1s);
   CHECK_FALSE(election_due(self, t0 + 1s + timeout - 1ns));
   CHECK(election_due(self, t0 + 1s + timeout));
-  append_entries msg{member_sender(2), term_t{5}, leading, at(9, 9), {}, {}};
+  append_entries msg{.from = member_sender(2),
+                     .term = term_t{5},
+                     .tenure = leading,
+                     .prev = at(9, 9)};
   on_append(self, msg, t0, plenty);
   CHECK(election_due(self, t0 + timeout));
 }

@@ -55,8 +55,10 @@ follower with_leader(uint64_t id, const log_tail& log) {
 TEST_CASE("a server that sees a newer term enters it as a follower, §3.3") {
   auto self = state_of(1, 5, log_of({1}));
   self.voted_for = server_id{1};
-  message msg = append_entries{member_sender(3), term_t{7}, tenure_id{3},
-                               at(1, 1),         {},        {}};
+  message msg = append_entries{.from = member_sender(3),
+                               .term = term_t{7},
+                               .tenure = tenure_id{3},
+                               .prev = at(1, 1)};
   CHECK(verdict_of(self, msg) == term_verdict::newer_term);
   auto next = next_state(self, term_of(msg), tenure_id{6});
   CHECK(next.state() == hard_state{term_t{7}, server_id{}});
@@ -121,7 +123,10 @@ TEST_CASE("late votes for an earlier candidacy are ignored, §3.4") {
   auto self = state_of(1, 6, log_of({1}));
   self.voted_for = server_id{1};
   auto running = become_candidate(self, false, t0, settings{}, 0);
-  vote_result late{member_sender(2), term_t{5}, tenure_id{1005}, false, true};
+  vote_result late{.from = member_sender(2),
+                   .term = term_t{5},
+                   .tenure = tenure_id{1005},
+                   .granted = true};
   CHECK(verdict_of(running.state, late) == term_verdict::drop);
   // Also votes of the same term, from before a restart or a step-down.
   late.term = term_t{6};
@@ -134,8 +139,10 @@ TEST_CASE("a candidate follows a leader of its own term, §3.4") {
   auto self = state_of(1, 5, log_of({1}));
   self.voted_for = server_id{1};
   auto running = become_candidate(self, false, t0, settings{}, 0);
-  append_entries msg{member_sender(2), term_t{5}, tenure_id{2},
-                     at(1, 1),         {},        {}};
+  append_entries msg{.from = member_sender(2),
+                     .term = term_t{5},
+                     .tenure = tenure_id{2},
+                     .prev = at(1, 1)};
   CHECK(verdict_of(running.state, msg) == term_verdict::deliver);
   auto next = become_follower(
     next_state(running.state, term_t{5}, tenure_id{6}), t0, settings{}, 0);

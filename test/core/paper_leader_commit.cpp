@@ -95,8 +95,10 @@ TEST_CASE(
   SUBCASE("(d): S5 is elected by S2, S3 and S4, and replaces it") {
     for (uint64_t id : {2, 3, 4}) {
       auto voter = state_of(id, 5, log_of({1, 2}, five));
-      request_vote ask{member_sender(5), term_t{5}, tenure_id{5}, false, false,
-                       s5.last()};
+      request_vote ask{.from = member_sender(5),
+                       .term = term_t{5},
+                       .tenure = tenure_id{5},
+                       .last = s5.last()};
       CHECK(grant_vote(voter, ask));
     }
     auto y = lead(5, s5, 5);
@@ -120,8 +122,10 @@ TEST_CASE(
     CHECK(committed(x) == 3);
     for (uint64_t id : {1, 2, 3}) {
       auto voter = state_of(id, 5, log_of({1, 2, 4}, five));
-      request_vote ask{member_sender(5), term_t{5}, tenure_id{5}, false, false,
-                       s5.last()};
+      request_vote ask{.from = member_sender(5),
+                       .term = term_t{5},
+                       .tenure = tenure_id{5},
+                       .last = s5.last()};
       CHECK(!grant_vote(voter, ask));
     }
   }

@@ -182,12 +182,10 @@ private:
     auto& log = leaders_[leader_];
     auto first = below(log.size() + 1);
     auto last = first + below(std::min<size_t>(log.size() - first, 4) + 1);
-    append_entries msg{member_sender(2),
-                       term_of(leader_),
-                       tenure_id{leader_},
-                       id_at(log, first),
-                       {},
-                       {}};
+    append_entries msg{.from = member_sender(2),
+                       .term = term_of(leader_),
+                       .tenure = tenure_id{leader_},
+                       .prev = id_at(log, first)};
     msg.commit = index_t{below(common_prefix(leader_) + 1)};
     for (auto i = first + 1; i <= last; ++i)
       msg.entries.push_back(make_entry(log, i));

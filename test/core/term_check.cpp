@@ -21,12 +21,21 @@ constexpr tenure_id theirs{78};
 std::vector<message> messages_of(term_t term, tenure_id to = ours) {
   auto from = member_sender(2);
   return {
-    request_vote{from, term, theirs, false, false, at(3, 1)},
-    request_vote{from, term, theirs, false, true, at(3, 1)},
-    request_vote{from, term, theirs, true, false, at(3, 1)},
-    vote_result{from, term, to, false, false},
-    vote_result{from, term, to, false, true},
-    vote_result{from, term, to, true, false},
+    request_vote{
+      .from = from, .term = term, .tenure = theirs, .last = at(3, 1)},
+    request_vote{.from = from,
+                 .term = term,
+                 .tenure = theirs,
+                 .transfer = true,
+                 .last = at(3, 1)},
+    request_vote{.from = from,
+                 .term = term,
+                 .tenure = theirs,
+                 .pre_vote = true,
+                 .last = at(3, 1)},
+    vote_result{.from = from, .term = term, .tenure = to},
+    vote_result{.from = from, .term = term, .tenure = to, .granted = true},
+    vote_result{.from = from, .term = term, .tenure = to, .pre_vote = true},
     append_entries{from, term, theirs, at(3, 1), index_t{3}, {}},
     append_result{from, term, to, true, index_t{3}, {}},
     heartbeat{from, term, theirs, round_t{1}, index_t{3}},
@@ -37,13 +46,15 @@ std::vector<message> messages_of(term_t term, tenure_id to = ours) {
       from, term, {{request_id{8}, 1s, {}}, {request_id{9}, 1s, {}}}},
     propose_result{from, term, {}},
     read_index{from, term, request_id{7}},
-    read_index_result{from, term, request_id{7}, errc::none, {}, {}},
+    read_index_result{
+      .from = from, .term = term, .id = request_id{7}, .code = errc::none},
     request_transfer{from, term, request_id{7}, server_id{3}},
     transfer_result{from, term, request_id{7}, errc::none, server_id{3}},
     shutdown_notice{from, term},
     shutdown_notice_result{from, term},
     request_change{from, term, request_id{7}, {}},
-    change_result{from, term, request_id{7}, errc::none, {}, {}, {}, {}},
+    change_result{
+      .from = from, .term = term, .id = request_id{7}, .code = errc::none},
     removal_notice{from, term, index_t{5}},
   };
 }
@@ -159,7 +170,10 @@ TEST_CASE(
 
 TEST_CASE("a late vote of an older term is ignored") {
   // Votes of term 4 must not elect a candidate in term 5.
-  vote_result late{member_sender(2), term_t{4}, ours, false, true};
+  vote_result late{.from = member_sender(2),
+                   .term = term_t{4},
+                   .tenure = ours,
+                   .granted = true};
   CHECK(check_term(term_t{5}, ours, late, false) == drop);
 }
 
@@ -185,25 +199,29 @@ TEST_CASE("a refused request gets the negative answer of its kind") {
     return *answer_stale(self, term_t{5}, msg);
   };
   for (auto pre_vote : {false, true})
-    CHECK(std::get<vote_result>(
-            told(request_vote{from, term_t{4}, theirs, pre_vote, false, {}}))
+    CHECK(std::get<vote_result>(told(request_vote{.from = from,
+                                                  .term = term_t{4},
+                                                  .tenure = theirs,
+                                                  .pre_vote = pre_vote}))
           == vote_result{self, term_t{5}, theirs, pre_vote, false,
                          vote_refusal::newer_term});
   // A live leader is the reason for a request of a newer term.
   CHECK(std::get<vote_result>(
-          told(request_vote{from, term_t{6}, theirs, false, false, {}}))
+          told(request_vote{.from = from, .term = term_t{6}, .tenure = theirs}))
           .reason
         == vote_refusal::has_leader);
-  CHECK(std::get<append_result>(
-          told(append_entries{from, term_t{4}, theirs, at(3, 1), {}, {}}))
+  CHECK(std::get<append_result>(told(append_entries{
+          .from = from, .term = term_t{4}, .tenure = theirs, .prev = at(3, 1)}))
         == append_result{self, term_t{5}, theirs, false, index_t{3}, {}});
   CHECK(std::get<heartbeat_result>(
           told(heartbeat{from, term_t{4}, theirs, round_t{6}, {}}))
         == heartbeat_result{self, term_t{5}, theirs, round_t{6}});
   CHECK(std::get<read_index_result>(
           told(read_index{from, term_t{4}, request_id{7}}))
-        == read_index_result{
-          self, term_t{5}, request_id{7}, errc::no_leader, {}, {}});
+        == read_index_result{.from = self,
+                             .term = term_t{5},
+                             .id = request_id{7},
+                             .code = errc::no_leader});
   auto results
     = std::get<propose_result>(
         told(caf::raft::propose{
@@ -216,7 +234,8 @@ TEST_CASE("a refused request gets the negative answer of its kind") {
 
 TEST_CASE("a candidate drops the refusal of a voter in an older term") {
   // The candidate is in term 6, the voter in term 5.
-  request_vote msg{member_sender(2), term_t{6}, theirs, false, false, {}};
+  request_vote msg{
+    .from = member_sender(2), .term = term_t{6}, .tenure = theirs};
   auto answer = answer_stale(member_sender(1), term_t{5}, msg);
   CHECK(check_term(term_t{6}, theirs, *answer, false) == drop);
 }

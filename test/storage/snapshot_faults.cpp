@@ -200,14 +200,15 @@ TEST_CASE("a failure of any operation leaves a good snapshot") {
   }
   struct fault {
     int code;
-    bool for_ever;
-    bool cut_short;
+    bool for_ever{};
+    bool cut_short{};
   };
   size_t runs = 0;
   size_t finished = 0;
-  for (auto& x : {fault{EIO, false, false}, fault{EIO, true, false},
-                  fault{ENOSPC, false, false}, fault{ENOSPC, true, false},
-                  fault{EIO, false, true}}) {
+  for (auto& x :
+       {fault{.code = EIO}, fault{.code = EIO, .for_ever = true},
+        fault{.code = ENOSPC}, fault{.code = ENOSPC, .for_ever = true},
+        fault{.code = EIO, .cut_short = true}}) {
     auto done = false;
     for (size_t n = 1; !done; ++n, ++runs) {
       CAPTURE(n);

@@ -60,8 +60,8 @@ std::string complaint(const configuration& conf) {
 } // namespace
 
 TEST_CASE("decoding returns the encoded configuration") {
-  for (auto& x :
-       {configuration{{of(1)}, ids({1}), {}, {}}, typical(), huge()}) {
+  for (auto& x : {configuration{.members = {of(1)}, .voters = ids({1})},
+                  typical(), huge()}) {
     auto decoded = decode_configuration(encode_configuration(x));
     REQUIRE(decoded);
     CHECK(**decoded == x);

@@ -53,8 +53,10 @@ TEST_CASE("the samples contain every kind of message between members") {
 }
 
 TEST_CASE("a reason for a refused vote that we do not know is no reason") {
-  vote_result msg{peer,  term_t{5}, tenure_id{1},
-                  false, false,     static_cast<vote_refusal>(200)};
+  vote_result msg{.from = peer,
+                  .term = term_t{5},
+                  .tenure = tenure_id{1},
+                  .reason = static_cast<vote_refusal>(200)};
   auto result = std::get<vote_result>(decoded(encode(group, msg)));
   CHECK(result.reason == vote_refusal::unstated);
   CHECK_FALSE(result.granted);

@@ -75,7 +75,10 @@ TEST_CASE("a text that is too long is cut between two characters") {
 
 TEST_CASE("an invalid message between nodes is refused") {
   std::string long_address(max_address_size + 1, 'a');
-  hello greeting{1, {}, server_id{1}, incarnation_t{1}, "a:1", {}, {}};
+  hello greeting{.version = 1,
+                 .id = server_id{1},
+                 .incarnation = incarnation_t{1},
+                 .address = "a:1"};
   CHECK(complaint(greeting).empty());
   SUBCASE("a hello without an id") {
     greeting.id = {};
@@ -94,7 +97,7 @@ TEST_CASE("an invalid message between nodes is refused") {
     CHECK(complaint(greeting) == "an unknown lane");
   }
   SUBCASE("a welcome without an id") {
-    CHECK(complaint(welcome{1, {}, {}, incarnation_t{1}})
+    CHECK(complaint(welcome{.version = 1, .incarnation = incarnation_t{1}})
           == "a welcome without an id");
   }
   SUBCASE("a welcome without an incarnation") {
@@ -111,7 +114,7 @@ TEST_CASE("an invalid message between nodes is refused") {
           == "the verdict on an introduction is unknown");
   }
   SUBCASE("an introduction with a long address") {
-    CHECK(complaint(introduce{{}, long_address, {}, {}})
+    CHECK(complaint(introduce{.address = long_address})
           == "an address is too long");
   }
   SUBCASE("an introduction with a long address in its list") {
@@ -124,7 +127,6 @@ TEST_CASE("an invalid message between nodes is refused") {
           == "a list of too many members");
   }
   SUBCASE("an initial configuration without voters") {
-    CHECK(complaint(bootstrapped{{}, {}, {}})
-          == "a configuration has no voter");
+    CHECK(complaint(bootstrapped{}) == "a configuration has no voter");
   }
 }

@@ -127,7 +127,7 @@ TEST_CASE("fields that the writer does not know are read as zero") {
     {struct_pointer(0, 2, 1), 7, 4, struct_pointer(0, 1, 0), term_t{5}.value});
   auto result = sample::decode_group(short_one);
   REQUIRE(result);
-  CHECK(same(result->body, heartbeat{peer, term_t{5}, {}, {}, {}}));
+  CHECK(same(result->body, heartbeat{.from = peer, .term = term_t{5}}));
 }
 
 TEST_CASE("fields that the reader does not know are skipped") {

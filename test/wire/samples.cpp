@@ -158,7 +158,7 @@ void add_changes(std::vector<message>& xs) {
   std::string longest_address(wire::max_address_size, 'a');
   term_t term{3};
   wanted_member one{server_id{4}, "d:4", false};
-  xs.push_back(request_change{peer, {}, {}, {}});
+  xs.push_back(request_change{.from = peer});
   for (uint8_t i = 0; i <= 5; ++i) {
     change request{static_cast<change_kind>(i), {one}, index_t{i}, i % 2 == 0};
     xs.push_back(request_change{peer, term, request_id{77}, request});
@@ -178,13 +178,22 @@ std::vector<message> group_messages() {
   term_t term{3};
   tenure_id tenure{0x123456789abcdef};
   std::vector<message> xs{
-    request_vote{peer, term, tenure, false, false, {term_t{2}, index_t{9}}},
-    request_vote{peer, last_term, last_tenure, true, true, last_id},
-    request_vote{peer, {}, {}, true, false, {}},
-    request_vote{peer, {}, {}, false, true, {}},
-    vote_result{peer, term, tenure, true, false},
-    vote_result{peer, last_term, last_tenure, false, true},
-    vote_result{peer, {}, {}, false, false, vote_refusal::newer_log},
+    request_vote{.from = peer,
+                 .term = term,
+                 .tenure = tenure,
+                 .last = {term_t{2}, index_t{9}}},
+    request_vote{.from = peer,
+                 .term = last_term,
+                 .tenure = last_tenure,
+                 .pre_vote = true,
+                 .transfer = true,
+                 .last = last_id},
+    request_vote{.from = peer, .pre_vote = true},
+    request_vote{.from = peer, .transfer = true},
+    vote_result{.from = peer, .term = term, .tenure = tenure, .pre_vote = true},
+    vote_result{
+      .from = peer, .term = last_term, .tenure = last_tenure, .granted = true},
+    vote_result{.from = peer, .reason = vote_refusal::newer_log},
     append_result{peer, term, tenure, true, index_t{9}, {}},
     append_result{peer, term, tenure, false, index_t{9}, {term, index_t{8}}},
     append_result{peer, last_term, last_tenure, true, last_index, last_id},
@@ -254,7 +263,7 @@ std::vector<node_message> node_messages() {
     welcome{1, cluster, peer.id, peer.incarnation},
     welcome{~uint32_t{0}, cluster_id{top}, server_id{top}, incarnation_t{top}},
     introduce{peer, "b:2", incarnation_t{11}, {"a:1", "b:2", "c:3"}},
-    introduce{peer, "", {}, {}},
+    introduce{.from = peer, .address = ""},
     introduce{peer, longest_address, incarnation_t{top},
               std::vector(wire::max_initial_members, longest_address)},
     bootstrapped{peer, cluster, small_configuration()},

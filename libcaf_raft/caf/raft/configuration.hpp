@@ -50,9 +50,9 @@ struct configuration {
   std::vector<server_id> voters;
   /// The voters before a joint change; empty unless one is in progress. While
   /// it is, decisions need a majority of `outgoing` and one of `voters` (§4.3).
-  std::vector<server_id> outgoing;
+  std::vector<server_id> outgoing{};
   /// The ids of removed members, which must not join again.
-  std::vector<server_id> removed;
+  std::vector<server_id> removed{};
 
   bool operator==(const configuration&) const = default;
 };

@@ -29,15 +29,15 @@ struct request_vote {
   member_identity from;
   /// The term of the candidacy. For a pre-vote, the term that the candidacy
   /// would have.
-  term_t term;
+  term_t term{};
   /// The candidate's tenure. The answer repeats it.
-  tenure_id tenure;
+  tenure_id tenure{};
   bool pre_vote = false;
   /// The leader has asked the sender to campaign (§3.10), so a live leader is
   /// no reason to refuse.
   bool transfer = false;
   /// The last entry in the candidate's log.
-  entry_id last;
+  entry_id last{};
 
   bool operator==(const request_vote&) const = default;
 };
@@ -46,8 +46,8 @@ struct vote_result {
   member_identity from;
   /// The term of the request. For a pre-vote that is refused, the term of the
   /// member that refuses.
-  term_t term;
-  tenure_id tenure;
+  term_t term{};
+  tenure_id tenure{};
   bool pre_vote = false;
   bool granted = false;
   /// Why not, if it is not granted.
@@ -63,17 +63,17 @@ struct append_entries {
   term_t term;
   tenure_id tenure;
   /// The entry before the first one of `entries`.
-  entry_id prev;
+  entry_id prev{};
   /// The leader's commit index. The follower commits only up to the last entry
   /// of this message.
-  index_t commit;
-  raft::entries entries;
+  index_t commit{};
+  raft::entries entries{};
 };
 
 struct append_result {
   member_identity from;
   term_t term;
-  tenure_id tenure;
+  tenure_id tenure{};
   bool success = false;
   /// On success, the last entry of the acknowledged message: all entries up to
   /// it are durable and match the leader's log. Not the follower's last index:
@@ -83,7 +83,7 @@ struct append_result {
   /// On refusal, the follower's last entry whose index is not above
   /// `prev.index` and whose term is not above `prev.term`. Entries after it
   /// cannot match (§3.5).
-  entry_id hint;
+  entry_id hint{};
 
   bool operator==(const append_result&) const = default;
 };
@@ -94,11 +94,11 @@ struct append_result {
 struct heartbeat {
   member_identity from;
   term_t term;
-  tenure_id tenure;
-  round_t round;
+  tenure_id tenure{};
+  round_t round{};
   /// The leader's commit index, but not beyond what this follower has
   /// acknowledged in this tenure; zero if it has acknowledged nothing.
-  index_t commit;
+  index_t commit{};
   /// The last entry that this follower has acknowledged in this tenure, and the
   /// incarnation in which it did.
   index_t acknowledged{};
@@ -193,9 +193,9 @@ struct read_index_result {
   request_id id;
   errc code = errc::none;
   /// Reads may be answered once this index is applied.
-  index_t index;
+  index_t index{};
   /// The commit index, but not beyond what this follower has acknowledged.
-  index_t commit;
+  index_t commit{};
 
   bool operator==(const read_index_result&) const = default;
 };
@@ -278,16 +278,16 @@ enum class lane : uint8_t {
 struct hello {
   uint32_t version = 0;
   /// None if the sender does not belong to a cluster yet.
-  cluster_id cluster;
+  cluster_id cluster{};
   server_id id;
   incarnation_t incarnation;
   /// Where the sender can be reached.
   std::string address;
   /// The member that the sender expects to reach.
-  server_id to;
+  server_id to{};
   /// The index of the newest configuration that the sender has stored; empty if
   /// the sender must not be judged by it (`newest_stored`).
-  std::optional<index_t> newest_configuration;
+  std::optional<index_t> newest_configuration{};
   /// What the connection carries.
   lane carries = lane::messages;
   /// None before 0.2.0.
@@ -304,8 +304,8 @@ inline constexpr size_t accepted_body_size = 257 << 20;
 /// Accepts a connection, and names the member that answered.
 struct welcome {
   uint32_t version = 0;
-  cluster_id cluster;
-  server_id id;
+  cluster_id cluster{};
+  server_id id{};
   incarnation_t incarnation;
   /// The largest message body that the member accepts after the handshake.
   /// The same in all releases but the first, which sends zero.
@@ -342,13 +342,13 @@ struct refusal {
 /// A member that does not belong to a cluster yet introduces itself
 /// (docs/membership.md).
 struct introduce {
-  member_identity from;
+  member_identity from{};
   std::string address;
   /// The incarnation of the receiver.
-  incarnation_t to;
+  incarnation_t to{};
   /// The addresses of the initial members in order of their ids, as configured
   /// at the sender.
-  std::vector<std::string> initial_members;
+  std::vector<std::string> initial_members{};
 
   bool operator==(const introduce&) const = default;
 };
@@ -378,9 +378,9 @@ struct introduction_answer {
 /// The initial configuration, for a member that it lists or that a later
 /// committed configuration lists.
 struct bootstrapped {
-  member_identity from;
-  cluster_id cluster;
-  configuration initial;
+  member_identity from{};
+  cluster_id cluster{};
+  configuration initial{};
   /// That later configuration. If empty, the initial configuration lists the
   /// receiver.
   std::optional<configuration> members{};

@@ -15,9 +15,9 @@ namespace caf::raft {
 /// Forwards a change of the members to the leader of exactly this term.
 struct request_change {
   member_identity from;
-  term_t term;
-  request_id id;
-  change what;
+  term_t term{};
+  request_id id{};
+  change what{};
 
   bool operator==(const request_change&) const = default;
 };
@@ -30,14 +30,14 @@ struct change_result {
   request_id id;
   errc code = errc::none;
   /// Why the change was refused, for people.
-  std::string text;
+  std::string text{};
   /// The first configuration of the change; none if nothing was appended.
-  entry_id entry;
+  entry_id entry{};
   /// The index of the newest configuration in the leader's log.
-  index_t newest;
+  index_t newest{};
   /// The members after the change, also for a dry run; empty if the change was
   /// refused.
-  configuration members;
+  configuration members{};
 
   bool operator==(const change_result&) const = default;
 };

@@ -41,10 +41,10 @@ struct apply_entries {
 /// with. Queries wait for it.
 struct start_applying {
   /// The snapshot to load; null if there is none.
-  snapshot_head_ptr snapshot;
+  snapshot_head_ptr snapshot{};
   /// The entry before the first one to apply, and the newest configuration as
   /// of that entry.
-  entry_id last;
+  entry_id last{};
   placed_configuration members;
   /// The last entry of the log, committed or not.
   entry_id log_end{};
@@ -84,10 +84,10 @@ struct entries_applied {
   uint64_t count = 0;
   uint64_t bytes = 0;
   /// The answers to all entries since the last report, in order.
-  std::vector<applied_answer> answers;
+  std::vector<applied_answer> answers{};
   /// What the role has released since the last report; not all of it is applied
   /// yet.
-  std::vector<released_entries> released;
+  std::vector<released_entries> released{};
 };
 
 struct query_answer {

@@ -50,7 +50,7 @@ struct member_seen {
   member_identity member;
   /// Empty if the member has no connection to us any more. Only servers are told
   /// that.
-  std::string address;
+  std::string address{};
   bool unformed = false;
 };
 

@@ -156,7 +156,7 @@ void node_state::on(const incoming_closed& msg) {
     return;
   auto is_gone = !inbound_ids().contains(msg.from.id);
   if (is_gone)
-    tell_servers(member_seen{msg.from, {}, false});
+    tell_servers(member_seen{.member = msg.from});
   if (bootstrap_) {
     bootstrap_->on_gone(msg.from.id);
     if (guard_ && is_gone)

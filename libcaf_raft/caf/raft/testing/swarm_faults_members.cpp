@@ -218,10 +218,9 @@ bool swarm_faults::add_member() {
     start_member(id);
   else
     restart_later(id);
-  change requested{change_kind::add,
-                   {{id, sim_.present_address(id), sim_.rng()() % 4 != 0}},
-                   {},
-                   false};
+  change requested{.kind = change_kind::add,
+                   .members
+                   = {{id, sim_.present_address(id), sim_.rng()() % 4 != 0}}};
   // If it would get the next free id anyway, let the cluster choose the id,
   // provided that the members have not changed.
   auto& conf = *found->second.value;
@@ -251,7 +250,7 @@ bool swarm_faults::change_one(change_kind kind, bool must_be_voter) {
     return false;
   if (kind != change_kind::promote && !survives(conf, member.id))
     return false;
-  change requested{kind, {{member.id, member.address}}, {}, false};
+  change requested{.kind = kind, .members = {{member.id, member.address}}};
   if (sim_.rng()() % 2 == 0)
     requested.only_at = found->second.index;
   return request(found->first, std::move(requested), group);

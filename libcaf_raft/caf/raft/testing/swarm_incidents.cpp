@@ -104,8 +104,8 @@ public:
     auto leaves = coin() ? follower_ : third_;
     server_id absent{sim_.ids().size() + 1};
     sim_.add_member(absent);
-    change plan{
-      change_kind::set, {{absent, sim_.present_address(absent)}}, {}, false};
+    change plan{.kind = change_kind::set,
+                .members = {{absent, sim_.present_address(absent)}}};
     for (auto& x : before_.members)
       if (x.id != leaves)
         plan.members.push_back(
