@@ -44,7 +44,7 @@ struct peer_record {
 
   /// Entries that are being read from the log. They go before all later ones.
   struct pending_read {
-    request_id id;
+    read_id id;
     append_range range;
   };
 

@@ -8,6 +8,9 @@
 
 namespace caf::raft {
 
+/// Numbers the reads that one actor asks of the log reader.
+using read_id = number<struct read_tag>;
+
 /// The persistent state of a server, apart from its log (Figure 3.1).
 struct hard_state {
   term_t term;

@@ -143,7 +143,7 @@ using log_actor
 
 /// The answer to `read_log`.
 struct log_read {
-  request_id id;
+  read_id id;
   index_t first;
   result_of<entries> content = failure{};
 };
@@ -152,7 +152,7 @@ using log_read_receiver = receiver_of<log_read>;
 
 /// Reads entries from the log.
 struct read_log {
-  request_id id;
+  read_id id;
   group_id group;
   index_t first;
   /// The index after the last entry.

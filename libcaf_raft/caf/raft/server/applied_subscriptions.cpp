@@ -23,13 +23,13 @@ applied_subscriptions::applied_subscriptions(scheduled_actor* self,
   // nop
 }
 
-void applied_subscriptions::add(const subscribe_applied& msg, request_id id) {
+void applied_subscriptions::add(const subscribe_applied& msg, read_id id) {
   open_[id] = {actor_cast<weak_actor_ptr>(msg.who),
                std::max(msg.from, index_t{1})};
   go_on(id);
 }
 
-void applied_subscriptions::go_on(request_id id) {
+void applied_subscriptions::go_on(read_id id) {
   auto& x = open_.at(id);
   if (x.is_busy || x.next > applied_)
     return;
@@ -76,13 +76,13 @@ void applied_subscriptions::take(const log_read& msg) {
 }
 
 template <class T>
-void applied_subscriptions::send_last(request_id id,
-                                      const applied_subscriber& to, T msg) {
+void applied_subscriptions::send_last(read_id id, const applied_subscriber& to,
+                                      T msg) {
   post_and_wait(self_, to, std::move(msg),
                 [this, id](bool is_handled) { on_handled(id, is_handled); });
 }
 
-void applied_subscriptions::on_handled(request_id id, bool is_handled) {
+void applied_subscriptions::on_handled(read_id id, bool is_handled) {
   auto i = open_.find(id);
   if (i == open_.end())
     return;

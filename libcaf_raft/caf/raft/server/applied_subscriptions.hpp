@@ -18,7 +18,7 @@ public:
                         log_reader_actor reader);
 
   /// @param id For its reads of the log; differs from those of all others.
-  void add(const subscribe_applied& msg, request_id id);
+  void add(const subscribe_applied& msg, read_id id);
 
   /// The state machine has applied all entries up to this one.
   void applied(index_t last) {
@@ -44,21 +44,21 @@ private:
     bool is_busy = false;
   };
 
-  void go_on(request_id id);
+  void go_on(read_id id);
 
   /// Sends the last message of a batch. The next batch follows when the
   /// subscriber has handled it.
   template <class T>
-  void send_last(request_id id, const applied_subscriber& to, T msg);
+  void send_last(read_id id, const applied_subscriber& to, T msg);
 
-  void on_handled(request_id id, bool is_handled);
+  void on_handled(read_id id, bool is_handled);
 
   scheduled_actor* self_;
   group_id group_;
   log_reader_actor reader_;
   index_t applied_;
   /// By the ids of their reads.
-  std::map<request_id, subscription> open_;
+  std::map<read_id, subscription> open_;
 };
 
 } // namespace caf::raft

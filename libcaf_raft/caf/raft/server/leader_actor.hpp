@@ -141,7 +141,7 @@ private:
   encoded_append newest_frame_;
   /// True if the batch that is being collected has the time.
   bool batch_has_time_ = false;
-  request_id last_read_;
+  read_id last_read_;
   /// The entry whose commit our server waits for; zero if there is none.
   index_t server_awaits_;
   /// The earliest timer of `wake_by`.

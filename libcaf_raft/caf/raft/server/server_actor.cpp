@@ -320,7 +320,7 @@ void server_state::on(const subscribe& msg) {
 }
 
 void server_state::on(const subscribe_applied& msg) {
-  subscriptions_.add(msg, open_.next_id());
+  subscriptions_.add(msg, ++last_read_);
 }
 
 group_event server_state::event(group_event::kind_t kind) const {

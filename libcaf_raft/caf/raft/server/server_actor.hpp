@@ -258,7 +258,9 @@ private:
   std::map<ticket, question> questions_;
   ticket last_ticket_;
   /// Pages that wait for their entries, by the ids of the reads.
-  std::map<request_id, std::pair<log_page_receiver, log_page>> pages_;
+  std::map<read_id, std::pair<log_page_receiver, log_page>> pages_;
+  /// Numbers the reads for pages and subscriptions.
+  read_id last_read_;
 
   // -- members ----------------------------------------------------------------
 

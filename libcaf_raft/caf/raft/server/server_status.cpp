@@ -174,7 +174,7 @@ void server_state::read_page(const get_log& msg, const status& bounds) {
   auto last = std::min(first + std::min(msg.limit, max_page_entries), end);
   if (first == last)
     return post(self_, msg.reply_to, std::move(page));
-  auto id = open_.next_id();
+  auto id = ++last_read_;
   pages_[id] = {msg.reply_to, std::move(page)};
   log_read_receiver me = actor_cast<server_actor>(self_);
   post(self_, env_.reader,

@@ -138,7 +138,7 @@ void open_requests::refuse_writes(errc code) {
 
 /// Each attempt has a new number, so that answers to earlier ones match nothing.
 void open_requests::send(iterator i, request_list& sent) {
-  i->id = next_id();
+  i->id = ++last_id_;
   i->at.sent = now_;
   move(i, request_stage::sent, sent);
 }
@@ -281,7 +281,7 @@ void open_requests::finish_applied(request_list& xs,
 request_id open_requests::request_read_index() {
   if (retry_reads_at_ || !has_waiting_queries())
     return {};
-  newest_attempt_ = next_id();
+  newest_attempt_ = ++last_id_;
   must_ask_again_ = false;
   while (!waiting_queries_.empty()) {
     auto i = waiting_queries_.begin();
@@ -348,7 +348,7 @@ void open_requests::run_reads() {
 }
 
 void open_requests::run(iterator i) {
-  i->id = next_id();
+  i->id = ++last_id_;
   auto is_local = i->kind == open_kind::local_query;
   ready_.push_back({i->id, take_payload(*i), is_local});
   move(i, request_stage::running, running_queries_);

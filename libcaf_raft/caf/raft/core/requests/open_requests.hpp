@@ -140,11 +140,6 @@ public:
     now_ = now;
   }
 
-  /// Returns a number that is larger than all before.
-  request_id next_id() {
-    return ++last_id_;
-  }
-
   // -- from and to clients ----------------------------------------------------
 
   /// The request may end at once, for example as `overloaded` or `too_large`.
