@@ -151,7 +151,9 @@ std::string help_with(const status& x, const ids& xs, std::string usual) {
                         "that the others trust, the same TLS mode, and right "
                         "clocks.");
   if (too_old > 0)
-    result.emplace_back("Update the members by one release at a time.");
+    result.emplace_back(
+      "Update the members by one release at a time: if most of them are too "
+      "old, first run the release in between here, too.");
   if (result.empty() || refused + too_old < std::ssize(xs))
     result.push_back(std::move(usual));
   return fmt::format("{}", fmt::join(result, " "));
