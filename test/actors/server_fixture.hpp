@@ -35,7 +35,7 @@ struct server_fixture : virtual_process {
     setup->cfg = cfg;
     setup->group = group;
     setup->me = member_of(1);
-    setup->log = log.as<log_actor>();
+    setup->disk = log.as<log_actor>();
     setup->reader = reader.as<log_reader_actor>();
     setup->snapshotter = snapshotter.as<snapshotter_actor>();
     setup->node = node.as<node_actor>();
