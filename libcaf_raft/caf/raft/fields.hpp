@@ -392,9 +392,12 @@ private:
   template <class T>
   void get_content(T& x) {
     // Without bounds, a record without members takes no bytes.
-    if constexpr (!std::is_same_v<T, std::monostate>)
-      return detail::is_record<T>() && !bounds_.present() ? get(x)
-                                                          : get_element(x);
+    if constexpr (!std::is_same_v<T, std::monostate>) {
+      if (detail::is_record<T>() && !bounds_.present())
+        get(x);
+      else
+        get_element(x);
+    }
   }
 
   /// Reads a value that must be there: only the last members of a type may be

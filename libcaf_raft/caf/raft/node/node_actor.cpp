@@ -82,17 +82,19 @@ void node_state::on(const hello_received& msg) {
 void node_state::admit(const hello_received& msg) {
   auto& sender = msg.content;
   auto is_main = sender.carries == lane::messages;
-  std::erase_if(inbound_, [&](const inbound& x) {
+  auto is_replaced = [&](const inbound& x) {
+    if (x.sender.id != sender.id)
+      return false;
+    if (x.sender.carries == sender.carries)
+      return x.sender.incarnation == sender.incarnation;
     // Old chunks and urgent messages must not arrive after the messages of a
     // new connection, so that ends their connections.
-    auto ends = x.sender.id == sender.id
-                && (x.sender.carries == sender.carries
-                      ? x.sender.incarnation == sender.incarnation
-                      : is_main);
-    if (ends)
+    return is_main;
+  };
+  for (auto& x : inbound_)
+    if (is_replaced(x))
       post(self_, x.connection, stop{});
-    return ends;
-  });
+  std::erase_if(inbound_, is_replaced);
   auto number = is_main ? ++last_inbound_number_ : 0;
   // Urgent messages are copies of those on the connection for messages, so they
   // count as if they had arrived there.

@@ -363,8 +363,7 @@ private:
   std::string why_unanswered(errc code) const {
     if (code == errc::outcome_unknown)
       return "the member that had the request did not answer; it may or may "
-             "not "
-             "have been executed";
+             "not have been executed";
     std::string text = "no member with a leader was reached in time; the "
                        "request was not executed and never will be";
     for (auto& [address, x] : endpoints_)

@@ -323,8 +323,13 @@ void unfinished_snapshot::recount(const transaction& txn) {
   record_.head.size = 0;
   record_.head.checksum = 0;
   try {
-    for (uint64_t i = 0; i == stored().chunks(); ++i)
-      count(find_chunk(txn, chunks_, i));
+    // An empty chunk adds nothing, so the same one would be found again.
+    while (true) {
+      auto next = stored().chunks();
+      count(find_chunk(txn, chunks_, next));
+      if (stored().chunks() != next + 1)
+        break;
+    }
   } catch (const storage_error&) {
     // The valid part ends before this chunk.
   }
