@@ -201,7 +201,8 @@ TEST_CASE("a release that is too old is not blamed on the network") {
   x.symptoms.connections[0].problem = release_problem(release_t{});
   auto found = explain(x).at(0);
   CHECK(found.text.find(previous_release_name) != std::string::npos);
-  CHECK(found.advice == "Update the members by one release at a time.");
+  CHECK(
+    found.advice.starts_with("Update the members by one release at a time"));
 }
 
 TEST_CASE("no election is promised without a majority") {

@@ -21,7 +21,7 @@ struct appending {
   index_t last;
 
   bool has_room(size_t size) const {
-    return window.has_room({size}, now);
+    return window.has_room(size, now);
   }
 
   /// @param bytes The size of the entry.
@@ -174,4 +174,25 @@ TEST_CASE("the limit shrinks when a link becomes slow") {
   x.run(60s, 100);
   CHECK(x.late == 0);
   CHECK(x.in_time > 2900);
+}
+
+TEST_CASE("a slow commit is forgotten after a rest") {
+  appending x;
+  x.send(100);
+  x.done_after(1s);
+  CHECK(x.window.last_took() > 0s);
+  x.send(100);
+  CHECK(x.window.last_took() == 0s);
+}
+
+TEST_CASE("a refusal that overtakes gives back only its own room") {
+  command_window window{patience};
+  window.sent(request_id{1}, {least / 4}, patience, t0);
+  window.sent(request_id{2}, {least / 4}, patience, t0 + 1ms);
+  window.sent(request_id{3}, {least / 4}, patience, t0 + 2ms);
+  auto third = least / 3;
+  CHECK_FALSE(window.has_room(third, t0 + 3ms));
+  window.answered(request_id{3}, index_t{});
+  CHECK(window.has_room(third, t0 + 3ms));
+  CHECK_FALSE(window.has_room(least / 2 - 1, t0 + 3ms));
 }

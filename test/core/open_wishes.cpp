@@ -14,12 +14,12 @@ constexpr server_id third{3};
 struct sent_wish : requests_fixture {
   request_id id;
 
-  explicit sent_wish(open_kind kind) {
+  explicit sent_wish(open_kind kind, server_id successor = {}) {
     open.leader_is({other, term_t{1}});
     open.add({.kind = kind,
               .client = 1,
               .deadline = deadline,
-              .details = std::make_unique<wish>()});
+              .details = std::make_unique<wish>(wish{.successor = successor})});
     id = send();
     REQUIRE(id);
   }
@@ -102,10 +102,20 @@ TEST_CASE("changes and transfers are sent again only if they had no effect") {
     sent_wish lost{kind};
     lost.open.connection_lost(other);
     CHECK(lost.code() == errc::outcome_unknown);
-    sent_wish refused{kind};
+    sent_wish refused{kind, third};
     refused.open.refused_up_to({other, term_t{1}});
     CHECK(refused.send() > refused.id);
   }
+}
+
+TEST_CASE("a transfer to anybody is not repeated at the next leader") {
+  sent_wish refused{open_kind::transfer};
+  refused.open.decided(
+    transfer_result{{}, term_t{1}, refused.id, errc::no_leader, {}});
+  CHECK(refused.code() == errc::no_leader);
+  sent_wish unanswered{open_kind::transfer};
+  unanswered.open.refused_up_to({other, term_t{1}});
+  CHECK(unanswered.code() == errc::no_leader);
 }
 
 TEST_CASE("an answer of another kind matches no request") {

@@ -204,3 +204,24 @@ TEST_CASE("commands that the leader did not append are sent first, in order") {
   // The window for the next leader is too small for both large ones.
   CHECK(x.send() == "bd|Aa");
 }
+
+TEST_CASE("the wait for a leader does not count as a wait for room") {
+  requests_fixture x;
+  for (size_t client = 0; client < 4; ++client)
+    x.command(client, std::string(20'000, 'x'));
+  x.open.time_is(t0 + 3s);
+  CHECK(x.to_role().size() == 3);
+  CHECK(x.expire(3s).empty());
+  CHECK(x.expire(4s) == endings{{3, errc::overloaded, {}, ""}});
+}
+
+TEST_CASE("a large command that waits for small ones keeps all of its time") {
+  line x;
+  x.at(t0 + 59min);
+  x.add('a', 1);
+  x.add('B', large);
+  CHECK(x.take().size() == 1);
+  x.at(t0 + 59min + 45s);
+  x.open.expire(true);
+  CHECK(!x.open.has_ended());
+}

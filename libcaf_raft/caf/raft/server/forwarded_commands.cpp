@@ -26,7 +26,7 @@ void forwarded_commands::pass_on(time_point now) {
     auto& x = waiting_.front();
     // No source: each member has paced its large commands already.
     core::command_window::command wanted{.size = x.content.command.size()};
-    if (window_.has_room(wanted, now)) {
+    if (window_.has_room(wanted.size, now)) {
       if (next.origin != x.origin)
         send_next();
       next.origin = x.origin;

@@ -87,8 +87,9 @@ void server_state::set_timer() {
   });
   if (nearest >= wake_at_)
     return;
-  wake_at_ = nearest;
-  wake_at(self_, nearest, wake{++wake_generation_});
+  // A timer cannot be cancelled, so those for far deadlines would pile up.
+  wake_at_ = std::min(nearest, now_ + std::chrono::minutes(1));
+  wake_at(self_, wake_at_, wake{++wake_generation_});
 }
 
 void server_state::on(wake msg) {

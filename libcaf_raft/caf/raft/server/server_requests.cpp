@@ -79,10 +79,12 @@ void server_state::accept(waiting_clients::client from, timespan time_left,
                           core::new_request&& x) {
   x.client = clients_.add(std::move(from));
   x.deadline = deadline_of(time_left);
+  auto is_about_leader = x.kind == open_kind::who_leads
+                         || x.kind == open_kind::still_leads;
   if (x.kind == open_kind::still_leads
       && (!roles_.leads() || roles_.is_ending()))
     open_.refuse(x, errc::no_leader);
-  else if (removed_at_ && x.kind < open_kind::who_leads)
+  else if (removed_at_ && !is_about_leader)
     open_.refuse(x, errc::removed);
   else
     open_.add(std::move(x));

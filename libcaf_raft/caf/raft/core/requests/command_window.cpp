@@ -20,21 +20,20 @@ constexpr timespan longest_pause = std::chrono::milliseconds(50);
 
 } // namespace
 
-bool command_window::has_room(const command& x, time_point now) const {
+bool command_window::has_room(size_t size, time_point now) const {
   // Nothing may have been done since the limit was set, so look at the oldest
   // entry, too.
   if (!appended_.empty()
       && now - appended_.front().at > appended_.front().time_left / 2)
     return false;
-  auto fits = bytes_ + x.size <= limit_;
-  if (!is_large_command(x.size))
-    return fits;
-  return (fits || (large_bytes_ == 0 && bytes_ < limit_))
-         && !delays_small_ones(x, now);
+  return bytes_ + size <= limit_
+         || (is_large_command(size) && large_bytes_ == 0 && bytes_ < limit_);
 }
 
 bool command_window::delays_small_ones(const command& large,
                                        time_point now) const {
+  if (!is_large_command(large.size))
+    return false;
   auto& small = newest_small_.source != large.source ? newest_small_
                                                      : other_small_;
   if (now - small.at > small_counts_for)
@@ -45,6 +44,9 @@ bool command_window::delays_small_ones(const command& large,
 
 void command_window::sent(request_id id, const command& x, timespan time_left,
                           time_point now) {
+  // After a rest, the last measurement says nothing.
+  if (bytes_ == 0)
+    last_took_ = {};
   if (unanswered_.empty() || unanswered_.back().at != now)
     unanswered_.push_back({now});
   auto& to = unanswered_.back();
@@ -64,20 +66,22 @@ void command_window::sent(request_id id, const command& x, timespan time_left,
 }
 
 void command_window::answered(request_id id, index_t entry) {
+  if (!entry) {
+    auto i = std::ranges::lower_bound(unanswered_, id, {}, &batch::last);
+    if (i != unanswered_.end() && i->last == id)
+      release(unanswered_, i);
+    return;
+  }
   while (!unanswered_.empty() && unanswered_.front().last <= id) {
-    if (entry) {
-      appended_.emplace_back(unanswered_.front()).entry = entry;
-      unanswered_.pop_front();
-    } else {
-      release_first(unanswered_);
-    }
+    appended_.emplace_back(unanswered_.front()).entry = entry;
+    unanswered_.pop_front();
   }
 }
 
 void command_window::done(index_t last, time_point now) {
   while (!appended_.empty() && appended_.front().entry <= last) {
     measure(appended_.front(), now);
-    release_first(appended_);
+    release(appended_, appended_.begin());
   }
 }
 
@@ -85,7 +89,7 @@ void command_window::forget_lost(time_point now) {
   while (!unanswered_.empty()
          && now - unanswered_.front().at >= unanswered_.front().time_left) {
     measure(unanswered_.front(), now);
-    release_first(unanswered_);
+    release(unanswered_, unanswered_.begin());
   }
 }
 
@@ -105,10 +109,10 @@ void command_window::measure(const batch& x, time_point now) {
   }
 }
 
-void command_window::release_first(std::deque<batch>& xs) {
-  bytes_ -= xs.front().bytes;
-  large_bytes_ -= xs.front().large_bytes;
-  xs.pop_front();
+void command_window::release(batches& xs, const batches::iterator& i) {
+  bytes_ -= i->bytes;
+  large_bytes_ -= i->large_bytes;
+  xs.erase(i);
 }
 
 } // namespace caf::raft::core

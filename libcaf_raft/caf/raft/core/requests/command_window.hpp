@@ -20,7 +20,7 @@ namespace caf::raft::core {
 /// and needs a round trip for each doubling.
 ///
 /// In the log, everything waits for the entries before it. So while other
-/// sources send small commands, there is room for only a few large ones, and
+/// sources send small commands, only a few large ones are under way, and
 /// between them there are pauses as long as they take.
 class command_window {
 public:
@@ -43,15 +43,19 @@ public:
 
   /// Returns whether a command may be sent now. One large command may exceed the
   /// limit, so that small ones do not keep it out.
-  bool has_room(const command& x, time_point now) const;
+  bool has_room(size_t size, time_point now) const;
+
+  /// Returns whether a command is large and should wait for small ones. That is
+  /// no overload, so it may wait for all of its time.
+  bool delays_small_ones(const command& large, time_point now) const;
 
   /// @param id        Larger than those of all earlier commands.
   /// @param time_left For how long its client still waits.
   void sent(request_id id, const command& x, timespan time_left,
             time_point now);
 
-  /// The leader has answered a command, and so has handled all before it.
-  /// @param entry None if it has refused the command.
+  /// The leader has appended a command, and so has handled all before it.
+  /// @param entry None if it has refused the command. Refusals may overtake.
   void answered(request_id id, index_t entry);
 
   /// The commands in all entries up to `last` are done.
@@ -66,7 +70,7 @@ public:
     return appended_.empty() ? index_t{} : appended_.front().entry;
   }
 
-  /// How long the commands took that were done last.
+  /// How long the commands took that were done last; zero after a rest.
   timespan last_took() const {
     return last_took_;
   }
@@ -91,21 +95,22 @@ private:
     size_t bytes_with_earlier = 0;
   };
 
+  using batches = std::deque<batch>;
+
   /// When a small command was sent, and its source.
   struct sighting {
     uint64_t source = 0;
     time_point at{};
   };
 
-  bool delays_small_ones(const command& large, time_point now) const;
   void measure(const batch& x, time_point now);
-  void release_first(std::deque<batch>& xs);
+  void release(batches& xs, const batches::iterator& i);
 
   timespan least_time_;
   size_t limit_ = least;
   timespan last_took_{};
-  std::deque<batch> unanswered_;
-  std::deque<batch> appended_;
+  batches unanswered_;
+  batches appended_;
   /// The size of all commands under way, and of the large ones among them.
   size_t bytes_ = 0;
   size_t large_bytes_ = 0;

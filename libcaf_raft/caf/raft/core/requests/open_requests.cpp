@@ -77,6 +77,7 @@ std::vector<proposal> open_requests::take_commands(leader_of_term to,
   // Commands at earlier leaders do not delay anything at this one.
   if (std::exchange(window_to_, to) != to) {
     window_ = command_window{cfg_.request_timeout};
+    window_since_ = now_;
     std::erase_if(sent_, [](auto& x) { return x.second.empty(); });
   }
   window_.forget_lost(now_);
@@ -88,8 +89,9 @@ std::vector<proposal> open_requests::take_commands(leader_of_term to,
     auto i = (small_.empty() ? large_ : small_).begin();
     command_window::command next{i->payload.size(), i->source, !result.empty()};
     size += next.size;
-    lacks_room_ = !window_.has_room(next, now_);
-    if (lacks_room_ || (next.has_company && size > max_bytes))
+    lacks_room_ = !window_.has_room(next.size, now_);
+    if (lacks_room_ || window_.delays_small_ones(next, now_)
+        || (next.has_company && size > max_bytes))
       break;
     send(i, sent);
     window_.sent(i->id, next, i->deadline - now_, now_);
@@ -189,6 +191,11 @@ open_requests::take_answer(open_kind kind, request_id id, errc code) {
 
 /// The request had no effect, and waits again.
 void open_requests::take_back(iterator i) {
+  // It was meant for that leader. The next one might hand back to it.
+  if (i->kind == open_kind::transfer && !i->details->successor) {
+    finish(i, errc::no_leader);
+    return;
+  }
   move(i, request_stage::waiting,
        is_wish(i->kind) ? waiting_wishes_ : returned_);
 }
@@ -380,10 +387,12 @@ time_point open_requests::next_deadline() const {
 }
 
 /// Returns when to refuse the first command of a queue if there is still no room.
+/// The time without a leader does not count: a new window starts small.
 time_point open_requests::refuse_at(const request_list& queue) const {
   if (!lacks_room_ || queue.empty())
     return time_point::max();
-  return half_time(queue.front().at.arrived, queue.front().deadline);
+  auto& first = queue.front();
+  return half_time(std::max(first.at.arrived, window_since_), first.deadline);
 }
 
 void open_requests::expire(bool gets_entries) {
@@ -416,9 +425,18 @@ void open_requests::close() {
 
 std::optional<time_point> open_requests::oldest() const {
   std::optional<time_point> result;
-  for (auto& [deadline, i] : deadlines_)
-    if (!is_wish(i->kind) && (!result || i->at.arrived < *result))
+  auto look_at = [&](const request_list& xs) {
+    auto i = std::ranges::find_if_not(xs, is_wish, &request::kind);
+    if (i != xs.end() && (!result || i->at.arrived < *result))
       result = i->at.arrived;
+  };
+  for (auto* xs : {&returned_, &small_, &large_, &waiting_queries_,
+                   &asked_queries_, &confirmed_queries_, &running_queries_})
+    look_at(*xs);
+  for (auto& [leader, xs] : sent_)
+    look_at(xs);
+  for (auto& [term, xs] : appended_)
+    look_at(xs);
   return result;
 }
 

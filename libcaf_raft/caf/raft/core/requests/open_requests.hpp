@@ -112,7 +112,7 @@ struct ended_request {
 /// Changes and transfers have the same stages, and only end differently. A
 /// change is *confirmed* when its entry is committed, and done when no joint
 /// configuration is in force; if its entry is replaced, it waits again. A
-/// transfer is done when the successor leads.
+/// transfer is done when the successor leads; it waits again only if it names one.
 ///
 /// A query is *waiting* for a leader, *asked* until the leader has confirmed a
 /// read index (§6.4), *confirmed* until that index is applied here, and
@@ -393,6 +393,7 @@ private:
   /// For the leader that commands were sent to last.
   command_window window_;
   leader_of_term window_to_;
+  time_point window_since_{};
   bool lacks_room_ = false;
   /// Accepted commands by term, in order of their index.
   std::map<term_t, request_list> appended_;
