@@ -180,7 +180,10 @@ TEST_CASE("a slow commit is forgotten after a rest") {
   appending x;
   x.send(100);
   x.done_after(1s);
-  CHECK(x.window.last_took() > 0s);
+  x.send(100);
+  CHECK(x.window.last_took() == 1s);
+  x.done_after(1s);
+  x.now += 2s;
   x.send(100);
   CHECK(x.window.last_took() == 0s);
 }

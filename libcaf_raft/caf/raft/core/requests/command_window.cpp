@@ -44,8 +44,8 @@ bool command_window::delays_small_ones(const command& large,
 
 void command_window::sent(request_id id, const command& x, timespan time_left,
                           time_point now) {
-  // After a rest, the last measurement says nothing.
-  if (bytes_ == 0)
+  // After a rest of that length, the last measurement says nothing.
+  if (bytes_ == 0 && now > measured_at_ + last_took_)
     last_took_ = {};
   if (unanswered_.empty() || unanswered_.back().at != now)
     unanswered_.push_back({now});
@@ -96,6 +96,7 @@ void command_window::forget_lost(time_point now) {
 void command_window::measure(const batch& x, time_point now) {
   auto took = now - x.at;
   last_took_ = took;
+  measured_at_ = now;
   if (x.large_bytes > 0)
     pause_end_ = now + std::min(took, longest_pause);
   if (took <= x.time_left / 4) {

@@ -109,6 +109,7 @@ private:
   timespan least_time_;
   size_t limit_ = least;
   timespan last_took_{};
+  time_point measured_at_{};
   batches unanswered_;
   batches appended_;
   /// The size of all commands under way, and of the large ones among them.
