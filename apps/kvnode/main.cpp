@@ -269,9 +269,9 @@ http_settings make_http_settings(const options& opts, const client_files& files,
 
 /// Reads the files again that have changed. The node reports the certificate,
 /// which is also that of clients.
-void refresh(const client_files& files, log_output& log) {
+void refresh(const client_files& files, log_output& lines) {
   auto say = [&](raft::log_level level, const std::string& text) {
-    log.say({level, {}, text});
+    lines.say({level, {}, text});
   };
   if (files.certificate)
     if (auto ok = files.certificate->refresh(); !ok)
@@ -289,11 +289,11 @@ void refresh(const client_files& files, log_output& log) {
 
 /// Logs the tokens that the member starts without.
 void report_left_out(const options& opts, const client_files& files,
-                     log_output& log) {
+                     log_output& lines) {
   if (!files.tokens)
     return;
   for (auto& x : files.tokens->left_out())
-    log.say({raft::log_level::error, {}, opts.tokens + ", " + x});
+    lines.say({raft::log_level::error, {}, opts.tokens + ", " + x});
 }
 
 /// @param passed The time since the signal.
@@ -327,13 +327,9 @@ public:
     // nop
   }
 
-  handle::behavior_type make_behavior() {
-    return {
-      [this](const raft::status_report& msg) {
-        answer_->set_value(msg.value);
-        self_->quit();
-      },
-    };
+  void on(const raft::status_report& msg) {
+    answer_->set_value(msg.value);
+    self_->quit();
   }
 
 private:
@@ -429,12 +425,12 @@ void report_predecessor() {
 }
 
 void announce_shutdown(const options& opts, http_server& http,
-                       log_output& log) {
+                       log_output& lines) {
   http.announce_shutdown();
-  log.say({raft::log_level::info,
-           {},
-           fmt::format("shutting down in {} ms, or at the next signal",
-                       opts.shutdown_delay.count())});
+  lines.say({raft::log_level::info,
+             {},
+             fmt::format("shutting down in {} ms, or at the next signal",
+                         opts.shutdown_delay.count())});
 }
 
 int cannot_serve(const std::vector<std::string>& addresses,
@@ -444,10 +440,10 @@ int cannot_serve(const std::vector<std::string>& addresses,
 }
 
 /// Warns if fewer or more clients can connect than the operator may expect.
-void warn_of_reach(log_output& log, const options& opts,
+void warn_of_reach(log_output& lines, const options& opts,
                    const std::vector<std::string>& addresses) {
   auto warn = [&](const std::string& text) {
-    log.say({raft::log_level::warning, {}, text});
+    lines.say({raft::log_level::warning, {}, text});
   };
   if (is_hidden_by_name(opts.http_host, addresses.front()))
     warn(fmt::format("HTTP is reachable from this machine only: {} resolves "
@@ -458,10 +454,10 @@ void warn_of_reach(log_output& log, const options& opts,
 }
 
 /// Sets what this process does when the member logs, is removed or fails.
-void handle_events(raft::node_settings& node, log_output& log) {
+void handle_events(raft::node_settings& node, log_output& lines) {
   // A removed member shuts down cleanly, and at once: it cannot serve.
   node.on_removed = [](raft::group_id) { kill(getpid(), SIGINT); };
-  node.log_lines = [&log](const raft::log_line& x) { log.say(x); };
+  node.log_lines = [&lines](const raft::log_line& x) { lines.say(x); };
   node.on_fatal = [](const raft::failure&) {
     output().flush(last_lines_limit);
     std::_Exit(EXIT_FAILURE);
@@ -480,23 +476,23 @@ std::string describe_member(const options& opts, const std::string& for_clients,
 /// leader: the first start of a cluster may take longer than systemd waits for
 /// a service, and must not depend on the order in which machines are started.
 void announce_start(const std::string& news, const service_manager& manager,
-                    log_output& log) {
+                    log_output& lines) {
   output().write(STDOUT_FILENO,
                  notice(raft::log_level::info, news, STDOUT_FILENO));
-  log.begin();
+  lines.begin();
   manager.notify("READY=1\nSTATUS=" + on_one_line(news));
 }
 
 int run(options opts, const sigset_t& signals) {
   style() = {opts.format, opts.node.id};
-  log_output log{opts.level};
+  log_output lines{opts.level};
   service_manager manager{&variable, getpid()};
-  handle_events(opts.node, log);
+  handle_events(opts.node, lines);
   auto on_terminal = has_terminal();
   auto files = open_client_files(opts);
   if (!files)
     return complain(files.error().text);
-  report_left_out(opts, *files, log);
+  report_left_out(opts, *files, lines);
   auto content = std::make_shared<kv_content>();
   auto http_cfg = make_http_settings(opts, *files, content, raise_file_limit());
   auto await_signal = [&](std::chrono::milliseconds limit) {
@@ -514,7 +510,7 @@ int run(options opts, const sigset_t& signals) {
   if (!listener)
     return cannot_serve(**host, listener.error());
   auto& address = listener->addresses().front();
-  warn_of_reach(log, opts, listener->addresses());
+  warn_of_reach(lines, opts, listener->addresses());
   raft::init_global_meta_objects<caf::id_block::kvnode>();
   caf::actor_system_config cfg;
   raft::configure(cfg);
@@ -529,19 +525,19 @@ int run(options opts, const sigset_t& signals) {
   ask_status(sys, *group).wait();
   patience.reset();
   raft::repeated_task watch{raft::file_check_interval,
-                            [&] { refresh(*files, log); }};
+                            [&] { refresh(*files, lines); }};
   // Connections wait in the backlog until they are accepted.
   if (auto ok = listener->listen(SOMAXCONN); !ok)
     return cannot_serve(listener->addresses(), ok.error());
   http_server http{sys, *group, http_cfg, listener->release()};
   announce_start(describe_member(opts, address, (*node)->address()), manager,
-                 log);
+                 lines);
   auto signal = serve(manager, sys, *group, signals, on_terminal);
   auto since = std::chrono::steady_clock::now();
   manager.notify("STOPPING=1");
   // The other signals come from people, who do not want to wait.
   if (signal == SIGTERM && opts.shutdown_delay > 0ms) {
-    announce_shutdown(opts, http, log);
+    announce_shutdown(opts, http, lines);
     hand_over(sys, *group);
     delay.wait(opts.shutdown_delay);
   }

@@ -1,6 +1,6 @@
 // Actors on the I/O thread must never block on CAF's clock.
 
-#include <caf/raft/compat.hpp>
+#include <caf/raft/actor.hpp>
 #include <caf/raft/node.hpp>
 
 #include <caf/actor_system.hpp>

@@ -8,7 +8,7 @@ namespace kvnode {
 raft::request_id response_queue::open(reply_plan plan, const answer_form& form,
                                       raft::time_point deadline) {
   kept_bytes_ += plan.kept_bytes;
-  slots_.push_back({std::move(plan), form, deadline, false, {}});
+  slots_.push_back({std::move(plan), form, deadline});
   return id_of(slots_.size() - 1);
 }
 

@@ -65,7 +65,7 @@ private:
     raft::time_point deadline;
     bool settled = false;
     /// The answer, if it waits for earlier ones.
-    std::string text;
+    std::string text{};
   };
 
   raft::request_id id_of(size_t position) const {

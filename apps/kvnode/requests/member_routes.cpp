@@ -212,7 +212,7 @@ result_of<ask_change> parse_new_address(const http_request& from,
   auto found = address_of(address);
   if (!found)
     return invalid("expected the address of a member, HOST:PORT");
-  wanted_member member{{}, *found, true};
+  wanted_member member{.id = {}, .address = *found};
   // CKite sends no body. If there is one, it is that of POST /members.
   if (!from.body.empty()
       && (!read_member(parse_body(from), member) || member.address != *found))
@@ -229,7 +229,7 @@ result_of<ask_change> parse_example_member(const http_request& from,
   auto address = raft::parse_address(trimmed(raft::plain_text(from.body)));
   if (!address)
     return address.error();
-  return reachable(one(change_kind::add, {*number, *address, true}));
+  return reachable(one(change_kind::add, {.id = *number, .address = *address}));
 }
 
 result_of<ask_change> parse_cluster_list(std::string_view list) {
@@ -240,7 +240,7 @@ result_of<ask_change> parse_cluster_list(std::string_view list) {
     auto address = raft::parse_address(list.substr(0, end));
     if (!address)
       return address.error();
-    result.change.members.push_back({{}, *address, true});
+    result.change.members.push_back({.id = {}, .address = *address});
     if (end == list.size())
       return result;
     list.remove_prefix(end + 1);

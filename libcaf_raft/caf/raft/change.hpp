@@ -43,7 +43,7 @@ struct wanted_member {
 struct change {
   change_kind kind = change_kind::add;
   /// Exactly one member; for `set`, all members that the group is to have.
-  std::vector<wanted_member> members;
+  std::vector<wanted_member> members{};
   /// If set, the change is refused unless the newest configuration is at this
   /// index of the log.
   std::optional<index_t> only_at{};

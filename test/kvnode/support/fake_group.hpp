@@ -3,7 +3,7 @@
 #include "kvnode/http/http_actors.hpp"
 #include "kvnode/store/kv_store.hpp"
 
-#include <caf/raft/compat.hpp>
+#include <caf/raft/actor.hpp>
 
 #include <mutex>
 #include <vector>

@@ -18,7 +18,11 @@ bool term_is_durable(const follower& self) {
 append_result success(follower& self, index_t index) {
   self.owes_answer = false;
   self.acknowledged = std::max(self.acknowledged, index);
-  return {self.state.me, self.state.term, self.leader_tenure, true, index, {}};
+  return {.from = self.state.me,
+          .term = self.state.term,
+          .tenure = self.leader_tenure,
+          .success = true,
+          .index = index};
 }
 
 /// Returns a success, or postpones it to `acknowledge` if the term is not

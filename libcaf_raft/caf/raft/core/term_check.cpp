@@ -88,11 +88,20 @@ struct refuser {
   std::optional<message> operator()(const request_vote& msg) const {
     auto reason = msg.term < own ? vote_refusal::newer_term
                                  : vote_refusal::has_leader;
-    return vote_result{self, own, msg.tenure, msg.pre_vote, false, reason};
+    return vote_result{.from = self,
+                       .term = own,
+                       .tenure = msg.tenure,
+                       .pre_vote = msg.pre_vote,
+                       .granted = false,
+                       .reason = reason};
   }
 
   std::optional<message> operator()(const append_entries& msg) const {
-    return append_result{self, own, msg.tenure, false, msg.prev.index, {}};
+    return append_result{.from = self,
+                         .term = own,
+                         .tenure = msg.tenure,
+                         .success = false,
+                         .index = msg.prev.index};
   }
 
   std::optional<message> operator()(const heartbeat& msg) const {
@@ -107,7 +116,7 @@ struct refuser {
   }
 
   std::optional<message> operator()(const read_index& msg) const {
-    return read_index_result{self, own, msg.id, errc::no_leader, {}, {}};
+    return read_index_result{self, own, msg.id, errc::no_leader};
   }
 
   std::optional<message> operator()(const request_transfer& msg) const {
@@ -120,7 +129,7 @@ struct refuser {
   }
 
   std::optional<message> operator()(const request_change& msg) const {
-    return change_result{self, own, msg.id, errc::no_leader, {}, {}, {}, {}};
+    return change_result{self, own, msg.id, errc::no_leader};
   }
 
   std::optional<message> operator()(const auto&) const {

@@ -19,10 +19,7 @@ public:
   static constexpr auto no_limit = std::numeric_limits<size_t>::max();
 
   /// @param most The most bytes that one `read` returns.
-  /// @param for_first_release Ignored: all members can load all bytes.
-  explicit whole_view(bytes all, size_t most = no_limit,
-                      [[maybe_unused]] std::optional<uint64_t> for_first_release
-                      = {})
+  explicit whole_view(bytes all, size_t most = no_limit)
     : all_(std::move(all)),
       most_(most) {
     // nop

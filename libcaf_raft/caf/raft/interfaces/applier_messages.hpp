@@ -92,7 +92,7 @@ struct entries_applied {
 
 struct query_answer {
   request_id id;
-  bytes answer;
+  bytes answer{};
   /// No answer: this member has not received the state of the group yet, or a
   /// local query before its restart may have seen a newer one.
   bool too_early = false;

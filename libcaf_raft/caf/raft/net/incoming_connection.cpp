@@ -82,7 +82,10 @@ void incoming_connection::on_bytes(bytes_view arrived) {
     return;
   for (auto& x : heartbeats_.on_partial_message(now(self_)))
     if (auto i = routes_->servers.find(x.group); i != routes_->servers.end())
-      post(self_, i->second, received{std::move(x.body), number_, true});
+      post(self_, i->second,
+           received{.body = std::move(x.body),
+                    .connection = number_,
+                    .repeated = true});
 }
 
 void incoming_connection::read_frames(bytes_view arrived) {

@@ -169,13 +169,13 @@ struct node_thread_scope {
 };
 
 logger logger_of(const node_settings& cfg) {
-  log_line_sink sink = [log = cfg.log,
-                        log_lines = cfg.log_lines](const log_line& x) {
+  log_line_sink sink = [plain = cfg.log,
+                        with_group = cfg.log_lines](const log_line& x) {
     node_thread_scope scope;
-    if (log_lines)
-      log_lines(x);
-    else if (log)
-      log(x.level, x.text);
+    if (with_group)
+      with_group(x);
+    else if (plain)
+      plain(x.level, x.text);
   };
   return {std::move(sink), {}};
 }

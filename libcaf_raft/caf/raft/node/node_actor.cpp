@@ -65,8 +65,8 @@ void node_state::on(const hello_received& msg) {
   env_.say.debug(
     fmt::format("member {} connected from {}", sender.id.value, msg.origin));
   if (is_ours(sender))
-    tell_servers(
-      member_seen{{sender.id, sender.incarnation}, sender.address, false});
+    tell_servers(member_seen{.member = {sender.id, sender.incarnation},
+                             .address = sender.address});
   if (guard_ && sender.cluster) {
     guard_->on_member(sender);
     say_for_whom_we_wait();
@@ -265,11 +265,11 @@ void node_state::on(const raft::add_group& msg) {
   else
     post(self_, msg.server, not_formed{waiting_for()});
   for (auto id : connected_)
-    post(self_, msg.server, peer_changed{id, true});
+    post(self_, msg.server, peer_changed{.id = id, .connected = true});
   for (auto& [x, connection, number] : inbound_)
     if (x.carries == lane::messages && is_ours(x))
       post(self_, msg.server,
-           member_seen{{x.id, x.incarnation}, x.address, false});
+           member_seen{.member = {x.id, x.incarnation}, .address = x.address});
 }
 
 void node_state::on(const remove_group& msg) {
@@ -356,10 +356,10 @@ void node_state::tell_links() {
   auto connected = peers_.connected();
   for (auto id : connected_)
     if (connected.count(id) == 0)
-      tell_servers(peer_changed{id, false});
+      tell_servers(peer_changed{.id = id, .connected = false});
   for (auto id : connected)
     if (connected_.count(id) == 0)
-      tell_servers(peer_changed{id, true});
+      tell_servers(peer_changed{.id = id, .connected = true});
   connected_ = std::move(connected);
 }
 

@@ -133,7 +133,8 @@ void node_state::report_unformed(server_id id) {
   auto reached = peers_.remote(id);
   for (auto& x : inbound_)
     if (reached && x.is_main_of(*reached) && !x.sender.cluster)
-      tell_servers(member_seen{*reached, x.sender.address, true});
+      tell_servers(member_seen{
+        .member = *reached, .address = x.sender.address, .unformed = true});
 }
 
 /// Answers a member without a cluster; we belong to one.

@@ -66,7 +66,7 @@ void applier_state::on(run_queries& msg) {
   auto too_early = !may_read_locally();
   for (auto& x : msg.queries)
     if (x.local && too_early)
-      result.answers.push_back({x.id, {}, true});
+      result.answers.push_back(query_answer{.id = x.id, .too_early = true});
     else
       result.answers.push_back(answer(x));
   post(self_, env_.server, std::move(result));

@@ -139,7 +139,7 @@ std::unique_ptr<state_view> sample_store::view() {
   if (release_ == release::with_first_library)
     all.resize(plain_size);
   auto most = std::max(small_piece_bytes, all.size() / many_pieces);
-  return std::make_unique<whole_view>(std::move(all), most, plain_size);
+  return std::make_unique<whole_view>(std::move(all), most);
 }
 
 std::unique_ptr<state_loader> sample_store::loader() {

@@ -32,24 +32,21 @@ public:
       stream_(std::move(stream)),
       secured_(*stream_, std::move(tls), std::move(address)),
       connection_(self, secured_, me, std::move(owner)) {
-    // nop
-  }
-
-  handle::behavior_type make_behavior() {
     secured_.begin();
     connection_.start();
-    return {
-      [this](const send_frame& msg) { connection_.on(msg); },
-      [this](wake msg) { connection_.on(msg); },
-      [this](stop msg) { connection_.on(msg); },
-      [this](const stream_bytes& msg) {
-        deliver_bytes(secured_, *msg.content, connection_);
-      },
-      [this](const stream_ended& msg) {
-        connection_.on_closed(msg.reason);
-        self_->quit();
-      },
-    };
+  }
+
+  void on(const auto& msg) {
+    connection_.on(msg);
+  }
+
+  void on(const stream_bytes& msg) {
+    deliver_bytes(secured_, *msg.content, connection_);
+  }
+
+  void on(const stream_ended& msg) {
+    connection_.on_closed(msg.reason);
+    self_->quit();
   }
 
 private:
@@ -75,35 +72,32 @@ public:
       secured_(*stream_, std::move(tls)),
       connection_(self, secured_, std::move(owner)),
       release_(release) {
-    // nop
+    connection_.start();
   }
 
-  handle::behavior_type make_behavior() {
-    connection_.start();
-    return {
-      [this](admitted msg) {
-        if (release_ != sim_release::current) {
-          msg.answer.release = {};
-          msg.answer.accepts_types = false;
-        }
-        if (release_ == sim_release::first) {
-          msg.answer.max_body_size = 0;
-          msg.answer.accepts_urgent = false;
-        }
-        connection_.on(msg);
-      },
-      [this](const not_admitted& msg) { connection_.on(msg); },
-      [this](const route_table_ptr& msg) { connection_.on(msg); },
-      [this](wake msg) { connection_.on(msg); },
-      [this](stop msg) { connection_.on(msg); },
-      [this](const stream_bytes& msg) {
-        deliver_bytes(secured_, *msg.content, connection_);
-      },
-      [this](const stream_ended& msg) {
-        connection_.on_closed(msg.reason);
-        self_->quit();
-      },
-    };
+  void on(admitted msg) {
+    if (release_ != sim_release::current) {
+      msg.answer.release = {};
+      msg.answer.accepts_types = false;
+    }
+    if (release_ == sim_release::first) {
+      msg.answer.max_body_size = 0;
+      msg.answer.accepts_urgent = false;
+    }
+    connection_.on(msg);
+  }
+
+  void on(const auto& msg) {
+    connection_.on(msg);
+  }
+
+  void on(const stream_bytes& msg) {
+    deliver_bytes(secured_, *msg.content, connection_);
+  }
+
+  void on(const stream_ended& msg) {
+    connection_.on_closed(msg.reason);
+    self_->quit();
   }
 
 private:

@@ -26,29 +26,29 @@ public:
     // nop
   }
 
-  handle::behavior_type make_behavior() {
-    return {
-      [this](const outcome& x) {
-        if (*link_ != nullptr)
-          (*link_)->on_outcome(member_, x);
-      },
-      [this](const status_report& x) {
-        if (*link_ != nullptr)
-          (*link_)->on_status(member_, x);
-      },
-      [this](const group_event& x) {
-        if (*link_ != nullptr)
-          (*link_)->on_event(member_, group_, x);
-      },
-      [this](const members_changed& x) {
-        if (*link_ != nullptr)
-          (*link_)->on_changed(member_, x);
-      },
-      [this](stopped) {
-        if (*link_ != nullptr)
-          (*link_)->on_stopped(member_, group_);
-      },
-    };
+  void on(const outcome& x) {
+    if (*link_ != nullptr)
+      (*link_)->on_outcome(member_, x);
+  }
+
+  void on(const status_report& x) {
+    if (*link_ != nullptr)
+      (*link_)->on_status(member_, x);
+  }
+
+  void on(const group_event& x) {
+    if (*link_ != nullptr)
+      (*link_)->on_event(member_, group_, x);
+  }
+
+  void on(const members_changed& x) {
+    if (*link_ != nullptr)
+      (*link_)->on_changed(member_, x);
+  }
+
+  void on(stopped) {
+    if (*link_ != nullptr)
+      (*link_)->on_stopped(member_, group_);
   }
 
 private:

@@ -34,12 +34,16 @@ public:
     // nop
   }
 
-  handle::behavior_type make_behavior() {
-    return {
-      [this](const dial_remote& msg) { dial_(msg); },
-      [](const name_resolved&) { /* there are no names */ },
-      [this](stop) { self_->quit(); },
-    };
+  void on(const dial_remote& msg) {
+    dial_(msg);
+  }
+
+  void on(const name_resolved&) {
+    // There are no names.
+  }
+
+  void on(stop) {
+    self_->quit();
   }
 
 private:
@@ -57,10 +61,8 @@ public:
     // nop
   }
 
-  handle::behavior_type make_behavior() {
-    return {
-      [this](const outcome& x) { receive_(x); },
-    };
+  void on(const outcome& x) {
+    receive_(x);
   }
 
 private:

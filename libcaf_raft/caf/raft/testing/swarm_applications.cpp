@@ -35,19 +35,16 @@ public:
     // nop
   }
 
-  handle::behavior_type make_behavior() {
-    return {
-      [this](const applied_command& x) {
-        rules_->on_heard(used_group, member_, place(), x);
-        place() = x.entry.index();
-        seen_->newest = std::max(seen_->newest, place());
-      },
-      [this](const commands_compacted& x) {
-        rules_->on_compacted(used_group, member_, place(), x.last);
-        place() = x.last;
-        ++seen_->compactions;
-      },
-    };
+  void on(const applied_command& x) {
+    rules_->on_heard(used_group, member_, place(), x);
+    place() = x.entry.index();
+    seen_->newest = std::max(seen_->newest, place());
+  }
+
+  void on(const commands_compacted& x) {
+    rules_->on_compacted(used_group, member_, place(), x.last);
+    place() = x.last;
+    ++seen_->compactions;
   }
 
 private:
@@ -72,10 +69,8 @@ public:
     go_on();
   }
 
-  handle::behavior_type make_behavior() {
-    return {
-      [this](wake) { go_on(); },
-    };
+  void on(wake) {
+    go_on();
   }
 
 private:

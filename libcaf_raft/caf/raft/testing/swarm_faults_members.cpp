@@ -274,7 +274,7 @@ bool swarm_faults::replace() {
   if (!found)
     return false;
   auto& conf = *found->second.value;
-  change requested{change_kind::set, {}, found->second.index, false};
+  change requested{.kind = change_kind::set, .only_at = found->second.index};
   auto left = conf;
   left.outgoing.clear();
   left.voters.clear();

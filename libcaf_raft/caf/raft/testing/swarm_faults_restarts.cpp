@@ -97,9 +97,8 @@ bool swarm_faults::move() {
 void swarm_faults::announce_address(server_id id) {
   auto told = somebodys_members();
   if (told && sim_.rng()() % 2 == 0)
-    request(
-      told->first,
-      {change_kind::address, {{id, sim_.present_address(id)}}, {}, false});
+    request(told->first, change{.kind = change_kind::address,
+                                .members = {{id, sim_.present_address(id)}}});
 }
 
 /// Replaces the certificate of a member, or restarts it with another mode of

@@ -117,7 +117,7 @@ public:
     member_identity readmitted{follower_, sim_.disk(follower_).incarnation()};
     demand([&] { return core::names(members(), readmitted); },
            fmt::format("member {} is not readmitted", follower_.value));
-    make({change_kind::remove, {{absent, {}}}, {}, false});
+    make(change{.kind = change_kind::remove, .members = {{absent, {}}}});
     demand([this] { return members().voters == before_.voters; },
            "the voters are not those from before a plan that was given up");
     return true;
@@ -204,7 +204,8 @@ private:
 
   /// @returns Whether the leader now transfers leadership by itself.
   bool demote_leader() {
-    return ask_for({change_kind::demote, {{leader_, {}}}, {}, false})
+    return ask_for(
+             change{.kind = change_kind::demote, .members = {{leader_, {}}}})
              == errc::none
            && has_same_leader();
   }

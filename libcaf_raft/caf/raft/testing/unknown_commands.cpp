@@ -32,24 +32,21 @@ public:
     wake_at(self_, now(self_), wake{});
   }
 
-  handle::behavior_type make_behavior() {
-    return {
-      [this](const outcome& x) {
-        if (x.code != errc::invalid_argument)
-          rules_->complain(fmt::format("a command that no member can decode is "
-                                       "answered with {}",
-                                       to_string(x.code)));
-      },
-      [this](wake) {
-        post(self_, group_,
-             submit{++last_,
-                    request_kind::command,
-                    to_bytes("a later command"),
-                    {},
-                    actor_cast<handle>(self_)});
-        wake_at(self_, now(self_) + std::chrono::milliseconds(200), wake{});
-      },
-    };
+  void on(const outcome& x) {
+    if (x.code != errc::invalid_argument)
+      rules_->complain(fmt::format("a command that no member can decode is "
+                                   "answered with {}",
+                                   to_string(x.code)));
+  }
+
+  void on(wake) {
+    post(self_, group_,
+         submit{++last_,
+                request_kind::command,
+                to_bytes("a later command"),
+                {},
+                actor_cast<handle>(self_)});
+    wake_at(self_, now(self_) + std::chrono::milliseconds(200), wake{});
   }
 
 private:
