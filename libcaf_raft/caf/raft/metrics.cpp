@@ -26,8 +26,8 @@ double value_of(number<Tag> x) {
 }
 
 template <class T>
-void add(sample_list& to, T value, label_list labels = {}) {
-  to.push_back({.labels = std::move(labels), .value = value_of(value)});
+void add(sample_list& to, T value, const label_list& labels = {}) {
+  to.push_back({.labels = labels, .value = value_of(value)});
 }
 
 template <class T>

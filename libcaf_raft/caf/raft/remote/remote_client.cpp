@@ -10,6 +10,8 @@
 #include "caf/raft/server/reply_address.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <set>
@@ -368,7 +370,7 @@ private:
                        "request was not executed and never will be";
     for (auto& [address, x] : endpoints_)
       if (!x.problem.empty())
-        return text + " (" + address + ": " + x.problem + ")";
+        return fmt::format("{} ({}: {})", text, address, x.problem);
     return text;
   }
 

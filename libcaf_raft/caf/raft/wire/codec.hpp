@@ -33,7 +33,7 @@ inline constexpr size_t max_handshake_body_size = 4096;
 void fit_batches(settings& xs);
 
 /// Decodes the body of a frame of type `frame_type::group`.
-/// @param from  The sender, as the handshake established it.
+/// @param sender The sender, as the handshake established it.
 /// @param body  The frame without its header, 8-byte aligned. The entries of an
 ///              `append_entries` refer to it.
 /// @param owner Keeps `body` alive and unchanged.
@@ -42,13 +42,13 @@ void fit_batches(settings& xs);
 ///          range, entries that fail their checksum, or entries whose terms
 ///          decrease or exceed the term of the message. Never throws.
 /// @note Entries with a configuration have it attached.
-result_of<envelope> decode_group(member_identity from, bytes_view body,
+result_of<envelope> decode_group(member_identity sender, bytes_view body,
                                  const std::shared_ptr<const void>& owner);
 
 /// Decodes the body of a frame of type `frame_type::node`.
-/// @param from The sender, as the handshake established it; zero before that.
+/// @param sender The sender, as the handshake established it; zero before that.
 /// @param body 8-byte aligned; the result does not refer to it.
 /// @returns As above. A hello or a welcome always has an id and an incarnation.
-result_of<node_message> decode_node(member_identity from, bytes_view body);
+result_of<node_message> decode_node(member_identity sender, bytes_view body);
 
 } // namespace caf::raft::wire

@@ -18,33 +18,48 @@ namespace {
 
 using schema::Code;
 using schema::Envelope;
-using Builder = Envelope::Builder;
-using Reader = Envelope::Reader;
+using envelope_builder = Envelope::Builder;
+using envelope_reader = Envelope::Reader;
 
 /// In the order of `message`; see `write_union`.
 constexpr std::tuple group_kinds{
-  std::pair{&Builder::initRequestVote, &Reader::getRequestVote},
-  std::pair{&Builder::initVoteResult, &Reader::getVoteResult},
-  std::pair{&Builder::initAppendEntries, &Reader::getAppendEntries},
-  std::pair{&Builder::initAppendResult, &Reader::getAppendResult},
-  std::pair{&Builder::initHeartbeat, &Reader::getHeartbeat},
-  std::pair{&Builder::initHeartbeatResult, &Reader::getHeartbeatResult},
-  std::pair{&Builder::initCommitNotice, &Reader::getCommitNotice},
-  std::pair{&Builder::initTimeoutNow, &Reader::getTimeoutNow},
-  std::pair{&Builder::initPropose, &Reader::getPropose},
-  std::pair{&Builder::initProposeResult, &Reader::getProposeResult},
-  std::pair{&Builder::initReadIndex, &Reader::getReadIndex},
-  std::pair{&Builder::initReadIndexResult, &Reader::getReadIndexResult},
-  std::pair{&Builder::initRequestTransfer, &Reader::getRequestTransfer},
-  std::pair{&Builder::initTransferResult, &Reader::getTransferResult},
-  std::pair{&Builder::initShutdownNotice, &Reader::getShutdownNotice},
-  std::pair{&Builder::initShutdownNoticeResult,
-            &Reader::getShutdownNoticeResult},
-  std::pair{&Builder::initInstallSnapshot, &Reader::getInstallSnapshot},
-  std::pair{&Builder::initInstallResult, &Reader::getInstallResult},
-  std::pair{&Builder::initRequestChange, &Reader::getRequestChange},
-  std::pair{&Builder::initChangeResult, &Reader::getChangeResult},
-  std::pair{&Builder::initRemovalNotice, &Reader::getRemovalNotice},
+  std::pair{&envelope_builder::initRequestVote,
+            &envelope_reader::getRequestVote},
+  std::pair{&envelope_builder::initVoteResult, &envelope_reader::getVoteResult},
+  std::pair{&envelope_builder::initAppendEntries,
+            &envelope_reader::getAppendEntries},
+  std::pair{&envelope_builder::initAppendResult,
+            &envelope_reader::getAppendResult},
+  std::pair{&envelope_builder::initHeartbeat, &envelope_reader::getHeartbeat},
+  std::pair{&envelope_builder::initHeartbeatResult,
+            &envelope_reader::getHeartbeatResult},
+  std::pair{&envelope_builder::initCommitNotice,
+            &envelope_reader::getCommitNotice},
+  std::pair{&envelope_builder::initTimeoutNow, &envelope_reader::getTimeoutNow},
+  std::pair{&envelope_builder::initPropose, &envelope_reader::getPropose},
+  std::pair{&envelope_builder::initProposeResult,
+            &envelope_reader::getProposeResult},
+  std::pair{&envelope_builder::initReadIndex, &envelope_reader::getReadIndex},
+  std::pair{&envelope_builder::initReadIndexResult,
+            &envelope_reader::getReadIndexResult},
+  std::pair{&envelope_builder::initRequestTransfer,
+            &envelope_reader::getRequestTransfer},
+  std::pair{&envelope_builder::initTransferResult,
+            &envelope_reader::getTransferResult},
+  std::pair{&envelope_builder::initShutdownNotice,
+            &envelope_reader::getShutdownNotice},
+  std::pair{&envelope_builder::initShutdownNoticeResult,
+            &envelope_reader::getShutdownNoticeResult},
+  std::pair{&envelope_builder::initInstallSnapshot,
+            &envelope_reader::getInstallSnapshot},
+  std::pair{&envelope_builder::initInstallResult,
+            &envelope_reader::getInstallResult},
+  std::pair{&envelope_builder::initRequestChange,
+            &envelope_reader::getRequestChange},
+  std::pair{&envelope_builder::initChangeResult,
+            &envelope_reader::getChangeResult},
+  std::pair{&envelope_builder::initRemovalNotice,
+            &envelope_reader::getRemovalNotice},
 };
 
 static_assert(same(errc::none, Code::NONE)
@@ -98,40 +113,40 @@ bytes_view view_of(capnp::Data::Reader x) {
 /// @param msg A message, an element of one of its lists, or an `entry_id`.
 template <class Struct, class Message>
 void copy_fields(Struct io, Message& msg) {
-  using R = typename capnp::FromAny<Struct>::Reader;
-  using B = typename capnp::FromAny<Struct>::Builder;
+  using reader = typename capnp::FromAny<Struct>::Reader;
+  using builder = typename capnp::FromAny<Struct>::Builder;
   if constexpr (requires { msg.term; })
-    copy_field(io, msg.term.value, &R::getTerm, &B::setTerm);
+    copy_field(io, msg.term.value, &reader::getTerm, &builder::setTerm);
   if constexpr (requires { msg.tenure; })
-    copy_field(io, msg.tenure.value, &R::getTenure, &B::setTenure);
+    copy_field(io, msg.tenure.value, &reader::getTenure, &builder::setTenure);
   if constexpr (requires { msg.id; })
-    copy_field(io, msg.id.value, &R::getId, &B::setId);
+    copy_field(io, msg.id.value, &reader::getId, &builder::setId);
   if constexpr (requires { msg.round; })
-    copy_field(io, msg.round.value, &R::getRound, &B::setRound);
+    copy_field(io, msg.round.value, &reader::getRound, &builder::setRound);
   if constexpr (requires { msg.commit; })
-    copy_field(io, msg.commit.value, &R::getCommit, &B::setCommit);
+    copy_field(io, msg.commit.value, &reader::getCommit, &builder::setCommit);
   if constexpr (requires { msg.index; })
-    copy_field(io, msg.index.value, &R::getIndex, &B::setIndex);
+    copy_field(io, msg.index.value, &reader::getIndex, &builder::setIndex);
   if constexpr (requires { msg.to; })
-    copy_field(io, msg.to.value, &R::getTo, &B::setTo);
+    copy_field(io, msg.to.value, &reader::getTo, &builder::setTo);
   if constexpr (requires { msg.acknowledged; })
-    copy_field(io, msg.acknowledged.value, &R::getAcknowledged,
-               &B::setAcknowledged);
+    copy_field(io, msg.acknowledged.value, &reader::getAcknowledged,
+               &builder::setAcknowledged);
   if constexpr (requires { msg.incarnation; })
-    copy_field(io, msg.incarnation.value, &R::getIncarnation,
-               &B::setIncarnation);
+    copy_field(io, msg.incarnation.value, &reader::getIncarnation,
+               &builder::setIncarnation);
   if constexpr (requires { msg.pre_vote; })
-    copy_field(io, msg.pre_vote, &R::getPreVote, &B::setPreVote);
+    copy_field(io, msg.pre_vote, &reader::getPreVote, &builder::setPreVote);
   if constexpr (requires { msg.transfer; })
-    copy_field(io, msg.transfer, &R::getTransfer, &B::setTransfer);
+    copy_field(io, msg.transfer, &reader::getTransfer, &builder::setTransfer);
   if constexpr (requires { msg.granted; })
-    copy_field(io, msg.granted, &R::getGranted, &B::setGranted);
+    copy_field(io, msg.granted, &reader::getGranted, &builder::setGranted);
   if constexpr (requires { msg.success; })
-    copy_field(io, msg.success, &R::getSuccess, &B::setSuccess);
+    copy_field(io, msg.success, &reader::getSuccess, &builder::setSuccess);
   if constexpr (requires { msg.next; })
-    copy_field(io, msg.next, &R::getNext, &B::setNext);
+    copy_field(io, msg.next, &reader::getNext, &builder::setNext);
   if constexpr (requires { msg.question; })
-    copy_field(io, msg.question, &R::getQuestion, &B::setQuestion);
+    copy_field(io, msg.question, &reader::getQuestion, &builder::setQuestion);
   if constexpr (requires { msg.last; })
     copy_fields(io.getLast(), msg.last);
   if constexpr (requires { msg.prev; })
@@ -143,7 +158,7 @@ void copy_fields(Struct io, Message& msg) {
   if constexpr (requires { msg.code; }) {
     // A builder still has zero here.
     require(io.getCode() <= Code::REMOVED, "an error code is unknown");
-    copy_field(io, msg.code, &R::getCode, &B::setCode);
+    copy_field(io, msg.code, &reader::getCode, &builder::setCode);
   }
 }
 
@@ -394,7 +409,7 @@ frame_ptr encode_append(group_id group, const append_entries& head,
   std::unique_ptr<uint64_t[]> words{
     new uint64_t[frame_header_words + capacity]};
   std::memset(words.get(), 0, (frame_header_words + front) * sizeof(uint64_t));
-  auto fill = [&](Builder root) {
+  auto fill = [&](envelope_builder root) {
     root.setGroup(group.value);
     auto to = root.initAppendEntries();
     copy_fields(to, head);
@@ -413,7 +428,7 @@ frame_ptr encode_append(group_id group, const append_entries& head,
 frame_ptr encode(group_id group, const message& msg) {
   if (auto* x = std::get_if<append_entries>(&msg))
     return encode_append(group, *x, x->entries);
-  auto fill = [&](Builder root) {
+  auto fill = [&](envelope_builder root) {
     root.setGroup(group.value);
     if (auto* x = std::get_if<heartbeat>(&msg))
       root.setUnheard(x->unheard);
@@ -429,7 +444,7 @@ frame_ptr encode(group_id group, const message& msg) {
 result_of<envelope> decode_group(member_identity sender, bytes_view body,
                                  const std::shared_ptr<const void>& owner) {
   origin in{body.size(), owner};
-  return read_message<Envelope>(body, [&](Reader root) {
+  return read_message<Envelope>(body, [&](envelope_reader root) {
     envelope result{.group = group_id{root.getGroup()}, .body = {}};
     read_union<group_kinds>(root, result.body, [&](auto from, auto& x) {
       x.from = sender;

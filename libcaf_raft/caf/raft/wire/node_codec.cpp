@@ -10,37 +10,37 @@ namespace caf::raft::wire {
 namespace {
 
 using schema::NodeMessage;
-using NodeBuilder = NodeMessage::Builder;
-using NodeReader = NodeMessage::Reader;
-using Reason = schema::Refusal::Reason;
-using Verdict = schema::IntroductionAnswer::Verdict;
+using node_builder = NodeMessage::Builder;
+using node_reader = NodeMessage::Reader;
+using wire_reason = schema::Refusal::Reason;
+using wire_verdict = schema::IntroductionAnswer::Verdict;
 
 /// In the order of `node_message`; see `write_union`.
 constexpr std::tuple node_kinds{
-  std::pair{&NodeBuilder::initHello, &NodeReader::getHello},
-  std::pair{&NodeBuilder::initWelcome, &NodeReader::getWelcome},
-  std::pair{&NodeBuilder::initRefusal, &NodeReader::getRefusal},
-  std::pair{&NodeBuilder::initIntroduce, &NodeReader::getIntroduce},
-  std::pair{&NodeBuilder::initIntroductionAnswer,
-            &NodeReader::getIntroductionAnswer},
-  std::pair{&NodeBuilder::initBootstrapped, &NodeReader::getBootstrapped},
-  std::pair{&NodeBuilder::initMachineTypes, &NodeReader::getMachineTypes},
+  std::pair{&node_builder::initHello, &node_reader::getHello},
+  std::pair{&node_builder::initWelcome, &node_reader::getWelcome},
+  std::pair{&node_builder::initRefusal, &node_reader::getRefusal},
+  std::pair{&node_builder::initIntroduce, &node_reader::getIntroduce},
+  std::pair{&node_builder::initIntroductionAnswer,
+            &node_reader::getIntroductionAnswer},
+  std::pair{&node_builder::initBootstrapped, &node_reader::getBootstrapped},
+  std::pair{&node_builder::initMachineTypes, &node_reader::getMachineTypes},
 };
 
-static_assert(same(refusal_reason::version, Reason::VERSION)
-              && same(refusal_reason::wrong_cluster, Reason::WRONG_CLUSTER)
-              && same(refusal_reason::wrong_id, Reason::WRONG_ID)
+static_assert(same(refusal_reason::version, wire_reason::VERSION)
+              && same(refusal_reason::wrong_cluster, wire_reason::WRONG_CLUSTER)
+              && same(refusal_reason::wrong_id, wire_reason::WRONG_ID)
               && same(refusal_reason::wrong_incarnation,
-                      Reason::WRONG_INCARNATION)
-              && same(refusal_reason::busy, Reason::BUSY)
-              && same(refusal_reason::malformed, Reason::MALFORMED));
+                      wire_reason::WRONG_INCARNATION)
+              && same(refusal_reason::busy, wire_reason::BUSY)
+              && same(refusal_reason::malformed, wire_reason::MALFORMED));
 
-static_assert(same(introduction_verdict::waiting, Verdict::WAITING)
-              && same(introduction_verdict::differs, Verdict::DIFFERS)
+static_assert(same(introduction_verdict::waiting, wire_verdict::WAITING)
+              && same(introduction_verdict::differs, wire_verdict::DIFFERS)
               && same(introduction_verdict::lost_directory,
-                      Verdict::LOST_DIRECTORY)
+                      wire_verdict::LOST_DIRECTORY)
               && same(introduction_verdict::not_a_member,
-                      Verdict::NOT_A_MEMBER));
+                      wire_verdict::NOT_A_MEMBER));
 
 // -- the handshake ------------------------------------------------------------
 
@@ -48,13 +48,14 @@ static_assert(same(introduction_verdict::waiting, Verdict::WAITING)
 /// `copy_field`.
 template <class Struct, class Message>
 void copy_sender(Struct io, Message& msg) {
-  using R = typename capnp::FromAny<Struct>::Reader;
-  using B = typename capnp::FromAny<Struct>::Builder;
-  copy_field(io, msg.version, &R::getVersion, &B::setVersion);
-  copy_field(io, msg.release.value, &R::getRelease, &B::setRelease);
-  copy_field(io, msg.cluster.value, &R::getCluster, &B::setCluster);
-  copy_field(io, msg.id.value, &R::getId, &B::setId);
-  copy_field(io, msg.incarnation.value, &R::getIncarnation, &B::setIncarnation);
+  using reader = typename capnp::FromAny<Struct>::Reader;
+  using builder = typename capnp::FromAny<Struct>::Builder;
+  copy_field(io, msg.version, &reader::getVersion, &builder::setVersion);
+  copy_field(io, msg.release.value, &reader::getRelease, &builder::setRelease);
+  copy_field(io, msg.cluster.value, &reader::getCluster, &builder::setCluster);
+  copy_field(io, msg.id.value, &reader::getId, &builder::setId);
+  copy_field(io, msg.incarnation.value, &reader::getIncarnation,
+             &builder::setIncarnation);
 }
 
 void write(schema::Hello::Builder to, const hello& msg) {
@@ -99,12 +100,12 @@ void read(schema::Welcome::Reader from, welcome& msg) {
 }
 
 void write(schema::Refusal::Builder to, const refusal& msg) {
-  to.setReason(static_cast<Reason>(msg.reason));
+  to.setReason(static_cast<wire_reason>(msg.reason));
   to.setText(text_of(cut(msg.text)));
 }
 
 void read(schema::Refusal::Reader from, refusal& msg) {
-  require(from.getReason() <= Reason::MALFORMED,
+  require(from.getReason() <= wire_reason::MALFORMED,
           "the reason of a refusal is unknown");
   msg = {static_cast<refusal_reason>(from.getReason()), read_text(from)};
 }
@@ -132,12 +133,12 @@ void read(schema::Introduce::Reader from, introduce& msg) {
 
 void write(schema::IntroductionAnswer::Builder to,
            const introduction_answer& msg) {
-  to.setVerdict(static_cast<Verdict>(msg.verdict));
+  to.setVerdict(static_cast<wire_verdict>(msg.verdict));
   to.setText(text_of(cut(msg.text)));
 }
 
 void read(schema::IntroductionAnswer::Reader from, introduction_answer& msg) {
-  require(from.getVerdict() <= Verdict::NOT_A_MEMBER,
+  require(from.getVerdict() <= wire_verdict::NOT_A_MEMBER,
           "the verdict on an introduction is unknown");
   msg.verdict = static_cast<introduction_verdict>(from.getVerdict());
   msg.text = read_text(from);
@@ -190,14 +191,14 @@ size_t words_of(const node_message& msg) {
 } // namespace
 
 frame_ptr encode(const node_message& msg) {
-  auto fill = [&](NodeBuilder root) {
+  auto fill = [&](node_builder root) {
     write_union<node_kinds>(root, msg, [](auto to, auto& x) { write(to, x); });
   };
   return build_frame<NodeMessage>(frame_type::node, words_of(msg), fill);
 }
 
 result_of<node_message> decode_node(member_identity sender, bytes_view body) {
-  return read_message<NodeMessage>(body, [&](NodeReader root) {
+  return read_message<NodeMessage>(body, [&](node_reader root) {
     node_message result;
     read_union<node_kinds>(root, result, [&](auto from, auto& x) {
       if constexpr (requires { x.from; })

@@ -16,7 +16,7 @@ constexpr size_t max_beside_small = 256 << 10;
 /// How long after a small command more of them are expected.
 constexpr timespan small_counts_for = std::chrono::milliseconds(100);
 
-constexpr timespan longest_pause = std::chrono::milliseconds(50);
+constexpr timespan longest_pause_after_large = std::chrono::milliseconds(50);
 
 } // namespace
 
@@ -98,7 +98,7 @@ void command_window::measure(const batch& x, time_point now) {
   last_took_ = took;
   measured_at_ = now;
   if (x.large_bytes > 0)
-    pause_end_ = now + std::min(took, longest_pause);
+    pause_end_ = now + std::min(took, longest_pause_after_large);
   if (took <= x.time_left / 4) {
     limit_ = std::max(limit_, 2 * x.bytes_with_earlier);
   } else if (took > x.time_left / 2) {
