@@ -20,4 +20,6 @@ enum Code {
   storageFailed @9;
   wrongCluster @10;
   removed @11;
+  sessionEnded @12;
+  updatePending @13;
 }

@@ -193,6 +193,9 @@ struct Proposal {
   # How long the client still waits, in nanoseconds; at most 365 days.
 
   command @2 :Data;
+
+  isOperation @3 :Bool;
+  # The entry is to be of the kind `operation`. Not for members before 0.2.0.
 }
 
 struct ProposeResult {
@@ -315,6 +318,10 @@ struct InstallSnapshot {
 
   plainChecksum @14 :UInt32;
   # CRC-32C of these bytes.
+
+  ledgerSize @15 :UInt64;
+  # How many of the first bytes of the content are the library's own state. Zero
+  # for members before 0.2.0.
 }
 
 struct InstallResult {

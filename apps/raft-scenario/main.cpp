@@ -47,10 +47,21 @@ int run_file(const options& opts) {
 }
 
 /// The reduced plan and the command that runs it.
+swarm_plan plan_of(const options& opts) {
+  auto plan = draw_plan(opts.seed);
+  return opts.services ? with_services(plan) : plan;
+}
+
+/// The options that choose the plan.
+std::string seed_options(const options& opts) {
+  return fmt::format("--seed {}{}", opts.seed,
+                     opts.services ? " --services" : "");
+}
+
 page_heading heading_of(const options& opts, const swarm_plan& plan) {
   return {fmt::format("Seed {}", opts.seed),
-          fmt::format("{}\nraft-scenario --seed {} {}\n", describe(plan),
-                      opts.seed, options_of(opts.without))};
+          fmt::format("{}\nraft-scenario {} {}\n", describe(plan),
+                      seed_options(opts), options_of(opts.without))};
 }
 
 int run_seed(const options& opts) {
@@ -63,7 +74,7 @@ int run_seed(const options& opts) {
       std::cout << fmt::format("{:>12} {}\n", "log", line);
     };
   }
-  auto plan = reduce(draw_plan(opts.seed), opts.without);
+  auto plan = reduce(plan_of(opts), opts.without);
   run_page page{opts.html, timeline::axis_t::time, heading_of(opts, plan)};
   watch.events = page.handler(watch.events);
   std::cout << fmt::format("seed {}: {}\n", opts.seed, describe(plan))
@@ -77,16 +88,16 @@ int run_seed(const options& opts) {
 }
 
 int shrink_seed(const options& opts) {
-  auto plan = draw_plan(opts.seed);
+  auto plan = plan_of(opts);
   auto found = shrink(plan, opts.without, opts.budget, run_apart);
   if (!found.failure) {
     std::cout << fmt::format("seed {} does not fail\n", opts.seed);
     return 0;
   }
   std::cout << fmt::format(
-    "after {} runs: {}\n{}\nraft-scenario --seed {} {} --trace\n", found.runs,
-    found.failure->why, describe(reduce(plan, found.reduction)), opts.seed,
-    options_of(found.reduction));
+    "after {} runs: {}\n{}\nraft-scenario {} {} --trace\n", found.runs,
+    found.failure->why, describe(reduce(plan, found.reduction)),
+    seed_options(opts), options_of(found.reduction));
   return 1;
 }
 

@@ -60,6 +60,10 @@ void describe_options(CLI::App& app, options& xs) {
   auto* trace
     = app.add_flag("--trace", xs.trace, "Print everything that happens")
         ->needs(seed);
+  app
+    .add_flag("--services", xs.services,
+              "Switch on sessions, timers, feeds and the other services")
+    ->needs(seed);
   auto* shrink
     = app
         .add_flag("--shrink", xs.shrink,

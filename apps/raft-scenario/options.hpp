@@ -17,6 +17,7 @@ struct options {
   bool trace = false;
   /// The path of the HTML page; empty: none is written.
   std::string html;
+  bool services = false;
   bool shrink = false;
   size_t budget = 200;
 };

@@ -39,10 +39,9 @@ struct seed_range {
   uint64_t last = 0;
 };
 
-seed_range seeds_to_run() {
+seed_range seeds_to_run(std::string text) {
   if (auto only = number_from("CAF_RAFT_SEED", 0))
     return {only, only};
-  std::string text = "30";
   if (auto* value = std::getenv("CAF_RAFT_SEEDS"))
     text = value;
   auto dash = text.find('-');
@@ -58,9 +57,10 @@ swarm_options options() {
 }
 
 /// The commands that repeat the run and that look for a smaller failure.
-std::string replay(uint64_t seed) {
-  auto command = fmt::format("build/raft-scenario --seed {} --seconds {}", seed,
-                             fault_seconds());
+std::string replay(uint64_t seed, bool services) {
+  auto command = fmt::format("build/raft-scenario --seed {} --seconds {}{}",
+                             seed, fault_seconds(),
+                             services ? " --services" : "");
   return fmt::format("repeat: {} --trace\nshrink: {} --shrink", command,
                      command);
 }
@@ -76,8 +76,8 @@ public:
     std::signal(SIGABRT, before_);
   }
 
-  static void set_seed(uint64_t seed) {
-    text_ = replay(seed) + "\n";
+  static void set(const std::string& text) {
+    text_ = text + "\n";
   }
 
 private:
@@ -120,21 +120,18 @@ std::string summary(const swarm_report& x, double seconds) {
   return result;
 }
 
-} // namespace
-
-TEST_CASE("a cluster keeps its promises whatever goes wrong") {
-  auto seeds = seeds_to_run();
+void run_seeds(seed_range seeds, bool services) {
   swarm_report all;
   crash_note note;
   auto start = std::clock();
   for (auto seed = seeds.first; seed <= seeds.last; ++seed) {
-    note.set_seed(seed);
-    auto plan = draw_plan(seed);
+    note.set(replay(seed, services));
+    auto plan = services ? with_services(draw_plan(seed)) : draw_plan(seed);
     try {
       add(all, run_swarm(plan, options()));
     } catch (const std::exception& x) {
       FAIL_CHECK("seed ", seed, ": ", std::string{x.what()}, "\n",
-                 describe(plan), "\n", replay(seed));
+                 describe(plan), "\n", replay(seed, services));
     }
   }
   auto passed = static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
@@ -145,6 +142,16 @@ TEST_CASE("a cluster keeps its promises whatever goes wrong") {
   CHECK(all.undecided <= 2 + (seeds.last - seeds.first + 1) / 20);
   // The same holds for clusters that lost too many disks at once.
   CHECK(all.lost <= 2 + (seeds.last - seeds.first + 1) / 50);
+}
+
+} // namespace
+
+TEST_CASE("a cluster keeps its promises whatever goes wrong") {
+  run_seeds(seeds_to_run("30"), false);
+}
+
+TEST_CASE("services keep their promises whatever goes wrong") {
+  run_seeds(seeds_to_run("10"), true);
 }
 
 TEST_CASE("the same seed gives the same run") {

@@ -64,7 +64,7 @@ void add_proposals(std::vector<message>& xs) {
                         propose_command(2, wire::max_time_left, 70'000),
                         propose_command(3, 1ns, 7)}});
   propose_result all{peer, term, {}};
-  for (auto code = errc::none; code <= errc::removed;
+  for (auto code = errc::none; code <= errc::update_pending;
        code = static_cast<errc>(static_cast<int>(code) + 1)) {
     all.results.push_back({request_id{7}, code, {}});
     xs.push_back(

@@ -33,6 +33,7 @@ unsigned status_of(errc code, answer_kind kind) {
     case errc::compacted:
       return 404;
     case errc::rejected:
+    case errc::session_ended:
       return 409;
     case errc::too_large:
       return 413;
@@ -46,6 +47,7 @@ unsigned status_of(errc code, answer_kind kind) {
     case errc::no_space:
     case errc::wrong_cluster:
     case errc::removed:
+    case errc::update_pending:
       return 503;
   }
   return 503;
@@ -80,6 +82,10 @@ std::string_view explain(errc code, answer_kind kind) {
       return "this member belongs to another cluster";
     case errc::removed:
       return "this member was removed from the cluster";
+    case errc::session_ended:
+      return "the session has ended";
+    case errc::update_pending:
+      return "a member is not updated yet; nothing was done";
   }
   return "";
 }

@@ -127,6 +127,9 @@ void set_content(json& to, const raft::entry& from, size_t max_value) {
       to["kind"] = "command";
       to["command"] = command_view(from.payload(), max_value);
       return;
+    case raft::entry_kind::operation:
+      to["kind"] = "operation";
+      return;
     case raft::entry_kind::configuration:
       to["kind"] = "configuration";
       if (from.configuration())

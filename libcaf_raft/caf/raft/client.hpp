@@ -26,6 +26,8 @@ enum class request_kind : uint8_t {
   /// acknowledged before. For clients in this process that then read the state
   /// themselves, on any thread.
   barrier,
+  /// For the library: the payload is an operation (data/operation.hpp).
+  operation,
 };
 
 /// The result of a request.

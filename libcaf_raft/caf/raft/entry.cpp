@@ -93,7 +93,7 @@ result_of<entry> entry::parse(index_t index, bytes_view record,
     return bad_record(index, "has another size than its header says");
   if (checksum(index, record) != header.crc)
     return bad_record(index, "fails its checksum");
-  if (header.kind > static_cast<uint32_t>(entry_kind::configuration)
+  if (header.kind > static_cast<uint32_t>(entry_kind::operation)
       || header.flags != 0)
     return bad_record(index, "is of a kind that this version does not know");
   entry result;

@@ -20,6 +20,8 @@ enum class entry_kind : uint32_t {
   command = 1,
   /// A configuration, encoded by `wire/configuration_codec`.
   configuration = 2,
+  /// For the library itself, and may carry a command: `data/operation.hpp`.
+  operation = 3,
 };
 
 /// One entry of the log: an immutable record. The leader encodes it once;

@@ -30,6 +30,10 @@ std::string_view to_string(errc code) {
       return "wrong_cluster";
     case errc::removed:
       return "removed";
+    case errc::session_ended:
+      return "session_ended";
+    case errc::update_pending:
+      return "update_pending";
   }
   return "unknown";
 }

@@ -37,6 +37,12 @@ enum class errc : uint8_t {
   wrong_cluster,
   /// This member was removed from the cluster.
   removed,
+  /// The session of the client has ended. This request was not executed; an
+  /// earlier attempt may have been.
+  session_ended,
+  /// Not executed: it needs a release or a version of the state machine that a
+  /// member does not run yet. Retrying helps when all are updated.
+  update_pending,
 };
 
 /// Returns the name of a code, for example "no_leader".

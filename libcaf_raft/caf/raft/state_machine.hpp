@@ -24,6 +24,8 @@ struct entry_info {
   /// leader without it have the time of the last command before them. Without
   /// any, the time is that of `wall_time{}`, 1970.
   wall_time time{};
+  /// The session in which the command was sent; none without one.
+  session_id client{};
 };
 
 /// The state of a machine at one index. It is read in pieces while the machine

@@ -79,6 +79,9 @@ using round_t = number<struct round_tag>;
 /// Matches an answer to its request. Unique only at the sender of the request.
 using request_id = number<struct request_tag>;
 
+/// Identifies the session of a client: the index of the entry that has opened it.
+using session_id = number<struct session_tag>;
+
 /// Identifies a cluster; drawn at random when the cluster is bootstrapped.
 using cluster_id = number<struct cluster_tag>;
 

@@ -54,10 +54,10 @@ bool is_quorum_with_self(const leader& self,
 
 // -- proposals ----------------------------------------------------------------
 
-entry_id propose(leader& self, bytes_view command) {
+entry_id propose(leader& self, bytes_view command, entry_kind kind) {
   CAF_RAFT_ASSERT(!self.transfer_in_progress);
   auto new_entry = entry::make(self.state.log.last_index() + 1, self.state.term,
-                               entry_kind::command, command);
+                               kind, command);
   auto id = new_entry.id();
   append(self, std::move(new_entry));
   return id;

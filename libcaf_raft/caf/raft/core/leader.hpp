@@ -145,7 +145,8 @@ bool is_alive(const leader& self, server_id id, time_point now,
 /// Appends a command. `take_write` returns it for the disk, `next_append` for the
 /// followers; call them at the end of the turn, or later if `must_delay` says so.
 /// @pre No transfer is in progress.
-entry_id propose(leader& self, bytes_view command);
+entry_id propose(leader& self, bytes_view command,
+                 entry_kind kind = entry_kind::command);
 
 /// Appends the time for the commands that follow, like `propose`.
 void append_time(leader& self, wall_time time);

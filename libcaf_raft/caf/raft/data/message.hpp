@@ -146,6 +146,8 @@ struct proposal {
   /// How long the client will still wait.
   timespan time_left{};
   bytes command;
+  /// The command is an operation. Never sent to a member with 0.1.0.
+  bool is_operation = false;
 
   bool operator==(const proposal&) const = default;
 };

@@ -27,6 +27,9 @@ inline constexpr std::string_view previous_release_name
 /// states none either, and counts as zero.
 inline constexpr release_t unstated_release{1'000};
 
+/// The first release that knows entries of the kind `operation`.
+inline constexpr release_t first_release_with_operations{2'000};
+
 /// Returns "1.2.3".
 std::string to_string(release_t x);
 

@@ -16,6 +16,11 @@ namespace caf::raft {
 /// the last chunk may be smaller.
 constexpr size_t snapshot_chunk_bytes = 256 << 10;
 
+/// Returns how many chunks hold this many bytes.
+constexpr uint64_t chunks_for(uint64_t size) {
+  return (size + snapshot_chunk_bytes - 1) / snapshot_chunk_bytes;
+}
+
 /// Identifies a snapshot: the state of the machine after `last` was applied,
 /// and what must be known of the log up to there (§5.1). Snapshots with the
 /// same head have the same bytes, whichever member took them, so a transfer can
@@ -36,10 +41,13 @@ struct snapshot_head {
   /// The first release has taken the snapshot, so it lacks the bounds of nested
   /// types.
   bool is_of_first_release = false;
+  /// How many of the first bytes of the content are the `ledger`. The bytes of
+  /// the state machine follow.
+  uint64_t ledger_size = 0;
 
   /// Returns the number of chunks of the content.
   uint64_t chunks() const {
-    return (size + snapshot_chunk_bytes - 1) / snapshot_chunk_bytes;
+    return chunks_for(size);
   }
 
   /// Returns the size of a chunk in bytes; zero if there is no such chunk.

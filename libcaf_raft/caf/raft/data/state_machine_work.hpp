@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/error.hpp"
 #include "caf/raft/types.hpp"
 
 namespace caf::raft {
@@ -17,6 +18,8 @@ struct query_request {
 struct applied_answer {
   entry_id entry;
   bytes answer;
+  /// Not `none` if this is an operation that its rule has refused.
+  errc code = errc::none;
 };
 
 } // namespace caf::raft

@@ -232,6 +232,8 @@ using resolver_actor
 struct peer_changed {
   server_id id;
   bool connected = false;
+  /// The release that a connected member runs.
+  release_t release = this_release;
 };
 
 /// Replaces the table of peers.

@@ -88,6 +88,8 @@ struct entries_applied {
   /// What the role has released since the last report; not all of it is applied
   /// yet.
   std::vector<released_entries> released{};
+  /// The group has ever applied an operation.
+  bool has_operations = false;
 };
 
 struct query_answer {

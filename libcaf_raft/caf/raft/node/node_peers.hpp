@@ -81,6 +81,11 @@ public:
 
   std::set<server_id> connected() const;
 
+  /// @pre The member is connected.
+  release_t release_of(server_id id) const {
+    return peers_.at(id).link.release;
+  }
+
   /// Returns the state of all connections, for people.
   std::vector<connection_status> describe() const;
 

@@ -141,6 +141,7 @@ void applier_state::work() {
   }
   // Before the start, the state machine lacks the entries of the snapshot.
   report.last = started_ ? applied_.index : index_t{};
+  report.has_operations = ledger_.is_used;
   if (report.count > 0 || !report.released.empty())
     post(self_, env_.server, std::move(report));
   if (is_interrupted_) {
@@ -157,15 +158,12 @@ void applier_state::work() {
 }
 
 void applier_state::apply(const entry& entry, entries_applied& report) {
-  bytes answer;
-  auto apply_command = [&] {
-    entry_info info{entry.index(), entry.term(), time_};
-    answer = machine_->apply_entry(info, entry.payload());
-  };
-  if (entry.kind() == entry_kind::command && entry.index() > known_to_machine_)
-    if (auto error = thrown_by(apply_command))
-      fail("the state machine failed at entry " + to_string(entry.index()),
-           *error);
+  applied_answer result{entry.id(), {}};
+  if (entry.kind() == entry_kind::command)
+    result.answer = run_command({entry.index(), entry.term(), time_},
+                                entry.payload());
+  else if (entry.kind() == entry_kind::operation)
+    apply_operation(entry, result);
   if (auto time = entry.time())
     time_ = std::max(time_, *time);
   if (entry.kind() == entry_kind::configuration)
@@ -173,7 +171,18 @@ void applier_state::apply(const entry& entry, entries_applied& report) {
   applied_ = entry.id();
   ++report.count;
   report.bytes += entry.record().size();
-  report.answers.push_back({applied_, std::move(answer)});
+  report.answers.push_back(std::move(result));
+}
+
+/// Gives the state machine a command, unless it has kept it on its own disk.
+bytes applier_state::run_command(const entry_info& entry, bytes_view command) {
+  bytes answer;
+  if (entry.index <= known_to_machine_)
+    return answer;
+  if (auto error
+      = thrown_by([&] { answer = machine_->apply_entry(entry, command); }))
+    fail("the state machine failed at entry " + to_string(entry.index), *error);
+  return answer;
 }
 
 /// Removes the entries that the state machine has from the backlog.

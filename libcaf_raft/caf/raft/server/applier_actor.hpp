@@ -1,6 +1,8 @@
 #pragma once
 
+#include "caf/raft/core/ledger/ledger.hpp"
 #include "caf/raft/data/member_identity.hpp"
+#include "caf/raft/data/operation.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
 #include "caf/raft/state_machine.hpp"
@@ -82,10 +84,36 @@ private:
   query_answer answer(const query_request& query);
   void work();
   void apply(const entry& entry, entries_applied& report);
+  bytes run_command(const entry_info& entry, bytes_view command);
   void drop_applied();
   void fail(const std::string& problem, const std::string& reason) const;
 
-  void load(const snapshot_head_ptr& head);
+  // -- operations (applier_operations.cpp) ------------------------------------
+
+  /// An operation that is being applied.
+  struct operation_call {
+    entry_info entry;
+    bytes_view command;
+    applied_answer& result;
+  };
+
+  void apply_operation(const entry& entry, applied_answer& result);
+  void apply(const op::open_session& x, operation_call& call);
+  void apply(const op::renew_session& x, operation_call& call);
+  void apply(const op::close_session& x, operation_call& call);
+  void apply(const op::once& x, operation_call& call);
+  void apply(const op::settle& x, operation_call& call);
+
+  void session_ended(session_id id, operation_call& call);
+  void apply(const op::tick& x, operation_call& call);
+  void apply(const op::fire& x, operation_call& call);
+
+  void apply(const op::switch_version& x, operation_call& call);
+
+  // -- snapshots (applier_snapshots.cpp) --------------------------------------
+
+  void load(const snapshot_head_ptr& head, bool with_machine);
+  bytes_view take_ledger(bytes_view chunk);
   void go_on_loading(bytes_view chunk);
   void start_after(const snapshot_head_ptr& head);
   void start();
@@ -98,6 +126,7 @@ private:
   /// A machine that keeps its state on a disk of its own has already applied
   /// the entries up to here.
   index_t known_to_machine_;
+  core::ledger ledger_;
   /// The last applied entry.
   entry_id applied_;
   /// The latest time in the log up to there.
@@ -128,7 +157,9 @@ private:
   /// A snapshot that is being loaded.
   struct loading {
     snapshot_head_ptr head;
-    std::unique_ptr<state_loader> to;
+    /// Null if the state machine is ahead of the snapshot: only the ledger is read.
+    std::unique_ptr<state_loader> to{};
+    bytes ledger{};
     uint64_t asked = 0;
     uint64_t next = 0;
   };

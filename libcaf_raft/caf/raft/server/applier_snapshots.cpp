@@ -47,21 +47,19 @@ void applier_state::on(const start_applying& msg) {
   log_end_ = msg.log_end;
   if (!msg.snapshot)
     return start();
-  if (msg.snapshot->last.index > known_to_machine_)
-    return load(msg.snapshot);
-  // A machine that keeps its state on a disk of its own already has all that
-  // the snapshot covers.
-  start_after(msg.snapshot);
+  // A machine that keeps its state on a disk of its own may already have all
+  // that the snapshot covers.
+  load(msg.snapshot, msg.snapshot->last.index > known_to_machine_);
 }
 
 void applier_state::on(const load_snapshot& msg) {
   // This may replace a snapshot that is still being loaded: nothing of it is
   // visible yet.
   if (msg.head->last.index > applied_.index)
-    load(msg.head);
+    load(msg.head, true);
 }
 
-void applier_state::load(const snapshot_head_ptr& head) {
+void applier_state::load(const snapshot_head_ptr& head, bool with_machine) {
   // The state is about to be replaced, so its view is of no use.
   if (viewing_.from) {
     viewing_ = {};
@@ -69,8 +67,8 @@ void applier_state::load(const snapshot_head_ptr& head) {
   }
   if (loading_.to)
     post(self_, env_.snapshotter, dispose{std::move(loading_.to)});
-  loading_ = {head, machine_->loader()};
-  if (!loading_.to)
+  loading_ = {head, with_machine ? machine_->loader() : nullptr};
+  if (with_machine && !loading_.to)
     return fail("cannot load a snapshot",
                 "this state machine has no loader, so this member cannot catch "
                 "up; add a loader that reads what its view writes");
@@ -91,29 +89,47 @@ void applier_state::on(const chunk_read& msg) {
 /// @param chunk The next chunk; empty at the beginning.
 void applier_state::go_on_loading(bytes_view chunk) {
   auto& x = loading_;
-  auto is_last = x.next == x.head->chunks();
+  chunk = take_ledger(chunk);
+  auto needed = x.to ? x.head->chunks() : chunks_for(x.head->ledger_size);
+  auto is_last = x.next == needed;
   auto error = thrown_by([&] {
-    if (!chunk.empty())
+    if (x.to && !chunk.empty())
       x.to->write(chunk);
-    if (is_last)
+    if (x.to && is_last)
       x.to->finish();
   });
   if (error)
     return fail("the state machine cannot load snapshot "
                   + to_string(x.head->last),
                 *error);
-  auto end = std::min(x.head->chunks(), x.next + max_asked_chunks);
+  auto end = std::min(needed, x.next + max_asked_chunks);
   for (; x.asked < end; ++x.asked)
     post(self_, env_.snapshotter,
          read_chunk{env_.group, x.head, x.asked,
                     actor_cast<applier_actor>(self_), server_id{}});
   if (!is_last)
     return;
-  // The loader may hold the previous state, which takes long to destroy.
-  post(self_, env_.snapshotter, dispose{std::move(x.to)});
-  // The machine has lost what it had applied after the snapshot.
-  known_to_machine_ = x.head->last.index;
+  if (x.to) {
+    // The loader may hold the previous state, which takes long to destroy.
+    post(self_, env_.snapshotter, dispose{std::move(x.to)});
+    // The machine has lost what it had applied after the snapshot.
+    known_to_machine_ = x.head->last.index;
+  }
+  auto ledger = core::load_ledger(x.ledger);
+  if (!ledger)
+    return fail("cannot load snapshot " + to_string(x.head->last),
+                "a later release has written it; update this member");
+  ledger_ = std::move(*ledger);
   start_after(std::exchange(loading_, {}).head);
+}
+
+/// Keeps the bytes of a chunk that belong to the ledger, and returns the others.
+bytes_view applier_state::take_ledger(bytes_view chunk) {
+  auto& to = loading_.ledger;
+  auto own = chunk.first(
+    std::min<uint64_t>(chunk.size(), loading_.head->ledger_size - to.size()));
+  to.insert(to.end(), own.begin(), own.end());
+  return chunk.subspan(own.size());
 }
 
 /// The state machine has all that this snapshot covers.
@@ -159,10 +175,12 @@ void applier_state::begin_view_if_possible() {
                 snapshot_taken{failure{errc::rejected,
                                        "this state machine has no snapshots"}});
   viewing_.allowed = max_waiting_chunks;
+  viewing_.content = core::save(ledger_);
   snapshot_head head{.last = applied_,
                      .members = members_.value,
                      .members_index = members_.index,
-                     .time = time_};
+                     .time = time_,
+                     .ledger_size = viewing_.content.size()};
   post(self_, env_.snapshotter,
        begin_snapshot{env_.group, ++attempt_, std::move(head),
                       actor_cast<applier_actor>(self_)});

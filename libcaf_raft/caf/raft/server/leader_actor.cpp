@@ -3,6 +3,7 @@
 #include "caf/raft/core/follower.hpp"
 #include "caf/raft/core/leader_membership.hpp"
 #include "caf/raft/core/membership.hpp"
+#include "caf/raft/server/server_setup.hpp"
 #include "caf/raft/wire/codec.hpp"
 
 #include <algorithm>
@@ -66,22 +67,25 @@ void leader_state::turn_ends() {
 void leader_state::on(const append_commands& msg) {
   auto time = now();
   auto* origin = core::find_peer(leader_, msg.origin);
-  auto& clock = cfg().wall_clock;
   auto bytes = size_in_bytes(leader_.batch.append);
-  if (clock)
-    bytes += entry_overhead;
   commands_appended answer{
     .origin = msg.origin, .results = {}, .batch = msg.batch};
   for (auto& x : msg.commands) {
-    if (auto code = check(msg.origin, x, bytes); code != errc::none) {
+    // The time precedes the first command of a batch that needs it.
+    auto tells_time = !batch_has_time_ && (cfg().wall_clock || x.is_operation);
+    auto before = bytes + (tells_time ? entry_overhead : 0);
+    if (auto code = check(msg.origin, x, before); code != errc::none) {
       answer.results.push_back({x.id, code, {}});
       continue;
     }
-    // The time precedes the first command of a batch.
-    if (clock && !std::exchange(batch_has_time_, true))
-      core::append_time(leader_, clock());
-    auto id = core::propose(leader_, x.command);
-    bytes += x.command.size() + entry_overhead;
+    if (tells_time) {
+      core::append_time(leader_, wall_now(cfg()));
+      batch_has_time_ = true;
+    }
+    auto id = core::propose(leader_, x.command,
+                            x.is_operation ? entry_kind::operation
+                                           : entry_kind::command);
+    bytes = before + x.command.size() + entry_overhead;
     if (origin == nullptr) {
       note_appended({x.id, id, time}, x.command.size());
     } else {

@@ -48,6 +48,16 @@ public:
     return connected_.count(id) > 0;
   }
 
+  /// Returns whether a member ran a release without operations when it was last
+  /// connected.
+  bool is_older(server_id id) const {
+    return older_.contains(id);
+  }
+
+  bool has_older() const {
+    return !older_.empty();
+  }
+
   // -- from the others --------------------------------------------------------
 
   /// Notes that a message has arrived.
@@ -72,6 +82,7 @@ private:
   group_id group_;
   peer_table peers_;
   std::set<server_id> connected_;
+  std::set<server_id> older_;
   std::map<member_identity, uint64_t> spoke_on_;
   std::map<server_id, term_t> left_in_;
 };

@@ -253,7 +253,12 @@ void server_state::dispatch(message& msg) {
       from_leader(x);
     },
     [&](install_snapshot& x) { from_leader(x); },
-    [&](propose& x) { forwarded_.add(x, now_); },
+    [&](propose& x) {
+      if (auto refused = refuse_operations(x.proposals); !refused.empty())
+        others_.send(x.from.id,
+                     propose_result{env_.me, roles_.term(), refused});
+      forwarded_.add(x, now_);
+    },
     [&](propose_result& x) { note_results(x.results); },
     [&](read_index_result& x) {
       if (x.term == roles_.term() && x.from.id == leader.id() && x.commit)
@@ -296,6 +301,7 @@ void server_state::on(entries_applied& msg) {
     open_.released({x.last, x.stored, x.committed});
   }
   applied_index_ = msg.last;
+  has_operations_ = has_operations_ || msg.has_operations;
   subscriptions_.applied(applied_index_);
   open_.applied(msg.last, std::move(msg.answers));
   retention_.applied(msg.count, msg.bytes);

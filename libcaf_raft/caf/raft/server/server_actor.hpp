@@ -151,6 +151,9 @@ private:
   void ask(server_id leader, const Request& msg) const;
   void forward_requests();
   void forward_commands(core::leader_of_term to);
+  bool takes_operations() const;
+  std::vector<proposal_result>
+  refuse_operations(std::vector<proposal>& xs) const;
   void note_results(const std::vector<proposal_result>& results);
   void note_appended(const std::vector<appended_command>& xs);
 
@@ -229,6 +232,8 @@ private:
   term_t stored_term_;
   index_t commit_index_;
   index_t applied_index_;
+  /// The group has applied an operation.
+  bool has_operations_ = false;
   /// The role was not told of the newest snapshot yet.
   bool is_snapshot_untold_ = false;
   /// The state machine is still loading a snapshot.

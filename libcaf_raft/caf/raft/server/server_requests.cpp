@@ -1,6 +1,8 @@
 #include "caf/raft/core/change_plan.hpp"
+#include "caf/raft/data/operation.hpp"
 #include "caf/raft/server/server_actor.hpp"
 
+#include <algorithm>
 #include <utility>
 
 // The requests of this member's clients: into the table of open requests, from
@@ -15,6 +17,7 @@ namespace {
 open_kind kind_of(request_kind x) {
   switch (x) {
     case request_kind::command:
+    case request_kind::operation:
       return open_kind::command;
     case request_kind::local_query:
       return open_kind::local_query;
@@ -33,7 +36,8 @@ void server_state::on(submit& msg) {
   accept({msg.id, {.alone = msg.reply_to}}, msg.time_left,
          {.kind = kind_of(msg.kind),
           .payload = std::move(msg.payload),
-          .source = msg.reply_to ? msg.reply_to.id() : 0});
+          .source = msg.reply_to ? msg.reply_to.id() : 0,
+          .is_operation = msg.kind == request_kind::operation});
 }
 
 void server_state::on(submit_batch& msg) {
@@ -41,7 +45,8 @@ void server_state::on(submit_batch& msg) {
     accept({x.id, {.batch = msg.reply_to}}, x.time_left,
            {.kind = kind_of(x.kind),
             .payload = std::move(x.payload),
-            .source = x.source});
+            .source = x.source,
+            .is_operation = x.kind == request_kind::operation});
 }
 
 void server_state::on(const change_members& msg) {
@@ -86,6 +91,8 @@ void server_state::accept(waiting_clients::client from, timespan time_left,
     open_.refuse(x, errc::no_leader);
   else if (removed_at_ && !is_about_leader)
     open_.refuse(x, errc::removed);
+  else if (x.is_operation && !decode_operation(x.payload))
+    open_.refuse(x, errc::invalid_argument);
   else
     open_.add(std::move(x));
 }
@@ -136,11 +143,37 @@ void server_state::forward_commands(core::leader_of_term to) {
                                         env_.cfg.max_append_bytes);
     if (commands.empty())
       return;
+    note_results(refuse_operations(commands));
+    if (commands.empty())
+      continue;
     if (to.leader == env_.me.id)
       roles_.tell(append_commands{env_.me.id, std::move(commands)});
     else
       others_.send(to.leader, propose{env_.me, to.term, std::move(commands)});
   }
+}
+
+/// A member with 0.1.0 cannot read operations, and as a leader it would take them
+/// for commands. So a group begins to use them only while none of its members is
+/// known to run that release.
+bool server_state::takes_operations() const {
+  auto is_older = [&](const member& x) { return others_.is_older(x.id); };
+  return !others_.is_older(roles_.leader().id())
+         && (has_operations_ || !newest_
+             || std::ranges::none_of(newest_->members, is_older));
+}
+
+/// Removes the operations that cannot be appended, and returns their results.
+std::vector<proposal_result>
+server_state::refuse_operations(std::vector<proposal>& xs) const {
+  std::vector<proposal_result> result;
+  if (!others_.has_older() || takes_operations())
+    return result;
+  for (auto& x : xs)
+    if (x.is_operation)
+      result.push_back({x.id, errc::update_pending, {}});
+  std::erase_if(xs, [](auto& x) { return x.is_operation; });
+  return result;
 }
 
 // -- from the leader ----------------------------------------------------------

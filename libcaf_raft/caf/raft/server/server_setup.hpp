@@ -46,4 +46,9 @@ struct server_setup {
   std::function<std::string(const configuration&)> list_problem;
 };
 
+/// The time that a leader puts into the log.
+inline wall_time wall_now(const settings& cfg) {
+  return cfg.wall_clock ? cfg.wall_clock() : std::chrono::system_clock::now();
+}
+
 } // namespace caf::raft

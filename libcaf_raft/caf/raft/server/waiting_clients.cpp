@@ -62,6 +62,10 @@ std::string text_of_work(const core::ended_request& x) {
     case errc::too_large:
       return "the command is larger than this member, the leader or another "
              "member accepts; nothing was done";
+    case errc::session_ended:
+      return "the session has ended; this attempt was not executed";
+    case errc::update_pending:
+      return "a member of the group is not updated yet; nothing was done";
     default:
       return {};
   }

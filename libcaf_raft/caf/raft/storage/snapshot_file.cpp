@@ -26,12 +26,15 @@ namespace {
 
 // -- the format ---------------------------------------------------------------
 
-/// The newest version that this code reads and writes.
-constexpr uint32_t snapshot_version = 1;
+/// A file has the second format only if it has a ledger, which 0.1.0 would give
+/// to the state machine.
+constexpr uint32_t format_without_ledger = 1;
+constexpr uint32_t format_with_ledger = 2;
 
 constexpr std::string_view head_key = "head";
 constexpr std::string_view time_key = "time";
 constexpr std::string_view whole_key = "whole";
+constexpr std::string_view ledger_key = "ledger";
 constexpr auto chunk_table = "chunks";
 
 /// The encoded configuration follows.
@@ -57,13 +60,17 @@ void put_record(transaction& txn, const snapshot_record& x,
     txn.put(txn.main_table(), key, seal(key, body, tail));
   };
   auto& head = x.head;
+  auto format = head.ledger_size > 0 ? format_with_ledger
+                                     : format_without_ledger;
   put(head_key,
-      head_body{snapshot_version, x.group.value, head.last.term.value,
+      head_body{format, x.group.value, head.last.term.value,
                 head.last.index.value, head.members_index.value, head.size,
                 head.checksum, x.is_complete ? 1u : 0u},
       head.members ? codec.encode(*head.members) : bytes{});
   if (!head.is_of_first_release)
     put(whole_key, whole_body{head.size, head.checksum}, {});
+  if (head.ledger_size > 0)
+    put(ledger_key, head.ledger_size, {});
   if (head.time != wall_time{})
     put(time_key, int64_t{head.time.time_since_epoch().count()}, {});
 }
@@ -74,10 +81,10 @@ snapshot_record read_record(transaction& txn,
   if (!found)
     throw damage("it has no head record");
   auto [body, tail] = unseal<head_body>(head_key, *found);
-  if (body.version != snapshot_version)
-    throw damage(
-      fmt::format("it has format {}, but this version supports only format {}",
-                  body.version, snapshot_version));
+  if (body.version < format_without_ledger || body.version > format_with_ledger)
+    throw damage(fmt::format(
+      "it has format {}, but this version supports only formats up to {}",
+      body.version, format_with_ledger));
   snapshot_head head;
   head.last = {term_t{body.term}, index_t{body.index}};
   head.members_index = index_t{body.members_index};
@@ -85,6 +92,12 @@ snapshot_record read_record(transaction& txn,
   head.checksum = static_cast<uint32_t>(body.checksum);
   if (auto time = txn.get(txn.main_table(), time_key))
     head.time = wall_time{timespan{unseal<int64_t>(time_key, *time).body}};
+  if (body.version == format_with_ledger) {
+    auto ledger = txn.get(txn.main_table(), ledger_key);
+    if (!ledger)
+      throw damage("it has no record for its ledger");
+    head.ledger_size = unseal<uint64_t>(ledger_key, *ledger).body;
+  }
   auto members = tail.empty() ? configuration_ptr{} : codec.decode(tail);
   if (!members)
     throw damage("its configuration cannot be read: " + members.error().text);

@@ -29,6 +29,8 @@ std::string text_of(request_kind kind, bytes_view payload) {
       return "read " + text;
     case request_kind::local_query:
       return "read locally " + text;
+    case request_kind::operation:
+      return "an operation";
     case request_kind::barrier:
       return "await everything acknowledged";
   }

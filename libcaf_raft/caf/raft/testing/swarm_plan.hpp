@@ -178,6 +178,23 @@ enum class incident : uint8_t {
 };
 
 /// Everything that a swarm run draws from its seed before it starts.
+/// What applications ask of a replicated machine beside plain commands and queries,
+/// all in the first group.
+struct service_plan {
+  /// Clients send commands in sessions, repeat them, and ask for their fate.
+  bool sessions = false;
+  /// The state machine sets timers, and asks to be told when clients are gone.
+  bool timers = false;
+  /// The process that is no member follows the commands.
+  bool feeds = false;
+  /// Reads use leases, indexes and ages.
+  bool reads = false;
+  /// Members are updated to another version of the state machine.
+  bool versions = false;
+  /// Members have different priorities to lead.
+  bool priorities = false;
+};
+
 struct swarm_plan {
   uint64_t seed = 0;
   cluster_settings cluster;
@@ -194,6 +211,7 @@ struct swarm_plan {
   incident ends_with = incident::none;
   fault_plan faults;
   workload_plan workload;
+  service_plan services;
   application_plan applications;
 };
 
@@ -203,6 +221,9 @@ settings draw_other_settings(random_source& rng, const settings& usual);
 
 /// Draws the plan of a seed. The same seed gives the same plan.
 swarm_plan draw_plan(uint64_t seed);
+
+/// Returns the plan with all of `service_plan` switched on.
+swarm_plan with_services(swarm_plan plan);
 
 /// Describes a plan in one line.
 std::string describe(const swarm_plan& plan);

@@ -73,7 +73,9 @@ static_assert(same(errc::none, Code::NONE)
               && same(errc::compacted, Code::COMPACTED)
               && same(errc::storage_failed, Code::STORAGE_FAILED)
               && same(errc::wrong_cluster, Code::WRONG_CLUSTER)
-              && same(errc::removed, Code::REMOVED));
+              && same(errc::removed, Code::REMOVED)
+              && same(errc::session_ended, Code::SESSION_ENDED)
+              && same(errc::update_pending, Code::UPDATE_PENDING));
 
 static_assert(same(change_kind::add, schema::ChangeKind::ADD)
               && same(change_kind::remove, schema::ChangeKind::REMOVE)
@@ -157,7 +159,7 @@ void copy_fields(Struct io, Message& msg) {
     copy_fields(io.getEntry(), msg.entry);
   if constexpr (requires { msg.code; }) {
     // A builder still has zero here.
-    require(io.getCode() <= Code::REMOVED, "an error code is unknown");
+    require(io.getCode() <= Code::UPDATE_PENDING, "an error code is unknown");
     copy_field(io, msg.code, &reader::getCode, &builder::setCode);
   }
 }
@@ -214,6 +216,7 @@ void write(schema::Propose::Builder to, const propose& msg) {
     proposals[i].setId(x.id.value);
     proposals[i].setTimeLeft(static_cast<uint64_t>(time_left.count()));
     proposals[i].setCommand(data_of(x.command));
+    proposals[i].setIsOperation(x.is_operation);
   }
 }
 
@@ -228,9 +231,9 @@ void read(schema::Propose::Reader from, propose& msg, const origin& in) {
             "the remaining time of a client is too long");
     require_part(x.hasCommand());
     auto command = view_of(x.getCommand());
-    msg.proposals.push_back({request_id{x.getId()},
-                             timespan{static_cast<int64_t>(x.getTimeLeft())},
-                             bytes(command.begin(), command.end())});
+    msg.proposals.push_back(
+      {request_id{x.getId()}, timespan{static_cast<int64_t>(x.getTimeLeft())},
+       bytes(command.begin(), command.end()), x.getIsOperation()});
   }
 }
 
@@ -259,6 +262,7 @@ void write(schema::InstallSnapshot::Builder to, const install_snapshot& msg) {
   to.setSize(msg.head.size);
   to.setChecksum(msg.head.checksum);
   to.setTime(msg.head.time.time_since_epoch().count());
+  to.setLedgerSize(msg.head.ledger_size);
   if (!msg.head.is_of_first_release) {
     to.setHasPlain(true);
     to.setPlainSize(msg.head.size);
@@ -280,6 +284,9 @@ void read(schema::InstallSnapshot::Reader from, install_snapshot& msg) {
   head.checksum = from.getChecksum();
   head.time = wall_time{timespan{from.getTime()}};
   head.is_of_first_release = !from.getHasPlain();
+  head.ledger_size = from.getLedgerSize();
+  require(head.ledger_size <= head.size,
+          "a ledger is larger than its snapshot");
   require(head.last.index && head.last.term, "a snapshot covers no entry");
   require(head.members_index <= head.last.index,
           "the configuration of a snapshot is newer than the snapshot");

@@ -96,7 +96,7 @@ std::vector<proposal> open_requests::take_commands(leader_of_term to,
     send(i, sent);
     window_.sent(i->id, next, i->deadline - now_, now_);
     // Keep the payload, since the leader may refuse the command.
-    result.push_back({i->id, i->deadline - now_, i->payload});
+    result.push_back({i->id, i->deadline - now_, i->payload, i->is_operation});
   }
   return result;
 }
@@ -279,7 +279,7 @@ void open_requests::finish_applied(request_list& xs,
     else if (there->entry.term != entry.term)
       finish(xs.begin(), errc::no_leader);
     else
-      finish(xs.begin(), errc::none).answer = std::move(there->answer);
+      finish(xs.begin(), there->code).answer = std::move(there->answer);
   }
 }
 

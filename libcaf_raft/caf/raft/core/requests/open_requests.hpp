@@ -64,6 +64,8 @@ struct new_request {
   uint64_t source = 0;
   /// Only for a change or a transfer.
   std::unique_ptr<wish> details{};
+  /// A command whose payload is an operation.
+  bool is_operation = false;
 };
 
 /// A request that has ended, and its result.

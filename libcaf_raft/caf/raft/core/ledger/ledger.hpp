@@ -1,0 +1,28 @@
+#pragma once
+
+#include "caf/raft/bytes.hpp"
+#include "caf/raft/core/ledger/sessions.hpp"
+#include "caf/raft/types.hpp"
+
+#include <cstdint>
+#include <optional>
+
+namespace caf::raft::core {
+
+/// The replicated state of the library itself, beside that of the state machine.
+/// Only operations change it (data/operation.hpp). Add new members at the end.
+struct ledger {
+  /// The group has applied an operation. Until then its snapshots have no ledger.
+  bool is_used = false;
+  core::sessions sessions;
+  /// The version of the state machine that runs.
+  uint64_t version = 1;
+};
+
+/// Returns the first bytes of a snapshot; none if the ledger is not used.
+bytes save(const ledger& x);
+
+/// @returns Nothing if these bytes are no ledger that this release knows.
+std::optional<ledger> load_ledger(bytes_view from);
+
+} // namespace caf::raft::core

@@ -1,0 +1,83 @@
+#pragma once
+
+#include "caf/raft/bytes.hpp"
+#include "caf/raft/time.hpp"
+#include "caf/raft/types.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <variant>
+
+// An operation is an entry that the library itself applies. Some carry a command
+// for the state machine, which gets it only if the rule of the operation says so.
+//
+// Its payload is one byte with the position of its type in `operation::type`,
+// the members of that type as 64-bit numbers, and the command. Add new types at
+// the end, and never change one that was released.
+
+namespace caf::raft {
+
+namespace op {
+
+/// Opens a session, whose id is the index of this entry.
+struct open_session {
+  /// It ends when its client has not used it for this long.
+  timespan time_to_live{};
+};
+
+struct renew_session {
+  session_id session;
+};
+
+struct close_session {
+  session_id session;
+};
+
+/// Applies the command, unless one with this number was applied before.
+struct once {
+  session_id session;
+  uint64_t number = 0;
+  /// The client asks no more for the numbers below this one.
+  uint64_t done_below = 0;
+};
+
+/// Finds the command with this number, or makes sure that it is never applied.
+struct settle {
+  session_id session;
+  uint64_t number = 0;
+};
+
+/// Does nothing but advance the replicated time, by which sessions end.
+struct tick {
+  /// The time that the leader has waited for.
+  wall_time due{};
+};
+
+/// Applies the command of a timer, if that timer is still set and is due.
+struct fire {
+  uint64_t timer = 0;
+};
+
+/// From this entry on, all members run this version of the state machine.
+struct switch_version {
+  uint64_t version = 0;
+};
+
+} // namespace op
+
+struct operation {
+  using type = std::variant<op::open_session, op::renew_session,
+                            op::close_session, op::once, op::settle, op::tick,
+                            op::fire, op::switch_version>;
+
+  type what;
+  /// Points into the payload that was decoded.
+  bytes_view command{};
+};
+
+bytes encode_operation(const operation& x);
+
+/// @returns Nothing if this release does not know the operation.
+std::optional<operation> decode_operation(bytes_view payload);
+
+} // namespace caf::raft

@@ -1,0 +1,72 @@
+#include "caf/raft/server/applier_actor.hpp"
+
+#include <variant>
+
+// How the applier applies operations: the entries of the library itself.
+
+namespace caf::raft {
+
+void applier_state::apply_operation(const entry& entry,
+                                    applied_answer& result) {
+  auto x = decode_operation(entry.payload());
+  if (!x)
+    return fail("cannot apply entry " + to_string(entry.index()),
+                "a later release has written it; update this member");
+  ledger_.is_used = true;
+  operation_call call{{entry.index(), entry.term(), time_}, x->command, result};
+  for (auto id : ledger_.sessions.expire(time_))
+    session_ended(id, call);
+  std::visit([&](auto& what) { apply(what, call); }, x->what);
+}
+
+// -- sessions -----------------------------------------------------------------
+
+void applier_state::apply(const op::open_session& x, operation_call& call) {
+  ledger_.sessions.open(session_id{call.entry.index.value}, x.time_to_live,
+                        time_);
+}
+
+void applier_state::apply(const op::renew_session& x, operation_call& call) {
+  if (!ledger_.sessions.renew(x.session, time_))
+    call.result.code = errc::session_ended;
+}
+
+void applier_state::apply(const op::close_session& x, operation_call& call) {
+  if (ledger_.sessions.close(x.session))
+    session_ended(x.session, call);
+}
+
+void applier_state::apply(const op::once& x, operation_call& call) {
+  if (!ledger_.sessions.renew(x.session, time_)) {
+    call.result.code = errc::session_ended;
+    return;
+  }
+  call.entry.client = x.session;
+  call.result.answer = run_command(call.entry, call.command);
+}
+
+void applier_state::apply(const op::settle&, operation_call& call) {
+  call.result.code = errc::rejected;
+}
+
+// -- timers -------------------------------------------------------------------
+
+void applier_state::session_ended(session_id, operation_call&) {
+  // nop
+}
+
+void applier_state::apply(const op::tick&, operation_call&) {
+  // Sessions end before every operation.
+}
+
+void applier_state::apply(const op::fire&, operation_call& call) {
+  call.result.code = errc::rejected;
+}
+
+// -- versions -----------------------------------------------------------------
+
+void applier_state::apply(const op::switch_version&, operation_call& call) {
+  call.result.code = errc::rejected;
+}
+
+} // namespace caf::raft

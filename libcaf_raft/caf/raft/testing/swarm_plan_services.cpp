@@ -1,0 +1,15 @@
+#include "caf/raft/testing/swarm_plan.hpp"
+
+namespace caf::raft::testing {
+
+swarm_plan with_services(swarm_plan plan) {
+  plan.services = {.sessions = true,
+                   .timers = true,
+                   .feeds = true,
+                   .reads = true,
+                   .versions = true,
+                   .priorities = true};
+  return plan;
+}
+
+} // namespace caf::raft::testing
