@@ -46,7 +46,7 @@ TEST_CASE(
   CHECK(x.add(open_kind::barrier, 2) == errc::none);
   CHECK(x.confirm(x.open.request_read_index(), index_t{4}).empty());
   CHECK(x.ended().empty());
-  CHECK(x.apply({at(4, 2)}) == endings{{2, errc::none, {}, ""}});
+  CHECK(x.apply({at(4, 2)}) == endings{{2, errc::none, at(4, 0), ""}});
   CHECK(x.ready.size() == 1);
 }
 

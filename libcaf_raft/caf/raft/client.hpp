@@ -37,7 +37,8 @@ struct outcome {
   errc code = errc::none;
   /// The answer of the state machine.
   bytes answer{};
-  /// The entry of an applied command, or the last entry of a snapshot.
+  /// The entry of an applied command, or the last entry of a snapshot. After a
+  /// query or a barrier only the index is set: that of the last entry in the state.
   entry_id entry{};
   /// Why the request failed, for people; may be empty.
   std::string text{};

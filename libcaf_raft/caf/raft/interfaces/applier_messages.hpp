@@ -100,6 +100,8 @@ struct query_answer {
   bool too_early = false;
   /// What the state machine threw; empty if it answered.
   std::string error{};
+  /// The last entry in the state that has answered.
+  index_t index{};
 };
 
 struct queries_answered {

@@ -83,7 +83,8 @@ bool applier_state::may_read_locally() {
 
 /// A query that throws does no harm, since queries do not change the state.
 query_answer applier_state::answer(const query_request& query) {
-  query_answer result{query.id, {}};
+  query_answer result{.id = query.id,
+                      .index = std::max(applied_.index, known_to_machine_)};
   if (auto error
       = thrown_by([&] { result.answer = machine_->query(query.payload); }))
     result.error = "the state machine failed: " + *error;

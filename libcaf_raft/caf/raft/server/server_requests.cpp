@@ -213,7 +213,7 @@ void server_state::on(queries_answered& msg) {
                      "it started");
     else
       open_.answered(x.id, x.error.empty() ? errc::none : errc::rejected,
-                     std::move(x.answer), x.error);
+                     std::move(x.answer), x.error, x.index);
 }
 
 } // namespace caf::raft

@@ -42,7 +42,7 @@ std::string text_of(const outcome& x) {
     return fmt::format("{}{}{}", to_string(x.code), x.text.empty() ? "" : ", ",
                        x.text);
   std::string result = "done";
-  if (x.entry.index)
+  if (x.entry.term && x.entry.index)
     result += ", entry " + to_string(x.entry);
   if (!x.answer.empty())
     result += ": " + describe(x.answer);

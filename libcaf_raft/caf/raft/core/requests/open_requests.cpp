@@ -348,7 +348,7 @@ void open_requests::run_reads() {
          && confirmed_queries_.front().read_index <= applied_) {
     auto i = confirmed_queries_.begin();
     if (i->kind == open_kind::barrier)
-      finish(i, errc::none);
+      finish(i, errc::none).entry.index = applied_;
     else
       run(i);
   }
@@ -363,11 +363,12 @@ void open_requests::run(iterator i) {
 }
 
 void open_requests::answered(request_id id, errc code, bytes answer,
-                             std::string text) {
+                             std::string text, index_t index) {
   if (auto i = find(running_queries_, id)) {
     auto& end = finish(*i, code);
     end.answer = std::move(answer);
     end.text = std::move(text);
+    end.entry.index = index;
   }
   busy_since_ = running_queries_.empty() ? std::nullopt : std::optional{now_};
 }

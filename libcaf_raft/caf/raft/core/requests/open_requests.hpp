@@ -283,7 +283,9 @@ public:
   }
 
   /// The state machine answered a query, or refused it with a reason.
-  void answered(request_id id, errc code, bytes answer, std::string text = {});
+  /// @param index The last entry in the state that has answered.
+  void answered(request_id id, errc code, bytes answer, std::string text = {},
+                index_t index = {});
 
   // -- deadlines --------------------------------------------------------------
 
