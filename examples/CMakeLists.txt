@@ -1,22 +1,44 @@
-# Each directory is one program with the same name.
-function(caf_raft_add_example name)
+# Each directory with a main.cpp is one program with the same name, and its own test.
+# Those named tested_* run in the simulation.
+
+# Compiling the examples takes longer than running them.
+add_compile_options($<$<CONFIG:RelWithDebInfo>:-O0>)
+if(NOT CAF_RAFT_SANITIZE)
+  add_compile_options($<$<CONFIG:RelWithDebInfo>:-g0>)
+endif()
+
+# Owns the precompiled headers. Those of the library are optimized, so they do not fit.
+caf_raft_collect_sources(example_headers *.cpp)
+add_library(example_headers OBJECT ${example_headers})
+target_link_libraries(example_headers PRIVATE caf_raft)
+caf_raft_target_precompiled(example_headers ${CAF_HEADERS} <caf/all.hpp> <filesystem>)
+
+# The data directory of the example.
+set(ARGUMENTS_counter ${CMAKE_CURRENT_BINARY_DIR}/counter/data)
+
+file(GLOB mains CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */main.cpp)
+foreach(main ${mains})
+  cmake_path(GET main PARENT_PATH name)
   file(GLOB sources CONFIGURE_DEPENDS ${name}/*.cpp)
   add_executable(${name} ${sources})
-  target_link_libraries(${name} PRIVATE ${ARGN})
+  if(name MATCHES "^tested_")
+    target_link_libraries(${name} PRIVATE caf_raft_test)
+  else()
+    target_link_libraries(${name} PRIVATE caf_raft)
+  endif()
+  caf_raft_target_precompiled_by(${name} example_headers)
   set_target_properties(${name} PROPERTIES
                         RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
   if(CAF_RAFT_TESTS)
     set(directory ${CMAKE_CURRENT_BINARY_DIR}/${name})
     file(MAKE_DIRECTORY ${directory})
-    # The example uses fixed ports, like some tests that start processes.
     add_test(NAME example/${name} COMMAND ${name} ${ARGUMENTS_${name}}
              WORKING_DIRECTORY ${directory})
-    set_tests_properties(example/${name} PROPERTIES LABELS unit TIMEOUT 60
-                         RESOURCE_LOCK processes)
+    set_tests_properties(example/${name} PROPERTIES LABELS unit TIMEOUT 120)
   endif()
-endfunction()
+endforeach()
 
-# The data directory of the example.
-set(ARGUMENTS_counter ${CMAKE_CURRENT_BINARY_DIR}/counter/data)
-caf_raft_add_example(counter caf_raft)
-caf_raft_add_example(tested_counter caf_raft_test)
+if(CAF_RAFT_TESTS)
+  # It uses fixed ports, like some tests that start processes.
+  set_tests_properties(example/counter PROPERTIES RESOURCE_LOCK processes)
+endif()
