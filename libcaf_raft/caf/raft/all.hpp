@@ -11,5 +11,6 @@
 #include "caf/raft/settings.hpp"
 #include "caf/raft/state_machine.hpp"
 #include "caf/raft/status.hpp"
+#include "caf/raft/timers.hpp"
 #include "caf/raft/typed_machine.hpp"
 #include "caf/raft/while_leading.hpp"

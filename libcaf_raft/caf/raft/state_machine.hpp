@@ -11,6 +11,8 @@
 
 namespace caf::raft {
 
+class timer_table;
+
 /// What a state machine may know of a command besides its content.
 struct entry_info {
   index_t index;
@@ -113,6 +115,12 @@ public:
   /// unless it is new to a running cluster and gets a snapshot first.
   virtual index_t applied_index() const {
     return {};
+  }
+
+  /// Returns the timers in the state (timer_table.hpp); null if there are none.
+  /// Asked again after each change of the state, so it must be cheap.
+  virtual timer_table* table_of_timers() {
+    return nullptr;
   }
 
   /// Returns a description of the types of its requests and of its state

@@ -2,6 +2,7 @@
 
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/detail/machine_rules.hpp"
+#include "caf/raft/detail/machine_timers.hpp"
 #include "caf/raft/detail/query_guard.hpp"
 #include "caf/raft/detail/whole_state.hpp"
 #include "caf/raft/fields.hpp"
@@ -204,6 +205,10 @@ public:
       return const_cast<Machine&>(machine_).applied_index();
     else
       return {};
+  }
+
+  timer_table* table_of_timers() override {
+    return detail::timers_of(machine_);
   }
 
   std::string describe_types() const override {

@@ -271,9 +271,10 @@ using role_actor = receiver_of<
 
 // -- the applier --------------------------------------------------------------
 
-using applier_actor = receiver_of<apply_entries, run_queries, log_read, wake,
-                                  start_applying, load_snapshot, take_snapshot,
-                                  chunk_read, chunk_written, view_more, stop>;
+using applier_actor
+  = receiver_of<apply_entries, run_queries, log_read, wake, start_applying,
+                load_snapshot, take_snapshot, chunk_read, chunk_written,
+                view_more, collect_due, stop>;
 
 // -- the server ---------------------------------------------------------------
 
@@ -311,7 +312,7 @@ using server_actor = receiver_of<
   role_answer, commit_known, members_known, leader_known, role_report,
   snapshot_installed,
   // from the applier
-  entries_applied, queries_answered, snapshot_loaded,
+  entries_applied, queries_answered, snapshot_loaded, due_operations,
   // from itself
   snapshot_wake, forward_waiting, wake>;
 

@@ -12,6 +12,7 @@
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -90,6 +91,20 @@ struct entries_applied {
   std::vector<released_entries> released{};
   /// The group has ever applied an operation.
   bool has_operations = false;
+  /// When the next timer is due or the next session ends.
+  std::optional<wall_time> next_due{};
+};
+
+/// From the server of a leader: asks for `due_operations`.
+struct collect_due {
+  wall_time now;
+  size_t max_command_bytes = 0;
+};
+
+/// The first of the operations whose time is `until` or earlier.
+struct due_operations {
+  wall_time until;
+  std::vector<bytes> operations{};
 };
 
 struct query_answer {

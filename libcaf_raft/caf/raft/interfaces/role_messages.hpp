@@ -36,6 +36,8 @@ struct append_commands {
   std::vector<proposal> commands;
   /// Repeated in the answer.
   request_id batch{};
+  /// Operations without a client. The answer has a result for each.
+  bool is_own = false;
 };
 
 /// Commands wait at the server for room. The leader answers with `commit_known`
@@ -173,6 +175,7 @@ struct commands_appended {
   server_id origin;
   std::vector<proposal_result> results;
   request_id batch{};
+  bool is_own = false;
 };
 
 /// The answer to a `read_index`, `request_transfer` or `request_change` of this

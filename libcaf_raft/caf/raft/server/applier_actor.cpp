@@ -143,7 +143,11 @@ void applier_state::work() {
   // Before the start, the state machine lacks the entries of the snapshot.
   report.last = started_ ? applied_.index : index_t{};
   report.has_operations = ledger_.is_used;
-  if (report.count > 0 || !report.released.empty())
+  report.next_due = started_ ? next_due() : std::nullopt;
+  // A snapshot changes it without an entry.
+  auto is_due_new = std::exchange(told_due_, report.next_due)
+                    != report.next_due;
+  if (report.count > 0 || !report.released.empty() || is_due_new)
     post(self_, env_.server, std::move(report));
   if (is_interrupted_) {
     post_self(self_, wake{});

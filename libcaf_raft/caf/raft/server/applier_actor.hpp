@@ -54,7 +54,8 @@ public:
     /// Receives the results; the server of the group.
     raft::handle<
       caf::result<void>(entries_applied), caf::result<void>(queries_answered),
-      caf::result<void>(snapshot_loaded), caf::result<void>(snapshot_taken)>
+      caf::result<void>(snapshot_loaded), caf::result<void>(snapshot_taken),
+      caf::result<void>(due_operations)>
       server;
     logger say;
     fatal_handler fatal;
@@ -69,6 +70,7 @@ public:
   void on(log_read& msg);
   void on(wake);
   void on(stop);
+  void on(const collect_due& msg);
 
   // -- snapshots (applier_snapshots.cpp) --------------------------------------
 
@@ -104,6 +106,9 @@ private:
   void apply(const op::once& x, operation_call& call);
   void apply(const op::settle& x, operation_call& call);
 
+  // -- timers (applier_timers.cpp) --------------------------------------------
+
+  std::optional<wall_time> next_due();
   void session_ended(session_id id, operation_call& call);
   void apply(const op::tick& x, operation_call& call);
   void apply(const op::fire& x, operation_call& call);
@@ -131,6 +136,9 @@ private:
   entry_id applied_;
   /// The latest time in the log up to there.
   wall_time time_{};
+  /// The last `next_due` that the server was told.
+  std::optional<wall_time> told_due_;
+  bool has_warned_of_timer_ = false;
   /// The last entry of the log at the start.
   entry_id log_end_;
   /// Local queries may be answered. Later entries do not change that,

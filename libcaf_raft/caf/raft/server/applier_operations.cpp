@@ -49,20 +49,6 @@ void applier_state::apply(const op::settle&, operation_call& call) {
   call.result.code = errc::rejected;
 }
 
-// -- timers -------------------------------------------------------------------
-
-void applier_state::session_ended(session_id, operation_call&) {
-  // nop
-}
-
-void applier_state::apply(const op::tick&, operation_call&) {
-  // Sessions end before every operation.
-}
-
-void applier_state::apply(const op::fire&, operation_call& call) {
-  call.result.code = errc::rejected;
-}
-
 // -- versions -----------------------------------------------------------------
 
 void applier_state::apply(const op::switch_version&, operation_call& call) {

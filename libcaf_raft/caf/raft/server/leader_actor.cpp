@@ -68,8 +68,12 @@ void leader_state::on(const append_commands& msg) {
   auto time = now();
   auto* origin = core::find_peer(leader_, msg.origin);
   auto bytes = size_in_bytes(leader_.batch.append);
-  commands_appended answer{
-    .origin = msg.origin, .results = {}, .batch = msg.batch};
+  commands_appended answer{.origin = msg.origin,
+                           .results = {},
+                           .batch = msg.batch,
+                           .is_own = msg.is_own};
+  // A timer may not be due yet by the time at which the batch has begun.
+  batch_has_time_ = batch_has_time_ && !msg.is_own;
   for (auto& x : msg.commands) {
     // The time precedes the first command of a batch that needs it.
     auto tells_time = !batch_has_time_ && (cfg().wall_clock || x.is_operation);
@@ -86,7 +90,9 @@ void leader_state::on(const append_commands& msg) {
                             x.is_operation ? entry_kind::operation
                                            : entry_kind::command);
     bytes = before + x.command.size() + entry_overhead;
-    if (origin == nullptr) {
+    if (msg.is_own) {
+      answer.results.push_back({x.id, errc::none, id});
+    } else if (origin == nullptr) {
       note_appended({x.id, id, time}, x.command.size());
     } else {
       origin->awaited = id.index;

@@ -39,8 +39,10 @@ role_context::role_context(scheduled_actor* self, role_setup setup)
 // -- handlers -----------------------------------------------------------------
 
 void role_context::on(const append_commands& msg) const {
-  commands_appended result{
-    .origin = msg.origin, .results = {}, .batch = msg.batch};
+  commands_appended result{.origin = msg.origin,
+                           .results = {},
+                           .batch = msg.batch,
+                           .is_own = msg.is_own};
   for (auto& x : msg.commands)
     result.results.push_back({x.id, errc::no_leader, {}});
   notify_server(std::move(result));

@@ -63,6 +63,7 @@ void server_state::turn_ends() {
     post(self_, applier_, run_queries{std::move(queries)});
   if (open_.has_ended())
     clients_.answer(open_.take_ended(), committed_);
+  propose_if_needed();
   if (!moved_.empty())
     report_moved_members();
   if (shutdown_)
@@ -84,6 +85,7 @@ void server_state::set_timer() {
     roles_.is_ending() ? never : forwarded_.next_deadline(),
     shutdown_ ? shutdown_->deadline() : never,
     moved_.empty() ? never : moved_.next_deadline(now_),
+    next_proposal_at(),
   });
   if (nearest >= wake_at_)
     return;
@@ -302,6 +304,7 @@ void server_state::on(entries_applied& msg) {
   }
   applied_index_ = msg.last;
   has_operations_ = has_operations_ || msg.has_operations;
+  note_due(msg.next_due);
   subscriptions_.applied(applied_index_);
   open_.applied(msg.last, std::move(msg.answers));
   retention_.applied(msg.count, msg.bytes);

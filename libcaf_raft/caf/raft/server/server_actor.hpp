@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/core/requests/open_requests.hpp"
+#include "caf/raft/core/requests/own_proposals.hpp"
 #include "caf/raft/core/retention.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/interfaces/actors.hpp"
@@ -94,6 +95,7 @@ public:
   void on(entries_applied& msg);
   void on(queries_answered& msg);
   void on(const snapshot_loaded& msg);
+  void on(due_operations& msg);
   void on(snapshot_wake);
   void on(forward_waiting);
   void on(wake msg);
@@ -156,6 +158,15 @@ private:
   refuse_operations(std::vector<proposal>& xs) const;
   void note_results(const std::vector<proposal_result>& results);
   void note_appended(const std::vector<appended_command>& xs);
+
+  // -- operations without a client (server_proposals.cpp) ---------------------
+
+  bool may_propose() const;
+  void propose_if_needed();
+  void propose_own(std::vector<bytes> operations);
+  time_point next_proposal_at() const;
+  void note_due(std::optional<wall_time> next);
+  void collect_if_due();
 
   // -- snapshots (server_snapshots.cpp) ---------------------------------------
 
@@ -266,6 +277,14 @@ private:
   std::map<read_id, std::pair<log_page_receiver, log_page>> pages_;
   /// Numbers the reads for pages and subscriptions.
   read_id last_read_;
+
+  // -- operations without a client --------------------------------------------
+
+  core::own_proposals own_;
+  /// As the applier has reported it. The leader compares it with its wall clock
+  /// again at `look_at_clock_`.
+  std::optional<wall_time> next_due_;
+  time_point look_at_clock_{};
 
   // -- members ----------------------------------------------------------------
 

@@ -179,7 +179,9 @@ server_state::refuse_operations(std::vector<proposal>& xs) const {
 // -- from the leader ----------------------------------------------------------
 
 void server_state::on(const commands_appended& msg) {
-  if (msg.origin == env_.me.id)
+  if (msg.is_own)
+    own_.answered(msg.results, now_ + env_.cfg.heartbeat_interval);
+  else if (msg.origin == env_.me.id)
     note_results(msg.results);
   else
     forwarded_.answer(msg);

@@ -67,6 +67,7 @@ void server_state::begin() {
 void server_state::start_role(next_tenure next) {
   if (shutdown_)
     shutdown_->has_no_successor = false;
+  own_ = {};
   roles_.start(std::move(next), snapshots_.newest(), others_, rng_());
   // Repeat what earlier roles were told, then deliver what has arrived between
   // two roles.

@@ -199,6 +199,10 @@ public:
     return machine_->applied_index();
   }
 
+  timer_table* table_of_timers() override {
+    return machine_->table_of_timers();
+  }
+
   std::string describe_types() const override {
     return machine_->describe_types();
   }

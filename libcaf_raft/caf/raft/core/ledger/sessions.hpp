@@ -26,6 +26,10 @@ public:
   /// Ends the sessions whose time is up, and returns them.
   std::vector<session_id> expire(wall_time now);
 
+  bool is_open(session_id id) const {
+    return open_.contains(id);
+  }
+
   /// When the next session ends; empty if none is open.
   std::optional<wall_time> next_end() const;
 

@@ -1,0 +1,71 @@
+#include "caf/raft/server/server_actor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+// The operations that a leader proposes by itself (core/requests/own_proposals).
+// They are no open requests: they are never forwarded, wait behind no client, and
+// delay no shutdown.
+
+namespace caf::raft {
+
+bool server_state::may_propose() const {
+  return roles_.leads() && !roles_.is_ending() && !shutdown_;
+}
+
+/// Begins a round if there is a reason for one.
+void server_state::propose_if_needed() {
+  if (!may_propose() || !own_.may_begin(now_, applied_index_))
+    return;
+  if (next_due_ && now_ >= look_at_clock_)
+    collect_if_due();
+}
+
+/// The rule of each operation must check again that it is needed: another leader
+/// may have proposed it, too.
+void server_state::propose_own(std::vector<bytes> operations) {
+  if (operations.empty() || !may_propose() || !takes_operations())
+    return own_.give_up(now_ + env_.cfg.heartbeat_interval);
+  append_commands round{.origin = env_.me.id, .commands = {}, .is_own = true};
+  for (auto& x : operations)
+    round.commands.push_back(
+      {.id = {}, .command = std::move(x), .is_operation = true});
+  own_.begin();
+  roles_.tell(std::move(round));
+}
+
+time_point server_state::next_proposal_at() const {
+  auto result = std::max(own_.pause_end(),
+                         next_due_ ? look_at_clock_ : time_point{});
+  return result > now_ && may_propose() ? result : time_point::max();
+}
+
+// -- timers, and the ends of sessions -----------------------------------------
+
+void server_state::note_due(std::optional<wall_time> next) {
+  if (next && (!next_due_ || *next < *next_due_))
+    look_at_clock_ = now_;
+  next_due_ = next;
+}
+
+void server_state::collect_if_due() {
+  auto wall = wall_now(env_.cfg);
+  if (*next_due_ > wall) {
+    // The wall clock may be set meanwhile.
+    look_at_clock_
+      = now_ + std::min(*next_due_ - wall, env_.cfg.election_timeout / 2);
+    return;
+  }
+  own_.begin();
+  post(self_, applier_, collect_due{wall, env_.cfg.max_command_bytes});
+}
+
+void server_state::on(due_operations& msg) {
+  // A timer that was cancelled meanwhile is no reason for a pause.
+  if (msg.operations.empty() && (!next_due_ || *next_due_ > msg.until))
+    own_.give_up(now_);
+  else
+    propose_own(std::move(msg.operations));
+}
+
+} // namespace caf::raft
