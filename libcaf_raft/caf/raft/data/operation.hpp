@@ -75,6 +75,12 @@ struct operation {
   bytes_view command{};
 };
 
+/// Returns whether it carries a command, which may be empty.
+inline bool has_command(const operation& x) {
+  return !x.command.empty() || std::holds_alternative<op::once>(x.what)
+         || std::holds_alternative<op::fire>(x.what);
+}
+
 bytes encode_operation(const operation& x);
 
 /// @returns Nothing if this release does not know the operation.

@@ -2,6 +2,7 @@
 
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/core/ledger/sessions.hpp"
+#include "caf/raft/core/ledger/void_entries.hpp"
 #include "caf/raft/types.hpp"
 
 #include <cstdint>
@@ -14,6 +15,8 @@ namespace caf::raft::core {
 struct ledger {
   /// The group has applied an operation. Until then its snapshots have no ledger.
   bool is_used = false;
+  /// Members may have forgotten more or fewer of these: no rule may use them.
+  void_entries voids;
   core::sessions sessions;
   /// The version of the state machine that runs.
   uint64_t version = 1;
