@@ -5,6 +5,7 @@
 
 #include "caf/raft/explain.hpp"
 #include "caf/raft/export_metrics.hpp"
+#include "caf/raft/feed.hpp"
 #include "caf/raft/group.hpp"
 #include "caf/raft/metrics.hpp"
 #include "caf/raft/node.hpp"

@@ -28,6 +28,8 @@ enum class request_kind : uint8_t {
   barrier,
   /// For the library: the payload is an operation (data/operation.hpp).
   operation,
+  /// For the library, and only in a `submit`: data/feed_protocol.hpp.
+  feed,
 };
 
 /// The result of a request.
@@ -191,8 +193,9 @@ struct applied_command {
 };
 
 /// Commands that a subscriber would have got next are gone: a snapshot has
-/// replaced the entries up to `last`. What they did is in the state that this
-/// member shows from now on. The commands after `last` follow.
+/// replaced the entries up to `last`, or that entry has switched the version of the
+/// state machine. What they did is in the state that this member, and every
+/// linearizable query, shows from now on. The commands after `last` follow.
 struct commands_compacted {
   index_t last;
 };
@@ -208,9 +211,31 @@ using applied_subscriber = receiver_of<applied_command, commands_compacted>;
 /// or one command wait for it. The subscription ends with the subscriber, with
 /// the member, or if a handler of `who` fails or returns a value. Keep the
 /// handle of `who`, as for `subscribe`.
+///
+/// Through a `remote_group`, it goes on at whichever member can be reached, and
+/// 256 KiB may wait.
 struct subscribe_applied {
   applied_subscriber who;
   index_t from;
+};
+
+/// Precedes the state in a message of `follow_state` (feed.hpp).
+struct applied_state {
+  /// The state includes exactly the commands up to this entry.
+  index_t last;
+};
+
+/// A configuration is committed: see `follow_members` (feed.hpp).
+struct members_committed {
+  /// Its entry; zero for the members with which the cluster began.
+  index_t index;
+  configuration members;
+};
+
+/// The last message of `follow_state` and `follow_members`: the group has ended in
+/// this process, its member was removed, or the state cannot be read.
+struct feed_ended {
+  failure reason;
 };
 
 /// The member has left the group on this node.

@@ -76,9 +76,9 @@ spawn_remote_client(actor_system& sys, std::vector<std::string> addresses,
 /// requests; if there are no others, the result is `invalid_argument`.
 ///
 /// Besides commands and queries, the handle takes `get_members`, `get_state`
-/// (without indexes), `is_leader` (never), `leave` (ends the connections) and
-/// `subscribe` (changes of the leader). Everything else needs a member, and is
-/// `rejected`.
+/// (without indexes), `is_leader` (never), `leave` (ends the connections),
+/// `subscribe` (changes of the leader), `subscribe_applied` and the feeds of
+/// feed.hpp. Everything else needs a member, and is `rejected`.
 template <class Machine>
 class remote_group {
 public:

@@ -20,6 +20,8 @@ enum class remote_kind : uint8_t {
   command,
   query,
   local_query,
+  /// See data/feed_protocol.hpp.
+  feed,
 };
 
 struct remote_request {

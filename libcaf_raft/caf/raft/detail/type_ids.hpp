@@ -42,6 +42,9 @@ CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::commands_compacted)
 CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::subscribe_applied)
 CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::outcome_batch)
 CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::submit_batch)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::applied_state)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::members_committed)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::feed_ended)
 
 CAF_END_TYPE_ID_BLOCK(caf_raft)
 

@@ -5,6 +5,7 @@
 
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/configuration.hpp"
+#include "caf/raft/core/ledger/void_entries.hpp"
 #include "caf/raft/data/snapshot.hpp"
 #include "caf/raft/data/state_machine_work.hpp"
 #include "caf/raft/entry.hpp"
@@ -71,6 +72,7 @@ struct view_more {};
 /// The state machine has the state of this snapshot.
 struct snapshot_loaded {
   snapshot_head_ptr head;
+  core::void_entries voids{};
 };
 
 struct run_queries {
@@ -89,6 +91,8 @@ struct entries_applied {
   /// What the role has released since the last report; not all of it is applied
   /// yet.
   std::vector<released_entries> released{};
+  /// Those since the last report.
+  core::void_entries voids{};
   /// The group has ever applied an operation.
   bool has_operations = false;
   /// When the next timer is due or the next session ends.

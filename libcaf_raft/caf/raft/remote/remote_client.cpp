@@ -4,6 +4,7 @@
 #include "caf/raft/core/requests/remote_requests.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/detail/type_tree.hpp"
+#include "caf/raft/feed.hpp"
 #include "caf/raft/node_address.hpp"
 #include "caf/raft/remote_group.hpp"
 #include "caf/raft/server/event_subscribers.hpp"
@@ -68,6 +69,12 @@ public:
     subscribers_.add(msg, event());
   }
 
+  void on(const subscribe_applied& msg) {
+    detail::start_feed(actor_cast<feed_source>(self_),
+                       actor_cast<strong_actor_ptr>(msg.who),
+                       {.from = msg.from, .tells_end = false});
+  }
+
   void on(const stop_group& msg) {
     end(requests_.close());
     know_leader(server_id{});
@@ -103,10 +110,6 @@ public:
 
   void on(const change_members& msg) {
     post(self_, msg.reply_to, needs_member<members_changed>(msg.id));
-  }
-
-  void on(const subscribe_applied&) {
-    // Needs the log of a member.
   }
 
   // -- from members, the dialer and the timer ---------------------------------
@@ -309,6 +312,8 @@ private:
   static remote_kind remote_kind_of(request_kind kind) {
     if (kind == request_kind::command)
       return remote_kind::command;
+    if (kind == request_kind::feed)
+      return remote_kind::feed;
     return kind == request_kind::query ? remote_kind::query
                                        : remote_kind::local_query;
   }

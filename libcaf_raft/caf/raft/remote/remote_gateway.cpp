@@ -26,7 +26,7 @@ public:
 
   void on(const std::string& text) {
     remote_request x;
-    if (!from_remote_text(text, x) || x.kind > remote_kind::local_query)
+    if (!from_remote_text(text, x) || x.kind > remote_kind::feed)
       return;
     auto id = ++last_;
     open_[id] = {self_->current_sender(), x.id, x.kind, x.wants_types};
@@ -80,6 +80,8 @@ private:
   static request_kind request_kind_of(remote_kind kind) {
     if (kind == remote_kind::command)
       return request_kind::command;
+    if (kind == remote_kind::feed)
+      return request_kind::feed;
     return kind == remote_kind::query ? request_kind::query
                                       : request_kind::local_query;
   }

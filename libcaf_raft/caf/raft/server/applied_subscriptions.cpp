@@ -1,7 +1,6 @@
 #include "caf/raft/server/applied_subscriptions.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 namespace caf::raft {
@@ -38,41 +37,47 @@ void applied_subscriptions::go_on(read_id id) {
     return;
   }
   x.is_busy = true;
+  read(id, x.next, max_unhandled_bytes);
+}
+
+void applied_subscriptions::read(read_id id, index_t first, size_t max_bytes) {
   log_read_receiver me = actor_cast<server_actor>(self_);
   post(self_, reader_,
-       read_log{id, group_, x.next, applied_ + 1, max_unhandled_bytes, me});
+       read_log{id, group_, first, applied_ + 1, max_bytes, me});
+}
+
+std::optional<core::feed_page>
+applied_subscriptions::page_of(const log_read& msg) const {
+  if (!msg.content && msg.content.error().code != errc::compacted)
+    return std::nullopt;
+  if (msg.content && voids_.is_complete_from(msg.first))
+    return core::page_of(*msg.content, voids_);
+  // Whatever the subscriber reads from now on is at least as new as this.
+  return core::feed_page{.next = applied_ + 1, .has_gap = true};
 }
 
 void applied_subscriptions::take(const log_read& msg) {
+  if (auto polled = reading_.extract(msg.id))
+    return answer(polled.mapped(), page_of(msg));
   auto i = open_.find(msg.id);
   if (i == open_.end())
     return;
-  auto& x = i->second;
-  auto subscriber = actor_cast<strong_actor_ptr>(x.subscriber);
-  // If the log is damaged, the reader ends the process.
-  auto is_readable = msg.content || msg.content.error().code == errc::compacted;
-  if (!subscriber || !is_readable) {
+  auto to = actor_cast<applied_subscriber>(i->second.subscriber.lock());
+  auto page = page_of(msg);
+  if (!to || !page) {
     open_.erase(i);
     return;
   }
-  auto to = actor_cast<applied_subscriber>(subscriber);
-  if (!msg.content) {
-    // Whatever the subscriber reads from now on is at least as new as this.
-    x.next = applied_ + 1;
-    return send_last(msg.id, to, commands_compacted{applied_});
+  i->second.next = page->next;
+  auto& commands = page->commands;
+  for (auto& x : commands) {
+    if (&x == &commands.back() && !page->has_gap)
+      return send_last(msg.id, to, applied_command{std::move(x)});
+    post(self_, to, applied_command{std::move(x)});
   }
-  auto& found = *msg.content;
-  x.next = found.back().index() + 1;
-  entries commands;
-  std::copy_if(found.begin(), found.end(), std::back_inserter(commands),
-               [](auto& y) { return y.kind() == entry_kind::command; });
-  if (commands.empty())
-    return on_handled(msg.id, true);
-  auto last = std::move(commands.back());
-  commands.pop_back();
-  for (auto& y : commands)
-    post(self_, to, applied_command{std::move(y)});
-  send_last(msg.id, to, applied_command{std::move(last)});
+  if (page->has_gap)
+    return send_last(msg.id, to, commands_compacted{page->next - 1});
+  on_handled(msg.id, true);
 }
 
 template <class T>
@@ -95,6 +100,7 @@ void applied_subscriptions::on_handled(read_id id, bool is_handled) {
 
 void applied_subscriptions::close() {
   open_.clear();
+  close_polls();
 }
 
 } // namespace caf::raft

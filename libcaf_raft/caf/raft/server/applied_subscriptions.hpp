@@ -1,9 +1,12 @@
 #pragma once
 
+#include "caf/raft/core/ledger/void_entries.hpp"
+#include "caf/raft/data/feed_protocol.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 
 #include <algorithm>
 #include <map>
+#include <optional>
 
 namespace caf::raft {
 
@@ -11,6 +14,8 @@ namespace caf::raft {
 /// its own place in the log, from which the commands are read. A subscriber
 /// gets the next ones when it has handled those before, so a slow one costs no
 /// memory and delays no other.
+///
+/// Feeds (remote/feed.cpp) keep their places themselves, and poll for each page.
 class applied_subscriptions {
 public:
   /// @param self Must forward every `log_read` to `take`.
@@ -20,18 +25,43 @@ public:
   /// @param id For its reads of the log; differs from those of all others.
   void add(const subscribe_applied& msg, read_id id);
 
+  /// Takes a `request_kind::feed`.
+  /// @param id Larger than all before.
+  void add(const submit& msg, read_id id, time_point now);
+
   /// The state machine has applied all entries up to this one.
-  void applied(index_t last) {
+  /// @param voids Those among them that this object may not know yet.
+  void applied(index_t last, const core::void_entries& voids) {
     applied_ = std::max(applied_, last);
+    voids_.merge(voids);
     // A subscription may end here.
     for (auto i = open_.begin(); i != open_.end();)
       go_on((i++)->first);
+    if (!waiting_.empty())
+      serve_polls();
   }
+
+  /// The log may still hold other entries up to this one than were committed.
+  void distrust_log(index_t last) {
+    voids_.forget_up_to(last);
+  }
+
+  /// This configuration is committed.
+  void committed(const placed_configuration& members);
 
   /// Takes entries from the log. Ignores those that others have asked for.
   void take(const log_read& msg);
 
-  /// Ends all subscriptions.
+  /// When to call `expire`.
+  time_point next_deadline() const {
+    return waiting_.empty() ? time_point::max()
+                            : waiting_.begin()->second.deadline;
+  }
+
+  /// Tells the polls that have waited long enough that nothing is new.
+  void expire(time_point now);
+
+  /// Ends all subscriptions. Later polls get no commands.
   void close();
 
 private:
@@ -44,6 +74,18 @@ private:
     bool is_busy = false;
   };
 
+  struct poll {
+    request_id id;
+    client_actor reply_to;
+    feed_request asked;
+    time_point deadline;
+  };
+
+  void read(read_id id, index_t first, size_t max_bytes);
+
+  /// @returns Nothing if the log is damaged: then its reader ends the process.
+  std::optional<core::feed_page> page_of(const log_read& msg) const;
+
   void go_on(read_id id);
 
   /// Sends the last message of a batch. The next batch follows when the
@@ -53,12 +95,28 @@ private:
 
   void on_handled(read_id id, bool is_handled);
 
+  // -- polls (applied_polls.cpp) ----------------------------------------------
+
+  void serve_polls();
+  bool serve(read_id id, const poll& x);
+  void answer(const poll& x, const std::optional<core::feed_page>& page);
+  void answer(const poll& x, const feed_answer& content);
+  void refuse(const poll& x, errc code, const char* text);
+  void close_polls();
+
   scheduled_actor* self_;
   group_id group_;
   log_reader_actor reader_;
   index_t applied_;
+  core::void_entries voids_;
+  placed_configuration members_;
+  bool is_closed_ = false;
   /// By the ids of their reads.
   std::map<read_id, subscription> open_;
+  /// The polls for which nothing is new, the oldest first.
+  std::map<read_id, poll> waiting_;
+  /// The polls whose entries are being read.
+  std::map<read_id, poll> reading_;
 };
 
 } // namespace caf::raft

@@ -142,6 +142,7 @@ void applier_state::work() {
   }
   // Before the start, the state machine lacks the entries of the snapshot.
   report.last = started_ ? applied_.index : index_t{};
+  report.voids = std::exchange(new_voids_, {});
   report.has_operations = ledger_.is_used;
   report.next_due = started_ ? next_due() : std::nullopt;
   // A snapshot changes it without an entry.
@@ -182,6 +183,7 @@ void applier_state::apply(const entry& entry, entries_applied& report) {
 /// Gives the state machine a command, unless it has kept it on its own disk.
 bytes applier_state::run_command(const entry_info& entry, bytes_view command) {
   bytes answer;
+  last_command_ = entry.index;
   if (entry.index <= known_to_machine_)
     return answer;
   if (auto error

@@ -100,6 +100,10 @@ private:
   };
 
   void apply_operation(const entry& entry, applied_answer& result);
+  void note_effect(const operation& x, index_t index, uint64_t version_before);
+  /// Subscribers must skip this entry.
+  void note_void(index_t index);
+
   void apply(const op::open_session& x, operation_call& call);
   void apply(const op::renew_session& x, operation_call& call);
   void apply(const op::close_session& x, operation_call& call);
@@ -132,6 +136,10 @@ private:
   /// the entries up to here.
   index_t known_to_machine_;
   core::ledger ledger_;
+  /// The part of `ledger_.voids` that the server has not been told of yet.
+  core::void_entries new_voids_;
+  /// The last entry whose command the machine has got, also before a restart.
+  index_t last_command_;
   /// The last applied entry.
   entry_id applied_;
   /// The latest time in the log up to there.

@@ -139,7 +139,7 @@ void applier_state::start_after(const snapshot_head_ptr& head) {
   time_ = head->time;
   drop_applied();
   // Clients may be waiting for entries that the snapshot covers.
-  post(self_, env_.server, snapshot_loaded{head});
+  post(self_, env_.server, snapshot_loaded{head, ledger_.voids});
   start();
 }
 

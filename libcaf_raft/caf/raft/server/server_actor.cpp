@@ -81,6 +81,7 @@ void server_state::set_timer() {
   constexpr auto never = time_point::max();
   auto nearest = std::min({
     open_.next_deadline(),
+    subscriptions_.next_deadline(),
     // They are refused when the role has ended.
     roles_.is_ending() ? never : forwarded_.next_deadline(),
     shutdown_ ? shutdown_->deadline() : never,
@@ -98,6 +99,7 @@ void server_state::on(wake msg) {
   if (msg.generation != wake_generation_)
     return;
   wake_at_ = time_point::max();
+  subscriptions_.expire(now_);
   open_.expire(roles_.leader().id() && disk_space_.problem.empty());
 }
 
@@ -305,7 +307,7 @@ void server_state::on(entries_applied& msg) {
   applied_index_ = msg.last;
   has_operations_ = has_operations_ || msg.has_operations;
   note_due(msg.next_due);
-  subscriptions_.applied(applied_index_);
+  subscriptions_.applied(applied_index_, msg.voids);
   open_.applied(msg.last, std::move(msg.answers));
   retention_.applied(msg.count, msg.bytes);
   if (retention_.is_due())

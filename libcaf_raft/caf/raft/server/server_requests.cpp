@@ -33,6 +33,8 @@ open_kind kind_of(request_kind x) {
 // -- from clients -------------------------------------------------------------
 
 void server_state::on(submit& msg) {
+  if (msg.kind == request_kind::feed)
+    return subscriptions_.add(msg, ++last_read_, now_);
   accept({msg.id, {.alone = msg.reply_to}}, msg.time_left,
          {.kind = kind_of(msg.kind),
           .payload = std::move(msg.payload),

@@ -60,6 +60,7 @@ bool server_state::begin_with_snapshot(role_handoff& first) {
     if (auto write = core::install_found(state, head)) {
       env_.say.info("the log is replaced by snapshot " + to_string(head->last));
       post(self_, env_.disk, store{std::move(*write), now(self_)});
+      subscriptions_.distrust_log(head->last.index);
     }
     state.installing = write_id{};
     snapshots_.have(*head);
@@ -145,7 +146,7 @@ void server_state::on(const snapshot_loaded& msg) {
   env_.say.info("the state machine has loaded snapshot "
                 + to_string(msg.head->last));
   applied_index_ = std::max(applied_index_, msg.head->last.index);
-  subscriptions_.applied(applied_index_);
+  subscriptions_.applied(applied_index_, msg.voids);
   open_.applied(msg.head->last.index, {});
   snapshots_.have(*msg.head);
   retention_.begun_after(msg.head->size);

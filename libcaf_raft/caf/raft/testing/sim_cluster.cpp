@@ -2,6 +2,7 @@
 
 #include "caf/raft/assert.hpp"
 #include "caf/raft/core/membership.hpp"
+#include "caf/raft/data/operation.hpp"
 #include "caf/raft/testing/describe.hpp"
 #include "caf/raft/testing/sent_once.hpp"
 #include "caf/raft/testing/sim_certificates.hpp"
@@ -31,6 +32,8 @@ std::string text_of(request_kind kind, bytes_view payload) {
       return "read locally " + text;
     case request_kind::operation:
       return "an operation";
+    case request_kind::feed:
+      return "the next changes";
     case request_kind::barrier:
       return "await everything acknowledged";
   }
@@ -270,6 +273,9 @@ void sim_cluster::submit(server_id at, group_id group, request_kind kind,
   if (kind == request_kind::command) {
     rules_.on_submitted(group, payload);
     pending.payload = payload;
+  } else if (kind == request_kind::operation) {
+    if (auto x = decode_operation(payload); x && has_command(*x))
+      rules_.on_submitted(group, x->command);
   }
   // Values may be long, so format them only if someone receives the events.
   auto text = cfg_.events ? text_of(kind, payload) : std::string{};
