@@ -309,17 +309,19 @@ void invariants::on_applied(group_id id, server_id member, index_t index,
                          name(member), index.value));
     return;
   }
-  if (as_text(command) != as_text(x->payload()))
+  if (as_text(command) != as_text(command_in(*x)))
     complain(fmt::format("{} applies a command that differs from entry {}",
                          name(member), index.value));
   // Every entry before a committed one is committed, including no-ops.
   for (auto i = before + 1; i <= index; ++i)
     if (auto* y = log->find(i))
       see_committed(group, *y, name(member));
+  see_applied(group, *x, member, std::max(before, view.kept));
 }
 
 void invariants::on_kept(group_id id, server_id member, index_t last) {
   groups_[id].members[member].kept = last;
+  groups_[id].has_kept = true;
 }
 
 void invariants::on_loaded(group_id id, server_id member, index_t last) {
@@ -333,10 +335,8 @@ void invariants::see_committed(group_view& group, const entry& x,
                                const std::string& member) {
   committed seen{x.id(), checksum_of(x), group.newest_term};
   auto [i, added] = group.log.emplace(x.index(), seen);
-  if (added)
-    see_command(group, x);
-  if (x.kind() == entry_kind::command)
-    group.command_indexes.insert(x.index());
+  if (added && x.kind() == entry_kind::command)
+    see_command(group, x.payload());
   auto& known = i->second;
   if (known.id != seen.id || known.checksum != seen.checksum)
     complain(fmt::format("{} applies entry {}, but entry {} is committed there",

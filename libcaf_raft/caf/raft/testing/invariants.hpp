@@ -176,6 +176,7 @@ public:
   void on_work(group_id id, server_id member, term_t term);
 
   /// A subscriber (`subscribe_applied`) of a member has got a command.
+  /// @param member None if the subscriber is in a process that is no member.
   /// @param before The last entry that it knew of, before restarts, too.
   void on_heard(group_id id, server_id member, index_t before,
                 const applied_command& command);
@@ -183,6 +184,12 @@ public:
   /// A subscriber of a member was told that the next commands are gone.
   void on_compacted(group_id id, server_id member, index_t before,
                     index_t last);
+
+  /// The last entry whose command any state machine has got.
+  index_t last_command(group_id id) {
+    auto& all = groups_[id].applied;
+    return all.empty() ? index_t{} : all.rbegin()->first;
+  }
 
   // -- final checks -----------------------------------------------------------
 
@@ -219,6 +226,8 @@ private:
     server_id answered_by{};
     /// `nullopt` until a state machine was told.
     std::optional<wall_time> time{};
+    /// A state machine has got a command from inside this entry.
+    bool is_operation = false;
   };
 
   /// The name and the labels of a metric.
@@ -273,8 +282,9 @@ private:
     std::map<term_t, server_id> leaders;
     std::map<entry_id, fingerprint> entries;
     std::map<index_t, committed> log;
-    /// Which of these entries hold commands.
-    std::set<index_t> command_indexes;
+    /// The entries whose commands a state machine has got, also from inside an
+    /// operation, with the checksums of these commands.
+    std::map<index_t, uint32_t> applied;
     std::map<server_id, member_view> members;
     /// All configurations that were ever appended.
     std::set<entry_id> configurations;
@@ -288,6 +298,8 @@ private:
     index_t acknowledged;
     /// Whose work has begun last, and in which term.
     std::pair<term_t, server_id> working;
+    /// A state machine has begun with commands from a disk of its own.
+    bool has_kept = false;
     machine_input input;
   };
 
@@ -314,7 +326,7 @@ private:
 
   // -- invariants_members.cpp -------------------------------------------------
 
-  void see_command(group_view& group, const entry& x);
+  void see_command(group_view& group, bytes_view command);
   void check_count(const command_count& count);
   void see_members(group_view& group, server_id to, const message& msg,
                    group_id id);
@@ -330,6 +342,14 @@ private:
                      const log_write& write);
   void check_electorate(const group_view& group, term_t term, server_id leader,
                         group_id id);
+
+  // -- invariants_applications.cpp --------------------------------------------
+
+  static bytes_view command_in(const entry& x);
+  void see_applied(group_view& group, const entry& x, server_id member,
+                   index_t before);
+  bool explains_gap(group_id id, server_id member, index_t before,
+                    index_t last);
 
   bytes command_at(group_id id, server_id member, index_t index);
   std::string reason_to_differ(group_id id, server_id x, server_id y);

@@ -109,7 +109,7 @@ bytes invariants::command_at(group_id id, server_id member, index_t index) {
   auto* x = log == nullptr ? nullptr : log->find(index);
   if (x == nullptr)
     return {};
-  auto stored = x->payload();
+  auto stored = command_in(*x);
   return {stored.begin(), stored.end()};
 }
 

@@ -1,3 +1,5 @@
+#include "caf/raft/data/operation.hpp"
+#include "caf/raft/detail/crc32c.hpp"
 #include "caf/raft/metrics.hpp"
 #include "caf/raft/testing/invariants.hpp"
 
@@ -5,10 +7,21 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
+#include <variant>
 
 // What applications rely on beside their state machine.
 
 namespace caf::raft::testing {
+
+namespace {
+
+auto operation_in(const entry& x) {
+  return x.kind() == entry_kind::operation ? decode_operation(x.payload())
+                                           : std::nullopt;
+}
+
+} // namespace
 
 void invariants::on_time(group_id id, server_id member,
                          const entry_info& entry) {
@@ -76,31 +89,90 @@ void invariants::on_work(group_id id, server_id member, term_t term) {
                          newest.first.value));
 }
 
+// -- commands, as state machines and subscribers get them ---------------------
+
+bytes_view invariants::command_in(const entry& x) {
+  auto inner = operation_in(x);
+  return inner ? inner->command : x.payload();
+}
+
+/// An operation gives its command to all state machines, or to none.
+/// @param before The last entry in the state of the member until now.
+void invariants::see_applied(group_view& group, const entry& x,
+                             server_id member, index_t before) {
+  auto command = command_in(x);
+  auto [i, added] = group.applied.emplace(x.index(), crc32c(0, command));
+  auto inner = operation_in(x);
+  if (added && inner && std::next(i) != group.applied.end())
+    complain(fmt::format("member {} applies the command of operation {}, which "
+                         "another member has left out",
+                         member.value, x.index().value));
+  auto& log = group.log;
+  if (auto next = group.applied.upper_bound(before);
+      next != group.applied.end() && next->first < x.index()
+      && log.at(next->first).is_operation)
+    complain(fmt::format("member {} leaves out the command of operation {}, "
+                         "which another member has applied",
+                         member.value, next->first.value));
+  // Timers submit nothing.
+  if (added && inner && !std::holds_alternative<op::fire>(inner->what))
+    see_command(group, command);
+  if (auto known = log.find(x.index()); known != log.end())
+    known->second.is_operation = inner.has_value();
+}
+
 void invariants::on_heard(group_id id, server_id member, index_t before,
                           const applied_command& command) {
   auto& group = groups_[id];
   auto entry = command.entry.id();
-  auto next = group.command_indexes.upper_bound(before);
-  if (next == group.command_indexes.end() || *next != entry.index
-      || group.log.at(*next).id != entry)
-    complain(fmt::format("a subscriber of member {} gets entry {} after entry "
-                         "{}, which is not the next command",
-                         member.value, to_string(entry), before.value));
-  if (entry.index > group.members[member].last_in_state())
-    complain(fmt::format("a subscriber of member {} gets entry {} before it is "
+  auto who = member ? "member " + to_string(member) : "another process";
+  auto next = group.applied.upper_bound(before);
+  if (next == group.applied.end() || next->first != entry.index
+      || group.log.at(entry.index).id != entry)
+    complain(fmt::format("a subscriber of {} gets entry {} after entry {}, "
+                         "which is not the next command",
+                         who, to_string(entry), before.value));
+  else if (next->second != crc32c(0, command.entry.payload())
+           || command.entry.kind() != entry_kind::command)
+    complain(fmt::format("a subscriber of {} gets another command for entry {} "
+                         "than the state machines",
+                         who, to_string(entry)));
+  if (member && entry.index > group.members[member].last_in_state())
+    complain(fmt::format("a subscriber of {} gets entry {} before it is "
                          "applied there",
-                         member.value, to_string(entry)));
+                         who, to_string(entry)));
+}
+
+/// Returns whether a member has a reason to leave out the entries between these.
+bool invariants::explains_gap(group_id id, server_id member, index_t before,
+                              index_t last) {
+  auto& group = groups_[id];
+  auto* log = disks_[member]->find(id);
+  auto next = group.applied.upper_bound(before);
+  // The subscriber goes on after entries that are no commands, so these must be
+  // in the log, too.
+  if (log == nullptr || next == group.applied.end() || next->first > last
+      || log->find(before + 1) == nullptr || log->find(next->first) == nullptr)
+    return true;
+  // The log is about to be replaced by the snapshot that was found at the start.
+  auto loaded = group.members[member].loaded;
+  auto* stored = log->find(loaded);
+  auto known = group.log.find(loaded);
+  if (before < loaded
+      && (stored == nullptr || known == group.log.end()
+          || known->second.id != stored->id()))
+    return true;
+  // It is not known which timers a state machine with its own disk has ignored.
+  return group.has_kept && std::ranges::any_of(log->log, [&](const entry& x) {
+           auto inner = operation_in(x);
+           return x.index() > before && inner
+                  && std::holds_alternative<op::fire>(inner->what);
+         });
 }
 
 void invariants::on_compacted(group_id id, server_id member, index_t before,
                               index_t last) {
-  auto* log = disks_[member]->find(id);
-  auto& commands = groups_[id].command_indexes;
-  auto next = commands.upper_bound(before);
-  // The subscriber goes on after entries that are no commands, so these must be
-  // in the log, too.
-  if (log != nullptr && next != commands.end()
-      && log->find(before + 1) != nullptr && log->find(*next) != nullptr)
+  if (member && !explains_gap(id, member, before, last))
     complain(fmt::format("a subscriber of member {} misses the commands after "
                          "entry {}, which are in the log",
                          member.value, before.value));

@@ -224,10 +224,8 @@ void invariants::on_not_done(group_id id, bytes_view command) {
 }
 
 /// Counts an entry that has just become known as committed.
-void invariants::see_command(group_view& group, const entry& x) {
-  if (x.kind() != entry_kind::command)
-    return;
-  auto i = group.commands.find(crc32c(0, x.payload()));
+void invariants::see_command(group_view& group, bytes_view command) {
+  auto i = group.commands.find(crc32c(0, command));
   // Logs may start with entries that no client submitted.
   if (i == group.commands.end())
     return;

@@ -125,9 +125,10 @@ sim_remote::member_at(const std::string& address) const {
 
 // -- the client ---------------------------------------------------------------
 
-void sim_remote::start(sim_cluster& sim,
-                       const std::vector<server_id>& members) {
+void sim_remote::start(sim_cluster& sim, const std::vector<server_id>& members,
+                       timespan interval) {
   sim_ = &sim;
+  interval_ = interval;
   sys_ = std::make_unique<sim_system>(sim.now());
   std::vector<std::string> addresses;
   addresses.reserve(members.size());
@@ -185,7 +186,7 @@ void sim_remote::run() {
 
 void sim_remote::tick() {
   run();
-  sim_->at(sim_->now() + std::chrono::milliseconds(1), [this] { tick(); });
+  sim_->at(sim_->now() + interval_, [this] { tick(); });
 }
 
 // -- connections --------------------------------------------------------------

@@ -7,6 +7,7 @@
 
 #include <caf/actor.hpp>
 
+#include <chrono>
 #include <functional>
 #include <map>
 #include <memory>
@@ -43,7 +44,14 @@ public:
   application_start publisher();
 
   /// Starts the client. It knows the first addresses of these members.
-  void start(sim_cluster& sim, const std::vector<server_id>& members);
+  /// @param interval How often its process runs.
+  void start(sim_cluster& sim, const std::vector<server_id>& members,
+             timespan interval = std::chrono::milliseconds(1));
+
+  /// Stands in for a member, for actors in the system of this handle.
+  const group_actor& client() const {
+    return client_;
+  }
 
   /// Submits a request to group 1. Calls `f` exactly once.
   void submit(request_kind kind, bytes payload, timespan time_left,
@@ -90,6 +98,7 @@ private:
 
   random_source rng_;
   sim_cluster* sim_ = nullptr;
+  timespan interval_{};
   std::map<server_id, text_receiver> gateways_;
   std::set<server_id> silent_;
   std::map<uint64_t, connection> connections_;

@@ -148,6 +148,8 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
 
 swarm_report run_swarm(const swarm_plan& plan, const swarm_options& options) {
   swarm_applications applications{plan.applications, plan.seed};
+  if (plan.services.feeds)
+    applications.add_feeds(plan.seed);
   swarm_machines machines;
   auto cfg = settings_of(plan, options, applications);
   if (plan.applications.machines_on_disk)

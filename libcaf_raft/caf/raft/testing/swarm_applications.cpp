@@ -91,6 +91,7 @@ struct swarm_applications::parts {
   /// A subscription ends with its subscriber.
   applied_subscriber subscriber;
   std::shared_ptr<void> gateway;
+  std::shared_ptr<void> gateway_for_feeds;
 };
 
 swarm_applications::swarm_applications(const application_plan& plan,
@@ -131,6 +132,8 @@ void swarm_applications::begin_at(server_id member, const group_actor& group,
     send_unknown_commands(group, sim_->rules());
   if (publish_)
     to.gateway = publish_(member, used_group, group);
+  if (feeds_)
+    to.gateway_for_feeds = feeds_->publisher()(member, used_group, group);
 }
 
 /// Begins the work of a leader.
@@ -149,6 +152,8 @@ void swarm_applications::begin(sim_cluster& sim) {
   sim_ = &sim;
   if (remote_)
     remote_->start(sim, sim.ids());
+  if (feeds_)
+    feeds_->begin(sim);
   if (plan_.monitoring)
     ask_for_status();
 }
@@ -196,6 +201,8 @@ void swarm_applications::demand_all(const std::vector<server_id>& members) {
       return all([&](auto id) { return seen_.places[id] >= seen_.newest; });
     },
     "a subscriber lacks commands");
+  if (feeds_)
+    feeds_->demand_all(members);
   auto steps = seen_.steps;
   demand(
     plan_.leader_works, [&] { return seen_.steps > steps; }, "no leader works");

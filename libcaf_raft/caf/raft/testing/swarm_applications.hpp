@@ -2,6 +2,7 @@
 
 #include "caf/raft/testing/sim_cluster.hpp"
 #include "caf/raft/testing/sim_remote.hpp"
+#include "caf/raft/testing/swarm_feeds.hpp"
 #include "caf/raft/testing/swarm_plan.hpp"
 
 #include <cstdint>
@@ -35,6 +36,12 @@ public:
 
   /// @param seed For what happens outside of the cluster.
   swarm_applications(const application_plan& plan, uint64_t seed);
+
+  /// Adds a process that follows the group. Call this first.
+  const swarm_feeds& add_feeds(uint64_t seed) {
+    feeds_ = std::make_unique<swarm_feeds>(seed);
+    return *feeds_;
+  }
 
   /// Starts the applications in the process of a member: for
   /// `cluster_settings::application`.
@@ -70,6 +77,7 @@ private:
   application_plan plan_;
   std::unique_ptr<sim_remote> remote_;
   application_start publish_;
+  std::unique_ptr<swarm_feeds> feeds_;
   sim_cluster* sim_ = nullptr;
   observations seen_;
 };
