@@ -59,6 +59,14 @@ struct Envelope {
   unheard @22 :Bool;
   # With a heartbeat: the leader has not heard from this follower for an
   # election timeout. The bit is free here; Heartbeat would grow by a word.
+
+  pledgeMillis @23 :UInt32;
+  # With the answer to a heartbeat: for this long after that heartbeat, the sender
+  # helps to elect no other leader, not even after a restart. Free here, too.
+
+  byLease @24 :Bool;
+  # With a ReadIndex: the leader may rely on its lease instead of asking a quorum.
+  # With its result: it has done so.
 }
 
 struct RequestVote {

@@ -5,6 +5,7 @@
 #include "caf/raft/actor.hpp"
 #include "caf/raft/client_membership.hpp"
 #include "caf/raft/error.hpp"
+#include "caf/raft/read_mode.hpp"
 #include "caf/raft/stage_times.hpp"
 #include "caf/raft/status.hpp"
 #include "caf/raft/types.hpp"
@@ -17,7 +18,7 @@ namespace caf::raft {
 enum class request_kind : uint8_t {
   /// Changes the state machine.
   command,
-  /// Reads the state machine; linearizable.
+  /// Reads the state machine; linearizable unless it has another `read_mode`.
   query,
   /// Reads this member's copy of the state, which may be stale; never waits.
   local_query,
@@ -46,6 +47,8 @@ struct outcome {
   std::string text{};
   /// Where the time of a successful command or query went.
   stage_times times{};
+  /// Only after a successful query or barrier.
+  read_stamp stamp{};
 };
 
 using client_actor = receiver_of<outcome>;
@@ -60,6 +63,8 @@ struct submit {
   /// How long the client waits. Zero means `settings::request_timeout`.
   timespan time_left{};
   client_actor reply_to{};
+  /// Only for a query or a barrier.
+  read_mode mode{};
 };
 
 /// One of several requests that a client sends together.
@@ -73,6 +78,8 @@ struct batched_request {
   /// Commands from one source keep their order. Small ones overtake large ones
   /// from other sources.
   uint64_t source = 0;
+  /// As in `submit`.
+  read_mode mode{};
 };
 
 /// The outcomes of some of these requests.
@@ -263,6 +270,10 @@ using group_actor
 /// Precedes a query: answers it from this member's copy of the state, which may
 /// be stale, without waiting.
 struct local {};
+
+/// Returns the newest index that this handle has seen in an answer. With it,
+/// `read_as::at_least` sees the commands of this handle at any member.
+struct get_seen_index {};
 
 /// Returns whether this member leads. Waits while an election is in progress.
 struct is_leader {};

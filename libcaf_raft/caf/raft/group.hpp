@@ -3,8 +3,10 @@
 #include "caf/raft/actor.hpp"
 #include "caf/raft/client.hpp"
 #include "caf/raft/compat/machine_messages.hpp"
+#include "caf/raft/compat/read_words.hpp"
 #include "caf/raft/typed_machine.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <map>
 #include <memory>
@@ -53,14 +55,17 @@ struct group_interface<Machine, list<Cs...>, list<Qs...>> {
     caf::result<typename machine::template applied_type<Cs>>(Cs)...,
     caf::result<typename machine::template answer_type<Qs>>(Qs)...,
     caf::result<typename machine::template answer_type<Qs>>(local, Qs)...,
-    caf::result<bool>(is_leader), caf::result<status>(get_state),
-    caf::result<void>(transfer_to), caf::result<configuration>(get_members),
-    caf::result<configuration>(change), caf::result<void>(subscribe),
-    caf::result<uint64_t>(make_snapshot), caf::result<void>(leave),
-    caf::result<void>(confirm_leadership), caf::result<void>(subscribe_applied),
-    caf::result<void>(submit), caf::result<void>(get_status),
-    caf::result<void>(outcome), caf::result<void>(status_report),
-    caf::result<void>(members_changed), caf::result<void>(stopped)>;
+    caf::result<typename machine::template answer_type<Qs>, read_stamp>(
+      read_mode, Qs)...,
+    caf::result<uint64_t>(get_seen_index), caf::result<bool>(is_leader),
+    caf::result<status>(get_state), caf::result<void>(transfer_to),
+    caf::result<configuration>(get_members), caf::result<configuration>(change),
+    caf::result<void>(subscribe), caf::result<uint64_t>(make_snapshot),
+    caf::result<void>(leave), caf::result<void>(confirm_leadership),
+    caf::result<void>(subscribe_applied), caf::result<void>(submit),
+    caf::result<void>(get_status), caf::result<void>(outcome),
+    caf::result<void>(status_report), caf::result<void>(members_changed),
+    caf::result<void>(stopped)>;
 };
 
 } // namespace detail
@@ -82,11 +87,16 @@ bool visit_command(const applied_command& x, F fun) {
 
 namespace detail {
 
+/// The words of `read_as` are sent as a `read_mode`.
+template <class T>
+using sent_as
+  = std::conditional_t<std::is_base_of_v<read_mode, T>, read_mode, T>;
+
 /// A typed actor that answers these messages.
 template <class Handle, class... Ts>
 concept answers = requires {
   requires !std::is_same_v<typename Handle::signatures, none_t>;
-  requires response_type<typename Handle::signatures, Ts...>::valid;
+  requires response_type<typename Handle::signatures, sent_as<Ts>...>::valid;
 };
 
 template <class T>
@@ -97,10 +107,14 @@ struct answer_in<delegated<T>> {
   using type = std::conditional_t<std::is_void_v<T>, done, T>;
 };
 
+template <class T>
+struct answer_in<delegated<T, read_stamp>> {
+  using type = stamped_answer<T>;
+};
+
 template <class Handle, class... Ts>
-using answer_to =
-  typename answer_in<typename response_type<typename Handle::signatures,
-                                            Ts...>::delegated_type>::type;
+using answer_to = typename answer_in<typename response_type<
+  typename Handle::signatures, sent_as<Ts>...>::delegated_type>::type;
 
 /// Set if a node depends on this thread, which is therefore not to wait for a
 /// node or a group.
@@ -131,8 +145,9 @@ result_of<done> may_wait(actor_system& sys, std::string_view function,
 /// `settings::request_timeout` at most. So it is for `main` and for threads of
 /// your own: actors use `request`. It is `rejected` at once on the I/O thread,
 /// in the group's state machine, in the `log` function and in the simulation.
-/// @param request A message that the handle takes, such as `add{5}`; or `local`
-///                and a query.
+/// @param request A message that the handle takes, such as `add{5}`; or a query
+///                after `local` or after a word of `read_as`. The latter returns
+///                a `stamped_answer`.
 /// @returns The answer, or why there is none.
 template <class Handle, class... Ts>
 requires detail::answers<Handle, Ts...>
@@ -148,6 +163,13 @@ requires detail::answers<Handle, Ts...>
     auto response = detail::request_from(self, group, request...);
     if constexpr (std::is_same_v<answer, done>)
       std::move(response).receive([&] { result = done{}; }, fail);
+    else if constexpr ((std::is_base_of_v<read_mode, Ts> || ...)
+                       && sizeof...(Ts) == 2)
+      std::move(response).receive(
+        [&](decltype(answer::value)& x, const read_stamp& stamp) {
+          result = answer{std::move(x), stamp};
+        },
+        fail);
     else
       std::move(response).receive([&](answer& x) { result = std::move(x); },
                                   fail);
@@ -198,6 +220,8 @@ private:
       [this](local, const Qs& x) {
         return query(request_kind::local_query, x);
       }...,
+      [this](const read_mode& mode, const Qs& x) { return query(mode, x); }...,
+      [this](get_seen_index) { return seen_.value; },
       [this](is_leader) { return ask_leader(); },
       [this](get_state) { return ask_state(); },
       [this](transfer_to x) { return transfer(x); },
@@ -210,7 +234,7 @@ private:
       [this](const subscribe_applied& x) { post(self_, member_, x); },
       [this](submit& x) { forward(x); },
       [this](const get_status& x) { post(self_, member_, x); },
-      [this](outcome& x) { finish(x); },
+      [this](outcome& x) { on_outcome(x); },
       [this](status_report& x) { finish(x); },
       [this](members_changed& x) { finish(x); },
       [this](stopped) { on_stopped(); },
@@ -221,11 +245,22 @@ private:
   /// @param deliver A `delivery` that gives the client an `Answer`.
   template <class Answer, class Request, class F>
   caf::result<Answer> ask(Request request, F deliver) {
+    send(std::move(request), deliver);
+    return delegated<Answer>{};
+  }
+
+  template <class Request, class F>
+  void send(Request&& request, F deliver) {
     request.id = ++last_;
     request.reply_to = actor_cast<handle>(self_);
     open_.emplace(last_, pending{self_->make_response_promise(), deliver});
-    post(self_, member_, std::move(request));
-    return delegated<Answer>{};
+    post(self_, member_, std::forward<Request>(request));
+  }
+
+  void on_outcome(outcome& x) {
+    if (x.code == errc::none)
+      seen_ = std::max(seen_, x.entry.index);
+    finish(x);
   }
 
   template <class Reply>
@@ -253,7 +288,7 @@ private:
          outcome{.id = x.id, .code = errc::invalid_argument, .text = text});
   }
 
-  template <class Answer>
+  template <class Answer, bool WithStamp = false>
   static void deliver_answer(response_promise& promise, outcome& x) {
     Answer value{};
     if (!detail::is_decoded(
@@ -261,7 +296,11 @@ private:
       promise.deliver(
         make_group_error(errc::invalid_argument,
                          "the answer of the state machine cannot be decoded"));
-    else if constexpr (detail::registration_of<Answer>::is_complete)
+    else if constexpr (!detail::registration_of<Answer>::is_complete)
+      return;
+    else if constexpr (WithStamp)
+      promise.deliver(std::move(value), read_stamp{x.stamp});
+    else
       promise.deliver(std::move(value));
   }
 
@@ -281,6 +320,18 @@ private:
     using answer = typename machine::template answer_type<Query>;
     submit request{.kind = kind, .payload = machine::encode_query(x)};
     return ask<answer>(std::move(request), &deliver_answer<answer>);
+  }
+
+  template <class Query,
+            class Answer = typename machine::template answer_type<Query>>
+  caf::result<Answer, read_stamp> query(const read_mode& mode, const Query& x) {
+    auto is_local = mode.kind == read_kind::local;
+    send(submit{.kind = is_local ? request_kind::local_query
+                                 : request_kind::query,
+                .payload = machine::encode_query(x),
+                .mode = mode},
+         &deliver_answer<Answer, true>);
+    return delegated<Answer, read_stamp>{};
   }
 
   caf::result<bool> ask_leader() {
@@ -340,6 +391,7 @@ private:
   scheduled_actor* self_;
   group_actor member_;
   request_id last_;
+  index_t seen_;
   std::map<request_id, pending> open_;
   std::vector<response_promise> leaving_;
 };

@@ -18,6 +18,9 @@ result_of<done> validate(const settings& xs) {
                "interval; ten times is usual");
   if (xs.election_jitter && *xs.election_jitter < timespan::zero())
     return bad("the election jitter must not be negative");
+  if (xs.lease_duration < timespan::zero()
+      || xs.lease_duration > xs.election_timeout)
+    return bad("the lease duration must be from zero to the election timeout");
   if (xs.request_timeout <= timespan::zero())
     return bad("the request timeout must be above zero");
   if (xs.max_append_bytes == 0 || xs.max_append_entries == 0

@@ -131,6 +131,11 @@ struct settings {
   /// stored data, of other members and of clients. Turn it off for a change that
   /// is refused although your own `fields` can read the old data.
   bool check_types = true;
+
+  /// After each heartbeat and after its start, this member helps to elect no other
+  /// leader for this long; at most `election_timeout`. If a quorum does so, the
+  /// leader answers `read_as::lease` alone. Zero disables leases.
+  timespan lease_duration{};
 };
 
 /// Returns an error if the settings cannot work, for example if the heartbeat

@@ -37,6 +37,8 @@ struct peer_record {
   follower_timing timing{};
   /// The newest round of heartbeats that it has answered.
   std::optional<round_t> answered{};
+  /// Until then it helps to elect no other leader, by our clock.
+  time_point pledged_until = time_point::min();
   /// The commit index that it was last told.
   index_t told{};
   /// The last entry whose commit its clients wait for; zero if there is none.
@@ -108,6 +110,9 @@ struct leader {
   };
 
   std::optional<transfer> transfer_in_progress;
+  /// A `timeout_now` was sent. It may arrive at any later time, even if the
+  /// transfer is abandoned, and the election that it starts ignores all pledges.
+  bool has_released_pledges = false;
 };
 
 /// Starts a leadership: probes all members after our last entry, and appends a
@@ -245,6 +250,10 @@ bool wants_round(const leader& self, time_point now);
 /// Removes and returns the reads whose round a quorum has answered. This member
 /// counts, so a leader that is a quorum by itself needs no answer.
 read_queue::confirmed_reads take_confirmed_reads(leader& self);
+
+/// Returns until when no other leader can be elected (read_lease.hpp), and the
+/// commit index is a read index; `time_point::min()` if there is no lease.
+time_point lease_end(const leader& self);
 
 /// Returns the commit index, but at most what that member has acknowledged.
 index_t commit_for(const leader& self, const peer_record& peer);

@@ -2,6 +2,7 @@
 #include "caf/raft/core/leader.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/quorum.hpp"
+#include "caf/raft/core/read_lease.hpp"
 
 #include <algorithm>
 
@@ -130,7 +131,9 @@ on_heartbeat_result(leader& self, const heartbeat_result& msg, time_point now) {
   // Later answers to the same round say nothing about the round-trip time.
   auto& began = self.round_began;
   if (msg.round > before && self.round - msg.round < began.size()) {
-    auto took = now - began[msg.round.value % began.size()];
+    auto sent = began[msg.round.value % began.size()];
+    auto took = now - sent;
+    from->pledged_until = sent + least_with_drift(msg.pledge);
     from->timing.rtt.answered(took, now);
     if (is_answered(self, msg.round))
       self.quorum_rtt.answered(took, now);
@@ -143,6 +146,26 @@ read_queue::confirmed_reads take_confirmed_reads(leader& self) {
     [&](round_t round) { return is_answered(self, round); });
   if (!self.reads.is_underway())
     self.ask_all_at.reset();
+  return result;
+}
+
+time_point lease_end(const leader& self) {
+  auto result = time_point::min();
+  // Without our vote there may be a single voter, which campaigns as soon as it
+  // has restarted.
+  if (!has_committed(self) || self.has_released_pledges
+      || !is_voter(self.state.members(), self.state.me.id))
+    return result;
+  auto is_bound_until = [&](time_point end) {
+    return is_quorum_with_self(self, [&](server_id id) {
+      return self.peers.at(id).pledged_until >= end;
+    });
+  };
+  if (is_bound_until(time_point::max()))
+    return time_point::max();
+  for (auto& [id, x] : self.peers)
+    if (x.pledged_until > result && is_bound_until(x.pledged_until))
+      result = x.pledged_until;
   return result;
 }
 

@@ -73,6 +73,7 @@ std::optional<timeout_now> ready_to_transfer(leader& self) {
       || to->progress.match_index() != self.state.log.last_index())
     return std::nullopt;
   self.transfer_in_progress->told = true;
+  self.has_released_pledges = true;
   return timeout_now{self.state.me, self.state.term, self.state.tenure};
 }
 

@@ -115,6 +115,9 @@ struct heartbeat_result {
   term_t term;
   tenure_id tenure;
   round_t round;
+  /// For this long after the heartbeat, the sender helps to elect no other leader
+  /// (core/read_lease.hpp). Whole milliseconds are sent.
+  timespan pledge{};
 
   bool operator==(const heartbeat_result&) const = default;
 };
@@ -185,6 +188,8 @@ struct read_index {
   member_identity from;
   term_t term;
   request_id id;
+  /// The leader may rely on its lease instead of asking a quorum.
+  bool by_lease = false;
 
   bool operator==(const read_index&) const = default;
 };
@@ -198,6 +203,8 @@ struct read_index_result {
   index_t index{};
   /// The commit index, but not beyond what this follower has acknowledged.
   index_t commit{};
+  /// The leader has relied on its lease.
+  bool by_lease = false;
 
   bool operator==(const read_index_result&) const = default;
 };

@@ -3,9 +3,11 @@
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/fields.hpp"
+#include "caf/raft/read_mode.hpp"
 #include "caf/raft/time.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 // What a process that is no member of a group exchanges with a member that has
@@ -33,6 +35,8 @@ struct remote_request {
   timespan::rep time_left = 0;
   /// With `look`: whether the answer should describe the state machine.
   bool wants_types = false;
+  /// With `query`, unless it is linearizable. For a member with 0.1.0 it always is.
+  std::optional<read_mode> mode{};
 };
 
 struct remote_answer {
@@ -50,6 +54,8 @@ struct remote_answer {
   bool leads = false;
   /// If it was wanted: see `status::types`.
   std::string types{};
+  /// After a query. A member with 0.1.0 sends none.
+  std::optional<read_stamp> stamp{};
 };
 
 template <class T>

@@ -45,6 +45,9 @@ CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::submit_batch)
 CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::applied_state)
 CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::members_committed)
 CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::feed_ended)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::read_mode)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::read_stamp)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::get_seen_index)
 
 CAF_END_TYPE_ID_BLOCK(caf_raft)
 

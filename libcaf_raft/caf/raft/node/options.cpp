@@ -61,6 +61,8 @@ void add_options(actor_system_config& cfg, settings& to) {
     .add(to.pre_vote, "pre-vote", "ask whether an election could be won")
     .add(to.check_quorum, "check-quorum",
          "a leader without a majority steps down")
+    .add(to.lease_duration, "lease-duration",
+         "how long a heartbeat lets the leader answer reads alone")
     .add(to.max_append_bytes, "max-append-bytes",
          "the most bytes in one append_entries")
     .add(to.max_append_entries, "max-append-entries",

@@ -122,8 +122,12 @@ public:
     if (x.kind == remote_kind::look)
       on_look(x);
     else if (auto id = requests_.answered(attempt, x.code, now(self_)))
-      answer({id, x.code, std::move(x.content),
-              entry_id{term_t{x.term}, index_t{x.index}}, std::move(x.text)});
+      answer({.id = id,
+              .code = x.code,
+              .answer = std::move(x.content),
+              .entry = {term_t{x.term}, index_t{x.index}},
+              .text = std::move(x.text),
+              .stamp = stamp_of(x)});
     send_requests();
   }
 
@@ -308,6 +312,12 @@ private:
 
   // -- requests ---------------------------------------------------------------
 
+  static read_stamp stamp_of(const remote_answer& x) {
+    auto is_local = x.kind == remote_kind::local_query;
+    return x.stamp.value_or(read_stamp{
+      .kind = is_local ? read_kind::local : read_kind::linearizable});
+  }
+
   /// @pre Not for a barrier.
   static remote_kind remote_kind_of(request_kind kind) {
     if (kind == request_kind::command)
@@ -324,7 +334,8 @@ private:
     if (x.kind == request_kind::barrier)
       return send_outcome(self_, to, needs_member<outcome>(x.id));
     auto end = deadline_of(now(self_), x.time_left, remote_request_timeout);
-    auto id = requests_.add(remote_kind_of(x.kind), std::move(x.payload), end);
+    auto id = requests_.add(remote_kind_of(x.kind), std::move(x.payload), end,
+                            x.mode);
     if (id)
       clients_[id] = {x.id, to};
     else

@@ -36,7 +36,7 @@ public:
     else
       post(self_, group_,
            submit{id, request_kind_of(x.kind), std::move(x.payload),
-                  timespan{x.time_left}, me});
+                  timespan{x.time_left}, me, x.mode.value_or(read_mode{})});
   }
 
   void on(outcome& msg) {
@@ -44,7 +44,8 @@ public:
                     .content = std::move(msg.answer),
                     .term = msg.entry.term.value,
                     .index = msg.entry.index.value,
-                    .text = std::move(msg.text)});
+                    .text = std::move(msg.text),
+                    .stamp = msg.stamp});
   }
 
   void on(const status_report& msg) {
@@ -94,6 +95,8 @@ private:
     x.kind = asked.mapped().kind;
     if (!asked.mapped().wants_types)
       x.types.clear();
+    if (x.kind != remote_kind::query && x.kind != remote_kind::local_query)
+      x.stamp.reset();
     post_as_sender(self_, asked.mapped().from, to_remote_text(x));
   }
 

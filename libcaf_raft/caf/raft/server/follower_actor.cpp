@@ -43,8 +43,10 @@ public:
     if (core::lacks_acknowledged(follower_, msg))
       return notify_server(
         log_too_old{follower_.state.log.last_index(), msg.acknowledged});
-    send(msg.from.id, core::on_heartbeat(follower_, msg, now()),
-         lane_of_answer());
+    auto answer = core::on_heartbeat(follower_, msg, now());
+    // The server keeps this pledge.
+    answer.pledge = cfg().lease_duration;
+    send(msg.from.id, answer, lane_of_answer());
   }
 
   void on(const commit_notice& msg) {

@@ -53,8 +53,10 @@ void leader_state::turn_ends() {
     replicate(*peer, now());
   }
   if (leader_.transfer_in_progress)
-    if (auto request = core::ready_to_transfer(leader_))
+    if (auto request = core::ready_to_transfer(leader_)) {
+      publish_lease();
       send(leader_.transfer_in_progress->to, *request);
+    }
   // Writes reach the log in the order of their numbers, so a compaction waits
   // with a batch.
   if (!leader_.batch.number)
@@ -208,7 +210,11 @@ void leader_state::on(const await_commit& msg) {
 /// Advances the commit index if possible, and tells those who wait for it.
 void leader_state::commit() {
   auto is_first = !core::has_committed(leader_);
-  if (core::update_commit(leader_) && is_first) {
+  auto has_advanced = core::update_commit(leader_);
+  if (setup_.lease)
+    setup_.lease->commit_is(leader_.state.commit_index);
+  if (has_advanced && is_first) {
+    publish_lease();
     changed_.reads = true;
     if (stops_)
       transfer_before_stop();
@@ -248,8 +254,17 @@ void leader_state::send_notice(core::peer_record& peer) {
 void leader_state::on(const read_index& msg) {
   if (msg.from.id != leader_.state.me.id && !is_member(msg.from.id))
     return refuse(msg);
-  leader_.reads.add({msg.from.id, msg.id});
+  core::requester reader{msg.from.id, msg.id};
+  if (msg.by_lease && setup_.lease && setup_.lease->get().holds(now()))
+    return tell({leader_.state.commit_index, {reader}}, errc::none,
+                msg.by_lease);
+  leader_.reads.add(reader);
   changed_.reads = true;
+}
+
+void leader_state::publish_lease() {
+  if (setup_.lease)
+    setup_.lease->ends_at(core::lease_end(leader_));
 }
 
 /// Starts a heartbeat round for the waiting reads, or sets a timer for it.
@@ -284,17 +299,18 @@ void leader_state::on(const heartbeat_result& msg) {
   auto time = now();
   core::on_incarnation(leader_, msg.from, time, cfg());
   tell(core::on_heartbeat_result(leader_, msg, time));
+  publish_lease();
   changed_.reads = true;
 }
 
 void leader_state::tell(const core::read_queue::confirmed_reads& reads,
-                        errc code) {
+                        errc code, bool by_lease) {
   auto& own = leader_.state;
   auto answer = [&](const core::requester& to) {
     auto* peer = core::find_peer(leader_, to.member);
     auto commit = peer ? core::commit_for(leader_, *peer) : index_t{};
     reply(to.member, read_index_result{own.me, own.term, to.id, code,
-                                       reads.index, commit});
+                                       reads.index, commit, by_lease});
   };
   // Our server needs only the answer to its newest request.
   const core::requester* newest = nullptr;
@@ -426,6 +442,9 @@ void leader_state::on(end_role) {
 }
 
 void leader_state::resign() {
+  // The next role may vote.
+  if (setup_.lease)
+    setup_.lease->ends_at(time_point::min());
   // Entries that wait in a batch belong to the log of the next role.
   store_batch();
   tell({index_t{}, leader_.reads.take_all()}, errc::no_leader);

@@ -99,7 +99,10 @@ private:
   void heartbeat_round();
   void send_heartbeat(const core::peer_record& peer, lane by = lane::urgent);
   void tell(const core::read_queue::confirmed_reads& reads,
-            errc code = errc::none);
+            errc code = errc::none, bool by_lease = false);
+  /// Tells the server when the lease ends. Call it before sending anything that
+  /// makes it shorter.
+  void publish_lease();
 
   // -- leader_snapshots.cpp ---------------------------------------------------
 

@@ -62,6 +62,7 @@ entry_id leader_state::append_members(configuration conf) {
   auto value = std::make_shared<const configuration>(std::move(conf));
   auto encoded = wire::encode_configuration(*value);
   auto result = core::append_configuration(leader_, value, encoded, now());
+  publish_lease();
   setup_.say.info(fmt::format("the members change: new configuration at index "
                               "{} with {} voters among {} members{}",
                               result.index.value, value->voters.size(),

@@ -4,6 +4,7 @@
 #include "caf/raft/core/requests/stages.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
+#include "caf/raft/server/shared_lease.hpp"
 #include "caf/raft/settings.hpp"
 
 #include <concepts>
@@ -35,6 +36,8 @@ struct role_setup {
   write_id term_write;
   /// Whether the leader asked for this candidacy (§3.10).
   bool transfer = false;
+  /// Only a leader changes it. Null if leases are disabled.
+  std::shared_ptr<shared_lease> lease;
 };
 
 /// Spawns the role of `setup.kind`.

@@ -51,6 +51,7 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
   setup.handoff = std::move(next.from);
   setup.term_write = begun.term_write;
   setup.transfer = next.transfer;
+  setup.lease = lease_;
   role_ = spawn_role(self_->system(), env_.role_place, std::move(setup));
   post(self_, env_.disk, report_stored{env_.group, role_});
 }
@@ -92,8 +93,11 @@ bool role_host::hold(message& msg) {
 }
 
 core::term_verdict role_host::check_term(message& msg) {
+  auto time = now(self_);
+  if (time < pledged_until_ && core::breaks_pledge(msg))
+    return core::term_verdict::refuse;
   auto is_alive = leads()
-                  || leader_.is_alive(core::sender_of(msg).id, now(self_),
+                  || leader_.is_alive(core::sender_of(msg).id, time,
                                       env_.cfg.election_timeout);
   auto result = core::check_term(term_, tenure_, msg, is_alive);
   if (result == core::term_verdict::newer_term) {

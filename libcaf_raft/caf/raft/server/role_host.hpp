@@ -42,7 +42,10 @@ public:
       env_(env),
       applier_(std::move(applier)),
       tenure_(last) {
-    // nop
+    if (env.cfg.lease_duration > timespan::zero())
+      lease_ = std::make_shared<shared_lease>();
+    // Before a restart, this member may have pledged.
+    pledge(now(self));
   }
 
   // -- the present tenure -----------------------------------------------------
@@ -84,6 +87,16 @@ public:
 
   const role_actor& role() const {
     return role_;
+  }
+
+  /// The lease of this member, if it leads.
+  core::read_lease lease() const {
+    return lease_ ? lease_->get() : core::read_lease{};
+  }
+
+  /// Call this before the role answers a heartbeat (core/read_lease.hpp).
+  void pledge(time_point time) {
+    pledged_until_ = time + env_.cfg.lease_duration;
   }
 
   /// Sends a message to the role, if there is one.
@@ -137,6 +150,9 @@ private:
   term_t term_;
   tenure_id tenure_;
   leader_contact leader_;
+  /// Unlike `leader_`, this outlasts tenures: any message may bring a newer term.
+  time_point pledged_until_;
+  std::shared_ptr<shared_lease> lease_;
   bool is_ending_ = false;
   /// The newest term that was seen since the tenure was ended.
   term_t wanted_term_;

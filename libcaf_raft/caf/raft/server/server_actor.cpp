@@ -254,6 +254,7 @@ void server_state::dispatch(message& msg) {
     },
     [&](heartbeat& x) {
       leader.set_unheard(x.unheard);
+      roles_.pledge(now_);
       from_leader(x);
     },
     [&](install_snapshot& x) { from_leader(x); },
@@ -267,7 +268,7 @@ void server_state::dispatch(message& msg) {
     [&](read_index_result& x) {
       if (x.term == roles_.term() && x.from.id == leader.id() && x.commit)
         roles_.tell(commit_known{x.commit});
-      open_.read_confirmed(x.id, x.code, x.index);
+      open_.read_confirmed(x.id, x.code, x.index, x.by_lease);
     },
     [&](transfer_result& x) {
       // Without an id, it was for the shutdown.

@@ -43,6 +43,7 @@ public:
   void take(T& msg) {
     now_ = now(self_);
     open_.time_is(now_);
+    open_.lease_is(roles_.lease());
     on(msg);
     turn_ends();
   }

@@ -39,7 +39,8 @@ void server_state::on(submit& msg) {
          {.kind = kind_of(msg.kind),
           .payload = std::move(msg.payload),
           .source = msg.reply_to ? msg.reply_to.id() : 0,
-          .is_operation = msg.kind == request_kind::operation});
+          .is_operation = msg.kind == request_kind::operation,
+          .mode = msg.mode});
 }
 
 void server_state::on(submit_batch& msg) {
@@ -48,7 +49,8 @@ void server_state::on(submit_batch& msg) {
            {.kind = kind_of(x.kind),
             .payload = std::move(x.payload),
             .source = x.source,
-            .is_operation = x.kind == request_kind::operation});
+            .is_operation = x.kind == request_kind::operation,
+            .mode = x.mode});
 }
 
 void server_state::on(const change_members& msg) {
@@ -130,7 +132,8 @@ void server_state::forward_requests() {
   if (open_.has_waiting_commands())
     forward_commands(to);
   if (auto attempt = open_.request_read_index())
-    ask(to.leader, read_index{env_.me, to.term, attempt});
+    ask(to.leader,
+        read_index{env_.me, to.term, attempt, open_.accepts_lease()});
   for (auto& [id, x] : open_.take_wishes(to))
     if (x->kind == open_kind::change)
       ask(to.leader, request_change{env_.me, to.term, id, x->details->what});

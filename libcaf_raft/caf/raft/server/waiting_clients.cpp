@@ -118,8 +118,8 @@ void waiting_clients::answer(std::vector<core::ended_request> requests,
     }
     if (x.code == errc::none && !is_wish(x.kind))
       (x.kind == core::open_kind::command ? writes_ : reads_).add(x.times);
-    outcome result{id,      x.code,     std::move(x.answer),
-                   x.entry, text_of(x), x.times};
+    outcome result{id,      x.code, std::move(x.answer), x.entry, text_of(x),
+                   x.times, x.stamp};
     if (to.alone)
       post(self_, to.alone, std::move(result));
     else if (to.batch)

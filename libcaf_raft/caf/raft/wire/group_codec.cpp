@@ -439,7 +439,12 @@ frame_ptr encode(group_id group, const message& msg) {
     root.setGroup(group.value);
     if (auto* x = std::get_if<heartbeat>(&msg))
       root.setUnheard(x->unheard);
-    write_union<group_kinds>(root, msg, [](auto to, const auto& x) {
+    write_union<group_kinds>(root, msg, [&](auto to, const auto& x) {
+      if constexpr (requires { x.pledge; })
+        root.setPledgeMillis(static_cast<uint32_t>(std::min<int64_t>(
+          x.pledge / std::chrono::milliseconds(1), UINT32_MAX)));
+      if constexpr (requires { x.by_lease; })
+        root.setByLease(x.by_lease);
       copy_fields(to, x);
       if constexpr (requires { write(to, x); })
         write(to, x);
@@ -455,6 +460,10 @@ result_of<envelope> decode_group(member_identity sender, bytes_view body,
     envelope result{.group = group_id{root.getGroup()}, .body = {}};
     read_union<group_kinds>(root, result.body, [&](auto from, auto& x) {
       x.from = sender;
+      if constexpr (requires { x.pledge; })
+        x.pledge = std::chrono::milliseconds(root.getPledgeMillis());
+      if constexpr (requires { x.by_lease; })
+        x.by_lease = root.getByLease();
       copy_fields(from, x);
       if constexpr (requires { read(from, x); })
         read(from, x);

@@ -33,11 +33,14 @@ void open_requests::add(new_request&& x) {
   i->deadline_place = deadlines_.emplace_hint(deadlines_.end(), i->deadline, i);
   i->at.arrived = now_;
   bytes_ += i->payload.size();
-  if (i->kind == open_kind::local_query) {
-    run(i);
-  } else if (is_wish(i->kind)) {
+  if (i->kind == open_kind::local_query)
+    i->mode.kind = read_kind::local;
+  if (is_wish(i->kind)) {
     ++wishes_;
     settle(i);
+  } else if (i->kind != open_kind::command
+             && i->mode.kind != read_kind::linearizable) {
+    begin_read(i);
   }
 }
 
@@ -281,96 +284,6 @@ void open_requests::finish_applied(request_list& xs,
     else
       finish(xs.begin(), there->code).answer = std::move(there->answer);
   }
-}
-
-// -- queries (§6.4) -----------------------------------------------------------
-
-request_id open_requests::request_read_index() {
-  if (retry_reads_at_ || !has_waiting_queries())
-    return {};
-  newest_attempt_ = ++last_id_;
-  must_ask_again_ = false;
-  while (!waiting_queries_.empty()) {
-    auto i = waiting_queries_.begin();
-    i->id = newest_attempt_;
-    i->at.sent = now_;
-    move(i, request_stage::asked, asked_queries_);
-  }
-  if (!ask_again_at_)
-    ask_again_at_ = now_ + cfg_.election_timeout / 2;
-  return newest_attempt_;
-}
-
-void open_requests::read_confirmed(request_id attempt, errc code,
-                                   index_t index) {
-  if (code == errc::none) {
-    confirm(attempt, index);
-  } else if (attempt == newest_attempt_ && !must_ask_again_) {
-    if (code == errc::no_leader && !retry_reads_at_)
-      retry_reads_at_ = now_ + cfg_.heartbeat_interval / 2;
-    ask_again();
-  }
-  if (asked_queries_.empty())
-    ask_again_at_.reset();
-}
-
-/// The leader has confirmed this read index for all queries that arrived before
-/// an attempt.
-void open_requests::confirm(request_id attempt, index_t index) {
-  if (attempt > newest_attempt_)
-    return;
-  auto& to = confirmed_queries_;
-  auto place = to.end();
-  while (place != to.begin() && std::prev(place)->read_index > index)
-    --place;
-  while (!asked_queries_.empty() && asked_queries_.front().id <= attempt) {
-    auto i = asked_queries_.begin();
-    if (i->kind == open_kind::still_leads) {
-      finish(i, errc::none).entry.term = leader_.term;
-      continue;
-    }
-    i->read_index = index;
-    i->at.accepted = now_;
-    move(i, request_stage::confirmed, to);
-    to.splice(place, to, i);
-  }
-  run_reads();
-}
-
-void open_requests::ask_again() {
-  must_ask_again_ = true;
-  ask_again_at_.reset();
-}
-
-/// Ends the barriers whose read index is applied, and runs such queries.
-void open_requests::run_reads() {
-  while (!confirmed_queries_.empty()
-         && confirmed_queries_.front().read_index <= applied_) {
-    auto i = confirmed_queries_.begin();
-    if (i->kind == open_kind::barrier)
-      finish(i, errc::none).entry.index = applied_;
-    else
-      run(i);
-  }
-}
-
-void open_requests::run(iterator i) {
-  i->id = ++last_id_;
-  auto is_local = i->kind == open_kind::local_query;
-  ready_.push_back({i->id, take_payload(*i), is_local});
-  move(i, request_stage::running, running_queries_);
-  busy_since_ = busy_since_.value_or(now_);
-}
-
-void open_requests::answered(request_id id, errc code, bytes answer,
-                             std::string text, index_t index) {
-  if (auto i = find(running_queries_, id)) {
-    auto& end = finish(*i, code);
-    end.answer = std::move(answer);
-    end.text = std::move(text);
-    end.entry.index = index;
-  }
-  busy_since_ = running_queries_.empty() ? std::nullopt : std::optional{now_};
 }
 
 // -- deadlines ----------------------------------------------------------------

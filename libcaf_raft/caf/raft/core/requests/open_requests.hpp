@@ -1,11 +1,13 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/core/read_lease.hpp"
 #include "caf/raft/core/requests/command_window.hpp"
 #include "caf/raft/core/requests/stages.hpp"
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/data/state_machine_work.hpp"
 #include "caf/raft/error.hpp"
+#include "caf/raft/read_mode.hpp"
 #include "caf/raft/settings.hpp"
 
 #include <list>
@@ -66,6 +68,8 @@ struct new_request {
   std::unique_ptr<wish> details{};
   /// A command whose payload is an operation.
   bool is_operation = false;
+  /// Only for a query or a barrier. Its kind becomes that by which it is served.
+  read_mode mode{};
 };
 
 /// A request that has ended, and its result.
@@ -87,6 +91,8 @@ struct ended_request {
   stage_times times{};
   /// Only for a change, if the leader's answer has ended it.
   placed_configuration members{};
+  /// Only for a query or a barrier that was answered.
+  read_stamp stamp{};
 };
 
 /// All requests of a member's clients that need a leader or the state machine.
@@ -122,7 +128,9 @@ struct ended_request {
 /// `still_leads` as soon as it is confirmed, or with the tenure. None of them
 /// changes anything, so the leader is asked again when in doubt. If their time is
 /// up, they end as `no_leader` until they are confirmed, and as `overloaded` when
-/// they only wait for this member.
+/// they only wait for this member. A read whose `read_mode` this member can meet
+/// by itself begins as *confirmed*. If its proof has run out when the answer is
+/// made, it waits for the leader after all.
 ///
 /// Each attempt to send something has its own number, and numbers start at
 /// random in each run of the process. So an answer to an earlier run matches
@@ -140,6 +148,11 @@ public:
   /// reports later what it has appended.
   void time_is(time_point now) {
     now_ = now;
+  }
+
+  /// Sets the lease of this member at that time.
+  void lease_is(read_lease x) {
+    lease_ = x;
   }
 
   // -- from and to clients ----------------------------------------------------
@@ -191,7 +204,7 @@ public:
 
   /// Returns whether to ask for a read index, for the first time or again.
   bool has_waiting_queries() const {
-    return !waiting_queries_.empty()
+    return !waiting_queries_.empty() || wants_commit_
            || (must_ask_again_ && !asked_queries_.empty());
   }
 
@@ -221,6 +234,12 @@ public:
   ///          or not yet.
   request_id request_read_index();
 
+  /// Returns whether all queries of that attempt accept a read index that rests on
+  /// the leader's lease.
+  bool accepts_lease() const {
+    return asked_queries_.empty() || asked_queries_.front().id > newest_strict_;
+  }
+
   // -- from the leader --------------------------------------------------------
 
   /// The leader appended a command (`none`), or did not and never will. If it
@@ -239,7 +258,8 @@ public:
   /// many attempts follow: if the leader is far away, the answer to the first
   /// may come after the second was sent. Queries that arrived later never use
   /// it.
-  void read_confirmed(request_id attempt, errc code, index_t index);
+  void read_confirmed(request_id attempt, errc code, index_t index,
+                      bool by_lease = false);
 
   // -- changes of leadership --------------------------------------------------
 
@@ -330,6 +350,10 @@ private:
     entry_id entry{};
     /// The index that must be applied before a query.
     index_t read_index{};
+    /// A running query sees every command that was acknowledged before this time.
+    time_point current_at{};
+    /// A read that rests on this member's lease or on the age of its state.
+    bool has_timed_proof = false;
     /// When it reached these stages.
     stamps at{};
   };
@@ -348,12 +372,17 @@ private:
   void take_back(iterator i);
   std::vector<iterator> abandon(leader_of_term last);
 
-  // -- queries ----------------------------------------------------------------
+  // -- queries (open_reads.cpp) -----------------------------------------------
 
-  void confirm(request_id attempt, index_t index);
+  void begin_read(iterator i);
+  void confirm(request_id attempt, index_t index, bool by_lease);
+  void await_index(iterator i, index_t index);
   void ask_again();
   void run_reads();
   void run(iterator i);
+  std::optional<timespan> age_of(time_point current_at) const;
+  bool is_proven(const read_mode& mode, time_point current_at) const;
+  void end_read(iterator i, index_t index, bytes answer);
 
   // -- wishes (open_wishes.cpp) -----------------------------------------------
 
@@ -416,6 +445,15 @@ private:
   request_id newest_attempt_;
   /// The answers to all attempts may be lost.
   bool must_ask_again_ = false;
+  /// The first attempt for the newest query that does not accept a lease.
+  request_id newest_strict_;
+  /// A read waits for an index. The answer to an attempt carries the commit index,
+  /// which an idle leader sends only some milliseconds later.
+  bool wants_commit_ = false;
+  read_lease lease_;
+  /// The state here has every command that was acknowledged before this time. Zero
+  /// if no such time is known.
+  time_point current_at_{};
 
   // -- wishes -----------------------------------------------------------------
 

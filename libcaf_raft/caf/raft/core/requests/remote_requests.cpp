@@ -67,7 +67,7 @@ bool remote_requests::is_silent(const std::string& member,
 // -- requests -----------------------------------------------------------------
 
 request_id remote_requests::add(remote_kind kind, bytes payload,
-                                time_point deadline) {
+                                time_point deadline, const read_mode& mode) {
   auto size = payload.size();
   auto is_full = open_.size() >= max_open
                  || (!open_.empty() && bytes_ + size > max_open_bytes);
@@ -75,6 +75,8 @@ request_id remote_requests::add(remote_kind kind, bytes payload,
     return {};
   auto id = ++last_;
   open_[id] = {kind, std::move(payload), deadline};
+  if (mode.kind != read_kind::linearizable)
+    open_[id].mode = mode;
   deadlines_.emplace(deadline, id);
   bytes_ += size;
   waiting_.insert(id);
@@ -101,6 +103,7 @@ std::vector<remote_requests::order> remote_requests::take(time_point now) {
     result.push_back({*member,
                       {last_attempt_.value, x.kind, x.payload,
                        std::max(time_left, timespan{1}).count()}});
+    result.back().content.mode = x.mode;
     i = waiting_.erase(i);
   }
   return result;

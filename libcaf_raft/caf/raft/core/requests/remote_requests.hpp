@@ -70,7 +70,8 @@ public:
   // -- requests ---------------------------------------------------------------
 
   /// @returns Its number; none if too many are open.
-  request_id add(remote_kind kind, bytes payload, time_point deadline);
+  request_id add(remote_kind kind, bytes payload, time_point deadline,
+                 const read_mode& mode = {});
 
   /// Takes the requests that can be sent now.
   std::vector<order> take(time_point now);
@@ -113,6 +114,8 @@ private:
     time_point not_before{};
     /// When it was sent last.
     time_point sent_at{};
+    /// Empty unless this is a query that need not be linearizable.
+    std::optional<read_mode> mode{};
   };
 
   const std::string* best_member(time_point now) const;

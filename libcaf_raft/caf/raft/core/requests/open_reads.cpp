@@ -1,0 +1,166 @@
+#include "caf/raft/core/requests/open_requests.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+// The queries and barriers among the open requests (§6.4).
+
+namespace caf::raft::core {
+
+// -- without the leader -------------------------------------------------------
+
+/// Confirms a read that needs no answer of the leader. Others keep waiting.
+void open_requests::begin_read(iterator i) {
+  auto has_lease = lease_.holds(now_);
+  if (has_lease && lease_.commit <= applied_)
+    current_at_ = now_;
+  auto& kind = i->mode.kind;
+  if (kind == read_kind::at_most && !is_proven(i->mode, current_at_))
+    kind = has_lease ? read_kind::lease : read_kind::linearizable;
+  if (kind == read_kind::lease && has_lease) {
+    i->has_timed_proof = true;
+    i->at.sent = now_;
+    await_index(i, lease_.commit);
+  } else if (kind == read_kind::at_least) {
+    wants_commit_ = wants_commit_ || i->mode.index > applied_;
+    await_index(i, i->mode.index);
+  } else if (kind == read_kind::at_most || kind == read_kind::local) {
+    i->has_timed_proof = kind == read_kind::at_most;
+    run(i);
+  }
+  run_reads();
+}
+
+std::optional<timespan> open_requests::age_of(time_point current_at) const {
+  if (current_at == time_point{})
+    return std::nullopt;
+  return most_with_drift(now_ - current_at);
+}
+
+/// @pre The kind is `lease` or `at_most`.
+bool open_requests::is_proven(const read_mode& mode,
+                              time_point current_at) const {
+  if (mode.kind == read_kind::lease)
+    return lease_.holds(now_);
+  auto age = age_of(current_at);
+  return age && *age <= mode.age;
+}
+
+// -- with the leader ----------------------------------------------------------
+
+request_id open_requests::request_read_index() {
+  if (retry_reads_at_ || !has_waiting_queries())
+    return {};
+  newest_attempt_ = ++last_id_;
+  must_ask_again_ = false;
+  wants_commit_ = false;
+  while (!waiting_queries_.empty()) {
+    auto i = waiting_queries_.begin();
+    i->id = newest_attempt_;
+    i->at.sent = now_;
+    if (i->mode.kind != read_kind::lease)
+      newest_strict_ = newest_attempt_;
+    move(i, request_stage::asked, asked_queries_);
+  }
+  if (!ask_again_at_)
+    ask_again_at_ = now_ + cfg_.election_timeout / 2;
+  return newest_attempt_;
+}
+
+void open_requests::read_confirmed(request_id attempt, errc code, index_t index,
+                                   bool by_lease) {
+  if (code == errc::none) {
+    confirm(attempt, index, by_lease);
+  } else if (attempt == newest_attempt_ && !must_ask_again_) {
+    if (code == errc::no_leader && !retry_reads_at_)
+      retry_reads_at_ = now_ + cfg_.heartbeat_interval / 2;
+    ask_again();
+  }
+  if (asked_queries_.empty())
+    ask_again_at_.reset();
+}
+
+/// The leader has confirmed this read index for all queries that arrived before
+/// an attempt.
+void open_requests::confirm(request_id attempt, index_t index, bool by_lease) {
+  if (attempt > newest_attempt_)
+    return;
+  while (!asked_queries_.empty() && asked_queries_.front().id <= attempt) {
+    auto i = asked_queries_.begin();
+    if (i->kind == open_kind::still_leads) {
+      finish(i, errc::none).entry.term = leader_.term;
+      continue;
+    }
+    i->mode.kind = by_lease ? read_kind::lease : read_kind::linearizable;
+    await_index(i, index);
+  }
+  run_reads();
+}
+
+void open_requests::ask_again() {
+  must_ask_again_ = true;
+  ask_again_at_.reset();
+}
+
+// -- with the state machine ---------------------------------------------------
+
+/// Lets `run_reads` run a read as soon as this index is applied.
+void open_requests::await_index(iterator i, index_t index) {
+  i->read_index = index;
+  i->at.accepted = now_;
+  auto& to = confirmed_queries_;
+  auto place = to.end();
+  while (place != to.begin() && std::prev(place)->read_index > index)
+    --place;
+  move(i, request_stage::confirmed, to);
+  to.splice(place, to, i);
+}
+
+void open_requests::run_reads() {
+  while (!confirmed_queries_.empty()
+         && confirmed_queries_.front().read_index <= applied_)
+    run(confirmed_queries_.begin());
+}
+
+/// Ends a barrier, or gives a query to the state machine.
+void open_requests::run(iterator i) {
+  // Its read index was obtained after it was sent, and is applied.
+  current_at_ = std::max(current_at_, i->at.sent);
+  i->current_at = current_at_;
+  if (i->kind == open_kind::barrier)
+    return end_read(i, applied_, {});
+  i->id = ++last_id_;
+  // Keep the payload if the query may have to run again.
+  auto payload = i->has_timed_proof ? i->payload : take_payload(*i);
+  ready_.push_back(
+    {i->id, std::move(payload), i->mode.kind == read_kind::local});
+  move(i, request_stage::running, running_queries_);
+  busy_since_ = busy_since_.value_or(now_);
+}
+
+void open_requests::answered(request_id id, errc code, bytes answer,
+                             std::string text, index_t index) {
+  if (auto i = find(running_queries_, id); i && code == errc::none)
+    end_read(*i, index, std::move(answer));
+  else if (i)
+    finish(*i, code).text = std::move(text);
+  busy_since_ = running_queries_.empty() ? std::nullopt : std::optional{now_};
+}
+
+/// Looks at the clock again: the process may have been suspended since the read
+/// began, or the state machine was busy.
+void open_requests::end_read(iterator i, index_t index, bytes answer) {
+  if (std::exchange(i->has_timed_proof, false)
+      && !is_proven(i->mode, i->current_at)) {
+    i->mode = read_as::linearizable{};
+    return move(i, request_stage::waiting, waiting_queries_);
+  }
+  read_stamp stamp{index, age_of(i->current_at), i->mode.kind};
+  auto& end = finish(i, errc::none);
+  end.answer = std::move(answer);
+  end.entry.index = index;
+  end.stamp = stamp;
+}
+
+} // namespace caf::raft::core
