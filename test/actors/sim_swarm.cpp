@@ -101,6 +101,8 @@ void add(swarm_report& to, const swarm_report& x) {
   to.done += x.done;
   to.undecided += x.undecided;
   to.lost += x.lost;
+  for (size_t i = 0; i < x.reads.size(); ++i)
+    to.reads[i] += x.reads[i];
 }
 
 std::string summary(const swarm_report& x, double seconds) {
@@ -117,6 +119,10 @@ std::string summary(const swarm_report& x, double seconds) {
   for (size_t i = 0; i < fault_kinds; ++i)
     result += fmt::format(" {} {}", to_string(static_cast<fault_kind>(i)),
                           x.faults_by_kind[i]);
+  for (size_t i = 0; i < x.reads.size(); ++i)
+    if (x.reads[i] > 0)
+      result += fmt::format("; {} reads as {}", x.reads[i],
+                            to_string(static_cast<read_kind>(i)));
   return result;
 }
 
@@ -137,6 +143,8 @@ void run_seeds(seed_range seeds, bool services) {
   auto passed = static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
   MESSAGE("seeds ", seeds.first, " to ", seeds.last, ": ",
           summary(all, passed));
+  if (services && seeds.last - seeds.first >= 9)
+    CHECK(std::ranges::min(all.reads) > 0);
   // A history that takes too long to check proves nothing, so only few are
   // allowed.
   CHECK(all.undecided <= 2 + (seeds.last - seeds.first + 1) / 20);

@@ -265,10 +265,14 @@ server_id sim_cluster::leader(group_id group) const {
 // -- clients ------------------------------------------------------------------
 
 void sim_cluster::submit(server_id at, group_id group, request_kind kind,
-                         bytes payload, timespan time_left, outcome_handler f) {
+                         bytes payload, timespan time_left, outcome_handler f,
+                         const read_mode& mode) {
   auto must_see = kind == request_kind::local_query
                     ? rules_.ever_applied(group, at)
                     : rules_.acknowledged(group);
+  // Other reads are as recent as their premises and their stamps say.
+  if (kind != request_kind::local_query && mode.kind != read_kind::linearizable)
+    must_see = index_t{};
   request pending{at, group, kind, must_see, std::move(f), nullptr};
   if (kind == request_kind::command) {
     rules_.on_submitted(group, payload);
@@ -280,7 +284,7 @@ void sim_cluster::submit(server_id at, group_id group, request_kind kind,
   // Values may be long, so format them only if someone receives the events.
   auto text = cfg_.events ? text_of(kind, payload) : std::string{};
   auto id = add_request(std::move(pending), std::move(text));
-  process(at).submit(group, id, kind, std::move(payload), time_left);
+  process(at).submit(group, id, kind, std::move(payload), time_left, mode);
 }
 
 void sim_cluster::transfer(server_id at, group_id group, server_id to,

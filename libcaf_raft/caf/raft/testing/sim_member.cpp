@@ -310,9 +310,10 @@ const group_actor& sim_process::group(group_id id) const {
 }
 
 void sim_process::submit(group_id to, request_id id, request_kind kind,
-                         bytes payload, timespan time_left) {
+                         bytes payload, timespan time_left,
+                         const read_mode& mode) {
   post_from_outside(group(to), raft::submit{id, kind, std::move(payload),
-                                            time_left, clients_[to]});
+                                            time_left, clients_[to], mode});
 }
 
 void sim_process::ask_status(group_id of, request_id id, bool connections) {

@@ -155,7 +155,7 @@ void sim_remote::start(sim_cluster& sim, const std::vector<server_id>& members,
 }
 
 void sim_remote::submit(request_kind kind, bytes payload, timespan time_left,
-                        outcome_handler f) {
+                        outcome_handler f, const read_mode& mode) {
   auto& rules = sim_->rules();
   if (kind == request_kind::command)
     rules.on_submitted(remote_group_id, payload);
@@ -169,7 +169,7 @@ void sim_remote::submit(request_kind kind, bytes payload, timespan time_left,
   };
   post_from_outside(client_,
                     raft::submit{last_request_, kind, std::move(payload),
-                                 time_left, receiver_});
+                                 time_left, receiver_, mode});
 }
 
 /// Lets the process of the client run until it waits.

@@ -8,6 +8,7 @@
 #include "caf/raft/testing/swarm_incidents.hpp"
 #include "caf/raft/testing/swarm_machines.hpp"
 #include "caf/raft/testing/swarm_readmission.hpp"
+#include "caf/raft/testing/swarm_reads.hpp"
 #include "caf/raft/testing/swarm_recovery.hpp"
 #include "caf/raft/testing/swarm_relocation.hpp"
 
@@ -97,6 +98,9 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
     clients.emplace_back(sim, group, plan.workload);
   if (auto* process = applications.remote())
     clients.front().send_from(*process);
+  if (plan.services.reads)
+    clients.front().use_leases();
+  swarm_reads reads{sim, plan, applications.remote()};
   swarm_faults faults{sim, plan.faults};
   if (plan.began_alone)
     sim.give_addresses(server_id{1}, {sim.address(server_id{1})});
@@ -104,6 +108,7 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
   sim.start_all();
   for (auto& x : clients)
     x.start();
+  reads.start();
   faults.start();
   if (plan.quiet_between) {
     sim.run_for(duration / 2);
@@ -120,6 +125,7 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
   sim.run_for(seconds(2));
   for (auto& x : clients)
     x.stop();
+  reads.stop();
   auto can_recover = faults.can_recover();
   if (can_recover) {
     swarm_recovery recovery{sim, faults.damaged()};
@@ -138,6 +144,7 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
   demand_little_repetition(sim.traffic());
   auto result = report_of(sim, faults);
   result.passed = sim.now() - begin;
+  result.reads = reads.counts();
   result.lost = can_recover ? 0 : 1;
   for (auto& x : clients)
     check_history(x.operations(), result);

@@ -27,6 +27,10 @@ struct swarm_options {
   log_sink log;
 };
 
+/// A number for each `read_kind`.
+using read_counts
+  = std::array<size_t, static_cast<size_t>(read_kind::local) + 1>;
+
 struct swarm_report {
   /// A hash of everything that happened, in order. Runs of the same plan have
   /// the same hash.
@@ -46,6 +50,8 @@ struct swarm_report {
   size_t done = 0;
   /// Groups whose history was too complex to check within the step limit.
   size_t undecided = 0;
+  /// The answers whose stamps were checked.
+  read_counts reads{};
 };
 
 /// Runs a plan. Clients read, write, delete and compare-and-set while the

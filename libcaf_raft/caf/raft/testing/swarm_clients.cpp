@@ -113,21 +113,25 @@ void swarm_clients::submit(operation op, server_id at, size_t client_index) {
                    && client_index % 2 == 0;
   auto has_barrier = kind == request_kind::query && plan_.barrier_percent > 0
                      && sim_.rng()() % 100 < plan_.barrier_percent;
+  read_mode mode;
+  if (uses_leases_ && kind == request_kind::query && index % 2 == 0)
+    mode = read_as::lease{};
   if (has_barrier && !is_remote)
-    read_after_barrier(at, std::move(payload), on_outcome);
+    read_after_barrier(at, std::move(payload), on_outcome, mode);
   else if (is_remote)
-    remote_->submit(kind, std::move(payload), plan_.timeout, on_outcome);
+    remote_->submit(kind, std::move(payload), plan_.timeout, on_outcome, mode);
   else
-    sim_.submit(at, group_, kind, std::move(payload), plan_.timeout,
-                on_outcome);
+    sim_.submit(at, group_, kind, std::move(payload), plan_.timeout, on_outcome,
+                mode);
   sim_.at(sim_.now() + 2 * plan_.timeout,
           [this, client_index, index] { give_up(client_index, index); });
 }
 
 /// Reads this member's copy, when that contains everything acknowledged: like a
 /// query, the read is linearizable.
-void swarm_clients::read_after_barrier(
-  server_id at, bytes query, sim_cluster::outcome_handler on_outcome) {
+void swarm_clients::read_after_barrier(server_id at, bytes query,
+                                       sim_cluster::outcome_handler on_outcome,
+                                       const read_mode& mode) {
   auto on_barrier = [this, at, query = std::move(query),
                      on_outcome = std::move(on_outcome)](const outcome& x) {
     if (x.code != errc::none)
@@ -136,7 +140,8 @@ void swarm_clients::read_after_barrier(
       sim_.submit(at, group_, request_kind::local_query, query, plan_.timeout,
                   on_outcome);
   };
-  sim_.submit(at, group_, request_kind::barrier, {}, plan_.timeout, on_barrier);
+  sim_.submit(at, group_, request_kind::barrier, {}, plan_.timeout, on_barrier,
+              mode);
 }
 
 void swarm_clients::read_all(server_id at) {

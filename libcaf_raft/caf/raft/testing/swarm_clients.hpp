@@ -24,6 +24,11 @@ public:
     remote_ = &process;
   }
 
+  /// Lets every other linearizable read accept a lease.
+  void use_leases() {
+    uses_leases_ = true;
+  }
+
   /// Starts all clients.
   void start();
 
@@ -62,7 +67,8 @@ private:
   void submit(operation op, server_id at, size_t client_index);
   void read_locally(const operation& op, server_id at, size_t client_index);
   void read_after_barrier(server_id at, bytes query,
-                          sim_cluster::outcome_handler on_outcome);
+                          sim_cluster::outcome_handler on_outcome,
+                          const read_mode& mode);
   void finish(size_t client_index, size_t op, const outcome& result);
   void give_up(size_t client_index, size_t op);
   void go_on(size_t client_index);
@@ -83,6 +89,7 @@ private:
   uint64_t readers_ = 0;
   size_t busy_ = 0;
   bool stopped_ = false;
+  bool uses_leases_ = false;
 };
 
 } // namespace caf::raft::testing

@@ -1,4 +1,5 @@
 #include "caf/raft/testing/swarm_plan.hpp"
+#include "caf/raft/testing/swarm_reads.hpp"
 
 namespace caf::raft::testing {
 
@@ -9,6 +10,7 @@ swarm_plan with_services(swarm_plan plan) {
                    .reads = true,
                    .versions = true,
                    .priorities = true};
+  plan_leases(plan);
   return plan;
 }
 

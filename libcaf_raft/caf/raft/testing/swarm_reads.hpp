@@ -1,0 +1,62 @@
+#pragma once
+
+#include "caf/raft/testing/sim_cluster.hpp"
+#include "caf/raft/testing/swarm.hpp"
+#include "caf/raft/testing/swarm_plan.hpp"
+
+#include <map>
+#include <string>
+
+namespace caf::raft::testing {
+
+class sim_remote;
+
+/// Enables leases, unless clocks jump: that breaks their premise.
+void plan_leases(swarm_plan& plan);
+
+/// Reads the first group with every `read_mode`, and checks each answer against
+/// its demand and its stamp.
+class swarm_reads {
+public:
+  /// In some runs, gives one member a shorter lease or none.
+  /// @param remote A process that is no member; may be null.
+  /// @pre No member has started.
+  swarm_reads(sim_cluster& sim, const swarm_plan& plan, sim_remote* remote);
+
+  /// Does nothing without `service_plan::reads`.
+  void start();
+
+  void stop() {
+    is_running_ = false;
+  }
+
+  /// The number of answers of each kind.
+  const read_counts& counts() const {
+    return counts_;
+  }
+
+private:
+  struct read {
+    read_mode mode;
+    time_point sent;
+    /// The newest command that any member had applied by then.
+    index_t newest;
+  };
+
+  void read_next();
+  server_id draw_member();
+  read_mode draw_mode(index_t newest);
+  index_t note_newest();
+  std::string flaw_of(const read& asked, const outcome& x) const;
+
+  sim_cluster& sim_;
+  const swarm_plan& plan_;
+  sim_remote* remote_;
+  random_source rng_;
+  bool is_running_ = false;
+  /// By each of these times, some member had applied that command.
+  std::map<time_point, index_t> applied_{{time_point::min(), index_t{}}};
+  read_counts counts_{};
+};
+
+} // namespace caf::raft::testing
