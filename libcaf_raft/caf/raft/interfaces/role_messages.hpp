@@ -38,6 +38,8 @@ struct append_commands {
   request_id batch{};
   /// Operations without a client. The answer has a result for each.
   bool is_own = false;
+  /// When the commands had their `time_left`. By default they do not expire.
+  time_point since = time_point::max();
 };
 
 /// Commands wait at the server for room. The leader answers with `commit_known`

@@ -26,12 +26,15 @@ void forwarded_commands::pass_on(time_point now) {
     auto& x = waiting_.front();
     // No source: each member has paced its large commands already.
     core::command_window::command wanted{.size = x.content.command.size()};
-    if (window_.has_room(wanted.size, now)) {
+    auto time_left = x.since + x.content.time_left - now;
+    if (time_left > timespan{} && window_.has_room(wanted.size, now)) {
       if (next.origin != x.origin)
         send_next();
       next.origin = x.origin;
       next.batch = ++last_;
-      window_.sent(last_, wanted, x.since + x.content.time_left - now, now);
+      next.since = now;
+      window_.sent(last_, wanted, time_left, now);
+      x.content.time_left = time_left;
       next.commands.push_back(std::move(x.content));
       waiting_.pop_front();
     } else if (now >= refuse_at(x)) {

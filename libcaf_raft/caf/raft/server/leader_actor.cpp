@@ -80,7 +80,9 @@ void leader_state::on(const append_commands& msg) {
     // The time precedes the first command of a batch that needs it.
     auto tells_time = !batch_has_time_ && (cfg().wall_clock || x.is_operation);
     auto before = bytes + (tells_time ? entry_overhead : 0);
-    if (auto code = check(msg.origin, x, before); code != errc::none) {
+    auto has_expired = time - x.time_left >= msg.since;
+    auto code = has_expired ? errc::overloaded : check(msg.origin, x, before);
+    if (code != errc::none) {
       answer.results.push_back({x.id, code, {}});
       continue;
     }

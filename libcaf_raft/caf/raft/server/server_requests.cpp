@@ -152,7 +152,8 @@ void server_state::forward_commands(core::leader_of_term to) {
     if (commands.empty())
       continue;
     if (to.leader == env_.me.id)
-      roles_.tell(append_commands{env_.me.id, std::move(commands)});
+      roles_.tell(append_commands{
+        .origin = env_.me.id, .commands = std::move(commands), .since = now_});
     else
       others_.send(to.leader, propose{env_.me, to.term, std::move(commands)});
   }
