@@ -9,6 +9,7 @@
 #include "caf/raft/group.hpp"
 #include "caf/raft/metrics.hpp"
 #include "caf/raft/node.hpp"
+#include "caf/raft/once.hpp"
 #include "caf/raft/read_mode.hpp"
 #include "caf/raft/settings.hpp"
 #include "caf/raft/state_machine.hpp"

@@ -27,7 +27,7 @@ enum class request_kind : uint8_t {
   /// acknowledged before. For clients in this process that then read the state
   /// themselves, on any thread.
   barrier,
-  /// For the library: the payload is an operation (data/operation.hpp).
+  /// The payload is an operation, such as those of `session_payload` (once.hpp).
   operation,
   /// For the library, and only in a `submit`: data/feed_protocol.hpp.
   feed,
@@ -49,6 +49,8 @@ struct outcome {
   stage_times times{};
   /// Only after a successful query or barrier.
   read_stamp stamp{};
+  /// As in `failure`. Only the typed handle sets it, for itself.
+  operation_id operation{};
 };
 
 using client_actor = receiver_of<outcome>;

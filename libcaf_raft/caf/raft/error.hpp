@@ -1,5 +1,7 @@
 #pragma once
 
+#include "caf/raft/types.hpp"
+
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -29,7 +31,8 @@ enum class errc : uint8_t {
   invalid_argument,
   /// The command is larger than the settings allow.
   too_large,
-  /// The requested entries were compacted.
+  /// The requested entries were compacted. For a command that is repeated in a
+  /// session: it was applied, but its answer is not kept.
   compacted,
   /// The disk failed, or its content is damaged.
   storage_failed,
@@ -52,6 +55,8 @@ std::string_view to_string(errc code);
 struct failure {
   errc code = errc::none;
   std::string text;
+  /// The id of a command in a session that may have been applied: for `fate_of`.
+  operation_id operation{};
 
   bool operator==(const failure&) const = default;
 };

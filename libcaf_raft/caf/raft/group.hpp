@@ -4,6 +4,7 @@
 #include "caf/raft/client.hpp"
 #include "caf/raft/compat/machine_messages.hpp"
 #include "caf/raft/compat/read_words.hpp"
+#include "caf/raft/session_client.hpp"
 #include "caf/raft/typed_machine.hpp"
 
 #include <algorithm>
@@ -37,6 +38,10 @@ failure failure_of(const caf::error& err);
 /// Converts one of our codes to an error of CAF. No other function does.
 caf::error make_group_error(errc code, const std::string& text);
 
+/// As above, for a command that may have been applied under this id.
+caf::error make_group_error(errc code, const std::string& text,
+                            operation_id operation);
+
 /// For applications of the first release, which had this name for it.
 inline caf::error make_door_error(errc code, const std::string& text) {
   return make_group_error(code, text);
@@ -53,8 +58,11 @@ struct group_interface<Machine, list<Cs...>, list<Qs...>> {
 
   using type = handle<
     caf::result<typename machine::template applied_type<Cs>>(Cs)...,
+    caf::result<typename machine::template applied_type<Cs>>(once, Cs)...,
     caf::result<typename machine::template answer_type<Qs>>(Qs)...,
     caf::result<typename machine::template answer_type<Qs>>(local, Qs)...,
+    caf::result<session_id>(open_session), caf::result<void>(close_session),
+    caf::result<fate>(fate_of), caf::result<void>(sessions_due),
     caf::result<typename machine::template answer_type<Qs>, read_stamp>(
       read_mode, Qs)...,
     caf::result<uint64_t>(get_seen_index), caf::result<bool>(is_leader),
@@ -185,9 +193,11 @@ public:
   using handle = group_of<Machine>;
   static constexpr const char* name = "raft.group";
 
-  group_state(scheduled_actor* self, group_actor member)
+  group_state(scheduled_actor* self, group_actor member,
+              detail::session_options options = {})
     : self_(self),
-      member_(std::move(member)) {
+      member_(std::move(member)),
+      session_options_(options) {
     // nop
   }
 
@@ -215,13 +225,18 @@ private:
   template <class... Cs, class... Qs>
   typename handle::behavior_type behavior(list<Cs...>, list<Qs...>) {
     return {
-      [this](const Cs& x) { return command(x); }...,
+      [this](const Cs& x) { return command(x, std::nullopt); }...,
+      [this](once how, const Cs& x) { return command(x, how); }...,
       [this](const Qs& x) { return query(request_kind::query, x); }...,
       [this](local, const Qs& x) {
         return query(request_kind::local_query, x);
       }...,
       [this](const read_mode& mode, const Qs& x) { return query(mode, x); }...,
       [this](get_seen_index) { return seen_.value; },
+      [this](const open_session& x) { return open(x); },
+      [this](close_session x) { return close(x); },
+      [this](fate_of x) { return in_session<fate>(x, &deliver_answer<fate>); },
+      [this](detail::sessions_due x) { sessions().on(x); },
       [this](is_leader) { return ask_leader(); },
       [this](get_state) { return ask_state(); },
       [this](transfer_to x) { return transfer(x); },
@@ -234,7 +249,10 @@ private:
       [this](const subscribe_applied& x) { post(self_, member_, x); },
       [this](submit& x) { forward(x); },
       [this](const get_status& x) { post(self_, member_, x); },
-      [this](outcome& x) { on_outcome(x); },
+      [this](outcome& x) {
+        if (!sessions_ || !sessions_->take(x))
+          on_outcome(x);
+      },
       [this](status_report& x) { finish(x); },
       [this](members_changed& x) { finish(x); },
       [this](stopped) { on_stopped(); },
@@ -273,15 +291,53 @@ private:
     open_.erase(i);
     if constexpr (requires { x.code; })
       if (x.code != errc::none)
-        return found.promise.deliver(make_group_error(x.code, x.text));
+        return found.promise.deliver(error_in(x));
     std::get<delivery<Reply>>(found.deliver)(found.promise, x);
+  }
+
+  template <class Reply>
+  static caf::error error_in(const Reply& x) {
+    if constexpr (std::is_same_v<Reply, outcome>)
+      return make_group_error(x.code, x.text, x.operation);
+    else
+      return make_group_error(x.code, x.text);
+  }
+
+  detail::session_client& sessions() {
+    if (!sessions_)
+      sessions_ = detail::session_client::make(
+        {self_, member_, session_options_, &last_,
+         [this](outcome& x) { on_outcome(x); }});
+    return *sessions_;
+  }
+
+  /// Returns the id for a request to the session client.
+  request_id expect(delivery<outcome> deliver) {
+    open_.emplace(++last_, pending{self_->make_response_promise(), deliver});
+    return last_;
+  }
+
+  template <class Answer, class Request>
+  caf::result<Answer> in_session(const Request& x, delivery<outcome> deliver) {
+    sessions().request(expect(deliver), x);
+    return delegated<Answer>{};
+  }
+
+  caf::result<session_id> open(const open_session& what) {
+    return in_session<session_id>(what, [](auto& to, outcome& x) {
+      to.deliver(session_id{x.entry.index.value});
+    });
+  }
+
+  caf::result<void> close(close_session x) {
+    return in_session<void>(x, [](auto& to, outcome&) { to.deliver(unit); });
   }
 
   /// Forwards a request in bytes. Those of other processes may come from
   /// another version of the state machine.
   void forward(submit& x) {
-    if (x.kind != request_kind::command
-        || machine::can_decode_command(x.payload))
+    if (auto inside = detail::command_in(x);
+        !inside || machine::can_decode_command(*inside))
       return post(self_, member_, std::move(x));
     auto text = "this member does not know the command; nothing was done";
     post(self_, x.reply_to,
@@ -306,13 +362,17 @@ private:
 
   template <class Command,
             class Answer = typename machine::template applied_type<Command>>
-  caf::result<Answer> command(const Command& x) {
+  caf::result<Answer> command(const Command& x, std::optional<once> how) {
     submit request{.payload = machine::encode_command(x)};
     if (!machine::can_decode_command(request.payload))
       return make_group_error(errc::invalid_argument,
                               "the command was not sent: its codec cannot "
                               "decode what it encodes");
-    return ask<Answer>(std::move(request), &deliver_answer<Answer>);
+    if (!how && !session_options_.covers_all_commands)
+      return ask<Answer>(std::move(request), &deliver_answer<Answer>);
+    sessions().command(expect(&deliver_answer<Answer>), how,
+                       std::move(request.payload));
+    return delegated<Answer>{};
   }
 
   template <class Query>
@@ -372,6 +432,8 @@ private:
 
   caf::result<void> end() {
     leaving_.push_back(self_->make_response_promise());
+    if (sessions_)
+      sessions_->leave();
     post(self_, member_, stop_group{time_to_leave, actor_cast<handle>(self_)});
     return delegated<void>{};
   }
@@ -379,6 +441,8 @@ private:
   /// The member's answers have all arrived before this message. The remaining
   /// requests did not reach it.
   void on_stopped() {
+    if (sessions_)
+      sessions_->stop();
     for (auto& x : leaving_)
       x.deliver(unit);
     auto reason = make_group_error(
@@ -394,6 +458,9 @@ private:
   index_t seen_;
   std::map<request_id, pending> open_;
   std::vector<response_promise> leaving_;
+  detail::session_options session_options_;
+  /// Null until a request needs it.
+  std::unique_ptr<detail::session_client> sessions_;
 };
 
 /// Gives a member whose requests are bytes a typed handle, too.
@@ -402,10 +469,11 @@ private:
 /// @param member Its state machine must be a `typed_machine<Machine>`.
 /// @returns A handle that ends together with the member.
 template <class Machine>
-group_of<Machine> typed_group(const group_actor& member) {
+group_of<Machine>
+typed_group(const group_actor& member, detail::session_options options = {}) {
   auto& sys = member.home_system();
   auto result = spawn_at<group_state<Machine>>(sys, io_thread_if_any(sys),
-                                               member);
+                                               member, options);
   // Arrives after the last answers of the member, however late it ends.
   member->attach_functor([front = actor_cast<stop_listener>(result)] {
     post_from_outside(front, stopped{});

@@ -188,6 +188,7 @@ private:
         result->guard_queries(warn_of_changing_queries(group));
       return result;
     };
+    detail::session_options options{.request_timeout = cfg.request_timeout};
     auto member = spawn_group(make_guarded, std::move(cfg), group);
     if (!member)
       return member.error();
@@ -195,7 +196,7 @@ private:
     // header; at the call of an application it would end builds with -Werror.
     if constexpr (detail::grows_silently<Machine>)
       warn_of_growing_log(group);
-    auto result = typed_group<Machine>(*member);
+    auto result = typed_group<Machine>(*member, options);
     note_handle(group, result.id());
     return result;
   }

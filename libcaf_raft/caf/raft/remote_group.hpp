@@ -71,8 +71,8 @@ spawn_remote_client(actor_system& sys, std::vector<std::string> addresses,
 ///
 /// Requests go to the leader, or to a member that follows one. They wait while
 /// no such member can be reached. Queries are sent again if their answer may be
-/// lost, commands only if they were certainly not done: otherwise the result is
-/// `outcome_unknown`. Members whose state machine has other types get no
+/// lost. So are commands, which are applied once, as with `once`: the result is
+/// `outcome_unknown` only if their time is up. Members whose state machine has other types get no
 /// requests; if there are no others, the result is `invalid_argument`.
 ///
 /// Besides commands and queries, the handle takes `get_members`, `get_state`
@@ -90,9 +90,10 @@ public:
                         const remote_transport& by = &over_tcp)
     : handle_(spawn_at<group_state<Machine>>(
       sys, placement::io_thread,
-      detail::spawn_remote_client(
-        sys, std::move(addresses), by,
-        typed_machine<Machine>::describe_requests()))) {
+      detail::spawn_remote_client(sys, std::move(addresses), by,
+                                  typed_machine<Machine>::describe_requests()),
+      detail::session_options{.request_timeout = remote_request_timeout,
+                              .covers_all_commands = true})) {
     // nop
   }
 

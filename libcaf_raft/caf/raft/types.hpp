@@ -82,6 +82,26 @@ using request_id = number<struct request_tag>;
 /// Identifies the session of a client: the index of the entry that has opened it.
 using session_id = number<struct session_tag>;
 
+/// Identifies a command that is applied at most once (once.hpp).
+struct operation_id {
+  session_id session;
+  /// Counts the commands of the session, from one.
+  uint64_t number = 0;
+
+  constexpr operation_id(session_id in = {}, uint64_t nth = 0)
+    : session(in),
+      number(nth) {
+    // nop
+  }
+
+  constexpr auto operator<=>(const operation_id&) const = default;
+
+  template <class Archive>
+  friend void fields(Archive& ar, operation_id& x) {
+    ar(x.session, x.number);
+  }
+};
+
 /// Identifies a cluster; drawn at random when the cluster is bootstrapped.
 using cluster_id = number<struct cluster_tag>;
 

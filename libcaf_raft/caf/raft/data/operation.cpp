@@ -47,4 +47,17 @@ std::optional<operation> decode_operation(bytes_view payload) {
   return decode_from(std::to_integer<size_t>(payload[0]), payload.subspan(1));
 }
 
+bool is_client_operation(bytes_view payload) {
+  auto x = decode_operation(payload);
+  if (!x)
+    return false;
+  auto is = [&]<class... Ts>(Ts...) {
+    return (std::holds_alternative<Ts>(x->what) || ...);
+  };
+  return is(op::once{})
+         || (x->command.empty()
+             && is(op::open_session{}, op::renew_session{}, op::close_session{},
+                   op::settle{}));
+}
+
 } // namespace caf::raft

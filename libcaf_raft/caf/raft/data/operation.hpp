@@ -86,4 +86,8 @@ bytes encode_operation(const operation& x);
 /// @returns Nothing if this release does not know the operation.
 std::optional<operation> decode_operation(bytes_view payload);
 
+/// Returns whether any process may send this payload. The other operations are
+/// those of the leader.
+bool is_client_operation(bytes_view payload);
+
 } // namespace caf::raft

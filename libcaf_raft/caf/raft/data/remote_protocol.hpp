@@ -24,6 +24,8 @@ enum class remote_kind : uint8_t {
   local_query,
   /// See data/feed_protocol.hpp.
   feed,
+  /// Only for members that say `takes_operations`: the others do not answer.
+  operation,
 };
 
 struct remote_request {
@@ -56,6 +58,8 @@ struct remote_answer {
   std::string types{};
   /// After a query. A member with 0.1.0 sends none.
   std::optional<read_stamp> stamp{};
+  /// After `look`: the member knows `remote_kind::operation`.
+  bool takes_operations = false;
 };
 
 template <class T>

@@ -20,6 +20,8 @@ struct applied_answer {
   bytes answer;
   /// Not `none` if this is an operation that its rule has refused.
   errc code = errc::none;
+  /// If this entry repeats a command: the one that has applied it.
+  entry_id original{};
 };
 
 } // namespace caf::raft

@@ -5,6 +5,7 @@
 // answer: CAF_RAFT_REGISTER leaves such a type the id that it has.
 
 #include "caf/raft/client.hpp"
+#include "caf/raft/once.hpp"
 
 // Far above the first numbers, which applications and other libraries use for
 // their own types, whether they include this file before or after these.
@@ -48,6 +49,13 @@ CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::feed_ended)
 CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::read_mode)
 CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::read_stamp)
 CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::get_seen_index)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::once)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::open_session)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::close_session)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::session_id)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::fate_of)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::fate)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::detail::sessions_due)
 
 CAF_END_TYPE_ID_BLOCK(caf_raft)
 

@@ -324,6 +324,8 @@ private:
       return remote_kind::command;
     if (kind == request_kind::feed)
       return remote_kind::feed;
+    if (kind == request_kind::operation)
+      return remote_kind::operation;
     return kind == request_kind::query ? remote_kind::query
                                        : remote_kind::local_query;
   }
@@ -348,6 +350,7 @@ private:
   void send_requests() {
     refuse_if_no_member_fits();
     auto time = now(self_);
+    end(requests_.refuse_operations(time));
     for (auto& x : requests_.take(time))
       post_as_sender(self_, endpoints_.at(x.to).gateway,
                      to_remote_text(x.content));
@@ -382,6 +385,8 @@ private:
     if (code == errc::outcome_unknown)
       return "the member that had the request did not answer; it may or may "
              "not have been executed";
+    if (code == errc::update_pending)
+      return "a member of the group is not updated yet; nothing was done";
     std::string text = "no member with a leader was reached in time; the "
                        "request was not executed and never will be";
     for (auto& [address, x] : endpoints_)

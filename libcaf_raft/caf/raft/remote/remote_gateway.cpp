@@ -1,5 +1,6 @@
 #include "caf/raft/remote/remote_gateway.hpp"
 
+#include "caf/raft/data/operation.hpp"
 #include "caf/raft/data/remote_protocol.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
@@ -26,13 +27,17 @@ public:
 
   void on(const std::string& text) {
     remote_request x;
-    if (!from_remote_text(text, x) || x.kind > remote_kind::feed)
+    if (!from_remote_text(text, x) || x.kind > remote_kind::operation)
       return;
     auto id = ++last_;
     open_[id] = {self_->current_sender(), x.id, x.kind, x.wants_types};
     auto me = actor_cast<handle>(self_);
     if (x.kind == remote_kind::look)
       post(self_, group_, get_status{id, me});
+    else if (x.kind == remote_kind::operation
+             && !is_client_operation(x.payload))
+      answer(id, {.code = errc::invalid_argument,
+                  .text = "clients cannot send this operation"});
     else
       post(self_, group_,
            submit{id, request_kind_of(x.kind), std::move(x.payload),
@@ -53,7 +58,8 @@ public:
     remote_answer result{.term = x.term.value,
                          .leader = x.leader.value,
                          .leads = x.role == role_name::leader,
-                         .types = x.types};
+                         .types = x.types,
+                         .takes_operations = true};
     if (x.members.value)
       result.content = wire::encode_configuration(*x.members.value);
     answer(msg.id, std::move(result));
@@ -83,6 +89,8 @@ private:
       return request_kind::command;
     if (kind == remote_kind::feed)
       return request_kind::feed;
+    if (kind == remote_kind::operation)
+      return request_kind::operation;
     return kind == remote_kind::query ? request_kind::query
                                       : request_kind::local_query;
   }

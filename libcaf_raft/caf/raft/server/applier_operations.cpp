@@ -14,6 +14,7 @@ void applier_state::apply_operation(const entry& entry,
                 "a later release has written it; update this member");
   ledger_.is_used = true;
   operation_call call{{entry.index(), entry.term(), time_}, x->command, result};
+  ledger_.sessions.enter_term(entry.term(), time_);
   for (auto id : ledger_.sessions.expire(time_))
     session_ended(id, call);
   auto version = ledger_.version;
@@ -40,36 +41,6 @@ void applier_state::note_effect(const operation& x, index_t index,
 void applier_state::note_void(index_t index) {
   ledger_.voids.add(index);
   new_voids_.add(index);
-}
-
-// -- sessions -----------------------------------------------------------------
-
-void applier_state::apply(const op::open_session& x, operation_call& call) {
-  ledger_.sessions.open(session_id{call.entry.index.value}, x.time_to_live,
-                        time_);
-}
-
-void applier_state::apply(const op::renew_session& x, operation_call& call) {
-  if (!ledger_.sessions.renew(x.session, time_))
-    call.result.code = errc::session_ended;
-}
-
-void applier_state::apply(const op::close_session& x, operation_call& call) {
-  if (ledger_.sessions.close(x.session))
-    session_ended(x.session, call);
-}
-
-void applier_state::apply(const op::once& x, operation_call& call) {
-  if (!ledger_.sessions.renew(x.session, time_)) {
-    call.result.code = errc::session_ended;
-    return;
-  }
-  call.entry.client = x.session;
-  call.result.answer = run_command(call.entry, call.command);
-}
-
-void applier_state::apply(const op::settle&, operation_call& call) {
-  call.result.code = errc::rejected;
 }
 
 // -- versions -----------------------------------------------------------------

@@ -11,6 +11,16 @@ namespace {
 /// Null unless this thread is that of a state machine.
 thread_local std::shared_ptr<const detail::handle_id> own_handle;
 
+bool names_operation(const caf::message& context) {
+  return context.match_elements<std::string, uint8_t, uint64_t, uint64_t>();
+}
+
+operation_id operation_in(const caf::message& context) {
+  if (!names_operation(context))
+    return {};
+  return {session_id{context.get_as<uint64_t>(2)}, context.get_as<uint64_t>(3)};
+}
+
 } // namespace
 
 void detail::note_machine_thread(std::shared_ptr<const handle_id> handle) {
@@ -45,7 +55,8 @@ errc code_of(const caf::error& err) {
   if (err == sec::request_receiver_down)
     return errc::rejected;
   const auto& context = err.context();
-  if (!context.match_elements<std::string, uint8_t>())
+  if (!context.match_elements<std::string, uint8_t>()
+      && !names_operation(context))
     return errc::none;
   return static_cast<errc>(context.get_as<uint8_t>(1));
 }
@@ -54,17 +65,26 @@ failure failure_of(const caf::error& err) {
   if (err == sec::request_receiver_down)
     return {errc::rejected, "the group has ended; nothing was done"};
   if (auto code = code_of(err); code != errc::none)
-    return {code, err.context().get_as<std::string>(0)};
+    return {code, err.context().get_as<std::string>(0),
+            operation_in(err.context())};
   if (err == sec::request_timeout)
     return {errc::outcome_unknown, "the request has timed out"};
   return {errc::outcome_unknown, to_string(err)};
 }
 
 caf::error make_group_error(errc code, const std::string& text) {
+  return make_group_error(code, text, operation_id{});
+}
+
+caf::error make_group_error(errc code, const std::string& text,
+                            operation_id operation) {
   auto name = std::string{to_string(code)};
-  return make_error(sec::runtime_error,
-                    text.empty() ? name : name + ": " + text,
-                    static_cast<uint8_t>(code));
+  auto words = text.empty() ? name : name + ": " + text;
+  auto number = static_cast<uint8_t>(code);
+  if (!operation.session)
+    return make_error(sec::runtime_error, words, number);
+  return make_error(sec::runtime_error, words, number, operation.session.value,
+                    operation.number);
 }
 
 } // namespace caf::raft

@@ -63,7 +63,9 @@ std::string text_of_work(const core::ended_request& x) {
       return "the command is larger than this member, the leader or another "
              "member accepts; nothing was done";
     case errc::session_ended:
-      return "the session has ended; this attempt was not executed";
+      return "the session has ended, or has forgotten this number; this "
+             "attempt "
+             "was not executed";
     case errc::update_pending:
       return "a member of the group is not updated yet; nothing was done";
     default:

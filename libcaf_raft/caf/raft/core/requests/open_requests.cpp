@@ -90,6 +90,11 @@ std::vector<proposal> open_requests::take_commands(leader_of_term to,
   size_t size = 0;
   while (result.size() < max_count && has_waiting_commands()) {
     auto i = (small_.empty() ? large_ : small_).begin();
+    // A leader may appear before the timer of the deadline.
+    if (i->deadline <= now_) {
+      give_up(i);
+      continue;
+    }
     command_window::command next{i->payload.size(), i->source, !result.empty()};
     size += next.size;
     lacks_room_ = !window_.has_room(next.size, now_);
@@ -282,8 +287,15 @@ void open_requests::finish_applied(request_list& xs,
     else if (there->entry.term != entry.term)
       finish(xs.begin(), errc::no_leader);
     else
-      finish(xs.begin(), there->code).answer = std::move(there->answer);
+      finish_with(xs.begin(), *there);
   }
+}
+
+void open_requests::finish_with(iterator i, applied_answer& x) {
+  auto& end = finish(i, x.code);
+  end.answer = std::move(x.answer);
+  if (x.original.index)
+    end.entry = x.original;
 }
 
 // -- deadlines ----------------------------------------------------------------

@@ -363,6 +363,7 @@ private:
   request_list& queue_for(const new_request& x);
   void place_returned();
   void finish_applied(request_list& xs, std::vector<applied_answer>& answers);
+  void finish_with(iterator i, applied_answer& x);
   time_point refuse_at(const request_list& queue) const;
 
   // -- all that is sent once --------------------------------------------------

@@ -17,13 +17,18 @@ bool is_repeated(errc code) {
          || code == errc::removed;
 }
 
+bool is_write(remote_kind kind) {
+  return kind == remote_kind::command || kind == remote_kind::operation;
+}
+
 } // namespace
 
 // -- members ------------------------------------------------------------------
 
 void remote_requests::seen(const std::string& member, const remote_answer& view,
                            time_point now) {
-  members_[member] = {term_t{view.term}, view.leads, view.leader != 0, now};
+  members_[member] = {term_t{view.term}, view.leads, view.leader != 0, now,
+                      view.takes_operations};
 }
 
 std::vector<remote_requests::ended>
@@ -33,7 +38,7 @@ remote_requests::lost(const std::string& member) {
   // `give_up` erases the request.
   for (auto i = open_.begin(); i != open_.end();) {
     auto& [id, x] = *i++;
-    if (x.sent_to == member && x.kind == remote_kind::command)
+    if (x.sent_to == member && is_write(x.kind))
       result.push_back(give_up(id));
     else if (x.sent_to == member)
       wait_again(id, time_point{});
@@ -83,6 +88,20 @@ request_id remote_requests::add(remote_kind kind, bytes payload,
   return id;
 }
 
+std::vector<remote_requests::ended>
+remote_requests::refuse_operations(time_point now) {
+  std::vector<ended> result;
+  auto* member = waiting_.empty() ? nullptr : best_member(now);
+  if (member == nullptr || members_.at(*member).takes_operations)
+    return result;
+  for (auto id : waiting_)
+    if (open_.at(id).kind == remote_kind::operation)
+      result.push_back({id, errc::update_pending});
+  for (auto& x : result)
+    erase(x.request);
+  return result;
+}
+
 std::vector<remote_requests::order> remote_requests::take(time_point now) {
   std::vector<order> result;
   auto* member = best_member(now);
@@ -118,7 +137,7 @@ request_id remote_requests::answered(attempt_id attempt, errc code,
   auto& x = open_.at(id);
   // Another attempt would have less time than this one, and keep the state
   // machine busy once more.
-  auto is_too_slow = x.kind != remote_kind::command && code == errc::overloaded
+  auto is_too_slow = !is_write(x.kind) && code == errc::overloaded
                      && now - x.sent_at > x.deadline - now;
   if (!is_repeated(code) || is_too_slow) {
     erase(id);
@@ -155,8 +174,7 @@ std::vector<remote_requests::ended> remote_requests::expire(time_point now) {
   while (!deadlines_.empty() && deadlines_.begin()->first <= now)
     result.push_back(give_up(deadlines_.begin()->second));
   for (auto& [id, x] : open_)
-    if (!x.sent_to.empty() && x.kind != remote_kind::command
-        && is_silent(x.sent_to, now))
+    if (!x.sent_to.empty() && !is_write(x.kind) && is_silent(x.sent_to, now))
       wait_again(id, time_point{});
   return result;
 }
@@ -170,7 +188,7 @@ std::vector<remote_requests::ended> remote_requests::close() {
 
 remote_requests::ended remote_requests::give_up(request_id id) {
   auto& x = open_.at(id);
-  auto may_be_done = x.kind == remote_kind::command && !x.sent_to.empty();
+  auto may_be_done = is_write(x.kind) && !x.sent_to.empty();
   erase(id);
   return {id, may_be_done ? errc::outcome_unknown : errc::no_leader};
 }

@@ -27,7 +27,8 @@ using attempt_id = number<struct attempt_tag>;
 ///
 /// - A *command* is sent again only if the member has answered that it was not
 ///   done, and never will be. If the connection to the member breaks, or if its
-///   time is up, its outcome is unknown.
+///   time is up, its outcome is unknown. The same holds for an operation: its
+///   sender repeats it (`attempts`).
 /// - A *query* changes nothing, so it is sent again whenever its answer may be
 ///   lost.
 class remote_requests {
@@ -73,6 +74,10 @@ public:
   request_id add(remote_kind kind, bytes payload, time_point deadline,
                  const read_mode& mode = {});
 
+  /// Ends the operations that would go to a member with 0.1.0. Call it before
+  /// `take`.
+  std::vector<ended> refuse_operations(time_point now);
+
   /// Takes the requests that can be sent now.
   std::vector<order> take(time_point now);
 
@@ -100,6 +105,7 @@ private:
     bool leads = false;
     bool has_leader = false;
     time_point heard;
+    bool takes_operations = false;
   };
 
   struct request {
