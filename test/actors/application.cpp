@@ -491,6 +491,55 @@ TEST_CASE("members refuse what only a newer version of a client knows") {
   CHECK(*ask(it.group, add{1}) == 6);
 }
 
+TEST_CASE("one port serves several groups, and never the wrong one") {
+  one_node<counter> it;
+  auto port = std::optional{*group_port::open(it.sys, 0, "127.0.0.1")};
+  CHECK_FALSE(group_port::open(it.sys, port->number(), "127.0.0.1"));
+  auto second = *it.here->spawn_group<counter>({}, group_id{2});
+  CHECK(*port->publish(it.group) == group_id{1});
+  CHECK(*port->publish(second) == group_id{2});
+  caf::actor_system_config cfg;
+  configure(cfg);
+  caf::actor_system sys{cfg};
+  std::vector at{fmt::format("127.0.0.1:{}", port->number())};
+  remote_group<counter> unnamed{sys, at};
+  remote_group<counter> one{sys, at, group_id{1}};
+  remote_group<counter> two{sys, at, group_id{2}};
+  remote_group<counter> three{sys, at, group_id{3}};
+  CHECK(*ask(*one, add{1}) == 1);
+  CHECK(*ask(*two, add{20}) == 20);
+  CHECK(*ask(*unnamed, add{1}) == 2);
+  CHECK_FALSE(port->publish(*remote_group<counter>{it.sys, {}}));
+  // Waits until the client has heard why it has no connection.
+  auto is_told = [](const remote_group<counter>& x, std::string_view reason) {
+    auto end = std::chrono::steady_clock::now() + 60s;
+    while (std::chrono::steady_clock::now() < end)
+      for (auto& y : ask(*x, get_state{}).value().symptoms.connections)
+        if (y.problem.find(reason) != std::string::npos)
+          return true;
+    return false;
+  };
+  CHECK(is_told(three, "group 3 is not published at this port"));
+  CHECK(port->publish(*it.here->spawn_group<counter>({}, group_id{3})));
+  CHECK(*ask(*three, add{300}) == 300);
+  // The end of a group leaves the others alone.
+  CHECK(ask(second, leave{}));
+  CHECK(is_told(two, "group 2 is not published at this port"));
+  CHECK_FALSE(port->publish(second));
+  CHECK(*ask(*one, total{}) == 2);
+  // As with 0.1.0, such a port does not say which group it has.
+  auto alone = *publish_group(it.group, 0, "127.0.0.1");
+  remote_group<counter> lost{
+    sys, {fmt::format("127.0.0.1:{}", alone)}, group_id{3}};
+  auto refused = ask(*lost, add{300});
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().code == errc::no_leader);
+  CHECK(refused.error().text.find("may not be group 3") != std::string::npos);
+  CHECK(*ask(it.group, total{}) == 2);
+  port.reset();
+  CHECK(is_told(three, "no connection was accepted"));
+}
+
 TEST_CASE("a client with another state machine is refused") {
   one_node<counter> it;
   auto port = publish_group(it.group, 0, "127.0.0.1");

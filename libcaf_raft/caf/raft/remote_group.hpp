@@ -11,6 +11,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -48,6 +49,36 @@ result_of<uint16_t> publish_group(const published_group& group, uint16_t port,
                                   const std::string& interface = {},
                                   const remote_transport& by = &over_tcp);
 
+/// One port for several groups. Clients name theirs (`remote_group`), and one
+/// connection serves all of them. Those that name none get group 1.
+///
+/// Copies share the port, which is closed with the last of them. Destroy them
+/// before the actor system. `open` and `publish` block, and are `rejected`
+/// wherever `ask` is.
+class group_port {
+public:
+  /// Opens a port without groups. The arguments are those of `publish_group`.
+  static result_of<group_port> open(actor_system& sys, uint16_t port,
+                                    const std::string& interface = {},
+                                    const remote_transport& by = &over_tcp);
+
+  /// Serves a group until it ends at this member, in place of any other one with
+  /// its id. Waits until the member has read its log.
+  /// @returns The id of the group; `rejected` if it has ended.
+  result_of<group_id> publish(const published_group& group) const;
+
+  uint16_t number() const;
+
+private:
+  struct impl;
+
+  explicit group_port(std::shared_ptr<impl> ptr) : impl_(std::move(ptr)) {
+    // nop
+  }
+
+  std::shared_ptr<impl> impl_;
+};
+
 // -- clients ------------------------------------------------------------------
 
 /// How long a request of a `remote_group` waits. Give the requests of CAF more
@@ -57,9 +88,10 @@ inline constexpr timespan remote_request_timeout = std::chrono::seconds(5);
 namespace detail {
 
 /// Stands in for a member, in a process that is none.
-group_actor
-spawn_remote_client(actor_system& sys, std::vector<std::string> addresses,
-                    const remote_transport& by, std::string types = {});
+group_actor spawn_remote_client(actor_system& sys,
+                                std::vector<std::string> addresses,
+                                const remote_transport& by,
+                                std::string types = {}, group_id group = {});
 
 } // namespace detail
 
@@ -88,10 +120,19 @@ public:
   ///                  Names are looked up at each attempt to connect.
   explicit remote_group(actor_system& sys, std::vector<std::string> addresses,
                         const remote_transport& by = &over_tcp)
+    : remote_group(sys, std::move(addresses), group_id{}, by) {
+    // nop
+  }
+
+  /// As above, for one of the groups at a `group_port`. Members that do not
+  /// publish this group there get no requests.
+  remote_group(actor_system& sys, std::vector<std::string> addresses,
+               group_id group, const remote_transport& by = &over_tcp)
     : handle_(spawn_at<group_state<Machine>>(
       sys, placement::io_thread,
       detail::spawn_remote_client(sys, std::move(addresses), by,
-                                  typed_machine<Machine>::describe_requests()),
+                                  typed_machine<Machine>::describe_requests(),
+                                  group),
       detail::session_options{.request_timeout = remote_request_timeout,
                               .covers_all_commands = true})) {
     // nop

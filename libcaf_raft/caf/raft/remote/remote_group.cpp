@@ -3,6 +3,7 @@
 #include "caf/raft/compat/middleman.hpp"
 #include "caf/raft/net/resolver_actor.hpp"
 #include "caf/raft/net/tcp_socket.hpp"
+#include "caf/raft/remote/group_router.hpp"
 #include "caf/raft/remote/remote_client.hpp"
 #include "caf/raft/remote/remote_gateway.hpp"
 
@@ -61,8 +62,11 @@ public:
   static constexpr const char* name = "raft.remote_dialer";
 
   /// @param middleman None: every attempt fails.
-  remote_dialer_state(scheduled_actor* self, io::middleman_actor middleman)
+  /// @param group     None: the one that the port has.
+  remote_dialer_state(scheduled_actor* self, io::middleman_actor middleman,
+                      group_id group)
     : self_(self),
+      group_(group),
       middleman_(std::move(middleman)),
       resolver_(spawn_resolver(self->system(), &find_open_address)) {
     // nop
@@ -86,7 +90,10 @@ public:
       return fail(msg.name, parts.error().text);
     auto answer = [this, address = msg.name](const actor& gateway,
                                              const std::string& reason) {
-      post(self_, client_, remote_found{address, gateway, reason});
+      if (gateway && group_)
+        find_gateway(self_->system(), gateway, group_, {address, client_});
+      else
+        post(self_, client_, remote_found{address, gateway, reason});
     };
     find_published(self_, middleman_, parts->host,
                    static_cast<uint16_t>(std::stoul(parts->port)), answer);
@@ -103,6 +110,7 @@ private:
   }
 
   scheduled_actor* self_;
+  group_id group_;
   io::middleman_actor middleman_;
   resolver_actor resolver_;
   remote_listener client_;
@@ -137,13 +145,13 @@ result_of<uint16_t> publish_group(const published_group& group, uint16_t port,
 group_actor detail::spawn_remote_client(actor_system& sys,
                                         std::vector<std::string> addresses,
                                         const remote_transport& by,
-                                        std::string types) {
+                                        std::string types, group_id group) {
   if (!sys.has_middleman())
     throw_failure({errc::invalid_argument,
                    "a remote_group needs CAF's middleman: call "
                    "caf::raft::configure, or use sim_remote in a simulation"});
   auto dialer = spawn_at<remote_dialer_state>(sys, placement::io_thread,
-                                              by(sys));
+                                              by(sys), group);
   return raft::spawn_remote_client(dialer, placement::io_thread,
                                    std::move(addresses), std::move(types));
 }
