@@ -67,6 +67,10 @@ struct Envelope {
   byLease @24 :Bool;
   # With a ReadIndex: the leader may rely on its lease instead of asking a quorum.
   # With its result: it has done so.
+
+  priority @25 :UInt8;
+  # With the answer to a heartbeat: the follower's priority to lead; zero while it
+  # is not fit to. The byte is free here, too.
 }
 
 struct RequestVote {

@@ -34,7 +34,9 @@ TEST_CASE("the configuration of an actor system can contain the settings") {
     cfg.set("raft.members", std::vector<std::string>{"a:1", "b:2"});
     cfg.set("raft.election-timeout", timespan{3s});
     cfg.set("raft.pre-vote", false);
+    cfg.set("raft.priority", uint64_t{7});
     CHECK_FALSE(cfg.group.pre_vote);
+    CHECK(cfg.group.priority == 7);
   }
   SUBCASE("given on the command line") {
     std::istringstream no_file;

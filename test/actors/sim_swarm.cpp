@@ -103,6 +103,7 @@ void add(swarm_report& to, const swarm_report& x) {
   to.lost += x.lost;
   for (size_t i = 0; i < x.reads.size(); ++i)
     to.reads[i] += x.reads[i];
+  to.priority_transfers += x.priority_transfers;
 }
 
 std::string summary(const swarm_report& x, double seconds) {
@@ -150,6 +151,10 @@ void run_seeds(seed_range seeds, bool services) {
   CHECK(all.undecided <= 2 + (seeds.last - seeds.first + 1) / 20);
   // The same holds for clusters that lost too many disks at once.
   CHECK(all.lost <= 2 + (seeds.last - seeds.first + 1) / 50);
+  if (services && seeds.last >= seeds.first + 9) {
+    MESSAGE(all.priority_transfers, " transfers for priorities");
+    CHECK(all.priority_transfers > 0);
+  }
 }
 
 } // namespace

@@ -31,6 +31,8 @@ TEST_CASE("invalid settings are refused") {
              [](auto& s) { s.election_timeout = 0s; }},
          row{"request timeout of zero",
              [](auto& s) { s.request_timeout = 0s; }},
+         row{"priority above 255", [](auto& s) { s.priority = 256; }},
+         row{"negative transfer hold", [](auto& s) { s.transfer_hold = -1ns; }},
          row{"appends without bytes", [](auto& s) { s.max_append_bytes = 0; }},
          row{"appends without entries",
              [](auto& s) { s.max_append_entries = 0; }},

@@ -227,7 +227,8 @@ TEST_CASE("the status has all documented fields") {
   CHECK(all["peers"]
         == json::parse(R"([{"id":2,"match_index":9,"next_index":10,)"
                        R"("state":"replicate","last_ack_ms":12,)"
-                       R"("round_trip_us":350.0,"usual_ack_us":null}])"));
+                       R"("round_trip_us":350.0,"usual_ack_us":null,)"
+                       R"("priority":0}])"));
   CHECK(all["leader_uptime_ms"] == 133148);
   CHECK(all["last_log"]
         == json::parse(R"({"term":3,"index":9,"kind":"command",)"

@@ -179,6 +179,7 @@ TEST_CASE("invalid arguments are refused with one line") {
     {"--election-timeout", "0"},
     {"--election-timeout", "1s"},
     {"--election-timeout", "100", "--heartbeat", "200"},
+    {"--priority", "256"},
     {"--heartbeat", "0"},
     {"--heartbeat", "-5"},
     {"--heartbeat", "600"},
@@ -264,6 +265,14 @@ TEST_CASE("origins are taken as browsers send them") {
           .origins
         == words{"https://app.example.com", "http://a", "http://a:443",
                  "https://a:80", "http://[::a]"});
+}
+
+TEST_CASE("a member can have a priority to lead") {
+  CHECK(parsed({}).group.priority == 0);
+  CHECK(parsed({}).group.transfer_hold == 60s);
+  auto x = parsed({"--priority", "255", "--transfer-hold", "0"});
+  CHECK(x.group.priority == 255);
+  CHECK(x.group.transfer_hold == 0s);
 }
 
 TEST_CASE("an error names both --election-timeout and --heartbeat") {

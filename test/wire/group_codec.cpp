@@ -286,3 +286,13 @@ TEST_CASE(
     CHECK(xs.max_append_bytes < accepted_body_size);
   }
 }
+
+TEST_CASE(
+  "a priority travels in the answer to a heartbeat, and takes no space") {
+  heartbeat_result x{peer, term_t{5}, tenure_id{1}, round_t{9}};
+  body plain{encode(group, x)};
+  x.priority = 255;
+  CHECK(std::get<heartbeat_result>(decoded(encode(group, x))) == x);
+  // As with 0.1.0: the table, the root, three words of the envelope, and the fields.
+  CHECK(plain.words() == 1 + 1 + 3 + 3);
+}

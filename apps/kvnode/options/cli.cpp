@@ -52,6 +52,9 @@ struct raw_options {
   /// Zero: not given.
   uint64_t election_timeout = 0;
   uint64_t heartbeat = 100;
+  uint64_t priority = 0;
+  uint64_t transfer_hold = raft::settings{}.transfer_hold
+                           / std::chrono::milliseconds(1);
   /// Zero: not given.
   uint64_t snapshot_entries = 0;
   /// Zero: not given.
@@ -164,6 +167,20 @@ void describe_raft(CLI::App& app, raw_options& xs) {
                 "Interval between the heartbeats of an idle leader")
     ->type_name("MS")
     ->transform(number_between(1, one_day_ms))
+    ->capture_default_str();
+  app
+    .add_option(
+      "--priority", xs.priority,
+      "Priority of this member to lead; the voter with the highest one leads")
+    ->type_name("N")
+    ->transform(number_between(0, 255))
+    ->capture_default_str();
+  app
+    .add_option(
+      "--transfer-hold", xs.transfer_hold,
+      "How long a transfer of leadership holds against higher priorities")
+    ->type_name("MS")
+    ->transform(number_between(0, one_day_ms))
     ->capture_default_str();
   app
     .add_option("--snapshot-entries", xs.snapshot_entries,
@@ -475,6 +492,8 @@ raft::result_of<raft::settings> make_group(const raw_options& xs) {
     xs.election_timeout != 0 ? xs.election_timeout : usual_election_timeout);
   if (xs.election_timeout == 0)
     allow_for_large_values(result, xs.max_value);
+  result.priority = static_cast<unsigned>(xs.priority);
+  result.transfer_hold = milliseconds(xs.transfer_hold);
   result.heartbeat_interval = milliseconds(xs.heartbeat);
   if (result.election_timeout < 2 * result.heartbeat_interval)
     return bad(fmt::format("--election-timeout {} must be at least twice "

@@ -160,7 +160,8 @@ json peers_view(const raft::status& from) {
                       {"state", x.state},
                       {"last_ack_ms", ms(x.last_ack)},
                       {"round_trip_us", us_or_null(x.round_trip)},
-                      {"usual_ack_us", us_or_null(x.usual_ack)}});
+                      {"usual_ack_us", us_or_null(x.usual_ack)},
+                      {"priority", x.priority}});
   return result;
 }
 
@@ -207,6 +208,7 @@ std::string status_json(const raft::status& from, const http_counters& counts) {
                                       : json(nullptr);
   result["incarnation"] = fmt::format("{:016x}", from.incarnation.value);
   result["version"] = from.version;
+  result["priority"] = from.priority;
   result["waiting_for"] = text_or_null(from.waiting_for);
   result["trouble"] = text_or_null(from.trouble);
   result["leader_unreachable"] = from.symptoms.is_leader_unreachable;

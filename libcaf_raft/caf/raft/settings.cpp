@@ -34,6 +34,10 @@ result_of<done> validate(const settings& xs) {
     return bad("the snapshot window must be at least one chunk");
   if (xs.max_open_requests == 0)
     return bad("the limit of open requests must be above zero");
+  if (xs.priority > UINT8_MAX)
+    return bad("the priority must be from 0 to 255");
+  if (xs.transfer_hold < timespan::zero())
+    return bad("the transfer hold must not be negative");
   return done{};
 }
 

@@ -136,6 +136,15 @@ struct settings {
   /// leader for this long; at most `election_timeout`. If a quorum does so, the
   /// leader answers `read_as::lease` alone. Zero disables leases.
   timespan lease_duration{};
+
+  /// This member's priority to lead, at most 255. A leader transfers leadership
+  /// to the voter with the highest one, once that has kept up for some time.
+  /// Unlike other settings, it is meant to differ between members.
+  unsigned priority = 0;
+
+  /// For how long a member that leads by a transfer, such as an operator's, does
+  /// not give way to a higher priority.
+  timespan transfer_hold = std::chrono::seconds(60);
 };
 
 /// Returns an error if the settings cannot work, for example if the heartbeat

@@ -42,6 +42,8 @@ struct peer_status {
   /// How long it usually takes to acknowledge entries; not set if it has
   /// acknowledged none.
   std::optional<timespan> usual_ack{};
+  /// Its priority to lead; zero while it is not fit to.
+  unsigned priority = 0;
 };
 
 /// How many durations `stage_status::below` compares with.
@@ -151,6 +153,8 @@ struct status {
   /// The version of this library that the member runs, for example "0.2.0".
   /// Those of the other members are in `symptoms::connections`.
   std::string version{};
+  /// See `settings::priority`.
+  unsigned priority = 0;
 };
 
 } // namespace caf::raft

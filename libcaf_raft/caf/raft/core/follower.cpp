@@ -252,7 +252,11 @@ heartbeat_result on_heartbeat(follower& self, const heartbeat& msg,
   CAF_RAFT_ASSERT(msg.term == self.state.term);
   on_leader_message(self, msg.from, msg.tenure, now);
   follow_commit(self, msg.commit);
-  return {self.state.me, self.state.term, msg.tenure, msg.round};
+  return {.from = self.state.me,
+          .term = self.state.term,
+          .tenure = msg.tenure,
+          .round = msg.round,
+          .priority = msg.own_priority};
 }
 
 bool lacks_acknowledged(const follower& self, const heartbeat& msg) {

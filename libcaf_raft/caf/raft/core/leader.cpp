@@ -165,6 +165,7 @@ void on_peer_reset(peer_record& peer) {
   peer.reading.reset();
   if (peer.snapshot)
     peer.snapshot->on_reset();
+  peer.offer = {};
   peer.unformed = incarnation_t{};
 }
 

@@ -2,6 +2,7 @@
 
 #include "caf/raft/core/batch_timing.hpp"
 #include "caf/raft/core/catch_up.hpp"
+#include "caf/raft/core/priority.hpp"
 #include "caf/raft/core/progress.hpp"
 #include "caf/raft/core/raft_state.hpp"
 #include "caf/raft/core/read_queue.hpp"
@@ -74,6 +75,7 @@ struct peer_record {
   /// The incarnation that has introduced itself in place of the named one. It is
   /// forgotten with the connection, and when the named one answers.
   incarnation_t unformed{};
+  priority_offer offer{};
 };
 
 /// The state of one leadership.
@@ -274,8 +276,8 @@ bool others_are_quorum(const leader& self, time_point now, const settings& cfg);
 // -- transfer (§3.10) ---------------------------------------------------------
 
 /// Starts a leadership transfer. Nothing is proposed until it is abandoned.
-/// @param to The next leader. None: the voter with the most entries, of those
-///           that were heard from within the election timeout.
+/// @param to The next leader. None: the voter with the most entries, and then the
+///           highest priority, of those heard from within the election timeout.
 /// @returns `rejected` if a transfer is in progress, if `to` is this member, a
 ///          learner or not reachable, or if there is no candidate;
 ///          `invalid_argument` if `to` is unknown.

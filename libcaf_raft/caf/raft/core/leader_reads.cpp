@@ -126,6 +126,7 @@ on_heartbeat_result(leader& self, const heartbeat_result& msg, time_point now) {
     return {};
   from->progress.heard(now);
   from->progress.answered(msg.round, now);
+  from->offer.priority = msg.priority;
   auto before = from->answered.value_or(round_t{});
   from->answered = std::max(before, msg.round);
   // Later answers to the same round say nothing about the round-trip time.

@@ -1,7 +1,7 @@
 #include "caf/raft/core/leader.hpp"
 #include "caf/raft/core/membership.hpp"
 
-#include <utility>
+#include <tuple>
 
 // Leadership transfer (§3.10).
 
@@ -10,17 +10,18 @@ namespace caf::raft::core {
 namespace {
 
 /// Returns the voter with the most entries among those that were heard from
-/// lately; of equal ones, the one that was heard from last. Voters that a joint
-/// configuration removes do not qualify.
+/// lately; of equal ones, that with the highest priority, and then the one that
+/// was heard from last. Voters that a joint configuration removes do not qualify.
 server_id best_successor(const leader& self, time_point now,
                          const settings& cfg) {
   server_id result;
-  std::pair<index_t, time_point> best;
+  std::tuple<index_t, uint8_t, time_point> best;
   for (auto id : self.state.members().voters) {
     if (!was_heard(self, id, now, cfg))
       continue;
-    auto& x = self.peers.at(id).progress;
-    std::pair rank{x.match_index(), x.last_heard()};
+    auto& x = self.peers.at(id);
+    std::tuple rank{x.progress.match_index(), x.offer.priority,
+                    x.progress.last_heard()};
     if (!result || rank > best) {
       result = id;
       best = rank;

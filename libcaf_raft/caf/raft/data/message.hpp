@@ -106,6 +106,8 @@ struct heartbeat {
   /// The leader has not heard from this follower for an election timeout. Only
   /// for its status: the rules do not depend on it. Older leaders never set it.
   bool unheard = false;
+  /// The priority for the answer. Not sent: the follower's server sets it.
+  uint8_t own_priority = 0;
 
   bool operator==(const heartbeat&) const = default;
 };
@@ -118,6 +120,8 @@ struct heartbeat_result {
   /// For this long after the heartbeat, the sender helps to elect no other leader
   /// (core/read_lease.hpp). Whole milliseconds are sent.
   timespan pledge{};
+  /// The follower's priority to lead; zero while it is not fit to, and in 0.1.0.
+  uint8_t priority = 0;
 
   bool operator==(const heartbeat_result&) const = default;
 };

@@ -5,6 +5,7 @@
 
 #include "caf/raft/client.hpp"
 #include "caf/raft/core/disk_writes.hpp"
+#include "caf/raft/core/priority.hpp"
 #include "caf/raft/core/raft_state.hpp"
 #include "caf/raft/core/requests/latencies.hpp"
 #include "caf/raft/data/message.hpp"
@@ -131,6 +132,7 @@ struct role_handoff {
   placed_configuration committed{};
   /// The time from sending writes to the log until they are durable.
   core::latencies log_times{};
+  core::priority_backoff backoff{};
 };
 
 /// A command from a client of this member that our own role has appended. The
@@ -155,7 +157,8 @@ struct role_ended {
   tenure_id tenure{};
   std::shared_ptr<role_handoff> handoff{};
   core::role_kind next = core::role_kind::follower;
-  /// Whether the leader asked for the next candidacy (§3.10).
+  /// Whether the leader asked for the next candidacy, or for the one that has
+  /// been won (§3.10).
   bool transfer = false;
   /// A message that the next role must handle.
   std::shared_ptr<message> unread{};

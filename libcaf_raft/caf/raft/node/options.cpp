@@ -63,6 +63,9 @@ void add_options(actor_system_config& cfg, settings& to) {
          "a leader without a majority steps down")
     .add(to.lease_duration, "lease-duration",
          "how long a heartbeat lets the leader answer reads alone")
+    .add(to.priority, "priority", "this member's priority to lead: 0 to 255")
+    .add(to.transfer_hold, "transfer-hold",
+         "how long a transfer holds against higher priorities")
     .add(to.max_append_bytes, "max-append-bytes",
          "the most bytes in one append_entries")
     .add(to.max_append_entries, "max-append-entries",

@@ -84,7 +84,8 @@ public:
       hand_off({.next = core::role_kind::follower});
     else if (outcome == core::tally_result::won)
       hand_off({.next = candidate_.pre_vote ? core::role_kind::candidate
-                                            : core::role_kind::leader});
+                                            : core::role_kind::leader,
+                .transfer = setup_.transfer});
   }
 
 private:

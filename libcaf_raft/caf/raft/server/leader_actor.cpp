@@ -374,6 +374,7 @@ void leader_state::on_heartbeat_due() {
     return resign();
   core::ask_stalled(leader_, time, cfg());
   step_aside_if_needed();
+  give_way_to_priority();
   core::forget_removed(leader_, time, cfg());
   // The heartbeats are for the members of the next configuration, and follow its
   // entry. That cannot end the tenure: a leader without a vote has gone above.
@@ -429,7 +430,7 @@ void leader_state::describe(status& result) const {
                                                    : "snapshot";
     result.peers.push_back({id, x.match_index(), x.next_index(), stage,
                             time - x.last_heard(), peer.timing.rtt.shortest(),
-                            peer.timing.usual});
+                            peer.timing.usual, peer.offer.priority});
     if (peer.snapshot)
       result.symptoms.snapshots_sent.push_back(
         {id, peer.snapshot->stored_chunks(), peer.snapshot->head()->chunks()});

@@ -124,6 +124,7 @@ private:
   void transfer_before_stop();
   void give_up_transfer_if_late();
   void step_aside_if_needed();
+  void give_way_to_priority();
   void step_down();
 
   core::leader leader_;

@@ -76,6 +76,16 @@ void leader_state::step_aside_if_needed() {
     + ": transferring leadership to member " + to_string(*to));
 }
 
+void leader_state::give_way_to_priority() {
+  if (stops_)
+    return;
+  auto to = core::preferred_successor(leader_, setup_.handoff->backoff,
+                                      setup_.transfer, now(), cfg());
+  if (to && begin_transfer(to))
+    setup_.say.info("member " + to_string(to)
+                    + " has a higher priority: transferring leadership to it");
+}
+
 /// This member has lost its vote. If no voter can take over, the other members
 /// elect a leader by themselves.
 void leader_state::step_down() {

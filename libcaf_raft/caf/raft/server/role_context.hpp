@@ -34,7 +34,8 @@ struct role_setup {
   /// The write that makes the term, and a candidate's vote for itself, durable;
   /// none if the term was entered before.
   write_id term_write;
-  /// Whether the leader asked for this candidacy (§3.10).
+  /// Whether a leader asked for this candidacy, or for the one that has made
+  /// this leader (§3.10).
   bool transfer = false;
   /// Only a leader changes it. Null if leases are disabled.
   std::shared_ptr<shared_lease> lease;

@@ -255,6 +255,7 @@ void server_state::dispatch(message& msg) {
     [&](heartbeat& x) {
       leader.set_unheard(x.unheard);
       roles_.pledge(now_);
+      x.own_priority = offered_priority(x.commit);
       from_leader(x);
     },
     [&](install_snapshot& x) { from_leader(x); },

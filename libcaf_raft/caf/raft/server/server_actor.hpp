@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/core/priority.hpp"
 #include "caf/raft/core/requests/open_requests.hpp"
 #include "caf/raft/core/requests/own_proposals.hpp"
 #include "caf/raft/core/retention.hpp"
@@ -185,6 +186,7 @@ private:
   /// cluster.
   void begin();
   void start_role(next_tenure next);
+  uint8_t offered_priority(index_t commit);
 
   // -- status (server_status.cpp) ---------------------------------------------
 
@@ -244,6 +246,7 @@ private:
   term_t stored_term_;
   index_t commit_index_;
   index_t applied_index_;
+  core::pace machine_pace_;
   /// The group has applied an operation.
   bool has_operations_ = false;
   /// The role was not told of the newest snapshot yet.

@@ -1,5 +1,7 @@
 #include "caf/raft/server/server_actor.hpp"
 
+#include "caf/raft/core/quorum.hpp"
+
 #include <memory>
 #include <utility>
 #include <vector>
@@ -62,6 +64,20 @@ void server_state::begin() {
     start_role({first, core::role_kind::candidate, state.term + 1});
   else
     start_role({first, core::role_kind::follower, state.term});
+}
+
+/// Returns this member's priority if it could be elected and serve clients at
+/// once, and zero otherwise. The leader itself judges its log.
+uint8_t server_state::offered_priority(index_t commit) {
+  if (env_.cfg.priority == 0)
+    return 0;
+  auto is_near = [this](server_id id) {
+    return id == env_.me.id || others_.is_connected(id);
+  };
+  auto is_fit = machine_pace_.keeps_up(applied_index_, commit, now_, env_.cfg)
+                && !shutdown_ && disk_space_.problem.empty()
+                && newest_ != nullptr && core::is_quorum(*newest_, is_near);
+  return is_fit ? static_cast<uint8_t>(env_.cfg.priority) : 0;
 }
 
 void server_state::start_role(next_tenure next) {

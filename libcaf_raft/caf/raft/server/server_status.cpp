@@ -123,6 +123,7 @@ void server_state::add_own_part(status& to) const {
   to.cluster = cluster_;
   to.types = env_.types;
   to.version = to_string(this_release);
+  to.priority = env_.cfg.priority;
   to.trouble = disk_space_.problem;
   to.log_free_bytes = disk_space_.free_space;
   to.leader_changes = leader_changes_;

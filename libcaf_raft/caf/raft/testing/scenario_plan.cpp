@@ -88,7 +88,17 @@ void scenario_plan::add(const std::string& word) {
   auto value = equals == std::string::npos ? std::string{}
                                            : word.substr(equals + 1);
   auto dot = key.find('.');
-  if (dot != std::string::npos) {
+  if (key.ends_with(".priority")) {
+    cfg.change_settings =
+      [others = cfg.change_settings, member = parse_number(key.substr(0, dot)),
+       priority = parse_number(value)](server_id id, sim_release release,
+                                       settings& xs) {
+        if (id.value == member)
+          xs.priority = static_cast<unsigned>(priority);
+        else if (others)
+          others(id, release, xs);
+      };
+  } else if (dot != std::string::npos) {
     add_state(members[parse_number(key.substr(0, dot))], key.substr(dot + 1),
               parse_number(value));
   } else if (!key.empty() && key.find_first_not_of("0123456789") == key.npos) {

@@ -134,6 +134,8 @@ void sim_cluster::start(server_id id) {
   auto is_old = cfg_.make_first_machine && x.starts < id.value % 3;
   auto usual = is_old ? sim_release::previous : sim_release::current;
   cfg.release = x.own_release.value_or(usual);
+  if (cfg_.change_settings)
+    cfg_.change_settings(id, cfg.release, cfg.cfg);
   cfg.make_machine = is_old ? cfg_.make_first_machine : cfg_.make_machine;
   cfg.make_machine_of = cfg_.make_machine_of;
   cfg.seed = rng_();

@@ -121,6 +121,8 @@ struct cluster_settings {
   /// How far the date of a member can be ahead of `sim_cluster::wall_clock` when
   /// it starts; at most 1,000 s.
   timespan max_clock_offset = std::chrono::milliseconds(100);
+  /// If set, may change the settings of a member at each of its starts.
+  std::function<void(server_id, sim_release, settings&)> change_settings{};
 };
 
 /// A cluster of real members, each in its own actor system, on a simulated

@@ -7,6 +7,7 @@
 #include "caf/raft/testing/swarm_faults.hpp"
 #include "caf/raft/testing/swarm_incidents.hpp"
 #include "caf/raft/testing/swarm_machines.hpp"
+#include "caf/raft/testing/swarm_priorities.hpp"
 #include "caf/raft/testing/swarm_readmission.hpp"
 #include "caf/raft/testing/swarm_reads.hpp"
 #include "caf/raft/testing/swarm_recovery.hpp"
@@ -90,8 +91,8 @@ swarm_report report_of(sim_cluster& sim, const swarm_faults& faults) {
 
 /// Runs the plan in a cluster whose members are down.
 swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
-                    swarm_machines& machines, const swarm_plan& plan,
-                    timespan duration) {
+                    swarm_machines& machines, swarm_priorities& priorities,
+                    const swarm_plan& plan, timespan duration) {
   auto begin = sim.now();
   std::deque<swarm_clients> clients;
   for (auto group : sim.groups())
@@ -127,6 +128,10 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
     x.stop();
   reads.stop();
   auto can_recover = faults.can_recover();
+  if (can_recover && plan.services.priorities) {
+    swarm_recovery{sim, faults.damaged()}.run(clients);
+    priorities.demand_all(sim, faults.damaged());
+  }
   if (can_recover) {
     swarm_recovery recovery{sim, faults.damaged()};
     recovery.run(clients);
@@ -145,6 +150,7 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
   auto result = report_of(sim, faults);
   result.passed = sim.now() - begin;
   result.reads = reads.counts();
+  result.priority_transfers = priorities.transfers();
   result.lost = can_recover ? 0 : 1;
   for (auto& x : clients)
     check_history(x.operations(), result);
@@ -161,10 +167,14 @@ swarm_report run_swarm(const swarm_plan& plan, const swarm_options& options) {
   auto cfg = settings_of(plan, options, applications);
   if (plan.applications.machines_on_disk)
     machines.add_to(cfg);
+  swarm_priorities priorities;
+  if (plan.services.priorities)
+    priorities.add_to(cfg);
   sim_cluster sim{std::move(cfg)};
   machines.begin(sim);
   try {
-    return run_in(sim, applications, machines, plan, options.duration);
+    return run_in(sim, applications, machines, priorities, plan,
+                  options.duration);
   } catch (const std::exception& x) {
     sim.tell(run_failed{x.what()});
     throw;

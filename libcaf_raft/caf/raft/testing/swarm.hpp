@@ -52,6 +52,8 @@ struct swarm_report {
   size_t undecided = 0;
   /// The answers whose stamps were checked.
   read_counts reads{};
+  /// Transfers of leadership to a member with a higher priority.
+  size_t priority_transfers = 0;
 };
 
 /// Runs a plan. Clients read, write, delete and compare-and-set while the

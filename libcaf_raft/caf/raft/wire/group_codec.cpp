@@ -439,6 +439,8 @@ frame_ptr encode(group_id group, const message& msg) {
     root.setGroup(group.value);
     if (auto* x = std::get_if<heartbeat>(&msg))
       root.setUnheard(x->unheard);
+    if (auto* x = std::get_if<heartbeat_result>(&msg))
+      root.setPriority(x->priority);
     write_union<group_kinds>(root, msg, [&](auto to, const auto& x) {
       if constexpr (requires { x.pledge; })
         root.setPledgeMillis(static_cast<uint32_t>(std::min<int64_t>(
@@ -472,6 +474,8 @@ result_of<envelope> decode_group(member_identity sender, bytes_view body,
     });
     if (auto* x = std::get_if<heartbeat>(&result.body))
       x->unheard = root.getUnheard();
+    if (auto* x = std::get_if<heartbeat_result>(&result.body))
+      x->priority = root.getPriority();
     return result;
   });
 }
