@@ -10,7 +10,7 @@ _kvctl_words() {
 _kvctl() {
   local current=${COMP_WORDS[COMP_CWORD]} word words command=("$1")
   case ${COMP_WORDS[COMP_CWORD - 1]} in
-    --consistency) words="linearizable lease local" ;;
+    --consistency) words="linearizable lease at-least: at-most: local" ;;
     -o | --output) words="json text" ;;
     -f | --file | --token-file | --tls-ca | --tls-cert | --tls-key)
       mapfile -t COMPREPLY < <(compgen -f -- "$current")

@@ -109,7 +109,10 @@ void add_subject(CLI::App& app, raw_options& xs, const char* name,
 
 void add_consistency(CLI::App& app, raw_options& xs) {
   add_value(app, "--consistency", xs.consistency, "NAME",
-            "linearizable: see every write that was answered before; local: "
+            "linearizable: see every write that was answered before; lease: "
+            "the same, faster, but relies on clocks; at-least:VERSION: see the "
+            "write that has this version; at-most:MS: see all but the writes "
+            "of the last MS milliseconds; local: "
             "read the copy of one member, which may be outdated "
             "[linearizable]");
 }
@@ -417,8 +420,9 @@ void check_subject(command_t command, const std::string& subject) {
 }
 
 void check_consistency(const std::string& name) {
-  if (name != "linearizable" && name != "lease" && name != "local")
-    refuse("--consistency", name, "linearizable, lease or local");
+  if (!kvnode::parse_read_mode(name))
+    refuse("--consistency", name,
+           "linearizable, lease, at-least:VERSION, at-most:MS or local");
 }
 
 /// Refuses certificates for members without TLS: the user may believe that the

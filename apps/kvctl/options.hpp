@@ -93,7 +93,7 @@ struct options {
   /// Only for `put`.
   value_source value;
   condition only;
-  /// `linearizable`, `lease` or `local`.
+  /// The value of kvnode's `?consistency=`.
   std::string consistency = "linearizable";
   /// The maximum number of keys to list; zero: all.
   uint64_t limit = 0;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <chrono>
 #include <cstdint>
 #include <iterator>
 
@@ -98,6 +99,29 @@ std::optional<uint64_t> parse_number(std::string_view xs) {
   if (error != std::errc{} || end != last)
     return std::nullopt;
   return result;
+}
+
+std::string_view consistency_name(caf::raft::read_kind x) {
+  using enum caf::raft::read_kind;
+  return x == at_least ? "at-least" : x == at_most ? "at-most" : to_string(x);
+}
+
+std::optional<caf::raft::read_mode> parse_read_mode(std::string_view xs) {
+  using enum caf::raft::read_kind;
+  namespace read_as = caf::raft::read_as;
+  constexpr uint64_t one_year_ms = 365ULL * 24 * 60 * 60 * 1000;
+  for (auto kind : {linearizable, lease, local})
+    if (xs == consistency_name(kind))
+      return caf::raft::read_mode{.kind = kind};
+  auto colon = xs.find(':');
+  auto number = colon == xs.npos ? std::nullopt
+                                 : parse_number(xs.substr(colon + 1));
+  if (number && xs.substr(0, colon) == consistency_name(at_least))
+    return read_as::at_least{*number};
+  if (number && xs.substr(0, colon) == consistency_name(at_most))
+    return read_as::at_most{
+      std::chrono::milliseconds(std::min(*number, one_year_ms))};
+  return std::nullopt;
 }
 
 std::string_view trimmed(std::string_view xs) {

@@ -2,6 +2,8 @@
 
 // Encodings of text in URLs, headers and JSON.
 
+#include <caf/raft/read_mode.hpp>
+
 #include <optional>
 #include <string>
 #include <string_view>
@@ -30,6 +32,12 @@ private:
 
 /// Parses an unsigned decimal number; `nullopt` if `xs` has anything else.
 std::optional<uint64_t> parse_number(std::string_view xs);
+
+/// Parses `linearizable`, `lease`, `at-least:INDEX`, `at-most:MS` or `local`.
+std::optional<caf::raft::read_mode> parse_read_mode(std::string_view xs);
+
+/// Returns one of these names, without a number.
+std::string_view consistency_name(caf::raft::read_kind x);
 
 /// Removes white space at both ends.
 std::string_view trimmed(std::string_view xs);

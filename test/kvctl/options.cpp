@@ -193,6 +193,7 @@ TEST_CASE("invalid arguments are refused with one line") {
     {"get", "a", "b"},
     {"get", "a", "--create"},
     {"get", "a", "--consistency", "eventual"},
+    {"get", "a", "--consistency", "at-most:soon"},
     {"put"},
     {"put", "a", "b", "c"},
     {"put", "a", "-f", ""},

@@ -45,6 +45,8 @@ TEST_CASE("each command has its request") {
   const std::vector<std::pair<words, std::string>> all{
     {{"get", "a"}, "GET /kv/a"},
     {{"get", "a b/c?%\n"}, "GET /kv/a%20b/c%3F%25%0A"},
+    {{"get", "a", "--consistency", "at-least:7"},
+     "GET /kv/a?consistency=at-least:7"},
     {{"get", "a", "--consistency", "local"}, "GET /kv/a?consistency=local"},
     {{"put", "a", "x"}, "PUT /kv/a"},
     {{"put", "a", "x", "--create"}, "PUT /kv/a If-None-Match: *"},

@@ -248,7 +248,8 @@ TEST_CASE("pages of allowed origins may read answers and ask before") {
   CHECK(refusal_of(allowed) == 0);
   CHECK(allowed.then.cors
         == "Access-Control-Allow-Origin: https://app.example.com\r\n"
-           "Access-Control-Expose-Headers: ETag\r\nVary: Origin\r\n");
+           "Access-Control-Expose-Headers: ETag, Raft-Read, Raft-Index, "
+           "Raft-Age\r\nVary: Origin\r\n");
   request.method = http_method::options;
   auto asked = route(request, options);
   auto& answer = std::get<http_answer>(asked.first);

@@ -53,6 +53,8 @@ TEST_CASE("the defaults are a store with one member") {
   CHECK(x.max_value == 1 << 20);
   CHECK(x.group.election_timeout == 1s);
   CHECK(x.group.heartbeat_interval == 100ms);
+  CHECK(x.group.lease_duration == x.group.election_timeout);
+  CHECK(parsed({"--lease", "0"}).group.lease_duration == 0ms);
   CHECK(x.group.request_timeout == 5s);
   CHECK(x.group.snapshot_entries == 100'000);
   CHECK(x.group.snapshot_ratio == caf::raft::automatic_snapshot_ratio);
@@ -183,6 +185,7 @@ TEST_CASE("invalid arguments are refused with one line") {
     {"--heartbeat", "0"},
     {"--heartbeat", "-5"},
     {"--heartbeat", "600"},
+    {"--lease", "1001"},
     {"--election-timeout", "3600001", "--cluster", "a:1,b:2"},
     {"--config", ""},
     {"--config", "", "--port", "1"},
@@ -379,6 +382,7 @@ TEST_CASE("--help lists all options, and --version prints the version") {
                       "--bootstrap-wait",
                       "--election-timeout",
                       "--heartbeat",
+                      "--lease",
                       "--snapshot-entries",
                       "--request-timeout",
                       "--max-value",

@@ -72,6 +72,28 @@ TEST_CASE("reads that arrive together share a barrier, and see the state when "
   CHECK(client.answer(true).starts_with("HTTP/1.1 200 "));
 }
 
+TEST_CASE(
+  "reads that accept a lease have their own barrier, and show its stamp") {
+  reading_server server;
+  server.put(9, "a", "new");
+  auto client = server.http.connect();
+  client.send(request("GET", "/kv/a")
+              + request("GET", "/kv/a?consistency=lease"));
+  auto held = server.http.await_held(2);
+  CHECK(held[0].mode.kind == raft::read_kind::linearizable);
+  CHECK(held[1].mode.kind == raft::read_kind::lease);
+  for (auto& x : held) {
+    CHECK(x.kind == raft::request_kind::barrier);
+    raft::read_stamp stamp{raft::index_t{8}, raft::timespan{1}, x.mode.kind};
+    raft::post_from_outside(
+      x.reply_to, raft::outcome_batch{{{.id = x.id, .stamp = stamp}}});
+  }
+  CHECK(client.answer().find("Raft-") == std::string::npos);
+  CHECK(
+    client.answer().find("Raft-Read: lease\r\nRaft-Index: 9\r\nRaft-Age: 1\r\n")
+    != std::string::npos);
+}
+
 TEST_CASE("a read fails if the group cannot confirm that it may be answered") {
   reading_server server;
   server.put(1, "a", "old");

@@ -112,15 +112,17 @@ void http_worker::ask(http_connection& from, raft::request_id id,
   if (!is_on_io_thread_)
     pacing_.asked(from.pace);
   auto ours = remember(from, id);
-  auto add = [&](raft::request_kind kind, raft::bytes payload) {
+  auto add = [&](raft::request_kind kind, raft::bytes payload,
+                 const raft::read_mode& mode) {
     batch_.requests.push_back(
-      {ours, kind, std::move(payload), time_left, from.number()});
+      {ours, kind, std::move(payload), time_left, from.number(), mode});
   };
   if (auto* store = std::get_if<ask_store>(&request)) {
-    add(store->kind, std::move(store->payload));
+    add(store->kind, std::move(store->payload), store->mode);
   } else if (auto* one = std::get_if<ask_key>(&request)) {
     if (!reads_ || !reads_->take(ours, *one, time_left))
-      add(one->kind, encode(query{.op = query::op_t::get, .key = one->key}));
+      add(one->kind, encode(query{.op = query::op_t::get, .key = one->key}),
+          one->mode);
   } else {
     send_batch();
     ask_alone(ours, request, time_left);

@@ -21,7 +21,7 @@ namespace kvnode {
 /// When that is reached, this member has applied everything that was
 /// acknowledged before they arrived (§6.4). From then on its state is never
 /// older, and a newer one is as good: the read takes place when the key is
-/// looked up.
+/// looked up. Reads that accept a lease have a barrier of their own.
 class key_reads {
 public:
   explicit key_reads(key_lookup look_up);
@@ -29,7 +29,7 @@ public:
   /// Takes a read, unless it is of another kind or too many are waiting.
   bool take(raft::request_id id, ask_key& request, raft::timespan time_left);
 
-  /// Adds the barrier that the reads since the last call share, if there are any.
+  /// Adds the barriers that the reads since the last call share, if there are any.
   void ask(std::vector<raft::batched_request>& to);
 
   /// Calls `f` with the id and the result of each request that this outcome
@@ -43,7 +43,7 @@ public:
     for (auto& x : found.mapped()) {
       size_ -= size_of(x);
       if (reply.code == raft::errc::none)
-        f(x.id, looked_up{look_up(x), reply.times});
+        f(x.id, look_up(x, reply));
       else
         f(x.id, reply);
     }
@@ -59,12 +59,13 @@ private:
     return sizeof(x) + x.key.size();
   }
 
-  answer look_up(const read& x);
+  looked_up look_up(const read& x, const raft::outcome& barrier);
 
   key_lookup look_up_;
   /// The value that was looked up last.
   raft::bytes value_;
   std::vector<read> new_;
+  std::vector<read> new_with_lease_;
   /// The longest time that a client of these waits.
   raft::timespan time_left_{};
   /// By the id of the barrier, which is that of the first read.

@@ -55,6 +55,7 @@ struct raw_options {
   uint64_t priority = 0;
   uint64_t transfer_hold = raft::settings{}.transfer_hold
                            / std::chrono::milliseconds(1);
+  std::optional<uint64_t> lease;
   /// Zero: not given.
   uint64_t snapshot_entries = 0;
   /// Zero: not given.
@@ -182,6 +183,12 @@ void describe_raft(CLI::App& app, raw_options& xs) {
     ->type_name("MS")
     ->transform(number_between(0, one_day_ms))
     ->capture_default_str();
+  app
+    .add_option("--lease", xs.lease,
+                "For how long a heartbeat lets the leader answer reads with "
+                "?consistency=lease alone; 0: never [the election timeout]")
+    ->type_name("MS")
+    ->transform(number_between(0, one_day_ms));
   app
     .add_option("--snapshot-entries", xs.snapshot_entries,
                 "Take a snapshot every N applied entries and remove the log "
@@ -500,6 +507,12 @@ raft::result_of<raft::settings> make_group(const raw_options& xs) {
                            "--heartbeat {}; ten times is usual",
                            result.election_timeout / milliseconds(1),
                            xs.heartbeat));
+  result.lease_duration = xs.lease ? milliseconds(*xs.lease)
+                                   : result.election_timeout;
+  if (result.lease_duration > result.election_timeout)
+    return bad(fmt::format("--lease {} must be at most --election-timeout {}",
+                           result.lease_duration / milliseconds(1),
+                           result.election_timeout / milliseconds(1)));
   // A value is copied several times: from the client, to peers and to the disk.
   result.request_timeout = xs.request_timeout != 0
                              ? milliseconds(xs.request_timeout)

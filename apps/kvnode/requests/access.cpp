@@ -97,7 +97,8 @@ http_answer refuse_keys(std::string_view prefix) {
 
 allowed_origin allow_origin(const std::string& origin) {
   return {origin, fmt::format("Access-Control-Allow-Origin: {}\r\n"
-                              "Access-Control-Expose-Headers: ETag\r\n"
+                              "Access-Control-Expose-Headers: ETag, Raft-Read, "
+                              "Raft-Index, Raft-Age\r\n"
                               "Vary: Origin\r\n",
                               origin)};
 }

@@ -167,6 +167,15 @@ http_answer of_store(const reply_plan& plan, const raft::bytes& from) {
            : failed(errc::storage_failed, plan.kind, decoded.error().text);
 }
 
+template <class Answer>
+http_answer of_read_or_write(const reply_plan& plan, const Answer& from,
+                             const raft::read_stamp& stamp) {
+  auto result = of_store(plan, from);
+  if (plan.stamped)
+    result.stamp = stamp;
+  return result;
+}
+
 /// Returns "2026-01-31T12:00:00Z".
 std::string utc_text(raft::wall_time x) {
   auto seconds
@@ -267,13 +276,13 @@ http_answer make_answer(const reply_plan& plan, const raft::outcome& result) {
     return json_answer(
       fmt::format(R"({{"index":{}}})", result.entry.index.value));
   if (plan.kind != answer_kind::leadership)
-    return of_store(plan, result.answer);
+    return of_read_or_write(plan, result.answer, result.stamp);
   return json_answer(plan.to ? fmt::format(R"({{"leader":{}}})", plan.to.value)
                              : std::string{"{}"});
 }
 
 http_answer make_answer(const reply_plan& plan, const looked_up& reply) {
-  return of_store(plan, reply.result);
+  return of_read_or_write(plan, reply.result, reply.stamp);
 }
 
 std::string timing_text(const reply_plan& plan, const raft::stage_times& times,

@@ -1,5 +1,7 @@
 #include "kvnode/requests/http_message.hpp"
 
+#include "kvnode/text.hpp"
+
 #include <boost/beast/http/status.hpp>
 #include <nlohmann/json.hpp>
 
@@ -60,6 +62,16 @@ void add(std::string& to, const Ts&... xs) {
   (add_one(to, xs), ...);
 }
 
+void add_stamp(std::string& to, const raft::read_stamp& x) {
+  add(to, "Raft-Read: ", consistency_name(x.kind),
+      "\r\nRaft-Index: ", x.index.value, "\r\n");
+  if (x.age)
+    add(to, "Raft-Age: ",
+        static_cast<uint64_t>(
+          std::chrono::ceil<std::chrono::milliseconds>(*x.age).count()),
+        "\r\n");
+}
+
 } // namespace
 
 bool entity_tags::fit(version_t current) const {
@@ -74,6 +86,8 @@ void append(std::string& to, const http_answer& answer,
       usual_header());
   if (answer.version)
     add(to, "ETag: \"", answer.version->value, "\"\r\n");
+  if (answer.stamp)
+    add_stamp(to, *answer.stamp);
   if (answer.allow)
     add(to, "Allow: ", *answer.allow, "\r\n");
   if (!answer.timing.empty())

@@ -4,6 +4,8 @@
 
 #include "kvnode/store/kv_codec.hpp"
 
+#include <caf/raft/read_mode.hpp>
+
 #include <optional>
 #include <string>
 #include <string_view>
@@ -70,6 +72,8 @@ struct http_answer {
   bool depends_on_accept = false;
   /// Further header lines, each with its line end; points to static text.
   std::string_view header{};
+  /// The headers Raft-Read, Raft-Index and Raft-Age.
+  std::optional<raft::read_stamp> stamp{};
 
   std::string_view body() const {
     return text.empty() ? view : std::string_view{text};

@@ -43,6 +43,19 @@ plan write(const call& x, command::op_t op, std::string_view encoded_key,
   return write_if({op, *key, raft::as_bytes(value), only->front()});
 }
 
+raft::request_kind request_kind_for(const raft::read_mode& mode) {
+  return mode.kind == raft::read_kind::local ? raft::request_kind::local_query
+                                             : raft::request_kind::query;
+}
+
+/// Only a client that names a consistency gets the headers that describe it.
+template <class Step>
+plan read_plan(Step first, answer_kind kind, const query_string& parameters) {
+  plan result{std::move(first), kind};
+  result.then.stamped = parameters.find("consistency").has_value();
+  return result;
+}
+
 } // namespace
 
 plan with_version_of(std::string_view key,
@@ -73,10 +86,11 @@ plan read(const call& x) {
   auto key = decode_key(x.rest);
   if (!key)
     return bad_request(key.error().text);
-  auto kind = parse_consistency(x.query);
-  if (!kind)
-    return bad_request(kind.error().text);
-  return with_tags({ask_key{*kind, std::move(*key)}, answer_kind::read},
+  auto mode = parse_consistency(x.query);
+  if (!mode)
+    return bad_request(mode.error().text);
+  ask_key step{request_kind_for(*mode), std::move(*key), *mode};
+  return with_tags(read_plan(std::move(step), answer_kind::read, x.query),
                    x.request);
 }
 
@@ -111,9 +125,9 @@ plan by_key(const call& x) {
 }
 
 plan list(const call& x) {
-  auto kind = parse_consistency(x.query);
-  if (!kind)
-    return bad_request(kind.error().text);
+  auto mode = parse_consistency(x.query);
+  if (!mode)
+    return bad_request(mode.error().text);
   auto limit = parse_page_limit(x.query);
   if (!limit)
     return bad_request(limit.error().text);
@@ -122,7 +136,8 @@ plan list(const call& x) {
   wanted.prefix = x.query.find("prefix").value_or("");
   wanted.start = x.query.find("start").value_or("");
   wanted.limit = static_cast<uint32_t>(*limit);
-  return {ask_store{*kind, encode(wanted)}, answer_kind::list};
+  ask_store step{request_kind_for(*mode), encode(wanted), *mode};
+  return read_plan(std::move(step), answer_kind::list, x.query);
 }
 
 } // namespace kvnode

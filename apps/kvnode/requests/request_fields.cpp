@@ -119,20 +119,18 @@ parse_conditions(const http_request& request) {
   return result;
 }
 
-result_of<raft::request_kind> parse_consistency(const query_string& from) {
+result_of<raft::read_mode> parse_consistency(const query_string& from) {
   if (auto local = from.find("local")) {
     if (*local == "true" || local->empty())
-      return raft::request_kind::local_query;
+      return raft::read_mode{.kind = raft::read_kind::local};
     if (*local != "false")
       return invalid("local: expected true or false");
   }
-  auto asked = from.find("consistency").value_or("linearizable");
-  if (asked == "local")
-    return raft::request_kind::local_query;
-  // Without leases, `lease` gets the stronger guarantee.
-  if (asked == "linearizable" || asked == "lease")
-    return raft::request_kind::query;
-  return invalid("consistency: expected linearizable, lease or local");
+  auto asked = from.find("consistency");
+  if (auto mode = asked ? parse_read_mode(*asked) : raft::read_mode{})
+    return *mode;
+  return invalid("consistency: expected linearizable, lease, at-least:INDEX, "
+                 "at-most:MS or local");
 }
 
 result_of<uint64_t> parse_number(const query_string& from,

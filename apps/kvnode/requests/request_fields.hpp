@@ -33,8 +33,8 @@ raft::result_of<entity_tags> parse_etags(std::string_view text);
 raft::result_of<std::vector<condition>>
 parse_conditions(const http_request& request);
 
-/// Parses whether a read may be answered from this member's copy.
-raft::result_of<raft::request_kind> parse_consistency(const query_string& from);
+/// Parses how recent the answer to a read has to be.
+raft::result_of<raft::read_mode> parse_consistency(const query_string& from);
 
 /// Parses a parameter of the query string; `otherwise` if it is absent.
 raft::result_of<uint64_t> parse_number(const query_string& from,

@@ -29,12 +29,14 @@ struct route_options {
 struct ask_store {
   raft::request_kind kind = raft::request_kind::command;
   raft::bytes payload;
+  raft::read_mode mode{};
 };
 
 /// Look up a key in the state machine.
 struct ask_key {
   raft::request_kind kind = raft::request_kind::query;
   std::string key;
+  raft::read_mode mode{};
 };
 
 struct ask_status {
@@ -112,6 +114,8 @@ struct reply_plan {
   std::string cluster{};
   /// Whether the answer has a Server-Timing header.
   bool timed = false;
+  /// Reads: the answer says how recent it is.
+  bool stamped = false;
   /// Health: whether to add details.
   bool verbose = false;
   /// Health: whether the member is about to shut down.

@@ -32,8 +32,16 @@ std::string describe(const condition& x) {
   return "?";
 }
 
-const char* copy_of(caf::raft::request_kind kind) {
-  return kind == caf::raft::request_kind::local_query ? "local " : "";
+template <class Read>
+std::string copy_of(const Read& x) {
+  using caf::raft::read_kind;
+  if (x.kind == caf::raft::request_kind::local_query)
+    return "local ";
+  if (x.mode.kind == read_kind::at_least)
+    return fmt::format("from entry {} ", x.mode.index.value);
+  if (x.mode.kind == read_kind::at_most)
+    return fmt::format("within {} ms ", x.mode.age.count() / 1'000'000);
+  return x.mode.kind == read_kind::lease ? "lease " : "";
 }
 
 std::string describe(const ask_store& x) {
@@ -47,12 +55,12 @@ std::string describe(const ask_store& x) {
   }
   auto asked = decode_query(x.payload);
   REQUIRE(asked);
-  return fmt::format("{}list {}* from {} limit {}", copy_of(x.kind),
-                     asked->prefix, asked->start, asked->limit);
+  return fmt::format("{}list {}* from {} limit {}", copy_of(x), asked->prefix,
+                     asked->start, asked->limit);
 }
 
 std::string describe(const ask_key& x) {
-  return fmt::format("{}get {}", copy_of(x.kind), x.key);
+  return fmt::format("{}get {}", copy_of(x), x.key);
 }
 
 std::string describe(const http_answer& x) {
