@@ -474,6 +474,34 @@ TEST_CASE("a process that is no member uses a published group") {
   CHECK(it.here->stop(60s));
 }
 
+TEST_CASE("a word before a query returns a stamp, also in another process") {
+  one_node<counter> it;
+  auto port = publish_group(it.group, 0, "127.0.0.1");
+  REQUIRE(port);
+  caf::actor_system_config cfg;
+  configure(cfg);
+  caf::actor_system sys{cfg};
+  remote_group<counter> remote{sys, {fmt::format("127.0.0.1:{}", *port)}};
+  for (auto& group : {it.group, *remote}) {
+    auto sum = *ask(group, add{5});
+    index_t written{*ask(group, get_seen_index{})};
+    CHECK(written == ask(it.group, get_state{})->applied_index);
+    auto kind_of = [&](auto word) {
+      auto [value, stamp] = *ask(group, word, total{});
+      CHECK(value == sum);
+      CHECK(stamp.index == written);
+      CHECK(stamp.age);
+      return stamp.kind;
+    };
+    CHECK(kind_of(read_as::linearizable{}) == read_kind::linearizable);
+    // The group has no `lease_duration`.
+    CHECK(kind_of(read_as::lease{}) == read_kind::linearizable);
+    CHECK(kind_of(read_as::at_least{written}) == read_kind::at_least);
+    CHECK(kind_of(read_as::at_most{1h}) == read_kind::at_most);
+    CHECK(kind_of(read_as::local{}) == read_kind::local);
+  }
+}
+
 TEST_CASE("members refuse what only a newer version of a client knows") {
   one_node<counter> it;
   auto port = publish_group(it.group, 0, "127.0.0.1");
