@@ -180,7 +180,7 @@ TEST_CASE("a huge size in a header is an ordinary error") {
 }
 
 TEST_CASE("an unknown kind is refused even if the checksum is valid") {
-  auto x = entry::make(place, term, static_cast<entry_kind>(3), {});
+  auto x = entry::make(place, term, static_cast<entry_kind>(4), {});
   CHECK(complaint(copy{x})
         == "the record of entry 10 is of a kind that this version does not "
            "know");

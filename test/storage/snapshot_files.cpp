@@ -112,6 +112,25 @@ TEST_CASE("a snapshot can be read after it is taken, and after a restart") {
   }
 }
 
+TEST_CASE("only a snapshot with a ledger has the format that 0.1.0 refuses") {
+  for (uint64_t ledger_size : {uint64_t{0}, uint64_t{chunk_bytes + 1}}) {
+    temp_dir dir;
+    auto content = made_up_content(1, some_bytes);
+    auto head = head_of(9, content);
+    head.ledger_size = ledger_size;
+    auto store = open_snapshots(dir);
+    receive_chunks(*store, head, content);
+    REQUIRE(store->finish(group));
+    store.reset();
+    auto head_record = values_in(dir / "snapshots/1-3-9.snapshot").at(0);
+    // The format follows the checksum.
+    CHECK(std::to_integer<int>(head_record.at(8)) == (ledger_size > 0 ? 2 : 1));
+    store = open_snapshots(dir);
+    CHECK((*store->newest(group))->head().ledger_size == ledger_size);
+    CHECK(*newest_content(*store) == content);
+  }
+}
+
 TEST_CASE("a snapshot of 35a3175 is read whole, wherever it was split") {
   for (size_t split : {size_t{1}, chunk_bytes - 1, chunk_bytes, chunk_bytes + 1,
                        2 * chunk_bytes, some_bytes - 1, some_bytes}) {

@@ -176,7 +176,7 @@ TEST_CASE("an append_entries with invalid entries is refused") {
     CHECK(complaint(x) == "the message is empty");
   }
   SUBCASE("an unknown kind") {
-    xs[1] = entry::make(index_t{5}, term_t{4}, static_cast<entry_kind>(3), {});
+    xs[1] = entry::make(index_t{5}, term_t{4}, static_cast<entry_kind>(4), {});
     CHECK(complaint(x)
           == "the record of entry 5 is of a kind that this version does not "
              "know");
