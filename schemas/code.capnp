@@ -22,4 +22,5 @@ enum Code {
   removed @11;
   sessionEnded @12;
   updatePending @13;
+  machineFailed @14;
 }

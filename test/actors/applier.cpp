@@ -5,6 +5,9 @@
 
 #include <doctest/doctest.h>
 
+#include <set>
+#include <stdexcept>
+
 using namespace net;
 using namespace std::chrono_literals;
 
@@ -12,7 +15,8 @@ namespace {
 
 constexpr size_t many = 5000;
 
-/// Counts the applied commands, and answers each with `answer_size` bytes.
+/// Counts the applied commands, and answers each with `answer_size` bytes. Throws
+/// if one is not empty.
 class counting_machine : public state_machine {
 public:
   explicit counting_machine(size_t& count, size_t answer_size = 0)
@@ -21,7 +25,9 @@ public:
     // nop
   }
 
-  bytes apply(index_t, bytes_view) override {
+  bytes apply(index_t, bytes_view command) override {
+    if (!command.empty())
+      throw std::runtime_error{"a bug"};
     ++count_;
     return bytes(answer_size_);
   }
@@ -92,11 +98,13 @@ struct applier_fixture : virtual_process {
   size_t applied = 0;
   /// How many entries were sent to the applier.
   size_t released = 0;
-  collector<entries_applied, queries_answered, snapshot_taken> server{
-    sys.system()};
+  collector<entries_applied, queries_answered, snapshot_taken, snapshot_loaded,
+            version_changed>
+    server{sys.system()};
   collector<read_log> reader{sys.system()};
-  collector<begin_snapshot, write_chunk> snapshotter{sys.system()};
+  collector<begin_snapshot, write_chunk, read_chunk> snapshotter{sys.system()};
   applier_actor applier;
+  std::vector<failure> failures;
 
   /// @param begins Whether it gets `start_applying`.
   /// @param has The last entry that the state machine has on disk; 0 if it
@@ -105,7 +113,8 @@ struct applier_fixture : virtual_process {
   /// @param times Gets the times of the commands, if it is not null.
   explicit applier_fixture(bool begins = true, index_t has = {},
                            size_t answer_size = 0,
-                           std::vector<int64_t>* times = nullptr) {
+                           std::vector<int64_t>* times = nullptr,
+                           std::set<entry_id> skipped = {}) {
     applier_state::setup setup;
     setup.group = group_id{1};
     setup.me = member_of(1);
@@ -117,6 +126,8 @@ struct applier_fixture : virtual_process {
         return std::make_unique<durable_machine>(applied, has);
       return std::make_unique<counting_machine>(applied, answer_size);
     };
+    setup.skipped = std::move(skipped);
+    setup.fatal = [this](const failure& x) { failures.push_back(x); };
     setup.reader = reader.as<log_reader_actor>();
     setup.snapshotter = snapshotter.as<snapshotter_actor>();
     using server_t = decltype(setup.server);
@@ -333,4 +344,118 @@ TEST_CASE("a new member answers no local query before it has applied the entry "
   auto removal = entry::make(index_t{3}, term_t{1}, before, {});
   it.tell(it.applier, apply_entries{{index_t{3}}, {removal}});
   CHECK_FALSE(it.refuses_local_query());
+}
+
+namespace {
+
+/// The content of a snapshot whose ledger is larger than a chunk, and its head.
+struct large_ledger {
+  large_ledger() {
+    core::ledger ledger;
+    ledger.is_used = true;
+    for (uint64_t i = 1; i <= snapshot_chunk_bytes / 16; ++i)
+      ledger.skipped.insert({term_t{1}, index_t{i}});
+    saved = core::save(ledger);
+    content = saved;
+    content.resize(3 * snapshot_chunk_bytes);
+    head->last = {term_t{1}, index_t{5}};
+    head->size = content.size();
+    head->ledger_size = saved.size();
+  }
+
+  /// Starts the applier with the snapshot.
+  /// @returns How many chunks it has read.
+  size_t load_at(applier_fixture& it) const {
+    it.tell(it.applier, start_applying{head, head->last, {}, head->last});
+    size_t count = 0;
+    for (auto& x : it.snapshotter.take<read_chunk>()) {
+      auto chunk = bytes_view{content}.subspan(x.number * snapshot_chunk_bytes,
+                                               snapshot_chunk_bytes);
+      chunk_read answer;
+      answer.head = head;
+      answer.number = x.number;
+      answer.chunk = std::make_shared<const bytes>(chunk.begin(), chunk.end());
+      it.tell(it.applier, answer);
+      ++count;
+    }
+    return count;
+  }
+
+  bytes saved;
+  bytes content;
+  std::shared_ptr<snapshot_head> head = std::make_shared<snapshot_head>();
+};
+
+} // namespace
+
+TEST_CASE("a ledger of several chunks is loaded and saved again, also beside a "
+          "machine that needs no snapshot") {
+  large_ledger from;
+  for (auto has : {index_t{2}, index_t{5}}) {
+    applier_fixture it{false, has};
+    CHECK(from.load_at(it) == (has == index_t{5} ? 2 : 3));
+    REQUIRE(it.server.take<snapshot_loaded>().size() == 1);
+    it.tell(it.applier, take_snapshot{});
+    it.run_for(100ms);
+    CHECK(it.snapshotter.take<begin_snapshot>().at(0).head.ledger_size
+          == from.saved.size());
+    bytes written;
+    for (auto& x : it.snapshotter.take<write_chunk>())
+      written.insert(written.end(), x.chunk->begin(), x.chunk->end());
+    auto expected = from.saved;
+    expected.resize(expected.size() + 5);
+    CHECK(written == expected);
+  }
+}
+
+TEST_CASE("a member waits at an operation or a ledger of a later release") {
+  applier_fixture it{false};
+  SUBCASE("an operation") {
+    auto all = entries_up_to(2);
+    all[0] = entry::make(index_t{1}, term_t{1}, entry_kind::operation,
+                         bytes{std::byte{200}});
+    it.tell(it.applier, start_applying{});
+    it.tell(it.applier, apply_entries{{index_t{2}}, all});
+  }
+  SUBCASE("a ledger") {
+    large_ledger from;
+    from.head->ledger_size += 8;
+    from.load_at(it);
+    it.tell(it.applier, apply_entries{{index_t{6}}, {entries_up_to(6)[5]}});
+  }
+  CHECK(it.applied == 0);
+  CHECK(it.reader.take<read_log>().empty());
+  auto told = it.server.take<version_changed>();
+  REQUIRE(told.size() == 1);
+  CHECK(told[0].value.problem.find("later release") != std::string::npos);
+}
+
+TEST_CASE("a command that throws is named, and can be skipped") {
+  entry_id bad{term_t{1}, index_t{2}};
+  auto all = entries_up_to(3);
+  all[1] = entry::make(bad.index, bad.term, entry_kind::command, bytes(1));
+  SUBCASE("it is not skipped, also if another term is named") {
+    applier_fixture it{true, {}, 0, nullptr, {{term_t{7}, bad.index}}};
+    it.tell(it.applier, apply_entries{{index_t{3}}, all});
+    REQUIRE(it.failures.size() == 1);
+    CHECK(it.failures[0].code == errc::machine_failed);
+    CHECK(it.failures[0].text.find("entry 2: a bug") != std::string::npos);
+    CHECK(it.failures[0].text.ends_with("(--skip-entries) set to 2@1"));
+  }
+  SUBCASE("it is skipped") {
+    applier_fixture it{true, {}, 0, nullptr, {bad}};
+    it.tell(it.applier, apply_entries{{index_t{3}}, all});
+    CHECK(it.failures.empty());
+    CHECK(it.applied == 2);
+    auto report = it.server.take<entries_applied>().at(0);
+    CHECK(report.answers.at(1).code == errc::rejected);
+    CHECK(report.answers.at(2).code == errc::none);
+    CHECK(report.voids.contains(bad.index));
+  }
+  SUBCASE("a machine with a disk of its own has applied it") {
+    applier_fixture it{true, bad.index, 0, nullptr, {bad}};
+    it.tell(it.applier, apply_entries{{index_t{3}}, all});
+    CHECK(it.applied == 0);
+    CHECK_FALSE(it.server.take<version_changed>().at(0).value.problem.empty());
+  }
 }

@@ -240,6 +240,26 @@ struct with_own_disk : counter<> {
   }
 };
 
+// -- versions -----------------------------------------------------------------
+
+// error: a machine with a previous version needs a public function upgrade
+struct without_upgrade : counter<> {
+  using version = machine_version<2, without_snapshots>;
+};
+
+// error: a version has the number after that of the previous one
+struct with_gap : counter<> {
+  using version = machine_version<3, without_snapshots>;
+
+  void upgrade(const entry_info&, without_snapshots&) {
+  }
+};
+
+/// Its type of this name is not that of the library.
+struct with_other_version : counter<> {
+  using version = int;
+};
+
 // -- requests -----------------------------------------------------------------
 
 // error: this type is not one of the commands of the state machine
@@ -268,3 +288,4 @@ template void
 make<with_private_save, with_other_view, with_member_fields, with_save_alone,
      with_changing_save, with_state_that_is_not_copied, plain_and_not_copied>();
 template void make<plain, without_snapshots, with_own_disk>();
+template void make<without_upgrade, with_gap, with_other_version>();

@@ -14,7 +14,7 @@ using namespace caf::raft;
 
 TEST_CASE("every error code has its own name") {
   std::set<std::string_view> names;
-  auto last = static_cast<int>(errc::update_pending);
+  auto last = static_cast<int>(errc::machine_failed);
   for (int i = 0; i <= last; ++i)
     names.insert(to_string(static_cast<errc>(i)));
   CHECK(names.size() == static_cast<size_t>(last) + 1);

@@ -57,3 +57,26 @@ TEST_CASE_FIXTURE(typed_directory, "a damaged description is refused") {
   std::ofstream{dir / "7.types"} << "machine m\n comm";
   CHECK(start("  integer a\n").find("damaged") != std::string::npos);
 }
+
+TEST_CASE_FIXTURE(typed_directory, "a version stays as it is, and the next one "
+                                   "may have another state") {
+  std::string first = "  integer a\n state\n  integer\n";
+  std::string second = "version 2\nmachine m\n commands\n  integer a\n";
+  auto refuses = [&](const std::string& types, const char* reason) {
+    return start(types).find(reason) != std::string::npos;
+  };
+  CHECK(start(first).empty());
+  CHECK(refuses("  integer a\n  string b\n state\n  integer\n" + second,
+                "only this program has command 2 (`b`). A version must stay"));
+  CHECK(refuses("  integer a\n state\n  string\n" + second,
+                "the state is `integer` there, but `string`"));
+  CHECK(
+    refuses(first + "version 2\nmachine m\n commands\n  double a\n",
+            "with version 2 in this program and version 1 there, command 1"));
+  CHECK(start(first + second + " state\n  string\n").empty());
+  CHECK(refuses(first + second + " state\n  double\n",
+                "version 2 there, the state is `string`"));
+  // The way back, before the group has switched.
+  CHECK(start(first).empty());
+  CHECK(start(first + second + " state\n  double\n").empty());
+}

@@ -31,7 +31,7 @@ entries joined(entries xs, const entry& x) {
 }
 
 proposal propose_command(uint64_t id, timespan time_left, size_t size) {
-  return {request_id{id}, time_left, noise(size, id)};
+  return {request_id{id}, time_left, noise(size, id), id == 3};
 }
 
 void add_appends(std::vector<message>& xs) {
@@ -64,7 +64,7 @@ void add_proposals(std::vector<message>& xs) {
                         propose_command(2, wire::max_time_left, 70'000),
                         propose_command(3, 1ns, 7)}});
   propose_result all{peer, term, {}};
-  for (auto code = errc::none; code <= errc::update_pending;
+  for (auto code = errc::none; code <= errc::machine_failed;
        code = static_cast<errc>(static_cast<int>(code) + 1)) {
     all.results.push_back({request_id{7}, code, {}});
     xs.push_back(
@@ -101,6 +101,10 @@ void add_snapshots(std::vector<message>& xs) {
   auto old = head_of(last, size);
   old.is_of_first_release = true;
   xs.push_back(install_snapshot{peer, term, tenure_id{5}, old, 4, nullptr, 1});
+  auto with_ledger = head_of(last, size);
+  with_ledger.ledger_size = snapshot_chunk_bytes + 1;
+  xs.push_back(
+    install_snapshot{peer, term, tenure_id{5}, with_ledger, 4, nullptr, 1});
   // An empty snapshot.
   xs.push_back(
     install_snapshot{peer, term, tenure_id{5}, head_of(last, 0), 0, nullptr});
@@ -114,6 +118,7 @@ bool same(const install_snapshot& x, const install_snapshot& y) {
          && x.head.is_same(y.head) && *x.head.members == *y.head.members
          && x.head.members_index == y.head.members_index
          && x.head.time == y.head.time
+         && x.head.ledger_size == y.head.ledger_size
          && x.head.is_of_first_release == y.head.is_of_first_release
          && x.number == y.number && x.question == y.question && same_chunk;
 }

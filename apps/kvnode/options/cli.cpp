@@ -58,6 +58,7 @@ struct raw_options {
   std::optional<uint64_t> lease;
   /// Zero: not given.
   uint64_t snapshot_entries = 0;
+  std::string skip_entries;
   /// Zero: not given.
   uint64_t request_timeout = 0;
   uint64_t max_value = 1 << 20;
@@ -197,6 +198,11 @@ void describe_raft(CLI::App& app, raw_options& xs) {
     ->type_name("N")
     ->transform(number_between(1, uint64_t{1} << 40))
     ->default_str(std::to_string(raft::settings{}.snapshot_entries));
+  app
+    .add_option("--skip-entries", xs.skip_entries,
+                "Do not apply these entries, at which every start fails; the "
+                "same on all members")
+    ->type_name("INDEX@TERM,...");
 }
 
 void describe_http(CLI::App& app, raw_options& xs) {
@@ -523,6 +529,7 @@ raft::result_of<raft::settings> make_group(const raw_options& xs) {
     // An explicit number applies whatever the size of the state.
     result.snapshot_ratio = 0;
   }
+  result.skip_entries = xs.skip_entries;
   // Not less than the default: entries accepted by other members, or in earlier
   // runs, must be replicated, too.
   result.max_command_bytes = std::max(result.max_command_bytes,

@@ -41,6 +41,7 @@ unsigned status_of(errc code, answer_kind kind) {
       return 429;
     case errc::outcome_unknown:
     case errc::storage_failed:
+    case errc::machine_failed:
       // After a failed write, the contents of the disk are unknown.
       return changes_nothing(kind) ? 503 : 504;
     case errc::no_leader:
@@ -86,6 +87,8 @@ std::string_view explain(errc code, answer_kind kind) {
       return "the session has ended";
     case errc::update_pending:
       return "a member is not updated yet; nothing was done";
+    case errc::machine_failed:
+      return "the state machine of this member failed";
   }
   return "";
 }

@@ -117,6 +117,17 @@ json members_with_versions(const raft::status& from) {
   return result;
 }
 
+json machine_version_view(const raft::machine_version_status& from) {
+  auto held_up_by = json::array();
+  for (auto id : from.held_up_by)
+    held_up_by.push_back(id.value);
+  return {{"running", from.running},
+          {"since", from.since.value},
+          {"oldest", from.oldest},
+          {"newest", from.newest},
+          {"held_up_by", std::move(held_up_by)}};
+}
+
 /// Sets the fields of an entry other than its index and term.
 void set_content(json& to, const raft::entry& from, size_t max_value) {
   switch (from.kind()) {
@@ -209,6 +220,7 @@ std::string status_json(const raft::status& from, const http_counters& counts) {
   result["incarnation"] = fmt::format("{:016x}", from.incarnation.value);
   result["version"] = from.version;
   result["priority"] = from.priority;
+  result["machine_version"] = machine_version_view(from.machine_version);
   result["waiting_for"] = text_or_null(from.waiting_for);
   result["trouble"] = text_or_null(from.trouble);
   result["leader_unreachable"] = from.symptoms.is_leader_unreachable;

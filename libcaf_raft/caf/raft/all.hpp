@@ -7,6 +7,7 @@
 #include "caf/raft/export_metrics.hpp"
 #include "caf/raft/feed.hpp"
 #include "caf/raft/group.hpp"
+#include "caf/raft/machine_version.hpp"
 #include "caf/raft/metrics.hpp"
 #include "caf/raft/node.hpp"
 #include "caf/raft/once.hpp"

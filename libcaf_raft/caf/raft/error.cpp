@@ -34,6 +34,8 @@ std::string_view to_string(errc code) {
       return "session_ended";
     case errc::update_pending:
       return "update_pending";
+    case errc::machine_failed:
+      return "machine_failed";
   }
   return "unknown";
 }

@@ -46,6 +46,8 @@ enum class errc : uint8_t {
   /// Not executed: it needs a release or a version of the state machine that a
   /// member does not run yet. Retrying helps when all are updated.
   update_pending,
+  /// The state machine has thrown an exception. Only for `on_fatal`.
+  machine_failed,
 };
 
 /// Returns the name of a code, for example "no_leader".

@@ -1,5 +1,7 @@
 #include "caf/raft/settings.hpp"
 
+#include "caf/raft/data/announcement.hpp"
+
 namespace caf::raft {
 
 namespace {
@@ -38,6 +40,9 @@ result_of<done> validate(const settings& xs) {
     return bad("the priority must be from 0 to 255");
   if (xs.transfer_hold < timespan::zero())
     return bad("the transfer hold must not be negative");
+  if (!parse_entry_ids(xs.skip_entries))
+    return bad("the entries to skip must be written as INDEX@TERM, with commas "
+               "between them, for example 17@3,25@4");
   return done{};
 }
 

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 
 namespace caf::raft {
 
@@ -145,6 +146,11 @@ struct settings {
   /// For how long a member that leads by a transfer, such as an operator's, does
   /// not give way to a higher priority.
   timespan transfer_hold = std::chrono::seconds(60);
+
+  /// Entries whose commands the state machine does not get, for example "17@3" or
+  /// "17@3,25@4": the way out if `apply` throws at every start. Members that differ
+  /// in this setting ignore each other (docs/versions.md).
+  std::string skip_entries{};
 };
 
 /// Returns an error if the settings cannot work, for example if the heartbeat

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/machine_version.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
@@ -28,6 +29,8 @@ struct entry_info {
   wall_time time{};
   /// The session in which the command was sent; none without one.
   session_id client{};
+  /// The version of the state machine that the group runs at this entry.
+  uint64_t version = 1;
 };
 
 /// The state of a machine at one index. It is read in pieces while the machine
@@ -135,6 +138,36 @@ public:
   /// operation. Others get a thread of their own.
   virtual bool quick() const {
     return false;
+  }
+
+  // -- versions (docs/versions.md) --------------------------------------------
+
+  /// Returns the versions that this machine can run. It begins as the oldest one,
+  /// and must compute and save exactly what every other program does in the same
+  /// version.
+  virtual machine_versions runnable_versions() const {
+    return {};
+  }
+
+  /// Turns the state of the version before `entry.version` into one of that
+  /// version. Deterministic, like `apply`. A machine with a disk of its own stores
+  /// `entry.index` as its `applied_index` in the same transaction. No view exists
+  /// during the call.
+  /// @throws Any exception: the member stops.
+  virtual void upgrade_state([[maybe_unused]] const entry_info& entry) {
+    // nop
+  }
+
+  /// Names the version of the state for later queries and views. Called after an
+  /// upgrade or a snapshot, and in place of an upgrade that is not needed.
+  virtual void enter_version([[maybe_unused]] uint64_t version) {
+    // nop
+  }
+
+  /// As `loader`, for a view of this version; called instead of it.
+  virtual std::unique_ptr<state_loader>
+  loader_of_version([[maybe_unused]] uint64_t version) {
+    return loader();
   }
 };
 

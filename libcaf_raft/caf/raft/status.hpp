@@ -2,6 +2,7 @@
 
 #include "caf/raft/configuration.hpp"
 #include "caf/raft/entry.hpp"
+#include "caf/raft/machine_version.hpp"
 #include "caf/raft/symptoms.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
@@ -155,6 +156,7 @@ struct status {
   std::string version{};
   /// See `settings::priority`.
   unsigned priority = 0;
+  machine_version_status machine_version{};
 };
 
 } // namespace caf::raft

@@ -9,6 +9,7 @@
 #include "caf/raft/state_machine.hpp"
 #include "caf/raft/types.hpp"
 
+#include <algorithm>
 #include <concepts>
 #include <memory>
 #include <optional>
@@ -86,7 +87,8 @@ type_tree describe_encoded() {
 /// the end. If all functions return within microseconds, declare
 /// `static constexpr bool quick = true`. For snapshots, see `has_save`,
 /// `has_view` and `has_state_fields`. A machine that keeps its state on a disk
-/// of its own has a function `index_t applied_index() const`.
+/// of its own has a function `index_t applied_index() const`. For versions, see
+/// `machine_version`.
 /// @see state_machine for what `apply` must not do.
 /// @see machine_rules for what is checked at compile time.
 template <class Machine>
@@ -106,6 +108,13 @@ public:
   explicit typed_machine(const F& make) : machine_(make()) {
     if constexpr (saved_by_fields)
       initial_ = machine_;
+    if constexpr (requires {
+                    requires has_previous;
+                    machine_.make_previous();
+                  })
+      previous_.emplace([this] { return machine_.make_previous(); });
+    else if constexpr (has_previous)
+      previous_.emplace();
   }
 
   template <class C>
@@ -146,6 +155,8 @@ public:
   /// @throws std::invalid_argument if this version does not know the command:
   ///         applying it differently than other members would be worse.
   bytes apply_entry(const entry_info& entry, bytes_view command) override {
+    if (auto* other = earlier())
+      return other->apply_entry(entry, command);
     bytes result;
     auto known = dispatch<commands>(command, [&](const auto& x) {
       using command_type = std::decay_t<decltype(x)>;
@@ -165,6 +176,8 @@ public:
   /// @throws std::invalid_argument if this version does not know the query: no
   ///         bytes would be decoded as a value with defaults.
   bytes query(bytes_view request) override {
+    if (auto* other = earlier())
+      return other->query(request);
     bytes result;
     auto known = dispatch<queries>(request, [&](const auto& x) {
       result = answer(machine_, x);
@@ -175,6 +188,8 @@ public:
   }
 
   std::unique_ptr<state_view> view() override {
+    if (auto* other = earlier())
+      return other->view();
     if constexpr (has_view<Machine>)
       return machine_.view();
     else if constexpr (has_save<Machine>)
@@ -186,6 +201,12 @@ public:
   }
 
   std::unique_ptr<state_loader> loader() override {
+    return earlier() ? earlier()->loader() : loader_of_version(number);
+  }
+
+  std::unique_ptr<state_loader> loader_of_version(uint64_t version) override {
+    if (version < number && earlier())
+      return earlier()->loader_of_version(version);
     if constexpr (has_loader<Machine>)
       return machine_.loader();
     else if constexpr (has_load<Machine>)
@@ -201,13 +222,44 @@ public:
   index_t applied_index() const override {
     // If a function without `const` were overlooked, the machine would get its
     // commands twice.
+    auto& self = const_cast<typed_machine&>(*this);
+    auto result = self.earlier() ? self.earlier()->applied_index() : index_t{};
     if constexpr (detail::has_own_disk<Machine>)
-      return const_cast<Machine&>(machine_).applied_index();
+      result = std::max<index_t>(result, self.machine_.applied_index());
+    return result;
+  }
+
+  machine_versions runnable_versions() const override {
+    if constexpr (has_previous)
+      return {oldest(), number, &version_of_request<true>,
+              &version_of_request<false>};
     else
-      return {};
+      return {number, number};
+  }
+
+  void upgrade_state([[maybe_unused]] const entry_info& entry) override {
+    if constexpr (has_previous) {
+      auto& old = previous_.value();
+      if (entry.version < number)
+        return old.upgrade_state(entry);
+      if constexpr (
+        detail::has_timers<
+          Machine> && detail::has_timers<detail::previous_of<Machine>>)
+        machine_.timers = old.machine().timers;
+      machine_.upgrade(entry, old.machine());
+    }
+  }
+
+  void enter_version(uint64_t version) override {
+    if (version >= number)
+      previous_.reset();
+    else if (auto* other = earlier())
+      other->enter_version(version);
   }
 
   timer_table* table_of_timers() override {
+    if (auto* other = earlier())
+      return other->table_of_timers();
     return detail::timers_of(machine_);
   }
 
@@ -216,7 +268,13 @@ public:
     if constexpr (saved_by_fields)
       detail::type_lister<field_reader>{state}.add(
         *std::make_unique<Machine>(*initial_));
-    return describe_with(std::move(state), commands{}, queries{});
+    auto result = describe_with(std::move(state), commands{}, queries{});
+    if constexpr (number > 1)
+      result = "version " + std::to_string(number) + "\n" + result;
+    if constexpr (has_previous)
+      if (previous_)
+        return previous_->describe_types() + result;
+    return result;
   }
 
   /// As `describe_types`, without the state: for clients.
@@ -225,6 +283,9 @@ public:
   }
 
   bool quick() const override {
+    if constexpr (has_previous)
+      if (previous_ && !previous_->quick())
+        return false;
     if constexpr (requires { Machine::quick; })
       return Machine::quick;
     else
@@ -243,8 +304,44 @@ public:
   }
 
 private:
+  template <class>
+  friend class typed_machine;
+
   static constexpr bool saved_by_fields
     = has_state_fields<Machine> && !has_view<Machine> && !has_save<Machine>;
+
+  static constexpr uint64_t number = detail::version_of<Machine>::number;
+  static constexpr bool has_previous = detail::has_previous<Machine>;
+
+  using previous_type
+    = std::conditional_t<has_previous,
+                         typed_machine<detail::previous_of<Machine>>, bool>;
+
+  /// Returns the machine that runs in place of this one; null if there is none.
+  state_machine* earlier() {
+    if constexpr (has_previous)
+      return previous_ ? &*previous_ : nullptr;
+    else
+      return nullptr;
+  }
+
+  static constexpr uint64_t oldest() {
+    if constexpr (has_previous)
+      return previous_type::oldest();
+    else
+      return number;
+  }
+
+  template <bool IsCommand>
+  static uint64_t version_of_request([[maybe_unused]] bytes_view encoded) {
+    if constexpr (has_previous) {
+      auto known = IsCommand ? previous_type::commands::size
+                             : previous_type::queries::size;
+      if (encoded.empty() || std::to_integer<size_t>(encoded.front()) < known)
+        return previous_type::template version_of_request<IsCommand>(encoded);
+    }
+    return number;
+  }
 
   /// A template, since a machine without queries has no function `query`.
   template <class M, class Q>
@@ -319,6 +416,8 @@ private:
   /// constructor, keep these values.
   std::optional<Machine> initial_;
   std::optional<detail::query_guard> guard_;
+  /// Runs until the group switches to this version.
+  std::optional<previous_type> previous_;
 };
 
 /// Replaces a class that cannot be a state machine, so that the compiler

@@ -196,6 +196,11 @@ void outside(const status& x, findings& to) {
               "has to be added there, too. One that lost its directory waits "
               "for a leader; if most voters lost theirs, there can be none, "
               "and a new cluster is needed.");
+  else if (!x.machine_version.problem.empty())
+    to.add("cannot_follow", error,
+           "This member stores the log, but does not apply it: {}.",
+           x.machine_version.problem)
+      .advise("Until then, send requests to another member.");
   else if (!x.waiting_for.empty())
     to.add(x.symptoms.is_loading ? "loading_snapshot" : "starting", info,
            "This member cannot serve yet: {}.", x.waiting_for);
@@ -508,6 +513,24 @@ void state_machine(const status& x, findings& to) {
                            : "waits for the first entry to be applied");
 }
 
+void versions(const status& x, findings& to) {
+  auto& known = x.machine_version;
+  if (!known.held_up_by.empty())
+    to.add("version_held_up", info,
+           "The state machine stays at version {}. Not known to run the next "
+           "one: {}.",
+           known.running, text_of(known.held_up_by))
+      .advise("Update these members and start them, or remove them.")
+      .about(known.held_up_by);
+  if (!known.left_behind.empty())
+    to.add("member_outdated", warning,
+           "The log needs version {} of the state machine and a newer library "
+           "than 0.1.0. Not able to follow it: {}.",
+           known.running, text_of(known.left_behind))
+      .advise("Update these members.")
+      .about(known.left_behind);
+}
+
 /// Causes come before their effects.
 void member(const status& x, findings& to) {
   outside(x, to);
@@ -530,6 +553,7 @@ void member(const status& x, findings& to) {
     member_changes(x, to);
   }
   state_machine(x, to);
+  versions(x, to);
   encryption(x, to);
   member_list(x, to);
 }

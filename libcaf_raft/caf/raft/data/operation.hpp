@@ -61,6 +61,9 @@ struct fire {
 /// From this entry on, all members run this version of the state machine.
 struct switch_version {
   uint64_t version = 0;
+  /// The version whose state is upgraded. Zero in a new group whose leader cannot
+  /// run version 1: no command precedes this entry, and nothing is upgraded.
+  uint64_t from = 0;
 };
 
 } // namespace op

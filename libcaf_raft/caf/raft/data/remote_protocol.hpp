@@ -3,6 +3,7 @@
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/fields.hpp"
+#include "caf/raft/machine_version.hpp"
 #include "caf/raft/read_mode.hpp"
 #include "caf/raft/time.hpp"
 
@@ -60,6 +61,15 @@ struct remote_answer {
   std::optional<read_stamp> stamp{};
   /// After `look`: the member knows `remote_kind::operation`.
   bool takes_operations = false;
+  /// With `look`, at the leader of a group that has versions.
+  std::optional<machine_version_status> versions{};
+
+  /// They are too many for a plain struct.
+  template <class Archive>
+  friend void fields(Archive& ar, remote_answer& x) {
+    ar(x.id, x.kind, x.code, x.content, x.term, x.index, x.text, x.leader,
+       x.leads, x.types, x.stamp, x.takes_operations, x.versions);
+  }
 };
 
 template <class T>

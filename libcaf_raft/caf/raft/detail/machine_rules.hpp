@@ -140,6 +140,43 @@ struct no_lists {
 template <class Machine>
 using lists_of = std::conditional_t<has_lists<Machine>, Machine, no_lists>;
 
+// -- versions -----------------------------------------------------------------
+
+/// A class may have a type `version` for other purposes.
+template <class Stated>
+struct stated_version : machine_version<1> {};
+
+template <uint64_t Number, class Previous>
+struct stated_version<machine_version<Number, Previous>>
+  : machine_version<Number, Previous> {};
+
+template <class Machine>
+struct version_of : machine_version<1> {};
+
+template <class Machine>
+requires requires {
+  typename Machine::version;
+}
+struct version_of<Machine> : stated_version<typename Machine::version> {};
+
+template <class Machine>
+using previous_of = typename version_of<Machine>::previous;
+
+template <class Machine>
+concept has_previous = !std::is_void_v<previous_of<Machine>>;
+
+template <class Machine, class Previous = previous_of<Machine>>
+concept upgrades = requires(Machine& x, Previous& old) {
+  x.upgrade(entry_info{}, old);
+};
+
+/// Requests are stored by their places, so a version can only add some.
+template <class Machine, class Previous = previous_of<Machine>>
+concept continues
+  = (version_of<Machine>::number == version_of<Previous>::number + 1)
+    && (Machine::commands::size >= Previous::commands::size)
+    && (Machine::queries::size >= Previous::queries::size);
+
 // -- snapshots ----------------------------------------------------------------
 
 struct snapshot_names {
@@ -213,7 +250,13 @@ struct fit<Machine, list<Cs...>, list<Qs...>> {
   static constexpr bool has_short_lists = sizeof...(Cs) <= 256
                                           && sizeof...(Qs) <= 256;
   /// The machine asks for the time of its commands.
-  static constexpr bool uses_time = (!applies_at_index<Machine, Cs> || ...);
+  static constexpr bool uses_time = (!applies_at_index<Machine, Cs> || ...)
+                                    || requires {
+    requires has_previous<Machine>;
+    requires fit<previous_of<Machine>>::uses_time;
+  };
+  static constexpr bool follows_previous
+    = !has_previous<Machine> || (upgrades<Machine> && continues<Machine>);
   static constexpr bool all_applied = (applies<Machine, Cs> && ...);
   static constexpr bool all_queried = (queries<Machine, Qs> && ...);
   static constexpr bool all_constant = (queries_constantly<Machine, Qs> && ...);
@@ -243,7 +286,7 @@ struct fit<Machine, list<Cs...>, list<Qs...>> {
   /// only one error.
   static constexpr bool compiles = can_be_called && copies_itself
                                    && saves_and_loads && views_and_loads
-                                   && saves_constantly;
+                                   && saves_constantly && follows_previous;
 };
 
 /// Creates a state machine that needs no arguments.
@@ -296,6 +339,12 @@ private:
   static_assert(
     fit::views_and_loads,
     "a machine with view() needs loader(), and the other way round");
+  static_assert(!detail::has_previous<Machine> || detail::upgrades<Machine>,
+                "a machine with a previous version needs a public function "
+                "upgrade(const caf::raft::entry_info&, Previous&)");
+  static_assert(!detail::has_previous<Machine> || detail::continues<Machine>,
+                "a version has the number after that of the previous one, and "
+                "begins its lists with the commands and queries of that one");
   static_assert(fit::saves_constantly,
                 "save() must be const and return caf::raft::bytes");
   static_assert(!(has_save<Machine> && has_view<Machine>),

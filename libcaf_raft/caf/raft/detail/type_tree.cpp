@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 #include <map>
 #include <utility>
 
@@ -52,9 +53,12 @@ std::string place_of(const type_tree& whole, size_t part,
   return place_of_whole.empty() ? result : result + " of " + place_of_whole;
 }
 
+/// Which parts only one of two types may have.
+enum class tolerance : uint8_t { all, all_but_their_fields, none };
+
 /// Returns the first conflict between the parts of two types of one kind.
 std::string conflict_in(const type_tree& ours, const type_tree& theirs,
-                        types_of source, const std::string& place) {
+                        tolerance extra, const std::string& place) {
   auto common = std::min(ours.parts.size(), theirs.parts.size());
   for (size_t i = 0; i < common; ++i) {
     auto& x = ours.parts[i];
@@ -71,14 +75,18 @@ std::string conflict_in(const type_tree& ours, const type_tree& theirs,
     if (x.kind != y.kind)
       return fmt::format("{} is `{}` there, but `{}` in this program", here,
                          y.kind, x.kind);
-    if (auto result = conflict_in(x, y, source, here); !result.empty())
+    if (auto result = conflict_in(x, y, extra, here); !result.empty())
       return result;
   }
   // An unknown command or alternative is noticed when it is read, but an
   // unknown field is skipped.
-  if (source == types_of::stored_data && theirs.kind == "struct"
-      && common < theirs.parts.size())
+  auto needs_theirs = extra == tolerance::none
+                      || (extra == tolerance::all_but_their_fields
+                          && theirs.kind == "struct");
+  if (needs_theirs && common < theirs.parts.size())
     return "this program lacks " + place_of(theirs, common, place);
+  if (extra == tolerance::none && common < ours.parts.size())
+    return "only this program has " + place_of(ours, common, place);
   return {};
 }
 
@@ -92,10 +100,32 @@ bool are_related(const type_tree& ours, const type_tree& theirs) {
   return ours.name == theirs.name;
 }
 
-bool counts(const type_tree& section, types_of source) {
+bool counts(const type_tree& section, types_of source, bool is_same_version) {
   if (source == types_of::published_group)
     return section.kind != "state";
-  return section.kind == "commands" || section.kind == "state";
+  return section.kind == "commands"
+         || (section.kind == "state" && is_same_version);
+}
+
+/// Returns the first conflict between two machines.
+std::string conflict_of(const type_tree& x, const type_tree& y, types_of source,
+                        bool is_same_version, tolerance extra) {
+  if (!are_related(x, y))
+    return fmt::format("the state machine is `{}` there, but `{}` in this "
+                       "program. A machine and all of its requests cannot be "
+                       "renamed in one step",
+                       y.name, x.name);
+  auto advice
+    = extra == tolerance::none
+        ? ". A version must stay as it is: make the change in a new one"
+        : ". Commands, queries, fields and alternatives may be renamed "
+          "or added at the end, but keep their places and types";
+  for (size_t i = 0; i < std::min(x.parts.size(), y.parts.size()); ++i)
+    if (counts(x.parts[i], source, is_same_version))
+      if (auto found = conflict_in(x.parts[i], y.parts[i], extra, {});
+          !found.empty())
+        return found + advice;
+  return {};
 }
 
 void add_missing(type_tree& to, const type_tree& earlier) {
@@ -171,34 +201,61 @@ void name_by_types(std::vector<type_tree>& neighbours) {
       x.name = full_name(x.signature);
 }
 
+std::map<uint64_t, type_tree> parse_versions(std::string_view text) {
+  constexpr std::string_view heading = "version ";
+  std::map<uint64_t, type_tree> result;
+  while (!text.empty()) {
+    uint64_t version = 1;
+    if (text.starts_with(heading)) {
+      std::from_chars(text.data() + heading.size(), text.data() + text.size(),
+                      version);
+      text.remove_prefix(text.find('\n') + 1);
+    }
+    auto size = std::min(text.find("\nversion "), text.size() - 1) + 1;
+    auto types = parse_types(text.substr(0, size));
+    if (!types)
+      return {};
+    result[version] = std::move(*types);
+    text.remove_prefix(size);
+  }
+  return result;
+}
+
 std::string type_conflict(std::string_view ours, std::string_view theirs,
                           types_of source) {
-  auto x = parse_types(ours);
-  auto y = parse_types(theirs);
-  if (!x || !y)
+  auto xs = parse_versions(ours);
+  auto ys = parse_versions(theirs);
+  if (xs.empty() || ys.empty())
     return {};
-  if (!are_related(*x, *y))
-    return fmt::format("the state machine is `{}` there, but `{}` in this "
-                       "program. A machine and all of its requests cannot be "
-                       "renamed in one step",
-                       y->name, x->name);
-  for (size_t i = 0; i < std::min(x->parts.size(), y->parts.size()); ++i)
-    if (counts(x->parts[i], source))
-      if (auto found = conflict_in(x->parts[i], y->parts[i], source, {});
-          !found.empty())
-        return found
-               + ". Commands, queries, fields and alternatives may be renamed "
-                 "or added at the end, but keep their places and types";
+  auto has_versions = xs.rbegin()->first > 1 || ys.rbegin()->first > 1;
+  for (auto& [own, x] : xs)
+    for (auto& [other, y] : ys) {
+      auto extra = tolerance::all;
+      if (own == other && has_versions && source != types_of::published_group)
+        extra = tolerance::none;
+      else if (own >= other && source == types_of::stored_data)
+        extra = tolerance::all_but_their_fields;
+      auto found = conflict_of(x, y, source, own == other, extra);
+      if (found.empty())
+        continue;
+      return has_versions ? fmt::format("with version {} in this program and "
+                                        "version {} there, {}",
+                                        own, other, found)
+                          : found;
+    }
   return {};
 }
 
 std::string merge_types(std::string_view earlier, std::string_view later) {
-  auto x = parse_types(earlier);
-  auto y = parse_types(later);
-  if (!x || !y)
-    return std::string{later};
-  add_missing(*y, *x);
-  return to_string(*y);
+  auto xs = parse_versions(earlier);
+  std::string result;
+  for (auto& [version, y] : parse_versions(later)) {
+    if (auto x = xs.find(version); x != xs.end())
+      add_missing(y, x->second);
+    result += version > 1 ? fmt::format("version {}\n", version) : "";
+    result += to_string(y);
+  }
+  return result.empty() ? std::string{later} : result;
 }
 
 } // namespace caf::raft::detail

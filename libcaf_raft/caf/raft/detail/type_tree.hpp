@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,6 +25,9 @@
 //       integer add
 //      answers
 //       integer total
+//
+// A machine with versions has such a description for each of them, in order. All
+// but that of version 1 follow a line such as "version 2".
 
 namespace caf::raft::detail {
 
@@ -44,8 +48,11 @@ struct type_tree {
 
 std::string to_string(const type_tree& x, size_t depth = 0);
 
-/// @returns `nullopt` if the text is not a description.
+/// @returns `nullopt` if the text is not the description of one version.
 std::optional<type_tree> parse_types(std::string_view text);
+
+/// Returns the descriptions of all versions; none if one of them is invalid.
+std::map<uint64_t, type_tree> parse_versions(std::string_view text);
 
 /// Returns the last identifier of a C++ signature outside of angle brackets.
 std::string last_name(std::string_view signature);
@@ -67,11 +74,15 @@ enum class types_of : uint8_t {
 /// Returns which difference keeps this program from reading the data of another
 /// one, and what may change, in two sentences. Empty if there is none, or if
 /// one of the texts is not a description.
+///
+/// The state may differ between two versions, requests may not. If one of the
+/// programs has versions, nothing may be added to those that both have.
 std::string type_conflict(std::string_view ours, std::string_view theirs,
                           types_of source);
 
 /// Returns the description of data that two programs without a conflict have
-/// written in turn: the later one may lack commands or alternatives.
+/// written in turn: the later one may lack commands or alternatives. Only its
+/// versions are described.
 std::string merge_types(std::string_view earlier, std::string_view later);
 
 } // namespace caf::raft::detail

@@ -178,6 +178,9 @@ struct send_frame {
   /// A `machine_types`: it is kept, and begins each later connection for
   /// messages.
   bool has_types = false;
+  /// Part of a snapshot with a ledger, which 0.1.0 would give to the state machine:
+  /// a connection to that release drops it.
+  bool has_ledger = false;
 };
 
 /// A connection for messages has queued an urgent frame behind many bytes.
@@ -313,6 +316,7 @@ using server_actor = receiver_of<
   snapshot_installed,
   // from the applier
   entries_applied, queries_answered, snapshot_loaded, due_operations,
+  version_changed,
   // from itself
   snapshot_wake, forward_waiting, wake>;
 
@@ -402,7 +406,7 @@ struct peer_link_changed {
 struct add_group {
   group_id group;
   server_actor server;
-  /// The description of its state machine; empty if there is none.
+  /// The `announcement` of its state machine; empty if there is none.
   std::string types{};
 };
 

@@ -10,6 +10,7 @@
 #include "caf/raft/data/state_machine_work.hpp"
 #include "caf/raft/entry.hpp"
 #include "caf/raft/interfaces/role_messages.hpp"
+#include "caf/raft/machine_version.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
@@ -75,6 +76,15 @@ struct snapshot_loaded {
   core::void_entries voids{};
 };
 
+/// The version of the state machine has changed, or whether this member can follow
+/// the group. Precedes the report on that entry or snapshot.
+struct version_changed {
+  /// Without what only the server knows.
+  machine_version_status value;
+  /// The version for whose lack it waits; zero if there is none.
+  uint64_t missing = 0;
+};
+
 struct run_queries {
   std::vector<query_request> queries;
 };
@@ -119,6 +129,8 @@ struct query_answer {
   bool too_early = false;
   /// What the state machine threw; empty if it answered.
   std::string error{};
+  /// No answer: the version that runs does not know the query.
+  bool needs_update = false;
   /// The last entry in the state that has answered.
   index_t index{};
 };

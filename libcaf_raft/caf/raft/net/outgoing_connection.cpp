@@ -117,6 +117,7 @@ void outgoing_connection::on_welcome(const welcome& msg) {
     return close("cannot be reached with TLS: " + tls_problem.error().text,
                  refusal{refusal_reason::wrong_id, tls_problem.error().text});
   state_ = state_t::up;
+  takes_ledgers_ = release_of(msg) >= first_release_with_operations;
   post(self_, owner_,
        link_up{.remote = {msg.id, msg.incarnation},
                .cluster = msg.cluster,
@@ -129,7 +130,7 @@ void outgoing_connection::on_welcome(const welcome& msg) {
 // -- sending ------------------------------------------------------------------
 
 void outgoing_connection::on(const send_frame& msg) {
-  if (state_ != state_t::up)
+  if (state_ != state_t::up || (msg.has_ledger && !takes_ledgers_))
     return;
   if (msg.by == lane::urgent && stream_.unsent() > short_queue_bytes) {
     // The frames on the connection for urgent messages are only copies.

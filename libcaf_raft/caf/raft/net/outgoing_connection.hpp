@@ -100,6 +100,7 @@ private:
   peer_actor owner_;
   wire::frame_reader reader_;
   state_t state_ = state_t::handshake;
+  bool takes_ledgers_ = false;
   /// `stream_.taken()` at the last check. Set while the timer for `patience`
   /// runs.
   std::optional<uint64_t> taken_;

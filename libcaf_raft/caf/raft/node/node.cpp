@@ -4,6 +4,7 @@
 #include "caf/raft/cluster/cluster_bootstrap.hpp"
 #include "caf/raft/compat/message_types.hpp"
 #include "caf/raft/data/deadline.hpp"
+#include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/net/certificate_watch.hpp"
 #include "caf/raft/net/countdown.hpp"
 #include "caf/raft/net/repeated_task.hpp"
@@ -214,6 +215,23 @@ node_runtime_settings runtime_settings_of(const node_settings& cfg,
   return result;
 }
 
+/// Checks that the versions of a state machine fit each other.
+result_of<done> check_versions(const group_settings& x) {
+  auto versions = x.machine->runnable_versions();
+  if (versions.oldest == 0 || versions.oldest > versions.newest)
+    return failure{errc::invalid_argument,
+                   "the versions of a state machine begin at 1, and the oldest "
+                   "must not be above the newest"};
+  auto types = x.types();
+  auto conflict = detail::type_conflict(types, types,
+                                        detail::types_of::published_group);
+  if (!conflict.empty())
+    return failure{errc::invalid_argument,
+                   "the versions of the state machine do not fit each other: "
+                     + conflict};
+  return done{};
+}
+
 /// Wraps a store so that `closed` counts down when its last user releases it.
 std::shared_ptr<storage::log_store>
 watch_closing(std::unique_ptr<storage::log_store> store,
@@ -410,6 +428,8 @@ result_of<group_actor> node::spawn_group(const machine_factory& make,
   impl_->warn_of_large_commands(cfg.max_command_bytes, group);
   group_settings setup{
     .group = group, .cfg = std::move(cfg), .machine = make()};
+  if (auto ok = check_versions(setup); !ok)
+    return ok.error();
   if (auto ok = storage::keep_types(impl_->cfg.data_dir, group, setup.types(),
                                     stored.contains(group));
       !ok)

@@ -1,5 +1,6 @@
 #include "caf/raft/node/node_runtime.hpp"
 
+#include "caf/raft/data/announcement.hpp"
 #include "caf/raft/node/log_actor.hpp"
 #include "caf/raft/node/log_reader_actor.hpp"
 #include "caf/raft/node/snapshotter_actor.hpp"
@@ -45,8 +46,12 @@ server_actor node_runtime::add_group(group_settings cfg) {
   if (!cfg.cfg.wall_clock && cfg.machine->table_of_timers() != nullptr)
     setup->cfg.wall_clock = [] { return std::chrono::system_clock::now(); };
   wire::fit_batches(setup->cfg);
-  auto types = cfg.types();
-  setup->types = types;
+  setup->types = cfg.types();
+  setup->versions = cfg.machine->runnable_versions();
+  setup->skipped
+    = parse_entry_ids(cfg.cfg.skip_entries).value_or(std::set<entry_id>{});
+  auto types
+    = to_string(announcement{setup->versions, setup->skipped, setup->types});
   setup->applied_by_machine = cfg.machine->applied_index();
   setup->applier_place = cfg.machine->quick() ? cfg_.node.place
                                               : cfg_.blocking_place;

@@ -97,7 +97,9 @@ void add_options(actor_system_config& cfg, settings& to) {
     .add(to.request_timeout, "request-timeout",
          "how long a request waits if it sets no time")
     .add(to.check_types, "check-types",
-         "refuse data, members and clients with other types");
+         "refuse data, members and clients with other types")
+    .add(to.skip_entries, "skip-entries",
+         "entries at which the state machine throws, as INDEX@TERM,...");
 }
 
 } // namespace caf::raft

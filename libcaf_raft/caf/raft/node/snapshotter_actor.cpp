@@ -101,9 +101,9 @@ public:
   void on(const abandon_snapshot& msg) {
     auto& state = groups_[msg.group];
     if (state.taking && state.taking->attempt == msg.attempt)
-      end_taking(state,
-                 failure{errc::rejected,
-                         "another member's snapshot has replaced the state"});
+      end_taking(state, failure{errc::rejected,
+                                "another member's snapshot, or a switch of the "
+                                "version, has replaced the state"});
   }
 
   // -- receiving a snapshot ---------------------------------------------------

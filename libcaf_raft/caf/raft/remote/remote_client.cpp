@@ -56,6 +56,7 @@ public:
     result.term = term_;
     result.leader = leader_;
     result.members.value = members_;
+    result.machine_version = versions_;
     result.waiting_for = no_member_text;
     result.symptoms.is_remote = true;
     if (msg.connections)
@@ -272,6 +273,8 @@ private:
     // A member that is cut off knows no leader while the others have one.
     if (x.leader != 0 || is_newer || !requests_.has_leader(time))
       know_leader(server_id{x.leader});
+    if (x.leads)
+      versions_ = x.versions.value_or(machine_version_status{});
     know_members(address, x.content);
   }
 
@@ -419,6 +422,8 @@ private:
   /// When a member has last named a leader.
   time_point leader_named_at_;
   configuration_ptr members_;
+  /// As the leader has last reported them.
+  machine_version_status versions_;
   event_subscribers subscribers_{self_};
 };
 

@@ -60,6 +60,9 @@ public:
                          .leads = x.role == role_name::leader,
                          .types = x.types,
                          .takes_operations = true};
+    auto& versions = x.machine_version;
+    if (result.leads && (versions.newest > 1 || !versions.held_up_by.empty()))
+      result.versions = versions;
     if (x.members.value)
       result.content = wire::encode_configuration(*x.members.value);
     answer(msg.id, std::move(result));

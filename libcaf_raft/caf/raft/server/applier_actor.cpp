@@ -85,8 +85,12 @@ bool applier_state::may_read_locally() {
 query_answer applier_state::answer(const query_request& query) {
   query_answer result{.id = query.id,
                       .index = std::max(applied_.index, known_to_machine_)};
-  if (auto error
-      = thrown_by([&] { result.answer = machine_->query(query.payload); }))
+  auto version = std::max(ledger_.version, versions_.oldest);
+  if (versions_.of_query != nullptr
+      && versions_.of_query(query.payload) > version)
+    result.needs_update = true;
+  else if (auto error
+           = thrown_by([&] { result.answer = machine_->query(query.payload); }))
     result.error = "the state machine failed: " + *error;
   return result;
 }
@@ -130,10 +134,11 @@ void applier_state::work() {
     return;
   entries_applied report;
   report.released = std::exchange(released_, {});
-  auto can_apply = started_ && !loading_.head;
+  auto is_ready = started_ && !loading_.head && problem_.empty();
   size_t answer_bytes = 0;
-  while (can_apply && !is_interrupted_ && !backlog_.empty()
-         && backlog_.front().index() == applied_.index + 1) {
+  while (is_ready && !is_interrupted_ && !backlog_.empty()
+         && backlog_.front().index() == applied_.index + 1
+         && can_apply(backlog_.front())) {
     apply(backlog_.front(), report);
     drop_applied();
     answer_bytes += report.answers.back().answer.size();
@@ -152,7 +157,8 @@ void applier_state::work() {
     post(self_, env_.server, std::move(report));
   if (is_interrupted_) {
     post_self(self_, wake{});
-  } else if (can_apply && applied_.index < target_ && !reading_) {
+  } else if (is_ready && problem_.empty() && applied_.index < target_
+             && !reading_) {
     reading_ = true;
     auto end = backlog_.empty() ? target_ + 1 : backlog_.front().index();
     post(self_, env_.reader,
@@ -170,6 +176,8 @@ void applier_state::apply(const entry& entry, entries_applied& report) {
                                 entry.payload());
   else if (entry.kind() == entry_kind::operation)
     apply_operation(entry, result);
+  if (!env_.skipped.empty())
+    note_skipped(entry, result);
   if (auto time = entry.time())
     time_ = std::max(time_, *time);
   if (entry.kind() == entry_kind::configuration)
@@ -181,14 +189,17 @@ void applier_state::apply(const entry& entry, entries_applied& report) {
 }
 
 /// Gives the state machine a command, unless it has kept it on its own disk.
-bytes applier_state::run_command(const entry_info& entry, bytes_view command) {
+bytes applier_state::run_command(entry_info entry, bytes_view command) {
   bytes answer;
+  if (env_.skipped.contains({entry.term, entry.index}))
+    return answer;
   last_command_ = entry.index;
   if (entry.index <= known_to_machine_)
     return answer;
+  entry.version = ledger_.version;
   if (auto error
       = thrown_by([&] { answer = machine_->apply_entry(entry, command); }))
-    fail("the state machine failed at entry " + to_string(entry.index), *error);
+    fail_at(entry, *error);
   return answer;
 }
 
@@ -200,9 +211,9 @@ void applier_state::drop_applied() {
   }
 }
 
-void applier_state::fail(const std::string& problem,
-                         const std::string& reason) const {
-  env_.fatal({errc::storage_failed, problem + ": " + reason});
+void applier_state::fail(const std::string& problem, const std::string& reason,
+                         errc code) const {
+  env_.fatal({code, problem + ": " + reason});
 }
 
 } // namespace caf::raft

@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -55,12 +56,14 @@ public:
     raft::handle<
       caf::result<void>(entries_applied), caf::result<void>(queries_answered),
       caf::result<void>(snapshot_loaded), caf::result<void>(snapshot_taken),
-      caf::result<void>(due_operations)>
+      caf::result<void>(due_operations), caf::result<void>(version_changed)>
       server;
     logger say;
     fatal_handler fatal;
     /// Released after the state machine; may be null.
     std::shared_ptr<void> machine_use{};
+    /// `settings::skip_entries`
+    std::set<entry_id> skipped{};
   };
 
   applier_state(scheduled_actor* self, setup env);
@@ -86,9 +89,10 @@ private:
   query_answer answer(const query_request& query);
   void work();
   void apply(const entry& entry, entries_applied& report);
-  bytes run_command(const entry_info& entry, bytes_view command);
+  bytes run_command(entry_info entry, bytes_view command);
   void drop_applied();
-  void fail(const std::string& problem, const std::string& reason) const;
+  void fail(const std::string& problem, const std::string& reason,
+            errc code = errc::storage_failed) const;
 
   // -- operations (applier_operations.cpp) ------------------------------------
 
@@ -117,16 +121,27 @@ private:
   void apply(const op::tick& x, operation_call& call);
   void apply(const op::fire& x, operation_call& call);
 
+  // -- versions, and entries that are skipped (applier_versions.cpp) ----------
+
   void apply(const op::switch_version& x, operation_call& call);
+  bool can_apply(const entry& next);
+  bool can_load(const core::ledger* next);
+  void note_skipped(const entry& entry, applied_answer& result);
+  bool cannot_follow(std::string problem, uint64_t missing = 0);
+  bool lacks_version(const std::string& what, uint64_t version);
+  void enter_version();
+  void fail_at(const entry_info& entry, const std::string& reason) const;
 
   // -- snapshots (applier_snapshots.cpp) --------------------------------------
 
   void load(const snapshot_head_ptr& head, bool with_machine);
   bytes_view take_ledger(bytes_view chunk);
+  bool begin_with_ledger();
   void go_on_loading(bytes_view chunk);
   void start_after(const snapshot_head_ptr& head);
   void start();
   void begin_view_if_possible();
+  void abandon_view();
   void view_more_soon();
 
   scheduled_actor* self_;
@@ -140,6 +155,9 @@ private:
   core::void_entries new_voids_;
   /// The last entry whose command the machine has got, also before a restart.
   index_t last_command_;
+  machine_versions versions_ = machine_->runnable_versions();
+  /// Why no more entries are applied, for people; empty if they are.
+  std::string problem_;
   /// The last applied entry.
   entry_id applied_;
   /// The latest time in the log up to there.
@@ -173,9 +191,12 @@ private:
   /// A snapshot that is being loaded.
   struct loading {
     snapshot_head_ptr head;
-    /// Null if the state machine is ahead of the snapshot: only the ledger is read.
+    /// False if the state machine is ahead of the snapshot: only the ledger is read.
+    bool with_machine = true;
+    bytes ledger_bytes{};
+    /// Both are set when the ledger is complete, which names the version.
+    std::optional<core::ledger> ledger{};
     std::unique_ptr<state_loader> to{};
-    bytes ledger{};
     uint64_t asked = 0;
     uint64_t next = 0;
   };

@@ -1,3 +1,4 @@
+#include "caf/raft/assert.hpp"
 #include "caf/raft/server/applier_actor.hpp"
 
 #include <variant>
@@ -9,9 +10,7 @@ namespace caf::raft {
 void applier_state::apply_operation(const entry& entry,
                                     applied_answer& result) {
   auto x = decode_operation(entry.payload());
-  if (!x)
-    return fail("cannot apply entry " + to_string(entry.index()),
-                "a later release has written it; update this member");
+  CAF_RAFT_ASSERT(x);
   ledger_.is_used = true;
   operation_call call{{entry.index(), entry.term(), time_}, x->command, result};
   ledger_.sessions.enter_term(entry.term(), time_);
@@ -41,12 +40,6 @@ void applier_state::note_effect(const operation& x, index_t index,
 void applier_state::note_void(index_t index) {
   ledger_.voids.add(index);
   new_voids_.add(index);
-}
-
-// -- versions -----------------------------------------------------------------
-
-void applier_state::apply(const op::switch_version&, operation_call& call) {
-  call.result.code = errc::rejected;
 }
 
 } // namespace caf::raft

@@ -49,6 +49,10 @@ void applier_state::apply(const op::once& x, operation_call& call) {
   }
   if (past.end != nullptr)
     return answer_again(*past.end, call.result);
+  if (env_.skipped.contains(call.result.entry)) {
+    ledger_.sessions.keep(id, entry_id{}, std::nullopt);
+    return;
+  }
   // A machine with a disk of its own does not answer again after a restart.
   auto has_answer = call.entry.index > known_to_machine_;
   call.entry.client = x.session;

@@ -61,17 +61,10 @@ void applier_state::on(const load_snapshot& msg) {
 
 void applier_state::load(const snapshot_head_ptr& head, bool with_machine) {
   // The state is about to be replaced, so its view is of no use.
-  if (viewing_.from) {
-    viewing_ = {};
-    post(self_, env_.snapshotter, abandon_snapshot{env_.group, attempt_});
-  }
+  abandon_view();
   if (loading_.to)
     post(self_, env_.snapshotter, dispose{std::move(loading_.to)});
-  loading_ = {head, with_machine ? machine_->loader() : nullptr};
-  if (with_machine && !loading_.to)
-    return fail("cannot load a snapshot",
-                "this state machine has no loader, so this member cannot catch "
-                "up; add a loader that reads what its view writes");
+  loading_ = {head, with_machine};
   go_on_loading({});
 }
 
@@ -90,7 +83,11 @@ void applier_state::on(const chunk_read& msg) {
 void applier_state::go_on_loading(bytes_view chunk) {
   auto& x = loading_;
   chunk = take_ledger(chunk);
-  auto needed = x.to ? x.head->chunks() : chunks_for(x.head->ledger_size);
+  if (!x.ledger && x.ledger_bytes.size() == x.head->ledger_size
+      && !begin_with_ledger())
+    return;
+  auto needed = x.with_machine ? x.head->chunks()
+                               : chunks_for(x.head->ledger_size);
   auto is_last = x.next == needed;
   auto error = thrown_by([&] {
     if (x.to && !chunk.empty())
@@ -101,7 +98,7 @@ void applier_state::go_on_loading(bytes_view chunk) {
   if (error)
     return fail("the state machine cannot load snapshot "
                   + to_string(x.head->last),
-                *error);
+                *error, errc::machine_failed);
   auto end = std::min(needed, x.next + max_asked_chunks);
   for (; x.asked < end; ++x.asked)
     post(self_, env_.snapshotter,
@@ -115,17 +112,36 @@ void applier_state::go_on_loading(bytes_view chunk) {
     // The machine has lost what it had applied after the snapshot.
     known_to_machine_ = x.head->last.index;
   }
-  auto ledger = core::load_ledger(x.ledger);
-  if (!ledger)
-    return fail("cannot load snapshot " + to_string(x.head->last),
-                "a later release has written it; update this member");
-  ledger_ = std::move(*ledger);
+  ledger_ = std::move(*x.ledger);
+  enter_version();
   start_after(std::exchange(loading_, {}).head);
+}
+
+/// Creates the loader for the version that the ledger names.
+/// @returns False if the snapshot cannot be loaded.
+bool applier_state::begin_with_ledger() {
+  auto& x = loading_;
+  x.ledger = core::load_ledger(std::exchange(x.ledger_bytes, {}));
+  if (!can_load(x.ledger ? &*x.ledger : nullptr)) {
+    loading_ = {};
+    return false;
+  }
+  if (!x.with_machine)
+    return true;
+  x.to = machine_->loader_of_version(x.ledger->version);
+  if (!x.to)
+    fail("cannot load a snapshot",
+         "this state machine has no loader, so this member cannot catch up; "
+         "add a loader that reads what its view writes",
+         errc::machine_failed);
+  return x.to != nullptr;
 }
 
 /// Keeps the bytes of a chunk that belong to the ledger, and returns the others.
 bytes_view applier_state::take_ledger(bytes_view chunk) {
-  auto& to = loading_.ledger;
+  if (loading_.ledger)
+    return chunk;
+  auto& to = loading_.ledger_bytes;
   auto own = chunk.first(
     std::min<uint64_t>(chunk.size(), loading_.head->ledger_size - to.size()));
   to.insert(to.end(), own.begin(), own.end());
@@ -159,17 +175,18 @@ void applier_state::on(take_snapshot) {
 }
 
 void applier_state::begin_view_if_possible() {
-  if (!started_ || loading_.head || !applied_.index)
+  if (!started_ || loading_.head || !applied_.index || !problem_.empty())
     return;
   // While the log is replayed, a machine that keeps its state on a disk of its
   // own is ahead of `applied_`. Its state must not be saved as that of an
   // earlier entry.
-  if (applied_.index < known_to_machine_)
+  if (applied_.index < known_to_machine_ || !versions_.has(ledger_.version))
     return;
   wants_snapshot_ = false;
   viewing_ = {};
   if (auto error = thrown_by([&] { viewing_.from = machine_->view(); }))
-    return fail("the state machine cannot be saved", *error);
+    return fail("the state machine cannot be saved", *error,
+                errc::machine_failed);
   if (!viewing_.from)
     return post(self_, env_.server,
                 snapshot_taken{failure{errc::rejected,
@@ -185,6 +202,13 @@ void applier_state::begin_view_if_possible() {
        begin_snapshot{env_.group, ++attempt_, std::move(head),
                       actor_cast<applier_actor>(self_)});
   view_more_soon();
+}
+
+void applier_state::abandon_view() {
+  if (!viewing_.from)
+    return;
+  viewing_ = {};
+  post(self_, env_.snapshotter, abandon_snapshot{env_.group, attempt_});
 }
 
 void applier_state::on(const chunk_written& msg) {
@@ -208,7 +232,8 @@ void applier_state::on(view_more) {
   if (x.more && content.size() < snapshot_chunk_bytes) {
     auto wanted = std::min(piece_bytes, snapshot_chunk_bytes - content.size());
     if (auto error = thrown_by([&] { x.more = x.from->read(content, wanted); }))
-      return fail("the state machine cannot be saved", *error);
+      return fail("the state machine cannot be saved", *error,
+                  errc::machine_failed);
   }
   if (x.more && content.size() < snapshot_chunk_bytes)
     return view_more_soon();

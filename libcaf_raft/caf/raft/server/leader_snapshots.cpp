@@ -19,6 +19,8 @@ constexpr int max_stalled_timeouts = 10;
 void leader_state::send_snapshot(core::peer_record& peer) {
   if (!leader_.state.snapshot)
     return;
+  if (leader_.state.snapshot->ledger_size > 0 && setup_.older.contains(peer.id))
+    return leave_behind(peer);
   auto time = now();
   auto& to = sender_for(peer);
   auto head = to.head();

@@ -54,6 +54,10 @@ public:
     return older_.contains(id);
   }
 
+  const std::set<server_id>& older() const {
+    return older_;
+  }
+
   bool has_older() const {
     return !older_.empty();
   }

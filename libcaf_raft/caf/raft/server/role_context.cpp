@@ -113,7 +113,13 @@ void role_context::send(server_id to, const message& msg) const {
 }
 
 void role_context::send(server_id to, const message& msg, lane by) const {
-  send(to, wire::encode(group_, msg), by);
+  auto* chunk = std::get_if<install_snapshot>(&msg);
+  if (auto i = setup_.peers.find(to); i != setup_.peers.end())
+    post(self_, i->second,
+         send_frame{.frame = wire::encode(group_, msg),
+                    .by = by,
+                    .has_ledger = chunk != nullptr
+                                  && chunk->head.ledger_size > 0});
 }
 
 void role_context::send(server_id to, const wire::frame_ptr& frame,

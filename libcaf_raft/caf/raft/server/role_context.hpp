@@ -11,6 +11,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -25,6 +26,8 @@ struct role_setup {
   log_reader_actor reader;
   snapshotter_actor snapshotter;
   peer_table peers;
+  /// The members whose release has no operations.
+  std::set<server_id> older;
   logger say;
   core::role_kind kind = core::role_kind::follower;
   /// A random number for the election timeout.

@@ -45,6 +45,7 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
   setup.reader = env_.reader;
   setup.snapshotter = env_.snapshotter;
   setup.peers = others.peers();
+  setup.older = others.older();
   setup.say = env_.say;
   setup.kind = kind_;
   setup.draw = draw;

@@ -2,7 +2,6 @@
 
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/messages.hpp"
-#include "caf/raft/detail/type_tree.hpp"
 
 #include <utility>
 #include <variant>
@@ -16,7 +15,7 @@ applier_actor spawn_applier(scheduled_actor* self, const server_setup& env) {
                              env.make_machine, env.reader,
                              env.snapshotter,  actor_cast<server_actor>(self),
                              env.say,          env.fatal,
-                             env.machine_use};
+                             env.machine_use,  env.skipped};
   return spawn_at<applier_state>(self->system(), env.applier_place,
                                  std::move(setup));
 }
@@ -138,13 +137,12 @@ overloaded(Fs...) -> overloaded<Fs...>;
 void server_state::on(received& msg) {
   if (auto* notice = std::get_if<removal_notice>(&msg.body))
     return on_removed(notice->index);
-  if (msg.connection != 0
-      && !is_newest_connection(core::sender_of(msg.body), msg.connection))
+  if (msg.connection != 0 && !is_newest_connection(msg))
     return;
   if (msg.repeated && !may_be_repeated(msg.body))
     return;
   if (msg.types)
-    compare_types(core::sender_of(msg.body), *msg.types);
+    compare_programs(core::sender_of(msg.body), *msg.types);
   if (!type_conflicts_.empty()
       && type_conflicts_.contains(core::sender_of(msg.body)))
     return;
@@ -152,20 +150,6 @@ void server_state::on(received& msg) {
   // notice concerns what was not answered before it.
   if (!roles_.hold(msg.body))
     on_peer_message(msg.body);
-}
-
-/// A member whose state machine would misread our data, or we its, is treated as
-/// if it were cut off.
-void server_state::compare_types(const member_identity& from,
-                                 const std::string& types) {
-  auto conflict = detail::type_conflict(env_.types, types,
-                                        detail::types_of::member);
-  if (conflict.empty())
-    return;
-  auto& text = type_conflicts_[from];
-  text = "the state machine of member " + to_string(from.id)
-         + " has other types, so its messages are ignored: " + conflict;
-  env_.say.error(text);
 }
 
 /// Returns whether to accept a heartbeat, or the answer to one, that is delivered
@@ -191,12 +175,13 @@ bool server_state::may_be_repeated(const message& msg) const {
 /// outcome, whatever it answers later. (The hello does not count: a member
 /// sends nothing before it is admitted.) Messages on an earlier connection are
 /// too late, above all a shutdown notice.
-bool server_state::is_newest_connection(const member_identity& from,
-                                        uint64_t number) {
-  auto order = others_.arrived(from, number);
+bool server_state::is_newest_connection(const received& msg) {
+  auto from = core::sender_of(msg.body);
+  auto order = others_.arrived(from, msg.connection);
   if (order > 0) {
     open_.connection_lost(from.id);
-    type_conflicts_.erase(from);
+    if (!msg.types)
+      compare_programs(from, {});
   }
   return order >= 0;
 }
@@ -260,7 +245,8 @@ void server_state::dispatch(message& msg) {
     },
     [&](install_snapshot& x) { from_leader(x); },
     [&](propose& x) {
-      if (auto refused = refuse_operations(x.proposals); !refused.empty())
+      if (auto refused = refuse_too_new(x.proposals, x.from.id);
+          !refused.empty())
         others_.send(x.from.id,
                      propose_result{env_.me, roles_.term(), refused});
       forwarded_.add(x, now_);
@@ -307,6 +293,8 @@ void server_state::on(entries_applied& msg) {
     open_.released({x.last, x.stored, x.committed});
   }
   applied_index_ = msg.last;
+  if (!msg.answers.empty())
+    applied_term_ = msg.answers.back().entry.term;
   has_operations_ = has_operations_ || msg.has_operations;
   note_due(msg.next_due);
   subscriptions_.applied(applied_index_, msg.voids);

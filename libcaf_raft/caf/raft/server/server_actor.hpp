@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/core/ledger/versions.hpp"
 #include "caf/raft/core/priority.hpp"
 #include "caf/raft/core/requests/open_requests.hpp"
 #include "caf/raft/core/requests/own_proposals.hpp"
@@ -98,6 +99,7 @@ public:
   void on(queries_answered& msg);
   void on(const snapshot_loaded& msg);
   void on(due_operations& msg);
+  void on(version_changed& msg);
   void on(snapshot_wake);
   void on(forward_waiting);
   void on(wake msg);
@@ -135,9 +137,8 @@ private:
   void set_timer();
   /// When a request has to be answered whose client waits for that long.
   time_point deadline_of(timespan time_left) const;
-  void compare_types(const member_identity& from, const std::string& types);
   bool may_be_repeated(const message& msg) const;
-  bool is_newest_connection(const member_identity& from, uint64_t number);
+  bool is_newest_connection(const received& msg);
   /// Returns whether a committed configuration has removed that member.
   bool was_removed(server_id id) const;
   void on_peer_message(message& msg);
@@ -155,9 +156,6 @@ private:
   void ask(server_id leader, const Request& msg) const;
   void forward_requests();
   void forward_commands(core::leader_of_term to);
-  bool takes_operations() const;
-  std::vector<proposal_result>
-  refuse_operations(std::vector<proposal>& xs) const;
   void note_results(const std::vector<proposal_result>& results);
   void note_appended(const std::vector<appended_command>& xs);
 
@@ -169,6 +167,17 @@ private:
   time_point next_proposal_at() const;
   void note_due(std::optional<wall_time> next);
   void collect_if_due();
+
+  // -- versions and releases (server_versions.cpp) ----------------------------
+
+  void compare_programs(const member_identity& from, const std::string& text);
+  bool takes_operations() const;
+  errc check_update(const proposal& x) const;
+  std::vector<proposal_result> refuse_too_new(std::vector<proposal>& xs,
+                                              server_id origin) const;
+  void propose_switch();
+  void hand_over();
+  machine_version_status describe_versions() const;
 
   // -- snapshots (server_snapshots.cpp) ---------------------------------------
 
@@ -262,6 +271,19 @@ private:
   /// The last answers to our requests for votes while no leader is known, and
   /// when they came. For people.
   std::map<server_id, std::pair<vote_result, time_point>> votes_;
+
+  // -- versions ---------------------------------------------------------------
+
+  /// As the applier has reported it.
+  machine_version_status version_;
+  uint64_t missing_version_ = 0;
+  core::announced_versions announced_{{env_.me, env_.versions}};
+  /// The term of the last applied entry.
+  term_t applied_term_;
+  /// When the present leader became known.
+  time_point elected_at_{};
+  /// `hand_over` does not try again before this time.
+  time_point next_handover_{};
 
   // -- clients ----------------------------------------------------------------
 

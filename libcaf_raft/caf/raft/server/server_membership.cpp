@@ -13,8 +13,13 @@ namespace caf::raft {
 void server_state::on(const member_seen& msg) {
   if (!msg.unformed) {
     moved_.announced(msg);
-    if (msg.address.empty())
+    if (msg.address.empty()) {
+      // It may come back with another program.
+      std::erase_if(announced_, [&](auto& x) {
+        return x.first.id == msg.member.id && x.first != env_.me;
+      });
       return;
+    }
     if (committed_.value)
       moved_.compare(*committed_.value, now_);
     // The member may have learned of its cluster after its connection was made.

@@ -15,7 +15,15 @@ bool server_state::may_propose() const {
 
 /// Begins a round if there is a reason for one.
 void server_state::propose_if_needed() {
-  if (!may_propose() || !own_.may_begin(now_, applied_index_))
+  if (!may_propose())
+    return;
+  if (!version_.problem.empty())
+    return hand_over();
+  if (version_.running < env_.versions.newest
+      && own_.may_begin(now_, applied_index_))
+    propose_switch();
+  if (version_.running < env_.versions.oldest
+      || !own_.may_begin(now_, applied_index_))
     return;
   if (next_due_ && now_ >= look_at_clock_)
     collect_if_due();

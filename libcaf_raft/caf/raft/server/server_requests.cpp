@@ -95,6 +95,8 @@ void server_state::accept(waiting_clients::client from, timespan time_left,
     open_.refuse(x, errc::no_leader);
   else if (removed_at_ && !is_about_leader)
     open_.refuse(x, errc::removed);
+  else if (!version_.problem.empty() && !is_about_leader && !is_wish(x.kind))
+    open_.refuse(x, errc::update_pending);
   else if (x.is_operation && !decode_operation(x.payload))
     open_.refuse(x, errc::invalid_argument);
   else
@@ -148,7 +150,7 @@ void server_state::forward_commands(core::leader_of_term to) {
                                         env_.cfg.max_append_bytes);
     if (commands.empty())
       return;
-    note_results(refuse_operations(commands));
+    note_results(refuse_too_new(commands, env_.me.id));
     if (commands.empty())
       continue;
     if (to.leader == env_.me.id)
@@ -157,29 +159,6 @@ void server_state::forward_commands(core::leader_of_term to) {
     else
       others_.send(to.leader, propose{env_.me, to.term, std::move(commands)});
   }
-}
-
-/// A member with 0.1.0 cannot read operations, and as a leader it would take them
-/// for commands. So a group begins to use them only while none of its members is
-/// known to run that release.
-bool server_state::takes_operations() const {
-  auto is_older = [&](const member& x) { return others_.is_older(x.id); };
-  return !others_.is_older(roles_.leader().id())
-         && (has_operations_ || !newest_
-             || std::ranges::none_of(newest_->members, is_older));
-}
-
-/// Removes the operations that cannot be appended, and returns their results.
-std::vector<proposal_result>
-server_state::refuse_operations(std::vector<proposal>& xs) const {
-  std::vector<proposal_result> result;
-  if (!others_.has_older() || takes_operations())
-    return result;
-  for (auto& x : xs)
-    if (x.is_operation)
-      result.push_back({x.id, errc::update_pending, {}});
-  std::erase_if(xs, [](auto& x) { return x.is_operation; });
-  return result;
 }
 
 // -- from the leader ----------------------------------------------------------
@@ -219,6 +198,8 @@ void server_state::on(queries_answered& msg) {
       open_.answered(x.id, errc::no_leader, bytes{},
                      "no leader has confirmed the state of this member since "
                      "it started");
+    else if (x.needs_update)
+      open_.answered(x.id, errc::update_pending, bytes{}, {});
     else
       open_.answered(x.id, x.error.empty() ? errc::none : errc::rejected,
                      std::move(x.answer), x.error, x.index);

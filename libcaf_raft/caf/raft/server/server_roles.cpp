@@ -128,6 +128,7 @@ void server_state::on(const leader_known& msg) {
     if (auto problem = env_.list_problem(*newest_); !problem.empty())
       env_.say.warning(problem);
   votes_.clear();
+  elected_at_ = now_;
   if (is_here && shutdown_)
     transfer_before_stop();
   open_.leader_is({msg.leader, roles_.term()});

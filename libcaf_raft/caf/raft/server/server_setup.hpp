@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 
 namespace caf::raft {
@@ -27,6 +28,9 @@ struct server_setup {
   index_t applied_by_machine;
   /// The description of its types; empty if they are not checked.
   std::string types;
+  machine_versions versions{};
+  /// `cfg.skip_entries`
+  std::set<entry_id> skipped{};
   /// Released when the state machine was destroyed; may be null.
   std::shared_ptr<void> machine_use;
   /// Where the state machine runs, and where the server and its roles run.

@@ -62,6 +62,8 @@ void server_state::on(const role_report& msg) {
   value.stages.insert(value.stages.end(), of_log.begin(), of_log.end());
   if (loading_)
     value.waiting_for = "the snapshot is being loaded";
+  if (!version_.problem.empty())
+    value.waiting_for = version_.problem;
   // A crash may forget terms that are not durable yet, but the reported term
   // must never decrease.
   if (value.term != stored_term_) {
@@ -124,6 +126,7 @@ void server_state::add_own_part(status& to) const {
   to.types = env_.types;
   to.version = to_string(this_release);
   to.priority = env_.cfg.priority;
+  to.machine_version = describe_versions();
   to.trouble = disk_space_.problem;
   to.log_free_bytes = disk_space_.free_space;
   to.leader_changes = leader_changes_;

@@ -67,7 +67,8 @@ std::string text_of_work(const core::ended_request& x) {
              "attempt "
              "was not executed";
     case errc::update_pending:
-      return "a member of the group is not updated yet; nothing was done";
+      return "this or another member of the group is not updated yet; nothing "
+             "was done";
     default:
       return {};
   }

@@ -41,7 +41,7 @@ result_of<done> keep_types(const std::string& directory, group_id group,
     auto stored = has_data && !types.empty() ? found : std::string{};
     auto conflict = detail::type_conflict(types, stored,
                                           detail::types_of::stored_data);
-    if (!stored.empty() && !detail::parse_types(stored))
+    if (!stored.empty() && detail::parse_versions(stored).empty())
       conflict = "that file is damaged";
     if (!conflict.empty())
       return failure{

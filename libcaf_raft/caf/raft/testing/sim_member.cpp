@@ -188,11 +188,26 @@ public:
     return result;
   }
 
-  std::unique_ptr<state_loader> loader() override {
-    auto result = machine_->loader();
+  std::unique_ptr<state_loader> loader_of_version(uint64_t version) override {
+    auto result = machine_->loader_of_version(version);
     if (result)
       result = std::make_unique<watched_loader>(std::move(result), onlooker_);
     return result;
+  }
+
+  machine_versions runnable_versions() const override {
+    return machine_->runnable_versions();
+  }
+
+  void upgrade_state(const entry_info& entry) override {
+    watch([&] {
+      machine_->upgrade_state(entry);
+      return bytes{};
+    });
+  }
+
+  void enter_version(uint64_t version) override {
+    machine_->enter_version(version);
   }
 
   index_t applied_index() const override {

@@ -75,7 +75,8 @@ static_assert(same(errc::none, Code::NONE)
               && same(errc::wrong_cluster, Code::WRONG_CLUSTER)
               && same(errc::removed, Code::REMOVED)
               && same(errc::session_ended, Code::SESSION_ENDED)
-              && same(errc::update_pending, Code::UPDATE_PENDING));
+              && same(errc::update_pending, Code::UPDATE_PENDING)
+              && same(errc::machine_failed, Code::MACHINE_FAILED));
 
 static_assert(same(change_kind::add, schema::ChangeKind::ADD)
               && same(change_kind::remove, schema::ChangeKind::REMOVE)
@@ -159,7 +160,7 @@ void copy_fields(Struct io, Message& msg) {
     copy_fields(io.getEntry(), msg.entry);
   if constexpr (requires { msg.code; }) {
     // A builder still has zero here.
-    require(io.getCode() <= Code::UPDATE_PENDING, "an error code is unknown");
+    require(io.getCode() <= Code::MACHINE_FAILED, "an error code is unknown");
     copy_field(io, msg.code, &reader::getCode, &builder::setCode);
   }
 }

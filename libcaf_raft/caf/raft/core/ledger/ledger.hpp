@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 
 namespace caf::raft::core {
 
@@ -20,6 +21,11 @@ struct ledger {
   core::sessions sessions;
   /// The version of the state machine that runs.
   uint64_t version = 1;
+  /// The entry that has switched to it.
+  index_t version_since{};
+  /// The entries of `settings::skip_entries` that were reached. Only for checking
+  /// that a snapshot does not contain their commands.
+  std::set<entry_id> skipped{};
 };
 
 /// Returns the first bytes of a snapshot; none if the ledger is not used.
