@@ -12,6 +12,7 @@
 #include "caf/raft/testing/swarm_reads.hpp"
 #include "caf/raft/testing/swarm_recovery.hpp"
 #include "caf/raft/testing/swarm_relocation.hpp"
+#include "caf/raft/testing/swarm_versions.hpp"
 
 #include <fmt/format.h>
 
@@ -92,7 +93,8 @@ swarm_report report_of(sim_cluster& sim, const swarm_faults& faults) {
 /// Runs the plan in a cluster whose members are down.
 swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
                     swarm_machines& machines, swarm_priorities& priorities,
-                    const swarm_plan& plan, timespan duration) {
+                    swarm_versions& versions, const swarm_plan& plan,
+                    timespan duration) {
   auto begin = sim.now();
   std::deque<swarm_clients> clients;
   for (auto group : sim.groups())
@@ -114,13 +116,16 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
   if (plan.quiet_between) {
     sim.run_for(duration / 2);
     faults.rest();
+    versions.update_all();
     if (faults.can_recover())
       swarm_recovery{sim, faults.damaged()}.demand_leaders(faults.cut_off());
     faults.end_rest();
+    versions.go_on();
     duration /= 2;
   }
   sim.run_for(duration);
   faults.stop();
+  versions.update_all();
   if (faults.can_recover())
     swarm_recovery{sim, faults.damaged()}.demand_leaders();
   sim.run_for(seconds(2));
@@ -135,6 +140,8 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
   if (can_recover) {
     swarm_recovery recovery{sim, faults.damaged()};
     recovery.run(clients);
+    if (faults.damaged().empty())
+      versions.demand_switch(faults.sound());
     applications.demand_all(faults.sound());
     recovery.demand_quick_answers(plan.faults.distance);
     if (plan.ends_with_readmission)
@@ -164,16 +171,21 @@ swarm_report run_swarm(const swarm_plan& plan, const swarm_options& options) {
   if (plan.services.feeds)
     applications.add_feeds(plan.seed);
   swarm_machines machines;
+  swarm_versions versions{plan.seed};
   auto cfg = settings_of(plan, options, applications);
   if (plan.applications.machines_on_disk)
     machines.add_to(cfg);
   swarm_priorities priorities;
   if (plan.services.priorities)
     priorities.add_to(cfg);
+  // Last, since it wraps the machines of the others.
+  if (plan.services.versions)
+    versions.add_to(cfg, plan.applications.machines_on_disk);
   sim_cluster sim{std::move(cfg)};
   machines.begin(sim);
+  versions.begin(sim);
   try {
-    return run_in(sim, applications, machines, priorities, plan,
+    return run_in(sim, applications, machines, priorities, versions, plan,
                   options.duration);
   } catch (const std::exception& x) {
     sim.tell(run_failed{x.what()});
