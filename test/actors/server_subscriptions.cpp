@@ -1,5 +1,7 @@
 #include "server_fixture.hpp"
 
+#include "caf/raft/fields.hpp"
+
 #include <caf/send.hpp>
 
 using namespace caf::raft;
@@ -42,6 +44,26 @@ struct subscription_fixture : server_fixture {
   }
 
   collector<applied_command, commands_compacted> subscriber{sys.system()};
+};
+
+/// A server that a feed polls.
+struct poll_fixture : subscription_fixture {
+  poll_fixture() : subscription_fixture(1000) {
+    // nop
+  }
+
+  void poll(uint64_t from, bool wants_members = false) {
+    submit(request_kind::feed, std::string{as_text(to_fields(
+                                 feed_request{index_t{from}, wants_members}))});
+  }
+
+  feed_answer page() {
+    auto all = client.take<outcome>();
+    REQUIRE(all.size() == 1);
+    feed_answer result;
+    REQUIRE(from_fields(all[0].answer, result));
+    return result;
+  }
 };
 
 } // namespace
@@ -109,4 +131,74 @@ TEST_CASE("a subscription ends with its subscriber") {
   it.answer(it.order(), entries{entry_at(1)});
   it.apply_up_to(2);
   CHECK(it.reader.take<read_log>().empty());
+}
+
+TEST_CASE("a subscriber gets no void commands") {
+  subscription_fixture it;
+  entries_applied report{.last = index_t{3}};
+  report.voids.add(index_t{2});
+  SUBCASE("they are left out") {
+    it.tell(it.server, report);
+    it.answer(it.order(), entries{entry_at(1), entry_at(2), entry_at(3)});
+    CHECK(it.heard() == std::vector<uint64_t>{1, 3});
+  }
+  SUBCASE("it loses its place where they are not known") {
+    report.voids.forget_up_to(index_t{1});
+    it.tell(it.server, report);
+    it.answer(it.order(), entries{entry_at(1), entry_at(2), entry_at(3)});
+    CHECK(it.heard().empty());
+    CHECK(it.subscriber.take<commands_compacted>().size() == 1);
+  }
+}
+
+TEST_CASE("a poll waits for the next command, but only for a second") {
+  poll_fixture it;
+  it.apply_up_to(2);
+  it.poll(3);
+  it.run_for(std::chrono::milliseconds(900));
+  CHECK(it.client.take<outcome>().empty());
+  SUBCASE("one is applied") {
+    it.apply_up_to(3);
+    it.answer(it.order(), entries{entry_at(3)});
+    auto page = it.page();
+    CHECK(page.commands.size() == 1);
+    CHECK(page.next == index_t{4});
+  }
+  SUBCASE("none is") {
+    it.run_for(std::chrono::milliseconds(100));
+    auto page = it.page();
+    CHECK(page.commands.empty());
+    CHECK(page.next == index_t{3});
+  }
+  it.run_for(std::chrono::seconds(2));
+  CHECK(it.client.take<outcome>().empty());
+}
+
+TEST_CASE("a poll for members is answered when newer ones are committed") {
+  poll_fixture it;
+  it.poll(1, true);
+  it.apply_up_to(4);
+  CHECK(it.client.take<outcome>().empty());
+  it.know_removed(3);
+  auto page = it.page();
+  CHECK(page.next == index_t{6});
+  CHECK(!page.members.empty());
+  it.poll(6, true);
+  CHECK(it.client.take<outcome>().empty());
+}
+
+TEST_CASE("a member refuses polls that are invalid or too many") {
+  poll_fixture it;
+  auto expected = errc::invalid_argument;
+  SUBCASE("invalid") {
+    it.submit(request_kind::feed, "x");
+  }
+  SUBCASE("too many") {
+    expected = errc::overloaded;
+    for (auto i = 0; i <= 4096; ++i)
+      it.poll(1);
+  }
+  auto all = it.client.take<outcome>();
+  REQUIRE(all.size() == 1);
+  CHECK(all[0].code == expected);
 }
