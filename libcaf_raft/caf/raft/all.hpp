@@ -3,6 +3,7 @@
 // Includes everything that an application needs. Only the use of a group from
 // other processes has headers of its own, remote_group.hpp and remote_tls.hpp.
 
+#include "caf/raft/compat/feed_flow.hpp"
 #include "caf/raft/explain.hpp"
 #include "caf/raft/export_metrics.hpp"
 #include "caf/raft/feed.hpp"
