@@ -51,11 +51,10 @@ struct feed_fixture : virtual_process {
     auto all = group.take<submit>();
     REQUIRE(all.size() == 1);
     tell(all[0].reply_to, std::move(result));
-    if (all[0].kind == request_kind::query)
-      return std::string{as_text(all[0].payload)};
     feed_request asked;
     REQUIRE(from_fields(all[0].payload, asked));
-    return to_string(asked.from);
+    return asked.query ? std::string{as_text(*asked.query)}
+                       : to_string(asked.from);
   }
 
   std::string page(std::initializer_list<uint64_t> commands, uint64_t next,
@@ -105,12 +104,17 @@ TEST_CASE("a feed with a place needs no state") {
   CHECK(it.page({9}, 10) == "9");
 }
 
-TEST_CASE("a feed does not use a state whose index is unknown") {
+TEST_CASE("a feed asks less and less often for a state that takes too long") {
   feed_fixture it{with_state(0)};
-  it.state("a", 0);
-  it.run_for(1s);
-  CHECK(it.state("b", 2) == "all");
-  CHECK(*it.heard == "b 2 ");
+  size_t attempts = 0;
+  for (auto i = 0; i < 600; ++i) {
+    if (!it.group.all<submit>().empty()) {
+      it.answer({.id = {}, .code = errc::overloaded});
+      ++attempts;
+    }
+    it.run_for(100ms);
+  }
+  CHECK(attempts == 9);
 }
 
 TEST_CASE("a feed asks for nothing while its subscriber is busy") {

@@ -201,3 +201,13 @@ TEST_CASE("a query that was too slow at a member is not sent again") {
     CHECK(x.all.answered(attempt, errc::overloaded, t0 + 4s) == id);
   }
 }
+
+TEST_CASE("a feed goes past members with 0.1.0, or waits for another one") {
+  two_members it;
+  it.add(remote_kind::feed);
+  CHECK(it.all.take(t0).empty());
+  auto updated = view(2, 1, false);
+  updated.takes_operations = true;
+  it.all.seen("b", updated, t0);
+  CHECK(it.take().to == "b");
+}

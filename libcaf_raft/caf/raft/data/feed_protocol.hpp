@@ -3,6 +3,7 @@
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/types.hpp"
 
+#include <optional>
 #include <vector>
 
 // The payload and the answer of `request_kind::feed`, encoded by their fields. A
@@ -18,6 +19,9 @@ struct feed_request {
   index_t from;
   /// Asks for the newest committed configuration, in place of commands.
   bool wants_members = false;
+  /// Makes this a linearizable query, with the answer and the index of one. Unlike
+  /// other queries it never goes to a member with 0.1.0, which names no index.
+  std::optional<bytes> query{};
 };
 
 struct feed_answer {

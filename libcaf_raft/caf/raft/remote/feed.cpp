@@ -5,6 +5,7 @@
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>
@@ -46,12 +47,11 @@ public:
   feed_state& operator=(const feed_state&) = delete;
 
   void on(const outcome& msg) {
-    // A member with 0.1.0 does not say which entries its answer includes.
-    auto lacks_index = needs_state_ && msg.code == errc::none
-                       && !msg.entry.index;
-    if (lacks_index || msg.code == errc::no_leader
-        || msg.code == errc::overloaded)
-      wake_at(self_, now(self_) + pause_after_failure, wake{});
+    // A query that is too slow must not keep the state machine busy.
+    pause_ = msg.code == errc::overloaded ? std::min(2 * pause_, longest_pause)
+                                          : usual_pause;
+    if (msg.code == errc::no_leader || msg.code == errc::overloaded)
+      wake_at(self_, now(self_) + pause_, wake{});
     else if (msg.code != errc::none)
       end({msg.code, msg.text});
     else if (needs_state_)
@@ -65,22 +65,20 @@ public:
   }
 
 private:
-  static constexpr timespan pause_after_failure
-    = std::chrono::milliseconds(200);
+  /// The pause after a failure.
+  static constexpr timespan usual_pause = std::chrono::milliseconds(100);
+  static constexpr timespan longest_pause = std::chrono::seconds(30);
 
   void ask() {
     if (!subscriber_.lock())
       return self_->quit();
-    submit request{.kind = request_kind::feed,
-                   .payload
-                   = to_fields(feed_request{next_, settings_.wants_members}),
-                   .reply_to = actor_cast<client_actor>(self_)};
-    if (needs_state_) {
-      // Linearizable, so it includes whatever any member has applied.
-      request.kind = request_kind::query;
-      request.payload = *settings_.state_query;
-    }
-    post(self_, group_, std::move(request));
+    feed_request request{next_, settings_.wants_members};
+    if (needs_state_)
+      request.query = settings_.state_query;
+    post(self_, group_,
+         submit{.kind = request_kind::feed,
+                .payload = to_fields(request),
+                .reply_to = actor_cast<client_actor>(self_)});
   }
 
   void take_state(const outcome& msg) {
@@ -150,6 +148,7 @@ private:
   /// The first entry that the subscriber does not know.
   index_t next_;
   bool needs_state_;
+  timespan pause_ = usual_pause;
   failure reason_{errc::rejected, "the group has ended in this process"};
 };
 

@@ -3,6 +3,7 @@
 #include "caf/raft/server/waiting_clients.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -23,16 +24,18 @@ constexpr size_t max_polled_bytes = 256 << 10;
 
 } // namespace
 
-void applied_subscriptions::add(const submit& msg, read_id id, time_point now) {
+std::optional<bytes> applied_subscriptions::add(const submit& msg, read_id id,
+                                                time_point now) {
   poll x{msg.id, msg.reply_to, {}, now + longest_poll};
   if (!from_fields(msg.payload, x.asked))
-    return refuse(x, errc::invalid_argument, "this is no request of a feed");
-  if (waiting_.size() + reading_.size() >= max_polls)
-    return refuse(x, errc::overloaded, "too many feeds follow this member");
-  if (!x.asked.wants_members)
-    x.asked.from = std::max(x.asked.from, index_t{1});
-  if (!serve(id, x))
+    refuse(x, errc::invalid_argument, "this is no request of a feed");
+  else if (x.asked.query)
+    return std::move(x.asked.query);
+  else if (waiting_.size() + reading_.size() >= max_polls)
+    refuse(x, errc::overloaded, "too many feeds follow this member");
+  else if (!serve(id, x))
     waiting_.emplace(id, std::move(x));
+  return std::nullopt;
 }
 
 void applied_subscriptions::committed(const placed_configuration& members) {
@@ -46,7 +49,9 @@ void applied_subscriptions::serve_polls() {
 
 /// @returns False if the poll has to wait.
 bool applied_subscriptions::serve(read_id id, const poll& x) {
-  auto [from, wants_members] = x.asked;
+  auto wants_members = x.asked.wants_members;
+  // The first members have no entry.
+  auto from = std::max(x.asked.from, index_t{wants_members ? 0U : 1U});
   // A removed member still tells of its removal.
   if (wants_members && members_.value && from <= members_.index) {
     answer(x,

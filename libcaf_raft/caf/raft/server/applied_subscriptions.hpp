@@ -27,7 +27,8 @@ public:
 
   /// Takes a `request_kind::feed`.
   /// @param id Larger than all before.
-  void add(const submit& msg, read_id id, time_point now);
+  /// @returns The query in it, if it has one: that is left to the caller.
+  std::optional<bytes> add(const submit& msg, read_id id, time_point now);
 
   /// The state machine has applied all entries up to this one.
   /// @param voids Those among them that this object may not know yet.

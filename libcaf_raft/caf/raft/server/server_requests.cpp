@@ -33,8 +33,13 @@ open_kind kind_of(request_kind x) {
 // -- from clients -------------------------------------------------------------
 
 void server_state::on(submit& msg) {
-  if (msg.kind == request_kind::feed)
-    return subscriptions_.add(msg, ++last_read_, now_);
+  if (msg.kind == request_kind::feed) {
+    auto query = subscriptions_.add(msg, ++last_read_, now_);
+    if (!query)
+      return;
+    msg.kind = request_kind::query;
+    msg.payload = std::move(*query);
+  }
   accept({msg.id, {.alone = msg.reply_to}}, msg.time_left,
          {.kind = kind_of(msg.kind),
           .payload = std::move(msg.payload),

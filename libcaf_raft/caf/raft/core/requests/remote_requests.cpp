@@ -48,11 +48,14 @@ remote_requests::lost(const std::string& member) {
 
 /// Returns the leader of the newest term that is known, or else a member that
 /// follows it. Null if no member has a leader.
-const std::string* remote_requests::best_member(time_point now) const {
+const std::string* remote_requests::best_member(time_point now,
+                                                remote_kind kind) const {
   const std::string* result = nullptr;
   std::pair<term_t, bool> best;
   for (auto& [address, x] : members_) {
-    if (!x.has_leader || is_silent(address, now))
+    // Feeds came with operations: members with 0.1.0 answer neither.
+    if (!x.has_leader || is_silent(address, now)
+        || (kind == remote_kind::feed && !x.takes_operations))
       continue;
     std::pair rank{x.term, x.leads};
     if (result == nullptr || rank > best) {
@@ -104,12 +107,14 @@ remote_requests::refuse_operations(time_point now) {
 
 std::vector<remote_requests::order> remote_requests::take(time_point now) {
   std::vector<order> result;
-  auto* member = best_member(now);
-  if (member == nullptr)
+  auto* best = best_member(now);
+  if (best == nullptr)
     return result;
   for (auto i = waiting_.begin(); i != waiting_.end();) {
     auto& x = open_.at(*i);
-    if (x.not_before > now || x.deadline <= now) {
+    auto* member = x.kind == remote_kind::feed ? best_member(now, x.kind)
+                                               : best;
+    if (member == nullptr || x.not_before > now || x.deadline <= now) {
       ++i;
       continue;
     }

@@ -124,7 +124,8 @@ private:
     std::optional<read_mode> mode{};
   };
 
-  const std::string* best_member(time_point now) const;
+  const std::string* best_member(time_point now,
+                                 remote_kind kind = remote_kind::query) const;
   bool is_silent(const std::string& member, time_point now) const;
   void wait_again(request_id id, time_point not_before);
   void forget_attempts(request& x);
