@@ -60,7 +60,9 @@ TEST_CASE("a flow fetches commands only as its observer takes them") {
   auto [pull, push] = caf::async::make_spsc_buffer_resource<uint64_t>();
   it.sys.system().spawn([&it, to = push](caf::event_based_actor* self) {
     observe_commands(self, it.group.as<feed_source>(), index_t{1})
-      .map([](const auto& x) { return std::get<0>(x).entry.index().value; })
+      .map([](const command_or_gap& x) {
+        return std::get<0>(x).entry.index().value;
+      })
       .subscribe(to);
   });
   auto ahead = it.serve_all();
@@ -81,7 +83,7 @@ TEST_CASE("a flow fetches commands only as its observer takes them") {
 TEST_CASE("a flow has the state and the rest, and fails when the feed ends") {
   flow_fixture it;
   auto code = errc::none;
-  auto note = [&it](const auto& x) {
+  auto note = [&it](const command_or_state<int64_t>& x) {
     auto* state = std::get_if<observed_state<int64_t>>(&x);
     it.heard.push_back(state != nullptr ? static_cast<uint64_t>(*state->value)
                                         : std::get<0>(x).entry.index().value);

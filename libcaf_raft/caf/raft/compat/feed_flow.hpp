@@ -27,6 +27,13 @@ struct observed_state {
   std::shared_ptr<const Answer> value;
 };
 
+/// The items of `observe_commands`.
+using command_or_gap = std::variant<applied_command, commands_compacted>;
+
+/// The items of `observe_state`.
+template <class Answer>
+using command_or_state = std::variant<applied_command, observed_state<Answer>>;
+
 namespace detail {
 
 /// Puts the messages of a feed into a flow. The feed waits for the answer to its
@@ -97,24 +104,23 @@ bridge_to_flow(scheduled_actor* observer, F gap_handler) {
 /// Returns what `subscribe_applied` sends as an observable of `self`, for one
 /// observer. Commands are fetched only as fast as that asks for them. When the feed
 /// ends, the flow fails with an error for `failure_of`.
-inline flow::observable<std::variant<applied_command, commands_compacted>>
+inline flow::observable<command_or_gap>
 observe_commands(scheduled_actor* self, const feed_source& group,
                  index_t from) {
-  using item = std::variant<applied_command, commands_compacted>;
-  auto [items, who] = detail::bridge_to_flow<item>(self, [](auto bridge) {
-    return [bridge](const commands_compacted& x) { return bridge->push(x); };
-  });
+  auto [items, who] = detail::bridge_to_flow<command_or_gap>(
+    self, [](auto bridge) {
+      return [bridge](const commands_compacted& x) { return bridge->push(x); };
+    });
   detail::start_feed(group, actor_cast<strong_actor_ptr>(who), {.from = from});
   return std::move(items);
 }
 
-/// The same for what `follow_state` sends: the items are variants of
-/// `applied_command` and `observed_state<Answer>`.
+/// The same for what `follow_state` sends.
 template <class Machine, class Query>
 auto observe_state(scheduled_actor* self, const group_of<Machine>& group,
                    const Query& state, index_t from = {}) {
   using answer = typename typed_machine<Machine>::template answer_type<Query>;
-  using item = std::variant<applied_command, observed_state<answer>>;
+  using item = command_or_state<answer>;
   auto [items, who] = detail::bridge_to_flow<item>(self, [](auto bridge) {
     return [bridge](applied_state at, answer& x) {
       return bridge->push(observed_state<answer>{
