@@ -1,5 +1,6 @@
 #include "server_fixture.hpp"
 
+#include "caf/raft/feed.hpp"
 #include "caf/raft/fields.hpp"
 
 #include <caf/send.hpp>
@@ -201,4 +202,24 @@ TEST_CASE("a member refuses polls that are invalid or too many") {
   auto all = it.client.take<outcome>();
   REQUIRE(all.size() == 1);
   CHECK(all[0].code == expected);
+}
+
+TEST_CASE("an actor at a member hears of changes up to the removal of that") {
+  server_fixture it;
+  it.begin();
+  collector<members_committed, feed_ended> watcher{it.sys.system()};
+  follow_members(it.server, watcher.as<caf::actor>());
+  it.run_for(std::chrono::milliseconds(10));
+  auto first = watcher.take<members_committed>();
+  REQUIRE(first.size() == 1);
+  CHECK(first[0].members == *initial_of_three());
+  it.know_removed(1);
+  it.run_for(std::chrono::seconds(10));
+  auto last = watcher.take<members_committed>();
+  REQUIRE(last.size() == 1);
+  CHECK(last[0].index == index_t{5});
+  CHECK(last[0].members.members.size() == 2);
+  auto ends = watcher.take<feed_ended>();
+  REQUIRE(ends.size() == 1);
+  CHECK(ends[0].reason.code == errc::removed);
 }
