@@ -134,6 +134,8 @@ private:
   /// A member that stops waits no longer for the end of the handle's session.
   static constexpr timespan time_to_close = std::chrono::milliseconds(200);
 
+  static constexpr uint64_t max_after_doubt = 1024;
+
   /// An operation without an outcome. All attempts have its id.
   struct call {
     request_id id;
@@ -249,7 +251,7 @@ private:
       return refuse(x, errc::session_ended,
                     "the session has ended, or another handle has opened it");
     auto& in = i->second;
-    if (is_full(in))
+    if (is_full(in, in.first))
       return refuse(x, errc::overloaded,
                     "the session waits for an old command");
     x.what = op::once{.session = id,
@@ -260,14 +262,21 @@ private:
     send(x);
   }
 
-  /// With another number, the group could forget one that is still repeated.
-  static bool is_full(const open_one& x) {
-    return x.has_ended.size() >= core::sessions::max_kept;
+  /// Returns whether the next number would push this one out of the group's memory.
+  static bool is_full(const open_one& x, uint64_t lowest) {
+    return x.first + x.has_ended.size() - lowest >= core::sessions::max_kept;
+  }
+
+  /// The group keeps all numbers after an unsettled one, so the client soon moves
+  /// on. Not at once: a session for each doubt could fill the group's table.
+  static bool is_used_up(const open_one& x) {
+    auto lowest = std::min(x.first, x.unsettled);
+    return is_full(x, lowest) || x.first - lowest >= max_after_doubt;
   }
 
   void send_in_any_session(call& x) {
     auto own = sessions_.find(own_);
-    if (own != sessions_.end() && !is_full(own->second)
+    if (own != sessions_.end() && !is_used_up(own->second)
         && now_ - own_used_ < env_.options.time_to_live / 2) {
       own_used_ = now_;
       return send_in(own_, x);
@@ -278,7 +287,7 @@ private:
     if (!opening_) {
       opening_ = ++*env_.last_id;
       send(add(opening_, op::open_session{env_.options.time_to_live},
-               x.deadline - now_));
+               std::max(x.deadline - now_, env_.options.request_timeout)));
     }
     // If it can, it waits for the reason why there is no session.
     auto ends_first = x.deadline < calls_.at(opening_).deadline;
@@ -307,13 +316,10 @@ private:
     in.has_ended[what.number - in.first] = true;
     for (; !in.has_ended.empty() && in.has_ended.front(); ++in.first)
       in.has_ended.pop_front();
-    auto is_unsettled = code == errc::outcome_unknown
-                        || code == errc::compacted;
-    if (is_unsettled)
+    if (code == errc::outcome_unknown || code == errc::compacted)
       in.unsettled = std::min(in.unsettled, what.number);
-    // Later commands would push an unsettled one out of its session.
     if (in.renew_every == timespan{}
-        && (is_unsettled || code == errc::session_ended || i->first != own_))
+        && (code == errc::session_ended || i->first != own_))
       retire(what.session);
   }
 
