@@ -502,6 +502,34 @@ TEST_CASE("a word before a query returns a stamp, also in another process") {
   }
 }
 
+TEST_CASE("a command with an id is applied once, through any handle") {
+  one_node<counter> it;
+  auto port = publish_group(it.group, 0, "127.0.0.1");
+  caf::actor_system_config cfg;
+  configure(cfg);
+  caf::actor_system sys{cfg};
+  remote_group<counter> remote{sys, {fmt::format("127.0.0.1:{}", *port)}};
+  auto session = *ask(*remote, open_session{1h});
+  operation_id first{session, 1};
+  CHECK(*ask(it.group, once{first}, add{5}) == 5);
+  CHECK(*ask(it.group, once{}, add{1}) == 6);
+  CHECK(*ask(*remote, once{first}, add{5}) == 5);
+  auto applied = *ask(*remote, fate_of{first});
+  CHECK(applied.index.value > session.value);
+  CHECK(applied.answer_as<int64_t>() == 5);
+  operation_id second{session, 2};
+  CHECK(!ask(it.group, fate_of{second})->is_applied());
+  CHECK(ask(*remote, once{second}, add{5}).error().code == errc::rejected);
+  CHECK(ask(it.group, close_session{session}));
+  CHECK(ask(*remote, once{first}, add{5}).error().code == errc::session_ended);
+  CHECK(ask(*remote, fate_of{second}).error().code == errc::session_ended);
+  CHECK(ask(*remote, open_session{0s}).error().code == errc::invalid_argument);
+  CHECK(*ask(it.group, total{}) == 6);
+  auto unknown = make_group_error(errc::outcome_unknown, "late", second);
+  CHECK(code_of(unknown) == errc::outcome_unknown);
+  CHECK(failure_of(unknown).operation == second);
+}
+
 TEST_CASE("members refuse what only a newer version of a client knows") {
   one_node<counter> it;
   auto port = publish_group(it.group, 0, "127.0.0.1");

@@ -17,20 +17,20 @@ struct led_cluster : sim_cluster {
   }
 };
 
-outcome do_it(sim_cluster& sim, server_id at, operation x) {
+outcome do_it(sim_cluster& sim, server_id at, testing::operation x) {
   return outcome_at(sim, at, kind_of(x), payload_of(x), 5s);
 }
 
-operation put(const char* key, const char* value) {
-  operation x;
+testing::operation put(const char* key, const char* value) {
+  testing::operation x;
   x.kind = op_kind::put;
   x.key = key;
   x.value = value;
   return x;
 }
 
-operation get(const char* key) {
-  operation x;
+testing::operation get(const char* key) {
+  testing::operation x;
   x.key = key;
   return x;
 }

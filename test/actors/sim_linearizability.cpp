@@ -245,8 +245,8 @@ private:
 
   /// Operations take effect in the order of `now_`, which lies between
   /// invocation and return.
-  operation one(uint64_t client, const std::string& key) {
-    operation x;
+  testing::operation one(uint64_t client, const std::string& key) {
+    testing::operation x;
     x.client = client;
     x.invoked = 1000 * now_ - rng_() % 20'000;
     x.returned = 1000 * now_ + rng_() % 20'000;
@@ -265,7 +265,7 @@ private:
     return x;
   }
 
-  void act(operation& x, cell& at) {
+  void act(testing::operation& x, cell& at) {
     x.value = "v" + std::to_string(++values_);
     auto present = at.version != 0;
     if (x.expected && *x.expected != at.version) {
@@ -316,14 +316,15 @@ TEST_CASE("one wrong answer among thousands is detected") {
     auto xs = workload{seed}.run(2000, 8, 4);
     REQUIRE(check_linearizability(xs).result == verdict::linearizable);
     std::mt19937_64 rng{seed};
-    auto is_read = [](const operation& x) {
+    auto is_read = [](const testing::operation& x) {
       return x.kind == op_kind::get && x.result == op_result::ok;
     };
     auto i = xs.begin() + rng() % 1500;
     auto wrong = std::find_if(i, xs.end(), is_read);
-    auto old = std::find_if(xs.begin(), xs.end(), [&](const operation& x) {
-      return is_read(x) && x.key == wrong->key && x.version != wrong->version;
-    });
+    auto old = std::find_if(
+      xs.begin(), xs.end(), [&](const testing::operation& x) {
+        return is_read(x) && x.key == wrong->key && x.version != wrong->version;
+      });
     REQUIRE(wrong != xs.end());
     REQUIRE(old != xs.end());
     wrong->value = old->value;

@@ -2,6 +2,8 @@
 // check what becomes of their commands, as for the clients of members.
 
 #include "caf/raft/testing/sim_remote.hpp"
+#include "caf/raft/data/operation.hpp"
+#include "caf/raft/once.hpp"
 #include "caf/raft/testing/linearizability.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
 
@@ -33,7 +35,7 @@ public:
     if (is_stopped)
       return;
     auto& rng = sim_.rng();
-    operation x;
+    testing::operation x;
     x.client = id_;
     x.invoked = time();
     x.key = fmt::format("k{}", rng() % 2);
@@ -51,7 +53,7 @@ public:
     });
   }
 
-  std::vector<operation> history;
+  std::vector<testing::operation> history;
   bool is_stopped = false;
 
 private:
@@ -99,6 +101,16 @@ struct remote_cluster {
 };
 
 } // namespace
+
+TEST_CASE("a gateway refuses the operations of the leader") {
+  remote_cluster it{cluster_settings{}};
+  std::vector<errc> codes;
+  for (auto& x : {encode_operation({op::tick{}}), session_payload::open(1s)})
+    it.remote.submit(request_kind::operation, x, 10s,
+                     [&](const outcome& y) { codes.push_back(y.code); });
+  REQUIRE(it.sim.run_until([&] { return codes.size() == 2; }, 20s));
+  CHECK(codes == std::vector{errc::invalid_argument, errc::none});
+}
 
 TEST_CASE("a remote client uses the group as long as one member is reachable") {
   remote_cluster it{cluster_settings{}};

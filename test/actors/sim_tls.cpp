@@ -34,7 +34,7 @@ struct secured_cluster : sim_cluster {
 
   /// Writes at a member.
   errc write(server_id at) {
-    operation x;
+    testing::operation x;
     x.kind = op_kind::put;
     x.key = "a";
     x.value = std::to_string(++last_value);

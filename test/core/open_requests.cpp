@@ -21,6 +21,25 @@ TEST_CASE("a command is done once the entry with its id is applied") {
   CHECK(x.open.next_deadline() == time_point::max());
 }
 
+TEST_CASE("a command whose time is up is not sent, even before its timer") {
+  requests_fixture x;
+  x.command(1);
+  x.deadline += 1s;
+  x.command(2);
+  x.open.time_is(t0 + 5s);
+  CHECK(x.to_other().size() == 1);
+  CHECK(x.ended() == endings{{1, errc::no_leader, {}, ""}});
+}
+
+TEST_CASE("the outcome of a repetition names the original entry") {
+  requests_fixture x;
+  x.appended_command(1, at(9, 2));
+  auto ended = x.applied(
+    index_t{9},
+    {{.entry = at(9, 2), .answer = to_bytes("again"), .original = at(4, 1)}});
+  CHECK(endings_of(ended) == endings{{1, errc::none, at(4, 1), "again"}});
+}
+
 TEST_CASE("a command whose entry was replaced fails as not done, §3.5") {
   requests_fixture x;
   x.appended_command(1, at(4, 2));

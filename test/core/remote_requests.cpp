@@ -211,3 +211,18 @@ TEST_CASE("a feed goes past members with 0.1.0, or waits for another one") {
   it.all.seen("b", updated, t0);
   CHECK(it.take().to == "b");
 }
+
+TEST_CASE_FIXTURE(two_members, "only members that know operations get them") {
+  auto id = add(remote_kind::operation);
+  add(remote_kind::command);
+  check_end(all.refuse_operations(t0), id, errc::update_pending);
+  auto command = take();
+  all.answered(attempt_of(command), errc::none, t0);
+  auto updated = view(2, 1, true);
+  updated.takes_operations = true;
+  all.seen("a", updated, t0);
+  id = add(remote_kind::operation);
+  CHECK(all.refuse_operations(t0).empty());
+  CHECK(take().to == "a");
+  check_end(all.lost("a"), id, errc::outcome_unknown);
+}
