@@ -101,6 +101,10 @@ void add(swarm_report& to, const swarm_report& x) {
   to.done += x.done;
   to.undecided += x.undecided;
   to.lost += x.lost;
+  to.sessions.answered_again += x.sessions.answered_again;
+  to.sessions.found_applied += x.sessions.found_applied;
+  to.sessions.cancelled += x.sessions.cancelled;
+  to.sessions.too_late += x.sessions.too_late;
   for (size_t i = 0; i < x.reads.size(); ++i)
     to.reads[i] += x.reads[i];
   to.priority_transfers += x.priority_transfers;
@@ -146,6 +150,9 @@ void run_seeds(seed_range seeds, bool services) {
           summary(all, passed));
   if (services && seeds.last - seeds.first >= 9)
     CHECK(std::ranges::min(all.reads) > 0);
+  if (auto& x = all.sessions; services && seeds.last - seeds.first >= 9)
+    CHECK(std::min({x.answered_again, x.found_applied, x.cancelled, x.too_late})
+          > 0);
   // A history that takes too long to check proves nothing, so only few are
   // allowed.
   CHECK(all.undecided <= 2 + (seeds.last - seeds.first + 1) / 20);

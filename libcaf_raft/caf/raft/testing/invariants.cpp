@@ -300,6 +300,8 @@ void invariants::on_applied(group_id id, server_id member, index_t index,
   if (index <= view.last_in_state())
     complain(fmt::format("{} applies entry {} after entry {}", name(member),
                          index.value, view.last_in_state().value));
+  if (group.watcher)
+    group.watcher(index, command);
   auto before = std::exchange(view.applied, index);
   auto* disk = disks_[member];
   auto* log = disk->find(id);

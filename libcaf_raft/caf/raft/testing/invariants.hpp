@@ -81,6 +81,19 @@ public:
     probe_ = std::move(probe);
   }
 
+  using command_watcher = std::function<void(index_t, bytes_view)>;
+
+  /// Calls `f` whenever a state machine of the group gets a command.
+  void watch_commands(group_id id, command_watcher f) {
+    groups_[id].watcher = std::move(f);
+  }
+
+  /// The answer of the state machines to a command; empty if none has given one.
+  std::optional<bytes> answer_at(group_id id, index_t index) {
+    auto& log = groups_[id].log;
+    return log.contains(index) ? log.at(index).answer : std::nullopt;
+  }
+
   /// Starts to check this disk.
   void watch(const sim_disk& disk);
 
@@ -301,6 +314,7 @@ private:
     /// A state machine has begun with commands from a disk of its own.
     bool has_kept = false;
     machine_input input;
+    command_watcher watcher;
   };
 
   void see_term(group_view& group, term_t term);

@@ -12,6 +12,7 @@
 #include "caf/raft/testing/swarm_reads.hpp"
 #include "caf/raft/testing/swarm_recovery.hpp"
 #include "caf/raft/testing/swarm_relocation.hpp"
+#include "caf/raft/testing/swarm_sessions.hpp"
 #include "caf/raft/testing/swarm_versions.hpp"
 
 #include <fmt/format.h>
@@ -108,6 +109,7 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
   if (plan.began_alone)
     sim.give_addresses(server_id{1}, {sim.address(server_id{1})});
   applications.begin(sim);
+  swarm_sessions sessions{sim, applications, plan};
   sim.start_all();
   for (auto& x : clients)
     x.start();
@@ -132,6 +134,7 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
   for (auto& x : clients)
     x.stop();
   reads.stop();
+  sessions.stop();
   auto can_recover = faults.can_recover();
   if (can_recover && plan.services.priorities) {
     swarm_recovery{sim, faults.damaged()}.run(clients);
@@ -142,6 +145,7 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
     recovery.run(clients);
     if (faults.damaged().empty())
       versions.demand_switch(faults.sound());
+    sessions.demand_all(faults.sound());
     applications.demand_all(faults.sound());
     recovery.demand_quick_answers(plan.faults.distance);
     if (plan.ends_with_readmission)
@@ -158,6 +162,7 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
   result.passed = sim.now() - begin;
   result.reads = reads.counts();
   result.priority_transfers = priorities.transfers();
+  result.sessions = sessions.counts();
   result.lost = can_recover ? 0 : 1;
   for (auto& x : clients)
     check_history(x.operations(), result);

@@ -31,6 +31,14 @@ struct swarm_options {
 using read_counts
   = std::array<size_t, static_cast<size_t>(read_kind::local) + 1>;
 
+/// How often clients with sessions were told each of these.
+struct session_counts {
+  size_t answered_again = 0;
+  size_t found_applied = 0;
+  size_t cancelled = 0;
+  size_t too_late = 0;
+};
+
 struct swarm_report {
   /// A hash of everything that happened, in order. Runs of the same plan have
   /// the same hash.
@@ -54,6 +62,7 @@ struct swarm_report {
   read_counts reads{};
   /// Transfers of leadership to a member with a higher priority.
   size_t priority_transfers = 0;
+  session_counts sessions{};
 };
 
 /// Runs a plan. Clients read, write, delete and compare-and-set while the

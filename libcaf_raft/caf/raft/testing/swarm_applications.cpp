@@ -130,6 +130,8 @@ void swarm_applications::begin_at(server_id member, const group_actor& group,
     });
   if (plan_.unknown_commands)
     send_unknown_commands(group, sim_->rules());
+  if (at_start_)
+    at_start_(group);
   if (publish_)
     to.gateway = publish_(member, used_group, group);
   if (feeds_)

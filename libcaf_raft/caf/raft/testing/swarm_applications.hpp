@@ -6,9 +6,11 @@
 #include "caf/raft/testing/swarm_plan.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
+#include <utility>
 #include <vector>
 
 namespace caf::raft::testing {
@@ -51,6 +53,11 @@ public:
   /// Starts the others. Call this before any member is started.
   void begin(sim_cluster& sim);
 
+  /// Calls `f`, too, at each later start of a member.
+  void at_each_start(std::function<void(const group_actor&)> f) {
+    at_start_ = std::move(f);
+  }
+
   /// The process that is no member; null if the plan has none.
   sim_remote* remote() {
     return remote_.get();
@@ -77,6 +84,7 @@ private:
   application_plan plan_;
   std::unique_ptr<sim_remote> remote_;
   application_start publish_;
+  std::function<void(const group_actor&)> at_start_;
   std::unique_ptr<swarm_feeds> feeds_;
   sim_cluster* sim_ = nullptr;
   observations seen_;
