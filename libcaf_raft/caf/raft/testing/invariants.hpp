@@ -132,6 +132,9 @@ public:
   /// Keeps a command for `find_flaw`.
   void on_command(group_id id, const entry_info& entry, bytes_view command);
 
+  /// If set, gets each command that `on_command` gets.
+  std::function<void(group_id, const entry_info&, bytes_view)> timer_model;
+
   /// The state machine of a member has run a query.
   void on_queried(group_id id, server_id member, const observed_query& seen);
 

@@ -64,6 +64,8 @@ void invariants::on_difference(group_id id, const bytes& query, server_id x,
 
 void invariants::on_command(group_id id, const entry_info& entry,
                             bytes_view command) {
+  if (timer_model)
+    timer_model(id, entry, command);
   auto& known = groups_[id].input.commands;
   if (probe_.compares_states && !known.contains(entry.index))
     known[entry.index] = {entry, {command.begin(), command.end()}};

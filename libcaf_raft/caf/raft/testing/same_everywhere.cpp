@@ -21,13 +21,12 @@ namespace {
   end_run(sim);
 }
 
-} // namespace
+using member_answers = std::map<server_id, bytes>;
 
-bytes same_everywhere(sim_cluster& sim, group_id group, const bytes& query,
-                      const std::vector<server_id>& members, timespan limit) {
-  using answers = std::map<server_id, bytes>;
+member_answers ask_each(sim_cluster& sim, group_id group, const bytes& query,
+                        const std::vector<server_id>& members, timespan limit) {
   // Shared, since answers may arrive after the time limit.
-  auto found = std::make_shared<answers>();
+  auto found = std::make_shared<member_answers>();
   for (auto id : members) {
     if (!sim.is_up(id))
       complain(sim, fmt::format("member {} is down", id.value));
@@ -38,21 +37,36 @@ bytes same_everywhere(sim_cluster& sim, group_id group, const bytes& query,
                });
   }
   sim.run_until([&] { return found->size() == members.size(); }, limit);
-  for (auto id : members) {
-    auto i = found->find(id);
-    if (i == found->end())
+  for (auto id : members)
+    if (!found->contains(id))
       complain(sim, fmt::format("member {} does not answer", id.value));
-    auto& [first, answer] = *found->begin();
-    if (i->second != answer) {
-      sim.rules().on_difference(group, query, first, answer, id, i->second);
+  return *found;
+}
+
+} // namespace
+
+bytes same_everywhere(sim_cluster& sim, group_id group, const bytes& query,
+                      const std::vector<server_id>& members, timespan limit) {
+  constexpr auto max_attempts = 100;
+  member_answers found;
+  // A timer may fire between the answers of two members.
+  auto is_at_rest = false;
+  for (auto i = 0; i < max_attempts && !is_at_rest; ++i) {
+    auto before = sim.rules().committed_entries(group);
+    found = ask_each(sim, group, query, members, limit);
+    is_at_rest = sim.rules().committed_entries(group) == before;
+  }
+  for (auto& [id, answer] : found)
+    if (auto& first = *found.begin(); is_at_rest && answer != first.second) {
+      sim.rules().on_difference(group, query, first.first, first.second, id,
+                                answer);
       end_run(sim);
     }
-  }
   for (auto id : members)
     sim.rules().compare_states(group, members.front(), id);
   if (sim.rules().violation())
     end_run(sim);
-  return found->empty() ? bytes{} : found->begin()->second;
+  return found.empty() ? bytes{} : found.begin()->second;
 }
 
 } // namespace caf::raft::testing

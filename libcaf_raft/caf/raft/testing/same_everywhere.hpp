@@ -11,6 +11,8 @@ namespace caf::raft::testing {
 /// no command is open. (Answers to *commands* are always compared; this finds
 /// differences in the state that they do not show.) With
 /// `machine_probe::compares_states`, their snapshots must be equal, too.
+/// Asks again if a timer has fired meanwhile. If that happens every time, the
+/// answers are not compared.
 /// @param query For the state machine.
 /// @param limit The longest time to wait, in virtual time.
 /// @returns The answer.

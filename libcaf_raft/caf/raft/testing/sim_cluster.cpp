@@ -156,6 +156,7 @@ void sim_cluster::start(server_id id) {
   cfg.now = x.clock.own(now_);
   auto offset = cfg.now - now_;
   cfg.date_lag = offset - offset % std::max(cfg_.max_clock_offset, timespan{1});
+  x.date_lag = cfg.date_lag;
   cfg.shows_states = cfg_.probe.compares_states;
   net_.reset_silent(id);
   x.views.clear();

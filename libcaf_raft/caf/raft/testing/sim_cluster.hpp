@@ -225,6 +225,9 @@ public:
   /// Moves the clock of a member forward.
   void jump_clock(server_id id, timespan by);
 
+  /// Sets the date of a running member forward or back, and not its steady clock.
+  void move_date(server_id id, timespan by);
+
   /// The disk does not answer until `release_disk`.
   void stall_disk(server_id id);
 
@@ -324,6 +327,9 @@ public:
   /// differs by their offsets, drift and jumps.
   wall_time wall_clock() const;
 
+  /// The date that a member sees; `wall_clock` if it is down.
+  wall_time wall_clock_of(server_id id) const;
+
   /// Calls `f` at this time. Like actors, it sees virtual time in `std::chrono`.
   void at(time_point when, action f);
 
@@ -384,6 +390,7 @@ private:
 
     sim_disk disk;
     drifting_clock clock;
+    timespan date_lag{};
     std::unique_ptr<sim_process> process;
     bool joins = false;
     /// The addresses that it is started with; empty: those of all members.

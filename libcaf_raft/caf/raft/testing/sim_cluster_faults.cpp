@@ -82,6 +82,11 @@ void sim_cluster::resume(server_id id) {
     fire_due(x);
 }
 
+void sim_cluster::move_date(server_id id, timespan by) {
+  members_.at(id).date_lag -= by;
+  process(id).sys().move_date(by);
+}
+
 void sim_cluster::jump_clock(server_id id, timespan by) {
   auto& x = members_.at(id);
   tell(clock_jumped{id, by});

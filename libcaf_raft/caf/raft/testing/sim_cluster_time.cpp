@@ -100,6 +100,11 @@ wall_time sim_cluster::wall_clock() const {
   return date_of(now_);
 }
 
+wall_time sim_cluster::wall_clock_of(server_id id) const {
+  auto& x = members_.at(id);
+  return date_of(x.process ? x.clock.own(now_) - x.date_lag : now_);
+}
+
 std::optional<time_point> sim_cluster::next_event() const {
   auto result = net_.next_event();
   auto add = [&](time_point x) {

@@ -98,6 +98,10 @@ public:
   /// The date that the actors see. Runs and jumps like `now`.
   wall_time wall_clock() const;
 
+  void move_date(timespan by) {
+    date_lag_ -= by;
+  }
+
   /// Advances the clock; never moves it back. Fires no timers.
   void advance_to(time_point value);
 
