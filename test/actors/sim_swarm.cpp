@@ -108,6 +108,8 @@ void add(swarm_report& to, const swarm_report& x) {
   for (size_t i = 0; i < x.reads.size(); ++i)
     to.reads[i] += x.reads[i];
   to.priority_transfers += x.priority_transfers;
+  to.timers_by_time += x.timers_by_time;
+  to.timers_for_clients += x.timers_for_clients;
 }
 
 std::string summary(const swarm_report& x, double seconds) {
@@ -153,6 +155,12 @@ void run_seeds(seed_range seeds, bool services) {
   if (auto& x = all.sessions; services && seeds.last - seeds.first >= 9)
     CHECK(std::min({x.answered_again, x.found_applied, x.cancelled, x.too_late})
           > 0);
+  if (services) {
+    MESSAGE(all.timers_by_time, " timers fired by their time, ",
+            all.timers_for_clients, " for clients that were gone");
+    CHECK(std::min(all.timers_by_time, all.timers_for_clients)
+          >= (seeds.last - seeds.first) / 2);
+  }
   // A history that takes too long to check proves nothing, so only few are
   // allowed.
   CHECK(all.undecided <= 2 + (seeds.last - seeds.first + 1) / 20);

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <sstream>
 #include <stdexcept>
 #include <utility>
 
@@ -100,8 +101,30 @@ std::string sample_store::put(index_t index, const operation& x) {
   auto version = i == cells_.end() ? 0 : i->second.version;
   if (!matches(x, version))
     return answer(op_result::mismatch, x);
-  cells_[x.key] = {x.value, index.value};
+  timers_.cancel(timer_key{version});
+  store(x.key, {x.value, index.value});
   return success_of(x, index);
+}
+
+void sample_store::store(const std::string& key, cell x) {
+  if (key.starts_with(timer_prefix)) {
+    auto timer = timer_of(x.value);
+    timer.command = to_bytes(fmt::format("delete {} if {}", key, x.version));
+    timers_.set(timer_key{x.version}, std::move(timer));
+  }
+  cells_[key] = std::move(x);
+}
+
+std::string sample_store::timer_value(wall_time due, session_id client) {
+  return fmt::format("{}/{}", due.time_since_epoch().count(), client.value);
+}
+
+timer_table::timer sample_store::timer_of(const std::string& value) {
+  timespan::rep due = 0;
+  session_id client;
+  char slash = 0;
+  std::istringstream{value} >> due >> slash >> client.value;
+  return {wall_time{timespan{due}}, client};
 }
 
 std::string sample_store::remove(index_t index, const operation& x) {
@@ -111,6 +134,7 @@ std::string sample_store::remove(index_t index, const operation& x) {
     return answer(op_result::mismatch, x);
   if (i == cells_.end())
     return answer(op_result::absent, x);
+  timers_.cancel(timer_key{version});
   cells_.erase(i);
   return success_of(x, index);
 }
@@ -166,8 +190,9 @@ void sample_store::load_cells(bytes_view from) {
       && from.size() != encode(cells).second)
     throw std::runtime_error{"the first release cannot load this snapshot"};
   cells_.clear();
+  timers_ = {};
   for (auto& x : cells)
-    cells_[x.key] = {x.value, x.version};
+    store(x.key, {x.value, x.version});
 }
 
 request_kind kind_of(const operation& x) {

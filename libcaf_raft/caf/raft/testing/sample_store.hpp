@@ -3,10 +3,12 @@
 #include "caf/raft/client.hpp"
 #include "caf/raft/state_machine.hpp"
 #include "caf/raft/testing/history.hpp"
+#include "caf/raft/timer_table.hpp"
 
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 
 namespace caf::raft::testing {
 
@@ -17,8 +19,18 @@ namespace caf::raft::testing {
 ///     put KEY VALUE [if VERSION]    ok VERSION | mismatch
 ///     delete KEY [if VERSION]       ok VERSION | mismatch | absent
 ///     get KEY                       ok VALUE VERSION | absent
+///
+/// A key that begins with `timer_prefix` and has a `timer_value` is deleted by a
+/// timer.
 class sample_store : public state_machine {
 public:
+  static constexpr std::string_view timer_prefix = "timer/";
+
+  static std::string timer_value(wall_time due, session_id client);
+
+  /// The reverse of `timer_value`; without a command.
+  static timer_table::timer timer_of(const std::string& value);
+
   enum class release {
     /// Uses the first release of this library: does not know the bounds of
     /// nested types.
@@ -46,6 +58,10 @@ public:
     return true;
   }
 
+  timer_table* table_of_timers() override {
+    return timers_.size() > 0 ? &timers_ : nullptr;
+  }
+
 private:
   struct cell {
     std::string value;
@@ -54,12 +70,15 @@ private:
 
   std::string put(index_t index, const operation& x);
   std::string remove(index_t index, const operation& x);
+  void store(const std::string& key, cell x);
   void load(bytes_view from);
   template <class Saved>
   void load_cells(bytes_view from);
 
   release release_;
   std::map<std::string, cell, std::less<>> cells_;
+  /// Derived from the cells, by their versions.
+  timer_table timers_;
 };
 
 /// The kind and payload of the request for an operation.

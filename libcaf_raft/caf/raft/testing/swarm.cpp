@@ -13,6 +13,7 @@
 #include "caf/raft/testing/swarm_recovery.hpp"
 #include "caf/raft/testing/swarm_relocation.hpp"
 #include "caf/raft/testing/swarm_sessions.hpp"
+#include "caf/raft/testing/swarm_timers.hpp"
 #include "caf/raft/testing/swarm_versions.hpp"
 
 #include <fmt/format.h>
@@ -114,6 +115,9 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
   for (auto& x : clients)
     x.start();
   reads.start();
+  swarm_timers timers{sim, plan.seed};
+  if (plan.services.timers)
+    timers.start();
   faults.start();
   if (plan.quiet_between) {
     sim.run_for(duration / 2);
@@ -128,9 +132,12 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
   sim.run_for(duration);
   faults.stop();
   versions.update_all();
-  if (faults.can_recover())
+  if (faults.can_recover()) {
     swarm_recovery{sim, faults.damaged()}.demand_leaders();
+    timers.faults_are_over();
+  }
   sim.run_for(seconds(2));
+  timers.stop();
   for (auto& x : clients)
     x.stop();
   reads.stop();
@@ -146,6 +153,8 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
     if (faults.damaged().empty())
       versions.demand_switch(faults.sound());
     sessions.demand_all(faults.sound());
+    if (plan.services.timers)
+      timers.demand_all();
     applications.demand_all(faults.sound());
     recovery.demand_quick_answers(plan.faults.distance);
     if (plan.ends_with_readmission)
@@ -163,6 +172,8 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
   result.reads = reads.counts();
   result.priority_transfers = priorities.transfers();
   result.sessions = sessions.counts();
+  result.timers_by_time = timers.fired_by_time;
+  result.timers_for_clients = timers.fired_for_clients;
   result.lost = can_recover ? 0 : 1;
   for (auto& x : clients)
     check_history(x.operations(), result);

@@ -63,6 +63,9 @@ struct swarm_report {
   /// Transfers of leadership to a member with a higher priority.
   size_t priority_transfers = 0;
   session_counts sessions{};
+  /// Timers that have fired: by their time, and because a client was gone.
+  size_t timers_by_time = 0;
+  size_t timers_for_clients = 0;
 };
 
 /// Runs a plan. Clients read, write, delete and compare-and-set while the

@@ -76,6 +76,10 @@ public:
     return disk_->applied;
   }
 
+  timer_table* table_of_timers() override {
+    return disk_->store.table_of_timers();
+  }
+
   std::string describe_types() const override {
     return fmt::format("machine sample_store\n commands\n  {} put\n",
                        has_other_types_ ? "integer" : "string");

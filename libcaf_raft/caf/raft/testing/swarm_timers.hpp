@@ -1,0 +1,81 @@
+#pragma once
+
+#include "caf/raft/data/operation.hpp"
+#include "caf/raft/testing/sim_cluster.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+namespace caf::raft::testing {
+
+/// Sets and cancels timers in the sample store of group 1, some of them for clients
+/// that come and go. Follows the applied commands with a model of its own: no timer
+/// fires early, twice, after it was cancelled, or while its client is there.
+class swarm_timers {
+public:
+  swarm_timers(sim_cluster& sim, uint64_t seed);
+
+  ~swarm_timers();
+
+  void start();
+
+  /// From now on, no timer may be late by more than an election timeout.
+  void faults_are_over();
+
+  void stop();
+
+  /// Checks that a timer fires and that a silent client is noticed. Leaves no timer.
+  /// @pre The cluster has recovered, and `stop` was called.
+  /// @throws swarm_failure, invariant_violated
+  void demand_all();
+
+  /// How many timers have fired: by their time, and for their clients.
+  size_t fired_by_time = 0;
+  size_t fired_for_clients = 0;
+
+private:
+  struct timer {
+    index_t version;
+    wall_time due;
+    session_id client;
+  };
+
+  struct client {
+    /// The session lasts at least until then, unless it is closed.
+    wall_time stays_until{};
+    /// The last entry at which it was open, and the first that says it is gone.
+    index_t renewed{};
+    index_t noticed{};
+  };
+
+  using handler = sim_cluster::outcome_handler;
+
+  void act();
+  void use_session();
+  void note_renewal(session_id id, wall_time before, index_t at);
+  void on_command(const entry_info& entry, bytes_view command);
+  void on_fired(const entry_info& entry, const timer& x);
+  void check_lateness();
+  void probe(server_id leader, term_t term, int times,
+             const std::function<void()>& then);
+  void demand_fired(const std::string& key, wall_time due);
+  outcome complete(request_kind kind, const bytes& payload);
+  void send(request_kind kind, bytes payload, const handler& f);
+  void later(timespan delay, const std::function<void()>& f);
+
+  sim_cluster& sim_;
+  random_source rng_;
+  bool is_active_ = false;
+  /// The last command that any member has applied.
+  entry_info newest_;
+  std::map<std::string, timer> timers_;
+  std::map<session_id, client> clients_;
+  /// The session of the client that lives; none between two of them.
+  session_id present_;
+};
+
+} // namespace caf::raft::testing
