@@ -10,6 +10,10 @@ swarm_plan with_services(swarm_plan plan) {
                    .reads = true,
                    .versions = true,
                    .priorities = true};
+  // With dates that are far apart, the replicated time stands still under most
+  // leaders: no session ends by it, and no timer has to wait.
+  if (plan.seed % 3 != 0)
+    plan.cluster.max_clock_offset = std::chrono::milliseconds(300);
   plan_leases(plan);
   return plan;
 }

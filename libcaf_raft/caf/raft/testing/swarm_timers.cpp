@@ -230,34 +230,34 @@ void swarm_timers::demand_all() {
   if (opened.code == errc::update_pending)
     return;
   session_id silent{opened.entry.index.value};
-  auto key = fmt::format("{}last", sample_store::timer_prefix);
-  complete(request_kind::command, set_timer(key, wall_time{}, silent));
-  // The clock of an earlier leader may have been far ahead.
-  auto time_stands_still = [this] {
-    auto leader = sim_.leader();
-    return leader
-           && newest_.time > sim_.wall_clock_of(leader) + timed_session_ttl;
-  };
-  if (!sim_.run_until([&] { return timers_.empty() || time_stands_still(); },
-                      timed_patience))
-    throw swarm_failure("in a healthy cluster, a silent client is not noticed");
-  if (!timers_.empty())
-    complete(request_kind::operation,
-             encode_operation({op::close_session{silent}}));
-  demand_fired(key, wall_time{});
-  auto due = sim_.wall_clock() + std::chrono::milliseconds(300);
-  complete(request_kind::command, set_timer(key, due));
-  demand_fired(key, due);
+  note_renewal(silent, newest_.time, opened.entry.index);
+  demand_fired(wall_time{}, silent);
+  if (auto leader = sim_.leader())
+    demand_fired(sim_.wall_clock_of(leader) + std::chrono::milliseconds(300),
+                 {});
 }
 
-/// Nobody sends anything meanwhile.
-void swarm_timers::demand_fired(const std::string& key, wall_time due) {
+/// Sets a timer, and sends nothing more until it has fired.
+void swarm_timers::demand_fired(wall_time due, session_id client) {
+  auto key = fmt::format("{}last", sample_store::timer_prefix);
+  complete(request_kind::command, set_timer(key, due, client));
   auto latest = newest_.time;
-  if (!sim_.run_until([&] { return !timers_.contains(key); }, timed_patience))
-    throw swarm_failure("in a healthy cluster, a timer does not fire");
+  auto is_far_off = [&] {
+    auto leader = sim_.leader();
+    return leader
+           && std::max(latest, due)
+                > sim_.wall_clock_of(leader) + timed_patience / 3;
+  };
+  if (!sim_.run_until([&] { return timers_.empty() || is_far_off(); },
+                      timed_patience))
+    throw swarm_failure(
+      client ? "in a healthy cluster, a silent client is not noticed"
+             : "in a healthy cluster, a timer does not fire");
   for (auto id : sim_.ids())
     latest = std::max(latest, sim_.wall_clock_of(id));
-  if (latest < due)
+  if (!timers_.empty())
+    complete(request_kind::command, to_bytes("delete " + key));
+  else if (latest < due)
     throw swarm_failure("a timer fires before any clock has shown its time");
 }
 

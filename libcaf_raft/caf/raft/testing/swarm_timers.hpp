@@ -62,7 +62,7 @@ private:
   void check_lateness();
   void probe(server_id leader, term_t term, int times,
              const std::function<void()>& then);
-  void demand_fired(const std::string& key, wall_time due);
+  void demand_fired(wall_time due, session_id client);
   outcome complete(request_kind kind, const bytes& payload);
   void send(request_kind kind, bytes payload, const handler& f);
   void later(timespan delay, const std::function<void()>& f);
