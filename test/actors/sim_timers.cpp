@@ -73,6 +73,28 @@ struct alarms {
   replicated_timers<commands> timers;
 };
 
+struct alarms_v2 {
+  using version = machine_version<2, alarms>;
+  using commands = list<wind, watch, ring, tally>;
+  using queries = alarms::queries;
+  static constexpr bool snapshots = true;
+
+  void upgrade(const entry_info&, alarms& old) {
+    timers = old.timers;
+  }
+
+  template <class Command>
+  bool apply(index_t, const Command&) {
+    return true;
+  }
+
+  tally query(const tally&) const {
+    return {};
+  }
+
+  replicated_timers<commands> timers;
+};
+
 using alarm_machine = typed_machine<alarms>;
 
 struct alarm_fixture {
@@ -231,6 +253,16 @@ TEST_CASE_FIXTURE(alarm_fixture, "a client is gone when it stays silent") {
   CHECK(have_rung(1, 1050ms));
   apply(watch{client});
   CHECK(have_rung(2, 50ms));
+}
+
+TEST_CASE("timers are those of the version that runs") {
+  typed_machine<alarms_v2> machine;
+  machine.apply(index_t{1}, alarm_machine::encode_command(wind{}));
+  CHECK(machine.table_of_timers()->size() == 1);
+  machine.upgrade_state({.index = index_t{2}, .term = {}, .version = 2});
+  machine.enter_version(2);
+  CHECK(machine.table_of_timers() == &machine.machine().timers);
+  CHECK(machine.table_of_timers()->size() == 1);
 }
 
 TEST_CASE("a trial takes a machine with timers") {
