@@ -52,6 +52,10 @@ std::vector<std::string> status_row(const member_status& x) {
     return {x.endpoint, "-", "-", "-", "-", "-", "-", "-", x.problem};
   auto note = from.at("trouble").is_null() ? from.at("waiting_for")
                                            : from.at("trouble");
+  auto versions = from.value("machine_version", json::object());
+  if (note.is_null() && !versions.value("held_up_by", json::array()).empty())
+    note = "the store stays at version " + versions.at("running").dump()
+           + " for members " + versions.at("held_up_by").dump();
   return {x.endpoint, cell(from.at("id")), cell(from.at("role")),
           cell(from.at("term")), cell(from.at("leader")),
           cell(from.at("commit_index")), cell(from.at("applied_index")),

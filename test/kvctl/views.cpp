@@ -141,3 +141,10 @@ TEST_CASE("a peer that has never answered has no last answer") {
   x.status["peers"][0]["round_trip_us"] = 200;
   CHECK(status_text({x}).ends_with(" 12 ms ago\n"));
 }
+
+TEST_CASE("the status names the members that hold up a version") {
+  auto x = outdated;
+  x.status["machine_version"] = {{"running", 1}, {"held_up_by", {3}}};
+  CHECK(status_text({x}).find("stays at version 1 for members [3]")
+        != std::string::npos);
+}
