@@ -336,6 +336,7 @@ TEST_CASE_FIXTURE(programs, "an entry is skipped by all members, or the one "
   run<old_program>(all);
   auto bad = outcome_at(sim, first, request_kind::command,
                         old_program::encode_command(add{100}), 5s);
+  REQUIRE(read(third) == "100");
   take_snapshots({third});
   auto id = to_string(bad.entry);
   skip(id, {first});

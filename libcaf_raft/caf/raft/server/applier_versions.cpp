@@ -39,9 +39,6 @@ void applier_state::apply(const op::switch_version& x, operation_call& call) {
       fail(fmt::format("the upgrade of the state machine to version {} failed",
                        x.version),
            *error, errc::machine_failed);
-  env_.say.info(
-    fmt::format("the state machine runs version {} from entry {} on", x.version,
-                call.entry.index.value));
   enter_version();
 }
 
@@ -49,6 +46,10 @@ void applier_state::apply(const op::switch_version& x, operation_call& call) {
 void applier_state::enter_version() {
   if (versions_.has(ledger_.version))
     machine_->enter_version(ledger_.version);
+  if (ledger_.version > 1)
+    env_.say.info(
+      fmt::format("the state machine runs version {} from entry {} on",
+                  ledger_.version, ledger_.version_since.value));
   auto has_waited = !std::exchange(problem_, {}).empty();
   if (has_waited || ledger_.version > 1)
     post(self_, env_.server,
