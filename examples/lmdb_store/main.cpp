@@ -7,6 +7,7 @@
 #include "store.hpp"
 
 #include <atomic>
+#include <thread>
 
 using namespace std::chrono_literals;
 using caf::raft::ask;
@@ -80,11 +81,21 @@ int main(int argc, char** argv) {
   auto begin = std::chrono::steady_clock::now();
   nodes.start(2);
   groups[2] = spawn_store(nodes, 2);
-  check(*ask(groups[2], newest) == "text", "the newest key is there again");
+  auto passed = [&] {
+    return (std::chrono::steady_clock::now() - begin) / 1ms;
+  };
+  ask(groups[2], caf::raft::get_state{}).value();
+  auto log_checked = passed();
+  // A member refuses local reads until it has its state again.
+  while (!ask(groups[2], caf::raft::local{}, newest))
+    std::this_thread::yield();
   fmt::print(
-    "restarted in {} ms: {} of {} commands applied, {} snapshots loaded\n",
-    (std::chrono::steady_clock::now() - begin) / 1ms, commands_applied.load(),
-    before + after, snapshots_loaded.load());
+    "log checked after {} ms, state complete after {} ms; {} of {} commands "
+    "applied, {} snapshots loaded\n",
+    log_checked, passed(), commands_applied.load(), before + after,
+    snapshots_loaded.load());
+  check(*ask(groups[2], caf::raft::local{}, newest) == "text",
+        "the newest key is there again");
   check(commands_applied < 1000 && snapshots_loaded == 0,
         "only the newest are applied");
 }
