@@ -76,21 +76,24 @@ public:
   /// The leader stops only when the next term has begun, and a write that was
   /// on its way to it is answered.
   void stop_in_transfer() {
-    if (coin())
+    auto is_asked = coin();
+    if (is_asked)
       begin_transfer();
     else if (!demote_leader())
       return;
     auto stopped = std::make_shared<bool>(false);
     sim_.stop(leader_, group_, seconds(30), [stopped] { *stopped = true; });
     auto answer = write_at(follower_);
-    demand([&] { return *stopped; }, "the leader does not stop");
-    auto ids = sim_.ids();
-    if (std::none_of(ids.begin(), ids.end(), [this](server_id id) {
+    // The request for the transfer delays the stop, but not the step down.
+    demand([&] { return *stopped || (is_asked && !has_same_leader()); },
+           "the leader does not stop");
+    if (std::ranges::none_of(sim_.ids(), [this](server_id id) {
           return sim_.view(id, group_).term > term_;
         }))
       throw swarm_failure(fmt::format(
         "member {} has stopped during a transfer, without a successor",
         leader_.value));
+    demand([&] { return *stopped; }, "the leader does not stop");
     demand([&] { return answer->has_value(); },
            "a write to a leader that has stopped is not answered");
   }
