@@ -143,6 +143,13 @@ function(caf_raft_target_man_page target)
   add_custom_target(${target}_man_page ALL DEPENDS ${page}.gz)
 endfunction()
 
+# For a program that computes little: optimizes it a little, and not at all with
+# sanitizers, which make that take more than twice as long.
+function(caf_raft_target_quickly_built target)
+  set(level $<IF:$<BOOL:${CAF_RAFT_SANITIZE}>,-O0,-O1>)
+  target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:${level}>)
+endfunction()
+
 # Compiles several files of a library together, since the headers that they include take
 # longer to compile than their own code. Their helpers in unnamed namespaces need
 # different names.

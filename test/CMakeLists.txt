@@ -6,7 +6,7 @@ find_package(doctest REQUIRED)
 
 # Compiling tests takes longer than running them, so only those that compute much are
 # optimized, and only a little. Only reports of sanitizers need their line numbers.
-set(optimized_tests core cluster storage actors)
+set(optimized_tests storage)
 add_compile_options($<$<CONFIG:RelWithDebInfo>:-O1>)
 if(NOT CAF_RAFT_SANITIZE)
   add_compile_options($<$<CONFIG:RelWithDebInfo>:-g0>)

@@ -22,7 +22,7 @@ target_link_libraries(
 caf_raft_target_precompiled(kvctl_lib <fmt/format.h> <nlohmann/json.hpp>)
 caf_raft_target_joined(kvctl_lib)
 # kvctl waits for the network, and Asio and CLI11 take minutes to optimize.
-target_compile_options(kvctl_lib PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
+caf_raft_target_quickly_built(kvctl_lib)
 
 add_executable(kvctl ${main})
 target_link_libraries(kvctl PRIVATE kvctl_lib)
