@@ -88,6 +88,15 @@ public:
     return std::make_unique<whole_view>(bytes(5));
   }
 
+  machine_versions runnable_versions() const override {
+    return {.oldest = 1, .newest = 2};
+  }
+
+  /// Counts like a command.
+  void upgrade_state(const entry_info& entry) override {
+    apply(entry.index, {});
+  }
+
 private:
   index_t has_;
 };
@@ -428,6 +437,22 @@ TEST_CASE("a member waits at an operation or a ledger of a later release") {
   auto told = it.server.take<version_changed>();
   REQUIRE(told.size() == 1);
   CHECK(told[0].value.problem.find("later release") != std::string::npos);
+}
+
+TEST_CASE("a machine with a disk of its own is upgraded once") {
+  auto all = entries_up_to(3);
+  auto operation = encode_operation({op::switch_version{2, 1}});
+  for (uint64_t i : {2u, 3u})
+    all[i - 1] = entry::make(index_t{i}, term_t{1}, entry_kind::operation,
+                             operation);
+  for (auto has : {index_t{1}, index_t{2}}) {
+    applier_fixture it{true, has};
+    it.tell(it.applier, apply_entries{{index_t{3}}, all});
+    CHECK(it.applied == (has == index_t{1} ? 1 : 0));
+    auto told = it.server.take<version_changed>();
+    REQUIRE(told.size() == 1);
+    CHECK(told[0].value.since == index_t{2});
+  }
 }
 
 TEST_CASE("a command that throws is named, and can be skipped") {
