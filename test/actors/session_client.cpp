@@ -229,6 +229,19 @@ TEST_CASE_FIXTURE(client_fixture, "a session lives as long as its owner") {
   CHECK(sent() == "");
 }
 
+TEST_CASE_FIXTURE(client_fixture, "an owner does not close a session again") {
+  net::collector<wake> owner{sys.system()};
+  call([&](client& x, auto id) {
+    x.request(id, open_session{3s, owner.as<caf::actor>().address()});
+  });
+  answer("open", errc::none, 7);
+  tell(front, close_session{session_id{7}});
+  answer("close 7", errc::none, 8);
+  caf::anon_send_exit(owner.as<caf::actor>(), caf::exit_reason::kill);
+  run();
+  CHECK(sent() == "");
+}
+
 TEST_CASE_FIXTURE(with_session, "a client that stops does not hide a doubt") {
   auto doubtful = command();
   answer("7.2 from 2", errc::outcome_unknown);

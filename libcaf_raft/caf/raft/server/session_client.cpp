@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -164,6 +165,8 @@ private:
     std::deque<bool> has_ended{};
     /// The lowest number whose fate the application may still ask for.
     uint64_t unsettled = UINT64_MAX;
+    /// The end of its owner closes the session only while this exists.
+    std::shared_ptr<void> token{};
   };
 
   // -- attempts ---------------------------------------------------------------
@@ -355,10 +358,13 @@ private:
 
   void opened(session_id id, timespan time_to_live, const actor_addr& owner) {
     auto every = std::max(time_to_live / 3, pause);
-    sessions_[id] = {.renew_every = every, .renew_at = now_ + every};
+    auto& x = sessions_[id] = {.renew_every = every, .renew_at = now_ + every};
+    x.token = std::make_shared<bool>();
     wake_by(now_ + every);
-    auto close = [id, host = env_.host->address()] {
-      post_from_outside(actor_cast<host_actor>(host), close_session{id});
+    auto close = [id, host = env_.host->address(),
+                  token = std::weak_ptr<void>{x.token}] {
+      if (!token.expired())
+        post_from_outside(actor_cast<host_actor>(host), close_session{id});
     };
     if (auto alive = actor_cast<strong_actor_ptr>(owner))
       alive->get()->attach_functor(close);
