@@ -27,8 +27,7 @@ struct scheduler {
   static constexpr bool snapshots = true;
 
   bool apply(const raft::entry_info& entry, const schedule& x) {
-    return x.every >= 10ms && x.every <= 24h
-           && plan({x.job, x.every, entry.time + x.every});
+    return plan_after({x.job, x.every, entry.time});
   }
 
   bool apply(raft::index_t, const unschedule& x) {
@@ -37,11 +36,14 @@ struct scheduler {
   }
 
   /// Runs that were missed while there was no leader follow at once.
-  bool apply(raft::index_t, const run& x) {
-    return plan({x.job, x.every, x.due + x.every});
+  bool apply(const raft::entry_info& entry, const run& x) {
+    return x.due <= entry.time && plan_after(x);
   }
 
-  bool plan(const run& x) {
+  bool plan_after(run x) {
+    if (x.every < 10ms || x.every > 24h)
+      return false;
+    x.due += x.every;
     timers.cancel(next[x.job]);
     next[x.job] = timers.at(x.due, x);
     return true;
@@ -80,4 +82,5 @@ int main() {
     nodes.stop(leader);
   }
   check(*raft::ask(other, unschedule{"backup"}), "it was still scheduled");
+  check(!*raft::ask(other, run{"spin", 0ms}), "a job needs a period");
 }
