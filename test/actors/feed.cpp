@@ -99,6 +99,14 @@ TEST_CASE("a feed sends the state, and then the commands after exactly that") {
   CHECK(*it.heard == "a 4 6 b 15 16 ");
 }
 
+TEST_CASE("a feed waits for the version that knows its query") {
+  feed_fixture it{with_state(0)};
+  it.answer({.id = {}, .code = errc::update_pending});
+  it.run_for(1s);
+  CHECK(it.state("a", 4) == "all");
+  CHECK(*it.heard == "a 4 ");
+}
+
 TEST_CASE("a feed with a place needs no state") {
   feed_fixture it{with_state(9)};
   CHECK(it.page({9}, 10) == "9");

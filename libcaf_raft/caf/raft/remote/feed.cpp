@@ -50,7 +50,8 @@ public:
     // A query that is too slow must not keep the state machine busy.
     pause_ = msg.code == errc::overloaded ? std::min(2 * pause_, longest_pause)
                                           : usual_pause;
-    if (msg.code == errc::no_leader || msg.code == errc::overloaded)
+    if (msg.code == errc::no_leader || msg.code == errc::overloaded
+        || msg.code == errc::update_pending)
       wake_at(self_, now(self_) + pause_, wake{});
     else if (msg.code != errc::none)
       end({msg.code, msg.text});
