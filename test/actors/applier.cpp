@@ -455,6 +455,19 @@ TEST_CASE("a machine with a disk of its own is upgraded once") {
   }
 }
 
+TEST_CASE("the old version answers no query from a disk that may be upgraded") {
+  auto all = entries_up_to(3);
+  all[1] = entry::make(index_t{2}, term_t{1}, entry_kind::operation,
+                       encode_operation({op::switch_version{2, 1}}));
+  applier_fixture it{true, index_t{3}};
+  for (uint64_t i : {1u, 2u}) {
+    it.tell(it.applier, apply_entries{{index_t{i}}, {all[i - 1]}});
+    it.tell(it.applier, run_queries{{{request_id{i}, {}, false}}});
+    auto answer = it.server.take<queries_answered>().at(0).answers.at(0);
+    CHECK(answer.too_early == (i == 1));
+  }
+}
+
 TEST_CASE("a command that throws is named, and can be skipped") {
   entry_id bad{term_t{1}, index_t{2}};
   auto all = entries_up_to(3);

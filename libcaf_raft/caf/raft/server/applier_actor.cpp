@@ -64,8 +64,12 @@ void applier_state::on(run_queries& msg) {
   queries_answered result;
   result.answers.reserve(msg.queries.size());
   auto too_early = !may_read_locally();
+  // The disk of the machine may have passed a switch that is not replayed yet.
+  auto may_be_upgraded = applied_.index < known_to_machine_
+                         && std::max(ledger_.version, versions_.oldest)
+                              < versions_.newest;
   for (auto& x : msg.queries)
-    if (x.local && too_early)
+    if (may_be_upgraded || (x.local && too_early))
       result.answers.push_back(query_answer{.id = x.id, .too_early = true});
     else
       result.answers.push_back(answer(x));
