@@ -61,6 +61,12 @@ namespace {
 
 /// Reports what a state machine does to the listener of its member.
 struct onlooker {
+  /// The actors of a process that has crashed still empty their mailboxes. They must
+  /// not change a disk of the state machine meanwhile.
+  bool has_crashed() const {
+    return *owner == nullptr;
+  }
+
   void on_applied(const entry_info& entry, bytes_view command) const {
     if (*owner != nullptr)
       (*owner)->on_applied(member, group, entry, command);
@@ -153,6 +159,8 @@ public:
   }
 
   bytes apply_entry(const entry_info& entry, bytes_view command) override {
+    if (onlooker_.has_crashed())
+      return {};
     onlooker_.on_applied(entry, command);
     bytes result;
     auto apply = [&] { return machine_->apply_entry(entry, command); };
@@ -200,6 +208,8 @@ public:
   }
 
   void upgrade_state(const entry_info& entry) override {
+    if (onlooker_.has_crashed())
+      return;
     watch([&] {
       machine_->upgrade_state(entry);
       return bytes{};
@@ -215,7 +225,7 @@ public:
   }
 
   timer_table* table_of_timers() override {
-    return machine_->table_of_timers();
+    return onlooker_.has_crashed() ? nullptr : machine_->table_of_timers();
   }
 
   std::string describe_types() const override {
