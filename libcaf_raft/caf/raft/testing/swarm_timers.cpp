@@ -263,25 +263,21 @@ void swarm_timers::demand_fired(wall_time due, session_id client) {
 
 /// Repeats a request at the leader until it is done, or needs an update.
 outcome swarm_timers::complete(request_kind kind, const bytes& payload) {
-  auto result = std::make_shared<std::optional<outcome>>(
-    outcome{.id = {}, .code = errc::no_leader});
-  auto is_done = [&] {
-    if (!*result)
-      return false;
-    auto code = (*result)->code;
-    if (code == errc::none || code == errc::update_pending
-        || code == errc::session_ended)
-      return true;
+  for (auto end = sim_.now() + 2 * timed_patience; sim_.now() < end;) {
+    auto result = std::make_shared<std::optional<outcome>>();
     if (auto leader = sim_.leader()) {
-      result->reset();
       sim_.submit(leader, timed_group, kind, payload, timed_patience,
                   [result](const outcome& x) { *result = x; });
+      sim_.run_until([&] { return result->has_value(); }, 2 * timed_patience);
     }
-    return false;
-  };
-  if (!sim_.run_until(is_done, 2 * timed_patience))
-    throw swarm_failure("in a healthy cluster, a timer cannot be set");
-  return **result;
+    auto code = *result ? (*result)->code : errc::no_leader;
+    if (code == errc::none || code == errc::update_pending
+        || code == errc::session_ended)
+      return **result;
+    // A full member refuses at once, and gets room only if time passes.
+    sim_.run_for(std::chrono::milliseconds(20));
+  }
+  throw swarm_failure("in a healthy cluster, a timer cannot be set");
 }
 
 } // namespace caf::raft::testing
