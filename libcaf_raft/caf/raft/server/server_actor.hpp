@@ -109,6 +109,13 @@ private:
   /// the status.
   using question = std::variant<connections_reported, get_log>;
 
+  struct open_page {
+    log_page_receiver to;
+    log_page page;
+    /// The entry after the last one that the page may have.
+    index_t end;
+  };
+
   /// How far the shutdown of this member has come.
   struct shutdown {
     /// When it stops at the latest, as requested.
@@ -203,6 +210,7 @@ private:
   void report(ticket id, const status& value);
   void report_without_role();
   void read_page(const get_log& msg, const status& bounds);
+  void read_more(open_page x, index_t first);
   status status_without_role() const;
   bool lacks_group_state(const status& value) const;
   std::string type_conflict_with(server_id id) const;
@@ -300,7 +308,7 @@ private:
   std::map<ticket, question> questions_;
   ticket last_ticket_;
   /// Pages that wait for their entries, by the ids of the reads.
-  std::map<read_id, std::pair<log_page_receiver, log_page>> pages_;
+  std::map<read_id, open_page> pages_;
   /// Numbers the reads for pages and subscriptions.
   read_id last_read_;
 

@@ -178,21 +178,31 @@ void server_state::read_page(const get_log& msg, const status& bounds) {
   auto last = std::min(first + std::min(msg.limit, max_page_entries), end);
   if (first == last)
     return post(self_, msg.reply_to, std::move(page));
-  auto id = ++last_read_;
-  pages_[id] = {msg.reply_to, std::move(page)};
-  log_read_receiver me = actor_cast<server_actor>(self_);
-  post(self_, env_.reader,
-       read_log{id, env_.group, first, last, max_page_bytes, me});
+  read_more({msg.reply_to, std::move(page), last}, first);
 }
 
+void server_state::read_more(open_page x, index_t first) {
+  auto id = ++last_read_;
+  auto room = max_page_bytes - size_in_bytes(x.page.content);
+  log_read_receiver me = actor_cast<server_actor>(self_);
+  post(self_, env_.reader, read_log{id, env_.group, first, x.end, room, me});
+  pages_[id] = std::move(x);
+}
+
+/// A read ends where the journal begins, so a page may need several.
 void server_state::on(const log_read& msg) {
   auto found = pages_.extract(msg.id);
   if (!found)
     return subscriptions_.take(msg);
-  auto& [to, page] = found.mapped();
+  auto& [to, page, end] = found.mapped();
+  auto& xs = page.content;
   if (msg.content) {
-    page.content = *msg.content;
-  } else {
+    auto size = size_in_bytes(xs) + size_in_bytes(*msg.content);
+    if (xs.empty() || size <= max_page_bytes)
+      xs.insert(xs.end(), msg.content->begin(), msg.content->end());
+    if (auto next = xs.back().index() + 1; size < max_page_bytes && next < end)
+      return read_more(std::move(found.mapped()), next);
+  } else if (xs.empty()) {
     page.code = msg.content.error().code;
     page.text = msg.content.error().text;
   }
