@@ -37,7 +37,7 @@ TEST_CASE("a history stays the same when it is written and read") {
   auto xs = parse(text.c_str());
   REQUIRE(xs.size() == 7);
   CHECK(xs[1].value == "v %2");
-  CHECK(xs[1].returned == operation::never);
+  CHECK(xs[1].returned == testing::operation::never);
   CHECK(xs[2].value.empty());
   CHECK(xs[4].key == "b\n");
   std::ostringstream out;
@@ -260,7 +260,7 @@ private:
     if (lost) {
       x.result = op_result::unknown;
       x.version = 0;
-      x.returned = operation::never;
+      x.returned = testing::operation::never;
     }
     return x;
   }

@@ -83,7 +83,9 @@ public:
     for (size_t i = 0; i < other_keys; ++i)
       read(fmt::format("k{}", i));
     auto words = read("words");
-    for (auto& [word, code] : fates_) {
+    for (auto& x : fates_) {
+      auto& word = x.first;
+      auto code = x.second;
       CAPTURE(word);
       REQUIRE(words.find(word) == words.rfind(word));
       if (code != errc::outcome_unknown)
