@@ -146,7 +146,10 @@ endfunction()
 # For a program that computes little: optimizes it a little, and not at all with
 # sanitizers, which make that take more than twice as long.
 function(caf_raft_target_quickly_built target)
-  set(level $<IF:$<BOOL:${CAF_RAFT_SANITIZE}>,-O0,-O1>)
+  set(level -O1)
+  if(CAF_RAFT_SANITIZE)
+    set(level -O0)
+  endif()
   target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:${level}>)
 endfunction()
 
