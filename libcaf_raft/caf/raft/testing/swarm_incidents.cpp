@@ -203,6 +203,8 @@ private:
     sim_.settle();
     sim_.transfer(leader_, group_, third_, seconds(5),
                   [](const outcome&) { /* the stop is checked */ });
+    // Otherwise the stop would reach the role first.
+    sim_.settle();
   }
 
   /// @returns Whether the leader now transfers leadership by itself.
