@@ -80,44 +80,38 @@ cluster_settings settings_of(const swarm_plan& plan,
   return result;
 }
 
-swarm_report report_of(sim_cluster& sim, const swarm_faults& faults) {
+swarm_report report_of(sim_cluster& sim, const swarm_faults& faults,
+                       const swarm_timers& timers) {
   swarm_report result;
   result.trace_hash = sim.trace_hash();
   result.messages = sim.messages_handled();
   result.bytes_sent = sim.traffic().bytes_sent();
   result.bytes_sent_again = sim.traffic().bytes_sent_again();
+  result.timers_by_time = timers.fired_by_time;
+  result.timers_for_clients = timers.fired_for_clients;
   result.faults = faults.count();
   for (size_t i = 0; i < fault_kinds; ++i)
     result.faults_by_kind[i] = faults.count(static_cast<fault_kind>(i));
   return result;
 }
 
-/// Runs the plan in a cluster whose members are down.
-swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
-                    swarm_machines& machines, swarm_priorities& priorities,
-                    swarm_versions& versions, const swarm_plan& plan,
-                    timespan duration) {
-  auto begin = sim.now();
-  std::deque<swarm_clients> clients;
+/// @param process Sends requests of the first group, too; may be null.
+std::deque<swarm_clients> clients_of(sim_cluster& sim, const swarm_plan& plan,
+                                     sim_remote* process) {
+  std::deque<swarm_clients> result;
   for (auto group : sim.groups())
-    clients.emplace_back(sim, group, plan.workload);
-  if (auto* process = applications.remote())
-    clients.front().send_from(*process);
+    result.emplace_back(sim, group, plan.workload);
+  if (process != nullptr)
+    result.front().send_from(*process);
   if (plan.services.reads)
-    clients.front().use_leases();
-  swarm_reads reads{sim, plan, applications.remote()};
-  swarm_faults faults{sim, plan.faults};
-  if (plan.began_alone)
-    sim.give_addresses(server_id{1}, {sim.address(server_id{1})});
-  applications.begin(sim);
-  swarm_sessions sessions{sim, applications, plan};
-  sim.start_all();
-  for (auto& x : clients)
-    x.start();
-  reads.start();
-  swarm_timers timers{sim, plan.seed};
-  if (plan.services.timers)
-    timers.start();
+    result.front().use_leases();
+  return result;
+}
+
+/// Lets the faults happen, repairs them, and gives the cluster a moment to recover.
+void run_faults(sim_cluster& sim, const swarm_plan& plan, timespan duration,
+                swarm_faults& faults, swarm_versions& versions,
+                swarm_timers& timers) {
   faults.start();
   if (plan.quiet_between) {
     sim.run_for(duration / 2);
@@ -137,17 +131,53 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
     timers.faults_are_over();
   }
   sim.run_for(seconds(2));
+}
+
+/// Tries what the plan ends with, in a cluster that has recovered.
+void run_ending(sim_cluster& sim, const swarm_plan& plan, swarm_faults& faults,
+                swarm_machines& machines) {
+  if (plan.ends_with_readmission)
+    demand_readmission(sim, faults.damaged());
+  if (plan.ends_with_move)
+    demand_relocation(sim, faults.damaged());
+  if (plan.applications.machines_on_disk)
+    machines.demand_all(faults.damaged());
+  else if (faults.damaged().empty())
+    run_incident(sim, plan.ends_with);
+}
+
+/// Runs the plan in a cluster whose members are down.
+swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
+                    swarm_machines& machines, swarm_priorities& priorities,
+                    swarm_versions& versions, const swarm_plan& plan,
+                    timespan duration) {
+  auto begin = sim.now();
+  auto clients = clients_of(sim, plan, applications.remote());
+  swarm_reads reads{sim, plan, applications.remote()};
+  swarm_faults faults{sim, plan.faults};
+  if (plan.began_alone)
+    sim.give_addresses(server_id{1}, {sim.address(server_id{1})});
+  applications.begin(sim);
+  swarm_sessions sessions{sim, applications, plan};
+  sim.start_all();
+  for (auto& x : clients)
+    x.start();
+  reads.start();
+  swarm_timers timers{sim, plan.seed};
+  if (plan.services.timers)
+    timers.start();
+  run_faults(sim, plan, duration, faults, versions, timers);
   timers.stop();
   for (auto& x : clients)
     x.stop();
   reads.stop();
   sessions.stop();
   auto can_recover = faults.can_recover();
-  if (can_recover && plan.services.priorities) {
-    swarm_recovery{sim, faults.damaged()}.run(clients);
-    priorities.demand_all(sim, faults.damaged());
-  }
   if (can_recover) {
+    if (plan.services.priorities) {
+      swarm_recovery{sim, faults.damaged()}.run(clients);
+      priorities.demand_all(sim, faults.damaged());
+    }
     swarm_recovery recovery{sim, faults.damaged()};
     recovery.run(clients);
     if (faults.damaged().empty())
@@ -157,23 +187,14 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
       timers.demand_all();
     applications.demand_all(faults.sound());
     recovery.demand_quick_answers(plan.faults.distance);
-    if (plan.ends_with_readmission)
-      demand_readmission(sim, faults.damaged());
-    if (plan.ends_with_move)
-      demand_relocation(sim, faults.damaged());
-    if (plan.applications.machines_on_disk)
-      machines.demand_all(faults.damaged());
-    else if (faults.damaged().empty())
-      run_incident(sim, plan.ends_with);
+    run_ending(sim, plan, faults, machines);
   }
   demand_little_repetition(sim.traffic());
-  auto result = report_of(sim, faults);
+  auto result = report_of(sim, faults, timers);
   result.passed = sim.now() - begin;
   result.reads = reads.counts();
   result.priority_transfers = priorities.transfers();
   result.sessions = sessions.counts();
-  result.timers_by_time = timers.fired_by_time;
-  result.timers_for_clients = timers.fired_for_clients;
   result.lost = can_recover ? 0 : 1;
   for (auto& x : clients)
     check_history(x.operations(), result);
