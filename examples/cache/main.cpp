@@ -1,4 +1,4 @@
-// A cache in a process that is no member. It gets the state once, and then each
+// A cache in a process outside the group. It gets the state once, and then each
 // change as it happens, also while members stop. It answers lookups by itself.
 
 #include "../three_nodes.hpp"
