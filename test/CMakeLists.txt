@@ -101,7 +101,7 @@ add_test(NAME compile_errors/optimized
                  ${CMAKE_CURRENT_SOURCE_DIR}/compile_errors/optimized.cpp)
 set_tests_properties(compile_errors compile_errors/unregistered
                      compile_errors/optimized PROPERTIES LABELS unit TIMEOUT 300)
-caf_raft_add_test_program(kvnode kvnode_lib)
+caf_raft_add_test_program(kvnode kvnode_etcd)
 # The HTTP server must behave the same on the node's thread and on others.
 foreach(name http_limits http_server http_two_steps)
   add_test(NAME kvnode/${name}_on_threads

@@ -3,6 +3,7 @@
 #include "kvnode/http/http_parser.hpp"
 #include "kvnode/http/http_stream.hpp"
 #include "kvnode/requests/routes.hpp"
+#include "kvnode/store/change_source.hpp"
 
 #include <caf/raft/bytes.hpp>
 #include <caf/raft/time.hpp>
@@ -10,6 +11,7 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <string_view>
 
 namespace kvnode {
@@ -34,6 +36,10 @@ struct http_settings {
   /// If set, the threads look up keys themselves (`key_reads`).
   key_lookup look_up;
 
+  /// Feeds the watches; null: there are none.
+  std::shared_ptr<change_source> changes;
+  /// If set, clients may speak HTTP/2, and this opens their calls.
+  grpc_opener open_grpc;
   /// How bytes are sent and received: as they are, or encrypted.
   stream_opener open_stream = &open_plain_stream;
 

@@ -30,8 +30,8 @@ plan write_over(command::op_t op, const std::string& key,
   return result;
 }
 
-plan write(const call& x, command::op_t op, std::string_view encoded_key,
-           std::string_view value) {
+plan write(const routed_request& x, command::op_t op,
+           std::string_view encoded_key, std::string_view value) {
   auto key = decode_key(encoded_key);
   if (!key)
     return bad_request(key.error().text);
@@ -82,7 +82,7 @@ plan with_tags(plan result, const http_request& request) {
   return result;
 }
 
-plan read(const call& x) {
+plan read(const routed_request& x) {
   auto key = decode_key(x.rest);
   if (!key)
     return bad_request(key.error().text);
@@ -94,7 +94,7 @@ plan read(const call& x) {
                    x.request);
 }
 
-plan write_segments(const call& x) {
+plan write_segments(const routed_request& x) {
   // Some clients send a Content-Type with every GET.
   auto is_post = x.request.method == http_method::post;
   if (!x.request.body.empty() || (is_post && x.request.announces_body))
@@ -111,7 +111,7 @@ plan write_segments(const call& x) {
   return write(x, command::op_t::put, x.rest.substr(0, slash), *value);
 }
 
-plan by_key(const call& x) {
+plan by_key(const routed_request& x) {
   switch (x.request.method) {
     case http_method::put:
       return write(x, command::op_t::put, x.rest, x.request.body);
@@ -124,7 +124,7 @@ plan by_key(const call& x) {
   }
 }
 
-plan list(const call& x) {
+plan list(const routed_request& x) {
   auto mode = parse_consistency(x.query);
   if (!mode)
     return bad_request(mode.error().text);

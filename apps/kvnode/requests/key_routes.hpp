@@ -12,7 +12,7 @@
 namespace kvnode {
 
 /// A request as its handler sees it.
-struct call {
+struct routed_request {
   const http_request& request;
   /// The part of the path after that of the route, percent-encoded.
   std::string_view rest;
@@ -20,16 +20,16 @@ struct call {
 };
 
 /// Handles `KEY` with any method.
-plan by_key(const call& x);
+plan by_key(const routed_request& x);
 
 /// Reads `KEY`.
-plan read(const call& x);
+plan read(const routed_request& x);
 
 /// Handles `KEY/VALUE`: writes the last segment as the value.
-plan write_segments(const call& x);
+plan write_segments(const routed_request& x);
 
 /// Reads a page of keys.
-plan list(const call& x);
+plan list(const routed_request& x);
 
 /// Adds the conditions of a read: If-Match and If-None-Match.
 plan with_tags(plan result, const http_request& request);

@@ -4,6 +4,7 @@
 // `invalid_argument` with a sentence for the client.
 
 #include "kvnode/requests/http_message.hpp"
+#include "kvnode/store/kv_requests.hpp"
 #include "kvnode/text.hpp"
 
 #include <caf/raft/client.hpp>
@@ -13,9 +14,6 @@
 #include <vector>
 
 namespace kvnode {
-
-/// The maximum size of a key, in bytes after percent-decoding.
-constexpr size_t max_key_size = 4096;
 
 /// The maximum number of items in a page of keys or of the log.
 constexpr uint64_t max_page_items = 1000;

@@ -37,11 +37,11 @@ constexpr auto bad_encoding
 
 // -- the member and its group -------------------------------------------------
 
-plan status(const call&) {
+plan status(const routed_request&) {
   return {ask_status{.connections = true}, answer_kind::status};
 }
 
-plan metrics(const call&) {
+plan metrics(const routed_request&) {
   return {ask_status{}, answer_kind::metrics};
 }
 
@@ -85,7 +85,7 @@ plan change_all(raft::result_of<ask_change> wanted) {
   return result;
 }
 
-plan members(const call& x) {
+plan members(const routed_request& x) {
   switch (x.request.method) {
     case http_method::post:
       return change(parse_new_member(x.request, x.query));
@@ -98,7 +98,7 @@ plan members(const call& x) {
 }
 
 /// `/members/ID`, or, as CKite has it, `/members/HOST:PORT`.
-plan one_member(const call& x) {
+plan one_member(const routed_request& x) {
   auto member = percent_decoded(x.rest);
   if (!member)
     return bad_request(bad_encoding);
@@ -109,7 +109,7 @@ plan one_member(const call& x) {
   return change(parse_member_change(x.request, *member, x.query));
 }
 
-plan change_cluster(const call& x) {
+plan change_cluster(const routed_request& x) {
   auto list = percent_decoded(x.rest);
   if (!list)
     return bad_request(bad_encoding);
@@ -118,28 +118,28 @@ plan change_cluster(const call& x) {
 
 /// Whether the member's I/O thread answers. Does not depend on the disk or on
 /// others, since a restart would help neither.
-plan live(const call&) {
+plan live(const routed_request&) {
   return {ask_status{}, answer_kind::live};
 }
 
 /// Whether the member should get requests of clients.
-plan ready(const call& x) {
+plan ready(const routed_request& x) {
   plan result{ask_status{}, answer_kind::health};
   result.then.verbose = x.query.find("verbose").has_value();
   return result;
 }
 
-plan health(const call& x) {
+plan health(const routed_request& x) {
   return x.query.find("live") ? live(x) : ready(x);
 }
 
-plan explanation(const call& x) {
+plan explanation(const routed_request& x) {
   plan result{ask_status{.connections = true}, answer_kind::explanation};
   result.then.as_text = prefers_text(x.request.accept.value_or(""));
   return result;
 }
 
-plan log(const call& x) {
+plan log(const routed_request& x) {
   auto from = parse_number(x.query, "from", 0);
   if (!from)
     return bad_request(from.error().text);
@@ -149,7 +149,7 @@ plan log(const call& x) {
   return {ask_log{raft::index_t{*from}, *limit}, answer_kind::log};
 }
 
-plan leadership(const call& x) {
+plan leadership(const routed_request& x) {
   static constexpr auto expected = R"(expected {"to":ID})";
   raft::server_id to;
   if (!x.request.body.empty()) {
@@ -170,12 +170,12 @@ plan leadership(const call& x) {
   return result;
 }
 
-plan snapshot(const call&) {
+plan snapshot(const routed_request&) {
   return {ask_snapshot{}, answer_kind::snapshot};
 }
 
 /// The console and its files. Programs get 404, as before there was one.
-plan console(const call& x) {
+plan console(const routed_request& x) {
   auto& from = x.request;
   auto reads = from.method == http_method::get
                || from.method == http_method::head;
@@ -198,7 +198,7 @@ plan console(const call& x) {
 
 /// Adds or removes a member, unless a key has the same name: an id that was
 /// removed by mistake can never be used again.
-plan change_member(const call& x) {
+plan change_member(const routed_request& x) {
   auto adds = x.request.method == http_method::post;
   auto todo = change(adds ? parse_example_member(x.request, x.rest)
                           : parse_removal(x.request, x.rest, x.query),
@@ -223,7 +223,7 @@ plan change_member(const call& x) {
 }
 
 /// raftexample's bare paths: GET and PUT address keys, POST and DELETE members.
-plan bare(const call& x) {
+plan bare(const routed_request& x) {
   if (x.request.method != http_method::post
       && x.request.method != http_method::del)
     return by_key(x);
@@ -301,7 +301,7 @@ struct entry {
   std::string_view path;
   methods allowed;
   needed_roles roles;
-  plan (*handle)(const call&);
+  plan (*handle)(const routed_request&);
   /// A GET that changes state: accepted with `--dialect ckite` only, since
   /// crawlers follow links.
   bool ckite_only = false;
@@ -374,7 +374,8 @@ plan preflight(const methods& allowed, const query_string& query,
 }
 
 /// Makes the plan of a request, unless its page or its token may not do this.
-plan handle(const entry& found, const call& x, const route_options& options) {
+plan handle(const entry& found, const routed_request& x,
+            const route_options& options) {
   auto tokens = options.tokens ? options.tokens->current() : nullptr;
   auto reads = !found.ckite_only
                && (x.request.method == http_method::get

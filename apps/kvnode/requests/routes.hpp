@@ -4,6 +4,7 @@
 // effects.
 
 #include "kvnode/requests/access.hpp"
+#include "kvnode/requests/call.hpp"
 #include "kvnode/requests/http_message.hpp"
 
 #include <caf/raft/client.hpp>
@@ -17,12 +18,17 @@
 
 namespace kvnode {
 
+struct plan;
+
 struct route_options {
   /// Whether to accept CKite's GETs that change state.
   bool ckite = false;
   /// Null: everyone may do everything.
   std::shared_ptr<const token_file> tokens{};
   origin_rules origins{};
+  /// Plans the requests of etcd's JSON gateway, and checks their tokens itself.
+  /// Returns `nullopt` for all others.
+  std::function<std::optional<plan>(const http_request&)> gateway{};
 };
 
 /// Send a command or a query to the state machine.
@@ -82,8 +88,6 @@ enum class answer_kind : uint8_t {
   plain_change,
 };
 
-struct plan;
-
 /// The part of a request that is needed to make its answer.
 struct reply_plan {
   answer_kind kind = answer_kind::write;
@@ -135,8 +139,9 @@ struct reply_plan {
 /// How to handle a request: the first step and the data for its reply. If the
 /// answer is known at once, it is the step.
 struct plan {
-  using step = std::variant<http_answer, ask_store, ask_key, ask_status,
-                            ask_log, ask_leadership, ask_snapshot, ask_change>;
+  using step
+    = std::variant<http_answer, ask_store, ask_key, ask_status, ask_log,
+                   ask_leadership, ask_snapshot, ask_change, open_call>;
 
   template <class Step>
   plan(Step first, answer_kind kind = answer_kind::write)

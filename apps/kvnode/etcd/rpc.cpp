@@ -1,0 +1,1 @@
+#include "kvnode/etcd/rpc.hpp"

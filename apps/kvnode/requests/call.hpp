@@ -1,0 +1,144 @@
+#pragma once
+
+// A call is a request that an object serves: over several steps, or with a stream
+// of messages. It comes by gRPC or by HTTP/1.1, and lives on the thread of its
+// connection.
+
+#include "kvnode/requests/http_message.hpp"
+
+#include <caf/raft/client.hpp>
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+namespace kvnode {
+
+class watch_hub;
+
+/// The status codes of gRPC.
+enum class grpc_code : uint8_t {
+  ok = 0,
+  canceled = 1,
+  unknown = 2,
+  invalid_argument = 3,
+  deadline_exceeded = 4,
+  not_found = 5,
+  permission_denied = 7,
+  resource_exhausted = 8,
+  failed_precondition = 9,
+  out_of_range = 11,
+  unimplemented = 12,
+  internal = 13,
+  unavailable = 14,
+  unauthenticated = 16,
+};
+
+/// The way from a call to its client and to the group.
+///
+/// No function calls the call or a callback before it returns, and none destroys
+/// the call. After `answer` or `finish`, the call gets no further events, anything
+/// it sends is dropped, and it is destroyed at the end of the turn. It is also
+/// destroyed when the client has gone; its callbacks are then dropped.
+class call_channel {
+public:
+  // -- to the client ----------------------------------------------------------
+
+  /// HTTP/1.1 only: gives the whole answer, and ends the call.
+  virtual void answer(const http_answer& whole) = 0;
+
+  /// HTTP/1.1 only: begins a chunked answer with status 200. It has no time limit.
+  /// @param content_type A literal.
+  virtual void begin_stream(std::string_view content_type) = 0;
+
+  /// Sends one message of gRPC, or one chunk, in this turn. The parts are joined.
+  virtual void send(std::string_view first, std::string_view rest = {}) = 0;
+
+  /// False while the client has much left to read. A stream should then wait for
+  /// `call::on_room`; it gets no messages meanwhile.
+  virtual bool has_room() const = 0;
+
+  /// Ends a stream or a call of gRPC after what was sent. HTTP/1.1 drops the status.
+  virtual void finish(grpc_code code, std::string_view text) = 0;
+
+  // -- to the group -----------------------------------------------------------
+
+  // Each request gets one reply, within the server's time limit. Commands of one
+  // connection keep their order.
+
+  virtual void ask(raft::request_kind kind, raft::bytes payload,
+                   const raft::read_mode& mode,
+                   std::function<void(const raft::outcome&)> then)
+    = 0;
+
+  virtual void ask_status(std::function<void(const raft::status_report&)> then)
+    = 0;
+
+  virtual void ask_to_lead(raft::server_id to,
+                           std::function<void(const raft::outcome&)> then)
+    = 0;
+
+  // -- the thread -------------------------------------------------------------
+
+  /// Calls `call::on_alarm` once after this time. Replaces an earlier alarm.
+  virtual void set_alarm(raft::timespan after) = 0;
+
+  virtual watch_hub& watches() = 0;
+
+protected:
+  ~call_channel() = default;
+};
+
+/// Serves one call. It may use its channel from its first event on; when it is
+/// destroyed, it may still `ask`, without getting a reply.
+class call {
+public:
+  virtual ~call() = default;
+
+  /// Takes a message of gRPC. With HTTP/1.1 it comes once, with the whole body.
+  virtual void on_message(std::string_view bytes) = 0;
+
+  /// No more messages will come. The client still reads.
+  virtual void on_end_of_input() {
+    // nop
+  }
+
+  virtual void on_room() {
+    // nop
+  }
+
+  virtual void on_alarm() {
+    // nop
+  }
+
+  /// The member stops. A call that would not end by itself must end now.
+  virtual void on_stop() {
+    // nop
+  }
+};
+
+/// The headers of a call of gRPC. The views are valid while it is opened.
+struct grpc_head {
+  /// Such as `/etcdserverpb.KV/Put`.
+  std::string_view path{};
+  /// The metadata `token` or `authorization`.
+  std::optional<std::string_view> token{};
+  /// The metadata `hasleader` is `true`.
+  bool needs_leader = false;
+};
+
+/// Returns null for an unknown method.
+using grpc_opener
+  = std::function<std::unique_ptr<call>(const grpc_head&, call_channel&)>;
+
+/// The step of a plan that serves a request of HTTP/1.1 by a call.
+struct open_call {
+  /// Owns what it needs of the request, except for the body.
+  std::function<std::unique_ptr<call>(call_channel&)> open;
+  /// Later requests of the connection must see its effects.
+  bool may_write = true;
+};
+
+} // namespace kvnode

@@ -1,0 +1,63 @@
+#pragma once
+
+#include "kvnode/store/kv_requests.hpp"
+
+#include <cstddef>
+#include <functional>
+
+namespace kvnode {
+
+/// One key that an entry has written or deleted.
+struct key_change {
+  /// After a delete, it has only `key` and `modified`.
+  key_record now{};
+  /// The record before; its `writes` is zero if there was no such key.
+  key_record before{};
+
+  bool is_delete() const {
+    return now.writes == 0;
+  }
+};
+
+/// The history of a member's store, for any thread. It shows whole entries only,
+/// and stays the same object when the store loads a snapshot.
+class change_source {
+public:
+  struct bounds {
+    /// The changes of this revision and all later ones can be read.
+    version_t compacted{};
+    /// As `store_result::revision`.
+    version_t newest{};
+    /// False until the store runs version 2.
+    bool has_history = false;
+  };
+
+  struct progress {
+    /// All changes from the first revision up to this one, without it, were
+    /// given. Never below the first revision.
+    version_t next{};
+    /// If not zero, the first revision is before this one, and nothing was given.
+    version_t compacted{};
+  };
+
+  virtual ~change_source() = default;
+
+  /// Never goes back while the process runs.
+  virtual bounds present() const = 0;
+
+  /// Gives the changes from a revision on, in order.
+  /// @param each   Its argument is valid until `read` returns.
+  /// @param go_on  Is asked after the last change of each entry.
+  virtual progress read(version_t first,
+                        const std::function<void(const key_change&)>& each,
+                        const std::function<bool()>& go_on) const = 0;
+
+  /// Calls `wake` once, on any thread, as soon as `present().newest` is above
+  /// `seen`; at once if it is. Replaces an earlier function of the same owner. With
+  /// a null function, returns when no call of the earlier one is under way.
+  virtual void
+  wake_after(const void* owner, version_t seen, std::function<void()> wake)
+    = 0;
+};
+
+} // namespace kvnode

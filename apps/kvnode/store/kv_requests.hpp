@@ -1,0 +1,279 @@
+#pragma once
+
+// The requests that version 2 of the store adds, and their results: ranges,
+// transactions, leases and history (docs/store.md). They mean what they mean in
+// etcd. All views point into the encoded bytes, or into the data to encode.
+
+#include "kvnode/store/kv_codec.hpp"
+
+#include <caf/raft/client.hpp>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace kvnode {
+
+/// Zero: no lease.
+using lease_id = int64_t;
+
+constexpr size_t max_key_size = 4096;
+
+/// The most comparisons, and the most parts in a branch. A nested transaction
+/// may have what the largest of its parent's three lists leaves.
+constexpr size_t max_transaction_parts = 128;
+
+constexpr int64_t max_lease_seconds = 9'000'000'000;
+
+/// The keys from `key` up to `end`, without it. If `end` is empty, only `key`; if
+/// it is one zero byte, all from `key` on.
+struct key_range {
+  std::string_view key{};
+  std::string_view end{};
+
+  bool contains(std::string_view x) const {
+    if (end.empty())
+      return x == key;
+    return x >= key && (is_open() || x < end);
+  }
+
+  bool is_open() const {
+    return end.size() == 1 && end.front() == '\0';
+  }
+};
+
+/// Returns the `key_range::end` for all keys with this prefix.
+std::string end_of_prefix(std::string_view prefix);
+
+/// A key at one revision.
+struct key_record {
+  std::string_view key{};
+  std::string_view value{};
+  version_t created{};
+  version_t modified{};
+  /// How often it was written since it was created; etcd's `version`.
+  uint64_t writes = 0;
+  lease_id lease = 0;
+};
+
+// -- transactions -------------------------------------------------------------
+
+enum class key_field : uint8_t { key, writes, created, modified, value, lease };
+
+struct read_keys {
+  key_range keys{};
+  /// Zero: the newest.
+  version_t revision{};
+  /// Zero: none.
+  uint64_t limit = 0;
+  key_field sort_by = key_field::key;
+  bool descending = false;
+  bool keys_only = false;
+  bool count_only = false;
+  /// Filters; zero: none.
+  version_t min_modified{};
+  version_t max_modified{};
+  version_t min_created{};
+  version_t max_created{};
+};
+
+struct put_key {
+  std::string_view key{};
+  std::string_view value{};
+  lease_id lease = 0;
+  /// If not zero, the key gets a new lease of its own, which ends with the key's
+  /// next write.
+  int64_t own_lease_seconds = 0;
+  bool wants_previous = false;
+  bool keeps_value = false;
+  bool keeps_lease = false;
+};
+
+struct delete_keys {
+  key_range keys{};
+  bool wants_previous = false;
+};
+
+/// Holds if it holds for each key of the range.
+struct key_comparison {
+  enum class relation_t : uint8_t { equal, greater, less, not_equal };
+
+  key_range keys{};
+  /// Not `key`.
+  key_field field = key_field::writes;
+  relation_t relation = relation_t::equal;
+  int64_t number = 0;
+  std::string_view value{};
+};
+
+struct transaction;
+
+using transaction_part
+  = std::variant<read_keys, put_key, delete_keys, transaction>;
+
+/// A single read, put or delete is a transaction with one part.
+struct transaction {
+  std::vector<key_comparison> comparisons{};
+  std::vector<transaction_part> success{};
+  std::vector<transaction_part> failure{};
+};
+
+// -- other commands -----------------------------------------------------------
+
+struct grant_lease {
+  /// Zero: the store chooses a positive one.
+  lease_id id = 0;
+  /// The store raises it to its minimum.
+  int64_t seconds = 0;
+};
+
+struct renew_lease {
+  lease_id id = 0;
+};
+
+struct revoke_lease {
+  lease_id id = 0;
+  /// Is `denied` unless all keys of the lease begin with this.
+  std::string_view only_prefix{};
+};
+
+/// Revokes a lease, unless it was renewed after the entry `renewed` or this
+/// command is in an entry of another term than the clock that has timed it.
+struct expire_lease {
+  lease_id id = 0;
+  raft::index_t renewed{};
+  raft::term_t term{};
+};
+
+/// Forgets the history before a revision.
+struct compact_history {
+  version_t revision{};
+};
+
+/// Tells where a member serves clients.
+struct member_card {
+  raft::server_id id{};
+  std::string_view name{};
+  /// URLs, separated by commas.
+  std::string_view client_urls{};
+};
+
+// -- other queries ------------------------------------------------------------
+
+struct describe_lease {
+  lease_id id = 0;
+  bool wants_keys = false;
+};
+
+struct list_leases {};
+
+/// Asks for the size of the store and the cards of the members.
+struct describe_store {};
+
+/// Asks for a checksum of the keys at a revision; zero: the newest.
+struct hash_store {
+  version_t revision{};
+};
+
+using store_request
+  = std::variant<transaction, grant_lease, renew_lease, revoke_lease,
+                 expire_lease, compact_history, member_card, describe_lease,
+                 list_leases, describe_store, hash_store>;
+
+// -- results ------------------------------------------------------------------
+
+/// Why a request has changed nothing.
+enum class store_error : uint8_t {
+  none,
+  /// A member still runs a release without these requests.
+  not_switched,
+  key_missing,
+  key_too_long,
+  too_many_parts,
+  duplicate_key,
+  /// `keeps_value` with a value.
+  value_provided,
+  /// `keeps_lease` with a lease.
+  lease_provided,
+  /// `keeps_value` or `keeps_lease` without a key to keep them from.
+  key_not_found,
+  lease_not_found,
+  lease_exists,
+  lease_too_long,
+  compacted,
+  future_revision,
+  /// The request would read or delete more than one request may.
+  too_much,
+  denied,
+};
+
+/// Returns a sentence for people.
+std::string_view to_string(store_error x);
+
+/// The result of a transaction or of one of its parts.
+struct part_result {
+  /// The newest revision after this part.
+  version_t revision{};
+  /// The keys that were read, or the previous ones of a put or delete.
+  std::vector<key_record> records{};
+  /// The keys in the range, or those that were deleted.
+  uint64_t count = 0;
+  bool more = false;
+  /// For a transaction: its comparisons held.
+  bool succeeded = false;
+  /// For a transaction: one for each part of the branch that has run.
+  std::vector<part_result> parts{};
+};
+
+struct lease_record {
+  lease_id id = 0;
+  int64_t granted_seconds = 0;
+  /// By this member's clock. Only in the results of queries.
+  int64_t seconds_left = 0;
+  std::vector<std::string_view> keys{};
+};
+
+struct store_result {
+  store_error error = store_error::none;
+  /// The newest entry that has changed a key, and at least 1. Always set.
+  version_t revision{};
+  /// Always set.
+  version_t compacted{};
+  /// Of a transaction.
+  part_result transaction{};
+  /// Of the requests for leases.
+  std::vector<lease_record> leases{};
+  /// Of `describe_store`.
+  std::vector<member_card> members{};
+  uint64_t keys = 0;
+  uint64_t live_bytes = 0;
+  uint64_t history_bytes = 0;
+  /// Of `hash_store`.
+  uint32_t hash = 0;
+};
+
+// -- rules and encoding -------------------------------------------------------
+
+/// Makes the checks that need no state. The store repeats them.
+store_error check(const transaction& x);
+
+/// Calls `f` for each range that a transaction may touch, in both branches and at
+/// any depth. A put or delete that returns previous keys also reads.
+void for_each_range(const transaction& x,
+                    const std::function<void(key_range, bool writes)>& f);
+
+/// Returns `command` or `query`. A transaction without puts and deletes is a
+/// query.
+raft::request_kind kind_of(const store_request& x);
+
+/// Returns the payload for a request of `kind_of(x)`.
+raft::bytes encode_request(const store_request& x);
+
+/// Decodes the answer to such a request.
+raft::result_of<store_result> decode_result(raft::bytes_view from);
+
+} // namespace kvnode
