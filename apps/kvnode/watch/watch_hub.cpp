@@ -1,24 +1,422 @@
 #include "kvnode/watch/watch_hub.hpp"
 
+#include <algorithm>
+#include <chrono>
+#include <tuple>
 #include <utility>
 
 namespace kvnode {
 
+namespace {
+
+using std::chrono::microseconds;
+using std::chrono::nanoseconds;
+
+// Work is estimated, since the hub has no clock. The costs of sending include
+// those of the receiver, who shares a network with the writers, or a machine.
+constexpr auto cost_of_lookup = nanoseconds(300);
+constexpr auto cost_of_reading = nanoseconds(20);
+constexpr auto cost_of_message = microseconds(20);
+constexpr auto cost_of_event = nanoseconds(1500);
+constexpr auto cost_of_byte = nanoseconds(2);
+
+/// Up to this many watches of a topic pay for its events as one does, so that
+/// they keep up with any writer.
+constexpr size_t small_audience = 8;
+
+constexpr auto cost_of_round = microseconds(1000);
+/// Then it is the turn of the next topic.
+constexpr auto cost_of_visit = microseconds(250);
+
+/// The most changes and index entries to look at in one go.
+constexpr size_t most_steps = 16'384;
+
+/// As in etcd.
+constexpr size_t most_revisions_in_batch = 1000;
+
+constexpr size_t most_hits = 64;
+
+version_t after(version_t x) {
+  return version_t{x.value + 1};
+}
+
+/// Returns a prefix that all keys of the range have.
+std::string_view common_prefix(const watch_topic& x) {
+  std::string_view key = x.key;
+  if (x.end.empty())
+    return key;
+  if (key_range{key, x.end}.is_open())
+    return {};
+  auto [low, high] = std::ranges::mismatch(key, x.end);
+  auto size = static_cast<size_t>(low - key.begin());
+  // From `ab` up to `ac`, all begin with `ab`.
+  if (low != key.end() && size + 1 == x.end.size()
+      && static_cast<uint8_t>(*low) + 1 == static_cast<uint8_t>(*high))
+    ++size;
+  return key.substr(0, size);
+}
+
+bool concerns(const watch_topic& x, const key_change& change) {
+  return (change.is_delete() ? x.wants_deletes : x.wants_puts)
+         && key_range{x.key, x.end}.contains(change.now.key);
+}
+
+size_t weight_of(const watch_topic& x) {
+  return 1 + (x.key.size() + x.end.size()) / 256;
+}
+
+raft::timespan cost_of_sending(event_batch events, size_t audience) {
+  auto content = cost_of_event * std::ssize(events)
+                 + cost_of_byte * std::ssize(bytes_of(events));
+  auto sharers = audience <= small_audience ? small_audience : 1;
+  return cost_of_message + content / static_cast<int64_t>(sharers);
+}
+
+} // namespace
+
+std::string_view bytes_of(event_batch events) {
+  auto last = events.back().bytes;
+  return {events.front().bytes.data(), last.data() + last.size()};
+}
+
+bool watch_hub::topic_order::operator()(const watch_topic& x,
+                                        const watch_topic& y) const {
+  auto fields = [](const watch_topic& z) {
+    return std::tie(z.key, z.end, z.wants_puts, z.wants_deletes,
+                    z.wants_previous, z.wants_values, z.batch_bytes);
+  };
+  if (x.encode != y.encode)
+    return std::less<>{}(x.encode, y.encode);
+  return fields(x) < fields(y);
+}
+
+// -- the set of watches -------------------------------------------------------
+
 watch_hub::watch_hub(std::shared_ptr<change_source> changes,
-                     std::function<void()> wake)
+                     std::function<void()> wake, watch_limits limits)
   : changes_(std::move(changes)),
-    wake_(std::move(wake)) {
+    wake_(std::move(wake)),
+    limits_(limits) {
   // nop
 }
 
-watch_hub::~watch_hub() = default;
+watch_hub::~watch_hub() {
+  if (changes_)
+    changes_->wake_after(this, {}, nullptr);
+}
 
-raft::time_point watch_hub::turn(raft::time_point, bool) {
+change_source::bounds watch_hub::present() const {
+  return changes_ ? changes_->present() : change_source::bounds{};
+}
+
+std::unique_ptr<watch> watch_hub::add(watch_topic topic, version_t first,
+                                      watch_sink& sink, uint64_t connection) {
+  auto weight = weight_of(topic);
+  auto known = weight_by_connection_.find(connection);
+  auto held = known == weight_by_connection_.end() ? 0 : known->second;
+  if (weight_ + weight > limits_.per_thread
+      || held + weight > limits_.per_connection)
+    return nullptr;
+  weight_ += weight;
+  weight_by_connection_[connection] += weight;
+  auto bounds = present();
+  if (feeds_.empty())
+    head_ = after(bounds.newest);
+  auto [at, is_new] = feeds_.try_emplace(std::move(topic));
+  auto& to = at->second;
+  if (is_new) {
+    to.topic = &at->first;
+    to.hits_from = head_;
+    auto prefix = common_prefix(at->first);
+    index_.emplace(prefix, &to);
+    ++prefix_lengths_[prefix.size()];
+  }
+  std::unique_ptr<watch> result{new watch(*this, to, sink)};
+  result->next_ = first;
+  result->connection_ = connection;
+  if (first < bounds.compacted)
+    result->too_old_for_ = bounds.compacted;
+  make_due(*result);
+  request_turn();
+  return result;
+}
+
+void watch_hub::remove(watch& x) {
+  auto weight = weight_of(*x.feed_.topic);
+  weight_ -= weight;
+  if ((weight_by_connection_[x.connection_] -= weight) == 0)
+    weight_by_connection_.erase(x.connection_);
+  if (x.is_reporting_)
+    reporting_.remove(&x);
+  x.list_->erase(x.place_);
+  drop_if_unused(x.feed_);
+}
+
+void watch_hub::drop_if_unused(feed& x) {
+  if (x.size() > 0 || x.is_queued)
+    return;
+  auto prefix = common_prefix(*x.topic);
+  auto [first, last] = index_.equal_range(prefix);
+  index_.erase(
+    std::find_if(first, last, [&](auto& y) { return y.second == &x; }));
+  if (--prefix_lengths_[prefix.size()] == 0)
+    prefix_lengths_.erase(prefix.size());
+  if (batch_.of == &x)
+    batch_.of = nullptr;
+  feeds_.erase(feeds_.find(*x.topic));
+}
+
+void watch_hub::make_due(watch& x) {
+  x.move_to(x.feed_.due);
+  if (!std::exchange(x.feed_.is_queued, true))
+    queue_.push_back(&x.feed_);
+}
+
+void watch_hub::request_turn() {
+  if (!std::exchange(expects_turn_, true))
+    wake_();
+}
+
+// -- turns --------------------------------------------------------------------
+
+raft::time_point watch_hub::turn(raft::time_point now, bool is_busy) {
+  cost_ = {};
+  expects_turn_ = !feeds_.empty();
+  if (feeds_.empty())
+    return raft::time_point::max();
+  auto newest = present().newest;
+  pacing_.observe(now, is_busy, newest);
+  if (newest >= head_)
+    follow_history();
+  if (!queue_.empty() && pacing_.next_round() <= now)
+    send_round();
+  report_progress();
+  if (newest >= head_)
+    return now;
+  if (!queue_.empty())
+    return std::max(now, pacing_.next_round());
+  expects_turn_ = false;
+  if (std::exchange(awaited_, head_) != head_)
+    changes_->wake_after(this, version_t{head_.value - 1}, wake_);
   return raft::time_point::max();
 }
 
-void watch_hub::took(raft::timespan) {
+void watch_hub::took(raft::timespan time) {
+  // The time includes the answers to other requests.
+  if (cost_ > raft::timespan::zero())
+    pacing_.spend(std::min(time, cost_));
+}
+
+void watch_hub::report_progress() {
+  // Those that ask again wait for the next turn.
+  for (auto n = reporting_.size(); n > 0 && !reporting_.empty(); --n) {
+    auto* x = reporting_.front();
+    reporting_.pop_front();
+    x->is_reporting_ = false;
+    x->sink_.on_progress();
+  }
+}
+
+// -- finding the watches that are due -----------------------------------------
+
+void watch_hub::follow_history() {
+  size_t steps = 0;
+  auto read = changes_->read(
+    head_, [&](const key_change& x) { steps += note(x); },
+    [&] { return steps < most_steps; });
+  if (read.compacted != version_t{})
+    skip_to(read.compacted);
+  else
+    head_ = read.next;
+}
+
+/// @returns The number of steps that it took.
+size_t watch_hub::note(const key_change& change) {
+  size_t steps = 1;
+  auto revision = change.now.modified;
+  for (auto [length, count] : prefix_lengths_) {
+    if (length > change.now.key.size())
+      break;
+    auto [i, last] = index_.equal_range(change.now.key.substr(0, length));
+    for (++steps; i != last; ++i, ++steps) {
+      auto& x = *i->second;
+      if ((!x.hits.empty() && x.hits.back() == revision)
+          || !concerns(*x.topic, change))
+        continue;
+      if (x.hits.size() == most_hits) {
+        x.hits_from = x.hits[most_hits / 2];
+        x.hits.erase(x.hits.begin(), x.hits.begin() + most_hits / 2);
+      }
+      x.hits.push_back(revision);
+      while (!x.current.empty()) {
+        auto& y = *x.current.front();
+        y.next_ = std::max(y.next_, revision);
+        make_due(y);
+      }
+    }
+  }
+  return steps;
+}
+
+/// Changes were forgotten before the hub saw them, as when the member has loaded
+/// a snapshot. Each watch finds out by itself if it has needed them.
+void watch_hub::skip_to(version_t oldest) {
+  for (auto& [topic, x] : feeds_) {
+    while (!x.current.empty()) {
+      auto& y = *x.current.front();
+      y.next_ = std::max(y.next_, head_);
+      make_due(y);
+    }
+    x.hits.clear();
+    x.hits_from = oldest;
+  }
+  head_ = oldest;
+}
+
+/// Returns the first revision from this one on that may have an event.
+version_t watch_hub::skip_quiet(const feed& x, version_t from) const {
+  if (from < x.hits_from)
+    return from;
+  auto hit = std::lower_bound(x.hits.begin(), x.hits.end(), from);
+  return hit == x.hits.end() ? std::max(from, head_) : *hit;
+}
+
+// -- sending ------------------------------------------------------------------
+
+void watch_hub::send_round() {
+  while (!queue_.empty() && cost_ < cost_of_round) {
+    auto& x = *queue_.front();
+    auto end = cost_ + cost_of_visit;
+    while (!x.due.empty() && cost_ < end)
+      serve(*x.due.front());
+    if (!x.due.empty()) {
+      queue_.splice(queue_.end(), queue_, queue_.begin());
+      continue;
+    }
+    queue_.pop_front();
+    x.is_queued = false;
+    drop_if_unused(x);
+  }
+  pacing_.spend(cost_);
+  if (queue_.empty() && batch_.bytes.capacity() > watch_topic{}.batch_bytes) {
+    batch_ = {};
+    batch_.bytes.shrink_to_fit();
+  }
+}
+
+/// Gives a watch its next batch. The sink comes last, as it may destroy the watch.
+void watch_hub::serve(watch& x) {
+  cost_ += cost_of_lookup;
+  auto& from = x.feed_;
+  auto first = skip_quiet(from, x.next_);
+  auto oldest = x.too_old_for_;
+  if (first >= head_ && oldest == version_t{})
+    return x.move_to(from.current);
+  if (!x.sink_.has_room())
+    return x.move_to(from.held);
+  auto is_encoded = batch_.of == &from && batch_.first <= first
+                    && first < batch_.next;
+  if (oldest == version_t{} && !is_encoded)
+    oldest = encode_from(from, first);
+  if (oldest != version_t{}) {
+    x.has_ended_ = true;
+    x.move_to(from.held);
+    return x.sink_.on_compacted(oldest);
+  }
+  x.next_ = skip_quiet(from, batch_.next);
+  x.move_to(x.next_ < head_ ? from.due : from.current);
+  // A watch that is further on takes the rest, and is then level with the others.
+  event_batch events{std::ranges::lower_bound(batch_.events, first, {},
+                                              &watch_event::revision),
+                     batch_.events.end()};
+  if (events.empty())
+    return;
+  cost_ += cost_of_sending(events, from.size());
+  x.sink_.on_events(events);
+}
+
+/// Fills `batch_`.
+/// @returns Zero, or the oldest revision if `first` is before it.
+version_t watch_hub::encode_from(const feed& x, version_t first) {
+  auto& [of, begin, next, bytes, events] = batch_;
+  of = nullptr;
+  bytes.clear();
+  events.clear();
+  std::vector<size_t> ends;
+  size_t steps = 0;
+  size_t revisions = 0;
+  version_t seen;
+  auto has_space = [&] {
+    return steps < most_steps && revisions < most_revisions_in_batch
+           && batch_.bytes.size() < x.topic->batch_bytes;
+  };
+  std::function each = [&](const key_change& change) {
+    ++steps;
+    seen = change.now.modified;
+    if (seen >= head_ || !concerns(*x.topic, change))
+      return;
+    if (ends.empty() || batch_.events.back().revision != seen)
+      ++revisions;
+    x.topic->encode(batch_.bytes, change, *x.topic);
+    batch_.events.push_back({seen, {}});
+    ends.push_back(batch_.bytes.size());
+  };
+  // Where the hits are known, it jumps from one to the next.
+  std::function go_on = [&] { return has_space() && seen < x.hits_from; };
+  for (next = first; next < head_ && has_space();) {
+    cost_ += cost_of_lookup;
+    auto read = changes_->read(next, each, go_on);
+    if (read.compacted != version_t{})
+      return read.compacted;
+    next = skip_quiet(x, std::min(read.next, head_));
+  }
+  cost_ += cost_of_reading * static_cast<int64_t>(steps);
+  for (size_t i = 0, start = 0; i < ends.size(); start = ends[i++])
+    events[i].bytes = std::string_view{bytes}.substr(start, ends[i] - start);
+  of = &x;
+  begin = first;
+  return {};
+}
+
+// -- one watch ----------------------------------------------------------------
+
+watch::watch(watch_hub& hub, watch_hub::feed& feed, watch_sink& sink)
+  : hub_(hub),
+    feed_(feed),
+    sink_(sink),
+    list_(&feed.held),
+    place_(feed.held.insert(feed.held.end(), this)) {
   // nop
+}
+
+watch::~watch() {
+  hub_.remove(*this);
+}
+
+version_t watch::reached() const {
+  auto is_lost = has_ended_ || too_old_for_ != version_t{};
+  auto next = is_lost ? next_ : hub_.skip_quiet(feed_, next_);
+  if (list_ == &feed_.current || next > hub_.head_)
+    next = hub_.head_;
+  return std::min(version_t{std::max<uint64_t>(next.value, 1) - 1},
+                  hub_.present().newest);
+}
+
+void watch::resume() {
+  if (list_ != &feed_.held || has_ended_)
+    return;
+  hub_.make_due(*this);
+  hub_.request_turn();
+}
+
+void watch::report_progress() {
+  if (!std::exchange(is_reporting_, true))
+    hub_.reporting_.push_back(this);
+}
+
+void watch::move_to(list& other) {
+  other.splice(other.end(), *list_, place_);
+  list_ = &other;
 }
 
 } // namespace kvnode

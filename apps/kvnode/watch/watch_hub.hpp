@@ -1,20 +1,100 @@
 #pragma once
 
 #include "kvnode/store/change_source.hpp"
+#include "kvnode/watch/watch_pacing.hpp"
 
 #include <caf/raft/time.hpp>
 
+#include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <list>
+#include <map>
 #include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
 
 namespace kvnode {
 
+/// The changes that a watch wants, and their form. Watches with equal topics
+/// share their encoded events.
+struct watch_topic {
+  /// As in `key_range`.
+  std::string key{};
+  std::string end{};
+  /// Appends one event.
+  void (*encode)(std::string& to, const key_change&, const watch_topic&)
+    = nullptr;
+  bool wants_puts = true;
+  bool wants_deletes = true;
+  /// For `encode`.
+  bool wants_previous = false;
+  bool wants_values = true;
+  /// A batch ends with the revision that brings it to this size.
+  size_t batch_bytes = 256 << 10;
+};
+
+struct watch_event {
+  version_t revision{};
+  std::string_view bytes{};
+};
+
+/// The events of whole revisions, in order; at least one.
+using event_batch = std::span<const watch_event>;
+
+/// Returns the bytes of all events, which lie one after the other.
+std::string_view bytes_of(event_batch events);
+
+/// Gets the events of a watch, during `watch_hub::turn` only. Its functions
+/// `on_...` may add and destroy watches, also its own.
+class watch_sink {
+public:
+  /// After false, the watch gets nothing until `watch::resume`.
+  virtual bool has_room() const = 0;
+
+  virtual void on_events(event_batch events) = 0;
+
+  /// The history now begins at `oldest`, after the watch's next revision. Nothing
+  /// more follows.
+  virtual void on_compacted(version_t oldest) = 0;
+
+  /// See `watch::report_progress`.
+  virtual void on_progress() {
+    // nop
+  }
+
+protected:
+  ~watch_sink() = default;
+};
+
+class watch;
+
+struct watch_limits {
+  // A watch counts once more for each 256 bytes of its range.
+  size_t per_connection = 20'000;
+  size_t per_thread = 100'000;
+};
+
 /// The watches of one thread. Knows no socket, clock or thread.
+///
+/// A watch is a topic and its next revision; no events are queued for it. The hub
+/// follows the history once for all, and notes which revisions concern which
+/// topic. In rounds of bounded work, it then reads these for the watches that are
+/// due. Topics take turns, so a crowd at one does not hold up the others.
 class watch_hub {
 public:
+  /// @param changes Null: there is no history.
   /// @param wake Is called on any thread when `turn` has something to do.
-  watch_hub(std::shared_ptr<change_source> changes, std::function<void()> wake);
+  watch_hub(std::shared_ptr<change_source> changes, std::function<void()> wake,
+            watch_limits limits = {});
 
+  watch_hub(const watch_hub&) = delete;
+  watch_hub& operator=(const watch_hub&) = delete;
+
+  /// @pre All watches are destroyed.
   ~watch_hub();
 
   /// Gives new changes to the watches. Call this in each turn of the thread, before
@@ -26,9 +106,130 @@ public:
   /// Tells how long the last `turn` and the sending after it have taken.
   void took(raft::timespan time);
 
+  change_source::bounds present() const;
+
+  /// Begins to watch at the revision `first`, which may be in the future.
+  /// @param connection Is the same for all watches of a client's connection.
+  /// @returns Null if a limit is reached.
+  /// @pre `present().has_history`
+  std::unique_ptr<watch> add(watch_topic topic, version_t first,
+                             watch_sink& sink, uint64_t connection = 0);
+
 private:
+  friend class watch;
+
+  struct topic_order {
+    bool operator()(const watch_topic& x, const watch_topic& y) const;
+  };
+
+  /// The watches of one topic. Each is in one of the three lists.
+  struct feed {
+    const watch_topic* topic = nullptr;
+    /// They have got all events before `head_`.
+    std::list<watch*> current{};
+    std::list<watch*> due{};
+    /// Their clients are full, or they have ended.
+    std::list<watch*> held{};
+    /// All revisions with events from `hits_from` up to `head_`; only a few.
+    std::vector<version_t> hits{};
+    version_t hits_from{};
+    bool is_queued = false;
+
+    size_t size() const {
+      return current.size() + due.size() + held.size();
+    }
+  };
+
+  /// The events that were encoded last: all of a feed from `first` up to `next`.
+  struct encoded_events {
+    const feed* of = nullptr;
+    version_t first{};
+    version_t next{};
+    std::string bytes{};
+    std::vector<watch_event> events{};
+  };
+
+  void remove(watch& x);
+  void drop_if_unused(feed& x);
+  void make_due(watch& x);
+  void request_turn();
+
+  void follow_history();
+  size_t note(const key_change& change);
+  void skip_to(version_t oldest);
+  version_t skip_quiet(const feed& x, version_t from) const;
+
+  void send_round();
+  void serve(watch& x);
+  version_t encode_from(const feed& x, version_t first);
+  void report_progress();
+
   std::shared_ptr<change_source> changes_;
   std::function<void()> wake_;
+  watch_limits limits_;
+  watch_pacing pacing_;
+
+  std::map<watch_topic, feed, topic_order> feeds_;
+  /// The feeds by the prefix that all keys of their range have.
+  std::unordered_multimap<std::string_view, feed*> index_;
+  /// The number of feeds for each length of such a prefix.
+  std::map<size_t, size_t> prefix_lengths_;
+  /// The feeds with watches that are due. It keeps them alive.
+  std::list<feed*> queue_;
+  std::list<watch*> reporting_;
+
+  size_t weight_ = 0;
+  std::unordered_map<uint64_t, size_t> weight_by_connection_;
+
+  /// The feeds know of all changes before this revision.
+  version_t head_{};
+  /// Since the last request to the source to wake us; zero: there is none.
+  version_t awaited_{};
+  bool expects_turn_ = false;
+  encoded_events batch_;
+  /// The estimated cost of this turn's round.
+  raft::timespan cost_{};
+};
+
+/// A watch lasts as long as this object.
+class watch {
+public:
+  watch(const watch&) = delete;
+  watch& operator=(const watch&) = delete;
+
+  ~watch();
+
+  /// Returns the revision up to which the sink has got all events. It is never
+  /// above the member's newest one.
+  version_t reached() const;
+
+  /// Says that the sink has room again.
+  void resume();
+
+  /// Asks for one call of `on_progress`, at the end of the hub's next turn.
+  /// Whenever `reached` changes, there is a turn.
+  void report_progress();
+
+private:
+  friend class watch_hub;
+
+  using list = std::list<watch*>;
+
+  watch(watch_hub& hub, watch_hub::feed& feed, watch_sink& sink);
+
+  void move_to(list& other);
+
+  watch_hub& hub_;
+  watch_hub::feed& feed_;
+  watch_sink& sink_;
+  list* list_;
+  list::iterator place_;
+  version_t next_{};
+  /// Not zero if the watch began before this, the oldest revision at that time.
+  version_t too_old_for_{};
+  uint64_t connection_ = 0;
+  bool has_ended_ = false;
+  bool is_reporting_ = false;
 };
 
 } // namespace kvnode

@@ -1,0 +1,52 @@
+#include "kvnode/watch/watch_pacing.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+namespace kvnode {
+
+namespace {
+
+/// A thread counts as busy for this long after a request. Shorter gaps also occur
+/// under full load, when all clients wait for the disk or for a processor.
+constexpr auto busy_after_request = std::chrono::milliseconds(100);
+
+constexpr auto most_savings = std::chrono::milliseconds(20);
+constexpr auto longest_pause = std::chrono::milliseconds(250);
+
+constexpr auto counting_period = std::chrono::milliseconds(100);
+
+/// Pauses grow by the cost of a round for each 500 writes in a second.
+constexpr auto time_per_write = std::chrono::milliseconds(2);
+constexpr int64_t highest_pause_factor = 9;
+
+} // namespace
+
+void watch_pacing::observe(raft::time_point now, bool is_busy,
+                           version_t newest) {
+  now_ = now;
+  if (is_busy)
+    busy_until_ = now + busy_after_request;
+  if (now - counted_since_ < counting_period)
+    return;
+  auto writes = static_cast<int64_t>(newest.value - counted_from_.value);
+  pause_factor_
+    = std::clamp<int64_t>(writes / ((now - counted_since_) / time_per_write), 1,
+                          highest_pause_factor);
+  counted_since_ = now;
+  counted_from_ = newest;
+}
+
+void watch_pacing::spend(raft::timespan cost) {
+  if (now_ >= busy_until_)
+    return;
+  auto from = std::max<raft::time_point>(paid_until_, now_ - most_savings);
+  paid_until_ = std::min<raft::time_point>(from + cost * pause_factor_,
+                                           now_ + longest_pause);
+}
+
+raft::time_point watch_pacing::next_round() const {
+  return std::min(paid_until_, busy_until_);
+}
+
+} // namespace kvnode
