@@ -21,6 +21,9 @@ struct Command {
     # The value.
 
     delete @2 :Void;
+
+    request @7 :Request;
+    # Since version 2 of the state machine. It has no `key` and no `condition`.
   }
 
   condition :union {
@@ -52,6 +55,8 @@ struct Query {
 
       limit @3 :UInt32;
     }
+
+    request @4 :Request;
   }
 }
 
@@ -85,4 +90,141 @@ struct Item {
   key @0 :Data;
   version @1 :UInt64;
   value @2 :Data;
+}
+
+# Version 2. apps/kvnode/store/kv_requests.hpp describes the fields.
+
+struct Request {
+  union {
+    transaction @0 :Transaction;
+    grant @1 :Lease;
+    renew @2 :Int64;
+    revoke @3 :Lease;
+    expire @4 :Lease;
+    compact @5 :UInt64;
+    card @6 :Card;
+    describeLease @7 :Lease;
+    listLeases @8 :Void;
+    describeStore @9 :Void;
+    hashStore @10 :UInt64;
+    dueLeases :group {
+      term @11 :UInt64;
+      limit @12 :UInt64;
+    }
+  }
+}
+
+struct Transaction {
+  comparisons @0 :List(Comparison);
+  success @1 :List(Part);
+  failure @2 :List(Part);
+}
+
+struct Comparison {
+  key @0 :Data;
+  end @1 :Data;
+  field @2 :UInt8;
+  # 1: writes, 2: created, 3: modified, 4: value, 5: lease.
+
+  relation @3 :UInt8;
+  # 0: equal, 1: greater, 2: less, 3: not equal.
+
+  number @4 :Int64;
+  value @5 :Data;
+}
+
+struct Part {
+  key @0 :Data;
+  wantsPrevious @1 :Bool;
+
+  union {
+    read @2 :Read;
+
+    put :group {
+      value @3 :Data;
+      lease @4 :Int64;
+      ownLeaseSeconds @5 :Int64;
+      keepsValue @6 :Bool;
+      keepsLease @7 :Bool;
+    }
+
+    delete @8 :Data;
+    # The end of the range.
+
+    transaction @9 :Transaction;
+  }
+}
+
+struct Read {
+  end @0 :Data;
+  revision @1 :UInt64;
+  limit @2 :UInt64;
+  sortBy @3 :UInt8;
+  # 0: key; otherwise as `Comparison.field`.
+
+  descending @4 :Bool;
+  keysOnly @5 :Bool;
+  countOnly @6 :Bool;
+  minModified @7 :UInt64;
+  maxModified @8 :UInt64;
+  minCreated @9 :UInt64;
+  maxCreated @10 :UInt64;
+}
+
+struct Lease {
+  # Each request uses some of these fields.
+
+  id @0 :Int64;
+  seconds @1 :Int64;
+  renewed @2 :UInt64;
+  term @3 :UInt64;
+  onlyPrefix @4 :Data;
+  wantsKeys @5 :Bool;
+}
+
+struct Card {
+  id @0 :UInt64;
+  name @1 :Data;
+  clientUrls @2 :Data;
+}
+
+struct Result {
+  # The answer to a `Request`.
+
+  error @0 :UInt8;
+  revision @1 :UInt64;
+  compacted @2 :UInt64;
+  transaction @3 :PartResult;
+  leases @4 :List(LeaseRecord);
+  due @5 :List(Lease);
+  members @6 :List(Card);
+  keys @7 :UInt64;
+  liveBytes @8 :UInt64;
+  historyBytes @9 :UInt64;
+  hash @10 :UInt32;
+}
+
+struct PartResult {
+  revision @0 :UInt64;
+  records @1 :List(Record);
+  count @2 :UInt64;
+  more @3 :Bool;
+  succeeded @4 :Bool;
+  parts @5 :List(PartResult);
+}
+
+struct Record {
+  key @0 :Data;
+  value @1 :Data;
+  created @2 :UInt64;
+  modified @3 :UInt64;
+  writes @4 :UInt64;
+  lease @5 :Int64;
+}
+
+struct LeaseRecord {
+  id @0 :Int64;
+  grantedSeconds @1 :Int64;
+  secondsLeft @2 :Int64;
+  keys @3 :List(Data);
 }

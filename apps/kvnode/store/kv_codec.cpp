@@ -1,78 +1,10 @@
 #include "kvnode/store/kv_codec.hpp"
 
-#include "kv.capnp.h"
-
-#include <capnp/message.h>
-#include <capnp/serialize.h>
-
-#include <algorithm>
+#include "kvnode/store/kv_wire.hpp"
 
 namespace kvnode {
 
 namespace {
-
-// -- bytes --------------------------------------------------------------------
-
-constexpr size_t word = sizeof(capnp::word);
-
-/// The size of a blob, in words.
-size_t words(size_t num_bytes) {
-  return (num_bytes + word - 1) / word;
-}
-
-capnp::Data::Reader blob(raft::bytes_view xs) {
-  return {reinterpret_cast<const kj::byte*>(xs.data()), xs.size()};
-}
-
-capnp::Data::Reader blob(std::string_view xs) {
-  return blob(raft::as_bytes(xs));
-}
-
-raft::bytes_view view(capnp::Data::Reader xs) {
-  return {reinterpret_cast<const std::byte*>(xs.begin()), xs.size()};
-}
-
-std::string_view text(capnp::Data::Reader xs) {
-  return raft::as_text(view(xs));
-}
-
-/// Builds a message of one segment in place, without copying it.
-/// @param blob_words The size of all blobs and lists in it, in words.
-template <class Root, class Fill>
-raft::bytes build(size_t blob_words, Fill fill) {
-  // The blobs follow the root pointer and the root.
-  auto size = 1 + capnp::sizeInWords<Root>() + blob_words;
-  raft::bytes result(size * word);
-  auto* first = reinterpret_cast<capnp::word*>(result.data());
-  capnp::FlatMessageBuilder message{kj::arrayPtr(first, size)};
-  fill(message.template initRoot<Root>());
-  result.resize(message.getSegmentsForOutput()[0].size() * word);
-  return result;
-}
-
-raft::failure unreadable(const char* reason) {
-  return {raft::errc::storage_failed, reason};
-}
-
-/// Parses a message of one segment in place.
-template <class Result, class Root, class Read>
-raft::result_of<Result> parse(raft::bytes_view from, Read read) {
-  if (reinterpret_cast<uintptr_t>(from.data()) % word != 0
-      || from.size() % word != 0)
-    return unreadable("the message is not aligned to 8 bytes");
-  try {
-    auto* first = reinterpret_cast<const capnp::word*>(from.data());
-    auto segment = kj::arrayPtr(first, from.size() / word);
-    capnp::ReaderOptions options;
-    // Allow for reading blobs twice.
-    options.traversalLimitInWords = 2 * segment.size() + 64;
-    capnp::SegmentArrayMessageReader message{kj::arrayPtr(&segment, 1),
-                                             options};
-    return read(message.getRoot<Root>());
-  } catch (const kj::Exception& ex) {
-    return unreadable(ex.getDescription().cStr());
-  }
-}
 
 // -- conditions ---------------------------------------------------------------
 
@@ -106,52 +38,22 @@ read_condition(schema::Command::Condition::Reader from) {
     case schema::Command::Condition::VERSION:
       return condition{kind::version, version_t{from.getVersion()}};
   }
-  return unreadable("unknown condition, written by a newer version of kvnode");
+  return kv_wire::unreadable(
+    "unknown condition, written by a newer version of kvnode");
 }
 
-// -- the roots ----------------------------------------------------------------
-
-raft::result_of<command> read_command(schema::Command::Reader from) {
-  auto only = read_condition(from.getCondition());
-  if (!only)
-    return only.error();
-  command result{command::op_t::put, text(from.getKey()), {}, *only};
-  switch (from.getOp().which()) {
-    case schema::Command::Op::PUT:
-      result.value = view(from.getOp().getPut());
-      return result;
-    case schema::Command::Op::DELETE:
-      result.op = command::op_t::del;
-      return result;
-  }
-  return unreadable("unknown command, written by a newer version of kvnode");
-}
-
-raft::result_of<query> read_query(schema::Query::Reader from) {
-  switch (from.which()) {
-    case schema::Query::GET:
-      return query{.op = query::op_t::get, .key = text(from.getGet())};
-    case schema::Query::LIST: {
-      auto list = from.getList();
-      return query{query::op_t::list,
-                   {},
-                   text(list.getPrefix()),
-                   text(list.getStart()),
-                   list.getLimit()};
-    }
-  }
-  return unreadable("unknown query");
-}
+// -- answers ------------------------------------------------------------------
 
 answer read_page(schema::Answer::Page::Reader from) {
   answer result;
   result.kind = answer::kind_t::page;
-  result.next = text(from.getNext());
+  result.next = kv_wire::text(from.getNext());
   auto items = from.getItems();
   result.items.reserve(items.size());
   for (auto x : items)
-    result.items.push_back(
-      {text(x.getKey()), version_t{x.getVersion()}, view(x.getValue())});
+    result.items.push_back({kv_wire::text(x.getKey()),
+                            version_t{x.getVersion()},
+                            kv_wire::view(x.getValue())});
   return result;
 }
 
@@ -172,24 +74,26 @@ raft::result_of<answer> read_answer(schema::Answer::Reader from) {
       auto found = from.getFound();
       return answer{kind::found,
                     version_t{found.getVersion()},
-                    view(found.getValue()),
+                    kv_wire::view(found.getValue()),
                     {},
                     {}};
     }
     case schema::Answer::PAGE:
       return read_page(from.getPage());
   }
-  return unreadable("unknown answer");
+  return kv_wire::unreadable("unknown answer");
 }
 
 /// The size of the blobs and lists in an answer, in words.
 size_t blob_words(const answer& from) {
   auto per_item = capnp::sizeInWords<schema::Item>();
-  auto result = words(from.value.size()) + words(from.next.size());
+  auto result = kv_wire::words(from.value.size())
+                + kv_wire::words(from.next.size());
   if (from.kind == answer::kind_t::page)
     result += 1; // The list's own header.
   for (auto& x : from.items)
-    result += per_item + words(x.key.size()) + words(x.value.size());
+    result += per_item + kv_wire::words(x.key.size())
+              + kv_wire::words(x.value.size());
   return result;
 }
 
@@ -197,37 +101,77 @@ void fill(schema::Answer::Page::Builder to, const answer& from) {
   auto items = to.initItems(static_cast<unsigned>(from.items.size()));
   for (unsigned i = 0; i < items.size(); ++i) {
     auto& x = from.items[i];
-    items[i].setKey(blob(x.key));
+    items[i].setKey(kv_wire::blob(x.key));
     items[i].setVersion(x.version.value);
-    items[i].setValue(blob(x.value));
+    items[i].setValue(kv_wire::blob(x.value));
   }
-  to.setNext(blob(from.next));
+  to.setNext(kv_wire::blob(from.next));
 }
 
 } // namespace
 
+raft::result_of<command> kv_wire::read_command(schema::Command::Reader from) {
+  auto only = read_condition(from.getCondition());
+  if (!only)
+    return only.error();
+  command result{command::op_t::put, kv_wire::text(from.getKey()), {}, *only};
+  switch (from.getOp().which()) {
+    case schema::Command::Op::PUT:
+      result.value = kv_wire::view(from.getOp().getPut());
+      return result;
+    case schema::Command::Op::DELETE:
+      result.op = command::op_t::del;
+      return result;
+    case schema::Command::Op::REQUEST:
+      return kv_wire::unreadable("the command is of version 2");
+  }
+  return kv_wire::unreadable(
+    "unknown command, written by a newer version of kvnode");
+}
+
+raft::result_of<query> kv_wire::read_query(schema::Query::Reader from) {
+  switch (from.which()) {
+    case schema::Query::GET:
+      return query{.op = query::op_t::get, .key = kv_wire::text(from.getGet())};
+    case schema::Query::LIST: {
+      auto list = from.getList();
+      return query{query::op_t::list,
+                   {},
+                   kv_wire::text(list.getPrefix()),
+                   kv_wire::text(list.getStart()),
+                   list.getLimit()};
+    }
+    case schema::Query::REQUEST:
+      return kv_wire::unreadable("the query is of version 2");
+  }
+  return kv_wire::unreadable("unknown query");
+}
+
 raft::bytes encode(const command& from) {
-  auto size = words(from.key.size()) + words(from.value.size());
-  return build<schema::Command>(size, [&](schema::Command::Builder to) {
-    to.setKey(blob(from.key));
-    if (from.op == command::op_t::put)
-      to.getOp().setPut(blob(from.value));
-    else
-      to.getOp().setDelete();
-    fill(to.getCondition(), from.only);
-  });
+  auto size = kv_wire::words(from.key.size())
+              + kv_wire::words(from.value.size());
+  return kv_wire::build<schema::Command>(
+    size, [&](schema::Command::Builder to) {
+      to.setKey(kv_wire::blob(from.key));
+      if (from.op == command::op_t::put)
+        to.getOp().setPut(kv_wire::blob(from.value));
+      else
+        to.getOp().setDelete();
+      fill(to.getCondition(), from.only);
+    });
 }
 
 raft::bytes encode(const query& from) {
-  auto size = words(from.key.size()) + words(from.prefix.size())
-              + words(from.start.size());
-  return build<schema::Query>(size, [&](schema::Query::Builder to) {
+  auto size = kv_wire::words(from.key.size())
+              + kv_wire::words(from.prefix.size())
+              + kv_wire::words(from.start.size());
+  return kv_wire::build<schema::Query>(size, [&](schema::Query::Builder to) {
     if (from.op == query::op_t::get) {
-      to.setGet(blob(from.key));
+      to.setGet(kv_wire::blob(from.key));
     } else {
       auto list = to.initList();
-      list.setPrefix(blob(from.prefix));
-      list.setStart(blob(from.start));
+      list.setPrefix(kv_wire::blob(from.prefix));
+      list.setStart(kv_wire::blob(from.start));
       list.setLimit(from.limit);
     }
   });
@@ -235,7 +179,7 @@ raft::bytes encode(const query& from) {
 
 raft::bytes encode(const answer& from) {
   using kind = answer::kind_t;
-  return build<schema::Answer>(blob_words(from), [&](auto to) {
+  return kv_wire::build<schema::Answer>(blob_words(from), [&](auto to) {
     switch (from.kind) {
       case kind::done:
         to.setDone(from.version.value);
@@ -249,7 +193,7 @@ raft::bytes encode(const answer& from) {
       case kind::found: {
         auto found = to.initFound();
         found.setVersion(from.version.value);
-        found.setValue(blob(from.value));
+        found.setValue(kv_wire::blob(from.value));
         break;
       }
       case kind::page:
@@ -260,15 +204,15 @@ raft::bytes encode(const answer& from) {
 }
 
 raft::result_of<command> decode_command(raft::bytes_view from) {
-  return parse<command, schema::Command>(from, read_command);
+  return kv_wire::parse<command, schema::Command>(from, kv_wire::read_command);
 }
 
 raft::result_of<query> decode_query(raft::bytes_view from) {
-  return parse<query, schema::Query>(from, read_query);
+  return kv_wire::parse<query, schema::Query>(from, kv_wire::read_query);
 }
 
 raft::result_of<answer> decode_answer(raft::bytes_view from) {
-  return parse<answer, schema::Answer>(from, read_answer);
+  return kv_wire::parse<answer, schema::Answer>(from, read_answer);
 }
 
 } // namespace kvnode

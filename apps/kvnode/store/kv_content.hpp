@@ -1,5 +1,6 @@
 #pragma once
 
+#include "kvnode/store/change_source.hpp"
 #include "kvnode/store/kv_state.hpp"
 
 #include <array>
@@ -16,7 +17,7 @@ namespace kvnode {
 /// Only the store's thread writes, so it reads without a lock. It locks a part
 /// of the keys while it changes one of them, as others do while they read one.
 /// So a write rarely has to wait, even if the kernel interrupts a reader.
-class kv_content {
+class kv_content final : public change_source {
 public:
   // -- for the store's thread -------------------------------------------------
 
@@ -38,6 +39,21 @@ public:
   /// Copies the value of a key.
   /// @returns Its version; zero: there is no such key.
   version_t find(std::string_view key, raft::bytes& value) const;
+
+  // Version 1 of the store has no history.
+
+  bounds present() const override {
+    return {.newest = version_t{1}};
+  }
+
+  progress read(version_t first, const std::function<void(const key_change&)>&,
+                const std::function<bool()>&) const override {
+    return {.next = first};
+  }
+
+  void wake_after(const void*, version_t, std::function<void()>) override {
+    // nop
+  }
 
 private:
   /// On a cache line of its own, since several threads lock at the same time.

@@ -27,6 +27,7 @@ constexpr size_t max_key_size = 4096;
 /// may have what the largest of its parent's three lists leaves.
 constexpr size_t max_transaction_parts = 128;
 
+constexpr int64_t min_lease_seconds = 2;
 constexpr int64_t max_lease_seconds = 9'000'000'000;
 
 /// The keys from `key` up to `end`, without it. If `end` is empty, only `key`; if
@@ -142,7 +143,8 @@ struct revoke_lease {
 };
 
 /// Revokes a lease, unless it was renewed after the entry `renewed` or this
-/// command is in an entry of another term than the clock that has timed it.
+/// command is in an entry of another term than the clock that has timed it: then
+/// it is `denied`.
 struct expire_lease {
   lease_id id = 0;
   raft::index_t renewed{};
@@ -179,10 +181,18 @@ struct hash_store {
   version_t revision{};
 };
 
+/// Asks for the leases whose time is over by this member's clock, the earliest
+/// first. No lease's time begins before the member has seen the first such query,
+/// or the first command, of `term`. There are none if it has seen a later term.
+struct due_leases {
+  raft::term_t term{};
+  size_t limit = 1000;
+};
+
 using store_request
   = std::variant<transaction, grant_lease, renew_lease, revoke_lease,
                  expire_lease, compact_history, member_card, describe_lease,
-                 list_leases, describe_store, hash_store>;
+                 list_leases, describe_store, hash_store, due_leases>;
 
 // -- results ------------------------------------------------------------------
 
@@ -245,8 +255,11 @@ struct store_result {
   version_t compacted{};
   /// Of a transaction.
   part_result transaction{};
-  /// Of the requests for leases.
+  /// Of the requests for leases. For a transaction: those that it has made for
+  /// `own_lease_seconds`, in the order of its parts.
   std::vector<lease_record> leases{};
+  /// Of `due_leases`.
+  std::vector<expire_lease> due{};
   /// Of `describe_store`.
   std::vector<member_card> members{};
   uint64_t keys = 0;
@@ -275,5 +288,19 @@ raft::bytes encode_request(const store_request& x);
 
 /// Decodes the answer to such a request.
 raft::result_of<store_result> decode_result(raft::bytes_view from);
+
+// For the store itself.
+
+/// Decodes a command of any version.
+raft::result_of<std::variant<command, store_request>>
+decode_any_command(raft::bytes_view from);
+
+raft::result_of<std::variant<query, store_request>>
+decode_any_query(raft::bytes_view from);
+
+/// As `raft::machine_versions::of_command`.
+uint64_t version_of_command(raft::bytes_view payload);
+
+raft::bytes encode_result(const store_result& x);
 
 } // namespace kvnode

@@ -40,7 +40,8 @@ answer refusal(answer::kind_t kind, version_t current) {
 
 } // namespace
 
-kv_store::kv_store(std::shared_ptr<kv_content> content, bool has_own_thread)
+kv_store::kv_store(std::shared_ptr<kv_content> content, bool has_own_thread,
+                   std::function<raft::time_point()>)
   : content_(std::move(content)),
     has_own_thread_(has_own_thread) {
   auto empty = std::make_shared<kv_state>();

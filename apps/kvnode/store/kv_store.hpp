@@ -5,6 +5,7 @@
 
 #include <caf/raft/state_machine.hpp>
 
+#include <functional>
 #include <memory>
 #include <string_view>
 
@@ -26,7 +27,8 @@ public:
   /// @param content        Where to keep the state, which begins empty.
   /// @param has_own_thread Whether to apply commands on a thread of its own.
   explicit kv_store(std::shared_ptr<kv_content> content,
-                    bool has_own_thread = false);
+                    bool has_own_thread = false,
+                    std::function<raft::time_point()> clock = {});
 
   /// @throws std::runtime_error if the payload is not a valid command: the
   ///         members must not diverge.
