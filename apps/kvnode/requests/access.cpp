@@ -75,6 +75,8 @@ bool stays_within(const plan& x, std::string_view prefix) {
     return true;
   if (auto* one = std::get_if<ask_key>(&x.first))
     return one->key.starts_with(prefix);
+  if (x.then.has_checked_keys)
+    return true;
   auto* asked = std::get_if<ask_store>(&x.first);
   if (asked == nullptr)
     return false;

@@ -7,9 +7,25 @@
 #include "kvnode/text.hpp"
 
 #include <functional>
+#include <string>
 #include <string_view>
 
 namespace kvnode {
+
+/// The part of the store that a request may use.
+struct store_access {
+  /// As in `route_options`.
+  const change_source* history = nullptr;
+  /// The token is only for keys that begin with this. A route that checks that
+  /// itself sets `reply_plan::has_checked_keys`.
+  std::string prefix{};
+
+  /// Before this is true, nothing of kv_requests.hpp may be sent to the group: a
+  /// member of an older release would stop at the entry.
+  bool has_history() const {
+    return history != nullptr && history->present().has_history;
+  }
+};
 
 /// A request as its handler sees it.
 struct routed_request {
@@ -17,6 +33,7 @@ struct routed_request {
   /// The part of the path after that of the route, percent-encoded.
   std::string_view rest;
   const query_string& query;
+  store_access access{};
 };
 
 /// Handles `KEY` with any method.
@@ -28,7 +45,7 @@ plan read(const routed_request& x);
 /// Handles `KEY/VALUE`: writes the last segment as the value.
 plan write_segments(const routed_request& x);
 
-/// Reads a page of keys.
+/// Handles GET /kv: reads a page of keys, or what its parameters name.
 plan list(const routed_request& x);
 
 /// Adds the conditions of a read: If-Match and If-None-Match.

@@ -374,7 +374,7 @@ plan preflight(const methods& allowed, const query_string& query,
 }
 
 /// Makes the plan of a request, unless its page or its token may not do this.
-plan handle(const entry& found, const routed_request& x,
+plan handle(const entry& found, routed_request x,
             const route_options& options) {
   auto tokens = options.tokens ? options.tokens->current() : nullptr;
   auto reads = !found.ckite_only
@@ -388,9 +388,10 @@ plan handle(const entry& found, const routed_request& x,
   auto allowed = check_token(x.request, needed, tokens.get());
   if (allowed.refusal)
     return {std::move(*allowed.refusal)};
+  x.access = {options.history.get(), std::move(allowed.prefix)};
   auto result = found.handle(x);
-  if (!stays_within(result, allowed.prefix))
-    return {refuse_keys(allowed.prefix)};
+  if (!stays_within(result, x.access.prefix))
+    return {refuse_keys(x.access.prefix)};
   result.then.has_token = tokens != nullptr && needed != token_role::none;
   return result;
 }

@@ -6,6 +6,7 @@
 #include "kvnode/requests/access.hpp"
 #include "kvnode/requests/call.hpp"
 #include "kvnode/requests/http_message.hpp"
+#include "kvnode/store/change_source.hpp"
 
 #include <caf/raft/client.hpp>
 
@@ -29,6 +30,8 @@ struct route_options {
   /// Plans the requests of etcd's JSON gateway, and checks their tokens itself.
   /// Returns `nullopt` for all others.
   std::function<std::optional<plan>(const http_request&)> gateway{};
+  /// Tells if the store runs version 2; null: it never does.
+  std::shared_ptr<const change_source> history{};
 };
 
 /// Send a command or a query to the state machine.
@@ -126,6 +129,8 @@ struct reply_plan {
   bool is_stopping = false;
   /// Whether the client has shown a valid token. Some requests need none.
   bool has_token = false;
+  /// The route has compared its keys with the prefix of the token.
+  bool has_checked_keys = false;
   /// Header lines for the page of another origin that has asked. Points into
   /// the `route_options`.
   std::string_view cors{};
