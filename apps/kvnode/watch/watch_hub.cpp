@@ -36,10 +36,6 @@ constexpr size_t most_revisions_in_batch = 1000;
 
 constexpr size_t most_hits = 64;
 
-version_t after(version_t x) {
-  return version_t{x.value + 1};
-}
-
 /// Returns a prefix that all keys of the range have.
 std::string_view common_prefix(const watch_topic& x) {
   std::string_view key = x.key;
@@ -121,7 +117,7 @@ std::unique_ptr<watch> watch_hub::add(watch_topic topic, version_t first,
   weight_by_connection_[connection] += weight;
   auto bounds = present();
   if (feeds_.empty())
-    head_ = after(bounds.newest);
+    head_ = bounds.newest + 1;
   auto [at, is_new] = feeds_.try_emplace(std::move(topic));
   auto& to = at->second;
   if (is_new) {
@@ -197,7 +193,7 @@ raft::time_point watch_hub::turn(raft::time_point now, bool is_busy) {
     return std::max(now, pacing_.next_round());
   expects_turn_ = false;
   if (std::exchange(awaited_, head_) != head_)
-    changes_->wake_after(this, version_t{head_.value - 1}, wake_);
+    changes_->wake_after(this, head_ - 1, wake_);
   return raft::time_point::max();
 }
 

@@ -1,0 +1,355 @@
+#include "kvnode/watch/watch_hub.hpp"
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <random>
+#include <string>
+#include <utility>
+#include <vector>
+
+using namespace kvnode;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// A history of names, in which revisions have gaps.
+struct listed_changes final : change_source {
+  struct entry {
+    version_t revision;
+    /// A key that is deleted begins with `-`.
+    std::vector<std::string> keys;
+  };
+
+  void write(std::vector<std::string> keys) {
+    newest = newest + 2;
+    entries.push_back({newest, std::move(keys)});
+    if (wake)
+      std::exchange(wake, nullptr)();
+  }
+
+  bounds present() const override {
+    return {.compacted = compacted, .newest = newest, .has_history = true};
+  }
+
+  progress read(version_t first,
+                const std::function<void(const key_change&)>& each,
+                const std::function<bool()>& go_on) const override {
+    if (first < compacted)
+      return {.next = first, .compacted = compacted};
+    auto i = std::ranges::lower_bound(entries, first, {}, &entry::revision);
+    for (; i != entries.end(); ++i) {
+      for (std::string_view key : i->keys) {
+        auto is_delete = key.starts_with('-');
+        ++changes_read;
+        each({.now = {.key = key.substr(is_delete ? 1 : 0),
+                      .modified = i->revision,
+                      .writes = is_delete ? 0U : 1U}});
+      }
+      if (!go_on())
+        return {.next = i->revision + 1};
+    }
+    return {.next = std::max(first, newest + 1)};
+  }
+
+  void wake_after(const void*, version_t seen,
+                  std::function<void()> f) override {
+    wake = std::move(f);
+    if (wake && newest > seen)
+      std::exchange(wake, nullptr)();
+  }
+
+  std::vector<entry> entries;
+  version_t newest{10};
+  version_t compacted{1};
+  std::function<void()> wake;
+  mutable size_t changes_read = 0;
+};
+
+size_t events_encoded = 0;
+
+void encode_name(std::string& to, const key_change& x, const watch_topic&) {
+  ++events_encoded;
+  to += fmt::format("{}{}@{} ", x.is_delete() ? "-" : "", x.now.key,
+                    x.now.modified.value);
+}
+
+struct recorder final : watch_sink {
+  bool has_room() const override {
+    return !is_full;
+  }
+
+  void on_events(event_batch events) override {
+    CHECK(events.front().revision > last);
+    last = events.back().revision;
+    count += events.size();
+    text += bytes_of(events);
+    if (after_events)
+      after_events();
+  }
+
+  void on_compacted(version_t x) override {
+    CHECK(!oldest);
+    oldest = x;
+  }
+
+  bool is_full = false;
+  std::string text;
+  size_t count = 0;
+  version_t last;
+  version_t oldest;
+  std::function<void()> after_events;
+  std::unique_ptr<watch> place;
+};
+
+/// A thread that only takes the turns that its hub asks for.
+struct hub_fixture {
+  recorder& add(watch_topic topic, uint64_t first = 0,
+                uint64_t connection = 0) {
+    topic.encode = encode_name;
+    auto& x = sinks.emplace_back();
+    x.place = hub.add(std::move(topic),
+                      first != 0 ? version_t{first} : history->newest + 1, x,
+                      connection);
+    return x;
+  }
+
+  void turn(bool is_busy = false) {
+    is_woken = false;
+    deadline = hub.turn(now, is_busy);
+  }
+
+  void settle() {
+    while (is_woken || deadline != raft::time_point::max()) {
+      if (!is_woken)
+        now = std::max(now, deadline);
+      turn();
+    }
+  }
+
+  /// Writes this key 20,000 times in a second.
+  void write_busily(const std::string& key) {
+    for (int i = 0; i < 2000; ++i) {
+      for (int j = 0; j < 10; ++j)
+        history->write({key});
+      now += 500us;
+      turn(true);
+    }
+  }
+
+  std::shared_ptr<listed_changes> history = std::make_shared<listed_changes>();
+  bool is_woken = false;
+  raft::time_point now{1h};
+  raft::time_point deadline = raft::time_point::max();
+  watch_hub hub{history,
+                [this] { is_woken = true; },
+                {.per_connection = 1500, .per_thread = 2000}};
+  std::deque<recorder> sinks;
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(hub_fixture, "a watch gets the changes of its topic") {
+  std::pair<watch_topic, std::string> table[] = {
+    {{.key = "ab"}, "ab@12 -ab@14 "},
+    {{.key = "ab", .end = "ac"}, "ab@12 abc@12 -ab@14 "},
+    {{.key = "ab", .end = "acc"}, "ab@12 abc@12 ac@12 -ab@14 "},
+    {{.key = "abb", .end = "b"}, "abc@12 ac@12 "},
+    {{.key = "a", .end = "c", .wants_deletes = false},
+     "a@12 ab@12 abc@12 ac@12 b@14 "},
+    {{.key = "ac", .end = {'\0'}}, "ac@12 b@14 \xff@14 "},
+    {{.key = "", .end = {'\0'}, .wants_puts = false}, "-ab@14 "},
+  };
+  history->entries.push_back({history->newest, {"ab"}});
+  for (auto& [topic, expected] : table)
+    add(topic);
+  settle();
+  history->write({"a", "ab", "abc", "ac"});
+  history->write({"b", "-ab", "\xff"});
+  settle();
+  for (size_t i = 0; i < std::size(table); ++i)
+    CHECK(sinks[i].text == table[i].second);
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "a start in the future stays in the future") {
+  auto& x = add({.key = "a"}, 15);
+  history->write({"a"});
+  settle();
+  CHECK(x.place->reached() == version_t{12});
+  history->write({"a"});
+  history->write({"a"});
+  // The member loads a snapshot.
+  history->compacted = version_t{15};
+  settle();
+  CHECK(x.text == "a@16 ");
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "progress never overtakes events") {
+  auto& x = add({.key = "a"});
+  x.is_full = true;
+  for (const auto* key : {"b", "a", "b"})
+    history->write({key});
+  settle();
+  CHECK(x.place->reached() == version_t{13});
+  x.is_full = false;
+  x.place->resume();
+  settle();
+  CHECK(x.text == "a@14 ");
+  CHECK(x.place->reached() == version_t{16});
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "a watch ends if it may have lost a change") {
+  auto& quiet = add({.key = "b"});
+  auto& slow = add({.key = "a"});
+  slow.is_full = true;
+  history->write({"a"});
+  history->write({"a"});
+  settle();
+  history->compacted = history->newest;
+  auto& late = add({.key = "b"}, 13);
+  slow.is_full = false;
+  slow.place->resume();
+  settle();
+  CHECK(slow.oldest == version_t{14});
+  CHECK(slow.text.empty());
+  CHECK(late.oldest == version_t{14});
+  CHECK(!quiet.oldest);
+  // The hub has not seen the first of these.
+  history->write({"b"});
+  history->write({"b"});
+  history->compacted = history->newest;
+  settle();
+  CHECK(quiet.oldest == version_t{18});
+  CHECK(quiet.text.empty());
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "a burst after a compaction ends no watch") {
+  auto& x = add({.key = "a"});
+  history->write({"b"});
+  settle();
+  history->compacted = history->newest;
+  for (int i = 0; i < 200; ++i)
+    history->write({"a"});
+  settle();
+  CHECK(x.count == 200);
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "a turn reads only a part of a long history") {
+  for (int i = 0; i < 100'000; ++i)
+    history->write({"a"});
+  history->write({"b"});
+  auto& x = add({.key = "b"}, 1);
+  turn();
+  CHECK(history->changes_read < 70'000);
+  settle();
+  CHECK(x.count == 1);
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "watches of one topic share their events") {
+  for (int i = 0; i < 100; ++i) {
+    add({.key = "a"});
+    history->write({"a"});
+  }
+  events_encoded = 0;
+  settle();
+  CHECK(events_encoded == 100);
+  CHECK(sinks.front().count == 100);
+  CHECK(sinks.back().count == 1);
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "a crowd falls behind while the thread is busy, "
+                               "and holds up no other watch") {
+  for (int i = 0; i < 1000; ++i)
+    add({.key = "a"});
+  auto& single = add({.key = "a", .wants_deletes = false});
+  write_busily("a");
+  size_t sent = 0;
+  for (auto& x : sinks)
+    sent += x.count;
+  CHECK(sent < 200'000);
+  CHECK(single.count > 19'000);
+  settle();
+  CHECK(sinks[500].count == 20'000);
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "a few watches do not wait for a round") {
+  auto& x = add({.key = "a"});
+  write_busily("b");
+  for (size_t i = 1; i <= 20; ++i) {
+    history->write({"a"});
+    turn(true);
+    CHECK(x.count == i);
+  }
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "a sink may destroy watches") {
+  for (const auto* key : {"a", "a", "b"})
+    add({.key = key}).after_events = [this] {
+      for (auto& x : sinks)
+        x.place.reset();
+    };
+  history->write({"a", "b"});
+  settle();
+  CHECK(sinks[0].count + sinks[1].count + sinks[2].count == 1);
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "watches are limited") {
+  auto added = [this](uint64_t connection) {
+    size_t count = 0;
+    while (add({.key = std::string(256, 'k')}, 0, connection).place)
+      ++count;
+    return count;
+  };
+  CHECK(added(1) == 750);
+  CHECK(added(2) == 250);
+  sinks.front().place.reset();
+  CHECK(added(1) == 1);
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "each change comes once and in order") {
+  std::mt19937 random{1};
+  auto below = [&](size_t n) { return random() % n; };
+  auto some_key = [&] { return std::string(1, "aaaaaaabc"[below(9)]); };
+  std::vector<std::pair<std::string, uint64_t>> wanted;
+  for (int i = 0; i < 3000; ++i) {
+    if (sinks.empty() || below(50) == 0) {
+      auto first = history->newest.value + 20;
+      first -= below(std::min<uint64_t>(first, 600));
+      wanted.emplace_back(some_key(), first);
+      add({.key = wanted.back().first, .batch_bytes = 100}, first);
+    }
+    history->write({some_key(), some_key()});
+    auto& x = sinks[below(sinks.size())];
+    x.is_full = below(2) == 0;
+    x.place->resume();
+    if (below(500) == 0)
+      history->compacted = std::max(history->compacted, history->newest - 9);
+    if (below(10) == 0)
+      turn();
+    now += 100us;
+  }
+  for (auto& x : sinks) {
+    x.is_full = false;
+    x.place->resume();
+  }
+  settle();
+  for (size_t i = 0; i < sinks.size(); ++i) {
+    auto reached = sinks[i].place->reached();
+    std::string expected;
+    for (auto& [revision, keys] : history->entries)
+      for (auto& key : keys)
+        if (key == wanted[i].first && revision.value >= wanted[i].second
+            && revision <= reached)
+          expected += fmt::format("{}@{} ", key, revision.value);
+    CHECK(sinks[i].text == expected);
+    if (sinks[i].oldest)
+      CHECK(reached + 1 < sinks[i].oldest);
+    else
+      CHECK(reached == history->newest);
+  }
+}
