@@ -112,6 +112,7 @@ public:
   std::optional<std::string_view> accept;
   std::optional<std::string_view> authorization;
   std::optional<std::string_view> origin;
+  std::optional<std::string_view> last_event_id;
   std::optional<std::string_view> transfer_encoding;
   uint64_t content_length = 0;
   bool has_content_type = false;
@@ -123,7 +124,9 @@ public:
 private:
   /// Takes a field that Beast does not know.
   void take(boost::beast::string_view name, std::string_view value) {
-    if (boost::beast::iequals(name, "Sec-Fetch-Site"))
+    if (boost::beast::iequals(name, "Last-Event-ID"))
+      last_event_id = value;
+    else if (boost::beast::iequals(name, "Sec-Fetch-Site"))
       // "none": the user has entered the address.
       is_cross_origin = value != "same-origin" && value != "none";
   }
@@ -393,6 +396,7 @@ http_request http_parser::request() const {
   result.authorization = impl_->header->authorization;
   result.host = impl_->header->host;
   result.origin = impl_->header->origin;
+  result.last_event_id = impl_->header->last_event_id;
   result.is_cross_origin = impl_->header->is_cross_origin;
   result.body = from.body();
   // Java and browsers send `Content-Length: 0` if there is no body.

@@ -87,6 +87,11 @@ public:
 
   virtual watch_hub& watches() = 0;
 
+  /// Returns a number that is the same for all calls of a connection.
+  virtual uint64_t connection() const {
+    return 0;
+  }
+
 protected:
   ~call_channel() = default;
 };

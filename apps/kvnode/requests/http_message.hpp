@@ -50,6 +50,8 @@ struct http_request {
   /// Whether a browser says that the page of another origin has caused the
   /// request, even one of the same site: another port of the same host.
   bool is_cross_origin = false;
+  /// The last server-sent event that the client has got.
+  std::optional<std::string_view> last_event_id{};
 };
 
 struct http_answer {
