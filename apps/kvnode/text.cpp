@@ -185,4 +185,15 @@ std::string base64(std::string_view xs) {
   return kj::encodeBase64(kj::arrayPtr(xs.data(), xs.size()).asBytes()).cStr();
 }
 
+std::optional<std::string> base64_decoded(std::string_view xs) {
+  auto digits = std::count_if(xs.begin(), xs.end(),
+                              [](char x) { return x != '\r' && x != '\n'; });
+  auto result = kj::decodeBase64(kj::arrayPtr(xs.data(), xs.size()));
+  // kj skips all white space, and needs no padding.
+  if (result.hadErrors || digits % 4 != 0
+      || xs.find_first_of(" \t\f") != xs.npos)
+    return std::nullopt;
+  return std::string{result.begin(), result.end()};
+}
+
 } // namespace kvnode

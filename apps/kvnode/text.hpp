@@ -56,4 +56,7 @@ std::string on_one_line(std::string_view xs);
 
 std::string base64(std::string_view xs);
 
+/// Accepts only the standard alphabet with padding, and line ends.
+std::optional<std::string> base64_decoded(std::string_view xs);
+
 } // namespace kvnode
