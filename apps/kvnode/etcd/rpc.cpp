@@ -1,1 +1,261 @@
 #include "kvnode/etcd/rpc.hpp"
+
+#include "kvnode/etcd/json_mapping.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace kvnode::etcd {
+
+namespace {
+
+/// An election takes less, so clients stay with a member during one.
+constexpr int max_ticks_without_leader = 6;
+
+/// Collects the leases that a transaction may attach keys to.
+void collect_leases(const transaction& from, std::vector<lease_id>& to) {
+  for (const auto* branch : {&from.success, &from.failure}) {
+    for (const auto& part : *branch) {
+      if (const auto* nested = std::get_if<transaction>(&part))
+        collect_leases(*nested, to);
+      const auto* put = std::get_if<put_key>(&part);
+      if (put != nullptr && put->lease != 0
+          && std::find(to.begin(), to.end(), put->lease) == to.end())
+        to.push_back(put->lease);
+    }
+  }
+}
+
+} // namespace
+
+rpc::rpc(rpc_start start) : start_(std::move(start)) {
+  // nop
+}
+
+// -- events -------------------------------------------------------------------
+
+void rpc::on_message(std::string_view bytes) {
+  if (std::exchange(has_request_, true) && !start_.takes_stream)
+    return;
+  if (start_.is_stream && (start_.needs_leader || start_.token))
+    keep_alarm();
+  if (start_.is_json)
+    take_objects(bytes);
+  else
+    on_request(bytes);
+}
+
+void rpc::take_objects(std::string_view body) {
+  auto object = take_json(body);
+  if (object.empty() && !start_.takes_stream)
+    object = "{}";
+  for (; !object.empty() && !has_failed_; object = take_json(body)) {
+    on_request(object);
+    if (!start_.takes_stream)
+      return;
+  }
+  if (!has_failed_)
+    on_end_of_input();
+}
+
+void rpc::on_end_of_input() {
+  if (!has_request_)
+    fail({grpc_code::internal, "the call has no request"});
+}
+
+void rpc::start_ticks() {
+  wants_ticks_ = true;
+  keep_alarm();
+}
+
+void rpc::keep_alarm() {
+  if (!std::exchange(has_alarm_, true))
+    start_.channel.set_alarm(tick);
+}
+
+void rpc::on_alarm() {
+  if (start_.token) {
+    auto all = start_.facts.tokens->current();
+    if (std::find(all->begin(), all->end(), *start_.token) == all->end())
+      return fail(invalid_token());
+  }
+  if (!start_.needs_leader || start_.facts.has_leader)
+    ticks_without_leader_ = 0;
+  else if (++ticks_without_leader_ >= max_ticks_without_leader)
+    return fail(error_of(raft::errc::no_leader));
+  start_.channel.set_alarm(tick);
+  if (wants_ticks_)
+    on_tick();
+}
+
+void rpc::on_stop() {
+  if (start_.is_stream || wants_ticks_)
+    fail(error_of(raft::errc::removed));
+}
+
+// -- messages -----------------------------------------------------------------
+
+bool rpc::parse(std::string_view bytes, google::protobuf::Message& to) {
+  if (start_.is_json) {
+    auto ok = from_json(bytes, to);
+    if (!ok)
+      fail({grpc_code::invalid_argument, ok.error().text});
+    return static_cast<bool>(ok);
+  }
+  if (to.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+    return true;
+  fail({grpc_code::internal, "grpc: error unmarshalling request"});
+  return false;
+}
+
+void rpc::reply(const google::protobuf::Message& x) {
+  auto& to = start_.channel;
+  auto is_first = !std::exchange(has_replied_, true);
+  if (!start_.is_json) {
+    to.send(x.SerializeAsString());
+    if (!start_.is_stream)
+      to.finish(grpc_code::ok, {});
+  } else if (start_.is_stream) {
+    if (is_first)
+      to.begin_stream("application/json");
+    to.send(R"({"result":)", to_json(x) + "}\n");
+  } else {
+    to.answer(json_answer(to_json(x)));
+  }
+}
+
+void rpc::fail(const rpc_error& x) {
+  auto& to = start_.channel;
+  if (std::exchange(has_failed_, true))
+    return;
+  if (start_.is_json && !has_replied_)
+    return to.answer(json_error(x, start_.is_stream));
+  if (start_.is_json)
+    to.send(json_error(x, start_.is_stream).body(), "\n");
+  to.finish(x.code, x.text);
+}
+
+void rpc::fill(pb::ResponseHeader& to, version_t revision) const {
+  to.set_cluster_id(start_.facts.cluster);
+  to.set_member_id(start_.facts.member.value);
+  to.set_revision(static_cast<int64_t>(revision.value));
+  to.set_raft_term(start_.facts.term);
+}
+
+void fill_record(pb::KeyValue& to, const key_record& from) {
+  to.set_key(from.key.data(), from.key.size());
+  to.set_create_revision(static_cast<int64_t>(from.created.value));
+  to.set_mod_revision(static_cast<int64_t>(from.modified.value));
+  to.set_version(static_cast<int64_t>(from.writes));
+  if (!from.value.empty())
+    to.set_value(from.value.data(), from.value.size());
+  to.set_lease(from.lease);
+}
+
+// -- rights -------------------------------------------------------------------
+
+bool rpc::may(key_range keys, bool writes) const {
+  if (start_.role < (writes ? token_role::write : token_role::read)
+      || !keys.key.starts_with(start_.prefix))
+    return false;
+  if (start_.prefix.empty() || keys.end.empty())
+    return true;
+  auto end = end_of_prefix(start_.prefix);
+  return key_range{.end = end}.is_open()
+         || (!keys.is_open() && keys.end <= end);
+}
+
+bool is_within(const lease_record& lease, std::string_view prefix) {
+  return std::all_of(lease.keys.begin(), lease.keys.end(),
+                     [&](auto key) { return key.starts_with(prefix); });
+}
+
+bool rpc::may_send(const store_request& request) const {
+  if (start_.role >= token_role::write && start_.prefix.empty())
+    return true;
+  if (const auto* x = std::get_if<transaction>(&request)) {
+    auto result = true;
+    for_each_range(*x, [&](key_range keys, bool writes) {
+      result = result && may(keys, writes);
+    });
+    return result;
+  }
+  if (std::holds_alternative<grant_lease>(request)
+      || std::holds_alternative<renew_lease>(request)
+      || std::holds_alternative<revoke_lease>(request))
+    return start_.role >= token_role::write;
+  // All others concern the whole store.
+  return start_.role >= token_role::read
+         && kind_of(request) == raft::request_kind::query
+         && (start_.prefix.empty()
+             || std::holds_alternative<describe_lease>(request));
+}
+
+// -- the store ----------------------------------------------------------------
+
+void rpc::ask(const store_request& request, receiver then,
+              const raft::read_mode& mode) {
+  if (!may_send(request))
+    return fail(error_of(store_error::denied));
+  if (!start_.prefix.empty()) {
+    if (const auto* x = std::get_if<revoke_lease>(&request))
+      return send(raft::request_kind::command,
+                  encode_request(revoke_lease{x->id, start_.prefix}),
+                  std::move(then), {});
+    std::vector<lease_id> leases;
+    if (const auto* x = std::get_if<transaction>(&request))
+      collect_leases(*x, leases);
+    if (!leases.empty())
+      return send_if_own(std::move(leases), encode_request(request),
+                         std::move(then));
+  }
+  auto kind = kind_of(request);
+  send(kind, encode_request(request), std::move(then),
+       kind == raft::request_kind::query ? mode : raft::read_mode{});
+}
+
+/// A foreign key on a lease would keep its owner from revoking it.
+void rpc::send_if_own(std::vector<lease_id> leases, raft::bytes command,
+                      receiver then) {
+  if (leases.empty())
+    return send(raft::request_kind::command, std::move(command),
+                std::move(then), {});
+  describe_lease next{.id = leases.back(), .wants_keys = true};
+  leases.pop_back();
+  auto go_on = [this, leases, command = std::move(command),
+                then = std::move(then)](const store_result& x) mutable {
+    if (x.error != store_error::none && x.error != store_error::lease_not_found)
+      return fail(error_of(x.error));
+    if (!x.leases.empty() && !is_within(x.leases.front(), start_.prefix))
+      return fail(error_of(store_error::denied));
+    send_if_own(std::move(leases), std::move(command), std::move(then));
+  };
+  send(raft::request_kind::query, encode_request(next), std::move(go_on), {});
+}
+
+void rpc::send(raft::request_kind kind, raft::bytes payload, receiver then,
+               const raft::read_mode& mode) {
+  auto is_local = mode.kind == raft::read_kind::local;
+  auto take = [this, again = is_local ? payload : raft::bytes{},
+               then = std::move(then)](const raft::outcome& x) mutable {
+    auto repeat = [&] {
+      send(raft::request_kind::query, std::move(again), std::move(then), {});
+    };
+    if (x.code == raft::errc::no_leader && !again.empty())
+      return repeat();
+    if (x.code != raft::errc::none)
+      return fail(error_of(x.code, x.text));
+    auto result = decode_result(x.answer);
+    if (!result)
+      return fail({grpc_code::internal, result.error().text});
+    // Another member may have answered with this revision already.
+    if (result->error == store_error::future_revision && !again.empty())
+      return repeat();
+    if (then)
+      then(*result);
+  };
+  start_.channel.ask(is_local ? raft::request_kind::local_query : kind,
+                     std::move(payload), mode, std::move(take));
+}
+
+} // namespace kvnode::etcd

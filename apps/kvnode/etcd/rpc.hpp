@@ -5,6 +5,7 @@
 #include "etcd.pb.h"
 #include "kvnode/requests/call.hpp"
 #include "kvnode/requests/tokens.hpp"
+#include "kvnode/store/change_source.hpp"
 #include "kvnode/store/kv_requests.hpp"
 
 #include <atomic>
@@ -15,6 +16,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace kvnode::etcd {
 
@@ -28,6 +31,8 @@ struct server_facts {
   std::shared_ptr<const token_file> tokens{};
   /// How often a quiet watch with `progress_notify` is told its revision.
   raft::timespan progress_interval = std::chrono::seconds(5);
+  /// The history of this member's store. Required.
+  std::shared_ptr<const change_source> changes{};
 };
 
 struct rpc_error {
@@ -37,6 +42,15 @@ struct rpc_error {
 
 /// Returns the error with etcd's text.
 rpc_error error_of(store_error x);
+
+/// The same for a request that the group has not answered.
+rpc_error error_of(raft::errc x, std::string_view reason = {});
+
+/// The error for a token that is not in the file, or no longer.
+rpc_error invalid_token();
+
+/// Returns an error as the JSON gateway answers it.
+http_answer json_error(const rpc_error& x, bool is_stream);
 
 /// Everything that a method is opened with.
 struct rpc_start {
@@ -49,30 +63,28 @@ struct rpc_start {
   /// What the client's token allows. Its role is enough for the method.
   token_role role = token_role::admin;
   std::string prefix{};
+  /// The client may send more than one request.
+  bool takes_stream = is_stream;
+  /// Null if the client needs none.
+  std::shared_ptr<const token_entry> token{};
 };
 
 /// The base of all methods. It gives `on_request` each message, or each object of
-/// a JSON body. It ends a stream with `unavailable` when the member stops, or has
-/// no leader although the client has asked for one. It uses the channel's alarm.
+/// a JSON body. It ends a stream, or a call with ticks, when the member stops, has
+/// no leader although the client has asked for one, or the token is withdrawn. It
+/// uses the channel's alarm.
 class rpc : public call {
 public:
   explicit rpc(rpc_start start);
 
   void on_message(std::string_view bytes) final;
+  void on_end_of_input() override;
   void on_alarm() final;
   void on_stop() final;
 
-protected:
-  virtual void on_request(std::string_view bytes) = 0;
-
-  /// Is called every `tick` after `start_ticks`.
-  virtual void on_tick() {
-    // nop
+  const rpc_start& start() const {
+    return start_;
   }
-
-  static constexpr auto tick = std::chrono::milliseconds(500);
-
-  void start_ticks();
 
   /// @returns False, and has failed the call, if the request is not valid.
   bool parse(std::string_view bytes, google::protobuf::Message& to);
@@ -89,14 +101,64 @@ protected:
   bool may(key_range keys, bool writes) const;
 
   /// Sends a request to the store. Fails the call if the token does not allow it,
-  /// or if the group gives no result.
-  /// @param then Gets the result, also one with an error.
+  /// or if the group gives no result. If this member cannot answer a `local` read,
+  /// or lacks its revision, the read is repeated as a linearizable one.
+  /// @param then Gets the result, also one with an error. May be null.
   void ask(const store_request& request,
            std::function<void(const store_result&)> then,
            const raft::read_mode& mode = {});
 
+  /// Answers with the result of a request, or fails with its error.
+  /// @param complete Fills in the `Response`, except for its header.
+  template <class Response, class Complete>
+  void reply_after(const store_request& request, Complete complete,
+                   const raft::read_mode& mode = {}) {
+    auto then = [this, complete](const store_result& result) {
+      if (result.error != store_error::none)
+        return fail(error_of(result.error));
+      Response response;
+      fill(*response.mutable_header(), result.revision);
+      complete(response, result);
+      reply(response);
+    };
+    ask(request, std::move(then), mode);
+  }
+
+protected:
+  virtual void on_request(std::string_view bytes) = 0;
+
+  /// Is called every `tick` after `start_ticks`.
+  virtual void on_tick() {
+    // nop
+  }
+
+  static constexpr auto tick = std::chrono::milliseconds(500);
+
+  void start_ticks();
+
   rpc_start start_;
+
+private:
+  using receiver = std::function<void(const store_result&)>;
+
+  void take_objects(std::string_view body);
+  void keep_alarm();
+  bool may_send(const store_request& request) const;
+  void send(raft::request_kind kind, raft::bytes payload, receiver then,
+            const raft::read_mode& mode);
+  void send_if_own(std::vector<lease_id> leases, raft::bytes command,
+                   receiver then);
+
+  bool has_request_ = false;
+  bool has_replied_ = false;
+  bool has_failed_ = false;
+  bool has_alarm_ = false;
+  bool wants_ticks_ = false;
+  int ticks_without_leader_ = 0;
 };
+
+/// Says if a token with this prefix may use all keys of a lease.
+bool is_within(const lease_record& lease, std::string_view prefix);
 
 void fill_record(pb::KeyValue& to, const key_record& from);
 

@@ -32,6 +32,12 @@ plan not_allowed(std::string_view allow, std::string_view message) {
   return {std::move(answer)};
 }
 
+plan refuse_page() {
+  return refuse(403, "forbidden",
+                "pages of other origins cannot change anything here; "
+                "kvnode's --allow-origin accepts them");
+}
+
 constexpr auto bad_encoding
   = "a % in the path is not followed by two hexadecimal digits";
 
@@ -381,9 +387,7 @@ plan handle(const entry& found, routed_request x,
                && (x.request.method == http_method::get
                    || x.request.method == http_method::head);
   if (!reads && is_foreign(x.request, options.origins, tokens != nullptr))
-    return refuse(403, "forbidden",
-                  "pages of other origins cannot change anything here; "
-                  "kvnode's --allow-origin accepts them");
+    return refuse_page();
   auto needed = found.roles.of(x.request.method);
   auto allowed = check_token(x.request, needed, tokens.get());
   if (allowed.refusal)
@@ -394,6 +398,15 @@ plan handle(const entry& found, routed_request x,
     return {refuse_keys(x.access.prefix)};
   result.then.has_token = tokens != nullptr && needed != token_role::none;
   return result;
+}
+
+/// The gateway has only POSTs, which any page can send, and GETs that read.
+plan unless_foreign(plan x, const http_request& request,
+                    const route_options& options) {
+  if (request.method == http_method::post
+      && is_foreign(request, options.origins, x.then.has_token))
+    return refuse_page();
+  return x;
 }
 
 plan find_plan(const http_request& request, const route_options& options) {
@@ -409,6 +422,9 @@ plan find_plan(const http_request& request, const route_options& options) {
     return bad_request("a % in the query string is not followed by two "
                        "hexadecimal digits");
   auto& found = find(path);
+  if (&found == &bare_path && options.gateway)
+    if (auto result = options.gateway(request))
+      return unless_foreign(std::move(*result), request, options);
   if (found.ckite_only && !options.ckite)
     return not_allowed("", "a GET that changes state needs "
                            "--dialect ckite");
