@@ -4,6 +4,7 @@
 #include "kvnode/http/http_session.hpp"
 
 #include "kvnode/support/http_text.hpp"
+#include "kvnode/watch/watch_hub.hpp"
 
 #include <doctest/doctest.h>
 
@@ -97,6 +98,20 @@ private:
   void ask_metrics(raft::request_id id, const raft::status&) override {
     asked_metrics.push_back(id);
   }
+
+  void ask_for_call(raft::request_id, plan::step&, raft::timespan) override {
+    FAIL("these tests have no calls");
+  }
+
+  void changed() override {
+    // nop
+  }
+
+  watch_hub& watches() override {
+    return hub_;
+  }
+
+  watch_hub hub_{nullptr, nullptr};
 };
 
 std::string get(std::string_view target) {

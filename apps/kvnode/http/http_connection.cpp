@@ -14,14 +14,23 @@ http_connection::http_connection(http_worker& worker, uint64_t number,
   : worker_(worker),
     number_(number),
     stream_(std::move(stream)),
-    session_(worker.settings(), worker.statistics(), worker.tally(), *this),
+    http_(worker.settings(), worker.statistics(), worker.tally(), *this),
     watched_(EPOLLIN) {
+  if (worker.settings().open_grpc)
+    preface_size_ = 0;
   if (!worker_.loop().watch(stream_->fd(), watched_, *this))
     close();
 }
 
 http_connection::~http_connection() {
   worker_.loop().forget(*this);
+  // The last words of its calls must not ask for another turn.
+  is_changed = true;
+}
+
+void http_connection::refuse(const http_answer& answer) {
+  preface_size_.reset();
+  http_.refuse(answer);
 }
 
 // -- events -------------------------------------------------------------------
@@ -41,7 +50,7 @@ void http_connection::on_alarm() {
   worker_.look_at_clock();
   if (!is_closed() && handshake_deadline() <= now())
     close();
-  session_.expire();
+  session_->expire();
   worker_.changed(*this);
 }
 
@@ -49,46 +58,68 @@ void http_connection::on_alarm() {
 size_t http_connection::receive() {
   auto to = worker_.buffer();
   auto result = stream_->read(to);
-  if (result.bytes > 0)
-    session_.receive({to.data(), result.bytes});
+  if (result.bytes > 0 && preface_size_)
+    choose_protocol({to.data(), result.bytes});
+  else if (result.bytes > 0)
+    session_->receive({to.data(), result.bytes});
   if (result.bytes > to.size() / 2)
     worker_.expect_more();
   reading_ = result.state;
   if (reading_ == state::ended)
-    session_.end_input();
+    session_->end_input();
   else if (reading_ == state::not_encrypted)
-    session_.refuse(bad_request("this port accepts only https"));
+    refuse(bad_request("this port accepts only https"));
   else if (reading_ == state::broken)
     close();
   return result.bytes;
 }
 
+/// With TLS, too: ALPN only tells the client which protocol to speak.
+void http_connection::choose_protocol(std::string_view arrived) {
+  auto before = http2_preface.substr(0, *preface_size_);
+  auto missing = http2_preface.substr(before.size());
+  if (arrived.starts_with(missing)) {
+    grpc_ = std::make_unique<grpc_session>(worker_.settings(),
+                                           worker_.statistics(),
+                                           worker_.tally(),
+                                           static_cast<call_host&>(*this));
+    session_ = grpc_.get();
+  } else if (missing.starts_with(arrived)) {
+    *preface_size_ += arrived.size();
+    return;
+  }
+  preface_size_.reset();
+  if (!before.empty())
+    session_->receive(before);
+  session_->receive(arrived);
+}
+
 // -- the end of a turn --------------------------------------------------------
 
 void http_connection::end_turn() {
-  while (!is_closed() && session_.go_on() && writing_ == state::done)
+  while (!is_closed() && session_->go_on() && writing_ == state::done)
     send();
   if (is_closed())
     return;
   // Also if the client has finished first: with TLS, it could otherwise not know
   // whether somebody has cut off the last answer.
-  auto is_last = session_.is_lingering()
-                 || (session_.is_over() && session_.unsent().empty());
+  auto is_last = session_->is_lingering()
+                 || (session_->is_over() && session_->unsent().empty());
   if (is_last && !std::exchange(has_finished_, true))
     stream_->finish();
-  if (session_.is_over())
+  if (session_->is_over())
     return close();
   uint32_t wanted = 0;
   // While reading has to wait for output, it would be reported again and again
   // that there is something to read.
   if (reading_ != state::awaits_output
-      && (session_.wants_input() || writing_ == state::awaits_input))
+      && (session_->wants_input() || writing_ == state::awaits_input))
     wanted |= EPOLLIN;
   if (writing_ == state::awaits_output || reading_ == state::awaits_output)
     wanted |= EPOLLOUT;
   if (wanted != std::exchange(watched_, wanted))
     worker_.loop().change(stream_->fd(), wanted, *this);
-  auto next = std::min(session_.end_turn(), handshake_deadline());
+  auto next = std::min(session_->end_turn(), handshake_deadline());
   worker_.loop().set_alarm(*this, next);
 }
 
@@ -103,8 +134,8 @@ raft::time_point http_connection::handshake_deadline() {
 }
 
 void http_connection::send() {
-  auto result = stream_->write(session_.unsent());
-  session_.sent(result.bytes);
+  auto result = stream_->write(session_->unsent());
+  session_->sent(result.bytes);
   writing_ = result.state;
   if (writing_ == state::broken)
     close();
@@ -119,18 +150,18 @@ void http_connection::close() {
 void http_connection::finish() {
   auto left = worker_.settings().max_waiting_bytes
               + worker_.settings().limits.max_body;
-  while (!is_closed() && session_.wants_input() && left > 0) {
+  while (!is_closed() && session_->wants_input() && left > 0) {
     auto arrived = receive();
     if (arrived == 0)
       break;
     left -= std::min(left, arrived);
   }
-  session_.finish();
+  session_->finish();
   worker_.changed(*this);
 }
 
 void http_connection::finish_now() {
-  session_.answer_all();
+  session_->answer_all();
   end_turn();
   close();
   worker_.changed(*this);
@@ -155,6 +186,19 @@ void http_connection::ask(raft::request_id id, plan::step& request,
 void http_connection::ask_metrics(raft::request_id id,
                                   const raft::status& member) {
   worker_.ask_metrics(*this, id, member);
+}
+
+void http_connection::ask_for_call(raft::request_id id, plan::step& request,
+                                   raft::timespan time_left) {
+  worker_.ask_for_call(*this, id, request, time_left);
+}
+
+void http_connection::changed() {
+  worker_.changed(*this);
+}
+
+watch_hub& http_connection::watches() {
+  return worker_.watches();
 }
 
 } // namespace kvnode

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "kvnode/http/event_loop.hpp"
+#include "kvnode/http/grpc_session.hpp"
 #include "kvnode/http/http_session.hpp"
 #include "kvnode/http/http_stream.hpp"
 #include "kvnode/http/turn_pacing.hpp"
@@ -8,12 +9,15 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <string_view>
 
 namespace kvnode {
 
 class http_worker;
 
-/// Connects a session with its socket, its worker and the time.
+/// Connects a session with its socket, its worker and the time. The first bytes
+/// decide whether it is one of HTTP/1.1 or of HTTP/2.
 class http_connection final : public event_loop::watcher,
                               private http_session::host {
 public:
@@ -27,9 +31,18 @@ public:
     return number_;
   }
 
+  /// Takes the replies to `http_worker::ask`.
   http_session& session() {
-    return session_;
+    return http_;
   }
+
+  /// Takes the replies to `http_worker::ask_for_call`.
+  call_table& calls() {
+    return session_->calls();
+  }
+
+  /// Answers with this error whatever the client sends, and closes.
+  void refuse(const http_answer& answer);
 
   /// Whether the connection has ended and can be removed.
   bool is_closed() const {
@@ -66,8 +79,13 @@ private:
   void ask(raft::request_id id, plan::step& request,
            raft::timespan time_left) override;
   void ask_metrics(raft::request_id id, const raft::status& member) override;
+  void ask_for_call(raft::request_id id, plan::step& request,
+                    raft::timespan time_left) override;
+  void changed() override;
+  watch_hub& watches() override;
 
   size_t receive();
+  void choose_protocol(std::string_view arrived);
   void send();
   raft::time_point handshake_deadline();
   void close();
@@ -75,7 +93,12 @@ private:
   http_worker& worker_;
   uint64_t number_;
   std::unique_ptr<http_stream> stream_;
-  http_session session_;
+  http_session http_;
+  std::unique_ptr<grpc_session> grpc_;
+  /// One of the two.
+  protocol_session* session_ = &http_;
+  /// How much of `http2_preface` has arrived, until the protocol is known.
+  std::optional<size_t> preface_size_;
   /// The events that are reported to us.
   uint32_t watched_ = 0;
   /// What became of the last attempts to read and to write.

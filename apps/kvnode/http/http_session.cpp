@@ -1,7 +1,6 @@
 #include "kvnode/http/http_session.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 #include <variant>
 
@@ -11,30 +10,14 @@ namespace {
 
 using raft::time_point;
 
-/// How much earlier than we the group gives up on a request, at most: its
-/// answer says more about the outcome than ours.
-constexpr raft::timespan max_headstart = std::chrono::milliseconds(100);
-
-/// The largest buffer that a session keeps while it is empty, in bytes. Many
-/// clients are idle most of the time.
-constexpr size_t max_spare_bytes = 2 << 10;
-
-/// How much waiting input and how many unread answers a client may have however
-/// much the others have, in bytes. So ordinary clients are served while others
-/// reach the limits.
-constexpr size_t guaranteed_bytes = 4 << 10;
-
 /// Incomplete headers that take more memory than this, in bytes, get only half
 /// of the limit for waiting input. The rest stays for ordinary clients.
 constexpr size_t large_header_bytes = 16 << 10;
 
-void free_if_empty(std::string& buffer) {
-  if (buffer.empty() && buffer.capacity() > max_spare_bytes)
-    buffer.shrink_to_fit();
-}
-
 /// Whether the answer may contain values, which can be large.
 bool may_be_large(const plan& todo) {
+  if (auto* step = std::get_if<open_call>(&todo.first))
+    return !step->may_write;
   auto* asked = std::get_if<ask_store>(&todo.first);
   return std::holds_alternative<ask_log>(todo.first)
          || std::holds_alternative<ask_key>(todo.first)
@@ -58,6 +41,8 @@ bool changes_something(const plan& todo) {
     return true;
   if (auto* asked = std::get_if<ask_store>(&todo.first))
     return asked->kind == raft::request_kind::command;
+  if (auto* step = std::get_if<open_call>(&todo.first))
+    return step->may_write;
   return std::holds_alternative<ask_leadership>(todo.first)
          || std::holds_alternative<ask_snapshot>(todo.first)
          || std::holds_alternative<ask_change>(todo.first);
@@ -197,8 +182,12 @@ bool http_session::may_take_more() const {
 
 bool http_session::has_room_for_answers() const {
   return unsent().size() < cfg_.max_unread_bytes
-         && (unsent().size() + queue_.held_bytes() < guaranteed_bytes
+         && (unread_bytes() < guaranteed_bytes
              || all_.unread_bytes <= cfg_.max_held_bytes);
+}
+
+size_t http_session::unread_bytes() const {
+  return unsent().size() + queue_.held_bytes();
 }
 
 /// Whether no complete request is waiting.
@@ -230,6 +219,13 @@ void http_session::check_header() {
     if (is_first && reserve_body())
       return;
     todo.first = refusal_for_memory();
+  } else if (std::holds_alternative<open_call>(todo.first)) {
+    // A call needs its body, which may have the password.
+    has_checked_header_ = false;
+    if (parser_.body_bytes() <= guaranteed_bytes)
+      return;
+    todo.first = error_answer(401, "unauthorized",
+                              "a request of this size needs a token");
   }
   // The body is not received, so no other request can follow.
   request.keep_alive = false;
@@ -294,7 +290,8 @@ void http_session::begin(const http_request& request, plan todo) {
   todo.then.arrived = arrived_;
   todo.then.taken = todo.then.timed ? owner_.look_at_clock() : owner_.now();
   auto deadline = todo.then.taken + limit;
-  carry_out(queue_.open(std::move(todo.then), form, deadline), todo.first);
+  carry_out(queue_.open(std::move(todo.then), form, deadline), todo.first,
+            request.body);
 }
 
 void http_session::refuse(const http_answer& answer) {
@@ -313,25 +310,23 @@ void http_session::invite_body() {
       || !parser_.awaits_continue())
     return;
   invited_ = true;
-  answers_ += "HTTP/1.1 100 Continue\r\n\r\n";
+  output_.text += "HTTP/1.1 100 Continue\r\n\r\n";
 }
 
 // -- the group ----------------------------------------------------------------
 
-void http_session::carry_out(raft::request_id id, plan::step& step) {
+void http_session::carry_out(raft::request_id id, plan::step& step,
+                             std::string_view body) {
   if (auto* answer = std::get_if<http_answer>(&step))
     settle(id, *answer);
+  else if (auto* opener = std::get_if<open_call>(&step))
+    start_call(id, *opener, body);
   else
     owner_.ask(id, step, time_left(id));
 }
 
 raft::timespan http_session::time_left(raft::request_id id) const {
-  auto all = cfg_.request_timeout;
-  auto passed = owner_.now() - queue_.find(id)->taken;
-  // Not zero, which would mean the group's default.
-  return std::max<raft::timespan>(all - std::min(all / 10, max_headstart)
-                                    - passed,
-                                  std::chrono::milliseconds(1));
+  return time_for_group(cfg_, owner_.now() - queue_.find(id)->taken);
 }
 
 /// Continues with the second step, once the version of the key is known.
@@ -417,7 +412,7 @@ void http_session::on(raft::request_id id, const std::string& metrics) {
 void http_session::settle(raft::request_id id, const http_answer& answer) {
   if (auto* asked = queue_.find(id))
     own_.count_answer(asked->method, answer.status);
-  queue_.settle(id, answer, answers_);
+  queue_.settle(id, answer, output_.text);
 }
 
 // -- to the client ------------------------------------------------------------
@@ -425,6 +420,11 @@ void http_session::settle(raft::request_id id, const http_answer& answer) {
 bool http_session::go_on() {
   take_waiting();
   limit_waiting();
+  if (calls_) {
+    calls_->go_on();
+    if (waits_in_vain())
+      phase_ = phase_t::over;
+  }
   if (phase_ == phase_t::open && all_arrived_ && wants_more())
     phase_ = phase_t::closing;
   invite_body();
@@ -439,27 +439,15 @@ void http_session::sent(size_t n) {
     return;
   stall_by_ = time_point::max();
   push_by_ = time_point::max();
-  sent_ += n;
-  // Erasing costs as much as there is after it.
-  if (sent_ > answers_.size() / 2)
-    answers_.erase(0, std::exchange(sent_, 0));
+  output_.take(n);
 }
 
 // -- time ---------------------------------------------------------------------
 
-/// Starts a deadline when it begins to apply, and clears it when it no longer
-/// does.
-void http_session::set_deadline(time_point& deadline, bool applies,
-                                raft::timespan time) const {
-  if (!applies)
-    deadline = time_point::max();
-  else if (deadline == time_point::max())
-    deadline = owner_.now() + time;
-}
-
 time_point http_session::end_turn() {
   taken_ = 0;
-  held_.set(unsent().size() + queue_.held_bytes());
+  held_.set(unread_bytes());
+  auto for_calls = calls_ ? calls_->end_turn() : time_point::max();
   if (phase_ != phase_t::open) {
     // These requests are not handled any more, so free their memory.
     held_request_.reset();
@@ -469,27 +457,31 @@ time_point http_session::end_turn() {
   waiting_share_.set(waiting_bytes());
   auto held = held_request_ ? parser_.request().body.size() : 0;
   pending_.set(parser_.body_bytes() + held + queue_.kept_bytes());
-  free_if_empty(answers_);
+  free_if_empty(output_.text);
   free_if_empty(waiting_);
   auto is_open = phase_ == phase_t::open;
   auto is_stuck = !unsent().empty();
   auto is_idle = !is_receiving() && queue_.empty() && !is_stuck;
   auto is_pushed = is_stuck && !all_arrived_ && !wants_input();
-  set_deadline(receive_by_, is_open && is_receiving(), cfg_.receive_timeout);
-  set_deadline(resume_by_, is_open && is_receiving(), cfg_.pause_timeout);
-  set_deadline(idle_by_, is_open && is_idle, cfg_.idle_timeout);
-  set_deadline(stall_by_, is_stuck, cfg_.stall_timeout);
-  set_deadline(push_by_, is_pushed, cfg_.push_timeout);
-  set_deadline(linger_by_, phase_ == phase_t::lingering, cfg_.linger);
+  auto now = owner_.now();
+  set_deadline(receive_by_, is_open && is_receiving(),
+               now + cfg_.receive_timeout);
+  set_deadline(resume_by_, is_open && is_receiving(), now + cfg_.pause_timeout);
+  set_deadline(idle_by_, is_open && is_idle, now + cfg_.idle_timeout);
+  set_deadline(stall_by_, is_stuck, now + cfg_.stall_timeout);
+  set_deadline(push_by_, is_pushed, now + cfg_.push_timeout);
+  set_deadline(linger_by_, phase_ == phase_t::lingering, now + cfg_.linger);
   if (wants_waiting() && may_take_more())
     // They go on in the next turn.
-    return owner_.now();
-  return std::min({queue_.nearest_deadline(), receive_by_, resume_by_, idle_by_,
-                   stall_by_, push_by_, linger_by_});
+    return now;
+  return std::min({for_calls, queue_.nearest_deadline(), receive_by_,
+                   resume_by_, idle_by_, stall_by_, push_by_, linger_by_});
 }
 
 void http_session::expire() {
   auto now = owner_.now();
+  if (calls_)
+    calls_->expire();
   for (auto id : queue_.late(now))
     settle(id, late_answer(*queue_.find(id)));
   if (std::min(receive_by_, resume_by_) <= now)
@@ -503,16 +495,20 @@ void http_session::expire() {
 // -- the end ------------------------------------------------------------------
 
 void http_session::finish() {
-  if (phase_ != phase_t::open)
-    return;
-  if (is_receiving())
-    return refuse(error_answer(
-      503, "stopping", "this member is shutting down; nothing was done"));
-  queue_.end_with_last();
-  phase_ = phase_t::closing;
+  if (phase_ == phase_t::open && is_receiving()) {
+    refuse(error_answer(503, "stopping",
+                        "this member is shutting down; nothing was done"));
+  } else if (phase_ == phase_t::open) {
+    queue_.end_with_last();
+    phase_ = phase_t::closing;
+  }
+  if (calls_)
+    calls_->stop();
 }
 
 void http_session::answer_all() {
+  if (calls_)
+    calls_->answer_all();
   for (auto id : queue_.late(time_point::max()))
     settle(id, late_answer(*queue_.find(id)));
 }

@@ -1,7 +1,9 @@
 #pragma once
 
+#include "kvnode/http/call_table.hpp"
 #include "kvnode/http/http_parser.hpp"
 #include "kvnode/http/http_settings.hpp"
+#include "kvnode/http/protocol_session.hpp"
 #include "kvnode/http/response_queue.hpp"
 #include "kvnode/requests/answers.hpp"
 #include "kvnode/requests/http_counters.hpp"
@@ -9,63 +11,21 @@
 
 #include <caf/raft/client.hpp>
 
-#include <atomic>
 #include <cstddef>
-#include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 namespace kvnode {
 
-/// One part of a sum. Its destructor subtracts it.
-class share {
-public:
-  explicit share(std::atomic<size_t>& sum) : sum_(sum) {
-    // nop
-  }
-
-  share(const share&) = delete;
-  share& operator=(const share&) = delete;
-
-  ~share() {
-    set(0);
-  }
-
-  void set(size_t part) {
-    if (part != part_)
-      sum_ += part - part_;
-    part_ = part;
-  }
-
-  size_t get() const {
-    return part_;
-  }
-
-  /// Returns the sum of all other parts.
-  size_t others() const {
-    return sum_ - part_;
-  }
-
-private:
-  std::atomic<size_t>& sum_;
-  size_t part_ = 0;
-};
-
-/// Speaks HTTP with one client: parses its requests, sends them to the group
-/// and answers them in order. Everything that a client could make grow is
-/// bounded. Knows no socket, clock or thread.
-///
-/// After any change, its owner sends what `unsent` returns for as long as
-/// `go_on` asks for that and the client takes it, and then calls `end_turn`.
-class http_session {
+/// Speaks HTTP/1.1 with one client: parses its requests, sends them to the group
+/// and answers them in order.
+class http_session final : public protocol_session {
 public:
   /// What a session needs of its owner.
-  class host {
+  class host : public call_host {
   public:
-    /// The time of the present event, so that most requests need no clock.
-    virtual raft::time_point now() const = 0;
-
     /// The exact time, which is that of the present event from now on.
     virtual raft::time_point look_at_clock() = 0;
 
@@ -92,16 +52,12 @@ public:
 
   // -- from the client --------------------------------------------------------
 
-  void receive(std::string_view arrived);
+  void receive(std::string_view arrived) override;
 
-  /// The client has finished sending. It still gets its answers.
-  void end_input();
+  /// The client still gets its answers.
+  void end_input() override;
 
-  /// Whether to receive more. Requests that arrive faster than they are
-  /// answered wait in the kernel. While closing, everything is received:
-  /// otherwise the kernel would reset the connection, and the client could lose
-  /// its last answers.
-  bool wants_input() const;
+  bool wants_input() const override;
 
   // -- from the group ---------------------------------------------------------
 
@@ -114,37 +70,14 @@ public:
   void on(raft::request_id id, const raft::members_changed& reply);
   void on(raft::request_id id, const std::string& metrics);
 
-  // -- to the client ----------------------------------------------------------
+  call_table& calls() override;
 
-  /// Processes requests that have waited, and decides whether to close.
-  /// @returns Whether there is something to send.
-  bool go_on();
+  // -- to the client, and time ------------------------------------------------
 
-  std::string_view unsent() const {
-    return std::string_view{answers_}.substr(sent_);
-  }
-
-  /// The client's connection has taken the first `n` bytes of `unsent`.
-  void sent(size_t n);
-
-  /// Everything was sent: the connection can be closed in this direction.
-  bool is_lingering() const {
-    return phase_ == phase_t::lingering;
-  }
-
-  /// The connection must be closed.
-  bool is_over() const {
-    return phase_ == phase_t::over;
-  }
-
-  // -- time -------------------------------------------------------------------
-
-  /// Ends the turn: what is unsent now has to wait for the client.
-  /// @returns When to call `expire`; earlier calls do no harm.
-  raft::time_point end_turn();
-
-  /// Acts on the deadlines that have passed.
-  void expire();
+  bool go_on() override;
+  void sent(size_t n) override;
+  raft::time_point end_turn() override;
+  void expire() override;
 
   // -- the end ----------------------------------------------------------------
 
@@ -152,24 +85,15 @@ public:
   /// nothing if the connection is closing already.
   void refuse(const http_answer& answer);
 
-  /// Accepts the requests that have arrived and no others. Those beyond our
-  /// limits, and those that still wait for earlier answers, get no answer: the
-  /// last one has `Connection: close`, which tells the client that later
-  /// requests were not processed (RFC 9112, 9.6).
-  void finish();
+  /// Requests beyond our limits, and those that still wait for earlier answers,
+  /// get no answer: the last one has `Connection: close`, which tells the client
+  /// that later requests were not processed (RFC 9112, 9.6).
+  void finish() override;
 
-  /// Answers all open requests without waiting for the group.
-  void answer_all();
+  void answer_all() override;
 
 private:
-  enum class phase_t : uint8_t {
-    open,
-    /// No more requests are accepted; the connection ends with the last answer.
-    closing,
-    /// All answers are sent; waiting for the client to close.
-    lingering,
-    over,
-  };
+  class exchange;
 
   // -- requests
   bool wants_waiting() const;
@@ -179,6 +103,7 @@ private:
   void take_held();
   bool may_take_more() const;
   bool has_room_for_answers() const;
+  size_t unread_bytes() const;
   bool wants_more() const;
   bool is_receiving() const;
   void check_header();
@@ -189,7 +114,8 @@ private:
   void invite_body();
 
   // -- the group
-  void carry_out(raft::request_id id, plan::step& step);
+  void carry_out(raft::request_id id, plan::step& step,
+                 std::string_view body = {});
   void continue_after(raft::request_id id, const raft::outcome& reply);
   void continue_with(raft::request_id id, plan rest);
   template <class Reply>
@@ -197,9 +123,10 @@ private:
   raft::timespan time_left(raft::request_id id) const;
   void settle(raft::request_id id, const http_answer& answer);
 
-  // -- time
-  void set_deadline(raft::time_point& deadline, bool applies,
-                    raft::timespan time) const;
+  // -- calls (http_calls.cpp)
+  void start_call(raft::request_id id, const open_call& step,
+                  std::string_view body);
+  bool waits_in_vain() const;
 
   const http_settings& cfg_;
   http_statistics& all_;
@@ -220,14 +147,10 @@ private:
   bool has_changed_ = false;
   /// Received bytes that were not parsed yet.
   std::string waiting_;
-  /// Answers, of which the first `sent_` bytes were sent.
-  std::string answers_;
-  size_t sent_ = 0;
   /// How many requests were taken in this turn.
   size_t taken_ = 0;
   /// When bytes arrived last.
   raft::time_point arrived_{};
-  phase_t phase_ = phase_t::open;
   /// Whether `waiting_` is only the beginning of a request.
   bool is_beginning_ = false;
   /// The client has finished sending: `waiting_` has its last requests.
@@ -250,6 +173,10 @@ private:
   raft::time_point push_by_ = raft::time_point::max();
   /// For the client to close the connection after us.
   raft::time_point linger_by_ = raft::time_point::max();
+
+  /// Null until the first call. The last member: calls use the others until they
+  /// are destroyed.
+  std::unique_ptr<call_table> calls_;
 };
 
 } // namespace kvnode

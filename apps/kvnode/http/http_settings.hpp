@@ -10,6 +10,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string_view>
@@ -81,7 +82,15 @@ struct http_settings {
   /// taken in one turn; others wait.
   size_t max_open_requests = 64;
 
-  /// While a client has more unread bytes than this, its requests wait.
+  /// How many calls of gRPC one connection may have open. Clients hold back others.
+  uint32_t max_streams = 10'000;
+
+  /// While the calls of a connection wait for this many replies of the group,
+  /// their messages wait.
+  size_t max_call_requests = 1024;
+
+  /// While a client has more unread bytes than this, its requests wait. With
+  /// HTTP/2, this applies to each stream.
   size_t max_unread_bytes = 1 << 20;
 
   /// While the unread bytes of all clients exceed this limit, requests that may

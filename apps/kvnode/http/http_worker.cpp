@@ -3,6 +3,7 @@
 #include "kvnode/http/metrics_writer.hpp"
 
 #include <caf/raft/actor.hpp>
+#include <caf/raft/assert.hpp>
 
 #include <utility>
 #include <variant>
@@ -24,6 +25,15 @@ http_worker::http_worker(http_environment& env, size_t number,
     buffer_(buffer_size) {
   if (env.cfg.look_up)
     reads_.emplace(env.cfg.look_up);
+  // Each task is followed by the end of a turn.
+  if (env.cfg.changes)
+    watches_.emplace(env.cfg.changes, [this] { post([] {}); });
+}
+
+http_worker::~http_worker() {
+  // Calls use the other members until they are destroyed.
+  connections_.clear();
+  loop_.forget(watch_alarm_);
 }
 
 // -- turns --------------------------------------------------------------------
@@ -59,18 +69,43 @@ void http_worker::changed(http_connection& x) {
 void http_worker::end_turn() {
   // The group can begin while we send answers.
   send_batch();
-  for (auto* x : changed_) {
-    x->is_changed = false;
-    x->end_turn();
-    if (!x->is_closed())
-      continue;
-    connections_.erase(x->number());
-    --tally_.connections;
+  if (watches_) {
+    feed_watches();
+    auto start = now_;
+    serve_changed();
+    watches_->took(event_loop::now() - start);
+  } else {
+    serve_changed();
   }
-  changed_.clear();
   send_batch();
   if (is_finishing_ && connections_.empty() && !std::exchange(has_ended_, true))
     env_.ended.report();
+}
+
+void http_worker::feed_watches() {
+  look_at_clock();
+  auto requests = tally_.requests.load();
+  auto is_busy = std::exchange(requests_seen_, requests) != requests;
+  loop_.set_alarm(watch_alarm_, watches_->turn(now_, is_busy));
+}
+
+void http_worker::serve_changed() {
+  // A call may change other connections, which are then appended.
+  for (size_t i = 0; i < changed_.size(); ++i) {
+    auto& x = *changed_[i];
+    x.end_turn();
+    x.is_changed = false;
+    if (!x.is_closed())
+      continue;
+    connections_.erase(x.number());
+    --tally_.connections;
+  }
+  changed_.clear();
+}
+
+watch_hub& http_worker::watches() {
+  CAF_RAFT_ASSERT(watches_.has_value());
+  return *watches_;
 }
 
 // -- connections --------------------------------------------------------------
@@ -81,8 +116,7 @@ void http_worker::add(uint64_t number, raft::tcp_socket socket, bool refuse) {
   auto& added = connections_[number];
   added = std::make_unique<http_connection>(*this, number, std::move(stream));
   if (refuse)
-    added->session().refuse(
-      error_answer(503, "overloaded", "too many connections"));
+    added->refuse(error_answer(503, "overloaded", "too many connections"));
   changed(*added);
 }
 
@@ -101,31 +135,41 @@ void http_worker::finish() {
 
 // -- requests and replies -----------------------------------------------------
 
-raft::request_id http_worker::remember(const http_connection& from,
-                                       raft::request_id id) {
-  asked_.emplace(++last_id_, origin{from.number(), id});
+raft::request_id http_worker::remember(const origin& from) {
+  asked_.emplace(++last_id_, from);
   return last_id_;
 }
 
 void http_worker::ask(http_connection& from, raft::request_id id,
                       plan::step& request, raft::timespan time_left) {
+  submit(from, remember({from.number(), id}), request, time_left);
+}
+
+void http_worker::ask_for_call(http_connection& from, raft::request_id id,
+                               plan::step& request, raft::timespan time_left) {
+  origin call{.connection = from.number(), .id = id, .is_from_call = true};
+  submit(from, remember(call), request, time_left);
+}
+
+/// @param id From `remember`.
+void http_worker::submit(http_connection& from, raft::request_id id,
+                         plan::step& request, raft::timespan time_left) {
   if (!is_on_io_thread_)
     pacing_.asked(from.pace);
-  auto ours = remember(from, id);
   auto add = [&](raft::request_kind kind, raft::bytes payload,
                  const raft::read_mode& mode) {
     batch_.requests.push_back(
-      {ours, kind, std::move(payload), time_left, from.number(), mode});
+      {id, kind, std::move(payload), time_left, from.number(), mode});
   };
   if (auto* store = std::get_if<ask_store>(&request)) {
     add(store->kind, std::move(store->payload), store->mode);
   } else if (auto* one = std::get_if<ask_key>(&request)) {
-    if (!reads_ || !reads_->take(ours, *one, time_left))
+    if (!reads_ || !reads_->take(id, *one, time_left))
       add(one->kind, encode(query{.op = query::op_t::get, .key = one->key}),
           one->mode);
   } else {
     send_batch();
-    ask_alone(ours, request, time_left);
+    ask_alone(id, request, time_left);
   }
 }
 
@@ -162,11 +206,12 @@ void http_worker::ask_metrics(const http_connection& from, raft::request_id id,
                               const raft::status& member) {
   auto& all = env_.statistics;
   http_numbers http{all.answers(), all.totals().connections,
-                    env_.cfg.max_connections, all.unread_bytes};
+                    env_.cfg.max_connections, all.unread_bytes, all.calls()};
   auto writer = raft::spawn_at<metrics_writer>(env_.system,
                                                raft::placement::scheduled);
-  raft::post_from_outside(writer, write_metrics{remember(from, id), member,
-                                                std::move(http), replies_});
+  raft::post_from_outside(writer,
+                          write_metrics{remember({from.number(), id}), member,
+                                        std::move(http), replies_});
 }
 
 void http_worker::answer(const raft::outcome_batch& replies) {

@@ -8,6 +8,7 @@
 #include "kvnode/http/key_reads.hpp"
 #include "kvnode/http/turn_pacing.hpp"
 #include "kvnode/requests/http_counters.hpp"
+#include "kvnode/watch/watch_hub.hpp"
 
 #include <caf/raft/net/countdown.hpp>
 
@@ -19,6 +20,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <type_traits>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -58,6 +60,8 @@ public:
   /// @param is_on_io_thread Whether it runs on the node's I/O thread, on which
   ///                        replies arrive, instead of a thread of its own.
   http_worker(http_environment& env, size_t number, bool is_on_io_thread);
+
+  ~http_worker();
 
   // -- for any thread ---------------------------------------------------------
 
@@ -162,6 +166,13 @@ public:
   void ask(http_connection& from, raft::request_id id, plan::step& request,
            raft::timespan time_left);
 
+  /// The same for a call, which gets the reply by its `call_table`.
+  void ask_for_call(http_connection& from, raft::request_id id,
+                    plan::step& request, raft::timespan time_left);
+
+  /// @pre `http_settings::changes` is set.
+  watch_hub& watches();
+
   void ask_metrics(const http_connection& from, raft::request_id id,
                    const raft::status& member);
 
@@ -170,10 +181,24 @@ private:
   struct origin {
     uint64_t connection = 0;
     raft::request_id id;
+    bool is_from_call = false;
   };
 
-  raft::request_id remember(const http_connection& from, raft::request_id id);
+  /// Causes a turn at the time that the watches have asked for.
+  struct alarm_clock final : event_loop::watcher {
+    void on_event(uint32_t) override {
+      // nop
+    }
 
+    void on_alarm() override {
+      // nop
+    }
+  };
+
+  raft::request_id remember(const origin& from);
+
+  void submit(http_connection& from, raft::request_id id, plan::step& request,
+              raft::timespan time_left);
   void ask_alone(raft::request_id id, plan::step& request,
                  raft::timespan time_left);
   void send_batch();
@@ -194,11 +219,19 @@ private:
     auto found = connections_.find(asked.mapped().connection);
     if (found == connections_.end())
       return;
-    found->second->session().on(asked.mapped().id, reply);
-    changed(*found->second);
+    auto& to = *found->second;
+    if (!asked.mapped().is_from_call)
+      to.session().on(asked.mapped().id, reply);
+    else if constexpr (
+      std::is_same_v<
+        Reply, raft::outcome> || std::is_same_v<Reply, raft::status_report>)
+      to.calls().on(asked.mapped().id, reply);
+    changed(to);
   }
 
   void end_turn();
+  void feed_watches();
+  void serve_changed();
   void rest_until(raft::time_point end);
 
   http_environment& env_;
@@ -210,6 +243,11 @@ private:
   raft::submit_batch batch_;
   /// Only if the workers look up keys themselves.
   std::optional<key_reads> reads_;
+  /// Only if there is a source of changes.
+  std::optional<watch_hub> watches_;
+  alarm_clock watch_alarm_;
+  /// `http_tally::requests` at the last turn of the watches.
+  uint64_t requests_seen_ = 0;
   std::vector<char> buffer_;
   std::unordered_map<uint64_t, std::unique_ptr<http_connection>> connections_;
   /// Those whose `end_turn` has to be called.

@@ -39,19 +39,39 @@ void response_queue::settle(raft::request_id id, const http_answer& answer,
     kept_bytes_ -= kept;
     found.plan.next = nullptr;
   }
-  auto is_first = id == first_;
-  append(is_first ? out : found.text, answer, found.form);
-  if (!is_first) {
-    held_bytes_ += found.text.size();
-    return;
+  append(is_first(id) ? out : found.text, answer, found.form);
+  held_bytes_ += found.text.size();
+  pass_on(out);
+}
+
+void response_queue::add(raft::request_id id, std::string_view part,
+                         std::string& out) {
+  if (is_first(id)) {
+    out += part;
+  } else {
+    slots_[id - first_].text += part;
+    held_bytes_ += part.size();
   }
-  slots_.pop_front();
-  ++first_;
-  while (!slots_.empty() && slots_.front().settled) {
-    out += slots_.front().text;
-    held_bytes_ -= slots_.front().text.size();
-    slots_.pop_front();
-    ++first_;
+}
+
+void response_queue::end(raft::request_id id, std::string_view part,
+                         std::string& out) {
+  add(id, part, out);
+  slots_[id - first_].settled = true;
+  pass_on(out);
+}
+
+/// Removes the answered requests at the front. The first one that stays holds no
+/// text.
+void response_queue::pass_on(std::string& out) {
+  for (; !slots_.empty(); slots_.pop_front(), ++first_) {
+    auto& next = slots_.front();
+    if (!next.text.empty()) {
+      held_bytes_ -= next.text.size();
+      out += std::exchange(next.text, {});
+    }
+    if (!next.settled)
+      return;
   }
 }
 

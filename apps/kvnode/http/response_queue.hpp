@@ -7,6 +7,7 @@
 
 #include <deque>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace kvnode {
@@ -28,6 +29,31 @@ public:
   /// Answers a request; does nothing if it is already answered.
   /// @param out Receives all answers that can be sent.
   void settle(raft::request_id id, const http_answer& answer, std::string& out);
+
+  // An answer may also be given in parts. These functions need an open request.
+
+  const answer_form& form_of(raft::request_id id) const {
+    return slots_[id - first_].form;
+  }
+
+  void lift_deadline(raft::request_id id) {
+    slots_[id - first_].deadline = raft::time_point::max();
+  }
+
+  /// Appends to an answer; `out` as in `settle`.
+  void add(raft::request_id id, std::string_view part, std::string& out);
+
+  /// Appends the last part.
+  void end(raft::request_id id, std::string_view part, std::string& out);
+
+  /// The size of the parts that wait for earlier answers.
+  size_t held_bytes(raft::request_id id) const {
+    return slots_[id - first_].text.size();
+  }
+
+  bool is_first(raft::request_id id) const {
+    return id == first_;
+  }
 
   /// Marks the last request as the last one of the connection, unless it is
   /// already answered: its answer will say `Connection: close`.
@@ -73,6 +99,7 @@ private:
   }
 
   bool is_open(raft::request_id id) const;
+  void pass_on(std::string& out);
 
   std::deque<slot> slots_;
   size_t held_bytes_ = 0;

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <utility>
 
 namespace kvnode {
@@ -22,10 +23,47 @@ constexpr char first_byte_of_tls = 0x16;
 /// The largest content of a record.
 constexpr size_t max_record = 16 << 10;
 
+/// Chooses among the protocols that a client offers (ALPN). Browsers and curl
+/// offer both, and need HTTP/1.1; clients of gRPC offer only HTTP/2.
+int choose_offered(SSL*, const unsigned char** chosen, unsigned char* size,
+                   const unsigned char* offered, unsigned offered_size, void*) {
+  static constexpr unsigned char ours[] = "\x08http/1.1\x02h2";
+  unsigned char* found = nullptr;
+  if (SSL_select_next_proto(&found, size, ours, sizeof(ours) - 1, offered,
+                            offered_size)
+      != OPENSSL_NPN_NEGOTIATED)
+    return SSL_TLSEXT_ERR_NOACK;
+  *chosen = found;
+  return SSL_TLSEXT_ERR_OK;
+}
+
+/// Adds ALPN to each certificate before the first connection uses it.
+class negotiating_context {
+public:
+  explicit negotiating_context(std::shared_ptr<raft::tls_context> certificate)
+    : certificate_(std::move(certificate)) {
+    // nop
+  }
+
+  std::shared_ptr<SSL_CTX> current() {
+    std::lock_guard guard{mutex_};
+    if (auto next = certificate_->current(); next != prepared_) {
+      SSL_CTX_set_alpn_select_cb(next.get(), choose_offered, nullptr);
+      prepared_ = std::move(next);
+    }
+    return prepared_;
+  }
+
+private:
+  std::shared_ptr<raft::tls_context> certificate_;
+  std::mutex mutex_;
+  std::shared_ptr<SSL_CTX> prepared_;
+};
+
 class tls_stream final : public http_stream {
 public:
   tls_stream(raft::tcp_socket socket, tls_mode mode,
-             std::shared_ptr<raft::tls_context> certificate)
+             std::shared_ptr<negotiating_context> certificate)
     : carrier_(open_plain_stream(std::move(socket))),
       mode_(mode),
       certificate_(std::move(certificate)),
@@ -91,7 +129,7 @@ private:
     return mode_ == tls_mode::required ? state::not_encrypted : state::done;
   }
 
-  bool begin_session(const raft::tls_context& certificate) {
+  bool begin_session(negotiating_context& certificate) {
     session_.reset(SSL_new(certificate.current().get()));
     if (!session_ || SSL_set_fd(session_.get(), fd()) != 1)
       return false;
@@ -154,7 +192,7 @@ private:
   std::unique_ptr<http_stream> carrier_;
   tls_mode mode_;
   /// Null when `choose` has decided.
-  std::shared_ptr<raft::tls_context> certificate_;
+  std::shared_ptr<negotiating_context> certificate_;
   bool is_in_handshake_;
   /// Null without TLS.
   raft::openssl_ptr<SSL> session_;
@@ -169,8 +207,9 @@ make_stream_opener(tls_mode mode,
                    std::shared_ptr<raft::tls_context> certificate) {
   if (mode == tls_mode::off)
     return &open_plain_stream;
-  return [mode, certificate = std::move(certificate)](raft::tcp_socket socket) {
-    return std::make_unique<tls_stream>(std::move(socket), mode, certificate);
+  auto context = std::make_shared<negotiating_context>(std::move(certificate));
+  return [mode, context](raft::tcp_socket socket) {
+    return std::make_unique<tls_stream>(std::move(socket), mode, context);
   };
 }
 

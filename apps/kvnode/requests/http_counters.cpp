@@ -11,6 +11,12 @@ void http_tally::add_answers_to(answer_counts& sum) const {
           += count;
 }
 
+void http_tally::add_calls_to(call_counts& sum) const {
+  for (size_t i = 0; i < num_codes; ++i)
+    if (auto count = calls_[i].load())
+      sum[static_cast<grpc_code>(i)] += count;
+}
+
 http_counters http_statistics::totals() const {
   http_counters result;
   for (auto& x : tallies_) {
@@ -24,6 +30,13 @@ answer_counts http_statistics::answers() const {
   answer_counts result;
   for (auto& x : tallies_)
     x.add_answers_to(result);
+  return result;
+}
+
+call_counts http_statistics::calls() const {
+  call_counts result;
+  for (auto& x : tallies_)
+    x.add_calls_to(result);
   return result;
 }
 

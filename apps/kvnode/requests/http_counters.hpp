@@ -1,5 +1,6 @@
 #pragma once
 
+#include "kvnode/requests/call.hpp"
 #include "kvnode/requests/http_message.hpp"
 
 #include <array>
@@ -21,6 +22,9 @@ struct http_counters {
 /// How many requests of each method were answered with each status.
 using answer_counts = std::map<std::pair<http_method, unsigned>, uint64_t>;
 
+/// How many calls of gRPC have ended with each code.
+using call_counts = std::map<grpc_code, uint64_t>;
+
 /// The part of the HTTP server's counters that one worker increases. Any thread
 /// may read it.
 class http_tally {
@@ -33,11 +37,19 @@ public:
     ++answers_[index_of(method, status)];
   }
 
+  void count_call(grpc_code code) {
+    ++calls_[static_cast<size_t>(code)];
+  }
+
   void add_answers_to(answer_counts& sum) const;
+
+  void add_calls_to(call_counts& sum) const;
 
 private:
   static constexpr size_t num_methods
     = size_t{1} + static_cast<size_t>(http_method::other);
+  static constexpr size_t num_codes
+    = size_t{1} + static_cast<size_t>(grpc_code::unauthenticated);
   static constexpr size_t first_status = 100;
   static constexpr size_t num_statuses = 500;
 
@@ -46,6 +58,7 @@ private:
   }
 
   std::array<std::atomic<uint64_t>, num_methods * num_statuses> answers_{};
+  std::array<std::atomic<uint64_t>, num_codes> calls_{};
 };
 
 /// The counters of the whole HTTP server.
@@ -62,6 +75,8 @@ public:
   http_counters totals() const;
 
   answer_counts answers() const;
+
+  call_counts calls() const;
 
   /// The size of all answers that clients have not read.
   std::atomic<size_t> unread_bytes = 0;

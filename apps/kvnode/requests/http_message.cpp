@@ -72,6 +72,13 @@ void add_stamp(std::string& to, const raft::read_stamp& x) {
         "\r\n");
 }
 
+void add_connection(std::string& to, const answer_form& form) {
+  if (form.last)
+    to += "Connection: close\r\n";
+  else if (form.http_1_0)
+    to += "Connection: keep-alive\r\n";
+}
+
 } // namespace
 
 bool entity_tags::fit(version_t current) const {
@@ -94,10 +101,7 @@ void append(std::string& to, const http_answer& answer,
     add(to, "Server-Timing: ", answer.timing, "\r\n");
   if (answer.status == 429 || answer.status == 503)
     to += "Retry-After: 1\r\n";
-  if (form.last)
-    to += "Connection: close\r\n";
-  else if (form.http_1_0)
-    to += "Connection: keep-alive\r\n";
+  add_connection(to, form);
   if (answer.content == http_answer::content_t::json)
     to += "Content-Type: application/json\r\n";
   else if (answer.content == http_answer::content_t::octets)
@@ -116,6 +120,16 @@ void append(std::string& to, const http_answer& answer,
   to += "\r\n";
   if (!form.head)
     to += answer.body();
+}
+
+void append_stream_head(std::string& to, std::string_view content_type,
+                        const answer_form& form) {
+  add(to, "HTTP/1.1 200 OK\r\n", usual_header());
+  add_connection(to, form);
+  // Otherwise nginx would hold back the messages until its buffer is full.
+  add(to, "Content-Type: ", content_type, "\r\nX-Accel-Buffering: no\r\n",
+      form.header, form.http_1_0 ? "" : "Transfer-Encoding: chunked\r\n",
+      "\r\n");
 }
 
 http_answer json_answer(std::string text) {

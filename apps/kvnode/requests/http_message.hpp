@@ -98,6 +98,11 @@ struct answer_form {
 void append(std::string& to, const http_answer& answer,
             const answer_form& form);
 
+/// Appends the head of an answer with status 200 whose body follows in chunks; for
+/// HTTP/1.0, as it is.
+void append_stream_head(std::string& to, std::string_view content_type,
+                        const answer_form& form);
+
 /// Makes an answer with a JSON body: 200.
 http_answer json_answer(std::string text);
 

@@ -56,6 +56,19 @@ raft::metric request_counts(const answer_counts& from) {
   return result;
 }
 
+raft::metric grpc_counts(const call_counts& from) {
+  raft::metric result{"kvnode_grpc_calls_total",
+                      "Ended calls of gRPC by status code.",
+                      metric_kind::counter,
+                      {}};
+  for (auto& [code, count] : from) {
+    auto& sample = result.samples.emplace_back();
+    sample.labels = {{"code", std::to_string(static_cast<int>(code))}};
+    sample.value = static_cast<double>(count);
+  }
+  return result;
+}
+
 raft::metric http_gauge(std::string_view name, std::string_view help,
                         size_t value) {
   return {
@@ -66,6 +79,8 @@ void add_http(std::vector<raft::metric>& to, const http_numbers& from) {
   to.push_back(build_info());
   if (!from.answers.empty())
     to.push_back(request_counts(from.answers));
+  if (!from.calls.empty())
+    to.push_back(grpc_counts(from.calls));
   to.push_back(http_gauge("kvnode_http_connections", "Open connections.",
                           from.connections));
   to.push_back(http_gauge("kvnode_http_max_connections",

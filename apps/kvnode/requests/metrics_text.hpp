@@ -16,6 +16,7 @@ struct http_numbers {
   size_t max_connections = 0;
   /// The size of all answers that clients have not read.
   size_t unread_bytes = 0;
+  call_counts calls{};
 };
 
 /// Returns the metrics of a member in the text format of Prometheus, version

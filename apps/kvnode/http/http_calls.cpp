@@ -1,0 +1,136 @@
+// The requests of HTTP/1.1 that are served by calls.
+
+#include "kvnode/http/http_session.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <initializer_list>
+#include <iterator>
+#include <memory>
+#include <string>
+#include <utility>
+
+namespace kvnode {
+
+/// The channel of one request.
+class http_session::exchange final : public call_site {
+public:
+  exchange(http_session& session, raft::request_id id)
+    : call_site(session.calls()),
+      session_(session),
+      id_(id) {
+    // nop
+  }
+
+  void start(const open_call& step, std::string_view body) {
+    call_ = step.open(*this);
+    if (!has_ended())
+      call_->on_message(body);
+    if (!has_ended())
+      call_->on_end_of_input();
+  }
+
+  /// All earlier requests are answered.
+  bool is_next() const {
+    return session_.queue_.is_first(id_);
+  }
+
+  void answer(const http_answer& whole) override {
+    if (has_ended())
+      return;
+    if (!is_stream_)
+      session_.settle(id_, whole);
+    else
+      session_.queue_.end(id_, is_chunked_ ? "0\r\n\r\n" : "", output());
+    release();
+  }
+
+  void begin_stream(std::string_view content_type) override {
+    if (has_ended() || std::exchange(is_stream_, true))
+      return;
+    auto& queue = session_.queue_;
+    session_.own_.count_answer(queue.find(id_)->method, 200);
+    auto form = queue.form_of(id_);
+    is_chunked_ = !form.http_1_0 && !form.head;
+    // Without chunks, only the end of the connection can end the body.
+    if (form.http_1_0 && !form.head) {
+      form.last = true;
+      session_.phase_ = std::max(session_.phase_, phase_t::closing);
+    }
+    std::string head;
+    append_stream_head(head, content_type, form);
+    write({head});
+    if (form.head)
+      finish(grpc_code::ok, {});
+  }
+
+  void send(std::string_view first, std::string_view rest) override {
+    begin_stream("application/octet-stream");
+    auto size = first.size() + rest.size();
+    // An empty chunk would end the stream.
+    if (has_ended() || size == 0)
+      return;
+    if (!is_chunked_)
+      return write({first, rest});
+    char digits[16];
+    auto* end = std::to_chars(digits, std::end(digits), size, 16).ptr;
+    write({{digits, end}, "\r\n", first, rest, "\r\n"});
+  }
+
+  void finish(grpc_code code, std::string_view text) override {
+    if (code == grpc_code::ok)
+      begin_stream("application/octet-stream");
+    answer(is_stream_ ? http_answer{} : error_answer(503, "timeout", text));
+  }
+
+private:
+  bool can_send() const override {
+    return session_.has_room_for_answers()
+           && session_.queue_.held_bytes(id_) < session_.cfg_.max_unread_bytes;
+  }
+
+  std::string& output() {
+    return session_.output_.text;
+  }
+
+  void write(std::initializer_list<std::string_view> parts) {
+    for (auto x : parts)
+      session_.queue_.add(id_, x, output());
+    // Many streams may be served before the turn ends.
+    if (auto all = session_.unread_bytes();
+        all > session_.held_.get() + guaranteed_bytes)
+      session_.held_.set(all);
+    session_.owner_.changed();
+  }
+
+  http_session& session_;
+  raft::request_id id_;
+  bool is_stream_ = false;
+  bool is_chunked_ = false;
+};
+
+call_table& http_session::calls() {
+  if (!calls_)
+    calls_ = std::make_unique<call_table>(cfg_, owner_);
+  return *calls_;
+}
+
+void http_session::start_call(raft::request_id id, const open_call& step,
+                              std::string_view body) {
+  // Each of its requests to the group has a limit of its own.
+  queue_.lift_deadline(id);
+  calls().add<exchange>(*this, id).start(step, body);
+}
+
+/// A client that has closed its connection cannot be told from one that only
+/// sends no more. It gets the answers that are under way, but a call that could
+/// wait for ever must not outlive it.
+bool http_session::waits_in_vain() const {
+  if (!all_arrived_ || !unsent().empty())
+    return false;
+  return std::ranges::any_of(calls_->sites(), [](auto& x) {
+    return x->is_waiting_for_events() && static_cast<exchange&>(*x).is_next();
+  });
+}
+
+} // namespace kvnode
