@@ -1,45 +1,193 @@
 #include "kvnode/store/kv_content.hpp"
 
-#include <vector>
+#include <caf/raft/assert.hpp>
+
+#include <algorithm>
+#include <utility>
 
 namespace kvnode {
 
-std::unique_lock<std::mutex> kv_content::lock(size_t part) {
-  return std::unique_lock{locks_[part].mutex};
-}
+// -- kv_content ---------------------------------------------------------------
 
 void kv_content::swap(std::shared_ptr<kv_state>& other) {
-  std::vector<std::unique_lock<std::mutex>> guards;
-  for (auto& x : locks_)
-    guards.emplace_back(x.mutex);
-  state_.swap(other);
+  {
+    std::vector<std::unique_lock<std::mutex>> guards;
+    for (auto& x : locks_)
+      guards.emplace_back(x.mutex);
+    guards.emplace_back(state_mutex_);
+    state_.swap(other);
+  }
+  wake_waiters();
+}
+
+void kv_content::collect_garbage(size_t limit) {
+  for (; limit > 0; --limit) {
+    auto x = state_->history.take_garbage();
+    if (!x)
+      return;
+    if (!kv_state::release(*x))
+      continue;
+    hashed_name name{x->key->name()};
+    std::lock_guard guard{locks_[name.part].mutex};
+    state_->remove(name, *x->key);
+  }
 }
 
 raft::bytes kv_content::get(std::string_view key) const {
-  auto part = kv_state::part_of(key);
-  std::lock_guard guard{locks_[part].mutex};
-  auto& known = state_->parts[part];
-  auto at = known.find(key);
-  answer result;
-  if (at == known.end()) {
-    result.kind = answer::kind_t::not_found;
-  } else {
-    result.kind = answer::kind_t::found;
-    result.version = at->second.version;
-    result.value = at->second.value;
-  }
-  return encode(result);
+  hashed_name name{key};
+  std::lock_guard guard{locks_[name.part].mutex};
+  auto* found = state_->find(name);
+  if (found == nullptr || found->newest->is_delete())
+    return encode(answer{.kind = answer::kind_t::not_found});
+  return encode(answer{.kind = answer::kind_t::found,
+                       .version = found->newest->modified(),
+                       .value = raft::as_bytes(found->newest->value())});
 }
 
 version_t kv_content::find(std::string_view key, raft::bytes& value) const {
-  auto part = kv_state::part_of(key);
-  std::lock_guard guard{locks_[part].mutex};
-  auto& known = state_->parts[part];
-  auto at = known.find(key);
-  if (at == known.end())
+  hashed_name name{key};
+  std::lock_guard guard{locks_[name.part].mutex};
+  auto* found = state_->find(name);
+  if (found == nullptr || found->newest->is_delete())
     return version_t{};
-  value.assign(at->second.value.begin(), at->second.value.end());
-  return at->second.version;
+  auto from = raft::as_bytes(found->newest->value());
+  value.assign(from.begin(), from.end());
+  return found->newest->modified();
+}
+
+change_source::bounds kv_content::present() const {
+  std::lock_guard guard{state_mutex_};
+  return state_->history.present();
+}
+
+change_source::progress
+kv_content::read(version_t first,
+                 const std::function<void(const key_change&)>& each,
+                 const std::function<bool()>& go_on) const {
+  std::unique_lock guard{state_mutex_};
+  auto kept = state_;
+  guard.unlock();
+  return kept->history.read(first, each, go_on);
+}
+
+void kv_content::wake_after(const void* owner, version_t seen,
+                            std::function<void()> wake) {
+  std::lock_guard guard{waiters_mutex_};
+  std::erase_if(waiters_, [&](auto& x) { return x.owner == owner; });
+  if (!wake)
+    return;
+  // First, so that the store sees this or `present` sees the store's change.
+  has_waiters_ = true;
+  if (present().newest > seen)
+    wake();
+  else
+    waiters_.push_back({owner, seen, std::move(wake)});
+}
+
+void kv_content::wake_waiters() {
+  if (!has_waiters_)
+    return;
+  std::lock_guard guard{waiters_mutex_};
+  auto newest = state_->history.bounds().newest;
+  for (;;) {
+    auto due = std::find_if(waiters_.begin(), waiters_.end(),
+                            [&](auto& x) { return x.seen < newest; });
+    if (due == waiters_.end())
+      break;
+    auto wake = std::move(due->wake);
+    waiters_.erase(due);
+    wake();
+  }
+  has_waiters_ = !waiters_.empty();
+}
+
+// -- kv_writer ----------------------------------------------------------------
+
+kv_writer::~kv_writer() {
+  auto& changes = content_.pending_;
+  for (; !changes.empty(); changes.pop_back())
+    state_.undo(changes.back());
+  unlock();
+  if (changes.capacity() > max_transaction_parts)
+    changes.shrink_to_fit();
+}
+
+void kv_writer::put(const hashed_name& name, stored_key* known,
+                    std::string_view value, lease_id lease) {
+  key_record next{.value = value,
+                  .created = revision_,
+                  .modified = revision_,
+                  .writes = 1,
+                  .lease = lease};
+  // Version 1 does not count, since its snapshots lack these numbers.
+  if (known != nullptr && state_.history.bounds().has_history
+      && is_live(known->newest)) {
+    auto old = known->newest->record({});
+    next.created = old.created;
+    next.writes = old.writes + 1;
+  }
+  lock(name.part);
+  auto* key = known != nullptr ? known : state_.add(name);
+  content_.pending_.push_back(state_.write(*key, next));
+}
+
+void kv_writer::erase(stored_key& key) {
+  lock(keys_ == extent::one_key ? hashed_name{key.name()}.part : 0);
+  content_.pending_.push_back(state_.write(key, {.modified = revision_}));
+}
+
+void kv_writer::commit() {
+  // More than an entry adds, so that garbage never piles up.
+  constexpr size_t extra_garbage = 16;
+  auto& changes = content_.pending_;
+  if (changes.empty())
+    return;
+  state_.history.append(changes);
+  unlock();
+  if (!state_.leases.all().empty())
+    move_keys_between_leases();
+  auto count = changes.size();
+  changes.clear();
+  content_.wake_waiters();
+  content_.collect_garbage(count + extra_garbage);
+}
+
+void kv_writer::lock(size_t part) {
+  auto is_one = keys_ == extent::one_key;
+  if (end_locked_ > 0) {
+    CAF_RAFT_ASSERT(!is_one);
+    return;
+  }
+  first_locked_ = is_one ? part : 0;
+  end_locked_ = is_one ? part + 1 : num_key_parts;
+  for (auto i = first_locked_; i < end_locked_; ++i)
+    content_.locks_[i].mutex.lock();
+}
+
+void kv_writer::unlock() {
+  for (auto i = first_locked_; i < end_locked_; ++i)
+    content_.locks_[i].mutex.unlock();
+  end_locked_ = 0;
+}
+
+void kv_writer::move_keys_between_leases() {
+  auto& leases = state_.leases;
+  auto old_lease = [](const stored_change& x) {
+    return x.version->older != nullptr ? x.version->older->lease() : 0;
+  };
+  // First all that arrive, so that no lease ends which gets another key.
+  for (auto& x : content_.pending_)
+    if (auto id = x.version->lease(); id != 0 && id != old_lease(x))
+      leases.find(id)->keys.insert(x.key->name());
+  for (auto& x : content_.pending_) {
+    auto id = old_lease(x);
+    if (id == 0 || id == x.version->lease())
+      continue;
+    auto* left = leases.find(id);
+    left->keys.erase(x.key->name());
+    if (left->ends_with_keys && left->keys.empty())
+      leases.erase(id);
+  }
 }
 
 } // namespace kvnode

@@ -4,19 +4,22 @@
 #include "kvnode/store/kv_state.hpp"
 
 #include <array>
+#include <atomic>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string_view>
+#include <vector>
 
 namespace kvnode {
 
-/// The state of a kv_store, in which other threads look up keys while the store
-/// changes it.
+/// The state of a kv_store, in which other threads look up keys and read the
+/// history while the store changes it.
 ///
-/// Only the store's thread writes, so it reads without a lock. It locks a part
-/// of the keys while it changes one of them, as others do while they read one.
-/// So a write rarely has to wait, even if the kernel interrupts a reader.
+/// Only the store's thread writes (`kv_writer`), so it reads without a lock. It
+/// locks a part of the keys while it changes one of them, as others do while they
+/// read one. So a write rarely has to wait, even if the kernel interrupts a reader.
 class kv_content final : public change_source {
 public:
   // -- for the store's thread -------------------------------------------------
@@ -25,11 +28,14 @@ public:
     return state_;
   }
 
-  /// Locks a part of the state. Hold this while one of its records changes.
-  std::unique_lock<std::mutex> lock(size_t part);
-
   /// Exchanges the whole state.
   void swap(std::shared_ptr<kv_state>& other);
+
+  /// Frees the memory of at most so many compacted changes.
+  void collect_garbage(size_t limit);
+
+  /// Calls those who wait for a revision that the state now has.
+  void wake_waiters();
 
   // -- for all threads --------------------------------------------------------
 
@@ -40,29 +46,88 @@ public:
   /// @returns Its version; zero: there is no such key.
   version_t find(std::string_view key, raft::bytes& value) const;
 
-  // Version 1 of the store has no history.
+  bounds present() const override;
 
-  bounds present() const override {
-    return {.newest = version_t{1}};
-  }
+  progress read(version_t first,
+                const std::function<void(const key_change&)>& each,
+                const std::function<bool()>& go_on) const override;
 
-  progress read(version_t first, const std::function<void(const key_change&)>&,
-                const std::function<bool()>&) const override {
-    return {.next = first};
-  }
-
-  void wake_after(const void*, version_t, std::function<void()>) override {
-    // nop
-  }
+  void wake_after(const void* owner, version_t seen,
+                  std::function<void()> wake) override;
 
 private:
+  friend class kv_writer;
+
   /// On a cache line of its own, since several threads lock at the same time.
   struct alignas(64) part_lock {
     std::mutex mutex;
   };
 
-  mutable std::array<part_lock, kv_state::num_parts> locks_;
+  struct waiter {
+    const void* owner;
+    version_t seen;
+    std::function<void()> wake;
+  };
+
+  mutable std::array<part_lock, num_key_parts> locks_;
+  /// Either this or the lock of any part keeps `state_` from being exchanged.
+  mutable std::mutex state_mutex_;
   std::shared_ptr<kv_state> state_ = std::make_shared<kv_state>();
+  /// The changes of the present `kv_writer`; here, so that it allocates nothing.
+  std::vector<stored_change> pending_;
+  /// Held while a waiter is called, which may wait again.
+  std::recursive_mutex waiters_mutex_;
+  std::vector<waiter> waiters_;
+  std::atomic<bool> has_waiters_{false};
+};
+
+/// Changes keys for one entry. Other threads see all of its changes at `commit`,
+/// and none without it.
+class kv_writer {
+public:
+  /// With several keys, it locks all parts.
+  enum class extent { one_key, many_keys };
+
+  kv_writer(kv_content& content, version_t revision, extent keys)
+    : content_(content),
+      state_(*content.state()),
+      revision_(revision),
+      keys_(keys) {
+    // nop
+  }
+
+  /// Takes back all changes that are not committed.
+  ~kv_writer();
+
+  kv_writer(const kv_writer&) = delete;
+  kv_writer& operator=(const kv_writer&) = delete;
+
+  /// @param known The result of `kv_state::find`.
+  void put(const hashed_name& name, stored_key* known, std::string_view value,
+           lease_id lease);
+
+  /// @pre The key exists.
+  void erase(stored_key& key);
+
+  /// Frees nothing that the changes have replaced, unless the store has no history.
+  void commit();
+
+  bool has_changes() const {
+    return !content_.pending_.empty();
+  }
+
+private:
+  void lock(size_t part);
+  void unlock();
+  void move_keys_between_leases();
+
+  kv_content& content_;
+  kv_state& state_;
+  version_t revision_;
+  extent keys_;
+  /// The parts from `first_locked_` up to `end_locked_`, without it.
+  size_t first_locked_ = 0;
+  size_t end_locked_ = 0;
 };
 
 } // namespace kvnode

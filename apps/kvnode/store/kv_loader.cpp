@@ -2,9 +2,12 @@
 
 #include "kvnode/store/kv_view.hpp"
 
+#include <boost/endian/conversion.hpp>
+
 #include <algorithm>
-#include <array>
 #include <stdexcept>
+#include <string>
+#include <utility>
 
 namespace kvnode {
 
@@ -12,82 +15,78 @@ namespace {
 
 constexpr size_t number_size = 8;
 
-/// Limits of the memory that is reserved for data that is announced but has not
-/// arrived: the snapshot may be damaged.
-constexpr uint64_t max_keys_announced = 1 << 22;
-constexpr uint64_t max_bytes_announced = 64 << 20;
-
-/// How many records are inserted into the maps at once.
-constexpr size_t at_once = 64;
-
-uint64_t number_at(raft::bytes_view from, size_t place) {
-  uint64_t result = 0;
-  for (size_t i = 0; i < number_size; ++i)
-    result |= std::to_integer<uint64_t>(from[place * number_size + i])
-              << (8 * i);
-  return result;
-}
-
 [[noreturn]] void refuse(const std::string& reason) {
   throw std::runtime_error{"cannot load the snapshot: " + reason};
 }
 
 } // namespace
 
-kv_loader::kv_loader(kv_content& of)
+kv_loader::kv_loader(kv_content& of, store_clock clock)
   : of_(of),
+    clock_(std::move(clock)),
     fresh_(std::make_shared<kv_state>()) {
   // nop
 }
 
 void kv_loader::write(raft::bytes_view from) {
-  while (take(from)) {
-    // nop
+  for (raft::bytes_view whole; next_ != item::end; begun_.clear()) {
+    auto has_texts = next_ == item::card || next_ == item::record;
+    if (!has_numbers_) {
+      if (!gather(from, numbers_of_next() * number_size, whole))
+        return;
+      take_numbers(whole);
+      has_numbers_ = has_texts;
+      if (!has_texts)
+        take_item({}, {});
+      else if (std::max(numbers_[0], numbers_[1]) > INT32_MAX)
+        refuse("a key or value is too large");
+    } else {
+      if (!gather(from, numbers_[0] + numbers_[1], whole))
+        return;
+      has_numbers_ = false;
+      auto texts = raft::as_text(whole);
+      take_item(texts.substr(0, numbers_[0]), texts.substr(numbers_[0]));
+    }
   }
+  if (!from.empty())
+    refuse("it continues after its last key");
 }
 
 void kv_loader::finish() {
-  if (next_ != part::end)
+  if (next_ != item::end)
     refuse("its end is missing");
-  place_all();
+  if (orphans_ > 0)
+    refuse("a key has a lease that does not exist");
+  if (!bounds_.has_history) {
+    // Format 1 lacks the revisions of deletes.
+    bounds_.newest = std::max(bounds_.newest, of_.present().newest);
+    fresh_->history.set_bounds(bounds_);
+  }
+  fresh_->leases.restart_all(clock_());
   of_.swap(fresh_);
 }
 
-/// Parses the next part.
-/// @returns Whether all of it was there.
-bool kv_loader::take(raft::bytes_view& from) {
-  if (next_ == part::value)
-    return take_value(from);
-  if (next_ == part::end) {
-    if (!from.empty())
-      refuse("it continues after its last key");
-    return false;
+size_t kv_loader::numbers_of_next() const {
+  switch (next_) {
+    case item::head:
+      return bounds_.has_history ? 4 : 1;
+    case item::lease:
+      return 4;
+    case item::card:
+      return 3;
+    case item::record:
+      return bounds_.has_history ? 6 : 3;
+    default:
+      return 1;
   }
-  raft::bytes_view whole;
-  if (!gather(from, whole))
-    return false;
-  if (next_ == part::head)
-    take_head(whole);
-  else if (next_ == part::record_head)
-    take_record_head(whole);
-  else
-    take_key(whole);
-  begun_.clear();
-  return true;
 }
 
-/// Returns the size of the next part, which is zero only for an empty key.
-size_t kv_loader::size_of_next() const {
-  if (next_ == part::head)
-    return 2 * number_size;
-  return next_ == part::record_head ? 3 * number_size : key_size_;
-}
-
-/// Collects the bytes of the next part.
-/// @param whole Set to the part when it is complete.
-/// @returns Whether it is complete.
-bool kv_loader::gather(raft::bytes_view& from, raft::bytes_view& whole) {
-  auto size = size_of_next();
+/// Collects the next bytes. It reserves no memory for those that have not arrived:
+/// the snapshot may be damaged.
+/// @param whole Set to them when they are complete.
+/// @returns Whether they are complete.
+bool kv_loader::gather(raft::bytes_view& from, size_t size,
+                       raft::bytes_view& whole) {
   auto piece = from.first(std::min(from.size(), size - begun_.size()));
   from = from.subspan(piece.size());
   if (piece.size() == size) {
@@ -99,76 +98,136 @@ bool kv_loader::gather(raft::bytes_view& from, raft::bytes_view& whole) {
   return begun_.size() == size;
 }
 
-void kv_loader::take_head(raft::bytes_view head) {
-  auto format = number_at(head, 0);
-  if (format != kv_format)
+void kv_loader::take_numbers(raft::bytes_view from) {
+  auto* first = reinterpret_cast<const unsigned char*>(from.data());
+  for (size_t i = 0; i < from.size() / number_size; ++i)
+    numbers_[i] = boost::endian::load_little_u64(first + i * number_size);
+}
+
+void kv_loader::take_item(std::string_view first, std::string_view second) {
+  if (next_ == item::format)
+    return take_format();
+  if (next_ == item::head) {
+    take_head();
+  } else if (next_ == item::lease) {
+    take_lease();
+  } else if (next_ == item::card) {
+    raft::server_id id{numbers_[2]};
+    auto& cards = fresh_->cards;
+    if (!cards.empty() && id <= cards.rbegin()->first)
+      refuse("its members are not in order");
+    cards[id] = {std::string{first}, std::string{second}};
+    --cards_left_;
+  } else {
+    take_record(first, second);
+  }
+  if (leases_left_ > 0)
+    next_ = item::lease;
+  else if (cards_left_ > 0)
+    next_ = item::card;
+  else
+    next_ = records_left_ > 0 ? item::record : item::end;
+}
+
+void kv_loader::take_format() {
+  auto format = numbers_[0];
+  if (format != format_without_history && format != format_with_history)
     refuse("it has format " + std::to_string(format)
-           + ", but this version of kvnode reads format "
-           + std::to_string(kv_format) + ". Update this member");
-  left_ = number_at(head, 1);
-  // The parts are not equally large.
-  auto average = std::min(left_, max_keys_announced) / kv_state::num_parts;
-  for (auto& part : fresh_->parts)
-    part.reserve(average + average / 8);
-  next_record();
+           + ", but this version of kvnode reads formats 1 and 2. Update this "
+             "member");
+  bounds_.has_history = format == format_with_history;
+  next_ = item::head;
 }
 
-void kv_loader::take_record_head(raft::bytes_view head) {
-  key_size_ = number_at(head, 0);
-  value_size_ = number_at(head, 1);
-  version_ = version_t{number_at(head, 2)};
-  next_ = part::key;
+void kv_loader::take_head() {
+  if (!bounds_.has_history) {
+    records_left_ = numbers_[0];
+    return;
+  }
+  bounds_.compacted = version_t{numbers_[0]};
+  bounds_.newest = version_t{numbers_[1]};
+  leases_left_ = numbers_[2];
+  cards_left_ = numbers_[3];
+  if (!bounds_.newest || bounds_.compacted > bounds_.newest)
+    refuse("its revisions are not in order");
+  fresh_->history.set_bounds(bounds_);
 }
 
-void kv_loader::take_key(raft::bytes_view from) {
-  auto key = raft::as_text(from);
-  auto& order = fresh_->order;
-  if (newest_.empty() ? !order.empty() && key <= *order.rbegin()
-                      : key <= newest_.back().first)
+void kv_loader::take_lease() {
+  auto id = static_cast<lease_id>(numbers_[0]);
+  auto seconds = static_cast<int64_t>(numbers_[1]);
+  auto& known = fresh_->leases.all();
+  if (id == 0 || (!known.empty() && id <= known.rbegin()->first)
+      || seconds < min_lease_seconds || seconds > max_lease_seconds
+      || numbers_[3] > 1)
+    refuse("a lease is invalid");
+  fresh_->leases.grant(id,
+                       {.seconds = seconds,
+                        .renewed = raft::index_t{numbers_[2]},
+                        .ends_with_keys = numbers_[3] == 1},
+                       raft::time_point{});
+  --leases_left_;
+}
+
+void kv_loader::take_record(std::string_view key, std::string_view value) {
+  version_t modified{numbers_[2]};
+  key_record x{key, value, modified, modified, 1};
+  if (!bounds_.has_history) {
+    bounds_.newest = std::max(bounds_.newest, modified);
+    --records_left_;
+  } else if (numbers_ == decltype(numbers_){}) {
+    records_left_ = 0;
+    return;
+  } else {
+    x.created = version_t{numbers_[3]};
+    x.writes = numbers_[4];
+    x.lease = static_cast<lease_id>(numbers_[5]);
+  }
+  auto is_change = bounds_.has_history && modified >= bounds_.compacted;
+  hashed_name name{key};
+  auto* known = is_change ? fresh_->find(name) : nullptr;
+  if (is_change)
+    check_change(x, known);
+  else if (last_change_ || x.writes == 0
+           || (fresh_->live().size() > 0 && key <= fresh_->live().last()))
     refuse("its keys are not in order");
-  if (newest_.size() == at_once)
-    place_all();
-  auto& made = newest_.emplace_back(key, kv_record{version_, {}});
-  made.second.value.reserve(std::min(value_size_, max_bytes_announced));
-  next_ = part::value;
-}
-
-bool kv_loader::take_value(raft::bytes_view& from) {
-  auto& value = newest_.back().second.value;
-  auto missing = value_size_ - value.size();
-  auto piece = from.first(std::min<uint64_t>(from.size(), missing));
-  from = from.subspan(piece.size());
-  value.insert(value.end(), piece.begin(), piece.end());
-  if (piece.size() < missing)
-    return false;
-  --left_;
-  next_record();
-  return true;
-}
-
-/// Moves the newest records into the maps. With many keys, most of the time is
-/// spent on fetching their buckets from memory. Prefetching them all first lets
-/// these accesses overlap, which insertions alone would not.
-void kv_loader::place_all() {
-  std::array<kv_state::map*, at_once> parts;
-  std::array<size_t, at_once> buckets;
-  for (size_t i = 0; i < newest_.size(); ++i) {
-    parts[i] = &fresh_->part_with(newest_[i].first);
-    buckets[i] = parts[i]->bucket(newest_[i].first);
+  auto change = fresh_->write(known != nullptr ? *known : *fresh_->add(name),
+                              x);
+  if (is_change) {
+    fresh_->history.append({&change, 1});
+    last_change_ = modified;
   }
-  for (size_t i = 0; i < newest_.size(); ++i)
-    if (auto at = parts[i]->begin(buckets[i]); at != parts[i]->end(buckets[i]))
-      __builtin_prefetch(&*at);
-  for (size_t i = 0; i < newest_.size(); ++i) {
-    auto& [key, record] = newest_[i];
-    auto at = parts[i]->emplace(std::move(key), std::move(record)).first;
-    fresh_->order.emplace_hint(fresh_->order.end(), at->first);
-  }
-  newest_.clear();
+  move_between_leases(change);
 }
 
-void kv_loader::next_record() {
-  next_ = left_ > 0 ? part::record_head : part::end;
+/// Refuses a change that cannot follow those before it.
+void kv_loader::check_change(const key_record& x,
+                             const stored_key* known) const {
+  if (!x.modified || x.modified < last_change_ || x.modified > bounds_.newest)
+    refuse("its revisions are not in order");
+  auto exists = known != nullptr && is_live(known->newest);
+  auto old = exists ? known->newest->record(x.key) : key_record{};
+  auto fits = x.writes == 0
+                ? exists && !x.created && x.value.empty() && x.lease == 0
+                : x.writes == old.writes + 1
+                    && x.created == (exists ? old.created : x.modified);
+  if (!fits)
+    refuse("a change does not fit its key");
+}
+
+void kv_loader::move_between_leases(const stored_change& x) {
+  if (auto* old = x.version->older; old != nullptr && old->lease() != 0) {
+    if (auto* lease = fresh_->leases.find(old->lease()))
+      lease->keys.erase(x.key->name());
+    else
+      --orphans_;
+  }
+  if (x.version->lease() == 0)
+    return;
+  if (auto* lease = fresh_->leases.find(x.version->lease()))
+    lease->keys.insert(x.key->name());
+  else
+    ++orphans_;
 }
 
 } // namespace kvnode

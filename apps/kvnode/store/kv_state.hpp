@@ -1,60 +1,114 @@
 #pragma once
 
-#include "kvnode/store/kv_codec.hpp"
+#include "kvnode/store/change_log.hpp"
+#include "kvnode/store/key_order.hpp"
+#include "kvnode/store/key_table.hpp"
+#include "kvnode/store/lease_table.hpp"
 
 #include <array>
 #include <cstddef>
-#include <functional>
-#include <set>
+#include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 
 namespace kvnode {
 
-class kv_view;
-
-struct kv_record {
-  version_t version;
-  raft::bytes value;
+struct stored_card {
+  std::string name;
+  std::string client_urls;
 };
 
-/// The contents of a kv_store.
+/// The contents of a kv_store. It has no locks for the keys: see `kv_content`.
 ///
-/// Hash maps find keys (with 100,000 keys five times as fast as a tree), and an
-/// ordered index beside them serves lists. No answer depends on the order of a
-/// hash map.
-struct kv_state {
-  struct hash {
-    using is_transparent = void;
-
-    // Not noexcept: this makes libstdc++ store the hash of each key, and it
-    // compares fewer keys.
-    size_t operator()(std::string_view key) const {
-      return std::hash<std::string_view>{}(key);
+/// Hash tables find keys, and ordered indexes serve ranges. Deleted keys stay for
+/// as long as the history needs them, but in an index of their own: a range in
+/// the present never steps over them, which would make queues and locks slow.
+class kv_state {
+public:
+  /// Visits keys in order. Valid until the next change.
+  class cursor {
+  public:
+    /// @returns Null after the last key.
+    stored_key* get() const {
+      return (is_at_live() ? live_ : deleted_).get();
     }
+
+    void next() {
+      (is_at_live() ? live_ : deleted_).next();
+    }
+
+  private:
+    friend class kv_state;
+
+    bool is_at_live() const {
+      return deleted_.get() == nullptr
+             || (live_.get() != nullptr
+                 && live_.get()->name() < deleted_.get()->name());
+    }
+
+    key_order::cursor live_;
+    key_order::cursor deleted_;
   };
 
-  using map = std::unordered_map<std::string, kv_record, hash, std::equal_to<>>;
+  kv_state() = default;
+  ~kv_state();
 
-  /// The records are divided by key, so that threads can lock a part of them
-  /// (`kv_content`).
-  static constexpr size_t num_parts = 32;
+  kv_state(const kv_state&) = delete;
+  kv_state& operator=(const kv_state&) = delete;
 
-  static size_t part_of(std::string_view key) {
-    return hash{}(key) % num_parts;
+  /// Also finds deleted keys.
+  /// @returns Null if there is no such key.
+  stored_key* find(const hashed_name& name) const {
+    return parts_[name.part].find(name);
   }
 
-  /// Returns the part that has the record of a key, if there is one.
-  map& part_with(std::string_view key) {
-    return parts[part_of(key)];
+  /// The keys that exist.
+  const key_order& live() const {
+    return live_;
   }
 
-  std::array<map, num_parts> parts;
-  /// All keys, in order of their bytes.
-  std::set<std::string_view> order;
-  /// The open view, which must be told before a write; null if there is none.
-  kv_view* open_view = nullptr;
+  /// The size of their names and values.
+  uint64_t live_bytes() const {
+    return live_bytes_;
+  }
+
+  /// Returns a name that no key comes after, not even a deleted one.
+  std::string_view last_name() const;
+
+  /// Returns a cursor over all keys from a name on, also the deleted ones.
+  cursor all_from(std::string_view name) const;
+
+  /// Adds a key, which needs a `write` at once.
+  stored_key* add(const hashed_name& name);
+
+  /// Gives a key its next version. The result must be appended to `history`, or
+  /// undone.
+  /// @param x Zero `writes` delete the key.
+  stored_change write(stored_key& key, const key_record& x);
+
+  /// Takes back the last write of a key.
+  void undo(const stored_change& x);
+
+  /// Frees what only this compacted change has needed, except for a deleted key.
+  /// @returns Whether the key is deleted and must now be removed.
+  static bool release(const stored_change& x);
+
+  /// Removes and frees a key.
+  void remove(const hashed_name& name, stored_key& key);
+
+  change_log history;
+  lease_table leases;
+  std::map<raft::server_id, stored_card> cards;
+
+private:
+  key_order* order_for(const stored_version* x);
+  void set_newest(stored_key& key, stored_version* x);
+
+  std::array<key_table, num_key_parts> parts_;
+  key_order live_;
+  key_order deleted_;
+  uint64_t live_bytes_ = 0;
 };
 
 } // namespace kvnode

@@ -1,14 +1,21 @@
 #include "kvnode/store/kv_store.hpp"
 
 #include "kvnode/store/kv_loader.hpp"
+#include "kvnode/store/kv_transaction.hpp"
 #include "kvnode/store/kv_view.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <stdexcept>
+#include <utility>
 
 namespace kvnode {
 
 namespace {
+
+/// How many changes a compaction frees itself, in a few milliseconds. Later writes
+/// free the others.
+constexpr size_t freed_by_compaction = 16'384;
 
 /// @param current The version of the key; zero: there is no such key.
 bool holds(const condition& only, version_t current) {
@@ -25,74 +32,39 @@ bool holds(const condition& only, version_t current) {
   return false;
 }
 
-/// Releases memory if the previous value was much larger.
-void trim(raft::bytes& xs) {
-  if (xs.capacity() > 2 * xs.size() + 64)
-    xs.shrink_to_fit();
-}
-
-answer refusal(answer::kind_t kind, version_t current) {
-  answer result;
-  result.kind = kind;
-  result.version = current;
-  return result;
-}
-
 } // namespace
 
 kv_store::kv_store(std::shared_ptr<kv_content> content, bool has_own_thread,
-                   std::function<raft::time_point()>)
+                   store_clock clock)
   : content_(std::move(content)),
-    has_own_thread_(has_own_thread) {
+    has_own_thread_(has_own_thread),
+    clock_(clock ? std::move(clock) : std::chrono::steady_clock::now) {
   auto empty = std::make_shared<kv_state>();
   content_->swap(empty);
 }
 
-raft::bytes kv_store::apply(raft::index_t index, raft::bytes_view payload) {
-  auto cmd = decode_command(payload);
-  if (!cmd)
-    throw std::runtime_error{"invalid kvnode command: " + cmd.error().text};
-  auto part = kv_state::part_of(cmd->key);
-  auto& known = state().parts[part];
-  auto at = known.find(cmd->key);
-  auto current = at == known.end() ? version_t{} : at->second.version;
-  if (!holds(cmd->only, current))
-    return encode(refusal(answer::kind_t::precondition_failed, current));
-  if (cmd->op == command::op_t::put)
-    return encode(put(index, *cmd, part, at));
-  if (!current)
-    return encode(refusal(answer::kind_t::not_found, current));
-  return encode(erase(part, at));
+raft::bytes kv_store::apply_entry(const raft::entry_info& entry,
+                                  raft::bytes_view payload) {
+  auto any = decode_any_command(payload);
+  if (!any)
+    throw std::runtime_error{"invalid kvnode command: " + any.error().text};
+  see_term(entry.term);
+  if (auto* cmd = std::get_if<command>(&*any))
+    return encode(write(*cmd, entry.index));
+  return serve(std::get<store_request>(*any), entry);
 }
 
-answer kv_store::put(raft::index_t index, const command& cmd, size_t part,
-                     records::iterator at) {
-  auto guard = content_->lock(part);
-  auto& known = state().parts[part];
-  auto is_new = at == known.end();
-  before_write(cmd.key, is_new ? nullptr : &at->second);
-  if (is_new) {
-    at = known.emplace(std::string{cmd.key}, kv_record{}).first;
-    state().order.insert(at->first);
-  }
-  auto& to = at->second;
-  to.version = index;
-  to.value.assign(cmd.value.begin(), cmd.value.end());
-  trim(to.value);
-  return {.kind = answer::kind_t::done, .version = index};
-}
-
-answer kv_store::erase(size_t part, records::iterator at) {
-  auto guard = content_->lock(part);
-  before_write(at->first, &at->second);
-  state().order.erase(at->first);
-  state().parts[part].erase(at);
-  return answer{};
-}
-
-void kv_store::before_write(std::string_view key, kv_record* old) {
-  if (auto* view = state().open_view)
-    view->before_write(key, old);
+raft::bytes kv_store::query(raft::bytes_view payload) {
+  auto any = decode_any_query(payload);
+  if (!any)
+    return {};
+  if (auto* asked = std::get_if<kvnode::query>(&*any))
+    return asked->op == query::op_t::get ? content_->get(asked->key)
+                                         : encode(list(*asked));
+  auto& request = std::get<store_request>(*any);
+  if (kind_of(request) == raft::request_kind::command)
+    return {};
+  return serve(request, {});
 }
 
 std::unique_ptr<raft::state_view> kv_store::view() {
@@ -100,34 +72,222 @@ std::unique_ptr<raft::state_view> kv_store::view() {
 }
 
 std::unique_ptr<raft::state_loader> kv_store::loader() {
-  return std::make_unique<kv_loader>(*content_);
+  return std::make_unique<kv_loader>(*content_, clock_);
 }
 
-raft::bytes kv_store::query(raft::bytes_view payload) {
-  auto asked = decode_query(payload);
-  if (!asked)
-    return {};
-  return asked->op == query::op_t::get ? content_->get(asked->key)
-                                       : encode(list(*asked));
+// -- version 1 ----------------------------------------------------------------
+
+answer kv_store::write(const command& cmd, raft::index_t index) {
+  hashed_name name{cmd.key};
+  auto* key = state().find(name);
+  auto exists = key != nullptr && is_live(key->newest);
+  auto current = exists ? key->newest->modified() : version_t{};
+  if (!holds(cmd.only, current))
+    return {.kind = answer::kind_t::precondition_failed, .version = current};
+  auto is_put = cmd.op == command::op_t::put;
+  if (!is_put && !exists)
+    return {.kind = answer::kind_t::not_found};
+  kv_writer writer{*content_, index, kv_writer::extent::one_key};
+  if (is_put)
+    writer.put(name, key, raft::as_text(cmd.value), lease_id{});
+  else
+    writer.erase(*key);
+  writer.commit();
+  return {.kind = answer::kind_t::done,
+          .version = is_put ? index : version_t{}};
 }
 
 answer kv_store::list(const kvnode::query& wanted) const {
   answer result;
   result.kind = answer::kind_t::page;
   size_t taken = 0;
-  auto& order = state().order;
-  for (auto i = order.lower_bound(std::max(wanted.prefix, wanted.start));
-       i != order.end() && i->starts_with(wanted.prefix); ++i) {
-    auto& found = state().part_with(*i).find(*i)->second;
-    taken += i->size() + found.value.size();
+  for (auto at = state().live().from(std::max(wanted.prefix, wanted.start));
+       at.get() != nullptr && at.get()->name().starts_with(wanted.prefix);
+       at.next()) {
+    auto found = at.get()->newest->record(at.get()->name());
+    taken += found.key.size() + found.value.size();
     if (result.items.size() == wanted.limit
         || (taken > max_page_bytes && !result.items.empty())) {
-      result.next = *i;
+      result.next = found.key;
       break;
     }
-    result.items.push_back({*i, found.version, found.value});
+    result.items.push_back(
+      {found.key, found.modified, raft::as_bytes(found.value)});
   }
   return result;
+}
+
+// -- the switch ---------------------------------------------------------------
+
+void kv_store::upgrade_state(const raft::entry_info& entry) {
+  content_->collect_garbage(SIZE_MAX);
+  // Without keys, it is as if it had always been empty. So clients of a new cluster
+  // can watch from revision 1.
+  state().history.set_bounds(
+    {.compacted = size() == 0 ? version_t{} : entry.index,
+     .newest = std::max(entry.index, state().history.bounds().newest),
+     .has_history = true});
+  content_->wake_waiters();
+}
+
+void kv_store::enter_version(uint64_t version) {
+  // A group that a later program has founded begins without an upgrade.
+  if (version > 1 && !state().history.bounds().has_history)
+    upgrade_state({.index = state().history.bounds().newest, .term = {}});
+}
+
+// -- version 2 ----------------------------------------------------------------
+
+/// @param entry Empty for a query.
+raft::bytes kv_store::serve(const store_request& x,
+                            const raft::entry_info& entry) {
+  auto& bounds = state().history.bounds();
+  auto result = bounds.has_history
+                  ? std::visit([&](auto& y) { return on(y, entry); }, x)
+                  : store_result{.error = store_error::not_switched};
+  result.revision = bounds.newest;
+  result.compacted = bounds.compacted;
+  return encode_result(result);
+}
+
+store_result kv_store::on(const transaction& x, const raft::entry_info& entry) {
+  return run_transaction(*content_, x, entry.index, clock_);
+}
+
+store_result kv_store::on(const compact_history& x, const raft::entry_info&) {
+  auto& bounds = state().history.bounds();
+  if (x.revision > bounds.newest)
+    return {.error = store_error::future_revision};
+  if (bounds.compacted && x.revision <= bounds.compacted)
+    return {.error = store_error::compacted};
+  state().history.compact(x.revision);
+  content_->collect_garbage(freed_by_compaction);
+  return {};
+}
+
+store_result kv_store::on(const member_card& x, const raft::entry_info&) {
+  if (x.name.empty() && x.client_urls.empty())
+    state().cards.erase(x.id);
+  else
+    state().cards[x.id] = {std::string{x.name}, std::string{x.client_urls}};
+  return {};
+}
+
+store_result kv_store::on(describe_store, const raft::entry_info&) const {
+  store_result result{.keys = size(),
+                      .live_bytes = state().live_bytes(),
+                      .history_bytes = state().history.bytes()};
+  for (auto& [id, card] : state().cards)
+    result.members.push_back({id, card.name, card.client_urls});
+  return result;
+}
+
+store_result kv_store::on(const hash_store& x, const raft::entry_info&) const {
+  if (auto error = check_revision(state(), x.revision);
+      error != store_error::none)
+    return {.error = error};
+  auto revision = x.revision ? x.revision : state().history.bounds().newest;
+  uint64_t hash = 0;
+  uint64_t steps = 0;
+  for (auto at = state().all_from(""); auto* key = at.get(); at.next())
+    if (auto* version = version_at(*key, revision, steps)) {
+      auto y = version->record(key->name());
+      hash = sip_hash({hash ^ y.writes, y.modified.value}, y.key);
+      hash = sip_hash({hash ^ static_cast<uint64_t>(y.lease), y.created.value},
+                      y.value);
+    }
+  // Never zero, which JSON would leave out.
+  return {.hash = std::max(static_cast<uint32_t>(hash), uint32_t{1})};
+}
+
+// -- leases -------------------------------------------------------------------
+
+/// Nobody could renew a lease while there was no leader.
+void kv_store::see_term(raft::term_t term) {
+  if (term <= term_)
+    return;
+  term_ = term;
+  state().leases.restart_all(clock_());
+}
+
+void kv_store::end_lease(lease_id id, raft::index_t index) {
+  kv_writer writer{*content_, index, kv_writer::extent::many_keys};
+  for (auto name : state().leases.find(id)->keys)
+    writer.erase(*state().find(hashed_name{name}));
+  writer.commit();
+  state().leases.erase(id);
+}
+
+store_result kv_store::on(const grant_lease& x, const raft::entry_info& entry) {
+  auto& leases = state().leases;
+  if (x.seconds > max_lease_seconds)
+    return {.error = store_error::lease_too_long};
+  if (leases.find(x.id) != nullptr)
+    return {.error = store_error::lease_exists};
+  auto id = leases.grant(x.id, {.seconds = x.seconds, .renewed = entry.index},
+                         clock_());
+  return {.leases = {{id, leases.find(id)->seconds}}};
+}
+
+store_result kv_store::on(const renew_lease& x, const raft::entry_info& entry) {
+  auto* lease = state().leases.find(x.id);
+  if (lease == nullptr)
+    return {.error = store_error::lease_not_found};
+  state().leases.renew(x.id, entry.index, clock_());
+  return {.leases = {{x.id, lease->seconds}}};
+}
+
+store_result kv_store::on(const revoke_lease& x,
+                          const raft::entry_info& entry) {
+  auto* lease = state().leases.find(x.id);
+  if (lease == nullptr)
+    return {.error = store_error::lease_not_found};
+  // They are sorted, so all between these two have the prefix as well.
+  auto& keys = lease->keys;
+  if (!keys.empty()
+      && !(keys.begin()->starts_with(x.only_prefix)
+           && keys.rbegin()->starts_with(x.only_prefix)))
+    return {.error = store_error::denied};
+  end_lease(x.id, entry.index);
+  return {};
+}
+
+store_result kv_store::on(const expire_lease& x,
+                          const raft::entry_info& entry) {
+  auto* lease = state().leases.find(x.id);
+  if (lease == nullptr)
+    return {.error = store_error::lease_not_found};
+  if (lease->renewed > x.renewed || entry.term != x.term)
+    return {.error = store_error::denied};
+  end_lease(x.id, entry.index);
+  return {};
+}
+
+store_result kv_store::on(const describe_lease& x,
+                          const raft::entry_info&) const {
+  auto* lease = state().leases.find(x.id);
+  if (lease == nullptr)
+    return {.error = store_error::lease_not_found};
+  lease_record found{x.id, lease->seconds,
+                     lease_table::seconds_left(*lease, clock_())};
+  if (x.wants_keys)
+    found.keys.assign(lease->keys.begin(), lease->keys.end());
+  return {.leases = {std::move(found)}};
+}
+
+store_result kv_store::on(list_leases, const raft::entry_info&) const {
+  store_result result;
+  auto now = clock_();
+  for (auto& [id, x] : state().leases.all())
+    result.leases.push_back({id, x.seconds, lease_table::seconds_left(x, now)});
+  return result;
+}
+
+store_result kv_store::on(const due_leases& x, const raft::entry_info&) {
+  see_term(x.term);
+  if (x.term != term_)
+    return {};
+  return {.due = state().leases.due(x, clock_())};
 }
 
 } // namespace kvnode

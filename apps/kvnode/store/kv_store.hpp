@@ -2,18 +2,17 @@
 
 #include "kvnode/store/kv_codec.hpp"
 #include "kvnode/store/kv_content.hpp"
+#include "kvnode/store/kv_requests.hpp"
 
 #include <caf/raft/state_machine.hpp>
 
-#include <functional>
 #include <memory>
-#include <string_view>
 
 namespace kvnode {
 
-/// The replicated map: keys and values are bytes, and a value's version is the
-/// index of the entry that wrote it. kv_codec.hpp has the commands, queries and
-/// answers.
+/// The replicated map (docs/store.md): keys and values are bytes, and a value's
+/// version is the index of the entry that wrote it. kv_codec.hpp has the commands,
+/// queries and answers of version 1, kv_requests.hpp those that version 2 adds.
 class kv_store : public raft::state_machine {
 public:
   /// The maximum size of the keys and values in a page, in bytes; a page has at
@@ -26,46 +25,73 @@ public:
 
   /// @param content        Where to keep the state, which begins empty.
   /// @param has_own_thread Whether to apply commands on a thread of its own.
+  /// @param clock          Times the leases; by default the steady clock.
   explicit kv_store(std::shared_ptr<kv_content> content,
-                    bool has_own_thread = false,
-                    std::function<raft::time_point()> clock = {});
+                    bool has_own_thread = false, store_clock clock = {});
+
+  raft::bytes apply(raft::index_t index, raft::bytes_view payload) override {
+    return apply_entry({.index = index, .term = {}}, payload);
+  }
 
   /// @throws std::runtime_error if the payload is not a valid command: the
   ///         members must not diverge.
-  raft::bytes apply(raft::index_t index, raft::bytes_view payload) override;
+  raft::bytes apply_entry(const raft::entry_info& entry,
+                          raft::bytes_view payload) override;
 
   /// @returns Empty bytes if the payload is not a valid query.
   raft::bytes query(raft::bytes_view payload) override;
 
-  /// kv_view.hpp describes the format.
   std::unique_ptr<raft::state_view> view() override;
 
+  /// Loads the snapshots of both versions.
   std::unique_ptr<raft::state_loader> loader() override;
 
   bool quick() const override {
     return !has_own_thread_;
   }
 
+  /// Leaves queries to the store, which refuses them with `not_switched`.
+  raft::machine_versions runnable_versions() const override {
+    return {.oldest = 1, .newest = 2, .of_command = version_of_command};
+  }
+
+  void upgrade_state(const raft::entry_info& entry) override;
+
+  void enter_version(uint64_t version) override;
+
   size_t size() const {
-    return state().order.size();
+    return state().live().size();
   }
 
 private:
-  using records = kv_state::map;
-
   kv_state& state() const {
     return *content_->state();
   }
 
-  answer put(raft::index_t index, const command& cmd, size_t part,
-             records::iterator at);
-  answer erase(size_t part, records::iterator at);
+  answer write(const command& cmd, raft::index_t index);
   answer list(const kvnode::query& wanted) const;
+  raft::bytes serve(const store_request& x, const raft::entry_info& entry);
+  void see_term(raft::term_t term);
+  void end_lease(lease_id id, raft::index_t index);
 
-  void before_write(std::string_view key, kv_record* old);
+  store_result on(const transaction& x, const raft::entry_info& entry);
+  store_result on(const grant_lease& x, const raft::entry_info& entry);
+  store_result on(const renew_lease& x, const raft::entry_info& entry);
+  store_result on(const revoke_lease& x, const raft::entry_info& entry);
+  store_result on(const expire_lease& x, const raft::entry_info& entry);
+  store_result on(const compact_history& x, const raft::entry_info&);
+  store_result on(const member_card& x, const raft::entry_info&);
+  store_result on(const describe_lease& x, const raft::entry_info&) const;
+  store_result on(list_leases, const raft::entry_info&) const;
+  store_result on(describe_store, const raft::entry_info&) const;
+  store_result on(const hash_store& x, const raft::entry_info&) const;
+  store_result on(const due_leases& x, const raft::entry_info&);
 
   std::shared_ptr<kv_content> content_;
   bool has_own_thread_ = false;
+  store_clock clock_;
+  /// No lease's time has begun before this member saw this term.
+  raft::term_t term_;
 };
 
 } // namespace kvnode

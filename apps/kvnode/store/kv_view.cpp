@@ -1,124 +1,135 @@
 #include "kvnode/store/kv_view.hpp"
 
-#include <caf/raft/assert.hpp>
+#include <boost/endian/conversion.hpp>
 
 #include <algorithm>
+#include <initializer_list>
+#include <utility>
 
 namespace kvnode {
 
 namespace {
 
-void add(raft::bytes& to, raft::bytes_view from) {
+void add(raft::bytes& to, std::string_view text) {
+  auto from = raft::as_bytes(text);
   to.insert(to.end(), from.begin(), from.end());
 }
 
-void add_number(raft::bytes& to, uint64_t x) {
-  for (int shift = 0; shift < 64; shift += 8)
-    to.push_back(static_cast<std::byte>(x >> shift));
+void add_numbers(raft::bytes& to, std::initializer_list<uint64_t> xs) {
+  for (auto x : xs) {
+    auto stored = boost::endian::native_to_little(x);
+    add(to, {reinterpret_cast<const char*>(&stored), sizeof(stored)});
+  }
 }
 
 } // namespace
 
 kv_view::kv_view(std::shared_ptr<kv_state> of)
   : state_(std::move(of)),
-    left_(state_->order.size()) {
-  CAF_RAFT_ASSERT(state_->open_view == nullptr);
-  if (left_ > 0)
-    last_ = *state_->order.rbegin();
-  state_->open_view = this;
+    bounds_(state_->history.bounds()),
+    pinned_(state_->history.pin()),
+    next_change_(pinned_),
+    end_of_changes_(state_->history.end()),
+    last_key_(state_->last_name()) {
+  write_head();
+  rest_ = head_;
+  if (bounds_.has_history ? !bounds_.compacted : state_->live().size() == 0)
+    stage_ = stage::changes;
 }
 
 kv_view::~kv_view() {
-  state_->open_view = nullptr;
+  state_->history.unpin(pinned_);
 }
 
 bool kv_view::read(raft::bytes& to, size_t wanted) {
   auto end = to.size() + wanted;
-  if (!begun_) {
-    add_number(to, kv_format);
-    add_number(to, left_);
-    begun_ = true;
+  give_rest(to, end);
+  if (stage_ == stage::keys && rest_.empty())
+    give_keys(to, end);
+  if (stage_ == stage::changes && rest_.empty())
+    give_changes(to, end);
+  return stage_ != stage::done;
+}
+
+void kv_view::write_head() {
+  if (!bounds_.has_history)
+    return add_numbers(head_, {format_without_history, state_->live().size()});
+  auto& leases = state_->leases.all();
+  add_numbers(head_,
+              {format_with_history, bounds_.compacted.value,
+               bounds_.newest.value, leases.size(), state_->cards.size()});
+  for (auto& [id, x] : leases)
+    add_numbers(head_,
+                {static_cast<uint64_t>(id), static_cast<uint64_t>(x.seconds),
+                 x.renewed.value, uint64_t{x.ends_with_keys}});
+  for (auto& [id, x] : state_->cards) {
+    add_numbers(head_, {x.name.size(), x.client_urls.size(), id.value});
+    add(head_, x.name);
+    add(head_, x.client_urls);
   }
-  auto at = state_->order.lower_bound(next_);
+}
+
+void kv_view::give_keys(raft::bytes& to, size_t end) {
+  auto revision = bounds_.has_history ? version_t{bounds_.compacted.value - 1}
+                                      : bounds_.newest;
   size_t passed_over = 0;
-  while (left_ > 0 && to.size() < end && passed_over < max_passed_over) {
-    auto left_before = left_;
-    if (!give_next(at, to, end))
-      break;
-    passed_over += left_ == left_before ? 1 : 0;
+  for (auto at = state_->all_from(next_key_);; at.next()) {
+    auto* key = at.get();
+    if (key == nullptr || key->name() > last_key_) {
+      stage_ = stage::changes;
+      return;
+    }
+    // By name, since writes invalidate cursors.
+    if (to.size() >= end || passed_over >= max_passed_over) {
+      next_key_ = key->name();
+      return;
+    }
+    const auto* found = next_version_ != nullptr
+                          ? std::exchange(next_version_, nullptr)
+                          : key->newest;
+    for (; found != nullptr && found->modified() > revision;
+         found = found->older)
+      if (passed_over++ == max_passed_over) {
+        // The pin keeps this version, and with it its key.
+        next_key_ = key->name();
+        next_version_ = found;
+        return;
+      }
+    if (is_live(found))
+      give(found->record(key->name()), to, end);
+    else if (found != nullptr)
+      ++passed_over;
   }
-  stop_at(at);
-  return left_ > 0;
 }
 
-void kv_view::before_write(std::string_view key, kv_record* old) {
-  if (!needs(key))
+void kv_view::give_changes(raft::bytes& to, size_t end) {
+  while (next_change_ < end_of_changes_ && to.size() < end) {
+    auto& x = state_->history.at(next_change_++);
+    give(x.version->record(x.key->name()), to, end);
+  }
+  if (next_change_ < end_of_changes_ || !rest_.empty())
     return;
-  auto [kept, is_first] = kept_.try_emplace(std::string{key});
-  if (is_first && old != nullptr)
-    kept->second = std::move(*old);
+  if (bounds_.has_history)
+    give({}, to, end);
+  stage_ = stage::done;
 }
 
-bool kv_view::needs(std::string_view key) const {
-  return left_ > 0 && key >= next_ && key <= last_;
+/// Writes a record, and as much of its value as fits.
+void kv_view::give(const key_record& x, raft::bytes& to, size_t end) {
+  add_numbers(to, {x.key.size(), x.value.size(), x.modified.value});
+  if (bounds_.has_history)
+    add_numbers(to,
+                {x.created.value, x.writes, static_cast<uint64_t>(x.lease)});
+  add(to, x.key);
+  rest_ = raft::as_bytes(x.value);
+  give_rest(to, end);
 }
 
-/// Writes the next record, or skips the key if it was added later.
-/// @param at The first key from `next_` on that the state has now.
-/// @returns Whether the key is done.
-bool kv_view::give_next(order::iterator& at, raft::bytes& to, size_t end) {
-  auto none = state_->order.end();
-  auto kept = kept_.begin();
-  if (kept == kept_.end() || (at != none && *at < kept->first)) {
-    if (!give(*at, state_->part_with(*at).find(*at)->second, to, end))
-      return false;
-    ++at;
-    return true;
-  }
-  if (kept->second && !give(kept->first, *kept->second, to, end))
-    return false;
-  if (at != none && *at == kept->first)
-    ++at;
-  kept_.erase(kept);
-  return true;
-}
-
-/// Writes a record, or as much of it as fits.
-/// @returns Whether the record is complete.
-bool kv_view::give(std::string_view key, const kv_record& record,
-                   raft::bytes& to, size_t end) {
-  if (!inside_) {
-    add_number(to, key.size());
-    add_number(to, record.value.size());
-    add_number(to, record.version.value);
-    add(to, raft::as_bytes(key));
-    inside_ = true;
-    given_of_value_ = 0;
-  }
-  auto free_space = end - std::min(end, to.size());
-  auto rest = raft::bytes_view{record.value}.subspan(given_of_value_);
-  auto piece = rest.first(std::min(rest.size(), free_space));
-  add(to, piece);
-  given_of_value_ += piece.size();
-  if (piece.size() < rest.size())
-    return false;
-  inside_ = false;
-  --left_;
-  return true;
-}
-
-/// Remembers where to continue: by key, since deleting a key invalidates
-/// iterators to it.
-void kv_view::stop_at(order::iterator at) {
-  if (left_ == 0) {
-    kept_.clear();
-    return;
-  }
-  auto kept = kept_.begin();
-  if (kept == kept_.end() || (at != state_->order.end() && *at < kept->first))
-    next_ = *at;
-  else
-    next_ = kept->first;
+void kv_view::give_rest(raft::bytes& to, size_t end) {
+  auto piece
+    = rest_.first(std::min(rest_.size(), end - std::min(end, to.size())));
+  to.insert(to.end(), piece.begin(), piece.end());
+  rest_ = rest_.subspan(piece.size());
 }
 
 } // namespace kvnode

@@ -4,38 +4,31 @@
 
 #include <caf/raft/state_machine.hpp>
 
-#include <map>
+#include <cstddef>
+#include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 
-// The format of a kv_store's snapshots. All numbers have 8 bytes,
-// little-endian:
-//
-//     format   1
-//     count    number of keys
-//     count times, ordered by the bytes of the key:
-//       size of the key, size of the value, version, key, value
-//
-// There is nothing else in it, so the same state gives the same bytes.
-
 namespace kvnode {
 
-constexpr uint64_t kv_format = 1;
+/// The formats of snapshots (docs/store.md); each is that of a version of the
+/// store.
+constexpr uint64_t format_without_history = 1;
+constexpr uint64_t format_with_history = 2;
 
-/// Iterates over the keys of a state in order while writes go on. A record that
-/// is overwritten before the view has reached it is kept until then: an open
-/// view uses as much memory as is written while it is open, and a few hundred
-/// bytes before that.
+/// Writes a snapshot while writes go on: the keys as they were before the history
+/// begins, then its changes. It pins the history, so an open view uses as much
+/// memory as is replaced or compacted while it is open.
 ///
 /// It keeps its state alive if the store loads another one meanwhile.
 class kv_view final : public raft::state_view {
 public:
-  /// How many keys that were added after the view began a single `read` skips
-  /// at most (about a millisecond); it then returns less than was asked for.
+  /// How many deleted keys and later versions a single `read` skips at most (about
+  /// a millisecond); it then returns less than was asked for.
   static constexpr size_t max_passed_over = 4096;
 
+  /// Copies the leases and the cards, but no key.
   explicit kv_view(std::shared_ptr<kv_state> of);
 
   ~kv_view() override;
@@ -46,35 +39,30 @@ public:
   /// Costs O(log n) and a copy of the data. May end within a value.
   bool read(raft::bytes& to, size_t wanted) override;
 
-  /// Must be called before a key is written or deleted.
-  /// @param old The current record, null if there is no such key. Its value may
-  ///            be moved out.
-  /// @note O(log m) in the number of keys written since the view began.
-  void before_write(std::string_view key, kv_record* old);
-
 private:
-  using order = std::set<std::string_view>;
+  enum class stage { keys, changes, done };
 
-  bool needs(std::string_view key) const;
-  bool give_next(order::iterator& at, raft::bytes& to, size_t end);
-  bool give(std::string_view key, const kv_record& record, raft::bytes& to,
-            size_t end);
-  void stop_at(order::iterator at);
+  void write_head();
+  void give_keys(raft::bytes& to, size_t end);
+  void give_changes(raft::bytes& to, size_t end);
+  void give(const key_record& x, raft::bytes& to, size_t end);
+  void give_rest(raft::bytes& to, size_t end);
 
   std::shared_ptr<kv_state> state_;
-  /// How many keys of the view are still to be written.
-  size_t left_;
-  /// The last key of the view.
-  std::string last_;
-  /// The next key. The view is done with all keys before it.
-  std::string next_;
-  bool begun_ = false;
-  /// Whether the record at `next_` is written except for the rest of its value.
-  bool inside_ = false;
-  size_t given_of_value_ = 0;
-  /// The records of the keys from `next_` on that were written since the view
-  /// began, as they were then; `nullopt` for keys that did not exist.
-  std::map<std::string, std::optional<kv_record>, std::less<>> kept_;
+  change_source::bounds bounds_;
+  uint64_t pinned_;
+  uint64_t next_change_;
+  uint64_t end_of_changes_;
+  stage stage_ = stage::keys;
+  /// All that precedes the keys.
+  raft::bytes head_;
+  /// The part of the head or of a value that did not fit.
+  raft::bytes_view rest_;
+  /// The view is done with all keys before this one.
+  std::string next_key_;
+  std::string last_key_;
+  /// If not null, the search for the version of the next key goes on here.
+  const stored_version* next_version_ = nullptr;
 };
 
 } // namespace kvnode

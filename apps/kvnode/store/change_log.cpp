@@ -1,0 +1,139 @@
+#include "kvnode/store/change_log.hpp"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+
+namespace kvnode {
+
+namespace {
+
+uint64_t bytes_of_change(const stored_change& x) {
+  auto result = sizeof(stored_change);
+  if (auto* old = x.version->older; is_live(old))
+    result += sizeof(stored_version) + old->value().size();
+  // The mark, the key, and its places in the indexes.
+  if (x.version->is_delete())
+    result += 2 * sizeof(stored_version) + sizeof(stored_key)
+              + x.key->name().size();
+  return result;
+}
+
+key_change describe_change(const stored_change& x) {
+  auto name = x.key->name();
+  auto* old = x.version->older;
+  return {x.version->record(name),
+          is_live(old) ? old->record(name) : key_record{.key = name}};
+}
+
+} // namespace
+
+void change_log::set_bounds(const change_source::bounds& x) {
+  std::lock_guard guard{mutex_};
+  bounds_ = x;
+}
+
+void change_log::append(std::span<const stored_change> xs) {
+  std::lock_guard guard{mutex_};
+  for (auto& x : xs) {
+    if (end() % group_size == 0)
+      group_bytes_.push_back(0);
+    changes_.push_back(x);
+    auto bytes = bounds_.has_history ? bytes_of_change(x) : 0;
+    group_bytes_.back() += bytes;
+    bytes_ += bytes;
+  }
+  bounds_.newest = std::max(bounds_.newest, xs.back().version->modified());
+  if (!bounds_.has_history)
+    begin_ = end();
+}
+
+void change_log::compact(version_t revision) {
+  std::lock_guard guard{mutex_};
+  bounds_.compacted = revision;
+  for (auto stop = position_of(revision); begin_ < stop;) {
+    if (begin_ % group_size == 0 && begin_ + group_size <= stop) {
+      bytes_ -= group_bytes_[begin_ / group_size - first_ / group_size];
+      begin_ += group_size;
+    } else {
+      bytes_ -= bytes_of_change(at(begin_++));
+    }
+  }
+}
+
+uint64_t change_log::pin() {
+  std::lock_guard guard{mutex_};
+  return *pins_.insert(begin_);
+}
+
+void change_log::unpin(uint64_t position) const {
+  std::lock_guard guard{mutex_};
+  pins_.erase(pins_.find(position));
+}
+
+std::optional<stored_change> change_log::take_garbage() {
+  if (first_ == begin_)
+    return std::nullopt;
+  std::lock_guard guard{mutex_};
+  if (!pins_.empty() && *pins_.begin() <= first_)
+    return std::nullopt;
+  auto result = changes_.front();
+  changes_.pop_front();
+  if (++first_ % group_size == 0)
+    group_bytes_.pop_front();
+  return result;
+}
+
+change_source::bounds change_log::present() const {
+  std::lock_guard guard{mutex_};
+  return bounds_;
+}
+
+change_source::progress
+change_log::read(version_t first,
+                 const std::function<void(const key_change&)>& each,
+                 const std::function<bool()>& go_on) const {
+  std::unique_lock guard{mutex_};
+  if (!bounds_.has_history || first > bounds_.newest)
+    return {.next = first};
+  if (first < bounds_.compacted)
+    return {.next = first, .compacted = bounds_.compacted};
+  auto newest = bounds_.newest;
+  auto stop = end();
+  auto position = position_of(first);
+  auto release = [pinned = *pins_.insert(position)](const change_log* log) {
+    log->unpin(pinned);
+  };
+  guard.unlock();
+  std::unique_ptr<const change_log, decltype(release)> pinning{this, release};
+  version_t given;
+  std::array<stored_change, 64> batch;
+  while (position < stop) {
+    auto some = std::span{batch}.first(
+      std::min<uint64_t>(batch.size(), stop - position));
+    guard.lock();
+    for (auto& x : some)
+      x = at(position++);
+    guard.unlock();
+    for (auto& x : some) {
+      if (given && x.version->modified() != given && !go_on())
+        return {.next = version_t{given.value + 1}};
+      given = x.version->modified();
+      each(describe_change(x));
+    }
+  }
+  if (given)
+    go_on();
+  return {.next = version_t{newest.value + 1}};
+}
+
+/// Returns the position of the first change of this or a later revision.
+uint64_t change_log::position_of(version_t revision) const {
+  auto kept = changes_.begin() + static_cast<std::ptrdiff_t>(begin_ - first_);
+  auto found = std::partition_point(kept, changes_.end(), [&](auto& x) {
+    return x.version->modified() < revision;
+  });
+  return begin_ + static_cast<uint64_t>(found - kept);
+}
+
+} // namespace kvnode

@@ -1,0 +1,102 @@
+#pragma once
+
+#include "kvnode/store/change_source.hpp"
+#include "kvnode/store/stored_key.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <span>
+
+namespace kvnode {
+
+/// One write or delete of a key. It owns the version that it has replaced,
+/// `version->older`.
+struct stored_change {
+  stored_key* key = nullptr;
+  stored_version* version = nullptr;
+};
+
+/// The history of a store: its changes in order, each with a position.
+///
+/// Compaction only moves the beginning of the history. The changes before it are
+/// garbage, which the state takes out later, a little at a time, unless a reader
+/// has pinned it. No answer depends on how much garbage there is.
+///
+/// Only the store's thread writes, so it reads without the lock.
+class change_log {
+public:
+  // -- for the store's thread -------------------------------------------------
+
+  const change_source::bounds& bounds() const {
+    return bounds_;
+  }
+
+  void set_bounds(const change_source::bounds& x);
+
+  /// The position of the first change that is not compacted.
+  uint64_t begin() const {
+    return begin_;
+  }
+
+  uint64_t end() const {
+    return first_ + changes_.size();
+  }
+
+  const stored_change& at(uint64_t position) const {
+    return changes_[position - first_];
+  }
+
+  /// Returns about how much memory a compaction of all changes would free. The same
+  /// at all members.
+  uint64_t bytes() const {
+    return bytes_;
+  }
+
+  /// Shows changes to readers, all at once. Without history, compacts them.
+  /// @pre There is at least one.
+  void append(std::span<const stored_change> xs);
+
+  /// Forgets the changes before a revision.
+  void compact(version_t revision);
+
+  /// Keeps the changes from `begin()` on until `unpin` gets the result.
+  uint64_t pin();
+
+  /// Removes the oldest change if it is garbage.
+  std::optional<stored_change> take_garbage();
+
+  // -- for all threads --------------------------------------------------------
+
+  void unpin(uint64_t position) const;
+
+  change_source::bounds present() const;
+
+  /// As `change_source::read`. Calls the functions without a lock.
+  change_source::progress
+  read(version_t first, const std::function<void(const key_change&)>& each,
+       const std::function<bool()>& go_on) const;
+
+private:
+  /// How many changes share a number in `group_bytes_`.
+  static constexpr uint64_t group_size = 256;
+
+  uint64_t position_of(version_t revision) const;
+
+  mutable std::mutex mutex_;
+  mutable std::multiset<uint64_t> pins_;
+  change_source::bounds bounds_{.newest = version_t{1}};
+  std::deque<stored_change> changes_;
+  /// The position of `changes_.front()`.
+  uint64_t first_ = 0;
+  uint64_t begin_ = 0;
+  uint64_t bytes_ = 0;
+  /// Lets a compaction subtract from `bytes_` without reading each change.
+  std::deque<uint64_t> group_bytes_;
+};
+
+} // namespace kvnode

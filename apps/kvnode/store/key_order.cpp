@@ -1,0 +1,107 @@
+#include "kvnode/store/key_order.hpp"
+
+#include <algorithm>
+#include <iterator>
+
+namespace kvnode {
+
+namespace {
+
+constexpr size_t max_block_size = 128;
+
+/// A block grows by this many keys at once, since doubling would waste memory.
+constexpr size_t block_growth = 16;
+
+template <class Map>
+auto block_for(Map& blocks, std::string_view name) {
+  return std::prev(blocks.upper_bound(name));
+}
+
+auto place_in(const std::vector<stored_key*>& block, std::string_view name) {
+  return std::partition_point(block.begin(), block.end(),
+                              [&](auto* x) { return x->name() < name; });
+}
+
+} // namespace
+
+void key_order::cursor::next() {
+  // Keys and their versions lie anywhere in memory.
+  constexpr size_t ahead = 4;
+  auto& keys = block_->second;
+  if (++place_ + 2 * ahead < keys.size())
+    __builtin_prefetch(keys[place_ + 2 * ahead]);
+  if (place_ + ahead < keys.size())
+    __builtin_prefetch(keys[place_ + ahead]->newest);
+  leave_finished_block();
+}
+
+void key_order::cursor::leave_finished_block() {
+  if (place_ < block_->second.size())
+    return;
+  ++block_;
+  place_ = 0;
+}
+
+std::string_view key_order::last() const {
+  return size_ == 0 ? "" : blocks_.rbegin()->second.back()->name();
+}
+
+key_order::cursor key_order::from(std::string_view name) const {
+  cursor result;
+  result.block_ = block_for(blocks_, name);
+  result.end_ = blocks_.end();
+  auto& keys = result.block_->second;
+  result.place_ = static_cast<size_t>(place_in(keys, name) - keys.begin());
+  result.leave_finished_block();
+  return result;
+}
+
+size_t key_order::count(const key_range& keys) const {
+  if (!keys.contains(keys.key))
+    return 0;
+  auto first = from(keys.key);
+  auto end = keys.is_open() ? cursor{} : from(keys.end);
+  auto last_block = keys.is_open() ? blocks_.end() : end.block_;
+  auto result = end.place_;
+  for (auto i = first.block_; i != last_block; ++i)
+    result += i->second.size();
+  return result - first.place_;
+}
+
+void key_order::insert(stored_key* key) {
+  auto at = block_for(blocks_, key->name());
+  auto& keys = at->second;
+  if (keys.size() == keys.capacity())
+    keys.reserve(keys.size() + block_growth);
+  // Keys often come in order.
+  auto is_last = keys.empty() || keys.back()->name() < key->name();
+  keys.insert(is_last ? keys.end() : place_in(keys, key->name()), key);
+  ++size_;
+  if (keys.size() == max_block_size)
+    split(at, max_block_size - (is_last ? block_growth : max_block_size / 2));
+}
+
+void key_order::erase(const stored_key* key) {
+  auto at = block_for(blocks_, key->name());
+  auto& keys = at->second;
+  // Faster than a binary search, which reads names from all over the memory.
+  keys.erase(std::find(keys.begin(), keys.end(), key));
+  --size_;
+  if (keys.empty() && at != blocks_.begin())
+    blocks_.erase(at);
+  else if (keys.size() + 2 * block_growth <= keys.capacity())
+    keys.shrink_to_fit();
+}
+
+void key_order::split(block_map::iterator full, size_t at) {
+  auto& keys = full->second;
+  auto low = keys[at - 1]->name();
+  auto high = keys[at]->name();
+  auto differs = std::mismatch(low.begin(), low.end(), high.begin()).second;
+  auto middle = keys.begin() + static_cast<std::ptrdiff_t>(at);
+  blocks_.emplace_hint(std::next(full), std::string{high.begin(), differs + 1},
+                       block{middle, keys.end()});
+  keys = block{keys.begin(), middle};
+}
+
+} // namespace kvnode

@@ -1,0 +1,336 @@
+#include "kvnode/store/kv_transaction.hpp"
+
+#include <algorithm>
+#include <compare>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace kvnode {
+
+namespace {
+
+/// A record costs this much in a result, besides its key and value.
+constexpr uint64_t record_overhead = 64;
+
+/// Comparing so many bytes of a value, or counting so many keys, is one step.
+constexpr uint64_t bytes_of_step = 256;
+constexpr uint64_t keys_of_step = 32;
+
+int64_t number_in(const key_record& x, key_field field) {
+  switch (field) {
+    case key_field::writes:
+      return static_cast<int64_t>(x.writes);
+    case key_field::created:
+      return static_cast<int64_t>(x.created.value);
+    case key_field::modified:
+      return static_cast<int64_t>(x.modified.value);
+    case key_field::lease:
+      return x.lease;
+    default:
+      return 0;
+  }
+}
+
+/// @param x Empty for a missing key.
+bool satisfies(const key_record& x, const key_comparison& wanted) {
+  auto is_value = wanted.field == key_field::value;
+  if (is_value && x.writes == 0)
+    return false;
+  auto order = is_value ? x.value <=> wanted.value
+                        : number_in(x, wanted.field) <=> wanted.number;
+  switch (wanted.relation) {
+    case key_comparison::relation_t::equal:
+      return std::is_eq(order);
+    case key_comparison::relation_t::greater:
+      return std::is_gt(order);
+    case key_comparison::relation_t::less:
+      return std::is_lt(order);
+    case key_comparison::relation_t::not_equal:
+      return std::is_neq(order);
+  }
+  return false;
+}
+
+bool passes_filters(const key_record& x, const read_keys& asked) {
+  auto within = [](version_t y, version_t min, version_t max) {
+    return y >= min && (!max || y <= max);
+  };
+  return within(x.modified, asked.min_modified, asked.max_modified)
+         && within(x.created, asked.min_created, asked.max_created);
+}
+
+/// Returns the order of a read's result. Keys break ties, always ascending.
+auto order_of_read(const read_keys& asked) {
+  return [field = asked.sort_by, descending = asked.descending](
+           const key_record& x, const key_record& y) {
+    auto order = field == key_field::key ? x.key <=> y.key
+                 : field == key_field::value
+                   ? x.value <=> y.value
+                   : number_in(x, field) <=> number_in(y, field);
+    return std::is_eq(order) ? x.key < y.key : std::is_gt(order) == descending;
+  };
+}
+
+/// Runs a transaction in two passes. `plan` chooses the branches and makes all
+/// checks, on the state before. `run` reads and writes. It fails only by exceeding a
+/// limit, and the writer then takes everything back.
+class transaction_run {
+public:
+  transaction_run(kv_content& content, version_t entry,
+                  const store_clock& clock, transaction_limits limits)
+    : content_(content),
+      state_(*content.state()),
+      entry_(entry),
+      clock_(clock),
+      limits_(limits) {
+    // nop
+  }
+
+  store_result operator()(const transaction& x) {
+    store_result result;
+    if (auto error = plan(x, result.transaction); error != store_error::none)
+      return {.error = error};
+    if (writes_ > 0)
+      writer_.emplace(content_, entry_,
+                      writes_ == 1 ? kv_writer::extent::one_key
+                                   : kv_writer::extent::many_keys);
+    run(x, result.transaction);
+    if (is_exhausted()) {
+      for (auto& lease : granted_)
+        state_.leases.erase(lease.id);
+      return {.error = store_error::too_much};
+    }
+    if (writer_)
+      writer_->commit();
+    result.leases = std::move(granted_);
+    return result;
+  }
+
+private:
+  bool is_exhausted() const {
+    return used_.steps > limits_.steps || used_.deletes > limits_.deletes
+           || used_.result_bytes > limits_.result_bytes;
+  }
+
+  version_t newest() const {
+    return writer_ && writer_->has_changes() ? entry_
+                                             : state_.history.bounds().newest;
+  }
+
+  /// Calls `f` with each key of a range and its record, until it returns false.
+  /// @param past A revision before the newest; zero: the present.
+  template <class F>
+  void scan(const key_range& keys, version_t past, F f) {
+    auto compacted = state_.history.bounds().compacted;
+    auto visit = [&](stored_key& key) {
+      // Members differ in how many compacted deletes they still have.
+      if (key.newest->is_delete() && key.newest->modified() < compacted)
+        return true;
+      ++used_.steps;
+      auto* found = version_at(key, past ? past : version_t{UINT64_MAX},
+                               used_.steps);
+      return found == nullptr || f(key, found->record(key.name()));
+    };
+    auto visit_from = [&](auto at) {
+      for (; auto* key = at.get(); at.next())
+        if (is_exhausted() || !keys.contains(key->name()) || !visit(*key))
+          break;
+    };
+    if (!keys.end.empty()) {
+      past ? visit_from(state_.all_from(keys.key))
+           : visit_from(state_.live().from(keys.key));
+    } else if (auto* key = state_.find(hashed_name{keys.key});
+               key != nullptr && !is_exhausted()) {
+      visit(*key);
+    }
+  }
+
+  // -- the first pass ---------------------------------------------------------
+
+  store_error plan(const transaction& x, part_result& result) {
+    result.succeeded = std::all_of(x.comparisons.begin(), x.comparisons.end(),
+                                   [this](auto& y) { return holds(y); });
+    if (is_exhausted())
+      return store_error::too_much;
+    auto& branch = result.succeeded ? x.success : x.failure;
+    result.parts.resize(branch.size());
+    for (size_t i = 0; i < branch.size(); ++i) {
+      auto error = std::visit(
+        [&](auto& part) { return this->plan(part, result.parts[i]); },
+        branch[i]);
+      if (error != store_error::none)
+        return error;
+    }
+    return store_error::none;
+  }
+
+  bool holds(const key_comparison& x) {
+    std::optional<bool> result;
+    scan(x.keys, {}, [&](stored_key&, const key_record& found) {
+      used_.steps += x.value.size() / bytes_of_step;
+      result = satisfies(found, x);
+      return *result;
+    });
+    return result ? *result : satisfies({}, x);
+  }
+
+  store_error plan(const read_keys& x, part_result&) const {
+    return check_revision(state_, x.revision);
+  }
+
+  store_error plan(const put_key& x, part_result&) {
+    ++writes_;
+    if (x.keeps_value || x.keeps_lease) {
+      auto* key = state_.find(hashed_name{x.key});
+      if (key == nullptr || key->newest->is_delete())
+        return store_error::key_not_found;
+    }
+    return x.lease != 0 && state_.leases.find(x.lease) == nullptr
+             ? store_error::lease_not_found
+             : store_error::none;
+  }
+
+  store_error plan(const delete_keys& x, part_result&) {
+    writes_ += x.keys.end.empty() ? 1 : 2;
+    return store_error::none;
+  }
+
+  // -- the second pass --------------------------------------------------------
+
+  void run(const transaction& x, part_result& result) {
+    auto& branch = result.succeeded ? x.success : x.failure;
+    for (size_t i = 0; i < branch.size() && !is_exhausted(); ++i) {
+      std::visit([&](auto& part) { this->run(part, result.parts[i]); },
+                 branch[i]);
+      result.parts[i].revision = newest();
+    }
+    result.revision = newest();
+  }
+
+  void run(const read_keys& x, part_result& result) {
+    auto past = x.revision < newest() ? x.revision : version_t{};
+    auto is_in_order = x.sort_by == key_field::key && !x.descending;
+    auto limit = x.limit == 0 ? UINT64_MAX : x.limit;
+    auto order = order_of_read(x);
+    auto& records = result.records;
+    // Only the present can be counted without visiting each key.
+    auto may_stop = !past && !x.keys.end.empty();
+    auto has_stopped = false;
+    scan(x.keys, past, [&](stored_key&, const key_record& found) {
+      ++result.count;
+      if (x.count_only || (is_in_order && result.more)) {
+        has_stopped = may_stop;
+        return !may_stop;
+      }
+      if (!passes_filters(found, x))
+        return true;
+      if (x.sort_by == key_field::value)
+        used_.steps += found.value.size() / bytes_of_step;
+      // Unless keys come in order, `records` is a heap of the first `limit`.
+      records.push_back(found);
+      if (!is_in_order)
+        std::push_heap(records.begin(), records.end(), order);
+      if (records.size() > limit) {
+        if (!is_in_order)
+          std::pop_heap(records.begin(), records.end(), order);
+        records.pop_back();
+        result.more = true;
+      }
+      return records.size() * record_overhead <= limits_.result_bytes;
+    });
+    if (has_stopped) {
+      result.count = state_.live().count(x.keys);
+      used_.steps += result.count / keys_of_step;
+    }
+    if (!is_in_order)
+      std::sort_heap(records.begin(), records.end(), order);
+    for (auto& record : records) {
+      if (x.keys_only)
+        record.value = {};
+      count_in_result(record);
+    }
+  }
+
+  void run(const put_key& x, part_result& result) {
+    hashed_name name{x.key};
+    auto* key = state_.find(name);
+    key_record old;
+    if (key != nullptr && is_live(key->newest))
+      old = key->newest->record(key->name());
+    if (x.wants_previous && old.writes > 0)
+      count_in_result(result.records.emplace_back(old));
+    // The copy takes memory that the size of the request does not bound.
+    if (x.keeps_value)
+      count_in_result(old);
+    auto lease = x.keeps_lease ? old.lease : x.lease;
+    if (x.own_lease_seconds != 0) {
+      lease = state_.leases.grant(0,
+                                  {.seconds = x.own_lease_seconds,
+                                   .renewed = entry_,
+                                   .ends_with_keys = true},
+                                  clock_());
+      granted_.push_back({lease, state_.leases.find(lease)->seconds});
+    }
+    writer_->put(name, key, x.keeps_value ? old.value : x.value, lease);
+  }
+
+  void run(const delete_keys& x, part_result& result) {
+    std::vector<stored_key*> keys;
+    scan(x.keys, {}, [&](stored_key& key, const key_record& found) {
+      ++used_.deletes;
+      keys.push_back(&key);
+      if (x.wants_previous)
+        count_in_result(result.records.emplace_back(found));
+      return true;
+    });
+    if (is_exhausted())
+      return;
+    result.count = keys.size();
+    for (auto* key : keys)
+      writer_->erase(*key);
+  }
+
+  void count_in_result(const key_record& x) {
+    used_.result_bytes += record_overhead + x.key.size() + x.value.size();
+  }
+
+  kv_content& content_;
+  kv_state& state_;
+  version_t entry_;
+  const store_clock& clock_;
+  transaction_limits limits_;
+  transaction_limits used_{.result_bytes = 0, .steps = 0, .deletes = 0};
+  /// Above one if it may write several keys.
+  size_t writes_ = 0;
+  std::optional<kv_writer> writer_;
+  std::vector<lease_record> granted_;
+};
+
+} // namespace
+
+store_error check_revision(const kv_state& state, version_t revision) {
+  auto& bounds = state.history.bounds();
+  if (revision > bounds.newest)
+    return store_error::future_revision;
+  return revision && revision < bounds.compacted ? store_error::compacted
+                                                 : store_error::none;
+}
+
+const stored_version* version_at(const stored_key& key, version_t revision,
+                                 uint64_t& steps) {
+  auto* result = key.newest;
+  for (; result != nullptr && result->modified() > revision; ++steps)
+    result = result->older;
+  return is_live(result) ? result : nullptr;
+}
+
+store_result run_transaction(kv_content& content, const transaction& x,
+                             version_t entry, const store_clock& clock,
+                             transaction_limits limits) {
+  if (auto error = check(x); error != store_error::none)
+    return {.error = error};
+  return transaction_run{content, entry, clock, limits}(x);
+}
+
+} // namespace kvnode

@@ -1,0 +1,37 @@
+#pragma once
+
+#include "kvnode/store/kv_content.hpp"
+#include "kvnode/store/kv_requests.hpp"
+
+#include <cstdint>
+
+namespace kvnode {
+
+/// The most that one transaction may do; beyond it, the result is `too_much`. All
+/// members count the same, so a change of the defaults needs a new version of the
+/// state machine.
+struct transaction_limits {
+  /// The size of the records in the result.
+  uint64_t result_bytes = 256 << 20;
+  /// Keys and old versions that it looks at.
+  uint64_t steps = 10'000'000;
+  uint64_t deletes = 1'000'000;
+};
+
+/// Returns why a revision cannot be read; zero is the newest.
+store_error check_revision(const kv_state& state, version_t revision);
+
+/// Returns the version of a key at a revision; null if it did not exist then.
+/// @param steps Is raised by the number of later versions.
+const stored_version* version_at(const stored_key& key, version_t revision,
+                                 uint64_t& steps);
+
+/// Runs a transaction, all of it or nothing.
+/// @param entry The revision of its changes.
+/// @returns Only `error`, `transaction` and `leases`. Views are valid until the
+///          next compaction.
+store_result run_transaction(kv_content& content, const transaction& x,
+                             version_t entry, const store_clock& clock,
+                             transaction_limits limits = {});
+
+} // namespace kvnode

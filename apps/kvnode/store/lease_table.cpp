@@ -1,0 +1,76 @@
+#include "kvnode/store/lease_table.hpp"
+
+#include "kvnode/store/key_table.hpp"
+
+#include <algorithm>
+
+namespace kvnode {
+
+namespace {
+
+std::chrono::microseconds whole_microseconds(raft::time_point x) {
+  return std::chrono::floor<std::chrono::microseconds>(x.time_since_epoch());
+}
+
+} // namespace
+
+stored_lease* lease_table::find(lease_id id) {
+  auto at = leases_.find(id);
+  return at == leases_.end() ? nullptr : &at->second;
+}
+
+lease_id lease_table::grant(lease_id id, stored_lease x, raft::time_point now) {
+  // Ids look random, as etcd's do: CoreDNS takes the low bits for a limit of its
+  // TTL, and clients that count their own ids must not meet ours.
+  constexpr int unused_bits = 64 - 53;
+  for (uint64_t n = leases_.size(); id == 0 || leases_.contains(id); ++n)
+    id = static_cast<lease_id>(sip_hash({x.renewed.value, n}, "")
+                               >> unused_bits);
+  x.seconds = std::max(x.seconds, min_lease_seconds);
+  restart(id, leases_[id] = std::move(x), now);
+  return id;
+}
+
+void lease_table::renew(lease_id id, raft::index_t entry,
+                        raft::time_point now) {
+  auto& x = leases_.at(id);
+  x.renewed = entry;
+  restart(id, x, now);
+}
+
+void lease_table::erase(lease_id id) {
+  if (auto removed = leases_.extract(id))
+    by_deadline_.erase({removed.mapped().deadline, id});
+}
+
+void lease_table::restart_all(raft::time_point now) {
+  by_deadline_.clear();
+  for (auto& [id, x] : leases_)
+    restart(id, x, now);
+}
+
+std::vector<expire_lease> lease_table::due(const due_leases& asked,
+                                           raft::time_point now) const {
+  std::vector<expire_lease> result;
+  for (auto& [deadline, id] : by_deadline_) {
+    if (deadline > whole_microseconds(now) || result.size() == asked.limit)
+      break;
+    result.push_back({id, leases_.at(id).renewed, asked.term});
+  }
+  return result;
+}
+
+int64_t lease_table::seconds_left(const stored_lease& x, raft::time_point now) {
+  auto left = x.deadline - whole_microseconds(now);
+  return std::max<int64_t>(left / std::chrono::seconds{1}, 0);
+}
+
+void lease_table::restart(lease_id id, stored_lease& x, raft::time_point now) {
+  by_deadline_.erase({x.deadline, id});
+  x.deadline
+    = std::chrono::ceil<std::chrono::microseconds>(now.time_since_epoch())
+      + std::chrono::seconds{x.seconds};
+  by_deadline_.emplace(x.deadline, id);
+}
+
+} // namespace kvnode
