@@ -169,6 +169,7 @@ struct Read {
   maxModified @8 :UInt64;
   minCreated @9 :UInt64;
   maxCreated @10 :UInt64;
+  pageBytes @11 :UInt64;
 }
 
 struct Lease {

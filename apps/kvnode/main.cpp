@@ -253,6 +253,7 @@ http_settings make_http_settings(const options& opts, const client_files& files,
   result.limits.max_body = opts.max_value;
   result.max_pending_bytes = std::max(result.max_pending_bytes,
                                       8 * opts.max_value);
+  result.routes.history = content;
   result.routes.ckite = opts.ckite;
   result.routes.tokens = files.tokens;
   result.routes.origins.hosts = known_hosts(opts);

@@ -1,6 +1,7 @@
 #include "kvnode/requests/answers.hpp"
 
 #include "kvnode/requests/explanation.hpp"
+#include "kvnode/requests/store_routes.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -19,9 +20,9 @@ using raft::errc;
 
 /// Whether a request only reads, so that a failed one has changed nothing.
 bool changes_nothing(answer_kind kind) {
-  return kind != answer_kind::write && kind != answer_kind::leadership
-         && kind != answer_kind::snapshot && kind != answer_kind::change
-         && kind != answer_kind::plain_change;
+  return kind != answer_kind::write && kind != answer_kind::transaction
+         && kind != answer_kind::leadership && kind != answer_kind::snapshot
+         && kind != answer_kind::change && kind != answer_kind::plain_change;
 }
 
 unsigned status_of(errc code, answer_kind kind) {
@@ -163,7 +164,17 @@ http_answer of_store(const reply_plan& plan, const answer& from) {
   return failed(errc::storage_failed, plan.kind, {});
 }
 
+http_answer of_request(const reply_plan& plan, const raft::bytes& from) {
+  auto result = decode_result(from);
+  if (!result)
+    return failed(errc::storage_failed, plan.kind, result.error().text);
+  return result->error == store_error::none ? plan.show(plan, *result)
+                                            : store_refusal(result->error);
+}
+
 http_answer of_store(const reply_plan& plan, const raft::bytes& from) {
+  if (plan.show)
+    return of_request(plan, from);
   auto decoded = decode_answer(from);
   return decoded
            ? of_store(plan, *decoded)
@@ -251,7 +262,7 @@ http_answer of_status(const reply_plan& plan, const raft::status& status,
     case answer_kind::explanation:
       return explanation_answer(status, plan.as_text);
     default:
-      return json_answer(status_json(status, counts));
+      return json_answer(status_json(status, counts, plan.history));
   }
 }
 
@@ -286,6 +297,10 @@ http_answer make_answer(const reply_plan& plan, const raft::outcome& result) {
 
 http_answer make_answer(const reply_plan& plan, const looked_up& reply) {
   return of_read_or_write(plan, reply.result, reply.stamp);
+}
+
+http_answer key_answer(const reply_plan& plan, const answer& from) {
+  return of_store(plan, from);
 }
 
 std::string timing_text(const reply_plan& plan, const raft::stage_times& times,

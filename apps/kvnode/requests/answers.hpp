@@ -28,6 +28,9 @@ struct looked_up {
 
 http_answer make_answer(const reply_plan& plan, const looked_up& reply);
 
+/// Answers a read or a write of one key.
+http_answer key_answer(const reply_plan& plan, const answer& from);
+
 /// Returns the value of a Server-Timing header: the stages that a request went
 /// through until `now`, in milliseconds. Stages that took no time are left out.
 std::string timing_text(const reply_plan& plan, const raft::stage_times& times,

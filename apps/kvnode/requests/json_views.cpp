@@ -1,5 +1,7 @@
 #include "kvnode/requests/json_views.hpp"
 
+#include "kvnode/requests/json_fields.hpp"
+#include "kvnode/requests/request_fields.hpp"
 #include "kvnode/text.hpp"
 
 #include <fmt/format.h>
@@ -9,12 +11,11 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <variant>
 
 namespace kvnode {
 
 namespace {
-
-using json = nlohmann::ordered_json;
 
 /// The maximum size of a value in /status, in bytes.
 constexpr size_t max_status_value = 4096;
@@ -23,11 +24,6 @@ constexpr size_t max_status_value = 4096;
 /// at least one entry.
 constexpr size_t max_log_page_bytes = 4 << 20;
 
-std::string dump(const json& value) {
-  // Messages may contain paths that are not UTF-8.
-  return value.dump(-1, ' ', false, json::error_handler_t::replace);
-}
-
 template <class Tag>
 json number_or_null(raft::number<Tag> x) {
   return x ? json(x.value) : json(nullptr);
@@ -35,14 +31,6 @@ json number_or_null(raft::number<Tag> x) {
 
 json text_or_null(const std::string& x) {
   return x.empty() ? json(nullptr) : json(x);
-}
-
-/// Sets the field `NAME`, or `NAME_base64` if the value is not UTF-8.
-void set_text(json& to, const std::string& name, std::string_view value) {
-  if (is_utf8(value))
-    to[name] = value;
-  else
-    to[name + "_base64"] = base64(value);
 }
 
 void set_condition(json& to, const condition& from) {
@@ -61,21 +49,64 @@ void set_condition(json& to, const condition& from) {
   }
 }
 
-json command_view(raft::bytes_view payload, size_t max_value) {
-  auto cmd = decode_command(payload);
-  if (!cmd)
-    return json{{"op", "unknown"}, {"size", payload.size()}};
+json write_view(const command& cmd, size_t max_value) {
   json result;
-  result["op"] = cmd->op == command::op_t::put ? "put" : "delete";
-  set_text(result, "key", cmd->key);
-  if (cmd->op == command::op_t::put) {
-    if (cmd->value.size() <= max_value)
-      set_text(result, "value", raft::as_text(cmd->value));
+  result["op"] = cmd.op == command::op_t::put ? "put" : "delete";
+  set_text(result, "key", cmd.key);
+  if (cmd.op == command::op_t::put) {
+    if (cmd.value.size() <= max_value)
+      set_text(result, "value", raft::as_text(cmd.value));
     else
-      result["value_size"] = cmd->value.size();
+      result["value_size"] = cmd.value.size();
   }
-  set_condition(result, cmd->only);
+  set_condition(result, cmd.only);
   return result;
+}
+
+/// Shows a single write as such, and others by the first key that they may write.
+json transaction_view(const transaction& from, size_t max_value) {
+  if (from.comparisons.empty() && from.success.size() == 1) {
+    auto* put = std::get_if<put_key>(&from.success.front());
+    if (put != nullptr && !put->keeps_value)
+      return write_view({.key = put->key, .value = raft::as_bytes(put->value)},
+                        max_value);
+    auto* del = std::get_if<delete_keys>(&from.success.front());
+    if (del != nullptr && del->keys.end.empty())
+      return write_view({.op = command::op_t::del, .key = del->keys.key}, 0);
+  }
+  json result{{"op", "txn"}};
+  for_each_range(from, [&](key_range keys, bool writes) {
+    if (writes && result.size() == 1)
+      set_text(result, "key", keys.key.substr(0, max_key_size));
+  });
+  return result;
+}
+
+json request_view(const store_request& from, size_t max_value) {
+  if (auto* x = std::get_if<transaction>(&from))
+    return transaction_view(*x, max_value);
+  if (auto* x = std::get_if<grant_lease>(&from))
+    return {{"op", "grant"}, {"ttl", x->seconds}};
+  if (auto* x = std::get_if<renew_lease>(&from))
+    return {{"op", "renew"}, {"lease", std::to_string(x->id)}};
+  if (auto* x = std::get_if<revoke_lease>(&from))
+    return {{"op", "revoke"}, {"lease", std::to_string(x->id)}};
+  if (auto* x = std::get_if<expire_lease>(&from))
+    return {{"op", "expire"}, {"lease", std::to_string(x->id)}};
+  if (auto* x = std::get_if<compact_history>(&from))
+    return {{"op", "compact"}, {"revision", x->revision.value}};
+  if (auto* x = std::get_if<member_card>(&from))
+    return {{"op", "announce"}, {"member", x->id.value}};
+  return {{"op", "unknown"}};
+}
+
+json command_view(raft::bytes_view payload, size_t max_value) {
+  auto any = decode_any_command(payload);
+  if (!any)
+    return json{{"op", "unknown"}, {"size", payload.size()}};
+  if (auto* cmd = std::get_if<command>(&*any))
+    return write_view(*cmd, max_value);
+  return request_view(std::get<store_request>(*any), max_value);
 }
 
 json members_view(const raft::configuration& from) {
@@ -194,9 +225,26 @@ json last_log_view(const raft::entry& from) {
   return result;
 }
 
+void set_revisions(json& to, const change_source* from) {
+  auto known = from != nullptr ? from->present() : change_source::bounds{};
+  to["revision"] = known.has_history ? json(known.newest.value) : json{};
+  to["compacted"] = known.has_history ? json(known.compacted.value) : json{};
+}
+
+/// @param next The first key after the page; empty if there is none.
+json page_view(json items, std::string_view next) {
+  json result{{"items", std::move(items)}};
+  if (next.empty())
+    result["next"] = nullptr;
+  else
+    set_text(result, "next", next);
+  return result;
+}
+
 } // namespace
 
-std::string status_json(const raft::status& from, const http_counters& counts) {
+std::string status_json(const raft::status& from, const http_counters& counts,
+                        const change_source* history) {
   json result{
     {"id", from.id.value},
     {"role", raft::to_string(from.role)},
@@ -221,6 +269,7 @@ std::string status_json(const raft::status& from, const http_counters& counts) {
   result["version"] = from.version;
   result["priority"] = from.priority;
   result["machine_version"] = machine_version_view(from.machine_version);
+  set_revisions(result, history);
   result["waiting_for"] = text_or_null(from.waiting_for);
   result["trouble"] = text_or_null(from.trouble);
   result["leader_unreachable"] = from.symptoms.is_leader_unreachable;
@@ -277,11 +326,27 @@ std::string page_json(const answer& from) {
     view["version"] = x.version.value;
     items.push_back(std::move(view));
   }
-  json result{{"items", std::move(items)}};
-  if (from.next.empty())
-    result["next"] = nullptr;
-  else
-    set_text(result, "next", from.next);
+  return dump(page_view(std::move(items), from.next));
+}
+
+std::string page_json(const part_result& from, uint64_t limit,
+                      version_t revision) {
+  auto items = json::array();
+  std::string_view next;
+  size_t taken = 0;
+  for (auto& x : from.records) {
+    taken += x.key.size() + x.value.size();
+    if (items.size() == limit || (taken > max_page_bytes && !items.empty())) {
+      next = x.key;
+      break;
+    }
+    auto& view = items.emplace_back();
+    set_text(view, "key", x.key);
+    view["value"] = base64(x.value);
+    set_numbers(view, x);
+  }
+  auto result = page_view(std::move(items), next);
+  result["revision"] = revision.value;
   return dump(result);
 }
 

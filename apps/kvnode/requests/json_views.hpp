@@ -3,6 +3,7 @@
 // JSON bodies of answers; docs/kvnode.md describes their fields.
 
 #include "kvnode/requests/http_counters.hpp"
+#include "kvnode/store/change_source.hpp"
 #include "kvnode/store/kv_codec.hpp"
 
 #include <caf/raft/client.hpp>
@@ -13,7 +14,8 @@
 namespace kvnode {
 
 /// GET /status.
-std::string status_json(const raft::status& from, const http_counters& counts);
+std::string status_json(const raft::status& from, const http_counters& counts,
+                        const change_source* history = nullptr);
 
 /// GET /members.
 std::string members_json(const raft::status& from);
@@ -26,5 +28,10 @@ std::string log_json(const raft::log_page& from);
 
 /// GET /kv: the items of a page.
 std::string page_json(const answer& from);
+
+/// The same from a store with history. The first record that does not fit is
+/// `next`.
+std::string page_json(const part_result& from, uint64_t limit,
+                      version_t revision);
 
 } // namespace kvnode

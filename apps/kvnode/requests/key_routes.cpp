@@ -1,7 +1,12 @@
 #include "kvnode/requests/key_routes.hpp"
 
+#include "kvnode/requests/answers.hpp"
+#include "kvnode/requests/json_views.hpp"
 #include "kvnode/requests/request_fields.hpp"
+#include "kvnode/requests/store_routes.hpp"
 
+#include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -9,8 +14,58 @@ namespace kvnode {
 
 namespace {
 
-plan write_if(const command& cmd) {
-  return ask_store{raft::request_kind::command, encode(cmd)};
+/// The parameters `ttl` and `lease` of a write.
+struct key_lifetime {
+  int64_t seconds = 0;
+  lease_id lease = 0;
+};
+
+raft::result_of<key_lifetime> parse_lifetime(const query_string& from) {
+  auto ttl = from.find("ttl");
+  auto lease = from.find("lease");
+  if (ttl && lease)
+    return raft::failure{raft::errc::invalid_argument,
+                         "ttl and lease cannot be combined"};
+  auto seconds = ttl ? parse_ttl(*ttl) : int64_t{0};
+  auto id = lease ? parse_lease_id(*lease) : lease_id{0};
+  if (!seconds || !id)
+    return seconds ? id.error() : seconds.error();
+  return key_lifetime{.seconds = *seconds, .lease = *id};
+}
+
+std::vector<key_comparison> comparisons_of(const command& cmd) {
+  using enum key_comparison::relation_t;
+  // A missing key has 0 in all numbers, and none has a negative one.
+  auto version = static_cast<int64_t>(cmd.only.version.value);
+  switch (cmd.only.kind) {
+    case condition::kind_t::always:
+      return {};
+    case condition::kind_t::present:
+      return {{{cmd.key}, key_field::modified, greater, 0}};
+    default:
+      return {{{cmd.key}, key_field::modified, equal, version}};
+  }
+}
+
+http_answer put_with_lease(const reply_plan& plan, const store_result& from) {
+  auto& part = from.transaction.parts.at(0);
+  if (from.transaction.succeeded)
+    return key_answer(plan, {.version = part.revision});
+  return precondition_failed(part.records.empty() ? version_t{}
+                                                  : part.records[0].modified);
+}
+
+plan write_if(const command& cmd, key_lifetime life,
+              const store_access& access) {
+  if (life.seconds == 0 && life.lease == 0)
+    return ask_store{raft::request_kind::command, encode(cmd)};
+  put_key put{.key = cmd.key,
+              .value = raft::as_text(cmd.value),
+              .lease = life.lease,
+              .own_lease_seconds = life.seconds};
+  read_keys current{.keys = {cmd.key}, .keys_only = true};
+  return store_plan(access, transaction{comparisons_of(cmd), {put}, {current}},
+                    put_with_lease);
 }
 
 /// Writes if the key has one of several versions. A command has a single
@@ -18,11 +73,12 @@ plan write_if(const command& cmd) {
 /// was replaced never comes back.
 plan write_over(command::op_t op, const std::string& key,
                 const std::string& value,
-                const std::vector<condition>& versions) {
+                const std::vector<condition>& versions, key_lifetime life,
+                const store_access& access) {
   auto next = [=](version_t current) -> plan {
     for (auto& x : versions)
       if (x.version == current)
-        return write_if({op, key, raft::as_bytes(value), x});
+        return write_if({op, key, raft::as_bytes(value), x}, life, access);
     return precondition_failed(current);
   };
   auto result = with_version_of(key, next);
@@ -38,14 +94,14 @@ plan write(const routed_request& x, command::op_t op,
   auto only = parse_conditions(x.request);
   if (!only)
     return bad_request(only.error().text);
+  auto life = op == command::op_t::put ? parse_lifetime(x.query)
+                                       : key_lifetime{};
+  if (!life)
+    return bad_request(life.error().text);
   if (only->size() > 1)
-    return write_over(op, *key, std::string{value}, *only);
-  return write_if({op, *key, raft::as_bytes(value), only->front()});
-}
-
-raft::request_kind request_kind_for(const raft::read_mode& mode) {
-  return mode.kind == raft::read_kind::local ? raft::request_kind::local_query
-                                             : raft::request_kind::query;
+    return write_over(op, *key, std::string{value}, *only, *life, x.access);
+  return write_if({op, *key, raft::as_bytes(value), only->front()}, *life,
+                  x.access);
 }
 
 /// Only a client that names a consistency gets the headers that describe it.
@@ -54,6 +110,34 @@ plan read_plan(Step first, answer_kind kind, const query_string& parameters) {
   plan result{std::move(first), kind};
   result.then.stamped = parameters.find("consistency").has_value();
   return result;
+}
+
+http_answer past_value(const reply_plan& plan, const store_result& from) {
+  auto& records = from.transaction.parts.at(0).records;
+  if (records.empty())
+    return key_answer(plan, {.kind = answer::kind_t::not_found});
+  return key_answer(plan, {.kind = answer::kind_t::found,
+                           .version = records[0].modified,
+                           .value = raft::as_bytes(records[0].value)});
+}
+
+/// @param revision Zero: the newest.
+plan list_at(const routed_request& x, const query& wanted, version_t revision) {
+  auto end = end_of_prefix(wanted.prefix);
+  auto first = std::max(first_of_prefix(wanted.prefix), wanted.start);
+  // After the prefix there is nothing to find, and nothing that a token allows.
+  if (!first.starts_with(wanted.prefix))
+    end = first = wanted.prefix;
+  read_keys page{.keys = {first, end},
+                 .revision = revision,
+                 .limit = wanted.limit + 1,
+                 .page_bytes = max_page_bytes};
+  auto show = [revision, limit = wanted.limit](const reply_plan&,
+                                               const store_result& from) {
+    return json_answer(page_json(from.transaction.parts.at(0), limit,
+                                 revision ? revision : from.revision));
+  };
+  return store_plan(x, transaction{.success = {page}}, show);
 }
 
 } // namespace
@@ -86,6 +170,14 @@ plan read(const routed_request& x) {
   auto key = decode_key(x.rest);
   if (!key)
     return bad_request(key.error().text);
+  auto revision = parse_number(x.query, "revision", 0);
+  if (!revision)
+    return bad_request(revision.error().text);
+  if (*revision != 0) {
+    read_keys past{.keys = {*key}, .revision = version_t{*revision}};
+    return with_tags(store_plan(x, transaction{.success = {past}}, past_value),
+                     x.request);
+  }
   auto mode = parse_consistency(x.query);
   if (!mode)
     return bad_request(mode.error().text);
@@ -125,6 +217,13 @@ plan by_key(const routed_request& x) {
 }
 
 plan list(const routed_request& x) {
+  if (x.query.find("leases"))
+    return all_leases(x);
+  if (auto id = x.query.find("lease"))
+    return show_lease(x, *id);
+  auto revision = parse_number(x.query, "revision", 0);
+  if (!revision)
+    return bad_request(revision.error().text);
   auto mode = parse_consistency(x.query);
   if (!mode)
     return bad_request(mode.error().text);
@@ -136,6 +235,8 @@ plan list(const routed_request& x) {
   wanted.prefix = x.query.find("prefix").value_or("");
   wanted.start = x.query.find("start").value_or("");
   wanted.limit = static_cast<uint32_t>(*limit);
+  if (*revision != 0 || x.access.has_history())
+    return list_at(x, wanted, version_t{*revision});
   ask_store step{request_kind_for(*mode), encode(wanted), *mode};
   return read_plan(std::move(step), answer_kind::list, x.query);
 }

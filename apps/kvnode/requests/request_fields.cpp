@@ -133,6 +133,30 @@ result_of<raft::read_mode> parse_consistency(const query_string& from) {
                  "at-most:MS or local");
 }
 
+raft::request_kind request_kind_for(const raft::read_mode& mode) {
+  return mode.kind == raft::read_kind::local ? raft::request_kind::local_query
+                                             : raft::request_kind::query;
+}
+
+result_of<lease_id> parse_lease_id(std::string_view text) {
+  lease_id result = 0;
+  auto end = text.data() + text.size();
+  if (std::from_chars(text.data(), end, result).ptr != end || result == 0)
+    return invalid("expected the id of a lease: a decimal number other than 0");
+  return result;
+}
+
+result_of<int64_t> parse_ttl(std::string_view text) {
+  auto seconds = parse_number(text).value_or(0);
+  if (seconds == 0 || seconds > max_lease_seconds)
+    return invalid("ttl: expected whole seconds, from 1 to 9000000000");
+  return static_cast<int64_t>(seconds);
+}
+
+std::string_view first_of_prefix(std::string_view prefix) {
+  return prefix.empty() ? std::string_view{"\0", 1} : prefix;
+}
+
 result_of<uint64_t> parse_number(const query_string& from,
                                  std::string_view name, uint64_t otherwise) {
   auto text = from.find(name);

@@ -18,6 +18,9 @@ namespace kvnode {
 /// The maximum number of items in a page of keys or of the log.
 constexpr uint64_t max_page_items = 1000;
 
+/// The maximum size of the keys and values in a page that has several.
+constexpr uint64_t max_page_bytes = 1 << 20;
+
 raft::result_of<std::string> decode_key(std::string_view encoded);
 
 /// Parses `*` or a list of entity tags. Accepts tags that a proxy changed when
@@ -33,6 +36,18 @@ parse_conditions(const http_request& request);
 
 /// Parses how recent the answer to a read has to be.
 raft::result_of<raft::read_mode> parse_consistency(const query_string& from);
+
+/// Returns the kind of a query that is this recent.
+raft::request_kind request_kind_for(const raft::read_mode& mode);
+
+/// Parses a decimal number other than zero.
+raft::result_of<lease_id> parse_lease_id(std::string_view text);
+
+/// Parses the seconds of a lease.
+raft::result_of<int64_t> parse_ttl(std::string_view text);
+
+/// Returns the `key_range::key` for all keys with this prefix. It is never empty.
+std::string_view first_of_prefix(std::string_view prefix);
 
 /// Parses a parameter of the query string; `otherwise` if it is absent.
 raft::result_of<uint64_t> parse_number(const query_string& from,

@@ -4,6 +4,7 @@
 #include "kvnode/requests/key_routes.hpp"
 #include "kvnode/requests/member_routes.hpp"
 #include "kvnode/requests/request_fields.hpp"
+#include "kvnode/requests/store_routes.hpp"
 #include "kvnode/text.hpp"
 
 #include <caf/raft/net/plain_text.hpp>
@@ -43,8 +44,10 @@ constexpr auto bad_encoding
 
 // -- the member and its group -------------------------------------------------
 
-plan status(const routed_request&) {
-  return {ask_status{.connections = true}, answer_kind::status};
+plan status(const routed_request& x) {
+  plan result{ask_status{.connections = true}, answer_kind::status};
+  result.then.history = x.access.history;
+  return result;
 }
 
 plan metrics(const routed_request&) {
@@ -337,6 +340,15 @@ constexpr entry table[] = {
   {"/changecluster/", getting, admins, change_cluster, true},
 };
 
+/// Routes that came after the first release. With all other methods their paths
+/// are still the names of keys.
+constexpr entry beside_keys[] = {
+  // One that writes needs more: see `handle`.
+  {"/txn", posting, readers, run_transaction},
+  {"/leases", posting, writers, new_lease},
+  {"/leases/", naming, writers, one_lease},
+};
+
 constexpr entry bare_path{"/", all, of_bare_paths, bare};
 
 bool fits(const entry& x, std::string_view path) {
@@ -344,10 +356,14 @@ bool fits(const entry& x, std::string_view path) {
                                                    : path == x.path;
 }
 
-const entry& find(std::string_view path) {
-  auto i = std::find_if(std::begin(table), std::end(table),
-                        [&](const entry& x) { return fits(x, path); });
-  return i == std::end(table) ? bare_path : *i;
+const entry& find(std::string_view path, http_method method) {
+  for (auto& x : table)
+    if (fits(x, path))
+      return x;
+  for (auto& x : beside_keys)
+    if (fits(x, path) && (x.allowed.bits & bit(method)) != 0)
+      return x;
+  return bare_path;
 }
 
 /// Answers OPTIONS, which HAProxy uses as its default health check.
@@ -394,6 +410,10 @@ plan handle(const entry& found, routed_request x,
     return {std::move(*allowed.refusal)};
   x.access = {options.history.get(), std::move(allowed.prefix)};
   auto result = found.handle(x);
+  if (result.then.kind == answer_kind::transaction)
+    allowed = check_token(x.request, token_role::write, tokens.get());
+  if (allowed.refusal)
+    return {std::move(*allowed.refusal)};
   if (!stays_within(result, x.access.prefix))
     return {refuse_keys(x.access.prefix)};
   result.then.has_token = tokens != nullptr && needed != token_role::none;
@@ -421,7 +441,7 @@ plan find_plan(const http_request& request, const route_options& options) {
   if (!query)
     return bad_request("a % in the query string is not followed by two "
                        "hexadecimal digits");
-  auto& found = find(path);
+  auto& found = find(path, request.method);
   if (&found == &bare_path && options.gateway)
     if (auto result = options.gateway(request))
       return unless_foreign(std::move(*result), request, options);

@@ -20,6 +20,7 @@
 namespace kvnode {
 
 struct plan;
+struct reply_plan;
 
 struct route_options {
   /// Whether to accept CKite's GETs that change state.
@@ -74,6 +75,8 @@ struct ask_change {
 /// The kind of a request, which decides how its result is answered.
 enum class answer_kind : uint8_t {
   write,
+  /// A write that may also read.
+  transaction,
   read,
   list,
   status,
@@ -91,6 +94,11 @@ enum class answer_kind : uint8_t {
   plain_change,
 };
 
+/// Makes the answer to a request of kv_requests.hpp. Its body may point into the
+/// result.
+using result_view
+  = std::function<http_answer(const reply_plan&, const store_result&)>;
+
 /// The part of a request that is needed to make its answer.
 struct reply_plan {
   answer_kind kind = answer_kind::write;
@@ -107,6 +115,10 @@ struct reply_plan {
   size_t kept_bytes = 0;
   /// The same for a first step that reads the status.
   std::function<plan(const raft::status& current)> next_by_status{};
+  /// Set for the requests of kv_requests.hpp.
+  result_view show{};
+  /// The status: where the revisions come from. Points into the `route_options`.
+  const change_source* history = nullptr;
   /// Transfers of leadership: the new leader.
   raft::server_id to;
   /// Membership changes: the index of the configuration that the client has
@@ -160,8 +172,8 @@ struct plan {
 
 plan route(const http_request& request, const route_options& options);
 
-/// Whether the page or the token of a request may not send it. That does not
-/// depend on the body.
+/// Whether the page or the token of a request may not send it. A request that is
+/// forbidden without its body is so with any body.
 bool is_forbidden(const plan& x);
 
 } // namespace kvnode

@@ -117,6 +117,7 @@ void fill(schema::Read::Builder to, const read_keys& x) {
   to.setMaxModified(x.max_modified.value);
   to.setMinCreated(x.min_created.value);
   to.setMaxCreated(x.max_created.value);
+  to.setPageBytes(x.page_bytes);
 }
 
 read_keys read_range(std::string_view key, schema::Read::Reader x) {
@@ -130,7 +131,8 @@ read_keys read_range(std::string_view key, schema::Read::Reader x) {
           .min_modified = version_t{x.getMinModified()},
           .max_modified = version_t{x.getMaxModified()},
           .min_created = version_t{x.getMinCreated()},
-          .max_created = version_t{x.getMaxCreated()}};
+          .max_created = version_t{x.getMaxCreated()},
+          .page_bytes = x.getPageBytes()};
 }
 
 void fill(schema::Transaction::Builder to, const transaction& x) {

@@ -80,6 +80,10 @@ struct read_keys {
   version_t max_modified{};
   version_t min_created{};
   version_t max_created{};
+  /// If not zero, this is a page of a list in the order of keys: `count` and
+  /// `more` mean nothing, and it ends with the first record after the first one
+  /// with which keys and values have more bytes than this.
+  uint64_t page_bytes = 0;
 };
 
 struct put_key {

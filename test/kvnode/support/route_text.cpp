@@ -157,7 +157,7 @@ std::string describe(const plan& x) {
   return result;
 }
 
-plan routed(std::string_view text, std::string_view body, bool ckite) {
+http_request request_from(std::string_view text, std::string_view body) {
   http_request request;
   for (std::string_view name : {" If-None-Match: ", " If-Match: "}) {
     if (auto at = text.find(name); at != text.npos) {
@@ -171,7 +171,11 @@ plan routed(std::string_view text, std::string_view body, bool ckite) {
   request.method = method(text.substr(0, space));
   request.target = text.substr(space + 1);
   request.body = body;
-  return route(request, {ckite});
+  return request;
+}
+
+plan routed(std::string_view text, std::string_view body, bool ckite) {
+  return route(request_from(text, body), {ckite});
 }
 
 void check(const std::vector<row>& rows, std::string_view body, bool ckite) {

@@ -12,9 +12,11 @@ namespace kvnode::testing {
 
 std::string describe(const plan& x);
 
-/// Routes a request.
 /// @param text "METHOD TARGET", optionally followed by " If-Match: X" or "
 ///             If-None-Match: X".
+http_request request_from(std::string_view text, std::string_view body = {});
+
+/// Routes such a request.
 plan routed(std::string_view text, std::string_view body = {},
             bool ckite = false);
 
