@@ -76,6 +76,10 @@ void event_loop::change(int fd, uint32_t events, watcher& by) {
   control(epoll_.fd(), EPOLL_CTL_MOD, fd, events, &by);
 }
 
+void event_loop::unwatch(int fd) {
+  control(epoll_.fd(), EPOLL_CTL_DEL, fd, 0, nullptr);
+}
+
 // -- time ---------------------------------------------------------------------
 
 raft::time_point event_loop::now() {

@@ -70,6 +70,9 @@ public:
   /// Changes which events are reported. EPOLLHUP and EPOLLERR always are.
   void change(int fd, uint32_t events, watcher& by);
 
+  /// Stops reporting the events of a socket that stays open.
+  void unwatch(int fd);
+
   // -- time -------------------------------------------------------------------
 
   static raft::time_point now();

@@ -40,6 +40,13 @@ size_t load_of(const std::unique_ptr<http_worker>& x) {
 
 } // namespace
 
+http_worker& least_busy(const http_workers& workers) {
+  return **std::min_element(workers.begin() + 1, workers.end(),
+                            [](auto& x, auto& y) {
+                              return load_of(x) < load_of(y);
+                            });
+}
+
 http_acceptor::http_acceptor(http_workers& workers,
                              const std::vector<int>& listeners)
   : workers_(workers),
@@ -124,10 +131,7 @@ http_worker& http_acceptor::choose() {
   if (workers_.size() == 1
       || load_of(first) < home_.settings().max_on_io_thread)
     return *first;
-  return **std::min_element(workers_.begin() + 1, workers_.end(),
-                            [](auto& x, auto& y) {
-                              return load_of(x) < load_of(y);
-                            });
+  return least_busy(workers_);
 }
 
 } // namespace kvnode

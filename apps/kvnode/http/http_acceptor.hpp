@@ -14,6 +14,10 @@ namespace kvnode {
 
 using http_workers = std::vector<std::unique_ptr<http_worker>>;
 
+/// Returns the worker with the fewest connections, except for the first one.
+/// @pre There are others.
+http_worker& least_busy(const http_workers& workers);
+
 /// Accepts connections and divides them among the workers. Runs on the thread
 /// of the last one.
 class http_acceptor final : public event_loop::watcher {

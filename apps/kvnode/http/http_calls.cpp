@@ -80,7 +80,7 @@ public:
   void finish(grpc_code code, std::string_view text) override {
     if (code == grpc_code::ok)
       begin_stream("application/octet-stream");
-    answer(is_stream_ ? http_answer{} : error_answer(503, "timeout", text));
+    answer(is_stream_ ? http_answer{} : error_answer(503, "unavailable", text));
   }
 
 private:

@@ -5,6 +5,7 @@
 #include <sys/epoll.h>
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 namespace kvnode {
@@ -79,18 +80,28 @@ void http_connection::choose_protocol(std::string_view arrived) {
   auto before = http2_preface.substr(0, *preface_size_);
   auto missing = http2_preface.substr(before.size());
   if (arrived.starts_with(missing)) {
-    grpc_ = std::make_unique<grpc_session>(worker_.settings(),
-                                           worker_.statistics(),
-                                           worker_.tally(),
-                                           static_cast<call_host&>(*this));
-    session_ = grpc_.get();
-  } else if (missing.starts_with(arrived)) {
+    auto all = std::string{before}.append(arrived);
+    worker_.hand_over(number_, stream_, all);
+    return begin_http2(all);
+  }
+  if (missing.starts_with(arrived)) {
     *preface_size_ += arrived.size();
     return;
   }
   preface_size_.reset();
   if (!before.empty())
-    session_->receive(before);
+    http_.receive(before);
+  http_.receive(arrived);
+}
+
+void http_connection::begin_http2(std::string_view arrived) {
+  if (is_closed())
+    return;
+  preface_size_.reset();
+  grpc_ = std::make_unique<grpc_session>(worker_.settings(),
+                                         worker_.statistics(), worker_.tally(),
+                                         static_cast<call_host&>(*this));
+  session_ = grpc_.get();
   session_->receive(arrived);
 }
 

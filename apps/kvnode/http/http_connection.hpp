@@ -44,6 +44,9 @@ public:
   /// Answers with this error whatever the client sends, and closes.
   void refuse(const http_answer& answer);
 
+  /// @param arrived All that was read so far.
+  void begin_http2(std::string_view arrived);
+
   /// Whether the connection has ended and can be removed.
   bool is_closed() const {
     return stream_ == nullptr;

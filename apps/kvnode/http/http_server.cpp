@@ -27,6 +27,8 @@ http_server::http_server(caf::actor_system& sys, group_front group,
     released_(std::make_shared<raft::countdown>(workers_for(cfg))) {
   for (size_t i = 0; i < workers_for(cfg); ++i)
     workers_.push_back(std::make_unique<http_worker>(env_, i, i == 0));
+  if (workers_.size() > 1)
+    env_.other_worker = [this] { return &least_busy(workers_); };
   acceptor_ = std::make_unique<http_acceptor>(workers_, listeners);
   for (auto& x : workers_)
     start(*x);

@@ -111,13 +111,37 @@ watch_hub& http_worker::watches() {
 // -- connections --------------------------------------------------------------
 
 void http_worker::add(uint64_t number, raft::tcp_socket socket, bool refuse) {
+  auto& added = serve(number, env_.cfg.open_stream(std::move(socket)));
+  if (refuse)
+    added.refuse(error_answer(503, "overloaded", "too many connections"));
+}
+
+http_connection& http_worker::serve(uint64_t number,
+                                    std::unique_ptr<http_stream> stream) {
   look_at_clock();
-  auto stream = env_.cfg.open_stream(std::move(socket));
   auto& added = connections_[number];
   added = std::make_unique<http_connection>(*this, number, std::move(stream));
-  if (refuse)
-    added->refuse(error_answer(503, "overloaded", "too many connections"));
   changed(*added);
+  return *added;
+}
+
+void http_worker::hand_over(uint64_t number,
+                            std::unique_ptr<http_stream>& stream,
+                            std::string arrived) {
+  if (!is_on_io_thread_ || !env_.other_worker || is_finishing_)
+    return;
+  loop_.unwatch(stream->fd());
+  auto& to = *env_.other_worker();
+  ++to.tally_.connections;
+  // A task must be copyable.
+  auto moved
+    = std::make_shared<std::unique_ptr<http_stream>>(std::move(stream));
+  to.post([&to, number, moved, arrived = std::move(arrived)] {
+    auto& added = to.serve(number, std::move(*moved));
+    added.begin_http2(arrived);
+    if (to.is_finishing_)
+      added.finish();
+  });
 }
 
 void http_worker::finish() {

@@ -20,12 +20,15 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <type_traits>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
 namespace kvnode {
+
+class http_worker;
 
 /// Shared by the workers of a server.
 struct http_environment {
@@ -44,6 +47,8 @@ struct http_environment {
   group_front group;
   http_settings cfg;
   http_statistics statistics;
+  /// Chooses a worker with a thread of its own; null if there is none.
+  std::function<http_worker*()> other_worker;
   /// The workers have sent all requests to the group that had arrived before
   /// they had to finish.
   raft::countdown taken;
@@ -155,6 +160,13 @@ public:
   /// `end_turn` of this connection is called at the end of the turn.
   void changed(http_connection& x);
 
+  /// Gives a new connection of HTTP/2 to another thread if this is the I/O thread.
+  /// It may carry hundreds of clients, whose work would delay consensus.
+  /// @param stream Is null afterwards if the connection has moved.
+  /// @param arrived All that was read from it.
+  void hand_over(uint64_t number, std::unique_ptr<http_stream>& stream,
+                 std::string arrived);
+
   /// A client has probably sent more than was received in this turn.
   void expect_more() {
     expects_more_ = true;
@@ -194,6 +206,8 @@ private:
       // nop
     }
   };
+
+  http_connection& serve(uint64_t number, std::unique_ptr<http_stream> stream);
 
   raft::request_id remember(const origin& from);
 
