@@ -3,8 +3,8 @@
 
 #include "kvnode/http/http_session.hpp"
 
+#include "kvnode/support/fake_host.hpp"
 #include "kvnode/support/http_text.hpp"
-#include "kvnode/watch/watch_hub.hpp"
 
 #include <doctest/doctest.h>
 
@@ -23,13 +23,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-struct asked_request {
-  raft::request_id id;
-  plan::step what;
-  raft::timespan time_left{};
-};
-
-class session_fixture : private http_session::host {
+class session_fixture : public kvnode::testing::fake_host {
 public:
   void receive(std::string_view text) {
     session.receive(text);
@@ -75,43 +69,8 @@ public:
 
   http_settings cfg;
   http_statistics all{1};
-  raft::time_point time{1h};
   raft::time_point next;
-  std::vector<asked_request> asked;
-  std::vector<raft::request_id> asked_metrics;
   http_session session{cfg, all, all.of(0), *this};
-
-private:
-  raft::time_point now() const override {
-    return time;
-  }
-
-  raft::time_point look_at_clock() override {
-    return time;
-  }
-
-  void ask(raft::request_id id, plan::step& request,
-           raft::timespan time_left) override {
-    asked.push_back({id, std::move(request), time_left});
-  }
-
-  void ask_metrics(raft::request_id id, const raft::status&) override {
-    asked_metrics.push_back(id);
-  }
-
-  void ask_for_call(raft::request_id, plan::step&, raft::timespan) override {
-    FAIL("these tests have no calls");
-  }
-
-  void changed() override {
-    // nop
-  }
-
-  watch_hub& watches() override {
-    return hub_;
-  }
-
-  watch_hub hub_{nullptr, nullptr};
 };
 
 std::string get(std::string_view target) {

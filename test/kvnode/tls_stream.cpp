@@ -7,6 +7,7 @@
 
 #include <caf/raft/bytes.hpp>
 #include <caf/raft/net/certificate_authority.hpp>
+#include <caf/raft/net/openssl_ptr.hpp>
 #include <caf/raft/net/tls_session.hpp>
 
 #include <doctest/doctest.h>
@@ -57,6 +58,10 @@ public:
   void send(std::string_view bytes) {
     REQUIRE(::send(socket_.fd(), bytes.data(), bytes.size(), MSG_NOSIGNAL)
             == static_cast<ssize_t>(bytes.size()));
+  }
+
+  int fd() const {
+    return socket_.fd();
   }
 
   /// Sends nothing more.
@@ -154,6 +159,29 @@ TEST_CASE("requests and answers are encrypted for clients with TLS") {
     to.server->finish();
     client.read();
     CHECK(client.session().has_ended());
+  }
+}
+
+TEST_CASE("only a client that does not offer HTTP/1.1 gets HTTP/2") {
+  using namespace std::string_view_literals;
+  auto certificate = some_certificate();
+  for (auto [offered, expected] : {std::pair{"\2h2"sv, "h2"sv},
+                                   {"\2h2\10http/1.1", "http/1.1"},
+                                   {"\10grpc-exp\2h2", "h2"},
+                                   {"\2h3", ""}}) {
+    connected to{tls_mode::required, certificate};
+    raft::openssl_ptr<SSL> client{SSL_new(certificate->current().get())};
+    SSL_set_fd(client.get(), to.fd());
+    SSL_set_alpn_protos(client.get(),
+                        reinterpret_cast<const uint8_t*>(offered.data()),
+                        static_cast<unsigned>(offered.size()));
+    SSL_connect(client.get());
+    to.read(state::awaits_input);
+    REQUIRE(SSL_connect(client.get()) == 1);
+    const uint8_t* chosen = nullptr;
+    unsigned size = 0;
+    SSL_get0_alpn_selected(client.get(), &chosen, &size);
+    CHECK(std::string(chosen, chosen + size) == expected);
   }
 }
 

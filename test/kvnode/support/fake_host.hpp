@@ -1,0 +1,125 @@
+#pragma once
+
+#include "kvnode/http/http_session.hpp"
+#include "kvnode/watch/watch_hub.hpp"
+
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace kvnode::testing {
+
+struct asked_request {
+  raft::request_id id;
+  plan::step what;
+  raft::timespan time_left{};
+};
+
+/// The test's end of a call that only records its events.
+struct call_record {
+  /// Null when the call was destroyed.
+  call_channel* channel = nullptr;
+  /// Its messages, and other events in angle brackets.
+  std::vector<std::string> events{};
+  std::function<void(call_channel&)> at_end{};
+
+  /// Sends a command, and records the code of its outcome.
+  void ask() {
+    channel->ask(raft::request_kind::command, {}, {},
+                 [this](const raft::outcome& x) {
+                   events.push_back("<" + std::string{to_string(x.code)} + ">");
+                 });
+  }
+};
+
+class recording_call final : public call {
+public:
+  recording_call(call_record& to, call_channel& channel) : to_(to) {
+    to_.channel = &channel;
+  }
+
+  ~recording_call() override {
+    if (to_.at_end)
+      to_.at_end(*to_.channel);
+    to_.channel = nullptr;
+  }
+
+  void on_message(std::string_view bytes) override {
+    to_.events.emplace_back(bytes);
+  }
+
+  void on_end_of_input() override {
+    to_.events.emplace_back("<end>");
+  }
+
+  void on_room() override {
+    to_.events.emplace_back("<room>");
+  }
+
+  void on_alarm() override {
+    to_.events.emplace_back("<alarm>");
+  }
+
+  void on_stop() override {
+    to_.events.emplace_back("<stop>");
+  }
+
+private:
+  call_record& to_;
+};
+
+/// Owns a session in place of a connection. The test sets the time.
+class fake_host : public http_session::host {
+public:
+  virtual ~fake_host() = default;
+
+  std::unique_ptr<call> record(call_channel& channel) {
+    return std::make_unique<recording_call>(calls.emplace_back(), channel);
+  }
+
+  raft::time_point time{std::chrono::hours(1)};
+  std::vector<asked_request> asked;
+  std::vector<raft::request_id> asked_metrics;
+  std::deque<call_record> calls;
+  bool is_changed = false;
+
+private:
+  raft::time_point now() const override {
+    return time;
+  }
+
+  raft::time_point look_at_clock() override {
+    return time;
+  }
+
+  void ask(raft::request_id id, plan::step& request,
+           raft::timespan time_left) override {
+    asked.push_back({id, std::move(request), time_left});
+  }
+
+  void ask_metrics(raft::request_id id, const raft::status&) override {
+    asked_metrics.push_back(id);
+  }
+
+  void ask_for_call(raft::request_id id, plan::step& request,
+                    raft::timespan time_left) override {
+    ask(id, request, time_left);
+  }
+
+  void changed() override {
+    is_changed = true;
+  }
+
+  watch_hub& watches() override {
+    return hub_;
+  }
+
+  watch_hub hub_{nullptr, nullptr};
+};
+
+} // namespace kvnode::testing
