@@ -314,10 +314,11 @@ TEST_CASE("a member is healthy if it knows a leader and can serve") {
   };
   auto good = sample_status();
   CHECK(health(good).status == 200);
-  CHECK(parsed(health(good)) == json{{"status", "ok"}, {"leader", 1}});
+  CHECK(parsed(health(good)) == json{{"status", "ok"}, {"leader", 1}, {"health", "true"}});
   auto alone = good;
   alone.leader = {};
   CHECK(health(alone).status == 503);
+  CHECK(parsed(health(alone))["health"] == "false");
   auto full = good;
   full.trouble = "the disk is full";
   CHECK(health(full).status == 503);

@@ -229,6 +229,13 @@ http_answer of_health(const raft::status& status) {
   return json_answer(result.dump());
 }
 
+/// Adds the field that clients of etcd look at.
+http_answer with_verdict(http_answer health) {
+  health.text.insert(health.text.size() - 1,
+                     fmt::format(R"(,"health":"{}")", health.status == 200));
+  return health;
+}
+
 /// Adds the certificate, also to an error: that it has expired may be why there
 /// is no leader.
 http_answer with_certificate(http_answer health, const raft::status& status) {
@@ -250,10 +257,10 @@ http_answer of_status(const reply_plan& plan, const raft::status& status,
       return checked(plan, std::move(result));
     }
     case answer_kind::health: {
-      auto result = plan.is_stopping
-                      ? error_answer(503, "stopping",
-                                     "this member is shutting down")
-                      : of_health(status);
+      auto result = with_verdict(
+        plan.is_stopping
+          ? error_answer(503, "stopping", "this member is shutting down")
+          : of_health(status));
       return plan.verbose ? with_certificate(std::move(result), status)
                           : result;
     }
@@ -374,7 +381,9 @@ plan find_member(const raft::wanted_member& member, raft::index_t newest,
 }
 
 http_answer late_answer(const reply_plan& plan) {
-  return failed(errc::outcome_unknown, plan.kind, {});
+  auto result = failed(errc::outcome_unknown, plan.kind, {});
+  return plan.kind == answer_kind::health ? with_verdict(std::move(result))
+                                          : result;
 }
 
 } // namespace kvnode
