@@ -389,6 +389,19 @@ TEST_CASE("the size of a body is checked before memory is allocated for it") {
   CHECK(parse(chunked + "1ffffffffffffffff\r\n", 1, bounds).refused == 400);
 }
 
+TEST_CASE("a body for etcd's gateway has room for a value in base64") {
+  auto refused = [](std::string_view line, size_t size) {
+    return parse(fmt::format("{} HTTP/1.1\r\nHost: x\r\nContent-Length: {}\r\n"
+                             "\r\n",
+                             line, size),
+                 1000, {.max_body = 3'000'000})
+      .refused;
+  };
+  CHECK(refused("POST /v3/kv/put", 4'000'100) == 0);
+  CHECK(refused("POST /v3/kv/put", 5'000'000) == 400);
+  CHECK(refused("PUT /v3/kv/put", 3'000'001) == 413);
+}
+
 TEST_CASE("a chunk extension has no control characters, even in quotes") {
   auto refused = [](const std::string& extension, unsigned status) {
     CAPTURE(extension);

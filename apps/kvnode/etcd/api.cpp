@@ -333,6 +333,9 @@ plan plan_version(const http_request& request, const server_facts& facts) {
   auto answer = json_answer(
     fmt::format(R"({{"etcdserver":"{}","etcdcluster":"{}.0"}})", etcd_version,
                 etcd_version.substr(0, etcd_version.rfind('.'))));
+  // Patroni cannot mean a key, and would not start with its value.
+  if (request.user_agent.starts_with("Patroni/"))
+    return answer;
   return key_or(std::move(answer), request, facts);
 }
 

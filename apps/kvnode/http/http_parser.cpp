@@ -29,6 +29,9 @@ constexpr size_t chunk_overhead = 20;
 /// About how much memory a header line takes besides its text.
 constexpr size_t line_overhead = 100;
 
+/// The limit of `http_request::has_small_body`.
+constexpr size_t max_small_body = 4 << 10;
+
 std::string_view view(boost::beast::string_view x) {
   return {x.data(), x.size()};
 }
@@ -61,6 +64,24 @@ bool is_health_check(const http::request<http::string_body>& x) {
   return (path == "/health" || path == "/livez" || path == "/readyz")
          && (method == http::verb::get || method == http::verb::head
              || method == http::verb::options);
+}
+
+/// The JSON gateway of etcd has values in base64, and an error of its own.
+bool is_for_gateway(const http::request<http::string_body>& x) {
+  return x.method() == http::verb::post && view(x.target()).starts_with("/v3");
+}
+
+size_t max_gateway_body(size_t max_value) {
+  constexpr size_t for_keys = 64 << 10;
+  return max_value + max_value / 3 + for_keys;
+}
+
+http_answer too_large_for_gateway() {
+  auto result = json_answer(
+    R"({"error":"etcdserver: request is too large",)"
+    R"("message":"etcdserver: request is too large","code":3})");
+  result.status = 400;
+  return result;
 }
 
 /// Whether the line with the size of a chunk has a control character, or ends
@@ -114,6 +135,7 @@ public:
   std::optional<std::string_view> origin;
   std::optional<std::string_view> last_event_id;
   std::optional<std::string_view> transfer_encoding;
+  std::string_view user_agent;
   uint64_t content_length = 0;
   bool has_content_type = false;
   bool awaits_continue = false;
@@ -154,6 +176,9 @@ private:
         break;
       case http::field::transfer_encoding:
         add(transfer_encoding, value);
+        break;
+      case http::field::user_agent:
+        user_agent = value;
         break;
       case http::field::content_length:
         content_length = parse_number(value).value_or(0);
@@ -212,7 +237,8 @@ struct http_parser::impl {
     extras_size = 0;
     reader.emplace();
     reader->header_limit(static_cast<uint32_t>(bounds.max_header));
-    reader->body_limit(bounds.max_body);
+    // Until the target is known.
+    reader->body_limit(max_gateway_body(bounds.max_body));
   }
 
   const http::request<http::string_body>& message() const {
@@ -225,6 +251,8 @@ struct http_parser::impl {
   }
 
   state_t fail(boost::beast::error_code error) {
+    if (error == http::error::body_limit && is_for_gateway(message()))
+      return fail(too_large_for_gateway());
     if (error == http::error::body_limit)
       return fail(error_answer(413, "too_large",
                                fmt::format("the body is larger than {} bytes",
@@ -245,6 +273,11 @@ struct http_parser::impl {
   /// @returns `broken` if the request is invalid, otherwise `incomplete`.
   state_t check_header() {
     auto& x = header.emplace(message());
+    if (!is_for_gateway(message())) {
+      if (x.content_length > bounds.max_body)
+        return fail(http::error::body_limit);
+      reader->body_limit(bounds.max_body);
+    }
     header_lines = x.num_lines;
     if (header_lines > bounds.max_header_lines)
       return fail_for_lines();
@@ -403,6 +436,9 @@ http_request http_parser::request() const {
   result.announces_body = impl_->header->has_content_type
                           || impl_->header->transfer_encoding
                           || impl_->header->content_length > 0;
+  result.has_small_body = !impl_->header->transfer_encoding
+                          && impl_->header->content_length <= max_small_body;
+  result.user_agent = impl_->header->user_agent;
   result.is_partial = impl_->header->is_partial;
   result.keep_alive = impl_->header->keep_alive;
   result.http_1_0 = from.version() == 10;
