@@ -42,7 +42,8 @@ struct translation {
                      .max_created = upper_bound_of(x.max_create_revision())};
   }
 
-  static transaction_part of(const pb::PutRequest& x) {
+  transaction_part of(const pb::PutRequest& x) {
+    largest_value = std::max(largest_value, x.value().size());
     return put_key{.key = x.key(),
                    .value = x.value(),
                    .lease = x.lease(),
@@ -113,6 +114,7 @@ struct translation {
 
   /// Why the request is invalid; empty if it is not.
   std::string problem{};
+  size_t largest_value = 0;
   size_t local_reads = 0;
   size_t other_reads = 0;
 };
@@ -172,6 +174,8 @@ void run_transaction(rpc& call, const translation& source, transaction x,
   // An invalid request needs no entry in the log.
   if (auto error = check(x); error != store_error::none)
     return call.fail(error_of(error));
+  if (source.largest_value > call.start().facts.max_value)
+    return call.fail(error_of(raft::errc::too_large));
   raft::read_mode mode;
   if (source.local_reads > 0 && source.other_reads == 0)
     mode.kind = raft::read_kind::local;

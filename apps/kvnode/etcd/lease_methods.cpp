@@ -1,5 +1,6 @@
 #include "kvnode/etcd/plain_methods.hpp"
 
+#include <algorithm>
 #include <deque>
 
 namespace kvnode::etcd {
@@ -54,7 +55,7 @@ private:
     if (!has_all_ || !renewals_.empty())
       return;
     if (start_.is_json && !has_answered_)
-      start_.channel.answer({});
+      start_.channel.answer(json_answer({}));
     else
       start_.channel.finish(grpc_code::ok, {});
   }

@@ -137,9 +137,8 @@ void serve_move_leader(rpc& call, pb::MoveLeaderRequest& x) {
   call.start().channel.ask_to_lead(raft::server_id{x.targetid()}, then);
 }
 
-void serve_nothing(rpc& call, pb::Empty& x) {
-  x.Clear();
-  call.reply(x);
+void serve_nothing(rpc& call, pb::Empty&) {
+  call.reply(pb::Empty{});
 }
 
 void serve_health(rpc& call, pb::Empty&) {

@@ -33,6 +33,8 @@ struct server_facts {
   raft::timespan progress_interval = std::chrono::seconds(5);
   /// The history of this member's store. Required.
   std::shared_ptr<const change_source> changes{};
+  /// The largest value that a put may have, in bytes.
+  size_t max_value = 1 << 20;
 };
 
 struct rpc_error {

@@ -78,7 +78,10 @@ public:
     asked_.emplace_back([=, this] {
       raft::outcome result;
       result.code = failure;
-      if (failure == raft::errc::none)
+      auto is_local = kind == raft::request_kind::local_query;
+      if (is_local && own_copy != nullptr)
+        result = {.id = {}, .answer = own_copy->run(kind, payload)};
+      else if (failure == raft::errc::none)
         result.answer = to_.run(kind, payload);
       result.entry = {to_.term, to_.last};
       if (!end && then)
@@ -107,6 +110,8 @@ public:
   // Set by tests.
   bool is_full = false;
   raft::errc failure = raft::errc::none;
+  /// If set, it answers local queries, whatever `failure` is.
+  direct_store* own_copy = nullptr;
   raft::status_report report{};
 
   // Set by the call.
