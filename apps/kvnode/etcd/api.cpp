@@ -2,6 +2,7 @@
 
 #include "kvnode/etcd/plain_methods.hpp"
 #include "kvnode/etcd/shared_paths.hpp"
+#include "kvnode/etcd/waiting_methods.hpp"
 #include "kvnode/text.hpp"
 
 #include <boost/algorithm/string/predicate.hpp>
@@ -204,6 +205,17 @@ constexpr method all_methods[] = {
   {"etcdserverpb.Lease/LeaseRevoke", "lease/revoke", writer, single, served_by<serve_revoke>},
   {"etcdserverpb.Lease/LeaseTimeToLive", "lease/timetolive", reader, single, served_by<serve_time_to_live>},
   {"etcdserverpb.Lease/LeaseLeases", "lease/leases", reader, single, served_by<serve_leases>},
+
+  {"etcdserverpb.Watch/Watch", "watch", reader, streams, open_watch},
+
+  {"v3lockpb.Lock/Lock", "lock/lock", writer, single, open_lock},
+  {"v3lockpb.Lock/Unlock", "lock/unlock", writer, single, open_unlock},
+
+  {"v3electionpb.Election/Campaign", "election/campaign", writer, single, open_campaign},
+  {"v3electionpb.Election/Proclaim", "election/proclaim", writer, single, open_proclaim},
+  {"v3electionpb.Election/Resign", "election/resign", writer, single, open_resign},
+  {"v3electionpb.Election/Leader", "election/leader", reader, single, open_leader},
+  {"v3electionpb.Election/Observe", "election/observe", reader, answers, open_observe},
 
   {"etcdserverpb.Cluster/MemberList", "cluster/member/list", reader, early, served_by<serve_members>},
   {"etcdserverpb.Cluster/Member*", "cluster/member/*", reader, early, refused<no_member_changes>},
