@@ -4,6 +4,7 @@
 #include "kvnode/requests/json_views.hpp"
 #include "kvnode/requests/request_fields.hpp"
 #include "kvnode/requests/store_routes.hpp"
+#include "kvnode/requests/watch_routes.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -217,6 +218,8 @@ plan by_key(const routed_request& x) {
 }
 
 plan list(const routed_request& x) {
+  if (x.query.find("watch"))
+    return watch_keys(x);
   if (x.query.find("leases"))
     return all_leases(x);
   if (auto id = x.query.find("lease"))

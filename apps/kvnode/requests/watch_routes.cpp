@@ -1,0 +1,214 @@
+#include "kvnode/requests/watch_routes.hpp"
+
+#include "kvnode/requests/answers.hpp"
+#include "kvnode/requests/json_fields.hpp"
+#include "kvnode/requests/request_fields.hpp"
+#include "kvnode/requests/store_routes.hpp"
+#include "kvnode/watch/watch_hub.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <utility>
+
+namespace kvnode {
+
+namespace {
+
+/// Also keeps proxies from closing the connection.
+constexpr auto progress_period = std::chrono::seconds(5);
+
+void set_record(json& to, const key_record& from, const watch_topic& topic) {
+  set_text(to, "key", from.key);
+  if (from.writes == 0) {
+    to["version"] = from.modified.value;
+    return;
+  }
+  if (topic.wants_values)
+    to["value"] = base64(from.value);
+  set_numbers(to, from);
+  if (from.lease == 0)
+    to.erase("lease");
+}
+
+void encode_change(std::string& to, const key_change& x,
+                   const watch_topic& topic) {
+  json view{{"type", x.is_delete() ? "delete" : "put"}};
+  set_record(view, x.now, topic);
+  if (topic.wants_previous && x.before.writes != 0)
+    set_record(view["previous"], x.before, topic);
+  to += dump(view);
+}
+
+class event_stream final : public call, private watch_sink {
+public:
+  /// @param first Zero: after now.
+  event_stream(call_channel& channel, watch_topic topic, version_t first)
+    : channel_(channel),
+      topic_(std::move(topic)),
+      first_(first) {
+    // nop
+  }
+
+  void on_message(std::string_view) override {
+    if (first_ && channel_.watches().present().has_history)
+      return begin();
+    // "Now" is after all writes that any member has answered.
+    after_barrier([this](const raft::outcome& x) {
+      if (x.code == raft::errc::none)
+        return begin();
+      reply_plan plan;
+      plan.kind = answer_kind::read;
+      channel_.answer(make_answer(plan, x));
+    });
+  }
+
+  void on_room() override {
+    if (watch_)
+      watch_->resume();
+  }
+
+  /// A member that is cut off would seem to have no news, so it ends the stream.
+  void on_alarm() override {
+    if (!std::exchange(is_quiet_, true) || !has_room())
+      return channel_.set_alarm(progress_period);
+    after_barrier([this](const raft::outcome& x) {
+      if (x.code != raft::errc::none)
+        return on_stop();
+      auto revision = std::max(watch_->reached(), first_ - 1).value;
+      channel_.send(fmt::format("id: {0}\nevent: progress\n"
+                                "data: {{\"revision\":{0}}}\n\n",
+                                revision));
+      channel_.set_alarm(progress_period);
+    });
+  }
+
+  void on_stop() override {
+    if (watch_)
+      channel_.finish(grpc_code::unavailable, {});
+    else
+      channel_.answer(error_answer(503, "stopping", "the member is stopping"));
+  }
+
+private:
+  void after_barrier(std::function<void(const raft::outcome&)> then) {
+    channel_.ask(raft::request_kind::barrier, {}, {}, std::move(then));
+  }
+
+  void begin() {
+    auto& hub = channel_.watches();
+    auto present = hub.present();
+    if (!present.has_history)
+      return channel_.answer(store_refusal(store_error::not_switched));
+    if (!first_)
+      first_ = present.newest + 1;
+    if (first_ < present.compacted)
+      return channel_.answer(error_answer(
+        410, "compacted",
+        fmt::format("the history begins at revision {}; read the keys again",
+                    present.compacted.value)));
+    watch_ = hub.add(std::move(topic_), first_, *this, channel_.connection());
+    if (!watch_)
+      return channel_.answer(
+        error_answer(503, "overloaded", "too many watches"));
+    channel_.begin_stream("text/event-stream");
+    // With this id, a client that is cut off before any change misses nothing.
+    channel_.send(
+      fmt::format("id: {}\nevent: ready\ndata: {{\"revision\":{}}}\n\n",
+                  first_.value - 1, present.newest.value));
+    channel_.set_alarm(progress_period);
+  }
+
+  bool has_room() const override {
+    return channel_.has_room();
+  }
+
+  void on_events(event_batch events) override {
+    is_quiet_ = false;
+    std::string text;
+    for (auto i = events.begin(); i != events.end();) {
+      auto revision = i->revision;
+      fmt::format_to(std::back_inserter(text),
+                     "id: {0}\nevent: change\n"
+                     "data: {{\"revision\":{0},\"changes\":[",
+                     revision.value);
+      for (; i != events.end() && i->revision == revision; ++i)
+        text.append(i->bytes) += ',';
+      text.back() = ']';
+      text += "}\n\n";
+    }
+    channel_.send(text);
+  }
+
+  void on_compacted(version_t oldest) override {
+    channel_.send(fmt::format(
+      "event: compacted\ndata: {{\"compacted\":{}}}\n\n", oldest.value));
+    channel_.finish(grpc_code::out_of_range, {});
+  }
+
+  call_channel& channel_;
+  watch_topic topic_;
+  version_t first_;
+  /// No change was sent since the last alarm.
+  bool is_quiet_ = true;
+  std::unique_ptr<watch> watch_;
+};
+
+raft::failure invalid_watch(std::string text) {
+  return {raft::errc::invalid_argument, std::move(text)};
+}
+
+raft::result_of<watch_topic> parse_topic(const query_string& from) {
+  auto key = from.find("key");
+  auto prefix = from.find("prefix");
+  auto values = from.find("values").value_or("true");
+  if (key && prefix)
+    return invalid_watch("key and prefix cannot be combined");
+  if (key && key->empty())
+    return invalid_watch("the key is empty");
+  if (values != "true" && values != "false")
+    return invalid_watch("values: expected true or false");
+  return watch_topic{
+    .key = std::string{key.value_or(prefix.value_or(""))},
+    .end = key ? "" : end_of_prefix(prefix.value_or("")),
+    .encode = encode_change,
+    .wants_previous = from.find("previous").value_or("false") != "false",
+    .wants_values = values == "true",
+  };
+}
+
+/// A browser that connects again repeats the URL, so the header comes first.
+raft::result_of<uint64_t> parse_first_revision(const routed_request& x) {
+  if (x.request.last_event_id.value_or("").empty())
+    return parse_number(x.query, "from", 0);
+  auto last = parse_number(*x.request.last_event_id);
+  if (!last || *last == UINT64_MAX)
+    return invalid_watch("Last-Event-ID: expected a revision");
+  return *last + 1;
+}
+
+} // namespace
+
+plan watch_keys(const routed_request& x) {
+  auto topic = parse_topic(x.query);
+  if (!topic)
+    return bad_request(topic.error().text);
+  auto first = parse_first_revision(x);
+  if (!first)
+    return bad_request(first.error().text);
+  if (!topic->key.starts_with(x.access.prefix))
+    return refuse_keys(x.access.prefix);
+  if (x.request.method == http_method::head)
+    return http_answer{};
+  auto open = [topic = *topic, first = version_t{*first}](call_channel& to) {
+    return std::make_unique<event_stream>(to, topic, first);
+  };
+  plan result{open_call{.open = std::move(open), .may_write = false},
+              answer_kind::read};
+  result.then.has_checked_keys = true;
+  return result;
+}
+
+} // namespace kvnode

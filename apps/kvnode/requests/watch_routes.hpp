@@ -1,0 +1,10 @@
+#pragma once
+
+#include "kvnode/requests/key_routes.hpp"
+
+namespace kvnode {
+
+/// Handles `GET /kv?watch`: a stream of server-sent events (docs/kvnode.md).
+plan watch_keys(const routed_request& x);
+
+} // namespace kvnode
