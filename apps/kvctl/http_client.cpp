@@ -1,29 +1,22 @@
 #include "kvctl/http_client.hpp"
 
+#include "kvctl/connection.hpp"
+
 #include "kvnode/text.hpp"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
 
-#include <fmt/format.h>
-
-#include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <condition_variable>
-#include <future>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -39,10 +32,6 @@ using steady = std::chrono::steady_clock;
 /// The largest value, in base64, is 86 MiB.
 constexpr size_t max_answer_bytes = size_t{128} << 20;
 
-std::string text_of(int error) {
-  return std::generic_category().message(error);
-}
-
 reply no_answer(reply::kind_t kind, std::string problem,
                 std::string advice = {}) {
   reply result;
@@ -52,129 +41,7 @@ reply no_answer(reply::kind_t kind, std::string problem,
   return result;
 }
 
-/// Waits until a socket is ready.
-/// @returns The events that `poll` reports; zero after a timeout.
-int wait_for(int fd, int events, steady::time_point until) {
-  while (true) {
-    auto left = std::chrono::ceil<milliseconds>(until - steady::now());
-    if (left <= milliseconds{0})
-      return 0;
-    pollfd entry{fd, static_cast<short>(events), 0};
-    auto n = ::poll(&entry, 1, static_cast<int>(left.count()));
-    if (n > 0)
-      return entry.revents;
-    if (n < 0 && errno != EINTR)
-      return 0;
-  }
-}
-
-// -- connecting ---------------------------------------------------------------
-
-struct free_addresses {
-  void operator()(addrinfo* x) const {
-    freeaddrinfo(x);
-  }
-};
-
-struct addresses {
-  /// The result of `getaddrinfo`.
-  int error = 0;
-  std::unique_ptr<addrinfo, free_addresses> first;
-};
-
-addresses look_up(const std::string& host, const std::string& port, int flags) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_NUMERICSERV | flags;
-  addrinfo* first = nullptr;
-  addresses result;
-  result.error = getaddrinfo(host.c_str(), port.c_str(), &hints, &first);
-  if (result.error == 0)
-    result.first.reset(first);
-  return result;
-}
-
-/// Looks up a name on a thread of its own, since the system cannot cancel that.
-/// @returns `nullopt` if it takes too long.
-std::optional<addresses> look_up(const endpoint& x, steady::time_point until) {
-  if (auto numeric = look_up(x.host, std::to_string(x.port), AI_NUMERICHOST);
-      numeric.error == 0)
-    return numeric;
-  std::packaged_task<addresses()> task{
-    [host = x.host, port = std::to_string(x.port)] {
-      return look_up(host, port, 0);
-    }};
-  auto result = task.get_future();
-  std::thread{std::move(task)}.detach();
-  if (result.wait_until(until) != std::future_status::ready)
-    return std::nullopt;
-  return result.get();
-}
-
 } // namespace
-
-/// A socket, or the reason why there is none.
-class connection {
-public:
-  explicit connection(std::string problem) : problem_(std::move(problem)) {
-    // nop
-  }
-
-  explicit connection(const addrinfo& to)
-    : fd_(::socket(to.ai_family, to.ai_socktype | SOCK_NONBLOCK | SOCK_CLOEXEC,
-                   to.ai_protocol)) {
-    // Otherwise a request would wait a round trip after the handshake of TLS.
-    int on = 1;
-    if (fd_ < 0)
-      problem_ = text_of(errno);
-    else
-      ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-  }
-
-  connection(connection&& other) noexcept
-    : fd_(std::exchange(other.fd_, -1)),
-      problem_(std::move(other.problem_)) {
-    // nop
-  }
-
-  connection& operator=(connection&& other) noexcept {
-    std::swap(fd_, other.fd_);
-    std::swap(problem_, other.problem_);
-    return *this;
-  }
-
-  ~connection() {
-    if (fd_ >= 0)
-      ::close(fd_);
-  }
-
-  void open(const addrinfo& to, steady::time_point until) {
-    if (fd_ < 0 || ::connect(fd_, to.ai_addr, to.ai_addrlen) == 0)
-      return;
-    auto error = errno;
-    if (error == EINPROGRESS && wait_for(fd_, POLLOUT, until) == 0) {
-      error = ETIMEDOUT;
-    } else if (error == EINPROGRESS) {
-      socklen_t size = sizeof(error);
-      ::getsockopt(fd_, SOL_SOCKET, SO_ERROR, &error, &size);
-    }
-    if (error != 0)
-      problem_ = text_of(error);
-  }
-
-  int fd() const {
-    return fd_;
-  }
-
-  /// Empty if it is connected.
-  const std::string& problem() const {
-    return problem_;
-  }
-
-private:
-  int fd_ = -1;
-  std::string problem_;
-};
 
 /// A connection that is ready for a request.
 struct open_connection {
@@ -183,29 +50,6 @@ struct open_connection {
 };
 
 namespace {
-
-/// Connects to the first address of an endpoint that accepts.
-connection connect_to(const endpoint& to, milliseconds limit) {
-  auto until = steady::now() + limit;
-  auto found = look_up(to, until);
-  if (!found)
-    return connection{"no answer from the name server"};
-  if (found->error != 0)
-    return connection{std::string{gai_strerror(found->error)}};
-  int64_t left = 0;
-  for (auto* x = found->first.get(); x != nullptr; x = x->ai_next)
-    ++left;
-  connection result{std::string{"the name has no address"}};
-  for (auto* x = found->first.get(); x != nullptr; x = x->ai_next) {
-    // Leave time for the other addresses.
-    auto now = steady::now();
-    result = connection{*x};
-    result.open(*x, now + (until - now) / left--);
-    if (result.problem().empty())
-      break;
-  }
-  return result;
-}
 
 /// Completes the handshake, if the connection has TLS.
 tls_problem begin_tls(int fd, channel& by, steady::time_point until,
