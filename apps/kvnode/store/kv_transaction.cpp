@@ -217,6 +217,7 @@ private:
     // Only the present can be counted without visiting each key.
     auto may_stop = !past && !x.keys.end.empty();
     auto has_stopped = false;
+    uint64_t bytes = 0;
     scan(x.keys, past, [&](stored_key&, const key_record& found) {
       ++result.count;
       if (x.count_only || (is_in_order && result.more)) {
@@ -229,6 +230,11 @@ private:
         used_.steps += found.value.size() / bytes_of_step;
       // Unless keys come in order, `records` is a heap of the first `limit`.
       records.push_back(found);
+      bytes += found.key.size() + found.value.size();
+      if (x.page_bytes != 0 && is_in_order
+          && (records.size() == limit
+              || (bytes > x.page_bytes && records.size() > 1)))
+        return false;
       if (!is_in_order)
         std::push_heap(records.begin(), records.end(), order);
       if (records.size() > limit) {
