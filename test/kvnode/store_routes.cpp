@@ -339,6 +339,9 @@ TEST_CASE("keys and lists are read at a revision") {
     status_json(raft::status{}, {}, x.store.content.get()));
   CHECK(status["revision"] == 5);
   CHECK(status["compacted"] == 4);
+  x.ask("PUT /kv/b");
+  CHECK(x.store.content->present().keys == 1);
+  CHECK(status["keys"] == 0);
 }
 
 TEST_CASE("a list has the same pages with and without history") {
@@ -362,6 +365,35 @@ TEST_CASE("a list has the same pages with and without history") {
         "prefix=b&start=a", "prefix=a&start=b", "prefix=%00&start=b",
         "prefix=%ff", "start=d", "prefix=c", "start=c2", "start=c3"})
     CHECK_MESSAGE(page(query, true) == page(query, false), query);
+}
+
+TEST_CASE("the store reads no more for a page than the page needs") {
+  routed_store x;
+  for (auto key : {"a", "b", "c", "d"})
+    x.ask(std::string{"PUT /kv/"} + key, std::string(600'000, 'v'));
+  auto step
+    = std::get<ask_store>(route(request_from("GET /kv"), x.options).first);
+  auto answer = x.store.run(step.kind, step.payload);
+  CHECK(decode_result(answer)->transaction.parts.at(0).records.size() == 2);
+}
+
+TEST_CASE("the log shows the newer commands") {
+  put_key put{.key = "a", .value = "v"};
+  for (auto& [request, shown] :
+       std::vector<std::pair<store_request, std::string>>{
+         {transaction{.success = {put}}, R"("put","key":"a","value":"v")"},
+         {transaction{.success = {delete_keys{{"a"}}}},
+          R"("delete","key":"a")"},
+         {transaction{.success = {read_keys{{"b"}}, put}},
+          R"("txn","key":"a")"},
+         {grant_lease{.seconds = 5}, R"("grant","ttl":5)"},
+         {expire_lease{.id = 7}, R"("expire","lease":"7")"}}) {
+    raft::log_page page;
+    page.content.push_back(raft::entry::make(raft::index_t{1}, raft::term_t{1},
+                                             raft::entry_kind::command,
+                                             encode_request(request)));
+    CHECK(log_json(page).find(R"({"op":)" + shown + "}") != std::string::npos);
+  }
 }
 
 TEST_CASE("a token's role and prefix hold for each part of a transaction") {

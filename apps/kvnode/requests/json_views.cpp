@@ -229,6 +229,7 @@ void set_revisions(json& to, const change_source* from) {
   auto known = from != nullptr ? from->present() : change_source::bounds{};
   to["revision"] = known.has_history ? json(known.newest.value) : json{};
   to["compacted"] = known.has_history ? json(known.compacted.value) : json{};
+  to["keys"] = known.keys;
 }
 
 /// @param next The first key after the page; empty if there is none.

@@ -30,6 +30,8 @@ public:
     version_t newest{};
     /// False until the store runs version 2.
     bool has_history = false;
+    /// The number of keys, for people: it may be one entry behind.
+    size_t keys = 0;
   };
 
   struct progress {

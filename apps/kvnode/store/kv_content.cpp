@@ -16,6 +16,7 @@ void kv_content::swap(std::shared_ptr<kv_state>& other) {
       guards.emplace_back(x.mutex);
     guards.emplace_back(state_mutex_);
     state_.swap(other);
+    keys_ = state_->live().size();
   }
   wake_waiters();
 }
@@ -57,7 +58,9 @@ version_t kv_content::find(std::string_view key, raft::bytes& value) const {
 
 change_source::bounds kv_content::present() const {
   std::lock_guard guard{state_mutex_};
-  return state_->history.present();
+  auto result = state_->history.present();
+  result.keys = keys_;
+  return result;
 }
 
 change_source::progress
@@ -143,6 +146,7 @@ void kv_writer::commit() {
   if (changes.empty())
     return;
   state_.history.append(changes);
+  content_.keys_.store(state_.live().size(), std::memory_order_relaxed);
   unlock();
   if (!state_.leases.all().empty())
     move_keys_between_leases();

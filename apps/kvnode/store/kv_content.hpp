@@ -79,6 +79,8 @@ private:
   std::recursive_mutex waiters_mutex_;
   std::vector<waiter> waiters_;
   std::atomic<bool> has_waiters_{false};
+  /// A copy of the number of keys, for other threads.
+  std::atomic<size_t> keys_{0};
 };
 
 /// Changes keys for one entry. Other threads see all of its changes at `commit`,
