@@ -20,6 +20,7 @@ bool may_be_large(const plan& todo) {
     return !step->may_write;
   auto* asked = std::get_if<ask_store>(&todo.first);
   return std::holds_alternative<ask_log>(todo.first)
+         || todo.then.kind == answer_kind::transaction
          || std::holds_alternative<ask_key>(todo.first)
          || (asked != nullptr && asked->kind != raft::request_kind::command);
 }
