@@ -38,5 +38,10 @@ test('with a token, the page shows all members, writes a key and reads it', asyn
   await browser.sees('<b>hello</b>');
   await browser.visit(`${cluster.address(1)}?#keys`);
   await browser.sees(/grüße\/1\s+<b>hello<\/b>\s+12 bytes/);
+  // The list follows a write of another client at another member.
+  await browser.sees('follows changes');
+  await fetch(`${cluster.address(2)}kv/news`, {
+    method: 'PUT', body: 'from outside', headers: {Authorization: `Bearer ${cluster.token}`}});
+  await browser.sees(/news\s+from outside/);
   assert.deepEqual(browser.errors, []);
 });

@@ -111,6 +111,44 @@ export async function listKeys(prefix, start, isLocal) {
   return response.json();
 }
 
+/** A member sends an event every few seconds; after this many milliseconds it is gone. */
+const longestSilence = 15000;
+
+/**
+ * Waits until keys may have changed: for the first change after a revision, or the end of
+ * the stream. It then closes the stream, so a busy store sends no more than a quiet one.
+ * EventSource cannot send a token.
+ * @param {Uint8Array} prefix
+ * @param {number} revision
+ * @param {AbortSignal} signal
+ * @throws {Refused} If the member does not begin a stream.
+ */
+export async function awaitChange(prefix, revision, signal) {
+  const own = new AbortController;
+  const close = () => own.abort();
+  signal.addEventListener('abort', close);
+  let timer = setTimeout(close, longestSilence);
+  try {
+    const {body} = await ask(
+      `kv?watch&values=false&prefix=${percentEncoded(prefix)}&from=${revision + 1}`,
+      {signal: own.signal});
+    const reader = body?.pipeThrough(new TextDecoderStream).getReader();
+    // The beginning of a line may have come with the part before.
+    for (let text = '\n'; !/\nevent: (change|compacted)\n/.test(text);) {
+      const part = await reader?.read().catch(() => null);
+      if (!part || part.done)
+        break;
+      text = text.slice(-20) + part.value;
+      clearTimeout(timer);
+      timer = setTimeout(close, longestSilence);
+    }
+  } finally {
+    clearTimeout(timer);
+    signal.removeEventListener('abort', close);
+    close();
+  }
+}
+
 /**
  * Returns the first key that begins like this: the key itself, if it exists.
  * @param {Uint8Array} prefix

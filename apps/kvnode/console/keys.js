@@ -1,6 +1,6 @@
-// Lists keys, a page at a time.
+// Lists keys, a page at a time, and reads the page again when they change.
 
-import {listKeys, Refused} from './api.js';
+import {awaitChange, listKeys, Refused} from './api.js';
 import {field, h} from './dom.js';
 import {table} from './table.js';
 import {beginning, byteSize, bytesOf, escaped, number, shortened, utf8} from './text.js';
@@ -36,6 +36,20 @@ export function nextOf({next, next_base64}) {
 
 const noBytes = new Uint8Array;
 
+/** The least time from one reading of a page to the next that a change causes, in ms. */
+const readingPause = 1000;
+
+/**
+ * Waits for a time, or until the signal comes.
+ * @param {number} ms
+ * @param {AbortSignal} signal
+ * @returns {Promise<void>}
+ */
+const pause = (ms, signal) => new Promise(resolve => {
+  const timer = setTimeout(resolve, ms);
+  signal.addEventListener('abort', () => { clearTimeout(timer); resolve(); });
+});
+
 const columns = [{title: 'Key', look: 'whole'}, {title: 'Value', look: 'whole'},
                  {title: 'Size', look: 'number'}, {title: 'Version', look: 'number'}];
 
@@ -50,6 +64,12 @@ export class Keys {
   #isLocal = false;
   /** Counts requests: only the answer to the newest one is shown. */
   #asked = 0;
+  #isShown = false;
+  /**
+   * Ends the wait for a change; null while the list does not follow.
+   * @type {AbortController | null}
+   */
+  #waiting = null;
 
   /**
    * @param {() => void} changed
@@ -61,9 +81,25 @@ export class Keys {
     this.open = open;
   }
 
+  /**
+   * Only a list that people see is read and keeps a stream open.
+   * @param {boolean} isShown
+   */
+  show(isShown) {
+    this.#isShown = isShown;
+    if (isShown)
+      this.load();
+    else
+      this.#waiting?.abort();
+  }
+
   /** Reads the page that is shown again. */
   async load() {
     const number = ++this.#asked;
+    const wasFollowing = this.#waiting !== null;
+    this.#waiting?.abort();
+    /** @type {number | undefined} */
+    let revision;
     try {
       const page = await listKeys(utf8(this.#prefix), this.#starts.at(-1)
                                   ?? noBytes, this.#isLocal);
@@ -71,12 +107,39 @@ export class Keys {
         return;
       this.#page = {pairs: page.items.map(pairOf), next: nextOf(page)};
       this.#problem = null;
+      ({revision} = page);
     } catch (error) {
       if (number !== this.#asked)
         return;
       this.#problem = error instanceof Refused
         ? error : new Refused(0, '', String(error));
     }
+    // A member that has no leader or restarts will be back; a refusal stays.
+    const status = this.#problem?.status;
+    const mayPass = status !== undefined && (status === 0 || status === 429 || status >= 500);
+    this.#waiting = null;
+    if (this.#isShown && (revision !== undefined || (wasFollowing && mayPass)))
+      this.#follow(revision);
+    this.changed();
+  }
+
+  /**
+   * Reads the page again after the next change.
+   * @param {number | undefined} revision That of the page; without one, after a pause.
+   */
+  async #follow(revision) {
+    this.#waiting = new AbortController;
+    const {signal} = this.#waiting;
+    const paused = pause(readingPause, signal);
+    const refused = revision === undefined ? undefined
+      : await awaitChange(utf8(this.#prefix), revision, signal).catch(error => error);
+    await paused;
+    if (signal.aborted)
+      return;
+    // 410: the page is older than the history.
+    if (!refused || refused.status === 0 || refused.status === 410)
+      return this.load();
+    this.#waiting = null;
     this.changed();
   }
 
@@ -108,7 +171,8 @@ export class Keys {
       h('label', {for: 'prefix'}, 'Begins with'),
       h('input', {id: 'prefix', type: 'search',
                   ...field(this.#prefix, text => this.#search(text))}),
-      h('button', {}, 'Read again')),
+      h('button', {}, 'Read again'),
+      this.#waiting && !this.#problem && h('span.quiet', {}, 'follows changes')),
       this.#problem && this.#problemView(this.#problem),
       this.#isLocal && h('p.note', {}, 'This is the copy of this member, which '
         + 'may be outdated. ', h('button', {onclick: () => this.#read(false)},

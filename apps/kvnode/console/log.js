@@ -24,6 +24,12 @@ const shown = (text, base64) => shortened(escaped(
 function commandView(x) {
   if (x.op === 'unknown')
     return `a command of another version, ${byteSize(x.size ?? 0)}`;
+  const detail = x.lease ? `lease ${x.lease}`
+    : x.ttl !== undefined ? `a lease of ${number(x.ttl)} s`
+      : x.revision !== undefined ? `the history before ${number(x.revision)}`
+        : x.member && `where member ${x.member} serves clients`;
+  if (detail)
+    return [h('b', {}, x.op), ` ${detail}`];
   const condition = x.if_match ? ` if it has version ${x.if_match}`
     : x.if_none_match ? ' if it does not exist' : '';
   return [

@@ -136,9 +136,10 @@ function tick() {
   contacts.ask();
 }
 
+const showKeys = () => keys.show(place() === 'keys' && !document.hidden);
+
 function enter() {
-  if (place() === 'keys')
-    keys.load();
+  showKeys();
   draw();
   main.focus();
 }
@@ -159,9 +160,11 @@ window.addEventListener('beforeunload', event => {
     event.preventDefault();
 });
 
-document.addEventListener('visibilitychange', () => contacts.resume());
+document.addEventListener('visibilitychange', () => {
+  contacts.resume();
+  showKeys();
+});
 
 contacts.ask();
 setTimeout(tick, 1000);
-if (place() === 'keys')
-  keys.load();
+showKeys();

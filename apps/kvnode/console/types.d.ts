@@ -95,10 +95,13 @@ export interface Page {
   items: Item[];
   next?: string | null;
   next_base64?: string;
+  /** Absent until all members keep a history. */
+  revision?: number;
 }
 
 export interface Command {
-  op: 'put' | 'delete' | 'unknown';
+  op: 'put' | 'delete' | 'txn' | 'grant' | 'renew' | 'revoke' | 'expire' | 'compact'
+    | 'announce' | 'unknown';
   key?: string;
   key_base64?: string;
   value?: string;
@@ -106,6 +109,10 @@ export interface Command {
   if_match?: string;
   if_none_match?: string;
   size?: number;
+  ttl?: number;
+  lease?: string;
+  revision?: number;
+  member?: number;
 }
 
 export interface Entry {
