@@ -1,6 +1,7 @@
 #include "kvctl/calls.hpp"
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <optional>
@@ -92,7 +93,11 @@ std::string_view check_after(command_t command) {
   switch (command) {
     case command_t::put:
     case command_t::del:
+    case command_t::txn:
       return "kvctl get";
+    case command_t::lock:
+    case command_t::lease_revoke:
+      return "kvctl lease show";
     case command_t::leader_move:
       return "kvctl leader";
     default:
@@ -140,6 +145,11 @@ std::string explain(outcome code, const reply& last, const history& past,
 void move_to_front(std::vector<endpoint>& xs, size_t position) {
   auto at = xs.begin() + static_cast<ptrdiff_t>(position);
   std::rotate(xs.begin(), at, at + 1);
+}
+
+void move_to_back(std::vector<endpoint>& xs, size_t position) {
+  auto at = xs.begin() + static_cast<ptrdiff_t>(position);
+  std::rotate(at, at + 1, xs.end());
 }
 
 call_result call(const request& asked, const options& opts,
@@ -203,6 +213,14 @@ std::vector<reply> send_to_running(const request& asked, milliseconds limit,
     if (x.kind == reply::kind_t::answered)
       x = std::move(*next++);
   return result;
+}
+
+call_result ask_revision(const options& opts, const environment& env) {
+  return call({.method = "POST", .target = "/txn", .body = "{}"}, opts, env);
+}
+
+uint64_t revision_in(const reply& x) {
+  return nlohmann::json::parse(x.body).at("revision").get<uint64_t>();
 }
 
 command_result print_read(const environment& env, const std::string& text) {

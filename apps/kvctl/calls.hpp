@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,16 @@ std::vector<reply> send_to_running(const request& asked,
 
 /// Makes the endpoint at this position the first one.
 void move_to_front(std::vector<endpoint>& xs, size_t position);
+
+/// Makes it the last one.
+void move_to_back(std::vector<endpoint>& xs, size_t position);
+
+/// Runs an empty transaction. If that succeeds, all members know watches and
+/// leases; older ones would ignore the parameters for them.
+call_result ask_revision(const options& opts, const environment& env);
+
+/// Returns the revision in the answer to a transaction.
+uint64_t revision_in(const reply& x);
 
 /// Prints the result of a read, which has failed if it cannot be printed.
 command_result print_read(const environment& env, const std::string& text);

@@ -2,7 +2,10 @@
 
 #include "kvctl/calls.hpp"
 #include "kvctl/encoding.hpp"
+#include "kvctl/lock.hpp"
+#include "kvctl/store_views.hpp"
 #include "kvctl/views.hpp"
+#include "kvctl/watch.hpp"
 
 #include "kvnode/text.hpp"
 
@@ -165,6 +168,55 @@ command_result list(options opts, const environment& env) {
   }
 }
 
+// -- transactions and leases --------------------------------------------------
+
+command_result transact(const options& opts, std::string body,
+                        const environment& env) {
+  auto asked = make_request(opts);
+  asked.body = std::move(body);
+  auto done = call(asked, opts, env);
+  if (done.end.code != outcome::done)
+    return done.end;
+  auto answer = json::parse(done.answer.body);
+  auto is_printed = env.print(opts.json ? json_line(answer)
+                                        : transaction_text(answer));
+  if (!answer.at("succeeded").get<bool>())
+    return {outcome::refused,
+            "a comparison does not hold, so \"else\" has run"};
+  return {outcome::done, is_printed ? "" : "the transaction was done"};
+}
+
+std::string lease_output(command_t command, const json& answer) {
+  switch (command) {
+    case command_t::lease_grant:
+      return escaped(answer.at("id").get<std::string>()) + "\n";
+    case command_t::lease_renew:
+      return fmt::format("renewed for {} s\n", answer.at("ttl").dump());
+    case command_t::lease_show:
+      return lease_text(answer);
+    default:
+      return leases_table(answer.at("leases"));
+  }
+}
+
+command_result use_lease(const options& opts, const environment& env) {
+  auto done = call(make_request(opts), opts, env);
+  if (done.end.code != outcome::done || opts.command == command_t::lease_revoke)
+    return done.end;
+  auto answer = json::parse(done.answer.body);
+  return print_read(env, opts.json ? json_line(answer)
+                                   : lease_output(opts.command, answer));
+}
+
+/// Returns true if a member of an older release would take the request for
+/// another one: it would write a key that never ends, or list keys.
+bool may_be_mistaken(const options& opts) {
+  return opts.command == command_t::lease_show
+         || opts.command == command_t::lease_list
+         || (opts.command == command_t::put
+             && (opts.ttl != 0 || !opts.lease.empty()));
+}
+
 // -- members ------------------------------------------------------------------
 
 /// Makes the leader the first endpoint.
@@ -277,6 +329,9 @@ show_all(const options& opts, const environment& env, const report_kind& kind,
 
 command_result dispatch(const options& opts, std::string value,
                         const environment& env) {
+  if (may_be_mistaken(opts))
+    if (auto known = ask_revision(opts, env); known.end.code != outcome::done)
+      return known.end;
   switch (opts.command) {
     case command_t::get:
       return get(opts, env);
@@ -285,6 +340,18 @@ command_result dispatch(const options& opts, std::string value,
       return write(opts, std::move(value), env);
     case command_t::list:
       return list(opts, env);
+    case command_t::watch:
+      return watch(opts, env);
+    case command_t::txn:
+      return transact(opts, std::move(value), env);
+    case command_t::lock:
+      return lock(opts, env);
+    case command_t::lease_grant:
+    case command_t::lease_renew:
+    case command_t::lease_show:
+    case command_t::lease_list:
+    case command_t::lease_revoke:
+      return use_lease(opts, env);
     case command_t::member_list:
       return list_members(opts, env);
     case command_t::member_add:

@@ -3,10 +3,12 @@
 #include "kvctl/attempts.hpp"
 #include "kvctl/options.hpp"
 #include "kvctl/outcome.hpp"
+#include "kvctl/process_control.hpp"
 #include "kvctl/request.hpp"
 
 #include <chrono>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,6 +31,8 @@ struct environment {
   std::function<bool(std::string_view)> print;
   /// Whether stdout is a terminal.
   bool on_terminal = false;
+  /// Only for `lock`.
+  process_control* processes = nullptr;
 };
 
 /// How a command ended.
@@ -36,10 +40,12 @@ struct command_result {
   outcome code = outcome::done;
   /// An error message with advice; empty if `print` failed.
   std::string problem = {};
+  /// If set, the exit status instead of `code`: that of the command of `lock`.
+  std::optional<int> status = {};
 };
 
 /// Runs a command.
-/// @param value The value of `put`.
+/// @param value The value of `put`, or the transaction of `txn`.
 command_result run_command(const options& opts, std::string value,
                            const environment& env);
 

@@ -89,6 +89,11 @@ void describe_put(CLI::App& app, raw_options& xs) {
   absent->excludes(present);
   absent->excludes(version);
   present->excludes(version);
+  auto* ttl = add_value(app, "--ttl", xs.ttl, "TIME",
+                        "Delete the key after this time, unless it is written "
+                        "again: 30s, 5m, 2h, or a number of seconds");
+  add_value(app, "--lease", xs.lease, "ID", "Delete the key with this lease")
+    ->excludes(ttl);
   app.footer(
     "A KEY or VALUE that may begin with a dash goes after --. There, a "
     "VALUE of -\nstands for itself.");
@@ -121,6 +126,70 @@ void describe_keys(CLI::App& app, raw_options& xs, command_list& to) {
   add_value(list, "--limit", xs.limit, "N", "At most this many keys");
   add_consistency(list, xs);
   to.emplace_back(&list, command_t::list);
+}
+
+void describe_watch(CLI::App& app, raw_options& xs) {
+  app.add_option("KEY", xs.subject, "The key")->type_name("");
+  app.add_flag("--prefix", xs.is_prefix,
+               "Watch all keys that begin with KEY; without KEY, all keys");
+  add_value(app, "--from", xs.from, "REVISION",
+            "Begin with the changes of this revision [the next one]");
+  app.add_flag("--previous", xs.with_previous,
+               "Also print the value before each change");
+  app.add_flag("--keys-only", xs.keys_only, "Print no values");
+  add_value(app, "--limit", xs.limit, "N",
+            "End with the revision that has the N-th change");
+}
+
+void describe_coordination(CLI::App& app, raw_options& xs, command_list& to) {
+  auto& watch = add_command(app, xs, "watch",
+                            "Print the changes of keys as they happen");
+  describe_watch(watch, xs);
+  to.emplace_back(&watch, command_t::watch);
+  auto& txn = add_command(app, xs, "txn",
+                          "Compare, read and write several keys in one step");
+  add_value(txn, "FILE", xs.file, "", "The transaction as JSON [stdin]");
+  txn.footer(R"(Example: {"if": {"key": "a", "version": 7},
+          "then": [{"put": {"key": "b", "value": "hello"}}, {"delete": "a"}],
+          "else": {"get": "a"}})");
+  to.emplace_back(&txn, command_t::txn);
+  auto& lock = add_command(app, xs, "lock",
+                           "Wait for a lock, and hold it while a command runs");
+  add_subject(lock, xs, "NAME", "The name of the lock");
+  // Only for the help: the parser never gets these words.
+  lock
+    .add_option("COMMAND", "The command and its arguments, after all options; "
+                           "without one, the lock is held until a signal")
+    ->type_name("");
+  add_value(lock, "--ttl", xs.ttl, "TIME",
+            "How long the lock stays if kvctl dies or is cut off [10s]");
+  to.emplace_back(&lock, command_t::lock);
+}
+
+void describe_leases(CLI::App& app, raw_options& xs, command_list& to) {
+  auto& lease = add_command(
+    app, xs, "lease", "Manage leases, which delete their keys when they end");
+  lease.require_subcommand(1);
+  auto& grant = add_command(lease, xs, "grant", "Make a lease; prints its id");
+  add_value(grant, "TIME", xs.ttl, "",
+            "How long it lasts: 30s, 5m, 2h, or a number of seconds")
+    ->required();
+  to.emplace_back(&grant, command_t::lease_grant);
+  auto add_for_one = [&](const char* name, const char* text,
+                         command_t command) {
+    auto& parser = add_command(lease, xs, name, text);
+    add_subject(parser, xs, "ID", "Its id, a decimal number");
+    to.emplace_back(&parser, command);
+  };
+  add_for_one("renew", "Let the time of a lease begin again",
+              command_t::lease_renew);
+  add_for_one("show", "Show the time and the keys of a lease",
+              command_t::lease_show);
+  add_for_one("revoke", "End a lease and delete its keys",
+              command_t::lease_revoke);
+  auto& list = add_command(lease, xs, "list", "List the leases");
+  list.alias("ls");
+  to.emplace_back(&list, command_t::lease_list);
 }
 
 void add_change_options(CLI::App& app, raw_options& xs) {
@@ -205,6 +274,8 @@ command_list describe_commands(CLI::App& app, raw_options& xs) {
   app.require_subcommand(1);
   command_list result;
   describe_keys(app, xs, result);
+  describe_coordination(app, xs, result);
+  describe_leases(app, xs, result);
   describe_members(app, xs, result);
   describe_cluster(app, xs, result);
   add_command(app, xs, "help", "Print the help of kvctl or of a command")

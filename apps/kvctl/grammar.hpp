@@ -36,6 +36,11 @@ struct raw_options {
   bool learner = false;
   bool wait = false;
   bool dry_run = false;
+  std::string ttl;
+  std::string lease;
+  std::string from;
+  bool with_previous = false;
+  bool keys_only = false;
   std::string tls_ca;
   std::string tls_cert;
   std::string tls_key;

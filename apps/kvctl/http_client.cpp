@@ -32,6 +32,13 @@ using steady = std::chrono::steady_clock;
 /// The largest value, in base64, is 86 MiB.
 constexpr size_t max_answer_bytes = size_t{128} << 20;
 
+/// kvnode sends an event every few seconds, so a stream that is silent for this
+/// long is broken.
+constexpr milliseconds stream_silence{15'000};
+
+/// How often a listener is called while its stream is silent.
+constexpr milliseconds listener_interval{100};
+
 reply no_answer(reply::kind_t kind, std::string problem,
                 std::string advice = {}) {
   reply result;
@@ -93,7 +100,8 @@ public:
     restart();
   }
 
-  reply run() {
+  /// @param listen As `request::listen`; may be null.
+  reply run(const std::function<bool(std::string_view)>& listen) {
     while (true) {
       // A member that refuses a request answers before it has all of it.
       auto wanted = can_send_ && !is_sent() ? POLLIN | POLLOUT : POLLIN;
@@ -105,7 +113,12 @@ public:
         send_some();
       if ((events & ~POLLOUT) != 0 && !receive_some())
         return at_end();
-      if (auto result = parse())
+      auto result = parse();
+      if (listen && parser_->is_header_done()
+          && parser_->get().result_int() == 200)
+        return stream(listen, result ? std::move(result->body) : take_body(),
+                      result.has_value());
+      if (result)
         return std::move(*result);
     }
   }
@@ -123,6 +136,27 @@ private:
     parser_.emplace();
     parser_->eager(true);
     parser_->body_limit(max_answer_bytes);
+  }
+
+  std::string take_body() {
+    parser_->body_limit(max_answer_bytes);
+    return std::exchange(parser_->get().body(), {});
+  }
+
+  /// Hands over the body until it ends, breaks or is not wanted any more.
+  reply stream(const std::function<bool(std::string_view)>& listen,
+               std::string part, bool is_last) {
+    auto heard = steady::now();
+    while (listen(part) && !is_last) {
+      if (wait_for(fd_, POLLIN, steady::now() + listener_interval) != 0) {
+        heard = steady::now();
+        is_last = !receive_some();
+      }
+      auto result = parse();
+      is_last = is_last || result || steady::now() - heard > stream_silence;
+      part = result ? std::move(result->body) : take_body();
+    }
+    return answer();
   }
 
   bool is_sent() const {
@@ -330,7 +364,7 @@ reply http_client::send(const endpoint& to, const request& req,
   }
   exchange once{open->socket.fd(), *open->by, wire_text(to, req, me_.token),
                 limits, begin + limits.total};
-  auto result = once.run();
+  auto result = once.run(req.listen);
   if (req.is_probe && once.leaves_open())
     idle_->keep(to, std::move(*open));
   return result;

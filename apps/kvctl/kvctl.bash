@@ -26,6 +26,10 @@ _kvctl() {
           words=$(_kvctl_words "${command[@]}")
         fi
       done
+      if [[ ${command[1]-} == txn && $current != -* ]]; then
+        compopt -o default
+        words=
+      fi
       ;;
   esac
   mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")

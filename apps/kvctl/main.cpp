@@ -2,6 +2,7 @@
 #include "kvctl/encoding.hpp"
 #include "kvctl/http_client.hpp"
 #include "kvctl/options.hpp"
+#include "kvctl/process_control.hpp"
 
 #include "kvnode/text.hpp"
 
@@ -164,7 +165,7 @@ command_result run(const options& opts) {
   if (auto problem = open_credentials(opts, me); !problem.empty())
     return {outcome::invalid, problem};
   std::string value;
-  if (opts.command == command_t::put) {
+  if (opts.command == command_t::put || opts.command == command_t::txn) {
     auto found = read_value(opts.value);
     if (!found)
       return {outcome::invalid,
@@ -176,22 +177,20 @@ command_result run(const options& opts) {
                                 "that kvnode can store"};
     value = std::move(*found);
   }
-  return run_command(opts, std::move(value), make_environment(me));
+  auto env = make_environment(me);
+  auto processes = opts.command == command_t::lock ? take_signals() : nullptr;
+  env.processes = processes.get();
+  return run_command(opts, std::move(value), env);
 }
 
-outcome run(const std::vector<std::string>& args) {
+command_result run(const std::vector<std::string>& args) {
   auto* endpoints = std::getenv("KVCTL_ENDPOINTS");
   auto parsed = parse_command_line(args, endpoints != nullptr ? endpoints : "");
   if (auto* wanted = std::get_if<text_wanted>(&parsed))
-    return print(wanted->text) ? outcome::done : outcome::not_done;
-  if (auto* error = std::get_if<usage_error>(&parsed)) {
-    complain(error->text);
-    return outcome::invalid;
-  }
-  auto result = run(std::get<options>(parsed));
-  if (!result.problem.empty())
-    complain(result.problem);
-  return result.code;
+    return {print(wanted->text) ? outcome::done : outcome::not_done};
+  if (auto* error = std::get_if<usage_error>(&parsed))
+    return {outcome::invalid, error->text};
+  return run(std::get<options>(parsed));
 }
 
 } // namespace
@@ -199,12 +198,14 @@ outcome run(const std::vector<std::string>& args) {
 int main(int argc, char** argv) {
   // The exit status must tell the outcome even if stdout is closed.
   std::signal(SIGPIPE, SIG_IGN);
-  auto code = outcome::unknown;
+  command_result end;
   try {
-    code = run(std::vector<std::string>{argv + 1, argv + argc});
+    end = run(std::vector<std::string>{argv + 1, argv + argc});
   } catch (const std::exception& ex) {
-    complain(ex.what());
+    end = {outcome::unknown, ex.what()};
   }
+  if (!end.problem.empty())
+    complain(end.problem);
   // Threads may still wait for silent endpoints, so OpenSSL must not clean up.
-  std::_Exit(static_cast<int>(code));
+  std::_Exit(end.status.value_or(static_cast<int>(end.code)));
 }

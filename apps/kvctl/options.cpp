@@ -11,6 +11,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <initializer_list>
 #include <optional>
 #include <utility>
 
@@ -23,6 +24,10 @@ constexpr uint16_t usual_port = 9121;
 constexpr size_t max_key_size = 4096;
 
 constexpr uint64_t one_day_ms = 24 * 60 * 60 * 1000;
+
+constexpr uint64_t max_ttl_seconds = 9'000'000'000;
+
+constexpr uint64_t usual_lock_seconds = 10;
 
 // -- the values ---------------------------------------------------------------
 
@@ -45,18 +50,45 @@ uint64_t positive(const char* name, const std::string& text) {
   return number(name, text, 1, ~uint64_t{0});
 }
 
-/// Parses `500ms`, `5s`, `2m`, or a number of milliseconds.
-std::chrono::milliseconds parse_timeout(std::string_view text) {
-  constexpr std::pair<std::string_view, uint64_t> units[]{
-    {"", 1}, {"ms", 1}, {"s", 1000}, {"m", 60'000}};
+using time_unit = std::pair<std::string_view, uint64_t>;
+
+/// Parses a number with one of these units; zero if it is none, or above `most`.
+uint64_t parse_time(std::string_view text,
+                    std::initializer_list<time_unit> units, uint64_t most) {
   auto digits = std::min(text.find_first_not_of("0123456789"), text.size());
   auto count = kvnode::parse_number(text.substr(0, digits)).value_or(0);
   for (auto [name, factor] : units)
-    if (text.substr(digits) == name && count > 0
-        && count <= one_day_ms / factor)
-      return std::chrono::milliseconds(count * factor);
-  refuse("--timeout", text,
-         "a whole number with a unit, such as 500ms, 5s or 2m, up to a day");
+    if (text.substr(digits) == name && count <= most / factor)
+      return count * factor;
+  return 0;
+}
+
+std::chrono::milliseconds parse_timeout(std::string_view text) {
+  auto ms = parse_time(text, {{"", 1}, {"ms", 1}, {"s", 1000}, {"m", 60'000}},
+                       one_day_ms);
+  if (ms == 0)
+    refuse("--timeout", text,
+           "a whole number with a unit, such as 500ms, 5s or 2m, up to a day");
+  return std::chrono::milliseconds(ms);
+}
+
+uint64_t parse_ttl(std::string_view text, command_t command) {
+  auto is_lock = command == command_t::lock;
+  auto seconds = parse_time(text, {{"", 1}, {"s", 1}, {"m", 60}, {"h", 3600}},
+                            is_lock ? one_day_ms / 1000 : max_ttl_seconds);
+  if (seconds == 0)
+    refuse(command == command_t::lease_grant ? "TIME" : "--ttl", text,
+           fmt::format("a whole number with a unit, such as 30s, 5m or 2h{}",
+                       is_lock ? ", up to a day" : ""));
+  return seconds;
+}
+
+void check_lease(const char* name, std::string_view id) {
+  if (kvnode::parse_number(id.substr(id.starts_with('-') ? 1 : 0)).value_or(0)
+      == 0)
+    refuse(name, id,
+           "the id of a lease as a decimal number. printf %d 0xID converts one "
+           "of etcdctl");
 }
 
 /// Whether a format of --output is JSON.
@@ -146,10 +178,18 @@ void check_subject(command_t command, const std::string& subject) {
     case command_t::get:
     case command_t::put:
     case command_t::del:
+    case command_t::watch:
+    case command_t::lock:
       if (subject.empty() || subject.size() > max_key_size)
         throw CLI::ValidationError{
-          "KEY", fmt::format("it has {} bytes. Expected 1 to {}",
-                             subject.size(), max_key_size)};
+          command == command_t::lock ? "NAME" : "KEY",
+          fmt::format("it has {} bytes. Expected 1 to {}", subject.size(),
+                      max_key_size)};
+      break;
+    case command_t::lease_renew:
+    case command_t::lease_show:
+    case command_t::lease_revoke:
+      check_lease("ID", subject);
       break;
     case command_t::member_add:
       if (!is_address)
@@ -192,12 +232,33 @@ void check_encryption(const tls_files& files,
                                "the --tls options need https://HOST:PORT"};
 }
 
+/// Sets the options of watches, transactions and leases.
+void set_coordination(const raw_options& xs, options& to) {
+  if (to.command == command_t::txn)
+    to.value = xs.file.empty() || xs.file == "-"
+                 ? value_source{value_source::kind_t::standard_input, {}}
+                 : value_source{value_source::kind_t::file, xs.file};
+  if (!xs.ttl.empty())
+    to.ttl = parse_ttl(xs.ttl, to.command);
+  else if (to.command == command_t::lock)
+    to.ttl = usual_lock_seconds;
+  if (!xs.lease.empty())
+    check_lease("--lease", xs.lease);
+  to.lease = xs.lease;
+  if (!xs.from.empty())
+    to.from = positive("--from", xs.from);
+  to.is_prefix = xs.is_prefix;
+  to.with_previous = xs.with_previous;
+  to.keys_only = xs.keys_only;
+}
+
 /// @param is_literal Whether the value stands for itself, even if it is `-`.
 options make_options(const raw_options& xs, command_t command, bool is_literal,
                      std::string_view usual_endpoints) {
-  if (xs.is_prefix)
+  if (xs.is_prefix && command == command_t::get)
     command = command_t::list;
-  check_subject(command, xs.subject);
+  if (!xs.is_prefix)
+    check_subject(command, xs.subject);
   options result;
   result.with_values = xs.is_prefix;
   result.command = command;
@@ -223,6 +284,7 @@ options make_options(const raw_options& xs, command_t command, bool is_literal,
     result.limit = positive("--limit", xs.limit);
   if (!xs.id.empty())
     result.id = positive("--id", xs.id);
+  set_coordination(xs, result);
   result.learner = xs.learner;
   result.wait = xs.wait;
   result.dry_run = xs.dry_run;
@@ -311,6 +373,33 @@ std::vector<std::string> for_parser(const std::vector<std::string>& args) {
   return result;
 }
 
+/// Removes the command of `lock NAME COMMAND...` from the arguments, and returns
+/// it. Its options are not ours.
+std::vector<std::string> take_program(const CLI::App& lock,
+                                      std::vector<std::string>& args) {
+  constexpr size_t own_words = 2;
+  size_t words = 0;
+  auto is_literal = false;
+  for (auto i = args.begin(); i != args.end(); ++i) {
+    auto is_mark = !is_literal && *i == "--";
+    if (!is_literal && !is_mark && i->starts_with('-')) {
+      auto* option = lock.get_option_no_throw(*i);
+      if (option != nullptr && option->get_expected_min() > 0
+          && i + 1 != args.end())
+        ++i;
+    } else if (words == own_words) {
+      std::vector<std::string> result{i + (is_mark ? 1 : 0), args.end()};
+      args.erase(i, args.end());
+      return result;
+    } else if (is_mark) {
+      is_literal = true;
+    } else if (++words == 1 && *i != "lock") {
+      break;
+    }
+  }
+  return {};
+}
+
 } // namespace
 
 std::string to_string(const endpoint& x) {
@@ -320,13 +409,14 @@ std::string to_string(const endpoint& x) {
 }
 
 std::variant<options, text_wanted, usage_error>
-parse_command_line(const std::vector<std::string>& args,
+parse_command_line(std::vector<std::string> args,
                    std::string_view usual_endpoints) {
   CLI::App app{"kvctl: reads and writes the keys of a kvnode cluster, and "
                "manages its members",
                "kvctl"};
   raw_options raw;
   auto commands = describe_commands(app, raw);
+  auto program = take_program(*app.get_subcommand("lock"), args);
   auto mark = std::find(args.begin(), args.end(), "--");
   // CLI11 would take the next argument for the value.
   for (auto i = args.begin(); i != mark; ++i)
@@ -345,7 +435,10 @@ parse_command_line(const std::vector<std::string>& args,
     for (auto& [parser, wanted] : commands)
       if (parser->parsed())
         command = wanted;
-    return make_options(raw, command, mark != args.end(), usual_endpoints);
+    auto result = make_options(raw, command, mark != args.end(),
+                               usual_endpoints);
+    result.program = std::move(program);
+    return result;
   } catch (const CLI::CallForHelp&) {
     return text_wanted{app.help()};
   } catch (const CLI::CallForVersion& ex) {

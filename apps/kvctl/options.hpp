@@ -37,6 +37,14 @@ enum class command_t : uint8_t {
   status,
   explain,
   health,
+  watch,
+  txn,
+  lock,
+  lease_grant,
+  lease_renew,
+  lease_show,
+  lease_list,
+  lease_revoke,
 };
 
 /// A change does nothing unless its condition holds.
@@ -68,7 +76,7 @@ struct tls_files {
   std::string key{};
 };
 
-/// Where `put` finds the value.
+/// Where `put` finds the value, and `txn` the transaction.
 struct value_source {
   enum class kind_t : uint8_t { text, file, standard_input };
 
@@ -87,15 +95,15 @@ struct options {
   /// Whether `timeout` was given without a unit.
   bool timeout_lacks_unit = false;
   bool json = false;
-  /// The key, the prefix of keys, or the member: its id or address. May be
-  /// empty for `list` and `leader move`.
+  /// The key, the prefix of keys, the lock, the lease, or the member: its id or
+  /// address. May be empty for `list`, `watch` and `leader move`.
   std::string subject;
-  /// Only for `put`.
+  /// Only for `put` and `txn`.
   value_source value;
   condition only;
   /// The value of kvnode's `?consistency=`.
   std::string consistency = "linearizable";
-  /// The maximum number of keys to list; zero: all.
+  /// The maximum number of keys to list, or changes to watch; zero: all.
   uint64_t limit = 0;
   /// Whether `list` prints keys and values instead of a table.
   bool with_values = false;
@@ -106,6 +114,18 @@ struct options {
   /// Whether to wait until the member is a voter.
   bool wait = false;
   bool dry_run = false;
+  /// The seconds of a new lease; zero: none.
+  uint64_t ttl = 0;
+  /// The lease for `put`; empty: none.
+  std::string lease{};
+  /// `watch`: the subject is a prefix.
+  bool is_prefix = false;
+  /// The first revision to watch; zero: the next one.
+  uint64_t from = 0;
+  bool with_previous = false;
+  bool keys_only = false;
+  /// The command that `lock` runs, with its arguments; empty: none.
+  std::vector<std::string> program{};
   tls_files tls{};
   /// The file with the token for kvnode; empty: none was named.
   std::string token_file{};
@@ -127,7 +147,7 @@ struct usage_error {
 ///                        value of KVCTL_ENDPOINTS. Empty: a member on this
 ///                        machine, at kvnode's default port.
 std::variant<options, text_wanted, usage_error>
-parse_command_line(const std::vector<std::string>& args,
+parse_command_line(std::vector<std::string> args,
                    std::string_view usual_endpoints);
 
 } // namespace kvctl

@@ -66,11 +66,16 @@ std::string reason_of(const reply& x) {
     return *message
            + "; write https:// before the address in --endpoints or "
              "KVCTL_ENDPOINTS";
+  // This is how they answer POST /txn and the routes of leases.
+  if (x.status == 400 && message->starts_with("POST and DELETE on a bare path"))
+    return "this member runs a release without transactions, watches and "
+           "leases. "
+           "Update all members";
   if (x.status == 401)
     return *message
            + "; kvctl sends the first line of --token-file, or else "
              "KVCTL_TOKEN";
-  if (x.status == 413)
+  if (x.status == 413 && !message->starts_with("the request reads"))
     return *message + "; kvnode's --max-value sets the limit";
   return *message;
 }

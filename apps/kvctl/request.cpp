@@ -56,9 +56,21 @@ request with_condition(request result, const condition& only) {
 }
 
 request write_key(std::string method, const options& opts) {
-  return with_condition({.method = std::move(method),
-                         .target = "/kv/" + percent_encoded(opts.subject)},
+  auto target = "/kv/" + percent_encoded(opts.subject);
+  if (opts.ttl != 0)
+    target += fmt::format("?ttl={}", opts.ttl);
+  else if (!opts.lease.empty())
+    target += "?lease=" + opts.lease;
+  return with_condition({.method = std::move(method), .target = target},
                         opts.only);
+}
+
+request watch_request(const options& opts) {
+  return {.target = fmt::format("/kv?watch&{}={}&from={}{}{}",
+                                opts.is_prefix ? "prefix" : "key",
+                                percent_encoded(opts.subject), opts.from,
+                                opts.with_previous ? "&previous" : "",
+                                opts.keys_only ? "&values=false" : "")};
 }
 
 request change_request(std::string method, std::string path,
@@ -96,6 +108,22 @@ request page_request(const options& opts, std::string_view start,
   if (!start.empty())
     parameters.push_back("start=" + percent_encoded(start));
   return read_from("/kv", opts, std::move(parameters));
+}
+
+request grant_request(uint64_t seconds) {
+  // It can be repeated: a lease that nobody knows has no keys, and ends.
+  return {.method = "POST",
+          .target = "/leases",
+          .body = fmt::format(R"({{"ttl":{}}})", seconds)};
+}
+
+request renew_request(const std::string& lease) {
+  return {.method = "POST", .target = "/leases/" + lease};
+}
+
+request revoke_request(const std::string& lease) {
+  return {
+    .method = "DELETE", .target = "/leases/" + lease, .effect = effect_t::once};
 }
 
 std::string wire_text(const endpoint& to, const request& req,
@@ -144,6 +172,21 @@ request make_request(const options& opts) {
       return {.target = "/explain"};
     case command_t::health:
       return {.target = "/health"};
+    case command_t::watch:
+      return watch_request(opts);
+    case command_t::txn:
+    case command_t::lock:
+      return {.method = "POST", .target = "/txn", .effect = effect_t::each};
+    case command_t::lease_grant:
+      return grant_request(opts.ttl);
+    case command_t::lease_renew:
+      return renew_request(opts.subject);
+    case command_t::lease_show:
+      return {.target = "/kv?lease=" + opts.subject};
+    case command_t::lease_list:
+      return {.target = "/kv?leases"};
+    case command_t::lease_revoke:
+      return revoke_request(opts.subject);
     case command_t::leader:
     case command_t::status:
       break;

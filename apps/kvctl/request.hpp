@@ -3,6 +3,7 @@
 #include "kvctl/options.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -12,7 +13,7 @@ namespace kvctl {
 
 /// What happens if a request is sent several times.
 enum class effect_t : uint8_t {
-  /// It changes nothing.
+  /// It changes nothing, or nothing that a repetition could spoil.
   none,
   /// Its condition holds for one of them at most.
   once,
@@ -30,9 +31,13 @@ struct request {
   /// Whether it only finds out if a member answers. It goes without the token,
   /// and leaves its connection open for the next request.
   bool is_probe = false;
+  /// If set, the body of a 200 is a stream without a time limit: this gets its
+  /// parts, and an empty one several times a second. It returns false to close the
+  /// connection. However the stream ends, the reply is that 200.
+  std::function<bool(std::string_view)> listen = {};
 };
 
-/// Makes the request of a command; for `put` without the value, for `list` that
+/// Makes the request of a command; for `put` and `txn` without the body, for `list` that
 /// of the first page.
 request make_request(const options& opts);
 
@@ -41,6 +46,12 @@ request make_request(const options& opts);
 /// @param limit The maximum number of keys; zero: as many as kvnode returns.
 request page_request(const options& opts, std::string_view start,
                      uint64_t limit);
+
+request grant_request(uint64_t seconds);
+
+request renew_request(const std::string& lease);
+
+request revoke_request(const std::string& lease);
 
 /// Returns a request as it is sent.
 /// @param token Empty: none.

@@ -70,6 +70,10 @@ public:
     return result;
   }
 
+  void say(std::string_view text) const {
+    ::send(client_, text.data(), text.size(), MSG_NOSIGNAL);
+  }
+
   endpoint at;
 
 private:
@@ -121,6 +125,28 @@ TEST_CASE("the favorite keeps its probe, and others are asked if it is late") {
     CHECK_FALSE(favorite.has_new_connection());
     CHECK_FALSE(other.has_new_connection());
   }
+}
+
+TEST_CASE("the parts of a stream are handed over before it ends") {
+  played_member member;
+  std::promise<void> has_first;
+  std::string text;
+  request asked{.target = "/kv?watch"};
+  asked.listen = [&](std::string_view part) {
+    text += part;
+    if (!part.empty() && text == "one")
+      has_first.set_value();
+    return text != "onetwo";
+  };
+  auto end = std::async(std::launch::async, [&] {
+    return http_client{credentials{}}.send(member.at, asked, patient);
+  });
+  member.accept();
+  member.say("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none");
+  REQUIRE(has_first.get_future().wait_for(30s) == std::future_status::ready);
+  member.say("\r\n3\r\ntwo\r\n");
+  CHECK(end.get().status == 200);
+  CHECK(text == "onetwo");
 }
 
 TEST_CASE("a numeric address needs no name server") {

@@ -306,3 +306,44 @@ TEST_CASE("a refusal suggests what may be meant") {
     CHECK(text.find("secret") == text.npos);
   }
 }
+
+TEST_CASE("all that follows the name and options of a lock is its command") {
+  for (auto& [args, program] : std::vector<std::pair<words, words>>{
+         {{"lock", "n"}, {}},
+         {{"lock", "n", "--"}, {}},
+         {{"lock", "n", "ls", "--json", "--x=", "--", "-h"},
+          {"ls", "--json", "--x=", "--", "-h"}},
+         {{"--timeout", "1s", "lock", "--ttl", "5", "n", "-o", "text",
+           "status"},
+          {"status"}},
+         {{"lock", "n", "--ttl=5", "--", "-x"}, {"-x"}},
+         {{"lock", "--", "n", "--", "ls"}, {"--", "ls"}}}) {
+    auto x = parsed(args);
+    CHECK(x.subject == "n");
+    CHECK(x.program == program);
+    CHECK_FALSE(x.json);
+  }
+  CHECK(parsed({"put", "lock", "v"}).value.text == "v");
+  CHECK(refused({"lock", "n", "--tll", "5", "ls"}).find("Did you mean --ttl?")
+        != std::string::npos);
+}
+
+TEST_CASE("the times and ids of leases are checked") {
+  CHECK(parsed({"lock", "n"}).ttl == 10);
+  CHECK(parsed({"lease", "grant", "90"}).ttl == 90);
+  CHECK(parsed({"put", "a", "v", "--ttl", "2h"}).ttl == 7200);
+  CHECK(parsed({"lease", "show", "--", "-7"}).subject == "-7");
+  for (auto& args :
+       std::vector<words>{{"lease"},
+                          {"lease", "grant"},
+                          {"lease", "grant", "0"},
+                          {"lease", "grant", "500ms"},
+                          {"lease", "renew", "694d5765fc71500b"},
+                          {"lock", ""},
+                          {"lock", "n", "--ttl", "25h"},
+                          {"put", "a", "v", "--lease", "0"},
+                          {"put", "a", "v", "--lease", "1", "--ttl", "5"},
+                          {"watch"},
+                          {"watch", "a", "--from", "0"}})
+    CHECK_FALSE(refused(args).empty());
+}

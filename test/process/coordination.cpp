@@ -1,0 +1,165 @@
+// Watches, transactions, leases and locks through kvctl, with real members.
+
+#include "process/support/testing.hpp"
+
+#include <csignal>
+#include <fstream>
+#include <string>
+#include <vector>
+
+using namespace harness;
+
+namespace {
+
+/// A cluster, and a folder in which its clients run.
+struct workplace {
+  explicit workplace(size_t members) : servers({.members = members}) {
+    servers.start_all();
+    servers.await_leader();
+    for (size_t id = 1; id <= members; ++id)
+      endpoints += (id == 1 ? "127.0.0.1:" : ",127.0.0.1:")
+                   + std::to_string(servers.http_port(id));
+  }
+
+  /// Starts a program that writes to the file with this name.
+  process start(const std::string& name, std::vector<std::string> args) const {
+    if (args.front() == "kvctl")
+      args.front() = KVCTL_PATH;
+    return process{{.args = std::move(args),
+                    .environment = {"KVCTL_ENDPOINTS=" + endpoints},
+                    .directory = home.path(),
+                    .log = home.path() + "/" + name}};
+  }
+
+  std::string text(const std::string& name) const {
+    return contents_of(home.path() + "/" + name);
+  }
+
+  void await_text(const std::string& name, const std::string& part) const {
+    await(part + " in " + name,
+          [&] { return text(name).find(part) != std::string::npos; });
+  }
+
+  static int status_of(process& x) {
+    auto end = x.wait(seconds(60));
+    return end ? end->code.value_or(-1) : -2;
+  }
+
+  /// Runs kvctl until it ends with this status.
+  /// @returns The first line that it has printed.
+  std::string kvctl(std::vector<std::string> args, int status = 0) {
+    auto name = "run-" + std::to_string(++runs);
+    args.insert(args.begin(), "kvctl");
+    auto child = start(name, args);
+    auto end = status_of(child);
+    auto printed = text(name);
+    REQUIRE_MESSAGE(end == status, printed);
+    return printed.substr(0, printed.find('\n'));
+  }
+
+  /// Waits until this many hold the lock `n` or wait for it.
+  void await_contenders(size_t count) const {
+    await("contenders", [&] {
+      auto answer = servers.client(1).get("/kv?prefix=n/");
+      return answer.status == 200
+             && json::parse(answer.body)["items"].size() == count;
+    });
+  }
+
+  cluster servers;
+  temporary_directory home;
+  std::string endpoints;
+  int runs = 0;
+};
+
+} // namespace
+
+TEST_CASE("a watch sees transactions and the end of a key over a crash") {
+  workplace x{3};
+  auto watch = x.start("watch", {"kvctl", "watch", "--prefix", "k/", "--from",
+                                 x.kvctl({"put", "k/a", "1"}).substr(8),
+                                 "--limit", "5", "--timeout", "60s"});
+  x.await_text("watch", "k/a");
+  // The watch is at the first endpoint.
+  x.servers.kill(1);
+  x.servers.await_leader();
+  std::ofstream{x.home.path() + "/txn.json"} << R"({
+    "if": {"key": "k/a", "value": "1"},
+    "then": [{"delete": "k/a"}, {"put": {"key": "k/b", "value": "2"}}]})";
+  CHECK(x.kvctl({"txn", "txn.json"}).ends_with("then"));
+  CHECK(x.kvctl({"txn", "txn.json"}, 1).ends_with("else"));
+  x.kvctl({"put", "k/c", "3", "--ttl", "2", "--create"});
+  CHECK(x.status_of(watch) == 0);
+  auto seen = x.text("watch");
+  std::erase_if(seen, [](char c) { return c >= '0' && c <= '9'; });
+  CHECK(seen
+        == "\tput\tk/a\t\n\tdelete\tk/a\n\tput\tk/b\t\n\tput\tk/c\t\n"
+           "\tdelete\tk/c\n");
+}
+
+TEST_CASE("a lease takes its keys with it") {
+  workplace x{1};
+  auto id = x.kvctl({"lease", "grant", "1h"});
+  x.kvctl({"put", "a", "v", "--lease", id});
+  CHECK(x.kvctl({"lease", "renew", id}) == "renewed for 3600 s");
+  CHECK(x.kvctl({"lease", "show", id, "--json"}).ends_with(R"("a"}]})"));
+  CHECK(x.kvctl({"lease", "list", "--json"}).find(id) != std::string::npos);
+  x.kvctl({"lease", "revoke", id});
+  x.kvctl({"get", "a"}, 1);
+  x.kvctl({"lease", "renew", id}, 1);
+}
+
+TEST_CASE("the holders of a lock follow each other with rising revisions") {
+  workplace x{1};
+  auto first = x.start("first",
+                       {"kvctl", "lock", "n", "--ttl", "1h", "--json"});
+  x.await_text("first", "\n");
+  auto quitter = x.start("quitter", {"kvctl", "lock", "n", "--ttl", "1h"});
+  x.await_contenders(2);
+  auto last = x.start("last", {"kvctl", "lock", "n", "--ttl", "1h", "sh", "-c",
+                               "echo $KVCTL_LOCK_REVISION; exit 7"});
+  x.await_contenders(3);
+  quitter.send(SIGINT);
+  CHECK(x.status_of(quitter) == 128 + SIGINT);
+  x.await_contenders(2);
+  CHECK(x.text("last").empty());
+  first.send(SIGTERM);
+  CHECK(x.status_of(first) == 0);
+  CHECK(x.status_of(last) == 7);
+  CHECK(json::parse(x.text("last")) > json::parse(x.text("first"))["revision"]);
+  x.kvctl({"lock", "n", "--ttl", "1h", "./missing"}, 127);
+  x.await_contenders(0);
+}
+
+TEST_CASE("the command of a lock ends with its lease, or by a signal") {
+  workplace x{1};
+  auto script = "echo $KVCTL_LOCK_LEASE; exec tail -f /dev/null";
+  auto stopped = x.start("stopped", {"kvctl", "lock", "n", "sh", "-c", script});
+  x.await_text("stopped", "\n");
+  stopped.send(SIGTERM);
+  CHECK(x.status_of(stopped) == 128 + SIGTERM);
+  auto lost = x.start("lost", {"kvctl", "lock", "n", "sh", "-c", script});
+  x.await_text("lost", "\n");
+  x.kvctl({"lease", "revoke", json::parse(x.text("lost")).dump()});
+  CHECK(x.status_of(lost) == 4);
+  CHECK(x.text("lost").ends_with("stopped: the lease has ended\n"));
+}
+
+TEST_CASE("the locks of kvctl and of etcdctl exclude each other") {
+  if (!installed("/usr/bin/etcdctl"))
+    return;
+  workplace x{1};
+  auto ours = x.start("ours", {"kvctl", "lock", "n", "--ttl", "1h"});
+  x.await_text("ours", "\n");
+  auto theirs = x.start("theirs", {"/usr/bin/etcdctl", "--endpoints",
+                                   x.endpoints, "lock", "n"});
+  x.await_contenders(2);
+  auto next = x.start("next", {"kvctl", "lock", "n", "--ttl", "1h"});
+  x.await_contenders(3);
+  CHECK(x.text("theirs").empty());
+  ours.send(SIGTERM);
+  x.await_text("theirs", "n/");
+  CHECK(x.text("next").empty());
+  theirs.send(SIGTERM);
+  x.await_text("next", "n/");
+}
