@@ -152,7 +152,7 @@ TEST_CASE("requests about the member and its group are parsed") {
 }
 
 TEST_CASE("metrics are made from the status") {
-  check({
+  testing::check({
     {"GET /metrics", "status"},
     {"HEAD /metrics", "status"},
     {"POST /metrics", "405 allow GET, HEAD, OPTIONS"},
