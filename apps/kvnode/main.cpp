@@ -5,10 +5,10 @@
 #include "kvnode/options/commands.hpp"
 #include "kvnode/options/exposure.hpp"
 #include "kvnode/process/host_lookup.hpp"
-#include "kvnode/process/log_text.hpp"
-#include "kvnode/process/program_output.hpp"
+#include "kvnode/process/log_output.hpp"
 #include "kvnode/process/service_manager.hpp"
 #include "kvnode/process/shutdown_delay.hpp"
+#include "kvnode/process/signals.hpp"
 #include "kvnode/store/kv_store.hpp"
 #include "kvnode/text.hpp"
 
@@ -22,14 +22,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <fcntl.h>
 #include <malloc.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -37,7 +35,6 @@
 #include <filesystem>
 #include <future>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
@@ -56,139 +53,11 @@ constexpr auto least_stop_limit = 7s;
 constexpr auto node_stop_limit = 7s;
 constexpr auto http_stop_limit = 500ms;
 
-/// How long the process waits at exit for a reader of its last log lines.
-constexpr auto last_lines_limit = 250ms;
-
 const char* variable(const char* name) {
   return std::getenv(name);
 }
 
-// -- output -------------------------------------------------------------------
-
-/// How all lines are written. Set before other threads start.
-log_text& style() {
-  static log_text result{log_format::text, raft::server_id{}};
-  return result;
-}
-
-/// Adds the priority if the line goes to systemd's journal.
-std::string with_priority(int fd, raft::log_level level, std::string line) {
-  line.insert(0, journal_prefix(&variable, fd, level));
-  return line;
-}
-
-std::string notice(raft::log_level level, std::string_view text,
-                   int fd = STDERR_FILENO) {
-  return with_priority(
-    fd, level, style().notice(level, text, std::chrono::system_clock::now()));
-}
-
-/// Shared by all threads and never destroyed, so it works until the process
-/// exits.
-program_output& output() {
-  static auto* result = new program_output{[](size_t dropped) {
-    return notice(raft::log_level::warning,
-                  fmt::format("kvnode: dropped {} lines here, because nobody "
-                              "read this log",
-                              dropped));
-  }};
-  return *result;
-}
-
-int complain(std::string_view text) {
-  output().write(STDERR_FILENO, notice(raft::log_level::error,
-                                       fmt::format("kvnode: {}", text)));
-  return EXIT_FAILURE;
-}
-
-/// Writes the log to stderr. Until the member runs, all lines but errors are
-/// held back: if it cannot start, the reason is all that it prints.
-class log_output {
-public:
-  /// @param level The least serious level to write.
-  explicit log_output(raft::log_level level) : level_(level) {
-    // nop
-  }
-
-  void say(const raft::log_line& x) {
-    if (x.level > level_)
-      return;
-    auto line
-      = with_priority(STDERR_FILENO, x.level,
-                      style().line(x, std::chrono::system_clock::now()));
-    std::lock_guard guard{mutex_};
-    if (running_ || x.level == raft::log_level::error)
-      output().write(STDERR_FILENO, std::move(line));
-    else
-      early_.push_back(std::move(line));
-  }
-
-  void begin() {
-    std::lock_guard guard{mutex_};
-    running_ = true;
-    for (auto& line : std::exchange(early_, {}))
-      output().write(STDERR_FILENO, std::move(line));
-  }
-
-private:
-  raft::log_level level_;
-  std::mutex mutex_;
-  bool running_ = false;
-  std::vector<std::string> early_;
-};
-
 // -- the process --------------------------------------------------------------
-
-/// Blocks the signals that stop the process, and ignores others that would end
-/// it without a transfer of leadership. Threads inherit the mask, so call it
-/// before any is started.
-sigset_t block_signals() {
-  sigset_t result;
-  sigemptyset(&result);
-  sigaddset(&result, SIGTERM);
-  sigaddset(&result, SIGINT);
-  sigaddset(&result, SIGQUIT);
-  // nohup ignores SIGHUP; leave it so.
-  struct sigaction hangup {};
-  sigaction(SIGHUP, nullptr, &hangup);
-  if (hangup.sa_handler != SIG_IGN)
-    sigaddset(&result, SIGHUP);
-  pthread_sigmask(SIG_BLOCK, &result, nullptr);
-  for (auto ignored : {SIGPIPE, SIGUSR1, SIGUSR2})
-    std::signal(ignored, SIG_IGN);
-  return result;
-}
-
-bool has_terminal() {
-  auto fd = open("/dev/tty", O_RDWR | O_NOCTTY | O_CLOEXEC);
-  if (fd >= 0)
-    close(fd);
-  return fd >= 0;
-}
-
-/// Waits for a signal that stops the process, at most for `limit`. SIGHUP
-/// counts only if the process has a terminal: there it means that the terminal
-/// was closed; elsewhere it asks for new log files, which does not concern us.
-/// @returns The signal; zero if there was none.
-int await_end(const sigset_t& signals, bool on_terminal,
-              std::optional<std::chrono::milliseconds> limit = {}) {
-  auto until = std::chrono::steady_clock::now() + limit.value_or(0ms);
-  for (;;) {
-    int signal = 0;
-    if (limit) {
-      auto left = std::max(until - std::chrono::steady_clock::now(),
-                           std::chrono::steady_clock::duration{});
-      timespec time{left / 1s, left % 1s / 1ns};
-      signal = sigtimedwait(&signals, nullptr, &time);
-      if (signal < 0 && errno == EAGAIN)
-        return 0;
-    } else {
-      sigwait(&signals, &signal);
-    }
-    if (signal > 0 && (signal != SIGHUP || on_terminal))
-      return signal;
-  }
-}
 
 /// Raises the soft limit of open files to the hard limit.
 /// @returns The new limit.
@@ -208,7 +77,7 @@ void limit_stop(raft::timespan limit) {
     std::this_thread::sleep_for(limit);
     complain(
       "shutdown timed out; exiting now. Acknowledged writes are on disk");
-    output().flush(last_lines_limit);
+    flush_output();
     std::_Exit(EXIT_SUCCESS);
   }};
   watch.detach();
@@ -418,11 +287,9 @@ auto await_http_host(const options& opts, const service_manager& manager,
 }
 
 void report_predecessor() {
-  output().write(STDERR_FILENO,
-                 notice(raft::log_level::info,
-                        "waiting for the end of the kvnode that has this data "
-                        "directory or HTTP address",
-                        STDERR_FILENO));
+  tell(STDERR_FILENO, raft::log_level::info,
+       "waiting for the end of the kvnode that has this data directory or HTTP "
+       "address");
 }
 
 void announce_shutdown(const options& opts, http_server& http,
@@ -460,7 +327,7 @@ void handle_events(raft::node_settings& node, log_output& lines) {
   node.on_removed = [](raft::group_id) { kill(getpid(), SIGINT); };
   node.log_lines = [&lines](const raft::log_line& x) { lines.say(x); };
   node.on_fatal = [](const raft::failure&) {
-    output().flush(last_lines_limit);
+    flush_output();
     std::_Exit(EXIT_FAILURE);
   };
 }
@@ -478,14 +345,13 @@ std::string describe_member(const options& opts, const std::string& for_clients,
 /// a service, and must not depend on the order in which machines are started.
 void announce_start(const std::string& news, const service_manager& manager,
                     log_output& lines) {
-  output().write(STDOUT_FILENO,
-                 notice(raft::log_level::info, news, STDOUT_FILENO));
+  tell(STDOUT_FILENO, raft::log_level::info, news);
   lines.begin();
   manager.notify("READY=1\nSTATUS=" + on_one_line(news));
 }
 
 int run(options opts, const sigset_t& signals) {
-  style() = {opts.format, opts.node.id};
+  set_log_style({opts.format, opts.node.id});
   log_output lines{opts.level};
   service_manager manager{&variable, getpid()};
   handle_events(opts.node, lines);
@@ -578,6 +444,6 @@ int main(int argc, char** argv) {
   mallopt(M_ARENA_MAX, 1);
   auto signals = block_signals();
   auto status = run(std::vector<std::string>{argv + 1, argv + argc}, signals);
-  output().flush(last_lines_limit);
+  flush_output();
   return status;
 }

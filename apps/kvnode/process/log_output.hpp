@@ -1,0 +1,50 @@
+#pragma once
+
+// Everything that a running kvnode prints. Any thread may call these functions.
+
+#include "kvnode/process/log_text.hpp"
+
+#include <caf/raft/log.hpp>
+
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kvnode {
+
+/// Sets how all lines are written. Call it before other threads start.
+void set_log_style(const log_text& style);
+
+/// Writes a line of the program itself, whatever the log level.
+void tell(int fd, raft::log_level level, std::string_view text);
+
+/// Writes an error to stderr.
+/// @returns `EXIT_FAILURE`.
+int complain(std::string_view text);
+
+/// Gives a reader a moment to take the last lines before the process exits.
+void flush_output();
+
+/// Writes the log to stderr. Until the member runs, all lines but errors are
+/// held back: if it cannot start, the reason is all that it prints.
+class log_output {
+public:
+  /// @param level The least serious level to write.
+  explicit log_output(raft::log_level level) : level_(level) {
+    // nop
+  }
+
+  void say(const raft::log_line& x);
+
+  /// The member runs.
+  void begin();
+
+private:
+  raft::log_level level_;
+  std::mutex mutex_;
+  bool running_ = false;
+  std::vector<std::string> early_;
+};
+
+} // namespace kvnode
