@@ -1,0 +1,253 @@
+#include "kvnode/options/raw_options.hpp"
+
+#include "kvnode/options/option_values.hpp"
+
+#include <memory>
+
+namespace kvnode {
+
+namespace {
+
+constexpr uint64_t one_day_ms = 24 * 60 * 60 * 1000;
+
+constexpr uint64_t most_http_threads = 64;
+
+constexpr auto an_address = "HOST:PORT or http://HOST:PORT, IPv6 in brackets";
+
+void describe_member(CLI::App& app, raw_options& xs) {
+  app.add_option("--id", xs.id, "This member's id: its position in --cluster")
+    ->type_name("N")
+    ->transform(number_between(1, raft::max_member_id))
+    ->capture_default_str();
+  app
+    .add_option("--cluster", xs.cluster,
+                "Raft addresses of the initial members in order of id: "
+                "HOST:PORT or http://HOST:PORT [127.0.0.1:9021]")
+    ->type_name("URL[,URL...]")
+    ->transform(text_of(std::string{an_address} + ", separated by commas"))
+    ->allow_extra_args(false);
+  app
+    .add_option("--listen", xs.listen,
+                "Accept peers at this address instead of this member's entry "
+                "in --cluster")
+    ->type_name("ADDR")
+    ->transform(text_of(an_address));
+  app
+    .add_option("--cluster-id", xs.cluster_id,
+                "Refuse a data directory or peers of another cluster: 16 "
+                "hexadecimal digits, as shown by /status")
+    ->type_name("TEXT")
+    ->transform(text_of("16 hexadecimal digits, as shown by /status"));
+  app
+    .add_option("--data-dir", xs.data_dir,
+                "Directory for durable state; members stored in it take "
+                "precedence over --cluster [kvnode-N]")
+    ->type_name("DIR")
+    ->transform(path_of("a directory"));
+  app
+    .add_option(
+      "--journal", xs.journal,
+      "on: write to a journal first, one flush per commit; off: write "
+      "to LMDB only, two flushes per commit")
+    ->type_name("NAME")
+    ->transform(one_of({{"on"}, {"off"}}))
+    ->capture_default_str();
+  app.add_flag("--join", xs.join,
+               "Join a running cluster instead of bootstrapping one");
+  app
+    .add_option("--bootstrap-wait", xs.bootstrap_wait,
+                "How long member 1 waits at its first start for members that "
+                "already know it before it bootstraps a cluster")
+    ->type_name("MS")
+    ->transform(number_between(0, one_day_ms))
+    ->capture_default_str();
+}
+
+void describe_raft(CLI::App& app, raw_options& xs) {
+  app
+    .add_option("--election-timeout", xs.election_timeout,
+                "Start an election after a random time in [MS, 2*MS) without a "
+                "leader; the default is longer if --max-value is above 16 MiB")
+    ->type_name("MS")
+    ->transform(number_between(1, one_day_ms))
+    ->default_str(std::to_string(usual_election_timeout));
+  app
+    .add_option("--heartbeat", xs.heartbeat,
+                "Interval between the heartbeats of an idle leader")
+    ->type_name("MS")
+    ->transform(number_between(1, one_day_ms))
+    ->capture_default_str();
+  app
+    .add_option(
+      "--priority", xs.priority,
+      "Priority of this member to lead; the voter with the highest one leads")
+    ->type_name("N")
+    ->transform(number_between(0, 255))
+    ->capture_default_str();
+  app
+    .add_option(
+      "--transfer-hold", xs.transfer_hold,
+      "How long a transfer of leadership holds against higher priorities")
+    ->type_name("MS")
+    ->transform(number_between(0, one_day_ms))
+    ->capture_default_str();
+  app
+    .add_option("--lease", xs.lease,
+                "For how long a heartbeat lets the leader answer reads with "
+                "?consistency=lease alone; 0: never [the election timeout]")
+    ->type_name("MS")
+    ->transform(number_between(0, one_day_ms));
+  app
+    .add_option("--snapshot-entries", xs.snapshot_entries,
+                "Take a snapshot every N applied entries and remove the log "
+                "before it, except for N/10 entries; by default less often if "
+                "the state is large")
+    ->type_name("N")
+    ->transform(number_between(1, uint64_t{1} << 40))
+    ->default_str(std::to_string(raft::settings{}.snapshot_entries));
+  app
+    .add_option("--skip-entries", xs.skip_entries,
+                "Do not apply these entries, at which every start fails; the "
+                "same on all members")
+    ->type_name("INDEX@TERM,...");
+}
+
+void describe_http(CLI::App& app, raw_options& xs) {
+  app
+    .add_option("--port", xs.port, "Port of the HTTP server; 0: any free port")
+    ->type_name("P")
+    ->transform(number_between(0, 65535))
+    ->capture_default_str();
+  app.add_option("--host", xs.host, "Address of the HTTP server")
+    ->type_name("ADDR")
+    ->transform(text_of("an address of this machine, or 0.0.0.0 for all"))
+    ->capture_default_str();
+  app
+    .add_option("--http-threads", xs.http_threads,
+                "Threads that serve HTTP clients; 1: the thread of the member "
+                "does that, too [one for each core, at most 16; 1 if there are "
+                "two]")
+    ->type_name("N")
+    ->transform(number_between(1, most_http_threads));
+  app
+    .add_option("--request-timeout", xs.request_timeout,
+                "Answer every HTTP request within this time; the default is "
+                "longer if --max-value is above 16 MiB")
+    ->type_name("MS")
+    ->transform(number_between(1, one_day_ms))
+    ->default_str(std::to_string(usual_request_timeout));
+  app
+    .add_option("--max-value", xs.max_value,
+                "Maximum size of a value; use the same for all members")
+    ->type_name("BYTES")
+    ->transform(number_between(1, uint64_t{64} << 20))
+    ->capture_default_str();
+  app
+    .add_option("--shutdown-delay", xs.shutdown_delay,
+                "After SIGTERM, serve for this time while /readyz says 503, so "
+                "that load balancers can turn to other members")
+    ->type_name("MS")
+    ->transform(number_between(0, one_day_ms))
+    ->capture_default_str();
+  app
+    .add_option("--dialect", xs.dialect,
+                "ckite: also accept CKite's two GET requests that change state")
+    ->type_name("NAME")
+    ->transform(one_of({{"none"}, {"ckite"}}))
+    ->capture_default_str();
+}
+
+void describe_encryption(CLI::App& app, raw_options& xs) {
+  auto modes = one_of({{"off"}, {"optional"}, {"required"}});
+  auto file = path_of("the name of a PEM file");
+  app
+    .add_option("--tls-cert", xs.tls_cert,
+                "Certificate of this member, then those between it and the "
+                "authority")
+    ->type_name("FILE")
+    ->transform(file);
+  app.add_option("--tls-key", xs.tls_key, "Key of that certificate")
+    ->type_name("FILE")
+    ->transform(file);
+  app
+    .add_option("--tls-ca", xs.tls_ca,
+                "Authority that issues the certificates of all members")
+    ->type_name("FILE")
+    ->transform(file);
+  app
+    .add_option("--tls-peers", xs.tls_peers,
+                "TLS between members: off, optional (while switching) or "
+                "required [required with --tls-ca, else off]")
+    ->type_name("MODE")
+    ->transform(modes);
+  app
+    .add_option("--tls-clients", xs.tls_clients,
+                "TLS for clients: off, optional or required [required with "
+                "--tls-cert, else off]")
+    ->type_name("MODE")
+    ->transform(modes);
+  app
+    .add_option("--tls-client-ca", xs.tls_client_ca,
+                "Clients need a certificate of this authority")
+    ->type_name("FILE")
+    ->transform(file);
+}
+
+void describe_access(CLI::App& app, raw_options& xs) {
+  app
+    .add_option(
+      "--tokens", xs.tokens,
+      "Clients need a token whose hash is in this file (kvnode token)")
+    ->type_name("FILE")
+    ->transform(path_of("the name of a file"));
+  app
+    .add_option("--allow-origin", xs.origins,
+                "Web pages of these origins may read and write: "
+                "https://app.example.com, or * for all")
+    ->type_name("ORIGIN[,ORIGIN...]")
+    ->transform(text_of("origins such as https://app.example.com, separated by "
+                        "commas"))
+    ->allow_extra_args(false);
+}
+
+} // namespace
+
+void describe(CLI::App& app, raw_options& xs) {
+  describe_member(app, xs);
+  describe_http(app, xs);
+  describe_encryption(app, xs);
+  describe_access(app, xs);
+  describe_raft(app, xs);
+  app
+    .set_config("--config", "",
+                "Read options from a file, one per line without "
+                "dashes: port = 9121")
+    ->type_name("FILE")
+    ->transform(path_of("the name of a file"));
+  app.allow_config_extras(CLI::config_extras_mode::error);
+  app.config_formatter(std::make_shared<config_reader>(app));
+  app.add_option("--log-level", xs.log_level, "error, warning, info or debug")
+    ->type_name("NAME")
+    ->transform(
+      one_of({{"error", "err"}, {"warning", "warn"}, {"info"}, {"debug"}}))
+    ->capture_default_str();
+  app
+    .add_option("--log-format", xs.log_format,
+                "text: a line for each event; json: an object on each line")
+    ->type_name("NAME")
+    ->transform(one_of({{"text"}, {"json"}}))
+    ->capture_default_str();
+  // As CLI11 lists subcommands: cmake/man_page.awk reads this.
+  app.footer(
+    "Commands:\n"
+    "  certs                       Make certificates for a test cluster\n"
+    "  token                       Make a token for a client\n\n"
+    "KVNODE_DATA_DIR sets --data-dir, and likewise for all options. "
+    "The command line\ntakes precedence over variables, and these over "
+    "the file.");
+  app.set_version_flag("--version", "kvnode " CAF_RAFT_VERSION,
+                       "Print the version and exit");
+  app.set_help_flag("-h,--help", "Print this help and exit");
+}
+
+} // namespace kvnode
