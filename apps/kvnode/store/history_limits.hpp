@@ -1,0 +1,21 @@
+#pragma once
+
+#include <caf/raft/time.hpp>
+
+#include <chrono>
+#include <cstdint>
+
+namespace kvnode {
+
+struct history_limits {
+  /// Older history is forgotten.
+  caf::raft::timespan age = std::chrono::minutes(10);
+  /// Above this size, history is forgotten after `least_history_age`; above twice
+  /// this size, at once.
+  uint64_t bytes = 256 << 20;
+};
+
+/// The time that a client has to go on from a revision that it has read.
+constexpr auto least_history_age = std::chrono::seconds(30);
+
+} // namespace kvnode
