@@ -203,6 +203,7 @@ struct Result {
   liveBytes @8 :UInt64;
   historyBytes @9 :UInt64;
   hash @10 :UInt32;
+  leaseCount @11 :UInt64;
 }
 
 struct PartResult {

@@ -426,6 +426,7 @@ void fill(schema::Result::Builder to, const store_result& x) {
   to.setKeys(x.keys);
   to.setLiveBytes(x.live_bytes);
   to.setHistoryBytes(x.history_bytes);
+  to.setLeaseCount(x.lease_count);
   to.setHash(x.hash);
 }
 
@@ -436,6 +437,7 @@ store_result read_result(schema::Result::Reader x) {
           .transaction = read_part_result(x.getTransaction()),
           .leases = read_each(x.getLeases(), read_lease_record),
           .due = read_each(x.getDue(), read_expiry),
+          .lease_count = x.getLeaseCount(),
           .members = read_each(x.getMembers(), read_card),
           .keys = x.getKeys(),
           .live_bytes = x.getLiveBytes(),

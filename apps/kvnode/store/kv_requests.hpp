@@ -264,6 +264,8 @@ struct store_result {
   std::vector<lease_record> leases{};
   /// Of `due_leases`.
   std::vector<expire_lease> due{};
+  /// Of `due_leases`: all leases, due or not.
+  uint64_t lease_count = 0;
   /// Of `describe_store`.
   std::vector<member_card> members{};
   uint64_t keys = 0;

@@ -1,0 +1,234 @@
+#include "kvnode/store/keeper.hpp"
+
+#include "kvnode/store/history_rule.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <utility>
+
+namespace kvnode {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// The longest pauses between two looks at the store.
+constexpr auto pause_when_idle = 1s;
+constexpr auto pause_with_leases = 200ms;
+/// Limits how far history can grow beyond its size before the leader notices.
+constexpr auto pause_after_commit = 50ms;
+/// Clients that discover members wait for their cards.
+constexpr auto pause_without_card = 5ms;
+
+/// The most leases that end in one round, so that clients' commands come between.
+constexpr uint64_t leases_per_round = 128;
+
+/// Each job asks the store, and then sends the commands that follow from the answer.
+/// It has one such round at a time. After a failure, the next look tries again.
+class store_keeper {
+public:
+  using handle
+    = raft::receiver_of<raft::group_event, raft::outcome, raft::status_report,
+                        raft::stopped, keeper_alarm>;
+  static constexpr const char* name = "kvnode.keeper";
+
+  store_keeper(caf::scheduled_actor* self, raft::group_actor group,
+               keeper_settings settings)
+    : self_(self),
+      group_(std::move(group)),
+      cfg_(std::move(settings)),
+      history_(cfg_.history) {
+    // This also keeps the actor alive as long as the group.
+    group_->attach_functor(
+      [to = me()] { raft::post_from_outside(to, raft::stopped{}); });
+    raft::post(self_, group_, raft::subscribe{me()});
+  }
+
+  void on(const raft::group_event& x) {
+    committed_ = x.commit_index;
+    if (x.kind == raft::group_event::kind_t::commit)
+      return look_within(has_card_ ? pause_after_commit : pause_without_card);
+    leads_ = x.role == raft::role_name::leader;
+    news_.term = x.term;
+    news_.has_leader = static_cast<bool>(x.leader);
+    tell();
+    look();
+  }
+
+  void on(const raft::status_report& x) {
+    news_.cluster = x.value.cluster;
+    tell();
+  }
+
+  void on(const raft::outcome& x) {
+    auto i = open_.find(x.id);
+    auto [owner, then] = std::move(i->second);
+    open_.erase(i);
+    --owner->open;
+    if (x.code != raft::errc::none)
+      return;
+    auto result = decode_result(x.answer);
+    if (result && result->error != store_error::not_switched)
+      then(*result, x.entry.index);
+  }
+
+  void on(raft::stopped) {
+    self_->quit();
+  }
+
+  void on(keeper_alarm) {
+    // An earlier timer may have replaced this one.
+    if (raft::now(self_) < next_look_)
+      return;
+    next_look_ = raft::time_point::max();
+    look();
+  }
+
+private:
+  struct job {
+    /// Requests without an outcome.
+    size_t open = 0;
+    /// The last entry of the state that it has seen.
+    raft::index_t seen{};
+  };
+
+  using result_handler
+    = std::function<void(const store_result&, raft::index_t)>;
+
+  void look() {
+    if (!news_.cluster)
+      raft::post(self_, group_, raft::get_status{.reply_to = me()});
+    look_within(pause_when_idle);
+    auto present = cfg_.changes->present();
+    if (!present.has_history)
+      return;
+    history_.note(raft::now(self_), present.newest);
+    if (!has_card_ && news_.has_leader)
+      announce_card();
+    if (leads_) {
+      end_leases();
+      limit_history();
+    }
+  }
+
+  void look_within(raft::timespan pause) {
+    auto when = raft::now(self_) + pause;
+    if (when >= next_look_)
+      return;
+    next_look_ = when;
+    raft::wake_at(self_, when, keeper_alarm{});
+  }
+
+  void announce_card() {
+    if (card_.open > 0)
+      return;
+    // A local copy could show a card that a later entry has replaced.
+    send(card_, raft::request_kind::query, describe_store{},
+         [this](const store_result& x, raft::index_t) {
+           has_card_
+             = std::any_of(x.members.begin(), x.members.end(), [&](auto& y) {
+                 return y.id == cfg_.id && y.name == cfg_.name
+                        && y.client_urls == cfg_.client_urls;
+               });
+           if (!has_card_)
+             send(card_, raft::request_kind::command,
+                  member_card{cfg_.id, cfg_.name, cfg_.client_urls},
+                  [this](auto&, auto) { has_card_ = true; });
+         });
+  }
+
+  void end_leases() {
+    if (leases_.open > 0 || !leads_
+        || (!has_leases_ && leases_.seen >= committed_))
+      return;
+    send(leases_, raft::request_kind::local_query,
+         due_leases{news_.term, leases_per_round},
+         [this](const store_result& x, raft::index_t seen) {
+           leases_.seen = seen;
+           has_leases_ = x.lease_count > 0;
+           if (has_leases_)
+             look_within(pause_with_leases);
+           auto has_more = x.due.size() == leases_per_round;
+           for (auto& due : x.due)
+             send(leases_, raft::request_kind::command, due,
+                  [this, has_more](auto&, auto) {
+                    if (has_more)
+                      end_leases();
+                  });
+         });
+  }
+
+  void limit_history() {
+    if (compaction_.open > 0)
+      return;
+    if (compaction_.seen >= committed_)
+      return compact();
+    send(compaction_, raft::request_kind::local_query, describe_store{},
+         [this](const store_result& x, raft::index_t seen) {
+           compaction_.seen = seen;
+           history_bytes_ = x.history_bytes;
+           // After a client's compaction meanwhile, the size is too large.
+           if (x.compacted == cfg_.changes->present().compacted)
+             compact();
+         });
+  }
+
+  void compact() {
+    // The entry causes the next look.
+    if (auto revision = history_.wanted(*cfg_.changes, history_bytes_))
+      send(compaction_, raft::request_kind::command, compact_history{revision},
+           [](auto&, auto) {});
+  }
+
+  /// @param then Gets the result and the last entry of the state that gave it.
+  void send(job& owner, raft::request_kind kind, const store_request& request,
+            result_handler then) {
+    ++owner.open;
+    open_.emplace(++last_request_, std::pair{&owner, std::move(then)});
+    raft::post(self_, group_,
+               raft::submit{.id = last_request_,
+                            .kind = kind,
+                            .payload = encode_request(request),
+                            .reply_to = me()});
+  }
+
+  void tell() const {
+    if (cfg_.tell)
+      cfg_.tell(news_);
+  }
+
+  handle me() const {
+    return caf::actor_cast<handle>(self_);
+  }
+
+  caf::scheduled_actor* self_;
+  raft::group_actor group_;
+  keeper_settings cfg_;
+  group_news news_;
+  bool leads_ = false;
+  raft::index_t committed_{};
+  raft::time_point next_look_ = raft::time_point::max();
+  raft::request_id last_request_{};
+  std::map<raft::request_id, std::pair<job*, result_handler>> open_;
+
+  job card_;
+  bool has_card_ = false;
+
+  job leases_;
+  bool has_leases_ = false;
+
+  job compaction_;
+  history_rule history_;
+  uint64_t history_bytes_ = 0;
+};
+
+} // namespace
+
+void start_keeper(const raft::group_actor& group, keeper_settings settings) {
+  auto& sys = group.home_system();
+  raft::spawn_at<store_keeper>(sys, raft::io_thread_if_any(sys), group,
+                               std::move(settings));
+}
+
+} // namespace kvnode

@@ -1,0 +1,51 @@
+#pragma once
+
+#include "kvnode/store/change_source.hpp"
+#include "kvnode/store/history_limits.hpp"
+
+#include <caf/raft/client.hpp>
+
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace kvnode {
+
+/// The group as one member sees it.
+struct group_news {
+  /// None until the member belongs to a cluster.
+  raft::cluster_id cluster{};
+  raft::term_t term{};
+  bool has_leader = false;
+};
+
+struct keeper_settings {
+  /// The content of this member's `member_card`.
+  raft::server_id id{};
+  std::string name{};
+  std::string client_urls{};
+  history_limits history{};
+  /// The history of this member's store.
+  std::shared_ptr<const change_source> changes{};
+  /// If set, is called on the I/O thread when the news may have changed.
+  std::function<void(const group_news&)> tell{};
+};
+
+/// Starts the actor that sends a member's own commands, once the store runs version
+/// 2: its card, and as a leader the ends of leases and the compactions of history. It
+/// ends with the group.
+///
+/// It needs no proof of leadership, since its commands are harmless if they come late:
+/// an `expire_lease` names its term, and a revision that was old stays old.
+void start_keeper(const raft::group_actor& group, keeper_settings settings);
+
+/// The keeper's message to itself.
+struct keeper_alarm {};
+
+} // namespace kvnode
+
+// After the block `kvnode`.
+CAF_BEGIN_TYPE_ID_BLOCK(kvnode_keeper,
+                        caf::raft::first_application_type_id + 50)
+CAF_RAFT_ADD_MESSAGE(kvnode_keeper, kvnode::keeper_alarm)
+CAF_END_TYPE_ID_BLOCK(kvnode_keeper)
