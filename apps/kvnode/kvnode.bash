@@ -14,6 +14,7 @@ _kvnode() {
     --log-level) words="error warning info debug" ;;
     --log-format) words="text json" ;;
     --tls-peers | --tls-clients) words="off optional required" ;;
+    --name | --advertise-client-urls) ;;
     --role) words="read write admin" ;;
     *)
       # The first word may be a command, which has options of its own.

@@ -1,7 +1,9 @@
+#include "kvnode/etcd/api.hpp"
 #include "kvnode/http/http_server.hpp"
 #include "kvnode/http/tls_stream.hpp"
 #include "kvnode/options/cli.hpp"
 #include "kvnode/options/client_files.hpp"
+#include "kvnode/options/client_urls.hpp"
 #include "kvnode/options/commands.hpp"
 #include "kvnode/options/exposure.hpp"
 #include "kvnode/process/host_lookup.hpp"
@@ -9,6 +11,7 @@
 #include "kvnode/process/service_manager.hpp"
 #include "kvnode/process/shutdown_delay.hpp"
 #include "kvnode/process/signals.hpp"
+#include "kvnode/store/keeper.hpp"
 #include "kvnode/store/kv_store.hpp"
 #include "kvnode/text.hpp"
 
@@ -28,6 +31,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -67,6 +71,12 @@ size_t raise_file_limit() {
     return 1024;
   auto soft = std::exchange(limit.rlim_cur, limit.rlim_max);
   return setrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_max : soft;
+}
+
+std::string machine_name() {
+  std::array<char, 256> name{};
+  return gethostname(name.data(), name.size() - 1) == 0 ? name.data()
+                                                        : "localhost";
 }
 
 /// Exits when the time for a clean shutdown is over; acknowledged writes are on
@@ -109,10 +119,41 @@ store_factory(const options& opts, const std::shared_ptr<kv_content>& content) {
   };
 }
 
-http_settings make_http_settings(const options& opts, const client_files& files,
-                                 const std::shared_ptr<kv_content>& content,
-                                 size_t max_files) {
+std::shared_ptr<etcd::server_facts>
+make_facts(const options& opts, const client_files& files,
+           const std::shared_ptr<kv_content>& content) {
+  auto result = std::make_shared<etcd::server_facts>();
+  result->member = opts.node.id;
+  result->tokens = files.tokens;
+  result->progress_interval = opts.watch_progress;
+  result->changes = content;
+  return result;
+}
+
+/// @param bound Where clients are served.
+keeper_settings
+make_keeper_settings(const options& opts, const std::string& bound,
+                     const std::shared_ptr<etcd::server_facts>& facts) {
+  return {.id = opts.node.id,
+          .name = opts.name,
+          .client_urls = client_urls_of(opts, bound, machine_name()),
+          .history = opts.history,
+          .changes = facts->changes,
+          .tell = [facts](const group_news& x) {
+            facts->cluster = x.cluster.value;
+            facts->term = x.term.value;
+            facts->has_leader = x.has_leader;
+          }};
+}
+
+http_settings
+make_http_settings(const options& opts, const client_files& files,
+                   const std::shared_ptr<kv_content>& content,
+                   const std::shared_ptr<etcd::server_facts>& facts) {
   http_settings result;
+  result.changes = content;
+  result.open_grpc = etcd::grpc_methods(facts);
+  result.routes.gateway = etcd::gateway_routes(facts);
   result.threads = opts.http_threads;
   if (opts.http_threads > 1)
     result.look_up = [content](std::string_view key, raft::bytes& value) {
@@ -133,7 +174,8 @@ http_settings make_http_settings(const options& opts, const client_files& files,
   result.request_timeout = opts.group.request_timeout;
   // Allow clients that send 64 KiB/s.
   result.receive_timeout += std::chrono::seconds(opts.max_value >> 16);
-  result.max_connections = std::min(result.max_connections, max_files / 2);
+  result.max_connections = std::min(result.max_connections,
+                                    raise_file_limit() / 2);
   return result;
 }
 
@@ -292,13 +334,17 @@ void report_predecessor() {
        "address");
 }
 
-void announce_shutdown(const options& opts, http_server& http,
-                       log_output& lines) {
+/// Serves on while clients turn to other members.
+void delay_shutdown(const options& opts, const raft::group_actor& group,
+                    http_server& http, log_output& lines,
+                    shutdown_delay& delay) {
   http.announce_shutdown();
   lines.say({raft::log_level::info,
              {},
              fmt::format("shutting down in {} ms, or at the next signal",
                          opts.shutdown_delay.count())});
+  hand_over(group.home_system(), group);
+  delay.wait(opts.shutdown_delay);
 }
 
 int cannot_serve(const std::vector<std::string>& addresses,
@@ -351,7 +397,6 @@ void announce_start(const std::string& news, const service_manager& manager,
 }
 
 int run(options opts, const sigset_t& signals) {
-  set_log_style({opts.format, opts.node.id});
   log_output lines{opts.level};
   service_manager manager{&variable, getpid()};
   handle_events(opts.node, lines);
@@ -361,7 +406,8 @@ int run(options opts, const sigset_t& signals) {
     return complain(files.error().text);
   report_left_out(opts, *files, lines);
   auto content = std::make_shared<kv_content>();
-  auto http_cfg = make_http_settings(opts, *files, content, raise_file_limit());
+  auto facts = make_facts(opts, *files, content);
+  auto http_cfg = make_http_settings(opts, *files, content, facts);
   auto await_signal = [&](std::chrono::milliseconds limit) {
     return await_end(signals, on_terminal, limit) != 0;
   };
@@ -378,7 +424,6 @@ int run(options opts, const sigset_t& signals) {
     return cannot_serve(**host, listener.error());
   auto& address = listener->addresses().front();
   warn_of_reach(lines, opts, listener->addresses());
-  raft::init_global_meta_objects<caf::id_block::kvnode>();
   caf::actor_system_config cfg;
   raft::configure(cfg);
   caf::actor_system sys{cfg};
@@ -389,6 +434,7 @@ int run(options opts, const sigset_t& signals) {
   auto group = (*node)->spawn_group(store_factory(opts, content), opts.group);
   if (!group)
     return complain(group.error().text);
+  start_keeper(*group, make_keeper_settings(opts, address, facts));
   ask_status(sys, *group).wait();
   patience.reset();
   raft::repeated_task watch{raft::file_check_interval,
@@ -403,11 +449,8 @@ int run(options opts, const sigset_t& signals) {
   auto since = std::chrono::steady_clock::now();
   manager.notify("STOPPING=1");
   // The other signals come from people, who do not want to wait.
-  if (signal == SIGTERM && opts.shutdown_delay > 0ms) {
-    announce_shutdown(opts, http, lines);
-    hand_over(sys, *group);
-    delay.wait(opts.shutdown_delay);
-  }
+  if (signal == SIGTERM && opts.shutdown_delay > 0ms)
+    delay_shutdown(opts, *group, http, lines, delay);
   stop(**node, http, std::chrono::steady_clock::now() - since);
   return EXIT_SUCCESS;
 }
@@ -429,7 +472,11 @@ int run(const std::vector<std::string>& args, const sigset_t& signals) {
       fmt::print("{}", wanted->text);
       return EXIT_SUCCESS;
     }
-    return run(std::move(std::get<options>(*parsed)), signals);
+    auto& opts = std::get<options>(*parsed);
+    set_log_style({opts.format, opts.node.id});
+    raft::init_global_meta_objects<caf::id_block::kvnode,
+                                   caf::id_block::kvnode_keeper>();
+    return run(std::move(opts), signals);
   } catch (const std::exception& ex) {
     return complain(ex.what());
   }

@@ -1,6 +1,7 @@
 #include "kvnode/options/cli.hpp"
 
 #include "caf/raft/data/release.hpp"
+#include "kvnode/options/client_urls.hpp"
 #include "kvnode/support/temporary_file.hpp"
 
 #include <doctest/doctest.h>
@@ -400,11 +401,68 @@ TEST_CASE("--help lists all options, and --version prints the version") {
                       "--tls-client-ca",
                       "--tokens",
                       "--allow-origin",
+                      "--name",
+                      "--advertise-client-urls",
+                      "--history-age",
+                      "--history-bytes",
+                      "--watch-progress",
                       "  certs ",
                       "  token "})
     CHECK_MESSAGE(help.find(option) != std::string::npos, option);
   CHECK(help.find("KVNODE_DATA_DIR") != std::string::npos);
   CHECK(told({"--version"}) == "kvnode " CAF_RAFT_VERSION "\n");
+}
+
+TEST_CASE("history and the progress of watches have options") {
+  auto x = parsed({});
+  CHECK(x.history.age == 10min);
+  CHECK(x.history.bytes == 256 << 20);
+  CHECK(x.watch_progress == 5s);
+  x = parsed(
+    {"--history-age=1500", "--history-bytes=7", "--watch-progress=900"});
+  CHECK(x.history.age == 1500ms);
+  CHECK(x.history.bytes == 7);
+  CHECK(x.watch_progress == 900ms);
+  CHECK(refused({"--history-age=10m"}) != "");
+}
+
+TEST_CASE("a member's name is a short line of text") {
+  CHECK(parsed({"--id=2", "--cluster=a:1,b:1"}).name == "kvnode-2");
+  CHECK(parsed({"--name", "Zürich 1"}).name == "Zürich 1");
+  for (auto& x : words{"a\nb", "\xff", std::string(301, 'n')})
+    CHECK(refused({"--name", x}).starts_with("--name"));
+}
+
+TEST_CASE("a member announces URLs that clients can connect to") {
+  struct row {
+    words args;
+    std::string bound;
+    std::string urls;
+  };
+  for (auto& x : std::vector<row>{
+         {{"--port=0"}, "127.0.0.1:4711", "http://127.0.0.1:4711"},
+         {{"--host=db1"}, "10.0.0.1:9121", "http://db1:9121"},
+         {{"--host=::1"}, "[::1]:9121", "http://[::1]:9121"},
+         {{"--host=[::1]"}, "[::1]:9121", "http://[::1]:9121"},
+         {{"--tls-cert=a", "--tls-key=b"},
+          "127.0.0.1:1",
+          "https://127.0.0.1:1"},
+         {{"--host=*", "--id=2", "--cluster=a:1,b:2"},
+          "0.0.0.0:3",
+          "http://b:3"},
+         {{"--host=::", "--cluster=[fd00::1]:2"},
+          "[::]:3",
+          "http://[fd00::1]:3"},
+         {{"--host=*", "--cluster=0.0.0.0:2"}, "0.0.0.0:3", "http://machine:3"},
+         {{"--advertise-client-urls=HTTP://A:80/, https://[::1]:2"},
+          "127.0.0.1:3",
+          "http://a:80,https://[::1]:2"},
+       })
+    CHECK(client_urls_of(parsed(x.args), x.bound, "machine") == x.urls);
+  for (auto* url : {"a:1", "http://a", "http://a:0", "http://a:1/v3",
+                    "http://[::1]", "http://0.0.0.0:1", "http://a:1,"})
+    CHECK_MESSAGE(
+      refused({"--advertise-client-urls", url}).starts_with("--adv"), url);
 }
 
 TEST_CASE("the library states the version of the project to other members") {

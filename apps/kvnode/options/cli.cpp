@@ -6,6 +6,8 @@
 #include "kvnode/requests/member_routes.hpp"
 #include "kvnode/text.hpp"
 
+#include <caf/raft/node_address.hpp>
+
 #include <CLI/CLI.hpp>
 
 #include <fmt/format.h>
@@ -13,6 +15,7 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <optional>
 #include <thread>
 
 namespace kvnode {
@@ -46,6 +49,10 @@ size_t usual_http_threads() {
   auto cores = std::thread::hardware_concurrency();
   return cores > 2 ? std::min(cores, most_usual_http_threads) : 1;
 }
+
+constexpr size_t longest_card_text = 300;
+
+constexpr size_t most_client_urls = 12;
 
 /// Space in a command for the key and the condition, in bytes.
 constexpr size_t command_overhead = 16 << 10;
@@ -188,6 +195,43 @@ parse_origins(const std::vector<std::string>& lists) {
   return result;
 }
 
+/// Parses `http://HOST:PORT` or `https://HOST:PORT`, with or without a slash at the end.
+std::optional<std::string> parse_client_url(std::string_view text) {
+  if (text.ends_with('/'))
+    text.remove_suffix(1);
+  // etcd's clients know no default port.
+  auto port = parse_number(text.substr(text.rfind(':') + 1));
+  auto result = normalized_origin(text);
+  if (!result || port.value_or(0) == 0)
+    return std::nullopt;
+  if (auto end = fmt::format(":{}", *port); !result->ends_with(end))
+    *result += end;
+  return result;
+}
+
+/// Sets what the member tells etcd's clients about itself.
+raft::result_of<raft::done> set_card(const raw_options& xs, options& to) {
+  to.name = xs.name.empty() ? fmt::format("kvnode-{}", xs.id) : xs.name;
+  if (to.name.size() > longest_card_text || on_one_line(to.name) != to.name)
+    return bad(
+      fmt::format("--name: expected printable text of at most {} bytes",
+                  longest_card_text));
+  for (auto& x : split(xs.client_urls)) {
+    auto url = parse_client_url(trimmed(x));
+    if (!url || url->size() > longest_card_text
+        || raft::is_wildcard(url->substr(url->find("//") + 2)))
+      return bad(fmt::format("--advertise-client-urls: '{}' is not valid. "
+                             "Expected a URL with a port that clients can "
+                             "reach, such as http://10.0.0.1:9121",
+                             trimmed(x)));
+    to.client_urls.push_back(std::move(*url));
+  }
+  if (to.client_urls.size() > most_client_urls)
+    return bad(fmt::format("--advertise-client-urls: expected at most {} URLs",
+                           most_client_urls));
+  return raft::done{};
+}
+
 /// How long a busy machine may take to copy the largest value: 16 KiB/ms.
 std::chrono::milliseconds copying_time(uint64_t max_value) {
   constexpr uint64_t bytes_per_ms = 16 << 10;
@@ -276,6 +320,11 @@ raft::result_of<parsed_options> make_options(const raw_options& xs) {
   if (!origins)
     return origins.error();
   result.origins = std::move(*origins);
+  if (auto ok = set_card(xs, result); !ok)
+    return ok.error();
+  result.history = {.age = std::chrono::milliseconds(xs.history_age),
+                    .bytes = xs.history_bytes};
+  result.watch_progress = std::chrono::milliseconds(xs.watch_progress);
   result.tokens = xs.tokens;
   result.group = *group;
   result.http_host = xs.host;

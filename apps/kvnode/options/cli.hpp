@@ -2,6 +2,7 @@
 
 #include "kvnode/process/environment.hpp"
 #include "kvnode/process/log_text.hpp"
+#include "kvnode/store/history_limits.hpp"
 
 #include <caf/raft/error.hpp>
 #include <caf/raft/log.hpp>
@@ -41,6 +42,13 @@ struct options {
   std::string tokens{};
   /// Origins whose pages may use this member, as `allow_origin` takes them.
   std::vector<std::string> origins{};
+  /// How the list of members shows this one to etcd's clients.
+  std::string name{};
+  /// Empty: see `client_urls_of`.
+  std::vector<std::string> client_urls{};
+  history_limits history{};
+  /// How often a quiet watch is told its revision, if it has asked for that.
+  std::chrono::milliseconds watch_progress{5000};
 };
 
 /// The result of --help and --version: text to print, after which the program

@@ -157,6 +157,41 @@ void describe_http(CLI::App& app, raw_options& xs) {
     ->capture_default_str();
 }
 
+void describe_history_and_card(CLI::App& app, raw_options& xs) {
+  app
+    .add_option("--name", xs.name,
+                "This member's name in etcd's list of members [kvnode-N]")
+    ->type_name("TEXT")
+    ->transform(text_of("a name"));
+  app
+    .add_option("--advertise-client-urls", xs.client_urls,
+                "Where etcd's list of members sends clients to reach this one "
+                "[from --host and --port]")
+    ->type_name("URL[,URL...]")
+    ->transform(
+      text_of("URLs such as http://10.0.0.1:9121, separated by commas"))
+    ->allow_extra_args(false);
+  app
+    .add_option("--history-age", xs.history_age,
+                "How long old values and changes can be read and watched")
+    ->type_name("MS")
+    ->transform(number_between(1, 365 * one_day_ms))
+    ->capture_default_str();
+  app
+    .add_option("--history-bytes", xs.history_bytes,
+                "Memory for them; the last 30 seconds may take twice as much")
+    ->type_name("BYTES")
+    ->transform(number_between(1, uint64_t{1} << 40))
+    ->capture_default_str();
+  app
+    .add_option("--watch-progress", xs.watch_progress,
+                "How often a quiet watch with progress_notify is told its "
+                "revision")
+    ->type_name("MS")
+    ->transform(number_between(1, one_day_ms))
+    ->capture_default_str();
+}
+
 void describe_encryption(CLI::App& app, raw_options& xs) {
   auto modes = one_of({{"off"}, {"optional"}, {"required"}});
   auto file = path_of("the name of a PEM file");
@@ -215,6 +250,7 @@ void describe_access(CLI::App& app, raw_options& xs) {
 void describe(CLI::App& app, raw_options& xs) {
   describe_member(app, xs);
   describe_http(app, xs);
+  describe_history_and_card(app, xs);
   describe_encryption(app, xs);
   describe_access(app, xs);
   describe_raft(app, xs);

@@ -60,6 +60,13 @@ struct raw_options {
   std::string tls_clients;
   std::string tokens;
   std::vector<std::string> origins;
+  /// Empty: not given.
+  std::string name;
+  std::vector<std::string> client_urls;
+  uint64_t history_age = history_limits{}.age / std::chrono::milliseconds(1);
+  uint64_t history_bytes = history_limits{}.bytes;
+  uint64_t watch_progress = options{}.watch_progress
+                            / std::chrono::milliseconds(1);
 };
 
 /// Defines all options, with their help and the values that they accept.
