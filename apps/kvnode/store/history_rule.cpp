@@ -67,6 +67,8 @@ void history_rule::note(raft::time_point now, version_t newest) {
 
 version_t history_rule::wanted(const change_source& changes,
                                uint64_t bytes) const {
+  if (bytes == 0)
+    return {};
   auto present = changes.present();
   auto result = std::max({
     old_.get(),

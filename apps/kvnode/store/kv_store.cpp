@@ -285,9 +285,10 @@ store_result kv_store::on(list_leases, const raft::entry_info&) const {
 
 store_result kv_store::on(const due_leases& x, const raft::entry_info&) {
   see_term(x.term);
-  if (x.term != term_)
-    return {};
-  return {.due = state().leases.due(x, clock_())};
+  store_result result{.lease_count = state().leases.all().size()};
+  if (x.term == term_)
+    result.due = state().leases.due(x, clock_());
+  return result;
 }
 
 } // namespace kvnode
