@@ -1,6 +1,7 @@
 #include "kvnode/etcd/rpc.hpp"
 
 #include "kvnode/etcd/json_mapping.hpp"
+#include "kvnode/requests/store_routes.hpp"
 
 #include <algorithm>
 #include <variant>
@@ -155,14 +156,8 @@ void fill_record(pb::KeyValue& to, const key_record& from) {
 // -- rights -------------------------------------------------------------------
 
 bool rpc::may(key_range keys, bool writes) const {
-  if (start_.role < (writes ? token_role::write : token_role::read)
-      || !keys.key.starts_with(start_.prefix))
-    return false;
-  if (start_.prefix.empty() || keys.end.empty())
-    return true;
-  auto end = end_of_prefix(start_.prefix);
-  return key_range{.end = end}.is_open()
-         || (!keys.is_open() && keys.end <= end);
+  return start_.role >= (writes ? token_role::write : token_role::read)
+         && is_in_prefix(keys, start_.prefix);
 }
 
 bool is_within(const lease_record& lease, std::string_view prefix) {

@@ -11,8 +11,6 @@
 
 namespace kvnode {
 
-namespace {
-
 bool is_in_prefix(key_range keys, std::string_view prefix) {
   if (!keys.key.starts_with(prefix))
     return false;
@@ -20,6 +18,8 @@ bool is_in_prefix(key_range keys, std::string_view prefix) {
   return keys.end.empty() || key_range{prefix, end}.is_open()
          || (!keys.is_open() && keys.end <= end);
 }
+
+namespace {
 
 /// Returns true if a token for these keys may send the request. Those for one
 /// lease leave out or spare other keys by themselves.
