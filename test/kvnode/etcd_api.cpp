@@ -247,7 +247,7 @@ TEST_CASE_FIXTURE(api_fixture, "a token holds for all that a request touches") {
     {"kv/range", R"({"key":"YQ==","range_end":"YgA="})", denied},
     {"kv/range", R"({"key":"YQ==","range_end":"AA=="})", denied},
     {"kv/deleterange", R"({"key":"Yg=="})", denied},
-    {"kv/txn", R"({"compare":[{"key":"Yg=="}]})", denied},
+    {"kv/txn", R"({"compare":[{"key":"Yg=="},{"key":"YQ=="}]})", denied},
     {"kv/txn", R"({"failure":[{"request_txn":{"success":[{"request_range":{"key":"Yg=="}}]}}]})", denied},
     {"kv/txn", R"({"failure":[{"request_txn":{"success":[{"request_put":{"key":"YQ==","lease":7}}]}}]})", denied},
     {"lease/timetolive", R"({"ID":7,"keys":true})", denied},
