@@ -127,6 +127,7 @@ make_facts(const options& opts, const client_files& files,
   result->tokens = files.tokens;
   result->progress_interval = opts.watch_progress;
   result->changes = content;
+  result->max_value = opts.max_value;
   return result;
 }
 
