@@ -17,6 +17,10 @@ using relation_t = key_comparison::relation_t;
 /// For a contender that brings no lease.
 constexpr int64_t default_lease_seconds = 60;
 
+int64_t number_of(version_t x) {
+  return static_cast<int64_t>(x.value);
+}
+
 key_comparison is_created(std::string_view key, relation_t relation,
                           int64_t revision) {
   return {.keys = {key},
@@ -101,13 +105,15 @@ public:
   ~contender() override {
     if (!must_leave_)
       return;
-    // Without the result of `join`, an older key is that of an earlier call, which
-    // may hold the lock.
-    auto is_ours = created_ != 0
-                     ? is_created(key_, relation_t::equal, created_)
-                     : is_created(key_, relation_t::greater,
-                                  static_cast<int64_t>(before_join_.value));
-    transaction leave{{is_ours}, {delete_keys{.keys = {key_}}}};
+    // Another call with the same lease may hold the lock: an earlier one, if
+    // `join` has given no result, or a later one, which has written the key again.
+    transaction leave{.success = {delete_keys{.keys = {key_}}}};
+    if (joined_ != 0)
+      leave.comparisons
+        = {{{key_}, key_field::modified, relation_t::equal, joined_}};
+    else
+      leave.comparisons = {is_created(key_, relation_t::greater, before_join_),
+                           {{key_}, key_field::writes, relation_t::equal, 1}};
     start_.channel.ask(raft::request_kind::command, encode_request(leave), {},
                        [](const raft::outcome&) {});
   }
@@ -131,25 +137,17 @@ private:
   void join() {
     key_ = fmt::format("{}{:x}", prefix_, request_.lease());
     put_key put{.key = key_, .lease = request_.lease()};
-    transaction again;
-    if (goal_ == goal_t::leadership) {
+    if (goal_ == goal_t::leadership)
       put.value = request_.value();
-      again = {{{.keys = {key_},
-                 .field = key_field::value,
-                 .relation = relation_t::not_equal,
-                 .value = put.value}},
-               {put}};
-    }
     read_keys own{.keys = {key_}, .keys_only = true};
-    before_join_ = start_.channel.watches().present().newest;
+    before_join_ = number_of(start_.channel.watches().present().newest);
     must_leave_ = true;
-    run(transaction{{is_created(key_, relation_t::equal, 0)},
-                    {put, own, oldest_key()},
-                    {again, own, oldest_key()}},
+    run(transaction{.success = {put, own, oldest_key()}},
         [this](const store_result& x) {
-          auto created = x.transaction.parts[1].records.front().created;
-          created_ = static_cast<int64_t>(created.value);
-          if (x.transaction.parts[2].records.front().created == created)
+          auto& parts = x.transaction.parts;
+          joined_ = number_of(parts[1].records.front().modified);
+          created_ = number_of(parts[1].records.front().created);
+          if (number_of(parts[2].records.front().created) == created_)
             win(x.revision);
           else
             look_ahead();
@@ -217,8 +215,9 @@ private:
 
   goal_t goal_;
   std::string key_;
-  version_t before_join_{};
-  /// The revision that has created the key; zero until it is known.
+  // Revisions. The last two are zero until `join` has its result.
+  int64_t before_join_ = 0;
+  int64_t joined_ = 0;
   int64_t created_ = 0;
   bool must_leave_ = false;
   std::unique_ptr<watch> own_key_;

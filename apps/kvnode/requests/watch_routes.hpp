@@ -4,7 +4,7 @@
 
 namespace kvnode {
 
-/// Handles `GET /kv?watch`: a stream of server-sent events (docs/kvnode.md).
+/// Handles `GET /kv?watch`: a stream of server-sent events (docs/transactions.md).
 plan watch_keys(const routed_request& x);
 
 } // namespace kvnode
