@@ -1,0 +1,60 @@
+#pragma once
+
+#include "fake_channel.hpp"
+#include "kvnode/watch/watch_hub.hpp"
+
+#include <deque>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace kvnode::testing {
+
+/// A store, a hub, and calls that wait for changes.
+struct waiting_fixture {
+  struct client {
+    client(direct_store& store, watch_hub& hub) : channel(store, &hub) {
+      // nop
+    }
+
+    fake_channel channel;
+    std::unique_ptr<call> served;
+  };
+
+  client& connect() {
+    return clients.emplace_back(store, hub);
+  }
+
+  /// Answers all requests and sends all events, also those that these cause.
+  void settle() {
+    for (int i = 0; i < 4; ++i) {
+      for (auto& x : clients)
+        x.channel.settle();
+      while (hub.turn(now, false) != raft::time_point::max())
+        continue;
+    }
+  }
+
+  /// Runs a request without `settle`.
+  /// @returns The revision after it.
+  uint64_t run(const store_request& x) {
+    auto answer = store.run(kind_of(x), encode_request(x));
+    return decode_result(answer)->revision.value;
+  }
+
+  uint64_t put(std::string_view key, std::string_view value = "v") {
+    return run(transaction{.success = {put_key{.key = key, .value = value}}});
+  }
+
+  uint64_t remove(std::string_view key) {
+    return run(transaction{.success = {delete_keys{.keys = {key}}}});
+  }
+
+  direct_store store;
+  raft::time_point now{std::chrono::hours(1)};
+  watch_hub hub{store.content, [] {}, {.per_connection = 8}};
+  std::deque<client> clients;
+};
+
+} // namespace kvnode::testing
