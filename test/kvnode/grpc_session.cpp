@@ -154,6 +154,13 @@ TEST_CASE_FIXTURE(grpc_fixture, "messages are independent of frames") {
          == grpc_events{"a", "", "b", "slow", large, "c", "<end>"}));
 }
 
+TEST_CASE_FIXTURE(grpc_fixture, "the authority of a call may be a whole URL") {
+  auto& x = client.open({{":authority", "http://127.0.0.1:2379"}});
+  carry();
+  CHECK(calls.size() == 1);
+  CHECK(!x.closed);
+}
+
 TEST_CASE_FIXTURE(grpc_fixture, "a bad call is refused, and others go on") {
   auto status_for = [&](std::string_view bytes, bool is_last = false,
                         const char* path = "/a/b") {

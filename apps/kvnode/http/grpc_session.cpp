@@ -65,6 +65,7 @@ struct grpc_session::callbacks {
   static int on_begin(nghttp2_session*, const nghttp2_frame*, void* x) {
     auto& old = self(x).head_;
     old = {.path = std::move(old.path), .token = std::move(old.token)};
+    old.path.clear();
     return 0;
   }
 
@@ -124,6 +125,9 @@ struct grpc_session::callbacks {
     check_allocation(nghttp2_option_new(&options));
     nghttp2_option_set_no_auto_window_update(options, 1);
     nghttp2_option_set_no_closed_streams(options, 1);
+    // etcd's Go client sends the whole URL of an endpoint as `:authority`, which
+    // nghttp2 would refuse. No header is passed on, and frames delimit messages.
+    nghttp2_option_set_no_http_messaging(options, 1);
     nghttp2_option_set_stream_reset_rate_limit(options, max_resets_per_second,
                                                max_resets_per_second);
     nghttp2_session* result = nullptr;
