@@ -2,15 +2,24 @@
 
 #include <algorithm>
 #include <iterator>
+#include <span>
 
 namespace kvnode {
 
 namespace {
 
+/// Blocks have only two capacities. With more, the allocator's gaps cost more than
+/// the blocks save.
 constexpr size_t max_block_size = 128;
+constexpr size_t small_block_size = 16;
 
-/// A block grows by this many keys at once, since doubling would waste memory.
-constexpr size_t block_growth = 16;
+std::vector<stored_key*> block_with(std::span<stored_key* const> keys) {
+  std::vector<stored_key*> result;
+  result.reserve(keys.size() < small_block_size ? small_block_size
+                                                : max_block_size);
+  result.assign(keys.begin(), keys.end());
+  return result;
+}
 
 template <class Map>
 auto block_for(Map& blocks, std::string_view name) {
@@ -72,13 +81,13 @@ void key_order::insert(stored_key* key) {
   auto at = block_for(blocks_, key->name());
   auto& keys = at->second;
   if (keys.size() == keys.capacity())
-    keys.reserve(keys.size() + block_growth);
+    keys = block_with(keys);
   // Keys often come in order.
   auto is_last = keys.empty() || keys.back()->name() < key->name();
   keys.insert(is_last ? keys.end() : place_in(keys, key->name()), key);
   ++size_;
   if (keys.size() == max_block_size)
-    split(at, max_block_size - (is_last ? block_growth : max_block_size / 2));
+    split(at, is_last ? max_block_size - small_block_size : max_block_size / 2);
 }
 
 void key_order::erase(const stored_key* key) {
@@ -89,8 +98,9 @@ void key_order::erase(const stored_key* key) {
   --size_;
   if (keys.empty() && at != blocks_.begin())
     blocks_.erase(at);
-  else if (keys.size() + 2 * block_growth <= keys.capacity())
-    keys.shrink_to_fit();
+  else if (keys.size() <= small_block_size / 2
+           && keys.capacity() > small_block_size)
+    keys = block_with(keys);
 }
 
 void key_order::split(block_map::iterator full, size_t at) {
@@ -98,10 +108,9 @@ void key_order::split(block_map::iterator full, size_t at) {
   auto low = keys[at - 1]->name();
   auto high = keys[at]->name();
   auto differs = std::mismatch(low.begin(), low.end(), high.begin()).second;
-  auto middle = keys.begin() + static_cast<std::ptrdiff_t>(at);
   blocks_.emplace_hint(std::next(full), std::string{high.begin(), differs + 1},
-                       block{middle, keys.end()});
-  keys = block{keys.begin(), middle};
+                       block_with(std::span{keys}.subspan(at)));
+  keys.resize(at);
 }
 
 } // namespace kvnode

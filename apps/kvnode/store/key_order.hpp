@@ -12,7 +12,7 @@
 namespace kvnode {
 
 /// Keys in the order of their bytes: sorted blocks of pointers, which take about
-/// 10 bytes for a key. It does not own the keys.
+/// 12 bytes for a key. It does not own the keys.
 class key_order {
   using block = std::vector<stored_key*>;
   /// Each by the least name that it may have. Only the first may be empty.

@@ -2,7 +2,10 @@
 
 #include <boost/endian/conversion.hpp>
 
+#include <sys/mman.h>
+
 #include <bit>
+#include <new>
 #include <random>
 #include <utility>
 
@@ -32,6 +35,38 @@ struct sip_state {
     a ^= word;
   }
 };
+
+/// Takes large tables from the kernel and returns them. An allocator keeps the
+/// outgrown ones of all sizes in its caches: 20 MB with a million keys.
+class table_memory final : public std::pmr::memory_resource {
+  static constexpr size_t least_mapped = 8 << 10;
+
+  void* do_allocate(size_t size, size_t) override {
+    if (size < least_mapped)
+      return ::operator new(size);
+    auto* result = mmap(nullptr, size, PROT_READ | PROT_WRITE,
+                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
+    if (result == MAP_FAILED)
+      throw std::bad_alloc{};
+    return result;
+  }
+
+  void do_deallocate(void* memory, size_t size, size_t) override {
+    if (size < least_mapped)
+      ::operator delete(memory);
+    else
+      munmap(memory, size);
+  }
+
+  bool do_is_equal(const memory_resource& other) const noexcept override {
+    return this == &other;
+  }
+};
+
+std::pmr::memory_resource* memory_of_tables() {
+  static table_memory result;
+  return &result;
+}
 
 std::array<uint64_t, 2> draw_hash_secret() {
   std::random_device source;
@@ -64,6 +99,10 @@ hashed_name::hashed_name(std::string_view name) : text(name) {
   auto all = sip_hash(secret, name);
   hash = static_cast<uint32_t>(all >> 32);
   part = static_cast<uint32_t>(all % num_key_parts);
+}
+
+key_table::key_table() : slots_(min_slots, memory_of_tables()) {
+  // nop
 }
 
 stored_key* key_table::find(const hashed_name& name) const {
@@ -110,8 +149,8 @@ void key_table::fill_free_slot(slot x) {
 /// Leaves three of five slots in use. It reads no key, and keeps the order of the
 /// slots, so it takes a few nanoseconds for each.
 void key_table::resize() {
-  auto old = std::exchange(slots_,
-                           std::vector<slot>(min_slots + size_ * 5 / 3));
+  std::pmr::vector<slot> old(min_slots + size_ * 5 / 3, memory_of_tables());
+  old.swap(slots_);
   for (auto& x : old)
     if (x.key != nullptr)
       fill_free_slot(x);

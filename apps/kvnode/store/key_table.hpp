@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory_resource>
 #include <string_view>
 #include <vector>
 
@@ -31,6 +32,8 @@ struct hashed_name {
 /// bytes for a key. It does not own the keys.
 class key_table {
 public:
+  key_table();
+
   /// @returns Null if there is no such key.
   stored_key* find(const hashed_name& name) const;
 
@@ -60,7 +63,7 @@ private:
   void fill_free_slot(slot x);
   void resize();
 
-  std::vector<slot> slots_ = std::vector<slot>(min_slots);
+  std::pmr::vector<slot> slots_;
   size_t size_ = 0;
 };
 
