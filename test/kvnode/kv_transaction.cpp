@@ -164,6 +164,8 @@ TEST_CASE("a read filters, sorts and limits, and counts the whole range") {
     CHECK(got.more == cases[i].more);
     CHECK(got.revision == version_t{7});
   }
+  CHECK(keys_in(kv.one(read_keys{.keys = all, .page_bytes = 1})) == "ab");
+  CHECK(keys_in(kv.one(read_keys{.keys = all, .page_bytes = 4})) == "abc");
   auto bare = kv.one(read_keys{.keys = {"b"}, .keys_only = true});
   CHECK(show(bare.records.at(0)) == "b=(6,6,1)@7");
 }

@@ -13,8 +13,6 @@ namespace kvnode::kv_wire {
 
 namespace {
 
-// -- lists --------------------------------------------------------------------
-
 size_t words_of(const transaction_part& x);
 size_t words_of(const part_result& x);
 void fill(schema::Part::Builder to, const transaction_part& x);
@@ -26,35 +24,6 @@ size_t words_of(std::string_view x) {
 
 size_t words_of(const key_range& x) {
   return words_of(x.key) + words_of(x.end);
-}
-
-/// Calls `f` with each new element and its original.
-template <class List, class T, class F>
-void fill_each(List to, const std::vector<T>& xs, F f) {
-  for (unsigned i = 0; i < to.size(); ++i)
-    f(to[i], xs[i]);
-}
-
-template <class T>
-unsigned length(const std::vector<T>& xs) {
-  return static_cast<unsigned>(xs.size());
-}
-
-template <class Schema, class T, class F>
-size_t words_of_list(const std::vector<T>& xs, F words_of_one) {
-  auto result = xs.empty() ? 0 : 1 + xs.size() * capnp::sizeInWords<Schema>();
-  for (auto& x : xs)
-    result += words_of_one(x);
-  return result;
-}
-
-template <class List, class F>
-auto read_each(List from, F f) {
-  std::vector<decltype(f(from[0]))> result;
-  result.reserve(from.size());
-  for (auto x : from)
-    result.push_back(f(x));
-  return result;
 }
 
 /// Returns a value of an enumeration, which a newer kvnode may have extended.

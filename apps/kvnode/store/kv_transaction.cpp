@@ -72,6 +72,25 @@ auto order_of_read(const read_keys& asked) {
   };
 }
 
+bool is_in_key_order(const read_keys& asked) {
+  return asked.sort_by == key_field::key && !asked.descending;
+}
+
+/// Keeps the first records up to the limit: as a heap, unless they come in order.
+void collect_record(const key_record& x, const read_keys& asked,
+                    part_result& to) {
+  auto& records = to.records;
+  records.push_back(x);
+  if (!is_in_key_order(asked))
+    std::push_heap(records.begin(), records.end(), order_of_read(asked));
+  if (asked.limit == 0 || records.size() <= asked.limit)
+    return;
+  if (!is_in_key_order(asked))
+    std::pop_heap(records.begin(), records.end(), order_of_read(asked));
+  records.pop_back();
+  to.more = true;
+}
+
 /// Runs a transaction in two passes. `plan` chooses the branches and makes all
 /// checks, on the state before. `run` reads and writes. It fails only by exceeding a
 /// limit, and the writer then takes everything back.
@@ -210,17 +229,13 @@ private:
 
   void run(const read_keys& x, part_result& result) {
     auto past = x.revision < newest() ? x.revision : version_t{};
-    auto is_in_order = x.sort_by == key_field::key && !x.descending;
-    auto limit = x.limit == 0 ? UINT64_MAX : x.limit;
-    auto order = order_of_read(x);
-    auto& records = result.records;
     // Only the present can be counted without visiting each key.
     auto may_stop = !past && !x.keys.end.empty();
     auto has_stopped = false;
-    uint64_t bytes = 0;
+    uint64_t taken = 0;
     scan(x.keys, past, [&](stored_key&, const key_record& found) {
       ++result.count;
-      if (x.count_only || (is_in_order && result.more)) {
+      if (x.count_only || (is_in_key_order(x) && result.more)) {
         has_stopped = may_stop;
         return !may_stop;
       }
@@ -228,30 +243,22 @@ private:
         return true;
       if (x.sort_by == key_field::value)
         used_.steps += found.value.size() / bytes_of_step;
-      // Unless keys come in order, `records` is a heap of the first `limit`.
-      records.push_back(found);
-      bytes += found.key.size() + found.value.size();
-      if (x.page_bytes != 0 && is_in_order
-          && (records.size() == limit
-              || (bytes > x.page_bytes && records.size() > 1)))
+      collect_record(found, x, result);
+      taken += found.key.size() + found.value.size();
+      auto size = result.records.size();
+      if (x.page_bytes > 0 && is_in_key_order(x)
+          && (size == x.limit || (size > 1 && taken > x.page_bytes)))
         return false;
-      if (!is_in_order)
-        std::push_heap(records.begin(), records.end(), order);
-      if (records.size() > limit) {
-        if (!is_in_order)
-          std::pop_heap(records.begin(), records.end(), order);
-        records.pop_back();
-        result.more = true;
-      }
-      return records.size() * record_overhead <= limits_.result_bytes;
+      return size * record_overhead <= limits_.result_bytes;
     });
     if (has_stopped) {
       result.count = state_.live().count(x.keys);
       used_.steps += result.count / keys_of_step;
     }
-    if (!is_in_order)
-      std::sort_heap(records.begin(), records.end(), order);
-    for (auto& record : records) {
+    if (!is_in_key_order(x))
+      std::sort_heap(result.records.begin(), result.records.end(),
+                     order_of_read(x));
+    for (auto& record : result.records) {
       if (x.keys_only)
         record.value = {};
       count_in_result(record);

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 namespace kvnode::kv_wire {
 
@@ -78,6 +79,35 @@ raft::result_of<Result> parse(raft::bytes_view from, Read read) {
   } catch (const kj::Exception& ex) {
     return unreadable(ex.getDescription().cStr());
   }
+}
+
+/// Calls `f` with each new element and its original.
+template <class List, class T, class F>
+void fill_each(List to, const std::vector<T>& xs, F f) {
+  for (unsigned i = 0; i < to.size(); ++i)
+    f(to[i], xs[i]);
+}
+
+template <class T>
+unsigned length(const std::vector<T>& xs) {
+  return static_cast<unsigned>(xs.size());
+}
+
+template <class Schema, class T, class F>
+size_t words_of_list(const std::vector<T>& xs, F words_of_one) {
+  auto result = xs.empty() ? 0 : 1 + xs.size() * capnp::sizeInWords<Schema>();
+  for (auto& x : xs)
+    result += words_of_one(x);
+  return result;
+}
+
+template <class List, class F>
+auto read_each(List from, F f) {
+  std::vector<decltype(f(from[0]))> result;
+  result.reserve(from.size());
+  for (auto x : from)
+    result.push_back(f(x));
+  return result;
 }
 
 raft::result_of<command> read_command(schema::Command::Reader from);
