@@ -126,9 +126,10 @@ http_answer past_value(const reply_plan& plan, const store_result& from) {
 plan list_at(const routed_request& x, const query& wanted, version_t revision) {
   auto end = end_of_prefix(wanted.prefix);
   auto first = std::max(first_of_prefix(wanted.prefix), wanted.start);
-  // After the prefix there is nothing to find, and nothing that a token allows.
+  // A start after the prefix gives an empty range, which a token must allow. An
+  // end of one zero byte would mean no end.
   if (!first.starts_with(wanted.prefix))
-    end = first = wanted.prefix;
+    first = end = std::string{wanted.prefix} + '\0';
   read_keys page{.keys = {first, end},
                  .revision = revision,
                  .limit = wanted.limit + 1,
