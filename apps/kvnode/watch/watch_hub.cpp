@@ -20,13 +20,13 @@ constexpr auto cost_of_message = microseconds(20);
 constexpr auto cost_of_event = nanoseconds(1500);
 constexpr auto cost_of_byte = nanoseconds(2);
 
-/// Up to this many watches of a topic pay for its events as one does, so that
-/// they keep up with any writer.
-constexpr size_t small_audience = 8;
+/// A topic with fewer watches pays less for its events, down to the share of the
+/// sender, so that a few watches keep up with fast writers.
+constexpr size_t large_audience = 64;
+constexpr size_t highest_discount = 8;
 
+/// Ends a round, and the turn of a topic.
 constexpr auto cost_of_round = microseconds(1000);
-/// Then it is the turn of the next topic.
-constexpr auto cost_of_visit = microseconds(250);
 
 /// The most changes and index entries to look at in one go.
 constexpr size_t most_steps = 16'384;
@@ -64,8 +64,9 @@ size_t weight_of(const watch_topic& x) {
 raft::timespan cost_of_sending(event_batch events, size_t audience) {
   auto content = cost_of_event * std::ssize(events)
                  + cost_of_byte * std::ssize(bytes_of(events));
-  auto sharers = audience <= small_audience ? small_audience : 1;
-  return cost_of_message + content / static_cast<int64_t>(sharers);
+  auto discount = std::clamp<size_t>(large_audience / audience, 1,
+                                     highest_discount);
+  return cost_of_message + content / static_cast<int64_t>(discount);
 }
 
 } // namespace
@@ -282,7 +283,7 @@ version_t watch_hub::skip_quiet(const feed& x, version_t from) const {
 void watch_hub::send_round() {
   while (!queue_.empty() && cost_ < cost_of_round) {
     auto& x = *queue_.front();
-    auto end = cost_ + cost_of_visit;
+    auto end = cost_ + cost_of_round;
     while (!x.due.empty() && cost_ < end)
       serve(*x.due.front());
     if (!x.due.empty()) {

@@ -16,9 +16,11 @@ constexpr auto longest_pause = std::chrono::milliseconds(250);
 
 constexpr auto counting_period = std::chrono::milliseconds(100);
 
-/// Pauses grow by the cost of a round for each 500 writes in a second.
-constexpr auto time_per_write = std::chrono::milliseconds(2);
-constexpr int64_t highest_pause_factor = 9;
+/// Pauses grow by the cost of a round for each 250 writes in a second.
+constexpr auto time_per_write = std::chrono::milliseconds(4);
+
+/// Three members on two cores then spend less than a tenth of them on watches.
+constexpr int64_t highest_pause_factor = 19;
 
 } // namespace
 

@@ -9,8 +9,8 @@ namespace kvnode {
 /// Decides when a thread may send the next round of events.
 ///
 /// While the thread has requests, a pause follows each round: as long as the round
-/// has cost, and up to nine times as long if the store is written fast. Watches
-/// then get a tenth of the time, and fall behind if they need more. Small rounds
+/// has cost, and up to 19 times as long if the store is written fast. Watches
+/// then get a twentieth of the time, and fall behind if they need more. Small rounds
 /// are paid from savings, so a few watches do not wait.
 class watch_pacing {
 public:
