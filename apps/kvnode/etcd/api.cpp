@@ -256,10 +256,14 @@ struct admission {
   std::optional<rpc_error> refusal{};
 };
 
-admission admit(const server_facts& facts, token_role needed,
+admission admit(const server_facts& facts, const method& wanted,
                 std::string_view token) {
   constexpr std::string_view scheme = "Bearer ";
-  if (facts.tokens == nullptr || needed == token_role::none)
+  auto needed = wanted.role;
+  if (facts.tokens == nullptr || needed == anyone)
+    return {};
+  // Patroni and `etcdctl --cluster` ask for the members before they authenticate.
+  if (token.empty() && wanted.json_path == "cluster/member/list")
     return {};
   if (boost::istarts_with(token, scheme))
     token = trimmed(token.substr(scheme.size()));
@@ -325,10 +329,7 @@ std::string_view gateway_path(std::string_view path) {
 
 plan plan_method(const method& x, const http_request& request,
                  const server_facts& facts) {
-  auto token = request.authorization.value_or("");
-  // Patroni asks for the members before it authenticates.
-  auto is_public = token.empty() && x.json_path == "cluster/member/list";
-  auto client = admit(facts, is_public ? anyone : x.role, token);
+  auto client = admit(facts, x, request.authorization.value_or(""));
   if (client.refusal)
     return json_error(*client.refusal, answers_with_stream(x));
   plan result{open_call{.open = [&x, &facts, client](call_channel& channel) {
@@ -386,7 +387,7 @@ grpc_opener grpc_methods(std::shared_ptr<const server_facts> facts) {
     if (found == nullptr)
       return nullptr;
     return open_method(
-      *found, admit(*facts, found->role, head.token.value_or("")),
+      *found, admit(*facts, *found, head.token.value_or("")),
       {.channel = channel, .facts = *facts, .needs_leader = head.needs_leader});
   };
 }
