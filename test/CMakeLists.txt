@@ -99,7 +99,12 @@ add_test(NAME compile_errors/optimized
          COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -O3 -Wall -Wextra -Werror
                  -I${PROJECT_SOURCE_DIR}/libcaf_raft -S -o optimized.s
                  ${CMAKE_CURRENT_SOURCE_DIR}/compile_errors/optimized.cpp)
-set_tests_properties(compile_errors compile_errors/unregistered
+add_test(NAME compile_errors/released
+         COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-only
+                 "-I$<JOIN:${caf_includes},;-I>"
+                 ${CMAKE_CURRENT_SOURCE_DIR}/compile_errors/released.cpp
+         COMMAND_EXPAND_LISTS)
+set_tests_properties(compile_errors compile_errors/unregistered compile_errors/released
                      compile_errors/optimized PROPERTIES LABELS unit TIMEOUT 300)
 caf_raft_add_test_program(kvnode kvnode_lib)
 # The HTTP server must behave the same on the node's thread and on others.

@@ -101,18 +101,18 @@ std::optional<uint64_t> parse_number(std::string_view xs) {
   return result;
 }
 
-std::string_view consistency_name(caf::raft::read_kind x) {
-  using enum caf::raft::read_kind;
+std::string_view consistency_name(caf::raft::read_as::kind x) {
+  using enum caf::raft::read_as::kind;
   return x == at_least ? "at-least" : x == at_most ? "at-most" : to_string(x);
 }
 
-std::optional<caf::raft::read_mode> parse_read_mode(std::string_view xs) {
-  using enum caf::raft::read_kind;
+std::optional<caf::raft::read_as::mode> parse_read_mode(std::string_view xs) {
+  using enum caf::raft::read_as::kind;
   namespace read_as = caf::raft::read_as;
   constexpr uint64_t one_year_ms = 365ULL * 24 * 60 * 60 * 1000;
   for (auto kind : {linearizable, lease, local})
     if (xs == consistency_name(kind))
-      return caf::raft::read_mode{.kind = kind};
+      return caf::raft::read_as::mode{.kind = kind};
   auto colon = xs.find(':');
   auto number = colon == xs.npos ? std::nullopt
                                  : parse_number(xs.substr(colon + 1));

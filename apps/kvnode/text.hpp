@@ -34,10 +34,10 @@ private:
 std::optional<uint64_t> parse_number(std::string_view xs);
 
 /// Parses `linearizable`, `lease`, `at-least:INDEX`, `at-most:MS` or `local`.
-std::optional<caf::raft::read_mode> parse_read_mode(std::string_view xs);
+std::optional<caf::raft::read_as::mode> parse_read_mode(std::string_view xs);
 
 /// Returns one of these names, without a number.
-std::string_view consistency_name(caf::raft::read_kind x);
+std::string_view consistency_name(caf::raft::read_as::kind x);
 
 /// Removes white space at both ends.
 std::string_view trimmed(std::string_view xs);

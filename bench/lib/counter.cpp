@@ -67,7 +67,9 @@ struct increment_loop {
     };
     auto again = [*this](const caf::error&) { go_on(); };
     if (is_once)
-      self->request(*group, caf::infinite, caf::raft::once{}, increment{})
+      self
+        ->request(*group, caf::infinite, caf::raft::as_client::once{},
+                  increment{})
         .then(next, again);
     else
       self->request(*group, caf::infinite, increment{}).then(next, again);
@@ -153,7 +155,7 @@ struct counting_clients::impl {
     if (result.error().code != caf::raft::errc::outcome_unknown)
       return std::nullopt;
     ++fates;
-    caf::raft::fate_of question{result.error().operation};
+    caf::raft::as_client::fate_of question{result.error().operation};
     while (!is_over)
       if (auto found = caf::raft::ask(group, question))
         return found->answer_as<uint64_t>();

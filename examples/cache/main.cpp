@@ -9,6 +9,7 @@
 #include <thread>
 
 using namespace caf::raft;
+using namespace caf::raft::as_client;
 
 using price_list = std::map<std::string, int64_t>;
 

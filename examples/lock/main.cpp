@@ -4,6 +4,7 @@
 #include "../three_nodes.hpp"
 
 using namespace std::chrono_literals;
+using namespace caf::raft::as_client;
 namespace raft = caf::raft;
 
 struct acquire {};
@@ -33,8 +34,8 @@ struct fenced_lock {
   }
 
   raft::index_t token;
-  raft::timer_key watch;
-  raft::replicated_timers<commands> timers;
+  raft::in_machine::timer_key watch;
+  raft::in_machine::timers<fenced_lock> timers;
 };
 
 CAF_RAFT_REGISTER(fenced_lock)
@@ -54,15 +55,15 @@ int main() {
   auto groups = nodes.spawn_group<fenced_lock>();
   resource file;
   auto alice = std::make_optional<caf::scoped_actor>(nodes.system());
-  auto hers = *raft::ask(groups[0], raft::open_session{10s, alice->address()});
-  auto his = *raft::ask(groups[1], raft::open_session{});
-  auto first = *raft::ask(groups[0], raft::once{{hers}}, acquire{});
+  auto hers = *raft::ask(groups[0], open_session{10s, alice->address()});
+  auto his = *raft::ask(groups[1], open_session{});
+  auto first = *raft::ask(groups[0], once{{hers}}, acquire{});
   check(first && file.write(first), "Alice has the lock, and writes");
-  auto second = *raft::ask(groups[1], raft::once{{his}}, acquire{});
+  auto second = *raft::ask(groups[1], once{{his}}, acquire{});
   check(!second, "Bob does not get it while she lives");
   alice.reset(); // Had her process died, it would take the 10 s.
   while (!second)
-    second = *raft::ask(groups[1], raft::once{{his}}, acquire{});
+    second = *raft::ask(groups[1], once{{his}}, acquire{});
   fmt::print("Alice had token {}, Bob has {}\n", first.value, second.value);
   check(file.write(second), "Bob writes");
   check(!file.write(first), "a late write of Alice is refused");

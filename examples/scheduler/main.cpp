@@ -49,8 +49,8 @@ struct scheduler {
     return true;
   }
 
-  std::map<std::string, raft::timer_key> next;
-  raft::replicated_timers<commands> timers;
+  std::map<std::string, raft::in_machine::timer_key> next;
+  raft::in_machine::timers<scheduler> timers;
 };
 
 CAF_RAFT_REGISTER(scheduler)

@@ -146,6 +146,7 @@ using namespace std::chrono_literals;
 namespace {
 
 using namespace caf::raft;
+using namespace caf::raft::as_client;
 
 /// Throws on a negative amount, and on a query while the sum is odd.
 struct moody_counter {
@@ -493,12 +494,12 @@ TEST_CASE("a word before a query returns a stamp, also in another process") {
       CHECK(stamp.age);
       return stamp.kind;
     };
-    CHECK(kind_of(read_as::linearizable{}) == read_kind::linearizable);
+    CHECK(kind_of(read_as::linearizable{}) == read_as::kind::linearizable);
     // The group has no `lease_duration`.
-    CHECK(kind_of(read_as::lease{}) == read_kind::linearizable);
-    CHECK(kind_of(read_as::at_least{written}) == read_kind::at_least);
-    CHECK(kind_of(read_as::at_most{1h}) == read_kind::at_most);
-    CHECK(kind_of(read_as::local{}) == read_kind::local);
+    CHECK(kind_of(read_as::lease{}) == read_as::kind::linearizable);
+    CHECK(kind_of(read_as::at_least{written}) == read_as::kind::at_least);
+    CHECK(kind_of(read_as::at_most{1h}) == read_as::kind::at_most);
+    CHECK(kind_of(read_as::local{}) == read_as::kind::local);
   }
 }
 
@@ -549,8 +550,8 @@ TEST_CASE("members refuse what only a newer version of a client knows") {
 
 TEST_CASE("one port serves several groups, and never the wrong one") {
   one_node<counter> it;
-  auto port = std::optional{*group_port::open(it.sys, 0, "127.0.0.1")};
-  CHECK_FALSE(group_port::open(it.sys, port->number(), "127.0.0.1"));
+  auto port = std::optional{*port_for_groups::open(it.sys, 0, "127.0.0.1")};
+  CHECK_FALSE(port_for_groups::open(it.sys, port->number(), "127.0.0.1"));
   auto second = *it.here->spawn_group<counter>({}, group_id{2});
   CHECK(*port->publish(it.group) == group_id{1});
   CHECK(*port->publish(second) == group_id{2});

@@ -88,7 +88,7 @@ public:
     return std::make_unique<whole_view>(bytes(5));
   }
 
-  machine_versions runnable_versions() const override {
+  in_machine::versions runnable_versions() const override {
     return {.oldest = 1, .newest = 2};
   }
 

@@ -11,6 +11,7 @@
 #ifdef CAF_RAFT_HAS_FLOW
 
 using namespace caf::raft;
+using namespace caf::raft::as_client;
 using namespace net;
 
 namespace {

@@ -10,6 +10,7 @@
 #include <doctest/doctest.h>
 
 using namespace caf::raft;
+using namespace caf::raft::as_client;
 using namespace net;
 using namespace std::chrono_literals;
 

@@ -162,8 +162,9 @@ std::vector<line> table() {
         "sends request_vote;", "sends request_vote;",
         "sends append_entries;sends heartbeat;"),
     row("new peers", new_peers{}, nothing, nothing, nothing, nothing),
-    row("entries that nobody asked for", log_read{read_id{9}, {}, entries{}},
-        nothing, nothing, nothing, nothing),
+    row("entries that nobody asked for",
+        log_read{log_read_id{9}, {}, entries{}}, nothing, nothing, nothing,
+        nothing),
     row("the end of the tenure", end_role{}, "ends, next 0;", "ends, next 0;",
         "ends, next 0;", "ends, next 0;"),
   };

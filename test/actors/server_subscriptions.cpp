@@ -6,6 +6,7 @@
 #include <caf/send.hpp>
 
 using namespace caf::raft;
+using namespace caf::raft::as_client;
 using namespace net;
 
 namespace {

@@ -49,7 +49,7 @@ struct leased_cluster {
   }
 
   /// Sets `answer` to the value and the kind of the read, or to its error.
-  void begin_read(server_id at, const read_mode& mode, timespan limit = 50ms) {
+  void begin_read(server_id at, const read_as::mode& mode, timespan limit = 50ms) {
     answer.clear();
     auto note = [this](const outcome& x) {
       testing::operation seen;
@@ -67,7 +67,7 @@ struct leased_cluster {
     return answer;
   }
 
-  std::string read(server_id at, const read_mode& mode) {
+  std::string read(server_id at, const read_as::mode& mode) {
     begin_read(at, mode);
     return await_answer();
   }

@@ -89,7 +89,7 @@ TEST_CASE("a member of the first release is refused in both directions") {
     CAPTURE(seed);
     mixed_cluster x{seed};
     x.restart_third(sim_release::first);
-    auto advice = release_problem(release_t{});
+    auto advice = release_problem(library_release{});
     CHECK(x.link(first, third).problem == advice);
     CHECK(x.link(first, third).version.empty());
     CHECK(x.link(third, first).problem.ends_with(advice));

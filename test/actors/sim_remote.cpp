@@ -105,7 +105,8 @@ struct remote_cluster {
 TEST_CASE("a gateway refuses the operations of the leader") {
   remote_cluster it{cluster_settings{}};
   std::vector<errc> codes;
-  for (auto& x : {encode_operation({op::tick{}}), session_payload::open(1s)})
+  for (auto& x :
+       {encode_operation({op::tick{}}), as_client::session_payload::open(1s)})
     it.remote.submit(request_kind::operation, x, 10s,
                      [&](const outcome& y) { codes.push_back(y.code); });
   REQUIRE(it.sim.run_until([&] { return codes.size() == 2; }, 20s));

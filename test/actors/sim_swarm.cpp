@@ -129,7 +129,7 @@ std::string summary(const swarm_report& x, double seconds) {
   for (size_t i = 0; i < x.reads.size(); ++i)
     if (x.reads[i] > 0)
       result += fmt::format("; {} reads as {}", x.reads[i],
-                            to_string(static_cast<read_kind>(i)));
+                            to_string(static_cast<read_as::kind>(i)));
   return result;
 }
 

@@ -31,7 +31,7 @@ struct wind {
 };
 
 struct watch {
-  session_id client;
+  as_client::session_id client;
 };
 
 struct tally {
@@ -70,11 +70,11 @@ struct alarms {
   }
 
   tally seen;
-  replicated_timers<commands> timers;
+  in_machine::timers<alarms> timers;
 };
 
 struct alarms_v2 {
-  using version = machine_version<2, alarms>;
+  using version = in_machine::version<2, alarms>;
   using commands = list<wind, watch, ring, tally>;
   using queries = alarms::queries;
   static constexpr bool snapshots = true;
@@ -92,7 +92,7 @@ struct alarms_v2 {
     return {};
   }
 
-  replicated_timers<commands> timers;
+  in_machine::timers<alarms_v2> timers;
 };
 
 using alarm_machine = typed_machine<alarms>;
@@ -244,7 +244,7 @@ TEST_CASE_FIXTURE(alarm_fixture, "a client is gone when it stays silent") {
   auto operate = [&](auto what) {
     return send(request_kind::operation, encode_operation({what}));
   };
-  session_id client{operate(op::open_session{1s}).value};
+  as_client::session_id client{operate(op::open_session{1s}).value};
   apply(watch{client});
   for (auto i = 0; i < 5; ++i) {
     CHECK_FALSE(have_rung(1, 900ms));

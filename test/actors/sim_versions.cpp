@@ -54,7 +54,7 @@ struct sum_v1 {
 /// Has another type of state and more requests, and doubles what it adds.
 template <class Previous>
 struct sum_v2 {
-  using version = machine_version<2, Previous>;
+  using version = in_machine::version<2, Previous>;
   using commands = list<add, undo>;
   using queries = list<total, count>;
   static constexpr bool snapshots = true;

@@ -198,7 +198,7 @@ TEST_CASE("certificates are not blamed on the network") {
 TEST_CASE("a release that is too old is not blamed on the network") {
   auto x = leading();
   lose(x, 2);
-  x.symptoms.connections[0].problem = release_problem(release_t{});
+  x.symptoms.connections[0].problem = release_problem(library_release{});
   auto found = explain(x).at(0);
   CHECK(found.text.find(previous_release_name) != std::string::npos);
   CHECK(

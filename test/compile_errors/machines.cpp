@@ -1,6 +1,7 @@
 // Classes that are not valid state machines. Each must cause one error with the
 // text above it; test/compile_errors.cmake compiles this file and checks that.
 
+#include "caf/raft/timers.hpp"
 #include "caf/raft/typed_machine.hpp"
 
 #include <chrono>
@@ -244,12 +245,12 @@ struct with_own_disk : counter<> {
 
 // error: a machine with a previous version needs a public function upgrade
 struct without_upgrade : counter<> {
-  using version = machine_version<2, without_snapshots>;
+  using version = in_machine::version<2, without_snapshots>;
 };
 
 // error: a version has the number after that of the previous one
 struct with_gap : counter<> {
-  using version = machine_version<3, without_snapshots>;
+  using version = in_machine::version<3, without_snapshots>;
 
   void upgrade(const entry_info&, without_snapshots&) {
   }
@@ -258,6 +259,28 @@ struct with_gap : counter<> {
 /// Its type of this name is not that of the library.
 struct with_other_version : counter<> {
   using version = int;
+};
+
+// -- timers -------------------------------------------------------------------
+
+// error: these timers would never fire: they must be a public member
+class with_private_timers : public counter<> {
+public:
+  int64_t apply(index_t, const add& x) {
+    return timers.at({}, x) ? 1 : 0;
+  }
+
+private:
+  in_machine::timers<with_private_timers> timers;
+};
+
+// error: of the state machine with the name timers
+struct with_misnamed_timers : counter<> {
+  int64_t apply(index_t, const add& x) {
+    return alarms.when_gone({}, x) ? 1 : 0;
+  }
+
+  in_machine::timers<with_misnamed_timers> alarms;
 };
 
 // -- requests -----------------------------------------------------------------

@@ -387,7 +387,7 @@ TEST_CASE("no entries overtake those that are being read from disk") {
   auto order = next_for(x, 2);
   acknowledge_at(x, 2, 2);
   propose_many(x, 40);
-  record_of(x, 2).reading = {read_id{1}, *order};
+  record_of(x, 2).reading = {log_read_id{1}, *order};
   CHECK(text_of(next_for(x, 2)) == "nothing");
   on_peer_reset(record_of(x, 2));
   CHECK(text_of(next_for(x, 2)) == "2@2 [3,43)");

@@ -31,7 +31,7 @@ leader asking(const configuration& members = conf({1, 2, 3})) {
 
 struct reads_fixture : requests_fixture {
   /// @returns Whether it has gone to the state machine at once.
-  bool read(const read_mode& mode) {
+  bool read(const read_as::mode& mode) {
     open.add({.kind = open_kind::query,
               .deadline = deadline,
               .payload = to_bytes("get"),
@@ -41,7 +41,7 @@ struct reads_fixture : requests_fixture {
   }
 
   /// The state machine answers the first query that it has got.
-  std::optional<read_stamp> answer() {
+  std::optional<read_as::stamp> answer() {
     REQUIRE(!ready.empty());
     CHECK(as_text(ready[0].payload) == "get");
     open.answered(ready[0].id, errc::none, {}, {}, index_t{4});
@@ -50,7 +50,7 @@ struct reads_fixture : requests_fixture {
   }
 
   /// The leader is asked at `t0`, and confirms entry 4 after 9 ms.
-  read_stamp read_linearizably() {
+  read_as::stamp read_linearizably() {
     apply({at(4, 2)});
     read(read_as::linearizable{});
     auto attempt = open.request_read_index();
@@ -134,7 +134,7 @@ TEST_CASE("a timeout_now ends all leases, even if the transfer is abandoned") {
 TEST_CASE("a linearizable read is as old as its question to the leader") {
   reads_fixture x;
   auto stamp = x.read_linearizably();
-  CHECK(stamp.kind == read_kind::linearizable);
+  CHECK(stamp.kind == read_as::kind::linearizable);
   CHECK(stamp.index == index_t{4});
   CHECK(stamp.age == 10ms);
 }
@@ -145,7 +145,7 @@ TEST_CASE("a lease read waits only for the commit index") {
   CHECK_FALSE(x.read(read_as::lease{}));
   CHECK_FALSE(x.open.has_waiting());
   x.apply({at(4, 2)});
-  CHECK(x.answer().value().kind == read_kind::lease);
+  CHECK(x.answer().value().kind == read_as::kind::lease);
 }
 
 TEST_CASE("a read whose proof runs out before its answer asks the leader") {
@@ -165,7 +165,7 @@ TEST_CASE("a read whose proof runs out before its answer asks the leader") {
   x.ready = x.confirm(attempt, index_t{4});
   // It is not repeated again, however slow the state machine is.
   x.open.time_is(t0 + 1s);
-  CHECK(x.answer().value().kind == read_kind::linearizable);
+  CHECK(x.answer().value().kind == read_as::kind::linearizable);
   CHECK(x.open.size_in_bytes() == 0);
 }
 
@@ -190,7 +190,7 @@ TEST_CASE("a member answers alone while it can prove the age of its state") {
   x.open.time_is(t0 + 45ms);
   REQUIRE(x.read(read_as::at_most{50ms}));
   auto stamp = x.answer().value();
-  CHECK(stamp.kind == read_kind::at_most);
+  CHECK(stamp.kind == read_as::kind::at_most);
   CHECK(stamp.age == 50ms);
   CHECK_FALSE(x.read(read_as::at_most{49ms}));
   CHECK(x.open.has_waiting_queries());
@@ -216,5 +216,5 @@ TEST_CASE("a read waits for the index that it names, and for nothing else") {
   CHECK(x.open.request_read_index());
   CHECK_FALSE(x.open.has_waiting());
   x.apply({at(4, 2)});
-  CHECK(x.answer().value().kind == read_kind::at_least);
+  CHECK(x.answer().value().kind == read_as::kind::at_least);
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 using namespace caf::raft;
+using namespace caf::raft::as_client;
 using namespace std::chrono_literals;
 
 namespace {

@@ -50,7 +50,7 @@ TEST_CASE("only the switch to the next version takes effect") {
 TEST_CASE("a member waits at the first entry whose version it lacks") {
   struct row {
     const char* name;
-    machine_versions own;
+    in_machine::versions own;
     entry next;
     index_t in_machine;
     uint64_t missing;
@@ -87,7 +87,7 @@ TEST_CASE("a member waits at the first entry whose version it lacks") {
 }
 
 TEST_CASE("a leader switches only when all voters and learners can") {
-  machine_versions own{1, 3};
+  in_machine::versions own{1, 3};
   auto members = three_members();
   announced_versions known{{identity(1), own}, {identity(2), {1, 2}}};
   auto unable = [&] {
@@ -110,7 +110,7 @@ TEST_CASE("a leader switches only when all voters and learners can") {
 
 TEST_CASE("a new group begins with the oldest version of its leader, unless a "
           "member is known to lack it") {
-  machine_versions own{4, 5};
+  in_machine::versions own{4, 5};
   announced_versions known{{identity(1), own}};
   auto next = next_switch(own, 1, three_members(), known);
   REQUIRE(next);

@@ -1,5 +1,7 @@
 #include "caf/raft/error.hpp"
 
+#include "caf/raft/fields.hpp"
+
 #include <doctest/doctest.h>
 
 #include <memory>
@@ -70,4 +72,14 @@ TEST_CASE("what is taken from a temporary result outlives it") {
   CHECK(sum == 6);
   const auto& text = result{failure{errc::rejected, "not now"}}.error().text;
   CHECK(text == "not now");
+}
+
+TEST_CASE("a failure is bound by its released members, and stored with all") {
+  failure x{errc::outcome_unknown, "late", {as_client::session_id{7}, 2}};
+  auto& [code, text] = x;
+  CHECK(code == errc::outcome_unknown);
+  CHECK(&text == &x.text);
+  failure copy;
+  REQUIRE(from_fields(to_fields(x), copy));
+  CHECK(copy == x);
 }

@@ -9,6 +9,7 @@
 #include <string>
 
 using namespace caf::raft;
+using namespace caf::raft::as_client;
 
 namespace {
 
@@ -20,7 +21,8 @@ struct timer_fixture {
   /// Returns the commands that wait for no open session, in order.
   std::string order() {
     std::string result;
-    table.visit(is_open, [&](timer_key, const timer_table::timer& x) {
+    table.visit(is_open, [&](in_machine::timer_key,
+                             const in_machine::timer_table::timer& x) {
       result += as_text(x.command);
       return true;
     });
@@ -35,10 +37,10 @@ struct timer_fixture {
   const session_id alice{7};
   const session_id bob{8};
   std::set<session_id> open{alice, bob};
-  timer_table::session_test is_open = [this](session_id id) {
+  in_machine::timer_table::session_test is_open = [this](session_id id) {
     return open.contains(id);
   };
-  timer_table table;
+  in_machine::timer_table table;
 };
 
 } // namespace
@@ -96,9 +98,11 @@ TEST_CASE_FIXTURE(timer_fixture, "a client without an open session is gone") {
 }
 
 TEST_CASE_FIXTURE(timer_fixture, "setting a key again moves its timer") {
-  table.set(timer_key{5}, {.due = second(1), .command = to_bytes("a")});
-  CHECK(table.at(second(2), to_bytes("b")) == timer_key{6});
-  table.set(timer_key{5}, {.due = second(3), .command = to_bytes("a")});
+  table.set(in_machine::timer_key{5},
+            {.due = second(1), .command = to_bytes("a")});
+  CHECK(table.at(second(2), to_bytes("b")) == in_machine::timer_key{6});
+  table.set(in_machine::timer_key{5},
+            {.due = second(3), .command = to_bytes("a")});
   CHECK(order() == "ba");
 }
 

@@ -80,11 +80,12 @@ TEST_CASE(
   client.send(request("GET", "/kv/a")
               + request("GET", "/kv/a?consistency=lease"));
   auto held = server.http.await_held(2);
-  CHECK(held[0].mode.kind == raft::read_kind::linearizable);
-  CHECK(held[1].mode.kind == raft::read_kind::lease);
+  CHECK(held[0].mode.kind == raft::read_as::kind::linearizable);
+  CHECK(held[1].mode.kind == raft::read_as::kind::lease);
   for (auto& x : held) {
     CHECK(x.kind == raft::request_kind::barrier);
-    raft::read_stamp stamp{raft::index_t{8}, raft::timespan{1}, x.mode.kind};
+    raft::read_as::stamp stamp{raft::index_t{8}, raft::timespan{1},
+                               x.mode.kind};
     raft::post_from_outside(
       x.reply_to, raft::outcome_batch{{{.id = x.id, .stamp = stamp}}});
   }

@@ -64,7 +64,7 @@ struct tally_v1 {
 #ifdef VERSION_2
 
 struct tally {
-  using version = raft::machine_version<2, tally_v1>;
+  using version = raft::in_machine::version<2, tally_v1>;
   using commands = raft::list<next>;
   using queries = raft::list<total>;
   static constexpr bool snapshots = true;

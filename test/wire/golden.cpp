@@ -37,7 +37,7 @@ TEST_CASE("the encoding of a hello does not change") {
             server_id{2},     incarnation_t{0xaa},
             "127.0.0.1:9021", server_id{1},
             index_t{7}};
-  msg.release = release_t{2'000};
+  msg.release = library_release{2'000};
   CHECK(hex(encode(msg)->view())
         == "5241465470000000\n"
            "01012cb5b4ea2faf\n"

@@ -260,7 +260,7 @@ std::vector<node_message> node_messages() {
           index_t{0}, lane::urgent},
     hello{~uint32_t{0}, cluster_id{top}, server_id{top}, incarnation_t{top},
           longest_address, server_id{top}, index_t{top}, lane::messages,
-          release_t{1'002'003}},
+          library_release{1'002'003}},
     welcome{.version = 1,
             .cluster = cluster,
             .id = peer.id,

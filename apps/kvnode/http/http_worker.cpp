@@ -113,7 +113,7 @@ void http_worker::ask(http_connection& from, raft::request_id id,
     pacing_.asked(from.pace);
   auto ours = remember(from, id);
   auto add = [&](raft::request_kind kind, raft::bytes payload,
-                 const raft::read_mode& mode) {
+                 const raft::read_as::mode& mode) {
     batch_.requests.push_back(
       {ours, kind, std::move(payload), time_left, from.number(), mode});
   };

@@ -21,9 +21,9 @@ key_reads::key_reads(key_lookup look_up) : look_up_(std::move(look_up)) {
 
 bool key_reads::take(raft::request_id id, ask_key& request,
                      raft::timespan time_left) {
-  auto by_lease = request.mode.kind == raft::read_kind::lease;
+  auto by_lease = request.mode.kind == raft::read_as::kind::lease;
   auto is_current = by_lease
-                    || request.mode.kind == raft::read_kind::linearizable;
+                    || request.mode.kind == raft::read_as::kind::linearizable;
   if (request.kind != raft::request_kind::query || !is_current
       || size_ >= max_queued_bytes)
     return false;
@@ -48,7 +48,8 @@ looked_up key_reads::look_up(const read& x, const raft::outcome& barrier) {
 }
 
 void key_reads::ask(std::vector<raft::batched_request>& to) {
-  auto ask_for = [&](std::vector<read>& batch, const raft::read_mode& mode) {
+  auto ask_for = [&](std::vector<read>& batch,
+                     const raft::read_as::mode& mode) {
     if (batch.empty())
       return;
     auto id = batch.front().id;

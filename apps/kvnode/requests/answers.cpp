@@ -172,7 +172,7 @@ http_answer of_store(const reply_plan& plan, const raft::bytes& from) {
 
 template <class Answer>
 http_answer of_read_or_write(const reply_plan& plan, const Answer& from,
-                             const raft::read_stamp& stamp) {
+                             const raft::read_as::stamp& stamp) {
   auto result = of_store(plan, from);
   if (plan.stamped)
     result.stamp = stamp;

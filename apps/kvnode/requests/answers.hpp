@@ -23,7 +23,7 @@ struct looked_up {
   answer result;
   /// The stages of the barrier before it.
   const raft::stage_times& times;
-  raft::read_stamp stamp{};
+  raft::read_as::stamp stamp{};
 };
 
 http_answer make_answer(const reply_plan& plan, const looked_up& reply);

@@ -62,7 +62,7 @@ void add(std::string& to, const Ts&... xs) {
   (add_one(to, xs), ...);
 }
 
-void add_stamp(std::string& to, const raft::read_stamp& x) {
+void add_stamp(std::string& to, const raft::read_as::stamp& x) {
   add(to, "Raft-Read: ", consistency_name(x.kind),
       "\r\nRaft-Index: ", x.index.value, "\r\n");
   if (x.age)

@@ -73,7 +73,7 @@ struct http_answer {
   /// Further header lines, each with its line end; points to static text.
   std::string_view header{};
   /// The headers Raft-Read, Raft-Index and Raft-Age.
-  std::optional<raft::read_stamp> stamp{};
+  std::optional<raft::read_as::stamp> stamp{};
 
   std::string_view body() const {
     return text.empty() ? view : std::string_view{text};

@@ -43,9 +43,10 @@ plan write(const call& x, command::op_t op, std::string_view encoded_key,
   return write_if({op, *key, raft::as_bytes(value), only->front()});
 }
 
-raft::request_kind request_kind_for(const raft::read_mode& mode) {
-  return mode.kind == raft::read_kind::local ? raft::request_kind::local_query
-                                             : raft::request_kind::query;
+raft::request_kind request_kind_for(const raft::read_as::mode& mode) {
+  return mode.kind == raft::read_as::kind::local
+           ? raft::request_kind::local_query
+           : raft::request_kind::query;
 }
 
 /// Only a client that names a consistency gets the headers that describe it.

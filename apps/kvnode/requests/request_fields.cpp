@@ -119,15 +119,15 @@ parse_conditions(const http_request& request) {
   return result;
 }
 
-result_of<raft::read_mode> parse_consistency(const query_string& from) {
+result_of<raft::read_as::mode> parse_consistency(const query_string& from) {
   if (auto local = from.find("local")) {
     if (*local == "true" || local->empty())
-      return raft::read_mode{.kind = raft::read_kind::local};
+      return raft::read_as::mode{.kind = raft::read_as::kind::local};
     if (*local != "false")
       return invalid("local: expected true or false");
   }
   auto asked = from.find("consistency");
-  if (auto mode = asked ? parse_read_mode(*asked) : raft::read_mode{})
+  if (auto mode = asked ? parse_read_mode(*asked) : raft::read_as::mode{})
     return *mode;
   return invalid("consistency: expected linearizable, lease, at-least:INDEX, "
                  "at-most:MS or local");

@@ -34,7 +34,8 @@ raft::result_of<std::vector<condition>>
 parse_conditions(const http_request& request);
 
 /// Parses how recent the answer to a read has to be.
-raft::result_of<raft::read_mode> parse_consistency(const query_string& from);
+raft::result_of<raft::read_as::mode>
+parse_consistency(const query_string& from);
 
 /// Parses a parameter of the query string; `otherwise` if it is absent.
 raft::result_of<uint64_t> parse_number(const query_string& from,

@@ -29,14 +29,14 @@ struct route_options {
 struct ask_store {
   raft::request_kind kind = raft::request_kind::command;
   raft::bytes payload;
-  raft::read_mode mode{};
+  raft::read_as::mode mode{};
 };
 
 /// Look up a key in the state machine.
 struct ask_key {
   raft::request_kind kind = raft::request_kind::query;
   std::string key;
-  raft::read_mode mode{};
+  raft::read_as::mode mode{};
 };
 
 struct ask_status {

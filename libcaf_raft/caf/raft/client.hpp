@@ -4,6 +4,7 @@
 
 #include "caf/raft/actor.hpp"
 #include "caf/raft/client_membership.hpp"
+#include "caf/raft/detail/bindings.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/read_mode.hpp"
 #include "caf/raft/stage_times.hpp"
@@ -18,7 +19,7 @@ namespace caf::raft {
 enum class request_kind : uint8_t {
   /// Changes the state machine.
   command,
-  /// Reads the state machine; linearizable unless it has another `read_mode`.
+  /// Reads the state machine; linearizable unless it has another `read_as::mode`.
   query,
   /// Reads this member's copy of the state, which may be stale; never waits.
   local_query,
@@ -48,9 +49,11 @@ struct outcome {
   /// Where the time of a successful command or query went.
   stage_times times{};
   /// Only after a successful query or barrier.
-  read_stamp stamp{};
+  read_as::stamp stamp{};
   /// As in `failure`. Only the typed handle sets it, for itself.
-  operation_id operation{};
+  as_client::operation_id operation{};
+
+  CAF_RAFT_ALL_MEMBERS(id, code, answer, entry, text, times, stamp, operation)
 };
 
 using client_actor = receiver_of<outcome>;
@@ -66,7 +69,7 @@ struct submit {
   timespan time_left{};
   client_actor reply_to{};
   /// Only for a query or a barrier.
-  read_mode mode{};
+  read_as::mode mode{};
 };
 
 /// One of several requests that a client sends together.
@@ -81,7 +84,7 @@ struct batched_request {
   /// from other sources.
   uint64_t source = 0;
   /// As in `submit`.
-  read_mode mode{};
+  read_as::mode mode{};
 };
 
 /// The outcomes of some of these requests.
@@ -222,11 +225,17 @@ using applied_subscriber = receiver_of<applied_command, commands_compacted>;
 /// handle of `who`, as for `subscribe`.
 ///
 /// Through a `remote_group`, it goes on at whichever member can be reached, and
-/// 256 KiB may wait.
+/// 256 KiB may wait. To learn why it ends, use `follow_commands` (feed.hpp).
 struct subscribe_applied {
   applied_subscriber who;
   index_t from;
 };
+
+namespace as_client {
+
+/// Returns the newest index that a typed handle has seen in an answer. With it,
+/// `read_as::at_least` sees the commands of this handle at any member.
+struct get_seen_index {};
 
 /// Precedes the state in a message of `follow_state` (feed.hpp).
 struct applied_state {
@@ -241,11 +250,13 @@ struct members_committed {
   configuration members;
 };
 
-/// The last message of `follow_state` and `follow_members`: the group has ended in
+/// The last message of a feed (feed.hpp): the group has ended in
 /// this process, its member was removed, or the state cannot be read.
 struct feed_ended {
   failure reason;
 };
+
+} // namespace as_client
 
 /// The member has left the group on this node.
 struct stopped {};
@@ -273,10 +284,6 @@ using group_actor
 /// be stale, without waiting.
 struct local {};
 
-/// Returns the newest index that this handle has seen in an answer. With it,
-/// `read_as::at_least` sees the commands of this handle at any member.
-struct get_seen_index {};
-
 /// Returns whether this member leads. Waits while an election is in progress.
 struct is_leader {};
 
@@ -299,5 +306,7 @@ struct make_snapshot {};
 struct leave {};
 
 } // namespace caf::raft
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::outcome, 6)
 
 #include "caf/raft/detail/type_ids.hpp"

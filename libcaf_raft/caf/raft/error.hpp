@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/detail/bindings.hpp"
 #include "caf/raft/types.hpp"
 
 #include <cstdint>
@@ -58,9 +59,11 @@ struct failure {
   errc code = errc::none;
   std::string text;
   /// The id of a command in a session that may have been applied: for `fate_of`.
-  operation_id operation{};
+  as_client::operation_id operation{};
 
   bool operator==(const failure&) const = default;
+
+  CAF_RAFT_ALL_MEMBERS(code, text, operation)
 };
 
 /// Throws `std::runtime_error` with the text of a failure, or the name of its
@@ -152,3 +155,5 @@ private:
 struct done {};
 
 } // namespace caf::raft
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::failure, 2)

@@ -13,13 +13,7 @@
 // Feeds: an actor follows the state of a group, or its members. They work alike
 // at a member and through a `remote_group`.
 
-namespace caf::raft {
-
-/// What a feed needs of a group. A `group_of<Machine>` and a `group_actor` convert
-/// to it.
-using feed_source = receiver_of<submit>;
-
-namespace detail {
+namespace caf::raft::detail {
 
 struct feed_settings {
   /// The first entry to send. Zero with a `state_query`: begin with the state.
@@ -29,15 +23,22 @@ struct feed_settings {
   /// Asks for the state, which is then sent in place of `commands_compacted`.
   std::optional<bytes> state_query{};
   /// Makes the message for its answer; an empty one if that cannot be decoded.
-  std::function<caf::message(applied_state, bytes_view)> state_message{};
-  /// Sends `feed_ended`.
+  std::function<caf::message(as_client::applied_state, bytes_view)>
+    state_message{};
+  /// Sends `feed_ended`. Otherwise a failure is written to stderr.
   bool tells_end = true;
 };
 
-void start_feed(const feed_source& group, const strong_actor_ptr& subscriber,
-                feed_settings settings);
+void start_feed(const receiver_of<submit>& group,
+                const strong_actor_ptr& subscriber, feed_settings settings);
 
-} // namespace detail
+} // namespace caf::raft::detail
+
+namespace caf::raft::as_client {
+
+/// What a feed needs of a group. A `group_of<Machine>` and a `group_actor` convert
+/// to it.
+using feed_source = receiver_of<submit>;
 
 /// Lets an actor keep a copy of a group's state. `who` is a handle, or `self`. It
 /// gets
@@ -69,6 +70,13 @@ void follow_state(const group_of<Machine>& group, const Subscriber& who,
                       .state_message = decode});
 }
 
+/// Sends `who` what `subscribe_applied` does. Ends like `follow_state`.
+template <class Subscriber>
+void follow_commands(const feed_source& group, const Subscriber& who,
+                     index_t from) {
+  detail::start_feed(group, actor_cast<strong_actor_ptr>(who), {.from = from});
+}
+
 /// Sends `members_committed` to `who`: for the present members, and after each
 /// change. If several follow each other quickly, it may only hear of the last one.
 /// Ends like `follow_state`.
@@ -78,4 +86,4 @@ void follow_members(const feed_source& group, const Subscriber& who) {
                      {.wants_members = true});
 }
 
-} // namespace caf::raft
+} // namespace caf::raft::as_client

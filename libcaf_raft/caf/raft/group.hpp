@@ -40,7 +40,7 @@ caf::error make_group_error(errc code, const std::string& text);
 
 /// As above, for a command that may have been applied under this id.
 caf::error make_group_error(errc code, const std::string& text,
-                            operation_id operation);
+                            as_client::operation_id operation);
 
 /// For applications of the first release, which had this name for it.
 inline caf::error make_door_error(errc code, const std::string& text) {
@@ -58,22 +58,25 @@ struct group_interface<Machine, list<Cs...>, list<Qs...>> {
 
   using type = handle<
     caf::result<typename machine::template applied_type<Cs>>(Cs)...,
-    caf::result<typename machine::template applied_type<Cs>>(once, Cs)...,
+    caf::result<typename machine::template applied_type<Cs>>(as_client::once,
+                                                             Cs)...,
     caf::result<typename machine::template answer_type<Qs>>(Qs)...,
     caf::result<typename machine::template answer_type<Qs>>(local, Qs)...,
-    caf::result<session_id>(open_session), caf::result<void>(close_session),
-    caf::result<fate>(fate_of), caf::result<void>(sessions_due),
-    caf::result<typename machine::template answer_type<Qs>, read_stamp>(
-      read_mode, Qs)...,
-    caf::result<uint64_t>(get_seen_index), caf::result<bool>(is_leader),
-    caf::result<status>(get_state), caf::result<void>(transfer_to),
-    caf::result<configuration>(get_members), caf::result<configuration>(change),
-    caf::result<void>(subscribe), caf::result<uint64_t>(make_snapshot),
-    caf::result<void>(leave), caf::result<void>(confirm_leadership),
-    caf::result<void>(subscribe_applied), caf::result<void>(submit),
-    caf::result<void>(get_status), caf::result<void>(outcome),
-    caf::result<void>(status_report), caf::result<void>(members_changed),
-    caf::result<void>(stopped)>;
+    caf::result<as_client::session_id>(as_client::open_session),
+    caf::result<void>(as_client::close_session),
+    caf::result<as_client::fate>(as_client::fate_of),
+    caf::result<void>(sessions_due),
+    caf::result<typename machine::template answer_type<Qs>, read_as::stamp>(
+      read_as::mode, Qs)...,
+    caf::result<uint64_t>(as_client::get_seen_index),
+    caf::result<bool>(is_leader), caf::result<status>(get_state),
+    caf::result<void>(transfer_to), caf::result<configuration>(get_members),
+    caf::result<configuration>(change), caf::result<void>(subscribe),
+    caf::result<uint64_t>(make_snapshot), caf::result<void>(leave),
+    caf::result<void>(confirm_leadership), caf::result<void>(subscribe_applied),
+    caf::result<void>(submit), caf::result<void>(get_status),
+    caf::result<void>(outcome), caf::result<void>(status_report),
+    caf::result<void>(members_changed), caf::result<void>(stopped)>;
 };
 
 } // namespace detail
@@ -95,10 +98,10 @@ bool visit_command(const applied_command& x, F fun) {
 
 namespace detail {
 
-/// The words of `read_as` are sent as a `read_mode`.
+/// The words of `read_as` are sent as a `read_as::mode`.
 template <class T>
 using sent_as
-  = std::conditional_t<std::is_base_of_v<read_mode, T>, read_mode, T>;
+  = std::conditional_t<std::is_base_of_v<read_as::mode, T>, read_as::mode, T>;
 
 /// A typed actor that answers these messages.
 template <class Handle, class... Ts>
@@ -116,8 +119,8 @@ struct answer_in<delegated<T>> {
 };
 
 template <class T>
-struct answer_in<delegated<T, read_stamp>> {
-  using type = stamped_answer<T>;
+struct answer_in<delegated<T, read_as::stamp>> {
+  using type = read_as::stamped_answer<T>;
 };
 
 template <class Handle, class... Ts>
@@ -171,10 +174,10 @@ requires detail::answers<Handle, Ts...>
     auto response = detail::request_from(self, group, request...);
     if constexpr (std::is_same_v<answer, done>)
       std::move(response).receive([&] { result = done{}; }, fail);
-    else if constexpr ((std::is_base_of_v<read_mode, Ts> || ...)
+    else if constexpr ((std::is_base_of_v<read_as::mode, Ts> || ...)
                        && sizeof...(Ts) == 2)
       std::move(response).receive(
-        [&](decltype(answer::value)& x, const read_stamp& stamp) {
+        [&](decltype(answer::value)& x, const read_as::stamp& stamp) {
           result = answer{std::move(x), stamp};
         },
         fail);
@@ -226,16 +229,20 @@ private:
   typename handle::behavior_type behavior(list<Cs...>, list<Qs...>) {
     return {
       [this](const Cs& x) { return command(x, std::nullopt); }...,
-      [this](once how, const Cs& x) { return command(x, how); }...,
+      [this](as_client::once how, const Cs& x) { return command(x, how); }...,
       [this](const Qs& x) { return query(request_kind::query, x); }...,
       [this](local, const Qs& x) {
         return query(request_kind::local_query, x);
       }...,
-      [this](const read_mode& mode, const Qs& x) { return query(mode, x); }...,
-      [this](get_seen_index) { return seen_.value; },
-      [this](const open_session& x) { return open(x); },
-      [this](close_session x) { return close(x); },
-      [this](fate_of x) { return in_session<fate>(x, &deliver_answer<fate>); },
+      [this](const read_as::mode& mode, const Qs& x) {
+        return query(mode, x);
+      }...,
+      [this](as_client::get_seen_index) { return seen_.value; },
+      [this](const as_client::open_session& x) { return open(x); },
+      [this](as_client::close_session x) { return close(x); },
+      [this](as_client::fate_of x) {
+        return in_session<as_client::fate>(x, &deliver_answer<as_client::fate>);
+      },
       [this](detail::sessions_due x) { sessions().on(x); },
       [this](is_leader) { return ask_leader(); },
       [this](get_state) { return ask_state(); },
@@ -323,13 +330,13 @@ private:
     return delegated<Answer>{};
   }
 
-  caf::result<session_id> open(const open_session& what) {
-    return in_session<session_id>(what, [](auto& to, outcome& x) {
-      to.deliver(session_id{x.entry.index.value});
+  caf::result<as_client::session_id> open(const as_client::open_session& what) {
+    return in_session<as_client::session_id>(what, [](auto& to, outcome& x) {
+      to.deliver(as_client::session_id{x.entry.index.value});
     });
   }
 
-  caf::result<void> close(close_session x) {
+  caf::result<void> close(as_client::close_session x) {
     return in_session<void>(x, [](auto& to, outcome&) { to.deliver(unit); });
   }
 
@@ -355,14 +362,15 @@ private:
     else if constexpr (!detail::registration_of<Answer>::is_complete)
       return;
     else if constexpr (WithStamp)
-      promise.deliver(std::move(value), read_stamp{x.stamp});
+      promise.deliver(std::move(value), read_as::stamp{x.stamp});
     else
       promise.deliver(std::move(value));
   }
 
   template <class Command,
             class Answer = typename machine::template applied_type<Command>>
-  caf::result<Answer> command(const Command& x, std::optional<once> how) {
+  caf::result<Answer>
+  command(const Command& x, std::optional<as_client::once> how) {
     submit request{.payload = machine::encode_command(x)};
     if (!machine::can_decode_command(request.payload))
       return make_group_error(errc::invalid_argument,
@@ -384,14 +392,15 @@ private:
 
   template <class Query,
             class Answer = typename machine::template answer_type<Query>>
-  caf::result<Answer, read_stamp> query(const read_mode& mode, const Query& x) {
-    auto is_local = mode.kind == read_kind::local;
+  caf::result<Answer, read_as::stamp>
+  query(const read_as::mode& mode, const Query& x) {
+    auto is_local = mode.kind == read_as::kind::local;
     send(submit{.kind = is_local ? request_kind::local_query
                                  : request_kind::query,
                 .payload = machine::encode_query(x),
                 .mode = mode},
          &deliver_answer<Answer, true>);
-    return delegated<Answer, read_stamp>{};
+    return delegated<Answer, read_as::stamp>{};
   }
 
   caf::result<bool> ask_leader() {

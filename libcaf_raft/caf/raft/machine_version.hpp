@@ -12,16 +12,20 @@
 
 namespace caf::raft {
 
+/// Versions and timers (timers.hpp). They have a namespace of their own, since
+/// applications that say `using namespace caf::raft` may have the same names.
+namespace in_machine {
+
 /// States the version of a typed machine, and the class of the one before it:
 ///
-///     using version = caf::raft::machine_version<2, counter_v1>;
+///     using version = caf::raft::in_machine::version<2, counter_v1>;
 ///     void upgrade(const caf::raft::entry_info&, counter_v1& old);
 ///
 /// `Previous` runs until the group switches. It is constructed without arguments,
 /// or by a function `Previous make_previous() const`. A class that states nothing
 /// is version 1.
 template <uint64_t Number, class Previous = void>
-struct machine_version {
+struct version {
   static_assert(Number > 0, "the first version of a state machine is 1");
 
   static constexpr uint64_t number = Number;
@@ -29,7 +33,7 @@ struct machine_version {
 };
 
 /// The versions that a state machine can run.
-struct machine_versions {
+struct versions {
   /// Returns the oldest version that knows a request. Called on any thread.
   using version_of = uint64_t (*)(bytes_view request);
 
@@ -40,10 +44,12 @@ struct machine_versions {
   version_of of_command = nullptr;
   version_of of_query = nullptr;
 
-  bool has(uint64_t version) const {
-    return oldest <= version && version <= newest;
+  bool has(uint64_t x) const {
+    return oldest <= x && x <= newest;
   }
 };
+
+} // namespace in_machine
 
 /// The versions of a group's state machine, as one member sees them.
 struct machine_version_status {

@@ -15,7 +15,7 @@
 // Commands that are applied once, however often they are sent: messages for the
 // typed handle (group.hpp), and payloads for `submit`. See docs/once.md.
 
-namespace caf::raft {
+namespace caf::raft::as_client {
 
 /// Precedes a command. The handle repeats it until its outcome is known or its
 /// time is up; it is applied at most once.
@@ -93,13 +93,13 @@ bytes settle(operation_id id);
 
 } // namespace session_payload
 
-namespace detail {
+} // namespace caf::raft::as_client
+
+namespace caf::raft::detail {
 
 /// The timer of a `session_client`.
 struct sessions_due {
   time_point at;
 };
 
-} // namespace detail
-
-} // namespace caf::raft
+} // namespace caf::raft::detail

@@ -10,26 +10,20 @@
 #include <optional>
 #include <string_view>
 
-namespace caf::raft {
+namespace caf::raft::read_as {
 
-/// `read_as` explains each kind.
-enum class read_kind : uint8_t {
-  linearizable,
-  lease,
-  at_least,
-  at_most,
-  local
-};
+/// The words below explain each kind.
+enum class kind : uint8_t { linearizable, lease, at_least, at_most, local };
 
-constexpr std::string_view to_string(read_kind x) {
+constexpr std::string_view to_string(kind x) {
   constexpr std::string_view names[] = {"linearizable", "lease", "at_least",
                                         "at_most", "local"};
-  return x <= read_kind::local ? names[static_cast<uint8_t>(x)] : "unknown";
+  return x <= kind::local ? names[static_cast<uint8_t>(x)] : "unknown";
 }
 
-/// The demand of a read. Make it with one of the words in `read_as`.
-struct read_mode {
-  read_kind kind = read_kind::linearizable;
+/// The demand of a read. Make it with one of the words below.
+struct mode {
+  read_as::kind kind = read_as::kind::linearizable;
   /// Only for `at_least`.
   index_t index{};
   /// Only for `at_most`.
@@ -37,7 +31,7 @@ struct read_mode {
 };
 
 /// Describes the state that has answered a query.
-struct read_stamp {
+struct stamp {
   /// Its last entry.
   index_t index{};
   /// It had every command that was acknowledged this long before the member made
@@ -45,34 +39,33 @@ struct read_stamp {
   std::optional<timespan> age{};
   /// How the read was served: stronger than requested if the member could not
   /// prove the weaker kind by itself.
-  read_kind kind = read_kind::linearizable;
+  read_as::kind kind = read_as::kind::linearizable;
 };
 
-/// The result of `ask` for a query after one of the words in `read_as`.
+/// The result of `ask` for a query after one of the words below.
 template <class T>
 struct stamped_answer {
   T value;
-  read_stamp stamp;
+  read_as::stamp stamp;
 };
 
-/// Words that precede a query. The answer then comes with a `read_stamp`.
-namespace read_as {
+// -- words that precede a query, whose answer then comes with a `stamp` -------
 
 /// Sees every command that was acknowledged before. A quorum confirms that.
-struct linearizable : read_mode {};
+struct linearizable : mode {};
 
 /// The same, but the leader relies on clocks instead of asking a quorum. Needs
 /// `settings::lease_duration`; without a valid lease, the read is `linearizable`.
-struct lease : read_mode {
-  constexpr lease() : read_mode{.kind = read_kind::lease} {
+struct lease : mode {
+  constexpr lease() : mode{.kind = read_as::kind::lease} {
     // nop
   }
 };
 
 /// Waits until this member has applied an entry.
-struct at_least : read_mode {
+struct at_least : mode {
   constexpr explicit at_least(index_t first)
-    : read_mode{.kind = read_kind::at_least, .index = first} {
+    : mode{.kind = read_as::kind::at_least, .index = first} {
     // nop
   }
 
@@ -82,20 +75,18 @@ struct at_least : read_mode {
 };
 
 /// This member answers alone if it can prove that its state is no older.
-struct at_most : read_mode {
+struct at_most : mode {
   constexpr explicit at_most(timespan oldest)
-    : read_mode{.kind = read_kind::at_most, .age = oldest} {
+    : mode{.kind = read_as::kind::at_most, .age = oldest} {
     // nop
   }
 };
 
 /// This member answers at once, however old its state is.
-struct local : read_mode {
-  constexpr local() : read_mode{.kind = read_kind::local} {
+struct local : mode {
+  constexpr local() : mode{.kind = read_as::kind::local} {
     // nop
   }
 };
 
-} // namespace read_as
-
-} // namespace caf::raft
+} // namespace caf::raft::read_as

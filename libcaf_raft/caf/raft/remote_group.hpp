@@ -55,12 +55,12 @@ result_of<uint16_t> publish_group(const published_group& group, uint16_t port,
 /// Copies share the port, which is closed with the last of them. Destroy them
 /// before the actor system. `open` and `publish` block, and are `rejected`
 /// wherever `ask` is.
-class group_port {
+class port_for_groups {
 public:
   /// Opens a port without groups. The arguments are those of `publish_group`.
-  static result_of<group_port> open(actor_system& sys, uint16_t port,
-                                    const std::string& interface = {},
-                                    const remote_transport& by = &over_tcp);
+  static result_of<port_for_groups>
+  open(actor_system& sys, uint16_t port, const std::string& interface = {},
+       const remote_transport& by = &over_tcp);
 
   /// Serves a group until it ends at this member, in place of any other one with
   /// its id. Waits until the member has read its log.
@@ -72,7 +72,7 @@ public:
 private:
   struct impl;
 
-  explicit group_port(std::shared_ptr<impl> ptr) : impl_(std::move(ptr)) {
+  explicit port_for_groups(std::shared_ptr<impl> ptr) : impl_(std::move(ptr)) {
     // nop
   }
 
@@ -124,7 +124,7 @@ public:
     // nop
   }
 
-  /// As above, for one of the groups at a `group_port`. Members that do not
+  /// As above, for one of the groups at a `port_for_groups`. Members that do not
   /// publish this group there get no requests.
   remote_group(actor_system& sys, std::vector<std::string> addresses,
                group_id group, const remote_transport& by = &over_tcp)

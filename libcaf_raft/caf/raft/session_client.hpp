@@ -26,7 +26,8 @@ struct session_options {
 /// actor, its *host*, which passes on the messages of `host_actor`.
 class session_client {
 public:
-  using host_actor = receiver_of<outcome, close_session, sessions_due>;
+  using host_actor
+    = receiver_of<outcome, as_client::close_session, sessions_due>;
 
   struct setup {
     scheduled_actor* host;
@@ -45,12 +46,13 @@ public:
 
   /// @param how Empty for a command without `once`. It fails with the codes of a
   ///            plain command, and is sent as one if no session can be had.
-  virtual void command(request_id id, std::optional<once> how, bytes encoded)
+  virtual void
+  command(request_id id, std::optional<as_client::once> how, bytes encoded)
     = 0;
 
-  virtual void request(request_id id, const open_session& x) = 0;
-  virtual void request(request_id id, const close_session& x) = 0;
-  virtual void request(request_id id, const fate_of& x) = 0;
+  virtual void request(request_id id, const as_client::open_session& x) = 0;
+  virtual void request(request_id id, const as_client::close_session& x) = 0;
+  virtual void request(request_id id, const as_client::fate_of& x) = 0;
 
   /// @returns Whether the outcome was for this client; otherwise the host's.
   virtual bool take(outcome& x) = 0;

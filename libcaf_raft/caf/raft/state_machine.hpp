@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/detail/bindings.hpp"
 #include "caf/raft/machine_version.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
@@ -12,7 +13,11 @@
 
 namespace caf::raft {
 
+namespace in_machine {
+
 class timer_table;
+
+} // namespace in_machine
 
 /// What a state machine may know of a command besides its content.
 struct entry_info {
@@ -27,10 +32,13 @@ struct entry_info {
   /// leader without it have the time of the last command before them. Without
   /// any, the time is that of `wall_time{}`, 1970.
   wall_time time{};
-  /// The session in which the command was sent; none without one.
-  session_id client{};
+  /// The session in which the command was sent, if a client has opened it and keeps
+  /// it alive. None for the sessions that a handle opens for itself.
+  as_client::session_id client{};
   /// The version of the state machine that the group runs at this entry.
   uint64_t version = 1;
+
+  CAF_RAFT_ALL_MEMBERS(index, term, time, client, version)
 };
 
 /// The state of a machine at one index. It is read in pieces while the machine
@@ -122,7 +130,7 @@ public:
 
   /// Returns the timers in the state (timer_table.hpp); null if there are none.
   /// Asked again after each change of the state, so it must be cheap.
-  virtual timer_table* table_of_timers() {
+  virtual in_machine::timer_table* table_of_timers() {
     return nullptr;
   }
 
@@ -145,7 +153,7 @@ public:
   /// Returns the versions that this machine can run. It begins as the oldest one,
   /// and must compute and save exactly what every other program does in the same
   /// version.
-  virtual machine_versions runnable_versions() const {
+  virtual in_machine::versions runnable_versions() const {
     return {};
   }
 
@@ -172,3 +180,5 @@ public:
 };
 
 } // namespace caf::raft
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::entry_info, 3)

@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
-namespace caf::raft {
+namespace caf::raft::in_machine {
 
 timer_key timer_table::at(wall_time due, bytes command) {
   set(last_ + 1, {.due = due, .command = std::move(command)});
   return last_;
 }
 
-timer_key timer_table::when_gone(session_id client, bytes command) {
+timer_key timer_table::when_gone(as_client::session_id client, bytes command) {
   set(last_ + 1, {.client = client, .command = std::move(command)});
   return last_;
 }
@@ -46,7 +46,7 @@ void timer_table::visit(const session_test& is_open,
   }
 }
 
-void timer_table::session_ended(session_id id) {
+void timer_table::session_ended(as_client::session_id id) {
   auto i = by_client_.lower_bound({id, timer_key{}});
   for (; i != by_client_.end() && i->first == id; i = by_client_.erase(i))
     by_time_.emplace(timers_.at(i->second).due, i->second);
@@ -67,4 +67,4 @@ void timer_table::loaded() {
     by_time_.emplace(x.due, key);
 }
 
-} // namespace caf::raft
+} // namespace caf::raft::in_machine

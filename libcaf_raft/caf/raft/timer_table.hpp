@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/detail/field_kinds.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
@@ -11,9 +12,7 @@
 #include <type_traits>
 #include <utility>
 
-namespace caf::raft {
-
-class field_reader;
+namespace caf::raft::in_machine {
 
 /// Identifies a timer of one state machine.
 using timer_key = number<struct timer_key_tag>;
@@ -23,14 +22,14 @@ using timer_key = number<struct timer_key_tag>;
 /// rest. The library removes a timer right before it applies its command, and
 /// changes nothing else that is stored.
 ///
-/// Typed machines use `replicated_timers` (timers.hpp), others return a table
+/// Typed machines use `timers` (timers.hpp), others return a table
 /// from `state_machine::table_of_timers`.
 class timer_table {
 public:
   /// Is due when its time has come and its client has no open session.
   struct timer {
     wall_time due = wall_time::min();
-    session_id client{};
+    as_client::session_id client{};
     bytes command{};
   };
 
@@ -39,7 +38,7 @@ public:
 
   /// Asks for a command when this session has ended. It comes at once if the
   /// session has ended already, or if `client` is none.
-  timer_key when_gone(session_id client, bytes command);
+  timer_key when_gone(as_client::session_id client, bytes command);
 
   /// Makes sure that the command of a timer never comes, even if it is due.
   /// @returns False if it has come, or if there is no such timer.
@@ -55,7 +54,7 @@ public:
 
   // -- for the library --------------------------------------------------------
 
-  using session_test = std::function<bool(session_id)>;
+  using session_test = std::function<bool(as_client::session_id)>;
 
   /// Calls `f` in order of time for the timers that wait for no open session,
   /// until it returns false.
@@ -63,7 +62,7 @@ public:
              const std::function<bool(timer_key, const timer&)>& f);
 
   /// Must be called when `is_open` changes to false.
-  void session_ended(session_id id);
+  void session_ended(as_client::session_id id);
 
   /// Removes a timer if it is set and due.
   /// @returns Whether its command is to be applied.
@@ -84,7 +83,7 @@ private:
   /// Each timer is in one of these: in `by_client_` once its session was found
   /// to be open. So they differ between members, and are not stored.
   std::set<std::pair<wall_time, timer_key>> by_time_;
-  std::set<std::pair<session_id, timer_key>> by_client_;
+  std::set<std::pair<as_client::session_id, timer_key>> by_client_;
 };
 
-} // namespace caf::raft
+} // namespace caf::raft::in_machine

@@ -3,9 +3,7 @@
 #include "caf/raft/timer_table.hpp"
 #include "caf/raft/typed_machine.hpp"
 
-#include <cstddef>
-
-namespace caf::raft {
+namespace caf::raft::in_machine {
 
 /// The timers of a typed state machine: a public member with the name `timers`,
 /// and a part of its state.
@@ -18,14 +16,14 @@ namespace caf::raft {
 ///         ...
 ///       }
 ///
-///       caf::raft::replicated_timers<commands> timers;
+///       caf::raft::in_machine::timers<leases> timers;
 ///     };
 ///
-/// @tparam Commands The commands of the machine. They are stored as in the log.
-template <class Commands>
-class replicated_timers : public timer_table {
+/// @tparam Machine The class that has this member.
+template <class Machine>
+class timers : public timer_table {
 public:
-  using commands = Commands;
+  using machine = Machine;
 
   /// For `upgrade`: takes the timers of the previous version.
   using timer_table::operator=;
@@ -36,20 +34,18 @@ public:
   }
 
   template <class C>
-  timer_key when_gone(session_id client, const C& command) {
+  timer_key when_gone(as_client::session_id client, const C& command) {
     return timer_table::when_gone(client, encode(command));
   }
 
   /// Returns a command as `set` takes it.
   template <class C>
   static bytes encode(const C& command) {
-    static_assert(Commands::template has<C>,
-                  "this type is not one of the commands of the state machine");
-    auto result = codec<C>::encode(command);
-    result.insert(result.begin(),
-                  static_cast<std::byte>(Commands::template place<C>()));
-    return result;
+    static_assert(detail::has_timers<Machine>,
+                  "these timers would never fire: they must be a public member "
+                  "of the state machine with the name timers");
+    return typed_machine<Machine>::encode_command(command);
   }
 };
 
-} // namespace caf::raft
+} // namespace caf::raft::in_machine

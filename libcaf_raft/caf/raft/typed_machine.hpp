@@ -88,7 +88,7 @@ type_tree describe_encoded() {
 /// `static constexpr bool quick = true`. For snapshots, see `has_save`,
 /// `has_view` and `has_state_fields`. A machine that keeps its state on a disk
 /// of its own has a function `index_t applied_index() const`. For versions, see
-/// `machine_version`.
+/// `in_machine::version`.
 /// @see state_machine for what `apply` must not do.
 /// @see machine_rules for what is checked at compile time.
 template <class Machine>
@@ -229,7 +229,7 @@ public:
     return result;
   }
 
-  machine_versions runnable_versions() const override {
+  in_machine::versions runnable_versions() const override {
     if constexpr (has_previous)
       return {oldest(), number, &version_of_request<true>,
               &version_of_request<false>};
@@ -257,7 +257,7 @@ public:
       other->enter_version(version);
   }
 
-  timer_table* table_of_timers() override {
+  in_machine::timer_table* table_of_timers() override {
     if (auto* other = earlier())
       return other->table_of_timers();
     return detail::timers_of(machine_);

@@ -79,6 +79,10 @@ using round_t = number<struct round_tag>;
 /// Matches an answer to its request. Unique only at the sender of the request.
 using request_id = number<struct request_tag>;
 
+/// Sessions and feeds (once.hpp, feed.hpp). They have a namespace of their own, since
+/// applications that say `using namespace caf::raft` may have the same names.
+namespace as_client {
+
 /// Identifies the session of a client: the index of the entry that has opened it.
 using session_id = number<struct session_tag>;
 
@@ -101,6 +105,8 @@ struct operation_id {
     ar(x.session, x.number);
   }
 };
+
+} // namespace as_client
 
 /// Identifies a cluster; drawn at random when the cluster is bootstrapped.
 using cluster_id = number<struct cluster_tag>;

@@ -34,14 +34,14 @@ std::string describe(const condition& x) {
 
 template <class Read>
 std::string copy_of(const Read& x) {
-  using caf::raft::read_kind;
+  using caf::raft::read_as::kind;
   if (x.kind == caf::raft::request_kind::local_query)
     return "local ";
-  if (x.mode.kind == read_kind::at_least)
+  if (x.mode.kind == read_as::kind::at_least)
     return fmt::format("from entry {} ", x.mode.index.value);
-  if (x.mode.kind == read_kind::at_most)
+  if (x.mode.kind == read_as::kind::at_most)
     return fmt::format("within {} ms ", x.mode.age.count() / 1'000'000);
-  return x.mode.kind == read_kind::lease ? "lease " : "";
+  return x.mode.kind == read_as::kind::lease ? "lease " : "";
 }
 
 std::string describe(const ask_store& x) {

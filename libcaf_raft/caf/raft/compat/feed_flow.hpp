@@ -19,21 +19,6 @@
 
 namespace caf::raft {
 
-/// The state in a flow. It includes exactly the commands up to `last`.
-template <class Answer>
-struct observed_state {
-  index_t last;
-  /// Shared, since flows copy their items.
-  std::shared_ptr<const Answer> value;
-};
-
-/// The items of `observe_commands`.
-using command_or_gap = std::variant<applied_command, commands_compacted>;
-
-/// The items of `observe_state`.
-template <class Answer>
-using command_or_state = std::variant<applied_command, observed_state<Answer>>;
-
 namespace detail {
 
 /// Puts the messages of a feed into a flow. The feed waits for the answer to its
@@ -89,7 +74,7 @@ bridge_to_flow(scheduled_actor* observer, F gap_handler) {
     return {
       [bridge](const applied_command& x) { return bridge->push(x); },
       gap_handler(bridge),
-      [bridge](const feed_ended& x) {
+      [bridge](const as_client::feed_ended& x) {
         bridge->items().abort(make_group_error(x.reason.code, x.reason.text));
       },
     };
@@ -101,6 +86,23 @@ bridge_to_flow(scheduled_actor* observer, F gap_handler) {
 
 } // namespace detail
 
+namespace as_client {
+
+/// The state in a flow. It includes exactly the commands up to `last`.
+template <class Answer>
+struct observed_state {
+  index_t last;
+  /// Shared, since flows copy their items.
+  std::shared_ptr<const Answer> value;
+};
+
+/// The items of `observe_commands`.
+using command_or_gap = std::variant<applied_command, commands_compacted>;
+
+/// The items of `observe_state`.
+template <class Answer>
+using command_or_state = std::variant<applied_command, observed_state<Answer>>;
+
 /// Returns what `subscribe_applied` sends as an observable of `self`, for one
 /// observer. Commands are fetched only as fast as that asks for them. When the feed
 /// ends, the flow fails with an error for `failure_of`.
@@ -111,7 +113,7 @@ observe_commands(scheduled_actor* self, const feed_source& group,
     self, [](auto bridge) {
       return [bridge](const commands_compacted& x) { return bridge->push(x); };
     });
-  detail::start_feed(group, actor_cast<strong_actor_ptr>(who), {.from = from});
+  follow_commands(group, who, from);
   return std::move(items);
 }
 
@@ -130,6 +132,8 @@ auto observe_state(scheduled_actor* self, const group_of<Machine>& group,
   follow_state<Machine>(group, who, state, from);
   return std::move(items);
 }
+
+} // namespace as_client
 
 } // namespace caf::raft
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// CAF sends each word of `read_as` as a `read_mode`, as it sends a literal as a
+// CAF sends each word of `read_as` as a `read_as::mode`, as it sends a literal as a
 // string. So a handle needs one signature for each query instead of five, which
 // would take long to compile.
 
@@ -14,7 +14,7 @@
 #define CAF_RAFT_READ_WORD(word)                                               \
   template <>                                                                  \
   struct caf::detail::implicit_conversions<caf::raft::read_as::word>           \
-    : std::type_identity<caf::raft::read_mode> {};
+    : std::type_identity<caf::raft::read_as::mode> {};
 
 CAF_RAFT_READ_WORD(linearizable)
 CAF_RAFT_READ_WORD(lease)

@@ -47,7 +47,7 @@ struct peer_record {
 
   /// Entries that are being read from the log. They go before all later ones.
   struct pending_read {
-    read_id id;
+    log_read_id id;
     append_range range;
   };
 

@@ -18,7 +18,7 @@ std::optional<std::set<entry_id>> parse_entry_ids(std::string_view text);
 /// machine. The defaults hold for one that sends none.
 struct announcement {
   /// Only the range is sent.
-  machine_versions versions{};
+  in_machine::versions versions{};
   /// `settings::skip_entries`
   std::set<entry_id> skipped{};
   /// `state_machine::describe_types`

@@ -9,7 +9,7 @@
 namespace caf::raft {
 
 /// Numbers the reads that one actor asks of the log reader.
-using read_id = number<struct read_tag>;
+using log_read_id = number<struct log_read_tag>;
 
 /// The persistent state of a server, apart from its log (Figure 3.1).
 struct hard_state {

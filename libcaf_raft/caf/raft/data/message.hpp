@@ -304,7 +304,7 @@ struct hello {
   /// What the connection carries.
   lane carries = lane::messages;
   /// None before 0.2.0.
-  release_t release = this_release;
+  library_release release = this_release;
 
   bool operator==(const hello&) const = default;
 };
@@ -328,7 +328,7 @@ struct welcome {
   /// Whether the member knows `machine_types`.
   bool accepts_types = true;
   /// None before 0.2.0.
-  release_t release = this_release;
+  library_release release = this_release;
 
   bool operator==(const welcome&) const = default;
 };

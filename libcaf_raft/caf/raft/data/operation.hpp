@@ -26,16 +26,16 @@ struct open_session {
 };
 
 struct renew_session {
-  session_id session;
+  as_client::session_id session;
 };
 
 struct close_session {
-  session_id session;
+  as_client::session_id session;
 };
 
 /// Applies the command, unless one with this number was applied before.
 struct once {
-  session_id session;
+  as_client::session_id session;
   uint64_t number = 0;
   /// The client asks no more for the numbers below this one.
   uint64_t done_below = 0;
@@ -43,7 +43,7 @@ struct once {
 
 /// Finds the command with this number, or makes sure that it is never applied.
 struct settle {
-  session_id session;
+  as_client::session_id session;
   uint64_t number = 0;
 };
 

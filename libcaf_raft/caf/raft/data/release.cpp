@@ -4,12 +4,12 @@
 
 namespace caf::raft {
 
-std::string to_string(release_t x) {
+std::string to_string(library_release x) {
   return fmt::format("{}.{}.{}", x.value / 1'000'000, x.value / 1'000 % 1'000,
                      x.value % 1'000);
 }
 
-std::string release_problem(release_t x) {
+std::string release_problem(library_release x) {
   if (x >= previous_release)
     return {};
   return fmt::format("runs a release that is too old for version {}, which "

@@ -39,7 +39,7 @@ struct remote_request {
   /// With `look`: whether the answer should describe the state machine.
   bool wants_types = false;
   /// With `query`, unless it is linearizable. For a member with 0.1.0 it always is.
-  std::optional<read_mode> mode{};
+  std::optional<read_as::mode> mode{};
 };
 
 struct remote_answer {
@@ -58,7 +58,7 @@ struct remote_answer {
   /// If it was wanted: see `status::types`.
   std::string types{};
   /// After a query. A member with 0.1.0 sends none.
-  std::optional<read_stamp> stamp{};
+  std::optional<read_as::stamp> stamp{};
   /// After `look`: the member knows `remote_kind::operation`.
   bool takes_operations = false;
   /// With `look`, at the leader of a group that has versions.

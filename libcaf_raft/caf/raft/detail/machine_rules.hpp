@@ -144,14 +144,14 @@ using lists_of = std::conditional_t<has_lists<Machine>, Machine, no_lists>;
 
 /// A class may have a type `version` for other purposes.
 template <class Stated>
-struct stated_version : machine_version<1> {};
+struct stated_version : in_machine::version<1> {};
 
 template <uint64_t Number, class Previous>
-struct stated_version<machine_version<Number, Previous>>
-  : machine_version<Number, Previous> {};
+struct stated_version<in_machine::version<Number, Previous>>
+  : in_machine::version<Number, Previous> {};
 
 template <class Machine>
-struct version_of : machine_version<1> {};
+struct version_of : in_machine::version<1> {};
 
 template <class Machine>
 requires requires {

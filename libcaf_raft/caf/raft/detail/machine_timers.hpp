@@ -12,28 +12,30 @@ namespace caf::raft::detail {
 
 template <class Machine>
 concept has_timers = requires(Machine& x) {
-  { std::addressof(x.timers) } -> std::convertible_to<timer_table*>;
+  { std::addressof(x.timers) } -> std::convertible_to<in_machine::timer_table*>;
 };
 
 /// Returns the timers of a typed machine; null if it has none.
 template <class Machine>
-timer_table* timers_of(Machine& machine) {
+in_machine::timer_table* timers_of(Machine& machine) {
   if constexpr (
     declares_plain_state<
       Machine> && !has_own_fields<Machine> && !has_save<Machine> && !has_view<Machine>) {
     auto check = []<class... Ts>(Ts&...) {
-      static_assert((0 + ... + int{std::convertible_to<Ts*, timer_table*>})
-                      == int{has_timers<Machine>},
-                    "a state machine keeps all its timers in one public "
-                    "member with the name timers");
+      static_assert(
+        (0 + ... + int{std::convertible_to<Ts*, in_machine::timer_table*>})
+          == int{has_timers<Machine>},
+        "a state machine keeps all its timers in one public "
+        "member with the name timers");
     };
     with_members(machine, check);
   }
   if constexpr (has_timers<Machine>) {
-    static_assert(std::is_same_v<typename decltype(machine.timers)::commands,
-                                 typename Machine::commands>,
-                  "the timers of a state machine have the type "
-                  "caf::raft::replicated_timers<commands>");
+    static_assert(
+      std::is_same_v<typename decltype(machine.timers)::machine::commands,
+                     typename Machine::commands>,
+      "the timers of a state machine have the type "
+      "caf::raft::in_machine::timers<its_class>");
     return &machine.timers;
   } else {
     return nullptr;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <exception>
 #include <memory>
+#include <tuple>
 #include <type_traits>
 
 // Finds the members of a plain struct, so that an application does not have to
@@ -49,7 +50,14 @@ constexpr void with_members(T& x, F& f) {
   static_assert(count <= max_found_members,
                 "fields finds at most 12 members of a struct: list them in a "
                 "function fields");
-  if constexpr (count == 1) {
+  if constexpr (requires {
+                  std::tuple_size<T>::value;
+                  x.tie_members();
+                }) {
+    // A binding would leave out some (bindings.hpp).
+    static_assert(std::tuple_size_v<decltype(x.tie_members())> == count);
+    std::apply(f, x.tie_members());
+  } else if constexpr (count == 1) {
     auto& [a] = x;
     f(a);
   } else if constexpr (count == 2) {

@@ -143,7 +143,7 @@ using log_actor
 
 /// The answer to `read_log`.
 struct log_read {
-  read_id id;
+  log_read_id id;
   index_t first;
   result_of<entries> content = failure{};
 };
@@ -152,7 +152,7 @@ using log_read_receiver = receiver_of<log_read>;
 
 /// Reads entries from the log.
 struct read_log {
-  read_id id;
+  log_read_id id;
   group_id group;
   index_t first;
   /// The index after the last entry.
@@ -194,7 +194,7 @@ struct link_up {
   /// None if the other node does not belong to a cluster yet.
   cluster_id cluster;
   lane carries = lane::messages;
-  release_t release = this_release;
+  library_release release = this_release;
   /// See `connection_status`.
   std::string tls_problem{};
   /// As in `welcome`.
@@ -236,7 +236,7 @@ struct peer_changed {
   server_id id;
   bool connected = false;
   /// The release that a connected member runs.
-  release_t release = this_release;
+  library_release release = this_release;
 };
 
 /// Replaces the table of peers.
@@ -396,7 +396,7 @@ struct peer_link_changed {
   /// Only failures are reported if this is not `messages`.
   lane carries = lane::messages;
   /// None without a connection.
-  release_t release{};
+  library_release release{};
   /// The address that was tried.
   std::string address{};
   std::string tls_problem{};

@@ -24,7 +24,7 @@ std::string refusal_text(const refusal& error) {
 }
 
 /// Of the releases that state no number, only the first one states no size.
-release_t release_of(const welcome& msg) {
+library_release release_of(const welcome& msg) {
   return msg.release || msg.max_body_size == 0 ? msg.release : unstated_release;
 }
 

@@ -82,7 +82,7 @@ public:
   std::set<server_id> connected() const;
 
   /// @pre The member is connected.
-  release_t release_of(server_id id) const {
+  library_release release_of(server_id id) const {
     return peers_.at(id).link.release;
   }
 

@@ -26,7 +26,7 @@ public:
   using handle = receiver_of<outcome, wake>;
   static constexpr const char* name = "raft.feed";
 
-  feed_state(scheduled_actor* self, feed_source group,
+  feed_state(scheduled_actor* self, as_client::feed_source group,
              weak_actor_ptr subscriber, detail::feed_settings settings)
     : self_(self),
       group_(std::move(group)),
@@ -39,8 +39,8 @@ public:
 
   ~feed_state() {
     if (settings_.tells_end)
-      post_from_outside(actor_cast<receiver_of<feed_ended>>(subscriber_.lock()),
-                        feed_ended{std::move(reason_)});
+      post_from_outside(actor_cast<receiver_of<as_client::feed_ended>>(subscriber_.lock()),
+                        as_client::feed_ended{std::move(reason_)});
   }
 
   feed_state(const feed_state&) = delete;
@@ -108,7 +108,7 @@ private:
       auto members = wire::decode_configuration(page.members);
       if (!members)
         return end(members.error());
-      all.push_back(make_message(members_committed{next_ - 1, **members}));
+      all.push_back(make_message(as_client::members_committed{next_ - 1, **members}));
     }
     send(std::move(all));
   }
@@ -142,7 +142,7 @@ private:
   }
 
   scheduled_actor* self_;
-  feed_source group_;
+  as_client::feed_source group_;
   /// A weak reference: the feed ends with its subscriber.
   weak_actor_ptr subscriber_;
   detail::feed_settings settings_;
@@ -155,7 +155,7 @@ private:
 
 } // namespace
 
-void detail::start_feed(const feed_source& group,
+void detail::start_feed(const as_client::feed_source& group,
                         const strong_actor_ptr& subscriber,
                         feed_settings settings) {
   spawn_at<feed_state>(group.home_system(), placement::scheduled, group,

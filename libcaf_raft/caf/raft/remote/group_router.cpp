@@ -68,7 +68,7 @@ private:
 
 namespace {
 
-/// The actor that is published at a `group_port`.
+/// The actor that is published at a `port_for_groups`.
 class group_router_state {
 public:
   using handle = receiver_of<std::string>;
@@ -145,7 +145,7 @@ public:
     else if (x.index == 0 || x.index != group_.value)
       finish({},
              "this port has one group without an id, so it may not be group "
-               + to_string(group_) + "; members need a group_port for that");
+               + to_string(group_) + "; members need a port_for_groups for that");
     else
       finish(actor_cast<actor>(self_->current_sender()), {});
   }
@@ -189,7 +189,7 @@ void find_gateway(actor_system& sys, const actor& port, group_id group,
                                  request);
 }
 
-struct group_port::impl {
+struct port_for_groups::impl {
   ~impl() {
     if (number != 0)
       close_port(middleman, number);
@@ -203,10 +203,10 @@ struct group_port::impl {
   uint16_t number = 0;
 };
 
-result_of<group_port> group_port::open(actor_system& sys, uint16_t port,
+result_of<port_for_groups> port_for_groups::open(actor_system& sys, uint16_t port,
                                        const std::string& interface,
                                        const remote_transport& by) {
-  if (auto ok = detail::may_wait(sys, "group_port::open"); !ok)
+  if (auto ok = detail::may_wait(sys, "port_for_groups::open"); !ok)
     return ok.error();
   auto middleman = by(sys);
   if (!middleman)
@@ -219,15 +219,15 @@ result_of<group_port> group_port::open(actor_system& sys, uint16_t port,
   if (!opened)
     return opened.error();
   x->number = *opened;
-  return group_port{std::move(x)};
+  return port_for_groups{std::move(x)};
 }
 
-uint16_t group_port::number() const {
+uint16_t port_for_groups::number() const {
   return impl_->number;
 }
 
-result_of<group_id> group_port::publish(const published_group& group) const {
-  if (auto ok = detail::may_wait(group.home_system(), "group_port::publish");
+result_of<group_id> port_for_groups::publish(const published_group& group) const {
+  if (auto ok = detail::may_wait(group.home_system(), "port_for_groups::publish");
       !ok)
     return ok.error();
   auto id = id_of_group(group);

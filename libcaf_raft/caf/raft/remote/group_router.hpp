@@ -4,7 +4,7 @@
 
 #include <caf/actor.hpp>
 
-// How a client finds its group at a port that serves several (`group_port`).
+// How a client finds its group at a port that serves several (`port_for_groups`).
 //
 // It asks once for each connection, and the group's gateway is the sender of the
 // answer. From then on it talks to that gateway, as if it were published alone:

@@ -71,7 +71,7 @@ public:
   }
 
   void on(const subscribe_applied& msg) {
-    detail::start_feed(actor_cast<feed_source>(self_),
+    detail::start_feed(actor_cast<as_client::feed_source>(self_),
                        actor_cast<strong_actor_ptr>(msg.who),
                        {.from = msg.from, .tells_end = false});
   }
@@ -315,10 +315,10 @@ private:
 
   // -- requests ---------------------------------------------------------------
 
-  static read_stamp stamp_of(const remote_answer& x) {
+  static read_as::stamp stamp_of(const remote_answer& x) {
     auto is_local = x.kind == remote_kind::local_query;
-    return x.stamp.value_or(read_stamp{
-      .kind = is_local ? read_kind::local : read_kind::linearizable});
+    return x.stamp.value_or(read_as::stamp{
+      .kind = is_local ? read_as::kind::local : read_as::kind::linearizable});
   }
 
   /// @pre Not for a barrier.

@@ -41,7 +41,7 @@ public:
     else
       post(self_, group_,
            submit{id, request_kind_of(x.kind), std::move(x.payload),
-                  timespan{x.time_left}, me, x.mode.value_or(read_mode{})});
+                  timespan{x.time_left}, me, x.mode.value_or(read_as::mode{})});
   }
 
   void on(outcome& msg) {

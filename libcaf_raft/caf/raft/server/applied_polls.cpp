@@ -24,7 +24,7 @@ constexpr size_t max_polled_bytes = 256 << 10;
 
 } // namespace
 
-std::optional<bytes> applied_subscriptions::add(const submit& msg, read_id id,
+std::optional<bytes> applied_subscriptions::add(const submit& msg, log_read_id id,
                                                 time_point now) {
   poll x{msg.id, msg.reply_to, {}, now + longest_poll};
   if (!from_fields(msg.payload, x.asked))
@@ -48,7 +48,7 @@ void applied_subscriptions::serve_polls() {
 }
 
 /// @returns False if the poll has to wait.
-bool applied_subscriptions::serve(read_id id, const poll& x) {
+bool applied_subscriptions::serve(log_read_id id, const poll& x) {
   auto wants_members = x.asked.wants_members;
   // The first members have no entry.
   auto from = std::max(x.asked.from, index_t{wants_members ? 0U : 1U});

@@ -22,13 +22,13 @@ applied_subscriptions::applied_subscriptions(scheduled_actor* self,
   // nop
 }
 
-void applied_subscriptions::add(const subscribe_applied& msg, read_id id) {
+void applied_subscriptions::add(const subscribe_applied& msg, log_read_id id) {
   open_[id] = {actor_cast<weak_actor_ptr>(msg.who),
                std::max(msg.from, index_t{1})};
   go_on(id);
 }
 
-void applied_subscriptions::go_on(read_id id) {
+void applied_subscriptions::go_on(log_read_id id) {
   auto& x = open_.at(id);
   if (x.is_busy || x.next > applied_)
     return;
@@ -40,7 +40,8 @@ void applied_subscriptions::go_on(read_id id) {
   read(id, x.next, max_unhandled_bytes);
 }
 
-void applied_subscriptions::read(read_id id, index_t first, size_t max_bytes) {
+void applied_subscriptions::read(log_read_id id, index_t first,
+                                 size_t max_bytes) {
   log_read_receiver me = actor_cast<server_actor>(self_);
   post(self_, reader_,
        read_log{id, group_, first, applied_ + 1, max_bytes, me});
@@ -81,13 +82,13 @@ void applied_subscriptions::take(const log_read& msg) {
 }
 
 template <class T>
-void applied_subscriptions::send_last(read_id id, const applied_subscriber& to,
-                                      T msg) {
+void applied_subscriptions::send_last(log_read_id id,
+                                      const applied_subscriber& to, T msg) {
   post_and_wait(self_, to, std::move(msg),
                 [this, id](bool is_handled) { on_handled(id, is_handled); });
 }
 
-void applied_subscriptions::on_handled(read_id id, bool is_handled) {
+void applied_subscriptions::on_handled(log_read_id id, bool is_handled) {
   auto i = open_.find(id);
   if (i == open_.end())
     return;

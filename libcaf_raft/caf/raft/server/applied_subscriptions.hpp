@@ -23,12 +23,12 @@ public:
                         log_reader_actor reader);
 
   /// @param id For its reads of the log; differs from those of all others.
-  void add(const subscribe_applied& msg, read_id id);
+  void add(const subscribe_applied& msg, log_read_id id);
 
   /// Takes a `request_kind::feed`.
   /// @param id Larger than all before.
   /// @returns The query in it, if it has one: that is left to the caller.
-  std::optional<bytes> add(const submit& msg, read_id id, time_point now);
+  std::optional<bytes> add(const submit& msg, log_read_id id, time_point now);
 
   /// The state machine has applied all entries up to this one.
   /// @param voids Those among them that this object may not know yet.
@@ -82,24 +82,24 @@ private:
     time_point deadline;
   };
 
-  void read(read_id id, index_t first, size_t max_bytes);
+  void read(log_read_id id, index_t first, size_t max_bytes);
 
   /// @returns Nothing if the log is damaged: then its reader ends the process.
   std::optional<core::feed_page> page_of(const log_read& msg) const;
 
-  void go_on(read_id id);
+  void go_on(log_read_id id);
 
   /// Sends the last message of a batch. The next batch follows when the
   /// subscriber has handled it.
   template <class T>
-  void send_last(read_id id, const applied_subscriber& to, T msg);
+  void send_last(log_read_id id, const applied_subscriber& to, T msg);
 
-  void on_handled(read_id id, bool is_handled);
+  void on_handled(log_read_id id, bool is_handled);
 
   // -- polls (applied_polls.cpp) ----------------------------------------------
 
   void serve_polls();
-  bool serve(read_id id, const poll& x);
+  bool serve(log_read_id id, const poll& x);
   void answer(const poll& x, const std::optional<core::feed_page>& page);
   void answer(const poll& x, const feed_answer& content);
   void refuse(const poll& x, errc code, const char* text);
@@ -113,11 +113,11 @@ private:
   placed_configuration members_;
   bool is_closed_ = false;
   /// By the ids of their reads.
-  std::map<read_id, subscription> open_;
+  std::map<log_read_id, subscription> open_;
   /// The polls for which nothing is new, the oldest first.
-  std::map<read_id, poll> waiting_;
+  std::map<log_read_id, poll> waiting_;
   /// The polls whose entries are being read.
-  std::map<read_id, poll> reading_;
+  std::map<log_read_id, poll> reading_;
 };
 
 } // namespace caf::raft

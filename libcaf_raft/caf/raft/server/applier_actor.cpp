@@ -166,7 +166,7 @@ void applier_state::work() {
     reading_ = true;
     auto end = backlog_.empty() ? target_ + 1 : backlog_.front().index();
     post(self_, env_.reader,
-         read_log{read_id{}, env_.group, applied_.index + 1, end,
+         read_log{log_read_id{}, env_.group, applied_.index + 1, end,
                   max_read_bytes, actor_cast<applier_actor>(self_)});
   }
   if (wants_snapshot_)

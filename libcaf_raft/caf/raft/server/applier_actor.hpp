@@ -117,7 +117,7 @@ private:
   // -- timers (applier_timers.cpp) --------------------------------------------
 
   std::optional<wall_time> next_due();
-  void session_ended(session_id id, operation_call& call);
+  void session_ended(as_client::session_id id, operation_call& call);
   void apply(const op::tick& x, operation_call& call);
   void apply(const op::fire& x, operation_call& call);
 
@@ -155,7 +155,7 @@ private:
   core::void_entries new_voids_;
   /// The last entry whose command the machine has got, also before a restart.
   index_t last_command_;
-  machine_versions versions_ = machine_->runnable_versions();
+  in_machine::versions versions_ = machine_->runnable_versions();
   /// Why no more entries are applied, for people; empty if they are.
   std::string problem_;
   /// The last applied entry.

@@ -5,6 +5,8 @@
 
 namespace caf::raft {
 
+using namespace as_client;
+
 namespace {
 
 std::optional<bytes> kept_answer(const core::kept_operation& x) {

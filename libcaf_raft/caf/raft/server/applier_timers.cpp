@@ -16,8 +16,8 @@ namespace {
 constexpr size_t max_due_operations = 1024;
 constexpr size_t max_due_bytes = 256 << 10;
 
-timer_table::session_test test_of(const core::sessions& xs) {
-  return [&xs](session_id id) { return xs.is_open(id); };
+in_machine::timer_table::session_test test_of(const core::sessions& xs) {
+  return [&xs](as_client::session_id id) { return xs.is_open(id); };
 }
 
 } // namespace
@@ -26,7 +26,7 @@ timer_table::session_test test_of(const core::sessions& xs) {
 std::optional<wall_time> applier_state::next_due() {
   auto result = ledger_.sessions.next_end();
   if (auto* timers = machine_->table_of_timers())
-    timers->visit(test_of(ledger_.sessions), [&](timer_key, auto& x) {
+    timers->visit(test_of(ledger_.sessions), [&](in_machine::timer_key, auto& x) {
       result = std::min(x.due, result.value_or(x.due));
       return false;
     });
@@ -39,7 +39,7 @@ void applier_state::on(const collect_due& msg) {
   if (auto end = ledger_.sessions.next_end(); end && *end <= result.until)
     result.operations.push_back(encode_operation({op::tick{*end}}));
   size_t size = 0;
-  auto add = [&](timer_key key, const timer_table::timer& x) {
+  auto add = [&](in_machine::timer_key key, const in_machine::timer_table::timer& x) {
     if (x.due > result.until)
       return false;
     auto payload = encode_operation({op::fire{key.value}, x.command});
@@ -59,7 +59,7 @@ void applier_state::on(const collect_due& msg) {
   post(self_, env_.server, std::move(result));
 }
 
-void applier_state::session_ended(session_id id, operation_call&) {
+void applier_state::session_ended(as_client::session_id id, operation_call&) {
   if (auto* timers = machine_->table_of_timers())
     timers->session_ended(id);
 }
@@ -74,7 +74,7 @@ void applier_state::apply(const op::fire& x, operation_call& call) {
     return;
   auto* timers = machine_->table_of_timers();
   if (timers != nullptr
-      && timers->take(timer_key{x.timer}, time_, test_of(ledger_.sessions)))
+      && timers->take(in_machine::timer_key{x.timer}, time_, test_of(ledger_.sessions)))
     run_command(call.entry, call.command);
 }
 

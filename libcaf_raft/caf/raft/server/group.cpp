@@ -1,5 +1,7 @@
 #include "caf/raft/group.hpp"
 
+#include "caf/raft/data/operation.hpp"
+
 #include <thread>
 
 namespace caf::raft {
@@ -15,10 +17,11 @@ bool names_operation(const caf::message& context) {
   return context.match_elements<std::string, uint8_t, uint64_t, uint64_t>();
 }
 
-operation_id operation_in(const caf::message& context) {
+as_client::operation_id operation_in(const caf::message& context) {
   if (!names_operation(context))
     return {};
-  return {session_id{context.get_as<uint64_t>(2)}, context.get_as<uint64_t>(3)};
+  return {as_client::session_id{context.get_as<uint64_t>(2)},
+          context.get_as<uint64_t>(3)};
 }
 
 } // namespace
@@ -73,11 +76,11 @@ failure failure_of(const caf::error& err) {
 }
 
 caf::error make_group_error(errc code, const std::string& text) {
-  return make_group_error(code, text, operation_id{});
+  return make_group_error(code, text, as_client::operation_id{});
 }
 
 caf::error make_group_error(errc code, const std::string& text,
-                            operation_id operation) {
+                            as_client::operation_id operation) {
   auto name = std::string{to_string(code)};
   auto words = text.empty() ? name : name + ": " + text;
   auto number = static_cast<uint8_t>(code);
@@ -85,6 +88,16 @@ caf::error make_group_error(errc code, const std::string& text,
     return make_error(sec::runtime_error, words, number);
   return make_error(sec::runtime_error, words, number, operation.session.value,
                     operation.number);
+}
+
+std::optional<bytes_view> detail::command_in(const submit& x) {
+  if (x.kind == request_kind::command)
+    return x.payload;
+  if (x.kind == request_kind::operation)
+    if (auto found = decode_operation(x.payload);
+        found && std::holds_alternative<op::once>(found->what))
+      return found->command;
+  return std::nullopt;
 }
 
 } // namespace caf::raft

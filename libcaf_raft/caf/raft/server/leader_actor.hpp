@@ -150,7 +150,7 @@ private:
   std::set<server_id> left_behind_;
   /// True if the batch that is being collected has the time.
   bool batch_has_time_ = false;
-  read_id last_read_;
+  log_read_id last_read_;
   /// The entry whose commit our server waits for; zero if there is none.
   index_t server_awaits_;
   /// The earliest timer of `wake_by`.

@@ -308,9 +308,9 @@ private:
   std::map<ticket, question> questions_;
   ticket last_ticket_;
   /// Pages that wait for their entries, by the ids of the reads.
-  std::map<read_id, open_page> pages_;
+  std::map<log_read_id, open_page> pages_;
   /// Numbers the reads for pages and subscriptions.
-  read_id last_read_;
+  log_read_id last_read_;
 
   // -- operations without a client --------------------------------------------
 

@@ -28,7 +28,7 @@ struct server_setup {
   index_t applied_by_machine;
   /// The description of its types; empty if they are not checked.
   std::string types;
-  machine_versions versions{};
+  in_machine::versions versions{};
   /// `cfg.skip_entries`
   std::set<entry_id> skipped{};
   /// Released when the state machine was destroyed; may be null.

@@ -16,6 +16,8 @@
 
 namespace caf::raft {
 
+using namespace as_client;
+
 namespace {
 
 class session_client_impl final : public detail::session_client {

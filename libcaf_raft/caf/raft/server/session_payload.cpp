@@ -1,8 +1,7 @@
 #include "caf/raft/data/operation.hpp"
 #include "caf/raft/once.hpp"
-#include "caf/raft/session_client.hpp"
 
-namespace caf::raft {
+namespace caf::raft::as_client {
 
 bytes session_payload::open(timespan time_to_live) {
   return encode_operation({op::open_session{time_to_live}});
@@ -26,14 +25,4 @@ bytes session_payload::settle(operation_id id) {
   return encode_operation({op::settle{id.session, id.number}});
 }
 
-std::optional<bytes_view> detail::command_in(const submit& x) {
-  if (x.kind == request_kind::command)
-    return x.payload;
-  if (x.kind == request_kind::operation)
-    if (auto found = decode_operation(x.payload);
-        found && std::holds_alternative<op::once>(found->what))
-      return found->command;
-  return std::nullopt;
-}
-
-} // namespace caf::raft
+} // namespace caf::raft::as_client

@@ -101,7 +101,7 @@ std::string sample_store::put(index_t index, const operation& x) {
   auto version = i == cells_.end() ? 0 : i->second.version;
   if (!matches(x, version))
     return answer(op_result::mismatch, x);
-  timers_.cancel(timer_key{version});
+  timers_.cancel(in_machine::timer_key{version});
   store(x.key, {x.value, index.value});
   return success_of(x, index);
 }
@@ -110,18 +110,20 @@ void sample_store::store(const std::string& key, cell x) {
   if (key.starts_with(timer_prefix)) {
     auto timer = timer_of(x.value);
     timer.command = to_bytes(fmt::format("delete {} if {}", key, x.version));
-    timers_.set(timer_key{x.version}, std::move(timer));
+    timers_.set(in_machine::timer_key{x.version}, std::move(timer));
   }
   cells_[key] = std::move(x);
 }
 
-std::string sample_store::timer_value(wall_time due, session_id client) {
+std::string sample_store::timer_value(wall_time due,
+                                      as_client::session_id client) {
   return fmt::format("{}/{}", due.time_since_epoch().count(), client.value);
 }
 
-timer_table::timer sample_store::timer_of(const std::string& value) {
+in_machine::timer_table::timer
+sample_store::timer_of(const std::string& value) {
   timespan::rep due = 0;
-  session_id client;
+  as_client::session_id client;
   char slash = 0;
   std::istringstream{value} >> due >> slash >> client.value;
   return {wall_time{timespan{due}}, client};
@@ -134,7 +136,7 @@ std::string sample_store::remove(index_t index, const operation& x) {
     return answer(op_result::mismatch, x);
   if (i == cells_.end())
     return answer(op_result::absent, x);
-  timers_.cancel(timer_key{version});
+  timers_.cancel(in_machine::timer_key{version});
   cells_.erase(i);
   return success_of(x, index);
 }

@@ -26,10 +26,10 @@ class sample_store : public state_machine {
 public:
   static constexpr std::string_view timer_prefix = "timer/";
 
-  static std::string timer_value(wall_time due, session_id client);
+  static std::string timer_value(wall_time due, as_client::session_id client);
 
   /// The reverse of `timer_value`; without a command.
-  static timer_table::timer timer_of(const std::string& value);
+  static in_machine::timer_table::timer timer_of(const std::string& value);
 
   enum class release {
     /// Uses the first release of this library: does not know the bounds of
@@ -58,7 +58,7 @@ public:
     return true;
   }
 
-  timer_table* table_of_timers() override {
+  in_machine::timer_table* table_of_timers() override {
     return timers_.size() > 0 ? &timers_ : nullptr;
   }
 
@@ -78,7 +78,7 @@ private:
   release release_;
   std::map<std::string, cell, std::less<>> cells_;
   /// Derived from the cells, by their versions.
-  timer_table timers_;
+  in_machine::timer_table timers_;
 };
 
 /// The kind and payload of the request for an operation.

@@ -269,12 +269,13 @@ server_id sim_cluster::leader(group_id group) const {
 
 void sim_cluster::submit(server_id at, group_id group, request_kind kind,
                          bytes payload, timespan time_left, outcome_handler f,
-                         const read_mode& mode) {
+                         const read_as::mode& mode) {
   auto must_see = kind == request_kind::local_query
                     ? rules_.ever_applied(group, at)
                     : rules_.acknowledged(group);
   // Other reads are as recent as their premises and their stamps say.
-  if (kind != request_kind::local_query && mode.kind != read_kind::linearizable)
+  if (kind != request_kind::local_query
+      && mode.kind != read_as::kind::linearizable)
     must_see = index_t{};
   request pending{at, group, kind, must_see, std::move(f), nullptr};
   if (kind == request_kind::command) {

@@ -289,7 +289,7 @@ public:
   /// Submits a request. Calls `f` exactly once.
   void submit(server_id at, group_id group, request_kind kind, bytes payload,
               timespan time_left, outcome_handler f,
-              const read_mode& mode = {});
+              const read_as::mode& mode = {});
 
   void transfer(server_id at, group_id group, server_id to, timespan time_left,
                 outcome_handler f);

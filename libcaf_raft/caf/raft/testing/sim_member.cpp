@@ -203,7 +203,7 @@ public:
     return result;
   }
 
-  machine_versions runnable_versions() const override {
+  in_machine::versions runnable_versions() const override {
     return machine_->runnable_versions();
   }
 
@@ -224,7 +224,7 @@ public:
     return machine_->applied_index();
   }
 
-  timer_table* table_of_timers() override {
+  in_machine::timer_table* table_of_timers() override {
     return onlooker_.has_crashed() ? nullptr : machine_->table_of_timers();
   }
 
@@ -336,7 +336,7 @@ const group_actor& sim_process::group(group_id id) const {
 
 void sim_process::submit(group_id to, request_id id, request_kind kind,
                          bytes payload, timespan time_left,
-                         const read_mode& mode) {
+                         const read_as::mode& mode) {
   post_from_outside(group(to), raft::submit{id, kind, std::move(payload),
                                             time_left, clients_[to], mode});
 }

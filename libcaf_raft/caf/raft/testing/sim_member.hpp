@@ -145,7 +145,7 @@ public:
   // Answers go to the listener.
 
   void submit(group_id to, request_id id, request_kind kind, bytes payload,
-              timespan time_left, const read_mode& mode = {});
+              timespan time_left, const read_as::mode& mode = {});
 
   void ask_status(group_id of, request_id id, bool connections);
 

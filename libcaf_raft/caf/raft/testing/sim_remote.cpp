@@ -155,7 +155,7 @@ void sim_remote::start(sim_cluster& sim, const std::vector<server_id>& members,
 }
 
 void sim_remote::submit(request_kind kind, bytes payload, timespan time_left,
-                        outcome_handler f, const read_mode& mode) {
+                        outcome_handler f, const read_as::mode& mode) {
   auto& rules = sim_->rules();
   if (kind == request_kind::command)
     rules.on_submitted(remote_group_id, payload);

@@ -55,7 +55,7 @@ public:
 
   /// Submits a request to group 1. Calls `f` exactly once.
   void submit(request_kind kind, bytes payload, timespan time_left,
-              outcome_handler f, const read_mode& mode = {});
+              outcome_handler f, const read_as::mode& mode = {});
 
   /// Breaks the connections to a member. What is in transit is lost.
   void break_connections(server_id member);

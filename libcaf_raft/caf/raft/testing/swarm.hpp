@@ -27,9 +27,9 @@ struct swarm_options {
   log_sink log;
 };
 
-/// A number for each `read_kind`.
+/// A number for each `read_as::kind`.
 using read_counts
-  = std::array<size_t, static_cast<size_t>(read_kind::local) + 1>;
+  = std::array<size_t, static_cast<size_t>(read_as::kind::local) + 1>;
 
 /// How often clients with sessions were told each of these.
 struct session_counts {

@@ -113,7 +113,7 @@ void swarm_clients::submit(operation op, server_id at, size_t client_index) {
                    && client_index % 2 == 0;
   auto has_barrier = kind == request_kind::query && plan_.barrier_percent > 0
                      && sim_.rng()() % 100 < plan_.barrier_percent;
-  read_mode mode;
+  read_as::mode mode;
   if (uses_leases_ && kind == request_kind::query && index % 2 == 0)
     mode = read_as::lease{};
   if (has_barrier && !is_remote)
@@ -131,7 +131,7 @@ void swarm_clients::submit(operation op, server_id at, size_t client_index) {
 /// query, the read is linearizable.
 void swarm_clients::read_after_barrier(server_id at, bytes query,
                                        sim_cluster::outcome_handler on_outcome,
-                                       const read_mode& mode) {
+                                       const read_as::mode& mode) {
   auto on_barrier = [this, at, query = std::move(query),
                      on_outcome = std::move(on_outcome)](const outcome& x) {
     if (x.code != errc::none)

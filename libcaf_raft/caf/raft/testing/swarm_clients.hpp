@@ -68,7 +68,7 @@ private:
   void read_locally(const operation& op, server_id at, size_t client_index);
   void read_after_barrier(server_id at, bytes query,
                           sim_cluster::outcome_handler on_outcome,
-                          const read_mode& mode);
+                          const read_as::mode& mode);
   void finish(size_t client_index, size_t op, const outcome& result);
   void give_up(size_t client_index, size_t op);
   void go_on(size_t client_index);

@@ -15,6 +15,8 @@
 
 namespace caf::raft::testing {
 
+using namespace as_client;
+
 namespace {
 
 using std::chrono::milliseconds;

@@ -67,7 +67,7 @@ private:
   void on_command(const applied_command& x);
   void on_gap(index_t last);
   void on_state(index_t last, const std::string& answer);
-  void on_members(const members_committed& x);
+  void on_members(const as_client::members_committed& x);
   void note_copy();
   void compare();
   bool knows_members();

@@ -76,7 +76,7 @@ public:
     return disk_->applied;
   }
 
-  timer_table* table_of_timers() override {
+  in_machine::timer_table* table_of_timers() override {
     return disk_->store.table_of_timers();
   }
 

@@ -65,8 +65,9 @@ void swarm_reads::read_next() {
   };
   operation get;
   get.key = fmt::format("k{}", rng_() % plan_.workload.keys);
-  auto kind = asked.mode.kind == read_kind::local ? request_kind::local_query
-                                                  : request_kind::query;
+  auto kind = asked.mode.kind == read_as::kind::local
+                ? request_kind::local_query
+                : request_kind::query;
   auto timeout = plan_.workload.timeout;
   if (remote_ != nullptr && rng_() % 4 == 0)
     remote_->submit(kind, payload_of(get), timeout, check, asked.mode);
@@ -84,7 +85,7 @@ server_id swarm_reads::draw_member() {
   return xs.empty() ? server_id{} : xs[rng_() % xs.size()];
 }
 
-read_mode swarm_reads::draw_mode(index_t newest) {
+read_as::mode swarm_reads::draw_mode(index_t newest) {
   switch (rng_() % 8) {
     case 0:
       return read_as::linearizable{};
@@ -111,16 +112,17 @@ index_t swarm_reads::note_newest() {
 
 std::string swarm_reads::flaw_of(const read& asked, const outcome& x) const {
   auto& [index, age, kind] = x.stamp;
-  auto is_current = kind == read_kind::linearizable || kind == read_kind::lease;
-  auto may_replace = asked.mode.kind == read_kind::at_most
+  auto is_current = kind == read_as::kind::linearizable
+                    || kind == read_as::kind::lease;
+  auto may_replace = asked.mode.kind == read_as::kind::at_most
                        ? is_current
-                       : asked.mode.kind == read_kind::lease
-                           && kind == read_kind::linearizable;
+                       : asked.mode.kind == read_as::kind::lease
+                           && kind == read_as::kind::linearizable;
   if (kind != asked.mode.kind && !may_replace)
     return "is of another kind";
   if (index < asked.mode.index || (is_current && index < asked.newest))
     return "lacks an entry that it must see";
-  if (kind == read_kind::at_most && (!age || *age > asked.mode.age))
+  if (kind == read_as::kind::at_most && (!age || *age > asked.mode.age))
     return "is older than it may be";
   operation seen;
   take_answer(seen, x.code, x.answer);

@@ -14,7 +14,7 @@ class sim_remote;
 /// Enables leases, unless clocks jump: that breaks their premise.
 void plan_leases(swarm_plan& plan);
 
-/// Reads the first group with every `read_mode`, and checks each answer against
+/// Reads the first group with every `read_as::mode`, and checks each answer against
 /// its demand and its stamp.
 class swarm_reads {
 public:
@@ -37,7 +37,7 @@ public:
 
 private:
   struct read {
-    read_mode mode;
+    read_as::mode mode;
     time_point sent;
     /// The newest command that any member had applied by then.
     index_t newest;
@@ -45,7 +45,7 @@ private:
 
   void read_next();
   server_id draw_member();
-  read_mode draw_mode(index_t newest);
+  read_as::mode draw_mode(index_t newest);
   index_t note_newest();
   std::string flaw_of(const read& asked, const outcome& x) const;
 

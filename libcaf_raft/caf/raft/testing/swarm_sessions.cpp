@@ -15,6 +15,8 @@
 
 namespace caf::raft::testing {
 
+using namespace as_client;
+
 namespace {
 
 constexpr group_id group_with_sessions{1};

@@ -11,6 +11,8 @@
 
 namespace caf::raft::testing {
 
+using namespace as_client;
+
 namespace {
 
 constexpr group_id timed_group{1};

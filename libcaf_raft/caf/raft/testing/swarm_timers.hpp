@@ -41,7 +41,7 @@ private:
   struct timer {
     index_t version;
     wall_time due;
-    session_id client;
+    as_client::session_id client;
   };
 
   struct client {
@@ -56,13 +56,13 @@ private:
 
   void act();
   void use_session();
-  void note_renewal(session_id id, wall_time before, index_t at);
+  void note_renewal(as_client::session_id id, wall_time before, index_t at);
   void on_command(const entry_info& entry, bytes_view command);
   void on_fired(const entry_info& entry, const timer& x);
   void check_lateness();
   void probe(server_id leader, term_t term, int times,
              const std::function<void()>& then);
-  void demand_fired(wall_time due, session_id client);
+  void demand_fired(wall_time due, as_client::session_id client);
   outcome complete(request_kind kind, const bytes& payload);
   void send(request_kind kind, bytes payload, const handler& f);
   void later(timespan delay, const std::function<void()>& f);
@@ -73,9 +73,9 @@ private:
   /// The last command that any member has applied.
   entry_info newest_;
   std::map<std::string, timer> timers_;
-  std::map<session_id, client> clients_;
+  std::map<as_client::session_id, client> clients_;
   /// The session of the client that lives; none between two of them.
-  session_id present_;
+  as_client::session_id present_;
 };
 
 } // namespace caf::raft::testing

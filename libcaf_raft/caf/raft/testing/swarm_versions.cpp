@@ -126,7 +126,7 @@ public:
     return std::make_unique<digest_loader>(take, inner_->loader());
   }
 
-  machine_versions runnable_versions() const override {
+  in_machine::versions runnable_versions() const override {
     return {.oldest = 1, .newest = newest_};
   }
 
@@ -147,7 +147,7 @@ public:
     return std::max(inner_->applied_index(), state_->upgraded_at);
   }
 
-  timer_table* table_of_timers() override {
+  in_machine::timer_table* table_of_timers() override {
     return inner_->table_of_timers();
   }
 

@@ -17,6 +17,9 @@
 
 namespace caf::raft::core {
 
+using as_client::operation_id;
+using as_client::session_id;
+
 /// The end of an operation.
 struct kept_operation {
   uint64_t number = 0;

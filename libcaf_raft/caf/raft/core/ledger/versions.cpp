@@ -10,7 +10,7 @@ bool takes_effect(const op::switch_version& x, uint64_t running) {
   return x.from == running && x.version == running + 1;
 }
 
-uint64_t missing_version(const machine_versions& own, uint64_t running,
+uint64_t missing_version(const in_machine::versions& own, uint64_t running,
                          const entry& next, index_t in_machine) {
   auto is_operation = next.kind() == entry_kind::operation;
   auto x = is_operation ? decode_operation(next.payload()) : std::nullopt;
@@ -39,12 +39,12 @@ unable_to_run(uint64_t version, const configuration& members,
   return result;
 }
 
-uint64_t next_version(const machine_versions& own, uint64_t running) {
+uint64_t next_version(const in_machine::versions& own, uint64_t running) {
   return std::max(running + 1, own.oldest);
 }
 
 std::optional<op::switch_version>
-next_switch(const machine_versions& own, uint64_t running,
+next_switch(const in_machine::versions& own, uint64_t running,
             const configuration& members, const announced_versions& known) {
   auto version = next_version(own, running);
   // A new group can do nothing until it begins, so it waits for nobody who is away.

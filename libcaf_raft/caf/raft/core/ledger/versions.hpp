@@ -17,7 +17,7 @@
 namespace caf::raft::core {
 
 /// The versions that connected members have announced, this one included.
-using announced_versions = std::map<member_identity, machine_versions>;
+using announced_versions = std::map<member_identity, in_machine::versions>;
 
 /// Returns false for a switch that is repeated or stale.
 bool takes_effect(const op::switch_version& x, uint64_t running);
@@ -25,7 +25,7 @@ bool takes_effect(const op::switch_version& x, uint64_t running);
 /// Returns a version that a machine needs for the next entry, but cannot run; zero
 /// if there is none. In a new group, it needs none before the first command.
 /// @param in_machine The last entry that the state of the machine had at its start.
-uint64_t missing_version(const machine_versions& own, uint64_t running,
+uint64_t missing_version(const in_machine::versions& own, uint64_t running,
                          const entry& next, index_t in_machine);
 
 /// How members count that have announced nothing.
@@ -37,12 +37,12 @@ unable_to_run(uint64_t version, const configuration& members,
               const announced_versions& known, unheard others);
 
 /// Returns the version that a member wants after the running one.
-uint64_t next_version(const machine_versions& own, uint64_t running);
+uint64_t next_version(const in_machine::versions& own, uint64_t running);
 
 /// Returns the switch that a leader proposes; empty if there is none.
 /// @pre It has applied all entries of earlier terms.
 std::optional<op::switch_version>
-next_switch(const machine_versions& own, uint64_t running,
+next_switch(const in_machine::versions& own, uint64_t running,
             const configuration& members, const announced_versions& known);
 
 } // namespace caf::raft::core

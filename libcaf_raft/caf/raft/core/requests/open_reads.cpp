@@ -16,17 +16,17 @@ void open_requests::begin_read(iterator i) {
   if (has_lease && lease_.commit <= applied_)
     current_at_ = now_;
   auto& kind = i->mode.kind;
-  if (kind == read_kind::at_most && !is_proven(i->mode, current_at_))
-    kind = has_lease ? read_kind::lease : read_kind::linearizable;
-  if (kind == read_kind::lease && has_lease) {
+  if (kind == read_as::kind::at_most && !is_proven(i->mode, current_at_))
+    kind = has_lease ? read_as::kind::lease : read_as::kind::linearizable;
+  if (kind == read_as::kind::lease && has_lease) {
     i->has_timed_proof = true;
     i->at.sent = now_;
     await_index(i, lease_.commit);
-  } else if (kind == read_kind::at_least) {
+  } else if (kind == read_as::kind::at_least) {
     wants_commit_ = wants_commit_ || i->mode.index > applied_;
     await_index(i, i->mode.index);
-  } else if (kind == read_kind::at_most || kind == read_kind::local) {
-    i->has_timed_proof = kind == read_kind::at_most;
+  } else if (kind == read_as::kind::at_most || kind == read_as::kind::local) {
+    i->has_timed_proof = kind == read_as::kind::at_most;
     run(i);
   }
   run_reads();
@@ -39,9 +39,9 @@ std::optional<timespan> open_requests::age_of(time_point current_at) const {
 }
 
 /// @pre The kind is `lease` or `at_most`.
-bool open_requests::is_proven(const read_mode& mode,
+bool open_requests::is_proven(const read_as::mode& mode,
                               time_point current_at) const {
-  if (mode.kind == read_kind::lease)
+  if (mode.kind == read_as::kind::lease)
     return lease_.holds(now_);
   auto age = age_of(current_at);
   return age && *age <= mode.age;
@@ -59,7 +59,7 @@ request_id open_requests::request_read_index() {
     auto i = waiting_queries_.begin();
     i->id = newest_attempt_;
     i->at.sent = now_;
-    if (i->mode.kind != read_kind::lease)
+    if (i->mode.kind != read_as::kind::lease)
       newest_strict_ = newest_attempt_;
     move(i, request_stage::asked, asked_queries_);
   }
@@ -92,7 +92,7 @@ void open_requests::confirm(request_id attempt, index_t index, bool by_lease) {
       finish(i, errc::none).entry.term = leader_.term;
       continue;
     }
-    i->mode.kind = by_lease ? read_kind::lease : read_kind::linearizable;
+    i->mode.kind = by_lease ? read_as::kind::lease : read_as::kind::linearizable;
     await_index(i, index);
   }
   run_reads();
@@ -134,7 +134,7 @@ void open_requests::run(iterator i) {
   // Keep the payload if the query may have to run again.
   auto payload = i->has_timed_proof ? i->payload : take_payload(*i);
   ready_.push_back(
-    {i->id, std::move(payload), i->mode.kind == read_kind::local});
+    {i->id, std::move(payload), i->mode.kind == read_as::kind::local});
   move(i, request_stage::running, running_queries_);
   busy_since_ = busy_since_.value_or(now_);
 }
@@ -156,7 +156,7 @@ void open_requests::end_read(iterator i, index_t index, bytes answer) {
     i->mode = read_as::linearizable{};
     return move(i, request_stage::waiting, waiting_queries_);
   }
-  read_stamp stamp{index, age_of(i->current_at), i->mode.kind};
+  read_as::stamp stamp{index, age_of(i->current_at), i->mode.kind};
   auto& end = finish(i, errc::none);
   end.answer = std::move(answer);
   end.entry.index = index;

@@ -34,12 +34,12 @@ void open_requests::add(new_request&& x) {
   i->at.arrived = now_;
   bytes_ += i->payload.size();
   if (i->kind == open_kind::local_query)
-    i->mode.kind = read_kind::local;
+    i->mode.kind = read_as::kind::local;
   if (is_wish(i->kind)) {
     ++wishes_;
     settle(i);
   } else if (i->kind != open_kind::command
-             && i->mode.kind != read_kind::linearizable) {
+             && i->mode.kind != read_as::kind::linearizable) {
     begin_read(i);
   }
 }

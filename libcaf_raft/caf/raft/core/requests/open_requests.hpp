@@ -69,7 +69,7 @@ struct new_request {
   /// A command whose payload is an operation.
   bool is_operation = false;
   /// Only for a query or a barrier. Its kind becomes that by which it is served.
-  read_mode mode{};
+  read_as::mode mode{};
 };
 
 /// A request that has ended, and its result.
@@ -92,7 +92,7 @@ struct ended_request {
   /// Only for a change, if the leader's answer has ended it.
   placed_configuration members{};
   /// Only for a query or a barrier that was answered.
-  read_stamp stamp{};
+  read_as::stamp stamp{};
 };
 
 /// All requests of a member's clients that need a leader or the state machine.
@@ -128,7 +128,7 @@ struct ended_request {
 /// `still_leads` as soon as it is confirmed, or with the tenure. None of them
 /// changes anything, so the leader is asked again when in doubt. If their time is
 /// up, they end as `no_leader` until they are confirmed, and as `overloaded` when
-/// they only wait for this member. A read whose `read_mode` this member can meet
+/// they only wait for this member. A read whose `read_as::mode` this member can meet
 /// by itself begins as *confirmed*. If its proof has run out when the answer is
 /// made, it waits for the leader after all.
 ///
@@ -382,7 +382,7 @@ private:
   void run_reads();
   void run(iterator i);
   std::optional<timespan> age_of(time_point current_at) const;
-  bool is_proven(const read_mode& mode, time_point current_at) const;
+  bool is_proven(const read_as::mode& mode, time_point current_at) const;
   void end_read(iterator i, index_t index, bytes answer);
 
   // -- wishes (open_wishes.cpp) -----------------------------------------------

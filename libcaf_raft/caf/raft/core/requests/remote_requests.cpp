@@ -75,7 +75,8 @@ bool remote_requests::is_silent(const std::string& member,
 // -- requests -----------------------------------------------------------------
 
 request_id remote_requests::add(remote_kind kind, bytes payload,
-                                time_point deadline, const read_mode& mode) {
+                                time_point deadline,
+                                const read_as::mode& mode) {
   auto size = payload.size();
   auto is_full = open_.size() >= max_open
                  || (!open_.empty() && bytes_ + size > max_open_bytes);
@@ -83,7 +84,7 @@ request_id remote_requests::add(remote_kind kind, bytes payload,
     return {};
   auto id = ++last_;
   open_[id] = {kind, std::move(payload), deadline};
-  if (mode.kind != read_kind::linearizable)
+  if (mode.kind != read_as::kind::linearizable)
     open_[id].mode = mode;
   deadlines_.emplace(deadline, id);
   bytes_ += size;

@@ -72,7 +72,7 @@ public:
 
   /// @returns Its number; none if too many are open.
   request_id add(remote_kind kind, bytes payload, time_point deadline,
-                 const read_mode& mode = {});
+                 const read_as::mode& mode = {});
 
   /// Ends the operations that would go to a member with 0.1.0. Call it before
   /// `take`.
@@ -121,7 +121,7 @@ private:
     /// When it was sent last.
     time_point sent_at{};
     /// Empty unless this is a query that need not be linearizable.
-    std::optional<read_mode> mode{};
+    std::optional<read_as::mode> mode{};
   };
 
   const std::string* best_member(time_point now,
