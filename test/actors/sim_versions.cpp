@@ -87,6 +87,33 @@ struct sum_v2 {
   std::vector<int64_t> amounts;
 };
 
+/// Keeps only the sum again, and triples what it adds.
+struct sum_v3 {
+  using version = in_machine::version<3, sum_v2<sum_v1>>;
+  using commands = list<add, undo>;
+  using queries = list<total, count>;
+  static constexpr bool snapshots = true;
+
+  void upgrade(const entry_info&, sum_v2<sum_v1>& old) {
+    sum = old.query(total{});
+  }
+
+  int64_t apply(index_t, const add& x) {
+    return sum += 3 * x.amount;
+  }
+
+  int64_t apply(index_t, const undo&) {
+    return sum;
+  }
+
+  template <class Query>
+  int64_t query(const Query&) const {
+    return sum;
+  }
+
+  int64_t sum = 0;
+};
+
 using old_program = typed_machine<sum_v1>;
 using new_program = typed_machine<sum_v2<sum_v1>>;
 using program_without_v1 = typed_machine<sum_v2<void>>;
@@ -141,7 +168,7 @@ struct programs {
   /// Submits an operation that changes nothing but the format of the log.
   errc operate(server_id at) {
     return outcome_at(sim, at, request_kind::operation,
-                      encode_operation({op::switch_version{}}), 10s)
+                      encode_operation({op::close_session{}}), 10s)
       .code;
   }
 
@@ -232,6 +259,23 @@ TEST_CASE_FIXTURE(programs,
   run<program_without_v1>({second});
   CHECK(read(first) == "6");
   CHECK(read(second) == "6");
+}
+
+TEST_CASE_FIXTURE(programs, "a group passes through three versions in turn") {
+  run<old_program>(all);
+  CHECK(write(first, add{5}) == "5");
+  take_snapshots({second});
+  run<typed_machine<sum_v3>>({first, second});
+  run<new_program>({third});
+  CHECK(write(first, add{10}) == "25");
+  run<typed_machine<sum_v3>>({third});
+  CHECK(write(first, add{100}) == "325");
+  // One replays the whole log, the other loads a snapshot of version 1 first.
+  run<typed_machine<sum_v3>>({first, second});
+  for (auto id : all) {
+    CHECK(read(id) == "325");
+    CHECK(version_at(id).running == 3);
+  }
 }
 
 TEST_CASE_FIXTURE(programs, "a member that has gone holds up the switch, "
@@ -354,6 +398,21 @@ TEST_CASE_FIXTURE(programs, "an entry is skipped by all members, or the one "
   CHECK(read(first) == "1");
   skip("", {first, second});
   CHECK(read(first) == "1");
+}
+
+TEST_CASE_FIXTURE(programs,
+                  "a skipped command is not applied when it is repeated") {
+  run<old_program>(all);
+  auto opened = outcome_at(sim, first, request_kind::operation,
+                           encode_operation({op::open_session{1h}}), 5s);
+  auto command = encode_operation(
+    {op::once{as_client::session_id{opened.entry.index.value}, 1},
+     old_program::encode_command(add{100})});
+  auto bad = outcome_at(sim, first, request_kind::operation, command, 5s);
+  REQUIRE(read(first) == "100");
+  skip(to_string(bad.entry), all);
+  CHECK(ask(first, request_kind::operation, command) == "rejected");
+  CHECK(read(second) == "0");
 }
 
 // -- the release without operations -------------------------------------------

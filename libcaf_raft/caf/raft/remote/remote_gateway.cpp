@@ -1,9 +1,9 @@
 #include "caf/raft/remote/remote_gateway.hpp"
 
-#include "caf/raft/data/operation.hpp"
 #include "caf/raft/data/remote_protocol.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
+#include <array>
 #include <map>
 #include <string>
 #include <utility>
@@ -34,10 +34,6 @@ public:
     auto me = actor_cast<handle>(self_);
     if (x.kind == remote_kind::look)
       post(self_, group_, get_status{id, me});
-    else if (x.kind == remote_kind::operation
-             && !is_client_operation(x.payload))
-      answer(id, {.code = errc::invalid_argument,
-                  .text = "clients cannot send this operation"});
     else
       post(self_, group_,
            submit{id, request_kind_of(x.kind), std::move(x.payload),
@@ -88,14 +84,10 @@ private:
   };
 
   static request_kind request_kind_of(remote_kind kind) {
-    if (kind == remote_kind::command)
-      return request_kind::command;
-    if (kind == remote_kind::feed)
-      return request_kind::feed;
-    if (kind == remote_kind::operation)
-      return request_kind::operation;
-    return kind == remote_kind::query ? request_kind::query
-                                      : request_kind::local_query;
+    using enum request_kind;
+    // In the order of `remote_kind`, after `look`.
+    constexpr std::array all{command, query, local_query, feed, operation};
+    return all.at(static_cast<size_t>(kind) - 1);
   }
 
   void answer(request_id id, remote_answer x) {

@@ -102,7 +102,7 @@ void server_state::accept(waiting_clients::client from, timespan time_left,
     open_.refuse(x, errc::removed);
   else if (!version_.problem.empty() && !is_about_leader && !is_wish(x.kind))
     open_.refuse(x, errc::update_pending);
-  else if (x.is_operation && !decode_operation(x.payload))
+  else if (x.is_operation && !is_client_operation(x.payload))
     open_.refuse(x, errc::invalid_argument);
   else
     open_.add(std::move(x));
