@@ -94,6 +94,29 @@ private:
   lease state_;
 };
 
+struct lock_door {};
+
+struct unlock_door {};
+
+struct door {
+  using commands = caf::raft::list<lock_door, unlock_door>;
+  using queries = caf::raft::list<>;
+  static constexpr bool snapshots = true;
+
+  bool apply(const caf::raft::entry_info& entry, const lock_door&) {
+    if (!entry.client || timers.size() > 0)
+      return false;
+    timers.when_gone(entry.client, unlock_door{});
+    return true;
+  }
+
+  bool apply(caf::raft::index_t, const unlock_door&) {
+    return true;
+  }
+
+  caf::raft::in_machine::timers<door> timers;
+};
+
 struct reset {};
 
 /// Has a codec that cannot decode it.
@@ -132,7 +155,7 @@ struct caf::raft::codec<application::unreadable> {
 };
 
 CAF_RAFT_REGISTER(application::counter, application::leases,
-                  application::newer_counter)
+                  application::newer_counter, application::door)
 
 namespace application {
 
@@ -529,6 +552,26 @@ TEST_CASE("a command with an id is applied once, through any handle") {
   auto unknown = make_group_error(errc::outcome_unknown, "late", second);
   CHECK(code_of(unknown) == errc::outcome_unknown);
   CHECK(failure_of(unknown).operation == second);
+}
+
+TEST_CASE("only a session that a client has opened can hold a lock") {
+  one_node<door> it;
+  auto port = publish_group(it.group, 0, "127.0.0.1");
+  caf::actor_system_config cfg;
+  configure(cfg);
+  caf::actor_system sys{cfg};
+  remote_group<door> remote{sys, {fmt::format("127.0.0.1:{}", *port)}};
+  CHECK_FALSE(*ask(*remote, lock_door{}));
+  CHECK_FALSE(*ask(it.group, once{}, lock_door{}));
+  auto owner = std::make_optional<caf::scoped_actor>(sys);
+  auto first = *ask(*remote, open_session{1h, owner->address()});
+  auto second = *ask(it.group, open_session{1h});
+  CHECK(*ask(*remote, once{first}, lock_door{}));
+  CHECK_FALSE(*ask(it.group, once{second}, lock_door{}));
+  owner.reset();
+  auto end = std::chrono::steady_clock::now() + 60s;
+  while (!*ask(it.group, once{second}, lock_door{}))
+    REQUIRE(std::chrono::steady_clock::now() < end);
 }
 
 TEST_CASE("members refuse what only a newer version of a client knows") {

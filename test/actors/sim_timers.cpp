@@ -79,8 +79,8 @@ struct alarms_v2 {
   using queries = alarms::queries;
   static constexpr bool snapshots = true;
 
-  void upgrade(const entry_info&, alarms& old) {
-    timers = old.timers;
+  void upgrade(const entry_info&, alarms&) {
+    // nop
   }
 
   template <class Command>
@@ -255,14 +255,35 @@ TEST_CASE_FIXTURE(alarm_fixture, "a client is gone when it stays silent") {
   CHECK(have_rung(2, 50ms));
 }
 
-TEST_CASE("timers are those of the version that runs") {
+TEST_CASE_FIXTURE(alarm_fixture,
+                  "an election does not delay the end of a client") {
+  auto opened = send(request_kind::operation,
+                     encode_operation({op::open_session{10s}}));
+  auto end = sim.now() + 10s;
+  apply(watch{as_client::session_id{opened.value}});
+  sim.crash(leader, crash_kind::power);
+  elected(sim);
+  CHECK_FALSE(have_rung(1, end - sim.now() - 100ms));
+  CHECK(have_rung(1, 200ms));
+}
+
+TEST_CASE_FIXTURE(alarm_fixture,
+                  "a member refuses the operations of the leader") {
+  for (auto& x : {encode_operation({op::fire{1}}),
+                  encode_operation({op::switch_version{2, 1}})})
+    CHECK(outcome_at(sim, leader, request_kind::operation, x, 1s).code
+          == errc::invalid_argument);
+}
+
+TEST_CASE("a new version takes over the timers of the old one") {
   typed_machine<alarms_v2> machine;
   machine.apply(index_t{1}, alarm_machine::encode_command(wind{}));
   CHECK(machine.table_of_timers()->size() == 1);
   machine.upgrade_state({.index = index_t{2}, .term = {}, .version = 2});
   machine.enter_version(2);
   CHECK(machine.table_of_timers() == &machine.machine().timers);
-  CHECK(machine.table_of_timers()->size() == 1);
+  CHECK(machine.table_of_timers()->take(in_machine::timer_key{1}, {},
+                                        [](auto) { return false; }));
 }
 
 TEST_CASE("a trial takes a machine with timers") {

@@ -84,17 +84,17 @@ TEST_CASE_FIXTURE(two_sessions, "forgotten numbers are too late, never new") {
 
 TEST_CASE_FIXTURE(two_sessions, "a session ends unless it is used in time") {
   all.use({a, 1}, 0, start + 4s);
-  CHECK(all.next_end() == start + 10s);
+  CHECK(all.next_due(term_t{1}) == start + 10s);
   CHECK(all.expire(start + 10s - 1ns).empty());
   CHECK(all.expire(start + 10s) == std::vector{b});
   CHECK(!all.renew(b, start + 10s));
   CHECK(past_of({b, 1}) == "too late");
-  CHECK(all.next_end() == start + 14s);
+  CHECK(all.next_due(term_t{1}) == start + 14s);
   CHECK(all.renew(a, start + 13s));
-  CHECK(all.next_end() == start + 23s);
+  CHECK(all.next_due(term_t{1}) == start + 23s);
   CHECK(all.close(a));
   CHECK(!all.close(a));
-  CHECK(!all.next_end());
+  CHECK(!all.next_due(term_t{1}));
 }
 
 TEST_CASE_FIXTURE(two_sessions, "time without a leader ends no session") {
@@ -108,6 +108,14 @@ TEST_CASE_FIXTURE(two_sessions, "time without a leader ends no session") {
   CHECK(all.expire(start + 1h + 1s) == std::vector{brief});
   CHECK(all.expire(start + 1h + table::max_grace)
         == std::vector{a, b, lasting});
+}
+
+TEST_CASE_FIXTURE(two_sessions, "a hidden session stands for no client") {
+  constexpr session_id hidden{3};
+  all.open(hidden, 10s, start, true);
+  auto loaded = core::load_ledger(core::save(state)).value().sessions;
+  CHECK(loaded.use({a, 1}, 0, start).client == a);
+  CHECK(!loaded.use({hidden, 1}, 0, start).client);
 }
 
 TEST_CASE_FIXTURE(two_sessions, "sessions are limited in number and time") {

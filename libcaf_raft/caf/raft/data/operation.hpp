@@ -23,6 +23,9 @@ namespace op {
 struct open_session {
   /// It ends when its client has not used it for this long.
   timespan time_to_live{};
+  /// Not zero if a handle opens it for itself. Its end says nothing about a client,
+  /// so the state machine does not see it.
+  uint64_t is_hidden = 0;
 };
 
 struct renew_session {

@@ -14,6 +14,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 #include <utility>
@@ -87,10 +88,7 @@ public:
   // -- requests that need a member --------------------------------------------
 
   void on(const ask_is_leader& msg) {
-    outcome result;
-    result.id = msg.id;
-    result.answer = {std::byte{0}};
-    post(self_, msg.reply_to, std::move(result));
+    post(self_, msg.reply_to, outcome{.id = msg.id, .answer = {std::byte{0}}});
   }
 
   void on(const confirm_leadership& msg) {
@@ -141,7 +139,9 @@ public:
     x.problem = msg.reason;
     x.has_answered = false;
     if (!msg.gateway) {
-      x.pause = std::clamp(2 * x.pause, first_pause, longest_pause);
+      auto most = requests_.has_leader(now(self_)) ? longest_pause
+                                                   : pause_without_leader;
+      x.pause = std::clamp(2 * x.pause, first_pause, most);
       x.next_dial = now(self_) + x.pause;
       return;
     }
@@ -183,6 +183,9 @@ private:
   /// The pause after a failure to connect; doubled each time.
   static constexpr timespan first_pause = std::chrono::milliseconds(400);
   static constexpr timespan longest_pause = std::chrono::seconds(5);
+
+  /// Sessions must be renewed soon after an outage (`core::sessions::max_grace`).
+  static constexpr timespan pause_without_leader = std::chrono::seconds(1);
 
   static constexpr auto no_member_text
     = "this process is no member of the group; ask one of its members";
@@ -323,14 +326,11 @@ private:
 
   /// @pre Not for a barrier.
   static remote_kind remote_kind_of(request_kind kind) {
-    if (kind == request_kind::command)
-      return remote_kind::command;
-    if (kind == request_kind::feed)
-      return remote_kind::feed;
-    if (kind == request_kind::operation)
-      return remote_kind::operation;
-    return kind == request_kind::query ? remote_kind::query
-                                       : remote_kind::local_query;
+    using enum remote_kind;
+    // In the order of `request_kind`.
+    constexpr std::array all{command, query,     local_query,
+                             look,    operation, feed};
+    return all.at(static_cast<size_t>(kind));
   }
 
   /// @tparam Request `submit` or `batched_request`.
@@ -390,8 +390,8 @@ private:
              "not have been executed";
     if (code == errc::update_pending)
       return "a member of the group is not updated yet; nothing was done";
-    std::string text = "no member with a leader was reached in time; the "
-                       "request was not executed and never will be";
+    std::string text
+      = "no member with a leader was reached in time; nothing was done";
     for (auto& [address, x] : endpoints_)
       if (!x.problem.empty())
         return fmt::format("{} ({}: {})", text, address, x.problem);

@@ -29,7 +29,8 @@ void answer_again(const core::kept_operation& x, applied_answer& result) {
 
 void applier_state::apply(const op::open_session& x, operation_call& call) {
   call.result.code = ledger_.sessions.open(session_id{call.entry.index.value},
-                                           x.time_to_live, time_);
+                                           x.time_to_live, time_,
+                                           x.is_hidden != 0);
 }
 
 void applier_state::apply(const op::renew_session& x, operation_call& call) {
@@ -57,7 +58,7 @@ void applier_state::apply(const op::once& x, operation_call& call) {
   }
   // A machine with a disk of its own does not answer again after a restart.
   auto has_answer = call.entry.index > known_to_machine_;
-  call.entry.client = x.session;
+  call.entry.client = past.client;
   call.result.answer = run_command(call.entry, call.command);
   ledger_.sessions.keep(
     id, call.result.entry,

@@ -10,13 +10,15 @@
 
 namespace caf::raft {
 
+using namespace in_machine;
+
 namespace {
 
 /// The limits of one round, which the commands of clients wait behind.
 constexpr size_t max_due_operations = 1024;
 constexpr size_t max_due_bytes = 256 << 10;
 
-in_machine::timer_table::session_test test_of(const core::sessions& xs) {
+timer_table::session_test test_of(const core::sessions& xs) {
   return [&xs](as_client::session_id id) { return xs.is_open(id); };
 }
 
@@ -24,9 +26,9 @@ in_machine::timer_table::session_test test_of(const core::sessions& xs) {
 
 /// Returns the time at which the leader has something to propose, if there is one.
 std::optional<wall_time> applier_state::next_due() {
-  auto result = ledger_.sessions.next_end();
+  auto result = ledger_.sessions.next_due(applied_.term);
   if (auto* timers = machine_->table_of_timers())
-    timers->visit(test_of(ledger_.sessions), [&](in_machine::timer_key, auto& x) {
+    timers->visit(test_of(ledger_.sessions), [&](timer_key, auto& x) {
       result = std::min(x.due, result.value_or(x.due));
       return false;
     });
@@ -36,10 +38,11 @@ std::optional<wall_time> applier_state::next_due() {
 
 void applier_state::on(const collect_due& msg) {
   due_operations result{.until = std::max(msg.now, time_)};
-  if (auto end = ledger_.sessions.next_end(); end && *end <= result.until)
+  auto end = ledger_.sessions.next_due(applied_.term);
+  if (end && *end <= result.until)
     result.operations.push_back(encode_operation({op::tick{*end}}));
   size_t size = 0;
-  auto add = [&](in_machine::timer_key key, const in_machine::timer_table::timer& x) {
+  auto add = [&](timer_key key, const timer_table::timer& x) {
     if (x.due > result.until)
       return false;
     auto payload = encode_operation({op::fire{key.value}, x.command});
@@ -74,7 +77,7 @@ void applier_state::apply(const op::fire& x, operation_call& call) {
     return;
   auto* timers = machine_->table_of_timers();
   if (timers != nullptr
-      && timers->take(in_machine::timer_key{x.timer}, time_, test_of(ledger_.sessions)))
+      && timers->take(timer_key{x.timer}, time_, test_of(ledger_.sessions)))
     run_command(call.entry, call.command);
 }
 

@@ -291,7 +291,9 @@ private:
       return send_plain(x);
     if (!opening_) {
       opening_ = ++*env_.last_id;
-      send(add(opening_, op::open_session{env_.options.time_to_live},
+      send(add(opening_,
+               op::open_session{.time_to_live = env_.options.time_to_live,
+                                .is_hidden = 1},
                std::max(x.deadline - now_, env_.options.request_timeout)));
     }
     // If it can, it waits for the reason why there is no session.

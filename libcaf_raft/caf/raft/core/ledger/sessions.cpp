@@ -21,12 +21,15 @@ size_t answer_size(const kept_operation& x) {
 
 // -- the life of a session ----------------------------------------------------
 
-errc sessions::open(session_id id, timespan time_to_live, wall_time now) {
+errc sessions::open(session_id id, timespan time_to_live, wall_time now,
+                    bool is_hidden) {
   if (time_to_live <= timespan{} || time_to_live > max_time_to_live)
     return errc::invalid_argument;
   if (open_.size() >= max_sessions)
     return errc::rejected;
-  open_[id] = {.time_to_live = time_to_live, .ends = now + time_to_live};
+  open_[id] = {.time_to_live = time_to_live,
+               .ends = now + time_to_live,
+               .is_hidden = is_hidden};
   ends_.emplace(now + time_to_live, id);
   return errc::none;
 }
@@ -72,10 +75,10 @@ std::vector<session_id> sessions::expire(wall_time now) {
   return result;
 }
 
-std::optional<wall_time> sessions::next_end() const {
+std::optional<wall_time> sessions::next_due(term_t term) const {
   if (ends_.empty())
     return std::nullopt;
-  return ends_.begin()->first;
+  return term == term_ ? ends_.begin()->first : wall_time::min();
 }
 
 void sessions::loaded() {
@@ -104,7 +107,8 @@ sessions::past sessions::use(operation_id id, uint64_t done_below,
     return {.is_too_late = true};
   auto place = place_of_number(x.kept, id.number);
   auto is_known = place != x.kept.end() && place->number == id.number;
-  return {.end = is_known ? &*place : nullptr};
+  return {.end = is_known ? &*place : nullptr,
+          .client = x.is_hidden ? session_id{} : id.session};
 }
 
 void sessions::keep(operation_id id, entry_id entry,

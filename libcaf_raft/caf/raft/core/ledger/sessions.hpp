@@ -51,17 +51,21 @@ public:
   static constexpr size_t max_answer_bytes = 1 << 20;
   static constexpr size_t max_answer_bytes_in_all = 8 << 20;
 
-  /// The time that clients have to reach a new leader.
-  static constexpr timespan max_grace = std::chrono::seconds(10);
+  /// The time that clients have to reach a new leader. Those in other processes
+  /// look for one twice a second, and connect again after a second.
+  static constexpr timespan max_grace = std::chrono::seconds(2);
 
   struct past {
     bool is_too_late = false;
     /// Null if the operation is new or too late. Valid until the next change.
     const kept_operation* end = nullptr;
+    /// The session, unless it is hidden from the state machine.
+    session_id client{};
   };
 
   /// @returns `rejected` if too many are open, or `invalid_argument`.
-  errc open(session_id id, timespan time_to_live, wall_time now);
+  errc open(session_id id, timespan time_to_live, wall_time now,
+            bool is_hidden = false);
 
   /// @returns Whether the session is open.
   bool renew(session_id id, wall_time now);
@@ -89,8 +93,9 @@ public:
     return open_.contains(id);
   }
 
-  /// When the next session ends; empty if none is open.
-  std::optional<wall_time> next_end() const;
+  /// When an operation is needed to end the next session; empty if none is open.
+  /// In a new term one is needed at once, since `max_grace` counts from it.
+  std::optional<wall_time> next_due(term_t term) const;
 
   /// Restores what `fields` leaves out.
   void loaded();
@@ -108,6 +113,7 @@ private:
     uint64_t first = 1;
     /// In order of their numbers.
     std::deque<kept_operation> kept{};
+    bool is_hidden = false;
   };
 
   void end_at(session_id id, session& x, wall_time time);
