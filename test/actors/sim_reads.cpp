@@ -49,7 +49,8 @@ struct leased_cluster {
   }
 
   /// Sets `answer` to the value and the kind of the read, or to its error.
-  void begin_read(server_id at, const read_as::mode& mode, timespan limit = 50ms) {
+  void begin_read(server_id at, const read_as::mode& mode,
+                  timespan limit = 50ms) {
     answer.clear();
     auto note = [this](const outcome& x) {
       testing::operation seen;
@@ -208,6 +209,22 @@ TEST_CASE("a member that is cut off answers only what it can prove") {
   it.sim.run_for(100ms);
   it.sim.network().mend_all();
   CHECK(it.await_answer() == "new as at_least");
+}
+
+TEST_CASE("a read that fails says why") {
+  leased_cluster it;
+  auto text_of = [&](const read_as::mode& mode) {
+    std::string result;
+    it.sim.submit(
+      it.second, group_id{1}, request_kind::query, to_bytes("get k"), 1s,
+      [&](const outcome& x) { result = x.text; }, mode);
+    it.sim.run_for(2s);
+    return result;
+  };
+  CHECK(text_of(read_as::at_least{1000}).find("after the last committed")
+        != std::string::npos);
+  it.separate(it.leader, it.second);
+  CHECK(text_of(read_as::linearizable{}).ends_with("could confirm the read"));
 }
 
 TEST_CASE("a pledge outlasts the term in which it was given") {

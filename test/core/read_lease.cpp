@@ -218,3 +218,28 @@ TEST_CASE("a read waits for the index that it names, and for nothing else") {
   x.apply({at(4, 2)});
   CHECK(x.answer().value().kind == read_as::kind::at_least);
 }
+
+TEST_CASE("a read of an entry that the leader has not committed is refused") {
+  reads_fixture x;
+  x.read(read_as::at_least{4});
+  auto earlier = x.open.request_read_index();
+  x.read(read_as::at_least{5});
+  auto later = x.open.request_read_index();
+  // Entry 5 may have been committed since the earlier answer was made.
+  x.confirm(earlier, index_t{4});
+  CHECK_FALSE(x.open.has_ended());
+  x.confirm(later, index_t{4});
+  CHECK(x.only_end().value().code == errc::invalid_argument);
+  CHECK(x.open.size() == 1);
+}
+
+TEST_CASE(
+  "a read from index zero on needs a state that a leader has confirmed") {
+  reads_fixture x;
+  REQUIRE(x.read(read_as::at_least{0}));
+  CHECK(x.ready[0].local);
+  x.open.add({.kind = open_kind::barrier,
+              .deadline = x.deadline,
+              .mode = read_as::at_least{0}});
+  CHECK(x.open.has_waiting_queries());
+}

@@ -48,8 +48,10 @@ std::string text_of_work(const core::ended_request& x) {
            "is slow, or waits for commands that are not stored or applied yet";
   switch (x.code) {
     case errc::no_leader:
-      return "the request was not executed and never will be: no leader "
-             "committed it";
+      return x.kind == core::open_kind::command
+               ? "the request was not executed and never will be: no leader "
+                 "committed it"
+               : "this member has no leader that could confirm the read";
     case errc::overloaded:
       return "too many requests are waiting at this member or at the leader; "
              "nothing was done";
@@ -64,8 +66,7 @@ std::string text_of_work(const core::ended_request& x) {
              "member accepts; nothing was done";
     case errc::session_ended:
       return "the session has ended, or has forgotten this number; this "
-             "attempt "
-             "was not executed";
+             "attempt was not executed";
     case errc::update_pending:
       return "this or another member of the group is not updated yet; nothing "
              "was done";

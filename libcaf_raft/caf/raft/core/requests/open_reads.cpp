@@ -8,6 +8,12 @@
 
 namespace caf::raft::core {
 
+/// Such a read would take any state, even the empty one of a new member. So the
+/// applier checks it like a local one. It sees no barriers: these ask the leader.
+static bool is_from_zero(const read_as::mode& x) {
+  return x.kind == read_as::kind::at_least && !x.index;
+}
+
 // -- without the leader -------------------------------------------------------
 
 /// Confirms a read that needs no answer of the leader. Others keep waiting.
@@ -18,11 +24,14 @@ void open_requests::begin_read(iterator i) {
   auto& kind = i->mode.kind;
   if (kind == read_as::kind::at_most && !is_proven(i->mode, current_at_))
     kind = has_lease ? read_as::kind::lease : read_as::kind::linearizable;
+  if (i->kind == open_kind::barrier && is_from_zero(i->mode))
+    kind = read_as::kind::linearizable;
   if (kind == read_as::kind::lease && has_lease) {
     i->has_timed_proof = true;
     i->at.sent = now_;
     await_index(i, lease_.commit);
   } else if (kind == read_as::kind::at_least) {
+    i->id = last_id_ + 1;
     wants_commit_ = wants_commit_ || i->mode.index > applied_;
     await_index(i, i->mode.index);
   } else if (kind == read_as::kind::at_most || kind == read_as::kind::local) {
@@ -92,10 +101,22 @@ void open_requests::confirm(request_id attempt, index_t index, bool by_lease) {
       finish(i, errc::none).entry.term = leader_.term;
       continue;
     }
-    i->mode.kind = by_lease ? read_as::kind::lease : read_as::kind::linearizable;
+    i->mode.kind = by_lease ? read_as::kind::lease
+                            : read_as::kind::linearizable;
     await_index(i, index);
   }
+  refuse_beyond(attempt, index);
   run_reads();
+}
+
+/// Ends the reads from before an attempt that name an entry after its read index.
+/// They cannot have that index from an answer, and it may never come.
+void open_requests::refuse_beyond(request_id attempt, index_t index) {
+  auto& xs = confirmed_queries_;
+  for (auto i = xs.end(); i != xs.begin() && (--i)->read_index > index;)
+    if (i->mode.kind == read_as::kind::at_least && i->id <= attempt)
+      finish(i++, errc::invalid_argument).text
+        = "the entry is after the last committed one, " + to_string(index);
 }
 
 void open_requests::ask_again() {
@@ -133,8 +154,8 @@ void open_requests::run(iterator i) {
   i->id = ++last_id_;
   // Keep the payload if the query may have to run again.
   auto payload = i->has_timed_proof ? i->payload : take_payload(*i);
-  ready_.push_back(
-    {i->id, std::move(payload), i->mode.kind == read_as::kind::local});
+  auto is_local = i->mode.kind == read_as::kind::local || is_from_zero(i->mode);
+  ready_.push_back({i->id, std::move(payload), is_local});
   move(i, request_stage::running, running_queries_);
   busy_since_ = busy_since_.value_or(now_);
 }

@@ -343,7 +343,7 @@ private:
     /// The list that contains it.
     request_list* list = nullptr;
     deadline_table::iterator deadline_place{};
-    /// The number with which it was sent last. While a query is asked, the first
+    /// The number with which it was sent last. While a query is asked or waits for the index that it names, the first
     /// attempt that was made for it.
     request_id id{};
     /// The entry of a command or a change that was appended.
@@ -377,6 +377,7 @@ private:
 
   void begin_read(iterator i);
   void confirm(request_id attempt, index_t index, bool by_lease);
+  void refuse_beyond(request_id attempt, index_t index);
   void await_index(iterator i, index_t index);
   void ask_again();
   void run_reads();
