@@ -189,6 +189,19 @@ TEST_CASE("a poll for members is answered when newer ones are committed") {
   CHECK(it.client.take<outcome>().empty());
 }
 
+TEST_CASE("many polls read in turns, and less at a time") {
+  poll_fixture it;
+  for (auto i = 0; i < 256; ++i)
+    it.poll(1);
+  it.apply_up_to(1);
+  auto orders = it.reader.take<read_log>();
+  REQUIRE(orders.size() == 64);
+  CHECK(orders[0].max_bytes <= 64 << 10);
+  it.answer(orders[0], entries{entry_at(1)});
+  CHECK(it.page().commands.size() == 1);
+  CHECK(it.order().first == index_t{1});
+}
+
 TEST_CASE("a member refuses polls that are invalid or too many") {
   poll_fixture it;
   auto expected = errc::invalid_argument;

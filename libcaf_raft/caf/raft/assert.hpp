@@ -4,7 +4,7 @@
 
 namespace caf::raft::detail {
 
-/// Writes a line to stderr before the process ends. Does not block if nobody
+/// Writes a line to stderr before the process or an actor ends. Gives up if nobody
 /// reads stderr.
 void write_last_words(const std::string& text);
 

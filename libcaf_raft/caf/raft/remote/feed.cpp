@@ -1,5 +1,6 @@
 #include "caf/raft/feed.hpp"
 
+#include "caf/raft/assert.hpp"
 #include "caf/raft/data/feed_protocol.hpp"
 #include "caf/raft/fields.hpp"
 #include "caf/raft/interfaces/actors.hpp"
@@ -39,8 +40,9 @@ public:
 
   ~feed_state() {
     if (settings_.tells_end)
-      post_from_outside(actor_cast<receiver_of<as_client::feed_ended>>(subscriber_.lock()),
-                        as_client::feed_ended{std::move(reason_)});
+      post_from_outside(
+        actor_cast<receiver_of<as_client::feed_ended>>(subscriber_.lock()),
+        as_client::feed_ended{std::move(reason_)});
   }
 
   feed_state(const feed_state&) = delete;
@@ -108,7 +110,8 @@ private:
       auto members = wire::decode_configuration(page.members);
       if (!members)
         return end(members.error());
-      all.push_back(make_message(as_client::members_committed{next_ - 1, **members}));
+      all.push_back(
+        make_message(as_client::members_committed{next_ - 1, **members}));
     }
     send(std::move(all));
   }
@@ -137,6 +140,8 @@ private:
   }
 
   void end(failure reason) {
+    if (!settings_.tells_end && reason.code == errc::invalid_argument)
+      detail::write_last_words("subscribe_applied has ended: " + reason.text);
     reason_ = std::move(reason);
     self_->quit();
   }

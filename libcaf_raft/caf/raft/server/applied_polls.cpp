@@ -22,10 +22,14 @@ constexpr size_t max_polls = 4096;
 /// How many bytes of records a poll reads. A larger entry is sent alone.
 constexpr size_t max_polled_bytes = 256 << 10;
 
+/// How many polls read at a time. If there are more, they share the bytes of this
+/// many, since their answers may wait for slow clients.
+constexpr size_t max_reading = 64;
+
 } // namespace
 
-std::optional<bytes> applied_subscriptions::add(const submit& msg, log_read_id id,
-                                                time_point now) {
+std::optional<bytes>
+applied_subscriptions::add(const submit& msg, log_read_id id, time_point now) {
   poll x{msg.id, msg.reply_to, {}, now + longest_poll};
   if (!from_fields(msg.payload, x.asked))
     refuse(x, errc::invalid_argument, "this is no request of a feed");
@@ -59,9 +63,11 @@ bool applied_subscriptions::serve(log_read_id id, const poll& x) {
                        .members = wire::encode_configuration(*members_.value)});
   } else if (is_closed_) {
     refuse(x, errc::removed, removed_text);
-  } else if (!wants_members && from <= applied_) {
+  } else if (!wants_members && from <= applied_
+             && reading_.size() < max_reading) {
     reading_.emplace(id, x);
-    read(id, from, max_polled_bytes);
+    auto polls = std::max(waiting_.size() + reading_.size(), max_reading);
+    read(id, from, max_polled_bytes * max_reading / polls);
   } else {
     return false;
   }
@@ -77,6 +83,9 @@ void applied_subscriptions::expire(time_point now) {
 
 void applied_subscriptions::answer(const poll& x,
                                    const std::optional<core::feed_page>& page) {
+  // Others may be waiting for its place.
+  if (reading_.size() + 1 == max_reading)
+    serve_polls();
   if (!page)
     return refuse(x, errc::no_leader, "this member cannot read its log");
   feed_answer result{.next = page->next, .has_gap = page->has_gap};

@@ -114,7 +114,7 @@ private:
   bool is_closed_ = false;
   /// By the ids of their reads.
   std::map<log_read_id, subscription> open_;
-  /// The polls for which nothing is new, the oldest first.
+  /// The polls that wait for news or for their turn to read, the oldest first.
   std::map<log_read_id, poll> waiting_;
   /// The polls whose entries are being read.
   std::map<log_read_id, poll> reading_;
