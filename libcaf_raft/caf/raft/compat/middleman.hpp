@@ -28,6 +28,8 @@ inline result_of<uint16_t> publish_actor(actor_system& sys,
                                          const io::middleman_actor& middleman,
                                          const actor& target, uint16_t port,
                                          const std::string& interface) {
+  if (!middleman)
+    return failure{errc::invalid_argument, "TLS needs a certificate"};
   result_of<uint16_t> result = failure{errc::rejected, "no answer"};
   scoped_actor self{sys};
   detail::request_from(self, middleman, publish_atom_v, port,

@@ -145,7 +145,8 @@ public:
     else if (x.index == 0 || x.index != group_.value)
       finish({},
              "this port has one group without an id, so it may not be group "
-               + to_string(group_) + "; members need a port_for_groups for that");
+               + to_string(group_)
+               + "; members need a port_for_groups for that");
     else
       finish(actor_cast<actor>(self_->current_sender()), {});
   }
@@ -203,19 +204,17 @@ struct port_for_groups::impl {
   uint16_t number = 0;
 };
 
-result_of<port_for_groups> port_for_groups::open(actor_system& sys, uint16_t port,
-                                       const std::string& interface,
-                                       const remote_transport& by) {
+result_of<port_for_groups> port_for_groups::open(actor_system& sys,
+                                                 uint16_t port,
+                                                 const std::string& interface,
+                                                 const remote_transport& by) {
   if (auto ok = detail::may_wait(sys, "port_for_groups::open"); !ok)
     return ok.error();
-  auto middleman = by(sys);
-  if (!middleman)
-    return failure{errc::invalid_argument, "TLS needs a certificate"};
   auto x = std::make_shared<impl>();
-  x->middleman = middleman;
+  x->middleman = by(sys);
   x->router = actor_cast<actor>(
     spawn_at<group_router_state>(sys, placement::io_thread, x->table));
-  auto opened = publish_actor(sys, middleman, x->router, port, interface);
+  auto opened = publish_actor(sys, x->middleman, x->router, port, interface);
   if (!opened)
     return opened.error();
   x->number = *opened;
@@ -226,9 +225,10 @@ uint16_t port_for_groups::number() const {
   return impl_->number;
 }
 
-result_of<group_id> port_for_groups::publish(const published_group& group) const {
-  if (auto ok = detail::may_wait(group.home_system(), "port_for_groups::publish");
-      !ok)
+result_of<group_id>
+port_for_groups::publish(const published_group& group) const {
+  auto& sys = group.home_system();
+  if (auto ok = detail::may_wait(sys, "port_for_groups::publish"); !ok)
     return ok.error();
   auto id = id_of_group(group);
   if (!id)

@@ -129,8 +129,6 @@ result_of<uint16_t> publish_group(const published_group& group, uint16_t port,
   if (auto ok = detail::may_wait(sys, "publish_group"); !ok)
     return ok.error();
   auto middleman = by(sys);
-  if (!middleman)
-    return failure{errc::invalid_argument, "TLS needs a certificate"};
   auto gateway
     = actor_cast<actor>(spawn_remote_gateway(group, placement::io_thread));
   auto result = publish_actor(sys, middleman, gateway, port, interface);
