@@ -13,8 +13,12 @@ add_library(example_headers OBJECT ${example_headers})
 target_link_libraries(example_headers PRIVATE caf_raft)
 caf_raft_target_precompiled(example_headers ${CAF_HEADERS} <caf/all.hpp> <filesystem>)
 
-# The data directory of the example.
-set(ARGUMENTS_counter ${CMAKE_CURRENT_BINARY_DIR}/counter/data)
+if(CAF_RAFT_TESTS)
+  # The counter stands alone, so it is told which ports are free.
+  add_executable(with_free_ports ../test/with_free_ports.cpp)
+  target_compile_features(with_free_ports PRIVATE cxx_std_20)
+  set(LAUNCHER_counter with_free_ports)
+endif()
 
 file(GLOB mains CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */main.cpp)
 foreach(main ${mains})
@@ -32,13 +36,8 @@ foreach(main ${mains})
   if(CAF_RAFT_TESTS)
     set(directory ${CMAKE_CURRENT_BINARY_DIR}/${name})
     file(MAKE_DIRECTORY ${directory})
-    add_test(NAME example/${name} COMMAND ${name} ${ARGUMENTS_${name}}
+    add_test(NAME example/${name} COMMAND ${LAUNCHER_${name}} $<TARGET_FILE:${name}>
              WORKING_DIRECTORY ${directory})
     set_tests_properties(example/${name} PROPERTIES LABELS unit TIMEOUT 120)
   endif()
 endforeach()
-
-if(CAF_RAFT_TESTS)
-  # It uses fixed ports, like some tests that start processes.
-  set_tests_properties(example/counter PROPERTIES RESOURCE_LOCK processes)
-endif()

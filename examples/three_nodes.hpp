@@ -4,14 +4,12 @@
 
 #pragma once
 
+#include "free_address.hpp"
+
 #include "caf/raft/all.hpp"
 
 #include <caf/all.hpp>
 #include <fmt/format.h>
-
-#include <netinet/in.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include <array>
 #include <chrono>
@@ -39,17 +37,15 @@ public:
     auto name = std::filesystem::temp_directory_path() / "raft-example-XXXXXX";
     base_ = name.string();
     check(mkdtemp(base_.data()) != nullptr, "there is a temporary directory");
-    for (auto& x : sockets_)
-      addresses_.push_back(reserve_address(x));
+    for (auto& x : reserved_)
+      addresses_.push_back(x.text());
     for (size_t i = 0; i < nodes_.size(); ++i)
       start(i);
   }
 
   ~three_nodes() {
-    for (size_t i = 0; i < nodes_.size(); ++i) {
+    for (size_t i = 0; i < nodes_.size(); ++i)
       stop(i);
-      close(sockets_[i]);
-    }
     std::error_code ignored;
     std::filesystem::remove_all(base_, ignored);
   }
@@ -100,26 +96,10 @@ private:
     }
   };
 
-  /// Binds a socket that never listens. The system gives its port to nobody
-  /// else, but a node can bind it, too.
-  static std::string reserve_address(int& fd) {
-    fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    int on = 1;
-    sockaddr_in at{};
-    at.sin_family = AF_INET;
-    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    auto* any = reinterpret_cast<sockaddr*>(&at);
-    socklen_t size = sizeof(at);
-    check(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0
-            && bind(fd, any, size) == 0 && getsockname(fd, any, &size) == 0,
-          "there is a free port");
-    return fmt::format("127.0.0.1:{}", ntohs(at.sin_port));
-  }
-
   config cfg_;
   caf::actor_system sys_{cfg_};
   std::string base_;
-  std::array<int, 3> sockets_{};
+  std::array<free_address, 3> reserved_;
   std::vector<std::string> addresses_;
   std::array<std::unique_ptr<caf::raft::node>, 3> nodes_;
 };

@@ -1,5 +1,7 @@
 // A replicated counter in a CAF application. This example runs its three nodes
 // in one process; a real application runs each on its own machine.
+//
+//     counter [DIRECTORY [ADDRESS ADDRESS ADDRESS]]
 
 #include "caf/raft/all.hpp"
 
@@ -39,6 +41,8 @@ int main(int argc, char** argv) {
                        : std::filesystem::temp_directory_path() / "counter";
   std::vector<std::string> members{"127.0.0.1:9021", "127.0.0.1:9022",
                                    "127.0.0.1:9023"};
+  if (argc == 5)
+    members.assign(argv + 2, argv + argc);
   caf::actor_system_config cfg;
   caf::raft::configure(cfg);
   caf::actor_system sys{cfg};
