@@ -161,3 +161,14 @@ TEST_CASE("a feed ends") {
   it.run_for(5s);
   CHECK(it.group.all<submit>().empty());
 }
+
+TEST_CASE("an actor that follows commands hears that the types do not fit") {
+  virtual_process it;
+  collector<submit> group{it.sys.system()};
+  collector<feed_ended> who{it.sys.system()};
+  follow_commands(group.as<feed_source>(), who.as<caf::actor>(), index_t{1});
+  it.run();
+  it.tell(group.take<submit>().at(0).reply_to,
+          outcome{.id = {}, .code = errc::invalid_argument});
+  CHECK(who.take<feed_ended>().at(0).reason.code == errc::invalid_argument);
+}
