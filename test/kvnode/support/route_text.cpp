@@ -34,7 +34,7 @@ std::string describe(const condition& x) {
 
 template <class Read>
 std::string copy_of(const Read& x) {
-  using caf::raft::read_as::kind;
+  namespace read_as = caf::raft::read_as;
   if (x.kind == caf::raft::request_kind::local_query)
     return "local ";
   if (x.mode.kind == read_as::kind::at_least)
