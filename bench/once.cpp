@@ -2,88 +2,22 @@
 // measures what sessions cost.
 
 #include "lib/counter.hpp"
+#include "lib/counter_cluster.hpp"
 #include "lib/figures.hpp"
-#include "lib/line_process.hpp"
 #include "lib/lossy_proxy.hpp"
 
-#include "process/support/cluster.hpp"
+#include "process/support/waiting.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
-#include <array>
-#include <filesystem>
 #include <list>
-#include <optional>
 #include <string>
 #include <vector>
 
 using namespace bench;
-using namespace std::chrono_literals;
 
 namespace {
-
-constexpr size_t members = 3;
-
-std::string loopback(uint16_t port) {
-  return fmt::format("127.0.0.1:{}", port);
-}
-
-/// Three members, each in a process of its own.
-class counter_cluster {
-public:
-  explicit counter_cluster(const options& opts) : directory_(opts.dir) {
-    for (size_t i = 0; i < members; ++i) {
-      addresses_.push_back(loopback(harness::free_port()));
-      ports_.push_back(harness::free_port());
-    }
-    for (size_t i = 0; i < members; ++i)
-      start(i);
-  }
-
-  const std::vector<uint16_t>& ports() const {
-    return ports_;
-  }
-
-  line_process& leader() {
-    return *processes_[find_leader()];
-  }
-
-  /// Kills the leader, and starts it again when another one leads.
-  void kill_leader() {
-    auto i = find_leader();
-    processes_[i].reset();
-    find_leader();
-    start(i);
-  }
-
-private:
-  void start(size_t i) {
-    auto dir = fmt::format("{}/m{}", directory_.path(), i + 1);
-    std::vector<std::string> args{
-      std::filesystem::read_symlink("/proc/self/exe").string(), "--member",
-      std::to_string(i + 1), dir, std::to_string(ports_[i])};
-    args.insert(args.end(), addresses_.begin(), addresses_.end());
-    processes_[i].emplace(args, fmt::format("{}-{}", dir, ++starts_));
-  }
-
-  size_t find_leader() {
-    auto result = members;
-    harness::await("a leader", [&] {
-      for (size_t i = 0; i < members; ++i)
-        if (processes_[i] && processes_[i]->ask("leads", 30s) == "yes")
-          result = i;
-      return result < members;
-    });
-    return result;
-  }
-
-  harness::temporary_directory directory_;
-  std::vector<std::string> addresses_;
-  std::vector<uint16_t> ports_;
-  std::array<std::optional<line_process>, members> processes_;
-  size_t starts_ = 0;
-};
 
 void count_through_faults(const options& opts, uint64_t count) {
   counter_cluster cluster{opts};
@@ -91,7 +25,8 @@ void count_through_faults(const options& opts, uint64_t count) {
   std::list<lossy_proxy> proxies;
   std::vector<std::string> addresses;
   for (auto port : cluster.ports())
-    addresses.push_back(loopback(proxies.emplace_back(port).port()));
+    addresses.push_back(
+      fmt::format("127.0.0.1:{}", proxies.emplace_back(port).port()));
   auto begin = harness::steady::now();
   counting_clients clients{addresses, 16, count};
   // Faults follow the progress, so that a run of any size has all of them.
@@ -120,18 +55,14 @@ void count_through_faults(const options& opts, uint64_t count) {
 void compare_rates(const options& opts) {
   counter_cluster cluster{opts};
   figures got;
-  auto measure = [&](const char* how, size_t open) {
-    auto line = fmt::format("{} {} {}", how, open, opts.span.count());
-    return std::stod(cluster.leader().ask(line, opts.span + 60s));
-  };
-  measure("once", 256);
+  cluster.rate_at_leader("once", 256);
   fmt::print("{:>4} | {:28} | {:28} | {}\n", "open", "plain, commands/s",
              "once, commands/s", "ratio");
   for (size_t open : {1, 16, 256}) {
     auto name = [&](auto* x) { return fmt::format("{}_{}", x, open); };
     for (size_t run = 0; run < opts.runs; ++run) {
-      auto plain = measure("plain", open);
-      auto once = measure("once", open);
+      auto plain = cluster.rate_at_leader("plain", open);
+      auto once = cluster.rate_at_leader("once", open);
       got.add(name("plain"), plain);
       got.add(name("once"), once);
       got.add(name("ratio"), once / plain);

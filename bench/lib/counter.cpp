@@ -52,12 +52,14 @@ struct counter_config : caf::actor_system_config {
 
 namespace {
 
+namespace read_as = caf::raft::read_as;
+
 using counter_handle = caf::raft::group_of<exact_counter>;
 
 // -- members ------------------------------------------------------------------
 
-/// Keeps one command open until the end.
-struct increment_loop {
+/// Keeps one request open until the end.
+struct request_loop {
   void go_on() const {
     if (harness::steady::now() >= end)
       return;
@@ -65,8 +67,16 @@ struct increment_loop {
       ++*done;
       go_on();
     };
+    // A lease read that has become a linearizable one does not count.
+    auto next_read = [*this](uint64_t, const read_as::stamp& stamp) {
+      *done += stamp.kind == read->kind ? 1 : 0;
+      go_on();
+    };
     auto again = [*this](const caf::error&) { go_on(); };
-    if (is_once)
+    if (read)
+      self->request(*group, caf::infinite, *read, read_count{})
+        .then(next_read, again);
+    else if (is_once)
       self
         ->request(*group, caf::infinite, caf::raft::as_client::once{},
                   increment{})
@@ -77,19 +87,27 @@ struct increment_loop {
 
   caf::event_based_actor* self;
   const counter_handle* group;
+  /// Null for commands.
+  const read_as::mode* read;
   bool is_once;
   harness::steady::time_point end;
   uint64_t* done;
 };
 
-double rate_of_increments(const counter_handle& group, bool is_once,
-                          size_t open, harness::milliseconds span) {
+double rate_of_requests(const counter_handle& group, const std::string& how,
+                        size_t open, harness::milliseconds span) {
+  read_as::mode mode;
+  for (auto kind : {read_as::kind::lease, read_as::kind::local})
+    if (how == to_string(kind))
+      mode.kind = kind;
+  auto* read = how == to_string(mode.kind) ? &mode : nullptr;
   auto begin = harness::steady::now();
   uint64_t done = 0;
   caf::scoped_actor self{group.home_system()};
   self->wait_for(self->spawn([&](caf::event_based_actor* client) {
+    request_loop loop{client, &group, read, how == "once", begin + span, &done};
     for (size_t i = 0; i < open; ++i)
-      increment_loop{client, &group, is_once, begin + span, &done}.go_on();
+      loop.go_on();
   }));
   return static_cast<double>(done) / harness::seconds_since(begin);
 }
@@ -104,7 +122,9 @@ int become_counter(const std::vector<std::string>& args) {
   me.data_dir = args.at(1);
   me.members.assign(args.begin() + 3, args.end());
   auto node = caf::raft::node::start(sys, me);
-  auto group = (*node)->spawn_group<exact_counter>().value();
+  caf::raft::settings with_lease;
+  with_lease.lease_duration = with_lease.election_timeout;
+  auto group = (*node)->spawn_group<exact_counter>(with_lease).value();
   auto port = static_cast<uint16_t>(std::stoul(args.at(2)));
   caf::raft::publish_group(group, port, "127.0.0.1").value();
   for (std::string line; std::getline(std::cin, line);) {
@@ -116,8 +136,8 @@ int become_counter(const std::vector<std::string>& args) {
       auto leads = caf::raft::ask(group, caf::raft::is_leader{});
       std::cout << (leads && *leads ? "yes" : "no") << std::endl;
     } else {
-      std::cout << rate_of_increments(group, verb == "once", open,
-                                      harness::milliseconds(ms))
+      std::cout << rate_of_requests(group, verb, open,
+                                    harness::milliseconds(ms))
                 << std::endl;
     }
   }

@@ -12,8 +12,9 @@
 namespace bench {
 
 /// Runs a member that publishes the group, until stdin ends. It answers the line
-/// "leads" with "yes" or "no". After "plain N MS" or "once N MS" it keeps N
-/// commands open for that long, and answers with their rate.
+/// "leads" with "yes" or "no". After "HOW N MS" it keeps N requests open for that
+/// long, and answers with their rate. HOW is "plain" or "once" for commands, and
+/// "linearizable", "lease" or "local" for queries.
 /// @param args ID DIRECTORY PORT ADDRESS...
 int become_counter(const std::vector<std::string>& args);
 
