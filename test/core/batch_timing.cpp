@@ -130,6 +130,29 @@ TEST_CASE("commands wait three times as long as the fastest follower takes") {
   CHECK(x.batch_delay.ends_at() == t0 + 1500us);
 }
 
+TEST_CASE("times in the log do not count as commands that are worth a wait") {
+  auto x = at_distance(100us);
+  record_of(x, 2).timing.acknowledged(900us);
+  auto propose_with_time = [&](size_t commands) {
+    append_time(x, wall_time{});
+    propose_many(x, commands);
+  };
+  // Sixteen clients, in two groups at first.
+  for (int i = 0; i < 2; ++i) {
+    propose_with_time(8);
+    store_all(x);
+  }
+  for (int round = 0; round < 8; ++round) {
+    acknowledge_at(x, 2, x.state.log.last_index().value);
+    REQUIRE(update_commit(x));
+    propose_with_time(15);
+    CHECK(must_delay(x, t0));
+    propose_many(x, 1);
+    CHECK(!must_delay(x, t0));
+    store_all(x);
+  }
+}
+
 TEST_CASE("commands do not wait if the other members are far away") {
   auto x = with_one_of_sixteen(50ms);
   record_of(x, 2).timing.acknowledged(50ms);

@@ -64,8 +64,8 @@ entry_id propose(leader& self, bytes_view command, entry_kind kind) {
 }
 
 void append_time(leader& self, wall_time time) {
-  append(self,
-         entry::make(self.state.log.last_index() + 1, self.state.term, time));
+  auto index = self.open_times.emplace_back(self.state.log.last_index() + 1);
+  append(self, entry::make(index, self.state.term, time));
 }
 
 void append(leader& self, entry new_entry) {
@@ -84,7 +84,11 @@ bool must_delay(leader& self, time_point now) {
   for (auto& [id, x] : self.peers)
     if (x.timing.usual && (!fastest || x.timing.usual < fastest))
       fastest = x.timing.usual;
-  return self.batch_delay.wait(ready.size(), size_in_bytes(ready),
+  auto times = self.open_times.end()
+               - std::ranges::lower_bound(self.open_times,
+                                          ready.front().index());
+  auto commands = ready.size() - static_cast<size_t>(times);
+  return self.batch_delay.wait(commands, size_in_bytes(ready),
                                fastest.value_or(timespan{}), now);
 }
 
@@ -232,7 +236,8 @@ bool update_commit(leader& self) {
   auto open = self.state.log.last_index().value - self.state.commit_index.value;
   if (index < self.first_own || !advance_commit(self.state, index))
     return false;
-  self.batch_delay.committed(open);
+  self.batch_delay.committed(open - self.open_times.size());
+  std::erase_if(self.open_times, [&](index_t x) { return x <= index; });
   return true;
 }
 

@@ -93,6 +93,9 @@ struct leader {
   /// The entries that were appended since the last `take_write`.
   log_write batch;
   group_commit_delay batch_delay;
+  /// The uncommitted entries from `append_time`. They are no commands: if
+  /// `batch_delay` counted them, it would wait for more clients than there are.
+  std::vector<index_t> open_times;
   read_queue reads;
   /// The newest round of heartbeats.
   round_t round;
