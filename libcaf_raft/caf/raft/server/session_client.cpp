@@ -139,6 +139,8 @@ private:
 
   static constexpr uint64_t max_after_doubt = 1024;
 
+  static constexpr size_t max_spare = 1024;
+
   /// An operation without an outcome. All attempts have its id.
   struct call {
     request_id id;
@@ -176,8 +178,15 @@ private:
   call& add(request_id id, operation::type what, timespan within) {
     auto end = deadline_of(now_, within, env_.options.request_timeout);
     auto patience = std::clamp((end - now_) / 4, pause, first_patience);
-    return calls_.emplace_hint(calls_.end(), id, call{id, what, end, patience})
-      ->second;
+    if (spare_.empty())
+      return calls_
+        .emplace_hint(calls_.end(), id, call{id, what, end, patience})
+        ->second;
+    auto node = std::move(spare_.back());
+    spare_.pop_back();
+    node.key() = id;
+    node.mapped() = {id, what, end, patience};
+    return calls_.insert(calls_.end(), std::move(node))->second;
   }
 
   void send(call& x) {
@@ -385,9 +394,9 @@ private:
   }
 
   /// @param result The last outcome, if it ends the call.
-  void end(call& x, outcome result = {}) {
-    auto keep_alive = calls_.extract(x.id);
-    bytes_ -= x.command.size();
+  void end(call& x, outcome&& result = {}) {
+    auto node = calls_.extract(x.id);
+    bytes_ -= std::exchange(x.command, {}).size();
     result.id = x.id;
     result.code = core::final_code(x.tries);
     if (result.code != errc::none)
@@ -408,6 +417,9 @@ private:
         sessions_.erase(renew->session);
     }
     env_.finish(result);
+    x.owner = nullptr;
+    if (spare_.size() < max_spare)
+      spare_.push_back(std::move(node));
   }
 
   static std::string explain(const call& x, const outcome& result) {
@@ -432,6 +444,8 @@ private:
   time_point now_;
   time_point armed_for_ = time_point::max();
   std::map<request_id, call> calls_;
+  /// The memory of calls that have ended. It is too large for malloc's fast bins.
+  std::vector<decltype(calls_)::node_type> spare_;
   size_t bytes_ = 0;
   std::map<session_id, open_one> sessions_;
   /// The session for commands that name none, and the call that opens the next.
