@@ -94,6 +94,29 @@ private:
   lease state_;
 };
 
+struct lock_door {};
+
+struct unlock_door {};
+
+struct door {
+  using commands = caf::raft::list<lock_door, unlock_door>;
+  using queries = caf::raft::list<>;
+  static constexpr bool snapshots = true;
+
+  bool apply(const caf::raft::entry_info& entry, const lock_door&) {
+    if (!entry.client || timers.size() > 0)
+      return false;
+    timers.when_gone(entry.client, unlock_door{});
+    return true;
+  }
+
+  bool apply(caf::raft::index_t, const unlock_door&) {
+    return true;
+  }
+
+  caf::raft::in_machine::timers<door> timers;
+};
+
 struct reset {};
 
 /// Has a codec that cannot decode it.
@@ -132,7 +155,7 @@ struct caf::raft::codec<application::unreadable> {
 };
 
 CAF_RAFT_REGISTER(application::counter, application::leases,
-                  application::newer_counter)
+                  application::newer_counter, application::door)
 
 namespace application {
 
@@ -146,6 +169,7 @@ using namespace std::chrono_literals;
 namespace {
 
 using namespace caf::raft;
+using namespace caf::raft::as_client;
 
 /// Throws on a negative amount, and on a query while the sum is odd.
 struct moody_counter {
@@ -493,12 +517,12 @@ TEST_CASE("a word before a query returns a stamp, also in another process") {
       CHECK(stamp.age);
       return stamp.kind;
     };
-    CHECK(kind_of(read_as::linearizable{}) == read_kind::linearizable);
+    CHECK(kind_of(read_as::linearizable{}) == read_as::kind::linearizable);
     // The group has no `lease_duration`.
-    CHECK(kind_of(read_as::lease{}) == read_kind::linearizable);
-    CHECK(kind_of(read_as::at_least{written}) == read_kind::at_least);
-    CHECK(kind_of(read_as::at_most{1h}) == read_kind::at_most);
-    CHECK(kind_of(read_as::local{}) == read_kind::local);
+    CHECK(kind_of(read_as::lease{}) == read_as::kind::linearizable);
+    CHECK(kind_of(read_as::at_least{written}) == read_as::kind::at_least);
+    CHECK(kind_of(read_as::at_most{1h}) == read_as::kind::at_most);
+    CHECK(kind_of(read_as::local{}) == read_as::kind::local);
   }
 }
 
@@ -530,6 +554,26 @@ TEST_CASE("a command with an id is applied once, through any handle") {
   CHECK(failure_of(unknown).operation == second);
 }
 
+TEST_CASE("only a session that a client has opened can hold a lock") {
+  one_node<door> it;
+  auto port = publish_group(it.group, 0, "127.0.0.1");
+  caf::actor_system_config cfg;
+  configure(cfg);
+  caf::actor_system sys{cfg};
+  remote_group<door> remote{sys, {fmt::format("127.0.0.1:{}", *port)}};
+  CHECK_FALSE(*ask(*remote, lock_door{}));
+  CHECK_FALSE(*ask(it.group, once{}, lock_door{}));
+  auto owner = std::make_optional<caf::scoped_actor>(sys);
+  auto first = *ask(*remote, open_session{1h, owner->address()});
+  auto second = *ask(it.group, open_session{1h});
+  CHECK(*ask(*remote, once{first}, lock_door{}));
+  CHECK_FALSE(*ask(it.group, once{second}, lock_door{}));
+  owner.reset();
+  auto end = std::chrono::steady_clock::now() + 60s;
+  while (!*ask(it.group, once{second}, lock_door{}))
+    REQUIRE(std::chrono::steady_clock::now() < end);
+}
+
 TEST_CASE("members refuse what only a newer version of a client knows") {
   one_node<counter> it;
   auto port = publish_group(it.group, 0, "127.0.0.1");
@@ -549,8 +593,8 @@ TEST_CASE("members refuse what only a newer version of a client knows") {
 
 TEST_CASE("one port serves several groups, and never the wrong one") {
   one_node<counter> it;
-  auto port = std::optional{*group_port::open(it.sys, 0, "127.0.0.1")};
-  CHECK_FALSE(group_port::open(it.sys, port->number(), "127.0.0.1"));
+  auto port = std::optional{*port_for_groups::open(it.sys, 0, "127.0.0.1")};
+  CHECK_FALSE(port_for_groups::open(it.sys, port->number(), "127.0.0.1"));
   auto second = *it.here->spawn_group<counter>({}, group_id{2});
   CHECK(*port->publish(it.group) == group_id{1});
   CHECK(*port->publish(second) == group_id{2});

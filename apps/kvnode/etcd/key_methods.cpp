@@ -176,9 +176,9 @@ void run_transaction(rpc& call, const translation& source, transaction x,
     return call.fail(error_of(error));
   if (source.largest_value > call.start().facts.max_value)
     return call.fail(error_of(raft::errc::too_large));
-  raft::read_mode mode;
+  raft::read_as::mode mode;
   if (source.local_reads > 0 && source.other_reads == 0)
-    mode.kind = raft::read_kind::local;
+    mode.kind = raft::read_as::kind::local;
   call.reply_after<Response>(std::move(x), std::move(complete), mode);
 }
 

@@ -189,7 +189,7 @@ bool rpc::may_send(const store_request& request) const {
 // -- the store ----------------------------------------------------------------
 
 void rpc::ask(const store_request& request, receiver then,
-              const raft::read_mode& mode) {
+              const raft::read_as::mode& mode) {
   if (!may_send(request))
     return fail(error_of(store_error::denied));
   if (!start_.prefix.empty()) {
@@ -206,7 +206,7 @@ void rpc::ask(const store_request& request, receiver then,
   }
   auto kind = kind_of(request);
   send(kind, encode_request(request), std::move(then),
-       kind == raft::request_kind::query ? mode : raft::read_mode{});
+       kind == raft::request_kind::query ? mode : raft::read_as::mode{});
 }
 
 /// A foreign key on a lease would keep its owner from revoking it.
@@ -229,8 +229,8 @@ void rpc::send_if_own(std::vector<lease_id> leases, raft::bytes command,
 }
 
 void rpc::send(raft::request_kind kind, raft::bytes payload, receiver then,
-               const raft::read_mode& mode) {
-  auto is_local = mode.kind == raft::read_kind::local;
+               const raft::read_as::mode& mode) {
+  auto is_local = mode.kind == raft::read_as::kind::local;
   auto take = [this, again = is_local ? payload : raft::bytes{},
                then = std::move(then)](const raft::outcome& x) mutable {
     auto repeat = [&] {

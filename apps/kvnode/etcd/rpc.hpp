@@ -108,13 +108,13 @@ public:
   /// @param then Gets the result, also one with an error. May be null.
   void ask(const store_request& request,
            std::function<void(const store_result&)> then,
-           const raft::read_mode& mode = {});
+           const raft::read_as::mode& mode = {});
 
   /// Answers with the result of a request, or fails with its error.
   /// @param complete Fills in the `Response`, except for its header.
   template <class Response, class Complete>
   void reply_after(const store_request& request, Complete complete,
-                   const raft::read_mode& mode = {}) {
+                   const raft::read_as::mode& mode = {}) {
     auto then = [this, complete](const store_result& result) {
       if (result.error != store_error::none)
         return fail(error_of(result.error));
@@ -147,7 +147,7 @@ private:
   void keep_alarm();
   bool may_send(const store_request& request) const;
   void send(raft::request_kind kind, raft::bytes payload, receiver then,
-            const raft::read_mode& mode);
+            const raft::read_as::mode& mode);
   void send_if_own(std::vector<lease_id> leases, raft::bytes command,
                    receiver then);
 

@@ -34,7 +34,7 @@ bool call_site::has_room() const {
 }
 
 void call_site::ask(raft::request_kind kind, raft::bytes payload,
-                    const raft::read_mode& mode,
+                    const raft::read_as::mode& mode,
                     std::function<void(const raft::outcome&)> then) {
   table_.ask(*this, ask_store{kind, std::move(payload), mode},
              {.on_outcome = std::move(then)});

@@ -65,7 +65,7 @@ public:
 
   bool has_room() const final;
   void ask(raft::request_kind kind, raft::bytes payload,
-           const raft::read_mode& mode,
+           const raft::read_as::mode& mode,
            std::function<void(const raft::outcome&)> then) final;
   void ask_status(std::function<void(const raft::status_report&)> then) final;
   void ask_to_lead(raft::server_id to,

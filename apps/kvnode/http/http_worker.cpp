@@ -181,7 +181,7 @@ void http_worker::submit(http_connection& from, raft::request_id id,
   if (!is_on_io_thread_)
     pacing_.asked(from.pace);
   auto add = [&](raft::request_kind kind, raft::bytes payload,
-                 const raft::read_mode& mode) {
+                 const raft::read_as::mode& mode) {
     batch_.requests.push_back(
       {id, kind, std::move(payload), time_left, from.number(), mode});
   };

@@ -69,7 +69,7 @@ public:
   // connection keep their order.
 
   virtual void ask(raft::request_kind kind, raft::bytes payload,
-                   const raft::read_mode& mode,
+                   const raft::read_as::mode& mode,
                    std::function<void(const raft::outcome&)> then)
     = 0;
 

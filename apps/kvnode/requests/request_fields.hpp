@@ -35,10 +35,11 @@ raft::result_of<std::vector<condition>>
 parse_conditions(const http_request& request);
 
 /// Parses how recent the answer to a read has to be.
-raft::result_of<raft::read_mode> parse_consistency(const query_string& from);
+raft::result_of<raft::read_as::mode>
+parse_consistency(const query_string& from);
 
 /// Returns the kind of a query that is this recent.
-raft::request_kind request_kind_for(const raft::read_mode& mode);
+raft::request_kind request_kind_for(const raft::read_as::mode& mode);
 
 /// Parses a decimal number other than zero.
 raft::result_of<lease_id> parse_lease_id(std::string_view text);

@@ -304,7 +304,7 @@ decode_any_command(raft::bytes_view from);
 raft::result_of<std::variant<query, store_request>>
 decode_any_query(raft::bytes_view from);
 
-/// As `raft::machine_versions::of_command`.
+/// As `raft::in_machine::versions::of_command`.
 uint64_t version_of_command(raft::bytes_view payload);
 
 raft::bytes encode_result(const store_result& x);

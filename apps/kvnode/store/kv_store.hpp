@@ -51,7 +51,7 @@ public:
   }
 
   /// Leaves queries to the store, which refuses them with `not_switched`.
-  raft::machine_versions runnable_versions() const override {
+  raft::in_machine::versions runnable_versions() const override {
     return {.oldest = 1, .newest = 2, .of_command = version_of_command};
   }
 

@@ -73,7 +73,8 @@ public:
     end_text = text;
   }
 
-  void ask(raft::request_kind kind, raft::bytes payload, const raft::read_mode&,
+  void ask(raft::request_kind kind, raft::bytes payload,
+           const raft::read_as::mode&,
            std::function<void(const raft::outcome&)> then) override {
     asked_.emplace_back([=, this] {
       raft::outcome result;

@@ -23,19 +23,22 @@ namespace op {
 struct open_session {
   /// It ends when its client has not used it for this long.
   timespan time_to_live{};
+  /// Not zero if a handle opens it for itself. Its end says nothing about a client,
+  /// so the state machine does not see it.
+  uint64_t is_hidden = 0;
 };
 
 struct renew_session {
-  session_id session;
+  as_client::session_id session;
 };
 
 struct close_session {
-  session_id session;
+  as_client::session_id session;
 };
 
 /// Applies the command, unless one with this number was applied before.
 struct once {
-  session_id session;
+  as_client::session_id session;
   uint64_t number = 0;
   /// The client asks no more for the numbers below this one.
   uint64_t done_below = 0;
@@ -43,7 +46,7 @@ struct once {
 
 /// Finds the command with this number, or makes sure that it is never applied.
 struct settle {
-  session_id session;
+  as_client::session_id session;
   uint64_t number = 0;
 };
 

@@ -10,6 +10,8 @@
 
 namespace caf::raft {
 
+using namespace in_machine;
+
 namespace {
 
 /// The limits of one round, which the commands of clients wait behind.
@@ -17,14 +19,14 @@ constexpr size_t max_due_operations = 1024;
 constexpr size_t max_due_bytes = 256 << 10;
 
 timer_table::session_test test_of(const core::sessions& xs) {
-  return [&xs](session_id id) { return xs.is_open(id); };
+  return [&xs](as_client::session_id id) { return xs.is_open(id); };
 }
 
 } // namespace
 
 /// Returns the time at which the leader has something to propose, if there is one.
 std::optional<wall_time> applier_state::next_due() {
-  auto result = ledger_.sessions.next_end();
+  auto result = ledger_.sessions.next_due(applied_.term);
   if (auto* timers = machine_->table_of_timers())
     timers->visit(test_of(ledger_.sessions), [&](timer_key, auto& x) {
       result = std::min(x.due, result.value_or(x.due));
@@ -36,7 +38,8 @@ std::optional<wall_time> applier_state::next_due() {
 
 void applier_state::on(const collect_due& msg) {
   due_operations result{.until = std::max(msg.now, time_)};
-  if (auto end = ledger_.sessions.next_end(); end && *end <= result.until)
+  auto end = ledger_.sessions.next_due(applied_.term);
+  if (end && *end <= result.until)
     result.operations.push_back(encode_operation({op::tick{*end}}));
   size_t size = 0;
   auto add = [&](timer_key key, const timer_table::timer& x) {
@@ -59,7 +62,7 @@ void applier_state::on(const collect_due& msg) {
   post(self_, env_.server, std::move(result));
 }
 
-void applier_state::session_ended(session_id id, operation_call&) {
+void applier_state::session_ended(as_client::session_id id, operation_call&) {
   if (auto* timers = machine_->table_of_timers())
     timers->session_ended(id);
 }

@@ -8,6 +8,12 @@
 
 namespace caf::raft::core {
 
+/// Such a read would take any state, even the empty one of a new member. So the
+/// applier checks it like a local one. It sees no barriers: these ask the leader.
+static bool is_from_zero(const read_as::mode& x) {
+  return x.kind == read_as::kind::at_least && !x.index;
+}
+
 // -- without the leader -------------------------------------------------------
 
 /// Confirms a read that needs no answer of the leader. Others keep waiting.
@@ -16,17 +22,20 @@ void open_requests::begin_read(iterator i) {
   if (has_lease && lease_.commit <= applied_)
     current_at_ = now_;
   auto& kind = i->mode.kind;
-  if (kind == read_kind::at_most && !is_proven(i->mode, current_at_))
-    kind = has_lease ? read_kind::lease : read_kind::linearizable;
-  if (kind == read_kind::lease && has_lease) {
+  if (kind == read_as::kind::at_most && !is_proven(i->mode, current_at_))
+    kind = has_lease ? read_as::kind::lease : read_as::kind::linearizable;
+  if (i->kind == open_kind::barrier && is_from_zero(i->mode))
+    kind = read_as::kind::linearizable;
+  if (kind == read_as::kind::lease && has_lease) {
     i->has_timed_proof = true;
     i->at.sent = now_;
     await_index(i, lease_.commit);
-  } else if (kind == read_kind::at_least) {
+  } else if (kind == read_as::kind::at_least) {
+    i->id = last_id_ + 1;
     wants_commit_ = wants_commit_ || i->mode.index > applied_;
     await_index(i, i->mode.index);
-  } else if (kind == read_kind::at_most || kind == read_kind::local) {
-    i->has_timed_proof = kind == read_kind::at_most;
+  } else if (kind == read_as::kind::at_most || kind == read_as::kind::local) {
+    i->has_timed_proof = kind == read_as::kind::at_most;
     run(i);
   }
   run_reads();
@@ -39,9 +48,9 @@ std::optional<timespan> open_requests::age_of(time_point current_at) const {
 }
 
 /// @pre The kind is `lease` or `at_most`.
-bool open_requests::is_proven(const read_mode& mode,
+bool open_requests::is_proven(const read_as::mode& mode,
                               time_point current_at) const {
-  if (mode.kind == read_kind::lease)
+  if (mode.kind == read_as::kind::lease)
     return lease_.holds(now_);
   auto age = age_of(current_at);
   return age && *age <= mode.age;
@@ -59,7 +68,7 @@ request_id open_requests::request_read_index() {
     auto i = waiting_queries_.begin();
     i->id = newest_attempt_;
     i->at.sent = now_;
-    if (i->mode.kind != read_kind::lease)
+    if (i->mode.kind != read_as::kind::lease)
       newest_strict_ = newest_attempt_;
     move(i, request_stage::asked, asked_queries_);
   }
@@ -92,10 +101,22 @@ void open_requests::confirm(request_id attempt, index_t index, bool by_lease) {
       finish(i, errc::none).entry.term = leader_.term;
       continue;
     }
-    i->mode.kind = by_lease ? read_kind::lease : read_kind::linearizable;
+    i->mode.kind = by_lease ? read_as::kind::lease
+                            : read_as::kind::linearizable;
     await_index(i, index);
   }
+  refuse_beyond(attempt, index);
   run_reads();
+}
+
+/// Ends the reads from before an attempt that name an entry after its read index.
+/// They cannot have that index from an answer, and it may never come.
+void open_requests::refuse_beyond(request_id attempt, index_t index) {
+  auto& xs = confirmed_queries_;
+  for (auto i = xs.end(); i != xs.begin() && (--i)->read_index > index;)
+    if (i->mode.kind == read_as::kind::at_least && i->id <= attempt)
+      finish(i++, errc::invalid_argument).text
+        = "the entry is after the last committed one, " + to_string(index);
 }
 
 void open_requests::ask_again() {
@@ -133,8 +154,8 @@ void open_requests::run(iterator i) {
   i->id = ++last_id_;
   // Keep the payload if the query may have to run again.
   auto payload = i->has_timed_proof ? i->payload : take_payload(*i);
-  ready_.push_back(
-    {i->id, std::move(payload), i->mode.kind == read_kind::local});
+  auto is_local = i->mode.kind == read_as::kind::local || is_from_zero(i->mode);
+  ready_.push_back({i->id, std::move(payload), is_local});
   move(i, request_stage::running, running_queries_);
   busy_since_ = busy_since_.value_or(now_);
 }
@@ -156,7 +177,7 @@ void open_requests::end_read(iterator i, index_t index, bytes answer) {
     i->mode = read_as::linearizable{};
     return move(i, request_stage::waiting, waiting_queries_);
   }
-  read_stamp stamp{index, age_of(i->current_at), i->mode.kind};
+  read_as::stamp stamp{index, age_of(i->current_at), i->mode.kind};
   auto& end = finish(i, errc::none);
   end.answer = std::move(answer);
   end.entry.index = index;
