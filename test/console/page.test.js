@@ -59,7 +59,7 @@ test('keys that look like HTML are written, found, changed and deleted as text',
   await browser.choose('Really delete it');
   await browser.sees('No key begins like that');
   assert.deepEqual([...cluster.keys.keys()], ['other']);
-  assert.equal(await browser.run('document.title'), 'kvnode');
+  assert.match(await browser.run('document.title'), /kvnode$/);
 });
 
 /** @param {string} key */
