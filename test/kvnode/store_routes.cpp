@@ -122,7 +122,7 @@ TEST_CASE("before the switch no newer request reaches the group") {
   auto fresh = std::make_shared<kv_content>();
   kv_store old{fresh};
   x.options.history = fresh;
-  for (auto [request, body] : std::vector<std::pair<const char*, const char*>>{
+  for (auto& one : std::vector<std::pair<const char*, const char*>>{
          {"POST /txn", "{}"},
          {"POST /leases", R"({"ttl":5})"},
          {"POST /leases/1", ""},
@@ -132,8 +132,11 @@ TEST_CASE("before the switch no newer request reaches the group") {
          {"GET /kv/a?revision=1", ""},
          {"GET /kv?revision=1", ""},
          {"GET /kv?lease=1", ""},
-         {"GET /kv?leases", ""}})
-    CHECK_MESSAGE(x.ask(request, body) == "503 update_pending", request);
+         {"GET /kv?leases", ""}}) {
+    CAPTURE(one.first);
+    auto& [request, body] = one;
+    CHECK(x.ask(request, body) == "503 update_pending");
+  }
   CHECK(x.message.find("held_up_by") != x.message.npos);
   CHECK(x.ask("GET /kv") == R"(200 {"items":[],"next":null})");
 }
@@ -174,7 +177,7 @@ TEST_CASE("the comparisons of a transaction mean what their names say") {
   x.ask("PUT /kv/a", "1");
   x.ask("PUT /kv/b", "1");
   x.ask("PUT /kv/a", "2");
-  for (auto [text, holds] : std::vector<std::pair<const char*, bool>>{
+  for (auto& one : std::vector<std::pair<const char*, bool>>{
          {R"("key":"a","exists":true)", true},
          {R"("key":"a","exists":false)", false},
          {R"("key":"c","exists":false)", true},
@@ -188,19 +191,20 @@ TEST_CASE("the comparisons of a transaction mean what their names say") {
          {R"("key":"a","lease":null)", true},
          {R"("key":"a","lease":"-7")", false},
          {R"("prefix":"","version":{"greater":2})", true},
-         {R"("prefix":"","version":{"greater":3})", false}})
-    CHECK_MESSAGE(x.json_of("POST /txn",
-                            fmt::format(R"({{"if":[{{{}}}]}})", text))
-                      .at("succeeded")
-                    == holds,
-                  text);
+         {R"("prefix":"","version":{"greater":3})", false}}) {
+    CAPTURE(one.first);
+    auto& [text, holds] = one;
+    CHECK(x.json_of("POST /txn", fmt::format(R"({{"if":[{{{}}}]}})", text))
+            .at("succeeded")
+          == holds);
+  }
 }
 
 TEST_CASE("a get in a transaction sorts, filters and limits") {
   routed_store x;
   for (auto key : {"b", "c", "a", "b"})
     x.ask(std::string{"PUT /kv/"} + key, "v");
-  for (auto [text, expected] : std::vector<std::pair<const char*, const char*>>{
+  for (auto& one : std::vector<std::pair<const char*, const char*>>{
          {R"("limit":2)", "avbv"},
          {R"("values":false)", "abc"},
          {R"("items":false)", ""},
@@ -209,13 +213,15 @@ TEST_CASE("a get in a transaction sorts, filters and limits") {
          {R"("sort":"created","descending":true,"max_created":3)", "cvbv"},
          {R"("min_version":4,"max_version":4)", "av"},
          {R"("min_created":3)", "avcv"}}) {
+    CAPTURE(one.first);
+    auto& [text, expected] = one;
     auto answer = x.json_of(
       "POST /txn",
       fmt::format(R"({{"then":{{"get":{{"prefix":"",{}}}}}}})", text));
     std::string found;
     for (auto& item : answer["results"][0]["get"]["items"])
       found += item.value("key", "") + item.value("value", "");
-    CHECK_MESSAGE(found == expected, text);
+    CHECK(found == expected);
   }
 }
 
@@ -273,7 +279,7 @@ TEST_CASE("only a transaction that may write has an unknown outcome") {
 
 TEST_CASE("a write with a lease has the same conditions as one without") {
   routed_store x;
-  for (auto& [request, expected] : std::vector<row>{
+  for (auto& one : std::vector<row>{
          {"PUT /kv/a?ttl=9 If-Match: *", "412 precondition_failed"},
          {"PUT /kv/a?ttl=9 If-Match: \"x\"", "412 precondition_failed"},
          {"PUT /kv/a?ttl=9 If-None-Match: *", "204 v4"},
@@ -288,8 +294,11 @@ TEST_CASE("a write with a lease has the same conditions as one without") {
          {"PUT /kv/a?ttl=9000000001", "400 bad_request"},
          {"PUT /kv/a?lease=0", "400 bad_request"},
          {"PUT /kv/a?lease=", "400 bad_request"},
-         {"PUT /kv/a?lease=1&ttl=5", "400 bad_request"}})
-    CHECK_MESSAGE(x.ask(request, "v") == expected, request);
+         {"PUT /kv/a?lease=1&ttl=5", "400 bad_request"}}) {
+    CAPTURE(one.request);
+    auto& [request, expected] = one;
+    CHECK(x.ask(request, "v") == expected);
+  }
   std::string id = x.json_of("GET /kv")["items"][0]["lease"];
   CHECK(x.json_of("GET /kv?lease=" + id)["ttl"] == 7);
 }
