@@ -29,9 +29,6 @@ constexpr size_t chunk_overhead = 20;
 /// About how much memory a header line takes besides its text.
 constexpr size_t line_overhead = 100;
 
-/// The limit of `http_request::has_small_body`.
-constexpr size_t max_small_body = 4 << 10;
-
 std::string_view view(boost::beast::string_view x) {
   return {x.data(), x.size()};
 }
@@ -436,8 +433,6 @@ http_request http_parser::request() const {
   result.announces_body = impl_->header->has_content_type
                           || impl_->header->transfer_encoding
                           || impl_->header->content_length > 0;
-  result.has_small_body = !impl_->header->transfer_encoding
-                          && impl_->header->content_length <= max_small_body;
   result.user_agent = impl_->header->user_agent;
   result.is_partial = impl_->header->is_partial;
   result.keep_alive = impl_->header->keep_alive;

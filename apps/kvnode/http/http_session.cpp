@@ -215,10 +215,7 @@ void http_session::check_header() {
   auto todo = route(request, cfg_.routes);
   // Health checks, for example, use no body. Without a token, a few of them
   // could take the memory for the bodies of all others.
-  // Clients of etcd send their token in a body.
-  auto is_stranger = cfg_.routes.tokens != nullptr && !todo.then.has_token
-                     && !(request.has_small_body
-                          && std::holds_alternative<open_call>(todo.first));
+  auto is_stranger = cfg_.routes.tokens != nullptr && !todo.then.has_token;
   if (!is_stranger && !is_forbidden(todo)) {
     if (is_first && reserve_body())
       return;

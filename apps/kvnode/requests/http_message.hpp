@@ -50,8 +50,6 @@ struct http_request {
   /// Whether a browser says that the page of another origin has caused the
   /// request, even one of the same site: another port of the same host.
   bool is_cross_origin = false;
-  /// The header limits the body to a few kilobytes.
-  bool has_small_body = false;
   std::string_view user_agent{};
   /// The last server-sent event that the client has got.
   std::optional<std::string_view> last_event_id{};
