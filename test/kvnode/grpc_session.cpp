@@ -260,14 +260,14 @@ TEST_CASE_FIXTURE(grpc_fixture, "a stream whose client has stalled is ended") {
   CHECK(all.unread_bytes == 0);
 }
 
-TEST_CASE_FIXTURE(grpc_fixture, "the group gets no more time than the client") {
+TEST_CASE_FIXTURE(grpc_fixture, "the group gives up soon after the client") {
   auto& x = client.unary("a", {{"grpc-timeout", "2S"}});
   client.unary("b", {{"grpc-timeout", "1H"}});
   carry();
   wait(500ms);
   calls[0].ask();
   calls[1].ask();
-  CHECK(asked.at(0).time_left == 1500ms);
+  CHECK(asked.at(0).time_left == 1600ms);
   CHECK(asked.at(1).time_left == 4900ms);
   wait(2s);
   // The client knows best when its time is over.

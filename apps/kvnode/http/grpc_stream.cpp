@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstring>
 #include <utility>
 
@@ -16,6 +17,10 @@ namespace {
 /// How much larger than a body a message may be: it also has the key, and a
 /// request that is a little too large gets the better error of its method.
 constexpr size_t message_margin = 1 << 20;
+
+/// How much longer than the client the group tries. Programs expect the error of
+/// their own deadline, which must not lose a race with ours.
+constexpr auto timeout_grace = std::chrono::milliseconds(100);
 
 /// How many full streams stop all others of their connection.
 constexpr size_t max_full_streams = 16;
@@ -42,7 +47,7 @@ grpc_stream::grpc_stream(grpc_session& session, int32_t id)
 void grpc_stream::open(const grpc_head& head,
                        std::optional<raft::timespan> timeout) {
   if (timeout)
-    deadline_ = session_.owner_.now() + *timeout;
+    deadline_ = session_.owner_.now() + *timeout + timeout_grace;
   call_ = session_.cfg_.open_grpc(head, *this);
   if (!call_)
     finish(grpc_code::unimplemented,
