@@ -107,13 +107,13 @@ TEST_CASE("a subscriber of a remote group is told when no leader is known any "
   CHECK(it.leaders() == std::vector<uint64_t>{0});
 }
 
-TEST_CASE("a remote client without a leader connects again each second") {
+TEST_CASE("a remote client without a leader connects again within a second") {
   remote_client_fixture it;
   it.tell(it.client, remote_lost{"a:1"});
   for (auto i = 0; i < 6; ++i) {
     it.dialer.take<dial_remote>();
     it.tell(it.client, remote_found{"a:1", {}, "refused"});
-    it.run_for(1500ms);
+    it.run_for(900ms);
     CHECK(it.dialer.all<dial_remote>().size() == 1);
   }
 }

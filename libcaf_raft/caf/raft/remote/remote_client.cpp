@@ -139,8 +139,9 @@ public:
     x.problem = msg.reason;
     x.has_answered = false;
     if (!msg.gateway) {
+      // Sessions must be renewed soon after an outage (`sessions::max_grace`).
       auto most = requests_.has_leader(now(self_)) ? longest_pause
-                                                   : pause_without_leader;
+                                                   : first_pause;
       x.pause = std::clamp(2 * x.pause, first_pause, most);
       x.next_dial = now(self_) + x.pause;
       return;
@@ -183,9 +184,6 @@ private:
   /// The pause after a failure to connect; doubled each time.
   static constexpr timespan first_pause = std::chrono::milliseconds(400);
   static constexpr timespan longest_pause = std::chrono::seconds(5);
-
-  /// Sessions must be renewed soon after an outage (`core::sessions::max_grace`).
-  static constexpr timespan pause_without_leader = std::chrono::seconds(1);
 
   static constexpr auto no_member_text
     = "this process is no member of the group; ask one of its members";

@@ -52,7 +52,7 @@ public:
   static constexpr size_t max_answer_bytes_in_all = 8 << 20;
 
   /// The time that clients have to reach a new leader. Those in other processes
-  /// look for one twice a second, and connect again after a second.
+  /// look for one twice a second, and try to connect as often.
   static constexpr timespan max_grace = std::chrono::seconds(2);
 
   struct past {
