@@ -29,8 +29,6 @@ void set_record(json& to, const key_record& from, const watch_topic& topic) {
   if (topic.wants_values)
     to["value"] = base64(from.value);
   set_numbers(to, from);
-  if (from.lease == 0)
-    to.erase("lease");
 }
 
 void encode_change(std::string& to, const key_change& x,

@@ -54,6 +54,9 @@ void swarm_reads::read_next() {
   auto newest = note_newest();
   read asked{draw_mode(newest), sim_.now(), newest};
   auto check = [this, asked](const outcome& x) {
+    if (x.code == errc::invalid_argument
+        && asked.mode.kind == read_as::kind::at_least)
+      sim_.rules().complain("a read of a committed entry is refused");
     if (x.code != errc::none)
       return;
     ++counts_.at(static_cast<size_t>(x.stamp.kind));
