@@ -119,25 +119,28 @@ store_factory(const options& opts, const std::shared_ptr<kv_content>& content) {
   };
 }
 
+/// @param bound Where clients are served.
 std::shared_ptr<etcd::server_facts>
 make_facts(const options& opts, const client_files& files,
-           const std::shared_ptr<kv_content>& content) {
+           const std::shared_ptr<kv_content>& content,
+           const std::string& bound) {
   auto result = std::make_shared<etcd::server_facts>();
   result->member = opts.node.id;
   result->tokens = files.tokens;
   result->progress_interval = opts.watch_progress;
   result->changes = content;
   result->max_value = opts.max_value;
+  result->name = opts.name;
+  result->client_urls = client_urls_of(opts, bound, machine_name());
   return result;
 }
 
-/// @param bound Where clients are served.
 keeper_settings
-make_keeper_settings(const options& opts, const std::string& bound,
+make_keeper_settings(const options& opts,
                      const std::shared_ptr<etcd::server_facts>& facts) {
-  return {.id = opts.node.id,
-          .name = opts.name,
-          .client_urls = client_urls_of(opts, bound, machine_name()),
+  return {.id = facts->member,
+          .name = facts->name,
+          .client_urls = facts->client_urls,
           .history = opts.history,
           .changes = facts->changes,
           .tell = [facts](const group_news& x) {
@@ -406,9 +409,6 @@ int run(options opts, const sigset_t& signals) {
   if (!files)
     return complain(files.error().text);
   report_left_out(opts, *files, lines);
-  auto content = std::make_shared<kv_content>();
-  auto facts = make_facts(opts, *files, content);
-  auto http_cfg = make_http_settings(opts, *files, content, facts);
   auto await_signal = [&](std::chrono::milliseconds limit) {
     return await_end(signals, on_terminal, limit) != 0;
   };
@@ -425,6 +425,9 @@ int run(options opts, const sigset_t& signals) {
     return cannot_serve(**host, listener.error());
   auto& address = listener->addresses().front();
   warn_of_reach(lines, opts, listener->addresses());
+  auto content = std::make_shared<kv_content>();
+  auto facts = make_facts(opts, *files, content, address);
+  auto http_cfg = make_http_settings(opts, *files, content, facts);
   caf::actor_system_config cfg;
   raft::configure(cfg);
   caf::actor_system sys{cfg};
@@ -435,7 +438,7 @@ int run(options opts, const sigset_t& signals) {
   auto group = (*node)->spawn_group(store_factory(opts, content), opts.group);
   if (!group)
     return complain(group.error().text);
-  start_keeper(*group, make_keeper_settings(opts, address, facts));
+  start_keeper(*group, make_keeper_settings(opts, facts));
   ask_status(sys, *group).wait();
   patience.reset();
   raft::repeated_task watch{raft::file_check_interval,

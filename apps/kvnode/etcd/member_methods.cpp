@@ -57,6 +57,7 @@ void serve_members(rpc& call, pb::Empty&) {
                                 const store_result& store) {
     if (status.members.value == nullptr)
       return call.fail(error_of(raft::errc::no_leader));
+    const auto& facts = call.start().facts;
     pb::MemberListResponse response;
     call.fill(*response.mutable_header(), {});
     for (const auto& member : status.members.value->members) {
@@ -65,9 +66,12 @@ void serve_members(rpc& call, pb::Empty&) {
       if (call.start().role != token_role::none)
         to.add_peerurls("http://" + on_one_line(member.address));
       to.set_islearner(is_learner(*status.members.value, member.id));
-      for (const auto& card : store.members)
-        if (card.id == member.id)
-          fill_card(to, card);
+      if (member.id == facts.member && !facts.name.empty())
+        fill_card(to, {member.id, facts.name, facts.client_urls});
+      else
+        for (const auto& card : store.members)
+          if (card.id == member.id)
+            fill_card(to, card);
     }
     call.reply(response);
   });

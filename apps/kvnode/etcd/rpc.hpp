@@ -33,6 +33,9 @@ struct server_facts {
   raft::timespan progress_interval = std::chrono::seconds(5);
   /// The history of this member's store. Required.
   std::shared_ptr<const change_source> changes{};
+  /// This member's card, which the store may not have yet. No name: unknown.
+  std::string name{};
+  std::string client_urls{};
   /// The largest value that a put may have, in bytes.
   size_t max_value = 1 << 20;
 };
