@@ -41,6 +41,24 @@ void check_contents(const cluster& servers) {
   }
 }
 
+/// Reads a key by etcd's JSON gateway.
+http_answer etcd_range(const cluster& servers, size_t id,
+                       const std::string& base64_key, uint64_t revision = 0) {
+  json request{{"key", base64_key}, {"revision", revision}};
+  return servers.client(id).post("/v3/kv/range", request.dump());
+}
+
+/// Returns the key as etcd's clients see it, as soon as the member serves them.
+json await_etcd_key(const cluster& servers, size_t id,
+                    const std::string& base64_key) {
+  http_answer found;
+  await("etcd's API", [&] {
+    found = etcd_range(servers, id, base64_key);
+    return found.status == 200;
+  });
+  return json::parse(found.body).at("kvs").at(0);
+}
+
 } // namespace
 
 TEST_CASE("a directory of the first release opens with all its data") {
@@ -58,6 +76,56 @@ TEST_CASE("a directory of the first release opens with all its data") {
       check_contents(servers);
       CHECK(read_until_answered(servers, 1, "new").body == "value");
     }
+}
+
+TEST_CASE("etcd's clients see the keys of the first release, without a past") {
+  cluster servers{{.members = 1}};
+  unpack("format_2", servers.data_dir(1));
+  servers.start(1);
+  // "key1", which was written twice.
+  auto key = await_etcd_key(servers, 1, "a2V5MQ==");
+  CHECK(key.at("value") == "dmFsdWUgMzE="); // "value 31"
+  CHECK(key.at("version") == "1");
+  CHECK(key.at("create_revision") == key.at("mod_revision"));
+  auto old = read_until_answered(servers, 1, "key1");
+  CHECK(old.header("etag") == key.at("mod_revision").dump());
+  CHECK(etcd_range(servers, 1, "a2V5MQ==", 10).body.find("has been compacted")
+        != std::string::npos);
+  write_until_done(servers, "key1", "new");
+  servers.kill(1);
+  servers.start(1);
+  auto later = await_etcd_key(servers, 1, "a2V5MQ==");
+  CHECK(later.at("create_revision") == key.at("create_revision"));
+  CHECK(later.at("version") != "1");
+}
+
+// scripts/check-update builds the older program and runs this.
+TEST_CASE("a cluster is updated before it serves etcd's clients") {
+  const auto* older = getenv("CAF_RAFT_OLDER_KVNODE");
+  if (older == nullptr) {
+    MESSAGE("skipped: CAF_RAFT_OLDER_KVNODE names no program");
+    return;
+  }
+  cluster servers{{.args = quick_timing()}};
+  servers.use_program(3, older);
+  servers.start_all();
+  servers.await_leader();
+  write_until_done(servers, "a", "b", 3);
+  for (size_t id = 1; id <= 2; ++id) {
+    auto refused = servers.client(id).post("/v3/kv/put", R"({"key":"YQ=="})");
+    CHECK(refused.status == 503);
+    CHECK(refused.body.find("needs a newer kvnode at all members")
+          != std::string::npos);
+  }
+  // The old member could not apply this after an entry that it does not know.
+  write_until_done(servers, "c", "d");
+  CHECK(read_until_answered(servers, 3, "c").body == "d");
+  CHECK(servers.stop(3).code == 0);
+  servers.use_program(3, {});
+  servers.start(3);
+  for (size_t id = 1; id <= servers.size(); ++id)
+    CHECK(await_etcd_key(servers, id, "YQ==").at("value") == "Yg==");
+  CHECK(servers.await_equal().size() == 2);
 }
 
 // scripts/check-update builds the older program and runs this.

@@ -12,7 +12,8 @@
 using namespace harness;
 
 TEST_CASE("overwriting the same keys does not increase memory") {
-  cluster servers;
+  // The first writes fill the history, too.
+  cluster servers{{.args = {"--history-bytes", "2000000"}}};
   servers.start_all();
   servers.await_leader();
   std::string value(1000, 'v');
@@ -44,6 +45,23 @@ TEST_CASE("overwriting the same keys does not increase memory") {
                         before[i] / 1024, writes, after[i] / 1024));
     CHECK(after[i] < before[i] + before[i] / 4 + (8 << 20));
   }
+}
+
+TEST_CASE("the history of large values is bounded by its size") {
+  constexpr uint64_t limit = 4 << 20;
+  cluster servers{
+    {.members = 1, .args = {"--history-bytes", std::to_string(limit)}}};
+  servers.start_all();
+  servers.await_leader();
+  auto client = servers.client(1);
+  std::string value(1 << 20, 'v');
+  for (int i = 0; i < 40; ++i)
+    REQUIRE(client.put("/kv/large", value).status == 204);
+  await("a smaller history", [&] {
+    auto status = json::parse(client.post("/v3/maintenance/status").body);
+    return std::stoull(status.at("dbSize").get<std::string>())
+           < 2 * limit + 2 * value.size();
+  });
 }
 
 TEST_CASE("no file or socket would be inherited by another program") {

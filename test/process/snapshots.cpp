@@ -107,6 +107,7 @@ TEST_CASE("a requested snapshot is on disk when it is acknowledged") {
   cluster servers{{.args = quick_timing()}};
   servers.start_all();
   auto leader = servers.await_leader();
+  await_cards(servers);
   write_many(servers, leader, 30, 7, 10);
   auto answer = servers.client(leader).post("/snapshot", "");
   REQUIRE(answer.status == 200);
@@ -122,6 +123,8 @@ TEST_CASE("a requested snapshot is on disk when it is acknowledged") {
 
 TEST_CASE("disk use stays bounded while the same keys are overwritten") {
   cluster servers{{.members = 1, .args = with_snapshots("1000")}};
+  // Snapshots contain the history. The first round fills it.
+  servers.give_arguments(1, {"--history-bytes", "300000"});
   servers.start_all();
   servers.await_leader();
   auto round = [&] {

@@ -136,6 +136,19 @@ http_answer read_until_answered(const cluster& servers, size_t id,
   return result;
 }
 
+void await_cards(const cluster& servers) {
+  // A member lists its own card before it is committed, so ask two.
+  for (size_t id : {size_t{1}, servers.size()})
+    await("the cards of all members", [&] {
+      auto listed = servers.client(id).post("/v3/cluster/member/list");
+      if (listed.status != 200)
+        return false;
+      auto members = json::parse(listed.body).at("members");
+      return std::all_of(members.begin(), members.end(),
+                         [](auto& x) { return x.contains("name"); });
+    });
+}
+
 void check_all(const cluster& servers, workload& clients) {
   auto seen = clients.stop();
   MESSAGE("answers: " << clients.counts());

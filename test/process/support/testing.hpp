@@ -68,6 +68,10 @@ http_answer read_until_answered(const cluster& servers, size_t id,
                                 const std::string& key,
                                 steady::duration bound = seconds(30));
 
+/// Waits until all members have announced themselves. After that, a new cluster adds
+/// no entries by itself.
+void await_cards(const cluster& servers);
+
 /// Stops the clients and checks the results: all members have the same
 /// contents, no acknowledged write is missing, and the history is linearizable.
 /// All members must be running and connected.
