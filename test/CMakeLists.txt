@@ -6,7 +6,7 @@ find_package(doctest REQUIRED)
 
 # Compiling tests takes longer than running them, so only those that compute much are
 # optimized, and only a little. Only reports of sanitizers need their line numbers.
-set(optimized_tests storage)
+set(optimized_tests storage store)
 add_compile_options($<$<CONFIG:RelWithDebInfo>:-O1>)
 if(NOT CAF_RAFT_SANITIZE)
   add_compile_options($<$<CONFIG:RelWithDebInfo>:-g0>)
@@ -111,6 +111,8 @@ foreach(name http_limits http_server http_two_steps)
     PROPERTIES LABELS unit TIMEOUT 900 ENVIRONMENT KVNODE_TEST_HTTP_THREADS=3
                FAIL_REGULAR_EXPRESSION "test cases: +0 ")
 endforeach()
+# The simulation replaces the clocks of its program, so this is not a part of test_kvnode.
+caf_raft_add_test_program(store kvnode_lib caf_raft_test)
 caf_raft_add_test_program(kvctl kvctl_lib)
 # Only the swarm, for scripts/run-swarm.
 add_executable(swarm EXCLUDE_FROM_ALL actors/sim_swarm.cpp)

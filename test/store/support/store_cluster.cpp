@@ -1,0 +1,143 @@
+#include "store/support/store_cluster.hpp"
+
+#include "kvnode/store/keeper.hpp"
+#include "kvnode/store/kv_store.hpp"
+
+#include <caf/raft/node.hpp>
+
+#include <fmt/format.h>
+
+#include <utility>
+#include <vector>
+
+namespace kvnode::testing {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// The real store, which also tells the cluster what it does.
+class observed_store : public kv_store {
+public:
+  observed_store(store_cluster& cluster, raft::server_id id,
+                 std::shared_ptr<kv_content> content, raft::timespan offset)
+    : kv_store(std::move(content), false,
+               [&cluster, offset] { return cluster.sim.now() + offset; }),
+      cluster_(cluster),
+      id_(id) {
+    // nop
+  }
+
+  raft::bytes apply_entry(const raft::entry_info& entry,
+                          raft::bytes_view payload) override {
+    auto answer = kv_store::apply_entry(entry, payload);
+    auto decoded = decode_any_command(payload);
+    auto* request = std::get_if<store_request>(&*decoded);
+    cluster_.truth.applied(*this, entry, request,
+                           request ? result_in(answer) : store_result{},
+                           cluster_.sim.now());
+    return answer;
+  }
+
+  void upgrade_state(const raft::entry_info& entry) override {
+    kv_store::upgrade_state(entry);
+    kv_store::enter_version(entry.version);
+    cluster_.truth.applied(*this, entry, nullptr, {}, cluster_.sim.now());
+  }
+
+  raft::bytes query(raft::bytes_view payload) override {
+    auto answer = kv_store::query(payload);
+    auto decoded = decode_any_query(payload);
+    auto* request = std::get_if<store_request>(&*decoded);
+    if (request && std::holds_alternative<due_leases>(*request)
+        && cluster_.on_due)
+      for (auto& x : result_in(answer).due)
+        cluster_.on_due(id_, x);
+    return answer;
+  }
+
+  std::unique_ptr<raft::state_loader>
+  loader_of_version(uint64_t version) override {
+    auto process = cluster_.process(id_);
+    if (process && !process->watches.empty())
+      ++cluster_.seen["snapshot loaded beside a watch"];
+    return kv_store::loader_of_version(version);
+  }
+
+private:
+  store_cluster& cluster_;
+  raft::server_id id_;
+};
+
+} // namespace
+
+store_cluster::store_cluster(uint64_t seed, history_limits limits,
+                             tally& counts)
+  : seen(counts),
+    truth(limits, counts, [this](const std::string& x) { complain(x); }),
+    sim(settings_for(seed, limits)) {
+  // nop
+}
+
+raft::testing::cluster_settings
+store_cluster::settings_for(uint64_t seed, history_limits limits) {
+  raft::init_global_meta_objects<caf::id_block::kvnode_keeper>();
+  raft::testing::cluster_settings result;
+  result.seed = seed;
+  result.members = seed % 3 == 0 ? 5 : 3;
+  result.group.snapshot_ratio = 0;
+  result.probe.compares_states = true;
+  // For the experiments of the simulation after members have differed.
+  result.make_machine = [] { return std::make_unique<kv_store>(); };
+  result.make_machine_of = [this](raft::server_id id, raft::group_id) {
+    starting_ = std::make_shared<store_process>();
+    return std::make_unique<observed_store>(*this, id, starting_->content,
+                                            draw(1000) * 1s);
+  };
+  result.application = [this, limits](raft::server_id id, raft::group_id,
+                                      const raft::group_actor& group) {
+    starting_->group = group;
+    starting_->urls = fmt::format("http://start-{}:1", ++starts_);
+    auto tell = [this](const group_news& x) {
+      if (x.has_leader)
+        truth.elected(x.term, sim.now());
+    };
+    start_keeper(group, {.id = id,
+                         .name = "member",
+                         .client_urls = starting_->urls,
+                         .history = limits,
+                         .changes = starting_->content,
+                         .tell = tell});
+    processes_[id] = starting_;
+    return std::exchange(starting_, nullptr);
+  };
+  return result;
+}
+
+void store_cluster::repeat(raft::timespan longest, std::function<bool()> f) {
+  auto pause = longest * static_cast<int64_t>(1 + draw(1000)) / 1000;
+  sim.at(sim.now() + pause, [this, longest, f = std::move(f)] {
+    if (f())
+      repeat(longest, f);
+  });
+}
+
+raft::server_id store_cluster::any_member() {
+  auto ids = sim.ids();
+  std::erase_if(ids, [this](auto id) { return !sim.is_up(id); });
+  return ids.empty() ? raft::server_id{} : ids[draw(ids.size())];
+}
+
+void store_cluster::ask(raft::server_id at, const store_request& request,
+                        result_handler then, const raft::read_mode& mode) {
+  if (!at || !sim.is_up(at))
+    return;
+  auto on_outcome = [then = std::move(then)](const raft::outcome& x) {
+    if (x.code == raft::errc::none && then)
+      then(result_in(x.answer));
+  };
+  sim.submit(at, only_group, kind_of(request), encode_request(request), 2s,
+             on_outcome, mode);
+}
+
+} // namespace kvnode::testing

@@ -1,0 +1,83 @@
+#pragma once
+
+#include "caf/raft/testing/sim_cluster.hpp"
+#include "kvnode/store/kv_content.hpp"
+#include "kvnode/watch/watch_hub.hpp"
+#include "store/support/true_history.hpp"
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+namespace kvnode::testing {
+
+constexpr raft::group_id only_group{1};
+
+/// The parts of a running member that its clients use.
+struct store_process {
+  raft::group_actor group;
+  std::shared_ptr<kv_content> content = std::make_shared<kv_content>();
+  /// When the hub wants its next turn.
+  raft::time_point next_turn{};
+  watch_hub hub{content, [this] { next_turn = {}; }};
+  /// By the number of their client.
+  std::map<size_t, std::unique_ptr<watch>> watches;
+  /// The URLs on its card, which are new at each start.
+  std::string urls;
+};
+
+/// A simulated cluster whose members run the real store, keeper and hub of watches.
+class store_cluster {
+public:
+  using result_handler = std::function<void(const store_result&)>;
+
+  store_cluster(uint64_t seed, history_limits limits, tally& counts);
+
+  /// Returns a number below `bound`.
+  uint64_t draw(uint64_t bound) {
+    return sim.rng()() % bound;
+  }
+
+  /// Calls `f` again and again, after pauses of up to `longest`, while it returns
+  /// true.
+  void repeat(raft::timespan longest, std::function<bool()> f);
+
+  /// Returns a member that is up; none if all are down.
+  raft::server_id any_member();
+
+  /// Returns null if the member is down.
+  std::shared_ptr<store_process> process(raft::server_id id) {
+    return processes_[id].lock();
+  }
+
+  /// Sends a request to a member if it is up. Calls `then` if there is a result.
+  void ask(raft::server_id at, const store_request& request,
+           result_handler then = {}, const raft::read_mode& mode = {});
+
+  /// Lets the simulation fail after the present message.
+  void complain(const std::string& text) {
+    sim.rules().complain(text);
+  }
+
+  tally& seen;
+  true_history truth;
+  /// Is called when a leader has found that a lease is due, before its keeper
+  /// hears of that.
+  std::function<void(raft::server_id, const expire_lease&)> on_due;
+
+private:
+  raft::testing::cluster_settings settings_for(uint64_t seed,
+                                               history_limits limits);
+
+  std::map<raft::server_id, std::weak_ptr<store_process>> processes_;
+  /// Between the creation of a member's store and that of its keeper.
+  std::shared_ptr<store_process> starting_;
+  size_t starts_ = 0;
+
+public:
+  /// The last member, since its processes use the others until they end.
+  raft::testing::sim_cluster sim;
+};
+
+} // namespace kvnode::testing

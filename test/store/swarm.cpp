@@ -1,0 +1,187 @@
+// Whole clusters of kvnode's store under faults (docs/testing.md). CAF_RAFT_SEED=S
+// runs seed S, CAF_RAFT_SEEDS=N the first N seeds, and CAF_RAFT_SEEDS=A-B those from A
+// to B.
+
+#include "caf/raft/testing/same_everywhere.hpp"
+#include "caf/raft/testing/swarm_faults.hpp"
+#include "store/support/store_clients.hpp"
+#include "store/support/watch_client.hpp"
+
+#include <doctest/doctest.h>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <deque>
+#include <string>
+#include <utility>
+
+using namespace kvnode;
+using namespace kvnode::testing;
+using namespace std::chrono_literals;
+
+namespace {
+
+using raft::testing::fault_kind;
+
+constexpr uint64_t usual_seeds = 8;
+
+std::pair<uint64_t, uint64_t> seeds_to_run() {
+  if (auto* only = std::getenv("CAF_RAFT_SEED"))
+    return {std::stoull(only), std::stoull(only)};
+  auto* value = std::getenv("CAF_RAFT_SEEDS");
+  std::string text = value ? value : std::to_string(usual_seeds);
+  auto dash = text.find('-');
+  if (dash == text.npos)
+    return {1, std::stoull(text)};
+  return {std::stoull(text), std::stoull(text.substr(dash + 1))};
+}
+
+raft::testing::fault_plan faults_of(uint64_t seed) {
+  auto result = raft::testing::draw_plan(seed).faults;
+  // The first two can leave no majority. Ages need steady clocks.
+  for (auto x : {fault_kind::rot, fault_kind::wipe, fault_kind::clock})
+    std::erase(result.kinds, x);
+  if (result.kinds.empty())
+    result.kinds = {fault_kind::crash, fault_kind::isolate};
+  return result;
+}
+
+history_limits limits_of(uint64_t seed) {
+  if (seed % 4 == 0)
+    return {.bytes = 4000};
+  return {.age = (1 + seed % 5) * 1s};
+}
+
+/// Gives each hub a turn when it has asked for one, and only then.
+void turn_hubs(store_cluster& cluster) {
+  auto& sim = cluster.sim;
+  for (auto id : sim.ids())
+    if (auto x = cluster.process(id);
+        x && !sim.is_paused(id) && x->next_turn <= sim.now()) {
+      x->next_turn = raft::time_point::max();
+      auto wanted = x->hub.turn(sim.now(), cluster.draw(2) == 0);
+      x->next_turn = std::min(x->next_turn, wanted);
+    }
+}
+
+/// Checks a cluster that has been left alone for a while.
+void check_rest(store_cluster& cluster, history_limits limits,
+                const std::vector<raft::server_id>& members) {
+  CHECK(cluster.truth.leases() == 0);
+  // This compares the snapshots, too.
+  auto answer = same_everywhere(cluster.sim, only_group,
+                                encode_request(describe_store{}), members);
+  auto store = result_in(answer);
+  CHECK(store.history_bytes <= 2 * limits.bytes);
+  if (limits.age < least_history_age)
+    CHECK(store.compacted >= store.revision);
+  for (auto id : members)
+    CHECK(std::count_if(store.members.begin(), store.members.end(),
+                        [&](auto& x) {
+                          return x.id == id
+                                 && x.client_urls == cluster.process(id)->urls;
+                        })
+          == 1);
+}
+
+void run(uint64_t seed, tally& seen) {
+  auto limits = limits_of(seed);
+  store_cluster cluster{seed, limits, seen};
+  auto& sim = cluster.sim;
+  sim.start_all();
+  REQUIRE(sim.run_until([&] { return !!cluster.truth.newest(); }, 10s));
+  // Let the others switch, too.
+  sim.run_for(1s);
+  cluster.repeat(40ms, [&] {
+    turn_hubs(cluster);
+    return true;
+  });
+  std::deque<watch_client> watches;
+  for (auto [key, end] : {std::pair{"a", "z"},
+                          {"account/", "account0"},
+                          {"account/", "account0"},
+                          {"account/1", ""},
+                          {"leased/", "leased0"},
+                          {"leased/shared", "plain/2"}})
+    watches.emplace_back(cluster, watches.size(), key, end);
+  store_clients clients{cluster};
+  clients.start();
+  raft::testing::swarm_faults faults{sim, faults_of(seed)};
+  faults.start();
+  sim.run_for(30s);
+  faults.stop();
+  sim.run_for(5s);
+  clients.stop();
+  for (auto& x : watches)
+    x.calm_down();
+  sim.run_for(20s);
+  seen["fault"] += faults.count();
+  check_rest(cluster, limits, faults.sound());
+  for (auto& x : watches)
+    CHECK(x.has_all_changes());
+}
+
+} // namespace
+
+TEST_CASE("transactions, watches, leases and history keep their promises") {
+  auto [first, last] = seeds_to_run();
+  tally seen;
+  for (auto seed = first; seed <= last; ++seed) {
+    CAPTURE(seed);
+    run(seed, seen);
+  }
+  std::string summary;
+  for (auto& [what, count] : seen)
+    summary += fmt::format("\n{:8} {}", count, what);
+  MESSAGE(summary);
+  // Fewer seeds may miss the rare ones.
+  if (last - first + 1 < usual_seeds)
+    return;
+  for (std::string what : {"fault",
+                           "transfer done",
+                           "transfer in conflict",
+                           "transfer refused",
+                           "range in the past",
+                           "range compacted",
+                           "revision watched",
+                           "watch goes on at another member",
+                           "watch begins ahead of its member",
+                           "watch compacted",
+                           "progress beyond the last event",
+                           "snapshot loaded beside a watch",
+                           "lease renewed",
+                           "lease revoked",
+                           "lease expired with several keys",
+                           "expiry after a renewal",
+                           "expiry in a later term",
+                           "compaction by age",
+                           "compaction by size",
+                           "compaction by a client"})
+    CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);
+}
+
+TEST_CASE("an idle cluster without leases adds no entries") {
+  tally seen;
+  store_cluster cluster{1, {}, seen};
+  auto& sim = cluster.sim;
+  sim.start_all();
+  sim.run_for(5s);
+  auto before = sim.rules().committed_entries(only_group);
+  sim.run_for(11min);
+  CHECK(sim.rules().committed_entries(only_group) == before);
+}
+
+TEST_CASE("many leases end together, in time") {
+  tally seen;
+  store_cluster cluster{1, {}, seen};
+  cluster.sim.start_all();
+  cluster.sim.run_for(5s);
+  for (lease_id id = 1; id <= 300; ++id)
+    cluster.ask(cluster.any_member(), grant_lease{id, 2});
+  cluster.sim.run_for(1900ms);
+  CHECK(cluster.truth.leases() == 300);
+  cluster.sim.run_for(400ms);
+  CHECK(cluster.truth.leases() == 0);
+}
