@@ -5,7 +5,17 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <unistd.h>
+
+#include <array>
+
 namespace kvnode {
+
+std::string machine_name() {
+  std::array<char, 256> name{};
+  return gethostname(name.data(), name.size() - 1) == 0 ? name.data()
+                                                        : "localhost";
+}
 
 std::string client_urls_of(const options& opts, const std::string& bound,
                            const std::string& machine) {

@@ -6,6 +6,8 @@
 
 namespace kvnode {
 
+std::string machine_name();
+
 /// Returns the URLs that this member announces, separated by commas: those of
 /// `--advertise-client-urls`, or else one with the host of `--host`. A wildcard is
 /// replaced by the host of the member's entry in `--cluster`, and if that is one, too,
