@@ -272,9 +272,23 @@ TEST_CASE_FIXTURE(hub_fixture, "a crowd falls behind while the thread is busy, "
   for (auto& x : sinks)
     sent += x.count;
   CHECK(sent < 200'000);
-  CHECK(single.count > 19'000);
+  // It lags by one pause, which is below a tenth of a second.
+  CHECK(single.count > 18'000);
   settle();
   CHECK(sinks[500].count == 20'000);
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "many writers come first on a slow machine") {
+  for (int i = 0; i < 1000; ++i)
+    add({.key = "a"});
+  // 64 of them get through ten times in a second.
+  for (int i = 0; i < 1000; ++i) {
+    for (int j = 0; j < 64 && i % 100 == 0; ++j)
+      history->write({"a"});
+    now += 1ms;
+    turn(true);
+  }
+  CHECK(sinks[500].count <= 64);
 }
 
 TEST_CASE_FIXTURE(hub_fixture, "a few watches do not wait for a round") {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace kvnode {
 
@@ -29,12 +30,17 @@ void watch_pacing::observe(raft::time_point now, bool is_busy,
   now_ = now;
   if (is_busy)
     busy_until_ = now + busy_after_request;
+  if (std::exchange(newest_, newest) != newest)
+    ++bursts_;
   if (now - counted_since_ < counting_period)
     return;
   auto writes = static_cast<int64_t>(newest.value - counted_from_.value);
-  pause_factor_
-    = std::clamp<int64_t>(writes / ((now - counted_since_) / time_per_write), 1,
-                          highest_pause_factor);
+  auto by_rate = writes / ((now - counted_since_) / time_per_write);
+  // Writes that come together have waited: the machine is at its limit, however
+  // low that is. The rate alone would fall with each event that slows them.
+  auto by_burst = writes / std::max<int64_t>(std::exchange(bursts_, 0), 1);
+  pause_factor_ = std::clamp<int64_t>(std::max(by_rate, by_burst), 1,
+                                      highest_pause_factor);
   counted_since_ = now;
   counted_from_ = newest;
 }

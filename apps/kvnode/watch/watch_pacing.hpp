@@ -9,9 +9,9 @@ namespace kvnode {
 /// Decides when a thread may send the next round of events.
 ///
 /// While the thread has requests, a pause follows each round: as long as the round
-/// has cost, and up to 19 times as long if the store is written fast. Watches
-/// then get a twentieth of the time, and fall behind if they need more. Small rounds
-/// are paid from savings, so a few watches do not wait.
+/// has cost, and up to 19 times as long if the store is written fast or in
+/// bursts. Watches then get a twentieth of the time, and fall behind if they need
+/// more. Small rounds are paid from savings, so a few watches do not wait.
 class watch_pacing {
 public:
   /// Notes the load in a turn of the thread.
@@ -30,6 +30,9 @@ private:
   /// The start of the period in which writes are counted.
   raft::time_point counted_since_{};
   version_t counted_from_{};
+  version_t newest_{};
+  /// The turns of this period that have seen new writes.
+  int64_t bursts_ = 0;
   int64_t pause_factor_ = 1;
 };
 
