@@ -12,7 +12,7 @@ struct history_limits {
   caf::raft::timespan age = std::chrono::minutes(10);
   /// Above this size, history is forgotten after `least_history_age`; above twice
   /// this size, at once.
-  uint64_t bytes = 256 << 20;
+  uint64_t bytes = 64 << 20;
 };
 
 /// The time that a client has to go on from a revision that it has read.
