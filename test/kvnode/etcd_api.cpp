@@ -264,11 +264,19 @@ TEST_CASE_FIXTURE(api_fixture, "a token holds for all that a request touches") {
 }
 // clang-format on
 
+TEST_CASE_FIXTURE(api_fixture, "the deepest transaction gets a whole answer") {
+  auto nest = [](const std::string& x) {
+    return R"({"success":[{"request_txn":)" + x + "}]}";
+  };
+  std::string deep = R"({"success":[{"request_put":{"key":"YQ=="}},)"
+                     R"({"request_range":{"key":"YQ=="}}]})";
+  for (int i = 0; i < 30; ++i)
+    deep = nest(deep);
+  CHECK(post("kv/txn", deep).find(R"("count":"1")") != deep.npos);
+  CHECK(post("kv/txn", nest(deep)).find("too deeply") != deep.npos);
+}
+
 TEST_CASE_FIXTURE(api_fixture, "the gateway refuses values of another type") {
-  std::string deep;
-  for (int i = 0; i < 60; ++i)
-    deep = R"({"success":[{"request_txn":)" + (i == 0 ? "{}" : deep) + "}]}";
-  CHECK(post("kv/txn", deep).find("too deeply") != deep.npos);
   CHECK(post("kv/txn", R"({"success":{}})").starts_with("400 "));
   for (const auto* field :
        {R"("limit":2.0)", R"("limit":9223372036854775808)", R"("limit":"1x")",

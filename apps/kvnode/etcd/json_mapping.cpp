@@ -19,8 +19,9 @@ namespace {
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 
-/// As for binary messages.
-constexpr int max_message_depth = 100;
+/// libprotobuf stops writing JSON below a depth of 64, and the response to a
+/// transaction is deeper than its request.
+constexpr int max_message_depth = 62;
 
 /// Accepts an integer, also in quotes.
 template <class Number>
@@ -157,7 +158,8 @@ std::string to_json(const Message& x) {
   google::protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
   std::string result;
-  // Fails only for well-known types, which the schema does not use.
+  // Fails only for well-known types, which the schema does not use, and for
+  // responses that `max_message_depth` rules out.
   google::protobuf::util::MessageToJsonString(x, &result, options);
   return result;
 }
