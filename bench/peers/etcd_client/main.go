@@ -108,6 +108,9 @@ func (s *server) watched(clients int) (float64, float64) {
 		<-watch
 		go func() {
 			for answer := range watch {
+				if answer.CompactRevision != 0 {
+					log.Fatal("a watch fell behind the history, so it costs nothing")
+				}
 				events.Add(int64(len(answer.Events)))
 			}
 		}()
