@@ -1,8 +1,10 @@
 #include "kvnode/requests/routes.hpp"
+#include "support/temporary_file.hpp"
 #include "support/waiting_fixture.hpp"
 
 #include <doctest/doctest.h>
 
+#include <fstream>
 #include <memory>
 #include <optional>
 #include <string>
@@ -113,4 +115,35 @@ TEST_CASE_FIXTURE(events_fixture, "a watch is refused before its stream") {
   CHECK(get("prefix=app/") == 200);
   failure = raft::errc::no_leader;
   CHECK(get("prefix=app/") == 503);
+}
+
+TEST_CASE_FIXTURE(events_fixture,
+                  "a stream ends with the rights of its token") {
+  token_entry token{"app", token_role::read, hash_of("secret")};
+  testing::temporary_file file{line_of(token) + "\n"};
+  auto tokens = *token_file::open(file.name());
+  options.tokens = tokens;
+  auto rewrite = [&] {
+    std::ofstream{file.name()} << line_of(token) << '\n';
+    REQUIRE(tokens->refresh());
+    REQUIRE((*tokens->current() == token_list{token}));
+  };
+  get("prefix=app/");
+  heard();
+  token.prefix = "app/";
+  rewrite();
+  put("app/a");
+  CHECK(heard() != "");
+  SUBCASE("at the next change") {
+    token.prefix = "app/b";
+    rewrite();
+    put("app/a");
+  }
+  SUBCASE("or without one") {
+    token = {"other", token_role::read, hash_of("other")};
+    rewrite();
+    stream->served->on_alarm();
+  }
+  CHECK(heard() == "");
+  CHECK(stream->channel.end);
 }

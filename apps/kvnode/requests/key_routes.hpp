@@ -19,6 +19,8 @@ struct store_access {
   /// The token is only for keys that begin with this. A route that checks that
   /// itself sets `reply_plan::has_checked_keys`.
   std::string prefix{};
+  /// As in `route_options`.
+  const token_file* tokens = nullptr;
 
   /// Before this is true, nothing of kv_requests.hpp may be sent to the group: a
   /// member of an older release would stop at the entry.

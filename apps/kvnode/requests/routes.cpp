@@ -408,7 +408,8 @@ plan handle(const entry& found, routed_request x,
   auto allowed = check_token(x.request, needed, tokens.get());
   if (allowed.refusal)
     return {std::move(*allowed.refusal)};
-  x.access = {options.history.get(), std::move(allowed.prefix)};
+  x.access = {options.history.get(), std::move(allowed.prefix),
+              options.tokens.get()};
   auto result = found.handle(x);
   if (result.then.kind == answer_kind::transaction)
     allowed = check_token(x.request, token_role::write, tokens.get());

@@ -40,13 +40,40 @@ void encode_change(std::string& to, const key_change& x,
   to += dump(view);
 }
 
+/// The right to a watch, which may be withdrawn while it lasts.
+struct watch_permit {
+  bool holds() {
+    if (file == nullptr)
+      return true;
+    auto tokens = file->current();
+    if (tokens == accepted_by)
+      return true;
+    http_request request;
+    request.authorization = authorization;
+    auto allowed = check_token(request, token_role::read, tokens.get());
+    if (allowed.refusal || !key.starts_with(allowed.prefix))
+      return false;
+    accepted_by = std::move(tokens);
+    return true;
+  }
+
+  /// Null: everyone may do everything.
+  const token_file* file = nullptr;
+  std::string authorization{};
+  /// The key or the prefix.
+  std::string key{};
+  std::shared_ptr<const token_list> accepted_by{};
+};
+
 class event_stream final : public call, private watch_sink {
 public:
   /// @param first Zero: after now.
-  event_stream(call_channel& channel, watch_topic topic, version_t first)
+  event_stream(call_channel& channel, watch_topic topic, version_t first,
+               watch_permit permit)
     : channel_(channel),
       topic_(std::move(topic)),
-      first_(first) {
+      first_(first),
+      permit_(std::move(permit)) {
     // nop
   }
 
@@ -70,6 +97,8 @@ public:
 
   /// A member that is cut off would seem to have no news, so it ends the stream.
   void on_alarm() override {
+    if (!permit_.holds())
+      return on_stop();
     if (!std::exchange(is_quiet_, true) || !has_room())
       return channel_.set_alarm(progress_period);
     after_barrier([this](const raft::outcome& x) {
@@ -124,6 +153,8 @@ private:
   }
 
   void on_events(event_batch events) override {
+    if (!permit_.holds())
+      return on_stop();
     is_quiet_ = false;
     std::string text;
     for (auto i = events.begin(); i != events.end();) {
@@ -149,6 +180,7 @@ private:
   call_channel& channel_;
   watch_topic topic_;
   version_t first_;
+  watch_permit permit_;
   /// No change was sent since the last alarm.
   bool is_quiet_ = true;
   std::unique_ptr<watch> watch_;
@@ -200,8 +232,12 @@ plan watch_keys(const routed_request& x) {
     return refuse_keys(x.access.prefix);
   if (x.request.method == http_method::head)
     return http_answer{};
-  auto open = [topic = *topic, first = version_t{*first}](call_channel& to) {
-    return std::make_unique<event_stream>(to, topic, first);
+  watch_permit permit{x.access.tokens,
+                      std::string{x.request.authorization.value_or("")},
+                      topic->key};
+  auto open = [topic = *topic, first = version_t{*first},
+               permit](call_channel& to) {
+    return std::make_unique<event_stream>(to, topic, first, permit);
   };
   plan result{open_call{.open = std::move(open), .may_write = false},
               answer_kind::read};
