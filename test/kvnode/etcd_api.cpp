@@ -396,8 +396,11 @@ TEST_CASE_FIXTURE(api_fixture, "a call of gRPC gets one message and a status") {
 
 TEST_CASE_FIXTURE(api_fixture, "a stream ends when its premises do") {
   require_tokens({{"all", token_role::write}});
+  open("/etcdserverpb.Auth/Authenticate");
+  CHECK(running->is_from_stranger());
   token = "all";
   open(keep_alive, true);
+  CHECK_FALSE(running->is_from_stranger());
   deliver(pb::LeaseRequest{});
   channel->settle();
   REQUIRE(channel->alarm);

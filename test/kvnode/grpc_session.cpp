@@ -237,8 +237,27 @@ TEST_CASE_FIXTURE(grpc_fixture,
     for (int i = 0; i < 20; ++i)
       client.open();
     carry();
-    CHECK(calls.size() == 16);
     CHECK(all.calls() == call_counts{{grpc_code::resource_exhausted, 5}});
+  }
+  SUBCASE("clients without a token get half of it") {
+    all.pending_bytes += cfg.max_pending_bytes / 2;
+    auto send = [&] {
+      auto& y = client.open();
+      client.write(y, grpc_framed(large).substr(0, large.size()));
+      carry();
+      for (int i = 0; i < 20; ++i)
+        client.open();
+      carry();
+    };
+    SUBCASE("and others all") {
+      send();
+      CHECK(all.calls().empty());
+    }
+    SUBCASE("for messages and calls") {
+      is_stranger = true;
+      send();
+      CHECK(all.calls() == call_counts{{grpc_code::resource_exhausted, 6}});
+    }
   }
 }
 

@@ -87,6 +87,10 @@ public:
   void on_alarm() final;
   void on_stop() final;
 
+  bool is_from_stranger() const final {
+    return start_.facts.tokens != nullptr && start_.token == nullptr;
+  }
+
   const rpc_start& start() const {
     return start_;
   }

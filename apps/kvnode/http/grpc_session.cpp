@@ -212,16 +212,17 @@ void grpc_session::open(int32_t id) {
     send_away();
   auto& stream = calls_.add<grpc_stream>(*this, id);
   nghttp2_session_set_stream_user_data(h2_.get(), id, &stream);
+  auto is_extra = calls_.sites().size() > guaranteed_streams;
+  // A body keeps its stream until the client has read it.
   if (!head_.is_post || !head_.is_grpc)
-    return stream.refuse(!head_.is_head);
-  if (calls_.sites().size() > guaranteed_streams
-      && all_.pending_bytes >= cfg_.max_pending_bytes)
-    return stream.finish(grpc_code::resource_exhausted,
-                         "other calls take too much memory; nothing was done");
+    return stream.refuse(!head_.is_head && !is_extra);
   grpc_head known{.path = head_.path, .needs_leader = head_.needs_leader};
   if (head_.has_token)
     known.token = head_.token;
   stream.open(known, head_.timeout);
+  if (is_extra && all_.pending_bytes >= stream.memory_limit())
+    stream.finish(grpc_code::resource_exhausted,
+                  "other calls take too much memory; nothing was done");
 }
 
 // -- to the client ------------------------------------------------------------

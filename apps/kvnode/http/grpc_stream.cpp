@@ -136,10 +136,15 @@ void grpc_stream::keep(std::string_view arrived) {
   session_.stream_input_ += arrived.size();
   session_.pending_.set(session_.pending_bytes());
   if (session_.stream_input_ > guaranteed_bytes
-      && session_.all_.pending_bytes - input_.size()
-           >= session_.cfg_.max_pending_bytes)
+      && session_.all_.pending_bytes - input_.size() >= memory_limit())
     finish(grpc_code::resource_exhausted,
            "other requests that are arriving take too much memory");
+}
+
+size_t grpc_stream::memory_limit() const {
+  // The other half stays for clients with a token.
+  auto is_stranger = call_ && call_->is_from_stranger();
+  return session_.cfg_.max_pending_bytes / (is_stranger ? 2 : 1);
 }
 
 void grpc_stream::after_input() {

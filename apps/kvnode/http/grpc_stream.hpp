@@ -42,6 +42,9 @@ public:
     return has_got_message_;
   }
 
+  /// Returns up to which `http_statistics::pending_bytes` it may add to them.
+  size_t memory_limit() const;
+
   // -- call_channel -----------------------------------------------------------
 
   void answer(const http_answer& whole) override;

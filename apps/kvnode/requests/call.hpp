@@ -122,6 +122,11 @@ public:
   virtual void on_stop() {
     // nop
   }
+
+  /// Clients need a token, and this one has shown no valid one.
+  virtual bool is_from_stranger() const {
+    return false;
+  }
 };
 
 /// The headers of a call of gRPC. The views are valid while it is opened.

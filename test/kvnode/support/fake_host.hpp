@@ -27,6 +27,7 @@ struct call_record {
   /// Its messages, and other events in angle brackets.
   std::vector<std::string> events{};
   std::function<void(call_channel&)> at_end{};
+  bool is_from_stranger = false;
 
   /// Sends a command, and records the code of its outcome.
   void ask() {
@@ -69,6 +70,10 @@ public:
     to_.events.emplace_back("<stop>");
   }
 
+  bool is_from_stranger() const override {
+    return to_.is_from_stranger;
+  }
+
 private:
   call_record& to_;
 };
@@ -79,7 +84,8 @@ public:
   virtual ~fake_host() = default;
 
   std::unique_ptr<call> record(call_channel& channel) {
-    return std::make_unique<recording_call>(calls.emplace_back(), channel);
+    calls.push_back({.is_from_stranger = is_stranger});
+    return std::make_unique<recording_call>(calls.back(), channel);
   }
 
   raft::time_point time{std::chrono::hours(1)};
@@ -87,6 +93,8 @@ public:
   std::vector<raft::request_id> asked_metrics;
   std::deque<call_record> calls;
   bool is_changed = false;
+  /// For the next calls.
+  bool is_stranger = false;
 
 private:
   raft::time_point now() const override {
