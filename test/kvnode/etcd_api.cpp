@@ -288,6 +288,19 @@ TEST_CASE_FIXTURE(api_fixture, "the gateway refuses values of another type") {
   }
 }
 
+TEST_CASE_FIXTURE(api_fixture, "many small parts are refused early") {
+  auto parts = [&](size_t count) {
+    return post(
+      "kv/txn",
+      fmt::format(R"({{"success":[{}]}})",
+                  fmt::join(std::vector<std::string>(count, "{}"), ",")));
+  };
+  CHECK(parts(129) == expanded("400 !3 too many operations in txn request"));
+  CHECK(parts(60'000).find("too many elements") != std::string::npos);
+  auto commas = R"({"key":"YQ==","x":"\")" + std::string(200'000, ',') + "\"}";
+  CHECK(post("kv/range", commas) == expanded("200 {@1}"));
+}
+
 TEST_CASE_FIXTURE(api_fixture, "failures of the group have etcd's texts") {
   using raft::errc;
   for (auto [code, text] :

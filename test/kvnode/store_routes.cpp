@@ -9,6 +9,7 @@
 #include <doctest/doctest.h>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include <memory>
@@ -257,6 +258,9 @@ TEST_CASE("an invalid transaction is refused with the place of the mistake") {
          {R"({"then":{"delete":""}})", "key"},
          {nested(max_transaction_depth + 1), "too"},
          {std::string(100'000, '['), "too deeply"},
+         {fmt::format("[{}]",
+                      fmt::join(std::vector<std::string>(1001, "{}"), ",")),
+          "a list in the body"},
          {many, "too many elements"}}) {
     auto beginning = body.substr(0, 80);
     CAPTURE(beginning);

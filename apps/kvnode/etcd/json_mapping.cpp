@@ -23,6 +23,25 @@ using google::protobuf::Message;
 /// transaction is deeper than its request.
 constexpr int max_message_depth = 62;
 
+/// Each takes up to 200 bytes of memory, for as little as one byte of text.
+constexpr size_t max_message_values = 100'000;
+
+/// Returns an upper bound for the number of values within a JSON text.
+size_t count_values(std::string_view text) {
+  size_t result = 0;
+  auto is_quoted = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    auto x = text[i];
+    if (x == '"')
+      is_quoted = !is_quoted;
+    else if (is_quoted && x == '\\')
+      ++i;
+    else if (!is_quoted && (x == ',' || x == '[' || x == '{'))
+      ++result;
+  }
+  return result;
+}
+
 /// Accepts an integer, also in quotes.
 template <class Number>
 std::optional<Number> integer_in(const nlohmann::json& from) {
@@ -144,6 +163,9 @@ std::string_view take_json(std::string_view& text) {
 caf::raft::result_of<caf::raft::done> from_json(std::string_view text,
                                                 Message& to) {
   try {
+    if (text.size() > max_message_values
+        && count_values(text) > max_message_values)
+      throw std::invalid_argument("the request has too many elements");
     auto json = nlohmann::json::parse(text, nullptr, false);
     if (json.is_discarded())
       throw std::invalid_argument("the request is not valid JSON");

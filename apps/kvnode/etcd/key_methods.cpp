@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 #include <variant>
 
 namespace kvnode::etcd {
@@ -91,6 +92,13 @@ struct translation {
 
   transaction of(const pb::TxnRequest& x) {
     transaction result;
+    // Before `check`: a part takes far more memory here than on the wire.
+    if (std::cmp_greater(
+          std::max({x.compare_size(), x.success_size(), x.failure_size()}),
+          max_transaction_parts)) {
+      refuse(error_of(store_error::too_many_parts).text);
+      return result;
+    }
     for (const auto& comparison : x.compare())
       result.comparisons.push_back(of(comparison));
     for (const auto& part : x.success())

@@ -22,6 +22,9 @@ namespace {
 /// More than the largest transaction without nested ones has.
 constexpr size_t max_json_elements = 50'000;
 
+/// After each object in a list, the parser looks at all that list again.
+constexpr size_t max_json_list = 1000;
+
 /// A nested transaction takes three levels; its parts take at most four.
 constexpr int max_json_depth = 3 * max_transaction_depth + 4;
 
@@ -357,13 +360,20 @@ raft::result_of<nlohmann::json> parse_strictly(std::string_view text) {
   size_t elements = 0;
   // For each open object, how many fields it has had.
   std::vector<size_t> fields;
+  // For each depth, how many objects have begun in its present list.
+  std::vector<size_t> objects;
   auto check = [&](int depth, event_t event, nlohmann::json& parsed) {
     if (depth > max_json_depth)
       throw invalid_body{"the body is nested too deeply"};
     if (++elements > max_json_elements)
       throw invalid_body{"the body has too many elements"};
-    if (event == event_t::object_start)
+    if (event == event_t::object_start || event == event_t::array_start)
+      objects.resize(static_cast<size_t>(depth) + 1);
+    if (event == event_t::object_start) {
+      if (++objects.back() > max_json_list)
+        throw invalid_body{"a list in the body has too many elements"};
       fields.push_back(0);
+    }
     if (event == event_t::key)
       ++fields.back();
     if (event == event_t::object_end) {
