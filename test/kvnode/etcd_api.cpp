@@ -451,6 +451,9 @@ TEST_CASE_FIXTURE(api_fixture, "keys keep the paths that are also etcd's") {
   CHECK(get("/version").starts_with("503 "));
   failure = raft::errc::none;
   CHECK(get("/version") == "200 7");
+  auto past = route(request_for(http_method::get, "/version?revision=2"),
+                    options);
+  CHECK(std::holds_alternative<ask_store>(past.first));
   auto of_patroni = request_for(http_method::get, "/version");
   of_patroni.user_agent = "Patroni/3.0.2 Python/3.11.2 Linux";
   CHECK(send(of_patroni) == version);

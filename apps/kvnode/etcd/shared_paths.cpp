@@ -73,7 +73,8 @@ plan key_or(http_answer otherwise, const http_request& request,
   auto allowed = check_token(request, token_role::read, tokens.get());
   if (!parameters || allowed.refusal || !key.starts_with(allowed.prefix))
     return otherwise;
-  auto of_key = read({request, key, *parameters});
+  auto of_key
+    = read({request, key, *parameters, {.history = facts.changes.get()}});
   if (!std::holds_alternative<ask_key>(of_key.first))
     return of_key;
   auto open = [&facts, of_key, otherwise](call_channel& channel) {
