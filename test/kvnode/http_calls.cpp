@@ -21,11 +21,14 @@ namespace {
 
 using call_events = std::vector<std::string>;
 
-/// Serves `/write` and `/read` by calls.
+/// Serves `/write`, `/read` and `/both` by calls.
 class calls_fixture : public kvnode::testing::fake_host {
 public:
   calls_fixture() {
     cfg.routes.gateway = [this](const http_request& x) -> std::optional<plan> {
+      if (x.target == "/both")
+        return plan{open_call{.open = [this](auto& to) { return record(to); }},
+                    answer_kind::transaction};
       if (x.target != "/write" && x.target != "/read")
         return std::nullopt;
       return plan{open_call{.open = [this](auto& to) { return record(to); },
@@ -229,5 +232,15 @@ TEST_CASE_FIXTURE(calls_fixture,
   CHECK(take() == whole_answer("1"));
   session.receive(head(5000));
   CHECK(take().starts_with("HTTP/1.1 401 "));
+  CHECK(calls.size() == 1);
+}
+
+TEST_CASE_FIXTURE(calls_fixture, "only writes begin while much is unread") {
+  all.unread_bytes += cfg.max_held_bytes + 1;
+  for (const auto* target : {"/read", "/both"}) {
+    post(target);
+    CHECK(take().starts_with("HTTP/1.1 429"));
+  }
+  post("/write");
   CHECK(calls.size() == 1);
 }

@@ -338,6 +338,9 @@ plan plan_method(const method& x, const http_request& request,
   }}};
   std::get<open_call>(result.first).may_write = x.role > reader
                                                 || x.json_path == "kv/txn";
+  // Their answers may have whole ranges.
+  if (x.json_path == "kv/txn" || x.json_path == "kv/deleterange")
+    result.then.kind = answer_kind::transaction;
   result.then.has_token = client.token != nullptr;
   return result;
 }

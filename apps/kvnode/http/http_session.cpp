@@ -17,7 +17,7 @@ constexpr size_t large_header_bytes = 16 << 10;
 /// Whether the answer may contain values, which can be large.
 bool may_be_large(const plan& todo) {
   if (auto* step = std::get_if<open_call>(&todo.first))
-    return !step->may_write;
+    return !step->may_write || todo.then.kind == answer_kind::transaction;
   auto* asked = std::get_if<ask_store>(&todo.first);
   return std::holds_alternative<ask_log>(todo.first)
          || todo.then.kind == answer_kind::transaction
