@@ -27,6 +27,7 @@
     return std::move(get<I>());                                                \
   }
 
+// NOLINTBEGIN(bugprone-macro-parentheses): the argument is a type.
 /// Says how many of them were released. Use it outside of any namespace.
 #define CAF_RAFT_BOUND_MEMBERS(name, count)                                    \
   template <>                                                                  \
@@ -34,3 +35,4 @@
   template <size_t I>                                                          \
   struct std::tuple_element<I, name>                                           \
     : std::remove_reference<decltype(std::declval<name&>().get<I>())> {};
+// NOLINTEND(bugprone-macro-parentheses)
