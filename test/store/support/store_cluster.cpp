@@ -129,7 +129,7 @@ raft::server_id store_cluster::any_member() {
 }
 
 void store_cluster::ask(raft::server_id at, const store_request& request,
-                        result_handler then, const raft::read_mode& mode) {
+                        result_handler then, const raft::read_as::mode& mode) {
   if (!at || !sim.is_up(at))
     return;
   auto on_outcome = [then = std::move(then)](const raft::outcome& x) {

@@ -53,7 +53,7 @@ public:
 
   /// Sends a request to a member if it is up. Calls `then` if there is a result.
   void ask(raft::server_id at, const store_request& request,
-           result_handler then = {}, const raft::read_mode& mode = {});
+           result_handler then = {}, const raft::read_as::mode& mode = {});
 
   /// Lets the simulation fail after the present message.
   void complain(const std::string& text) {
