@@ -180,7 +180,7 @@ struct method {
 constexpr std::string_view no_member_changes
   = "kvnode changes its members with kvctl, not with etcd's API";
 constexpr std::string_view no_snapshots
-  = "kvnode cannot write etcd's database file; make backups with kvctl";
+  = "kvnode cannot write etcd's database file; see Backups in operations.md";
 constexpr std::string_view no_downgrades
   = "kvnode has no versions of etcd to go back to";
 constexpr std::string_view no_users

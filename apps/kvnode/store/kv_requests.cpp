@@ -139,7 +139,8 @@ std::string_view to_string(store_error x) {
     case store_error::none:
       return "no error";
     case store_error::not_switched:
-      return "this request needs a newer kvnode at all members: update and "
+      return "try again if the cluster or this member is starting. Otherwise "
+             "this request needs a newer kvnode at all members: update and "
              "start those that machine_version.held_up_by in the leader's "
              "/status names";
     case store_error::key_missing:
