@@ -114,6 +114,7 @@ TEST_CASE("the documentation, the alerts and the dashboard know the metrics") {
   member.stages.push_back(times);
   http_numbers http;
   http.answers = {{{http_method::get, 200}, 1}};
+  http.calls = {{grpc_code::ok, 1}};
   auto known = names_in(metrics_text(member, http));
   CHECK(names_in(content_of("docs/metrics.md")) == known);
   for (auto path : {"monitoring/alerts.yml", "monitoring/alerts_test.yml",
