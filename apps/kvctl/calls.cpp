@@ -109,7 +109,7 @@ std::string_view check_after(command_t command) {
 struct history {
   /// The last reason of each endpoint; empty: there is none.
   std::vector<std::string> reasons;
-  /// What helps if nothing was done.
+  /// The hint to print if no member has done the request.
   std::string advice = name_members;
 };
 

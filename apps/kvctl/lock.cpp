@@ -213,7 +213,7 @@ private:
     return false;
   }
 
-  /// @returns False if waiting is over. A watch that fails is no reason for that.
+  /// @returns False to stop waiting. After a failed watch, waiting goes on.
   bool await_change(std::string key, uint64_t after) {
     auto wanted = opts_;
     wanted.command = command_t::watch;

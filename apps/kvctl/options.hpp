@@ -76,7 +76,7 @@ struct tls_files {
   std::string key{};
 };
 
-/// Where `put` finds the value, and `txn` the transaction.
+/// The source of the value for `put`, or of the transaction for `txn`.
 struct value_source {
   enum class kind_t : uint8_t { text, file, standard_input };
 

@@ -111,7 +111,7 @@ request page_request(const options& opts, std::string_view start,
 }
 
 request grant_request(uint64_t seconds) {
-  // It can be repeated: a lease that nobody knows has no keys, and ends.
+  // Safe to repeat: a lease whose answer was lost has no keys, and expires.
   return {.method = "POST",
           .target = "/leases",
           .body = fmt::format(R"({{"ttl":{}}})", seconds)};

@@ -12,7 +12,7 @@
 namespace kvnode::etcd {
 
 /// Removes the first JSON object from a text, and returns it without checking it.
-/// Returns all that is left if there is no end, and nothing for white space.
+/// An unfinished object is returned as it is. White space gives an empty result.
 std::string_view take_json(std::string_view& text);
 
 /// Ignores unknown fields, but no invalid value. libprotobuf's parser can only

@@ -101,7 +101,7 @@ public:
     // nop
   }
 
-  /// A key that nobody waits for would block all others while its lease lasts.
+  /// An abandoned key would block the other contenders until its lease ends.
   ~contender() override {
     if (!must_leave_)
       return;

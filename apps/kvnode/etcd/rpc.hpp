@@ -1,6 +1,6 @@
 #pragma once
 
-// What all methods of etcd's API share, by gRPC and by JSON (docs/etcd.md).
+// The base of all methods of etcd's API, for gRPC and JSON (docs/etcd.md).
 
 #include "etcd.pb.h"
 #include "kvnode/requests/call.hpp"
@@ -65,7 +65,7 @@ struct rpc_start {
   /// The method answers with a stream.
   bool is_stream = false;
   bool needs_leader = false;
-  /// What the client's token allows. Its role is enough for the method.
+  /// The rights of the client's token. The role is already checked.
   token_role role = token_role::admin;
   std::string prefix{};
   /// The client may send more than one request.

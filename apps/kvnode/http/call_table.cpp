@@ -126,7 +126,7 @@ void call_table::ask(call_site& from, plan::step what, request asked) {
 }
 
 /// Marks a request as answered.
-/// @returns Its callbacks; none if nobody wants the reply.
+/// @returns Its callbacks; none if the reply is to be dropped.
 call_table::request call_table::take(raft::request_id id) {
   if (id < first_ || id - first_ >= requests_.size())
     return {};

@@ -167,7 +167,7 @@ private:
   struct request {
     std::function<void(const raft::outcome&)> on_outcome{};
     std::function<void(const raft::status_report&)> on_status{};
-    /// Null: nobody wants the reply.
+    /// Null if the reply is to be dropped.
     call_site* from = nullptr;
     /// The request before it from the same call.
     raft::request_id previous{};
