@@ -58,7 +58,6 @@ write_rows() {
     [[ $found != *$'\n'* || $(primaries) != "$found" ]] || echo "$found" >>"$work/two"
     [[ ! $found ]] || ! sql "${found:0:1}" "insert into rows values ($row)" \
       || echo "$row" >>"$work/committed"
-    sleep 0.2
   done
 }
 
