@@ -1,6 +1,7 @@
 #include "kvnode/etcd/api.hpp"
 #include "kvnode/http/http_server.hpp"
 #include "kvnode/http/tls_stream.hpp"
+#include "kvnode/offline/offline_commands.hpp"
 #include "kvnode/options/cli.hpp"
 #include "kvnode/options/client_files.hpp"
 #include "kvnode/options/client_urls.hpp"
@@ -454,6 +455,8 @@ int run(options opts, const sigset_t& signals) {
 
 int run(const std::vector<std::string>& args, const sigset_t& signals) {
   try {
+    if (auto status = run_offline_command(args))
+      return *status;
     if (!args.empty() && is_command(args.front())) {
       auto done = run_command(args);
       if (!done)

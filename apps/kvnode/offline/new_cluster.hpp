@@ -1,0 +1,47 @@
+#pragma once
+
+// The last step of `kvnode recover` and `kvnode restore`.
+
+#include "kvnode/offline/replayed_store.hpp"
+
+#include <caf/raft/error.hpp>
+#include <caf/raft/time.hpp>
+#include <caf/raft/types.hpp>
+
+#include <string>
+#include <vector>
+
+namespace kvnode {
+
+struct new_cluster_settings {
+  /// Must be missing or empty.
+  std::string data_dir;
+  /// The member that gets the directory; at first the only voter.
+  raft::server_id id{1};
+  /// As `--cluster`. The others start with `--join` and empty directories, and become
+  /// voters by themselves. An empty address leaves that id out.
+  std::vector<std::string> members;
+  /// The highest index that the former cluster is known to have used.
+  raft::index_t known_index{};
+  raft::wall_time now{};
+};
+
+struct new_cluster {
+  raft::cluster_id cluster;
+  /// The revision of all its keys.
+  version_t revision{};
+  /// How to start each member, with commands that work as they are printed.
+  std::string instructions;
+};
+
+/// Writes the first directory of a cluster with a new identity and the keys of `from`.
+/// After a failure or a crash, no member can start with a part of the result.
+///
+/// The first index is the number of microseconds since 2020. No cluster appends an
+/// entry in each of them, so no earlier cluster has used it, even if that has gone on
+/// after the backup or was restored from the same one. Refuses if that number is not
+/// above `known_index`: the clock is wrong.
+raft::result_of<new_cluster> create_cluster(replayed_store& from,
+                                            const new_cluster_settings& cfg);
+
+} // namespace kvnode
