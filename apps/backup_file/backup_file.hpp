@@ -23,7 +23,12 @@ struct summary {
   /// When it was taken, by that member's clock: microseconds since 1970.
   int64_t time = 0;
   uint64_t keys = 0;
+
+  bool operator==(const summary&) const = default;
 };
+
+/// Returns a `summary::time` in the form `2026-01-31T23:59:00Z`.
+std::string time_text(int64_t time);
 
 /// The file is no backup, is not whole, or has a newer format; the text says which.
 struct unreadable : std::runtime_error {
@@ -53,6 +58,7 @@ private:
 /// The content is not to be trusted before `finish` has returned.
 class reader {
 public:
+  /// @param content May be null.
   explicit reader(sink content);
   ~reader();
 
@@ -68,7 +74,12 @@ private:
 };
 
 /// Reads a whole file.
+/// @param content May be null.
 /// @throws unreadable
 summary read(const std::string& path, const sink& content);
+
+/// Reads only the beginning of a file, so the result is not verified.
+/// @throws unreadable
+summary read_summary(const std::string& path);
 
 } // namespace backup_file

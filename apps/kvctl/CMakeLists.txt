@@ -18,7 +18,8 @@ target_compile_definitions(
   kvctl_lib PUBLIC CAF_RAFT_VERSION="${PROJECT_VERSION}")
 target_link_libraries(
   kvctl_lib PUBLIC Boost::headers CapnProto::kj CLI11::CLI11 fmt::fmt
-                   nlohmann_json::nlohmann_json OpenSSL::SSL Threads::Threads)
+                   nlohmann_json::nlohmann_json OpenSSL::SSL Threads::Threads
+                   backup_file)
 caf_raft_target_precompiled(kvctl_lib <fmt/format.h> <nlohmann/json.hpp>)
 caf_raft_target_joined(kvctl_lib)
 # kvctl waits for the network, and Asio and CLI11 take minutes to optimize.

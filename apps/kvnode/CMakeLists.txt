@@ -21,7 +21,7 @@ target_include_directories(kvnode_lib PUBLIC ${PROJECT_SOURCE_DIR}/apps)
 target_compile_definitions(
   kvnode_lib PUBLIC CAF_RAFT_VERSION="${PROJECT_VERSION}")
 target_link_libraries(
-  kvnode_lib PUBLIC caf_raft Boost::headers CLI11::CLI11
+  kvnode_lib PUBLIC caf_raft Boost::headers CLI11::CLI11 backup_file
                     nlohmann_json::nlohmann_json
   PRIVATE PkgConfig::CAF_RAFT_NGHTTP2 PkgConfig::CAF_RAFT_PROMETHEUS)
 caf_raft_target_precompiled(kvnode_lib ${CAF_HEADERS} <nlohmann/json.hpp>)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "kvnode/store/change_source.hpp"
+#include "kvnode/store/kv_export.hpp"
 #include "kvnode/store/kv_state.hpp"
 
 #include <array>
@@ -54,6 +55,8 @@ public:
 
   void wake_after(const void* owner, version_t seen,
                   std::function<void()> wake) override;
+
+  export_table exports;
 
 private:
   friend class kv_writer;

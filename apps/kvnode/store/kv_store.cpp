@@ -49,12 +49,15 @@ raft::bytes kv_store::apply_entry(const raft::entry_info& entry,
   if (!any)
     throw std::runtime_error{"invalid kvnode command: " + any.error().text};
   see_term(entry.term);
+  content_->exports.limit_memory(state());
   if (auto* cmd = std::get_if<command>(&*any))
     return encode(write(*cmd, entry.index));
   return serve(std::get<store_request>(*any), entry);
 }
 
 raft::bytes kv_store::query(raft::bytes_view payload) {
+  if (export_table::is_query(payload))
+    return content_->exports.serve(payload, content_->state());
   auto any = decode_any_query(payload);
   if (!any)
     return {};
@@ -120,6 +123,7 @@ answer kv_store::list(const kvnode::query& wanted) const {
 // -- the switch ---------------------------------------------------------------
 
 void kv_store::upgrade_state(const raft::entry_info& entry) {
+  content_->exports.end_all();
   content_->collect_garbage(SIZE_MAX);
   // Without keys, it is as if it had always been empty. So clients of a new cluster
   // can watch from revision 1.

@@ -1,0 +1,111 @@
+#include "kvnode/store/kv_export.hpp"
+
+#include "kvnode/store/kv_view.hpp"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+namespace kvnode {
+
+// -- export_table -------------------------------------------------------------
+
+raft::bytes export_table::serve(raft::bytes_view query,
+                                const std::shared_ptr<kv_state>& state) {
+  uint64_t id = 0;
+  std::memcpy(&id, query.data(), sizeof(id));
+  std::lock_guard guard{mutex_};
+  if (auto found = open_.find(id); found != open_.end())
+    found->second->go_on(state);
+  return {};
+}
+
+void export_table::end_all() {
+  std::lock_guard guard{mutex_};
+  for (auto& [id, x] : open_)
+    if (x->view_)
+      x->fail("the store has switched to a new version meanwhile");
+}
+
+void export_table::count_pinned(const kv_state& state) {
+  std::lock_guard guard{mutex_};
+  for (auto& [id, x] : open_)
+    if (x->view_ && x->state_.get() == &state)
+      x->count_pinned();
+}
+
+// -- kv_export ----------------------------------------------------------------
+
+kv_export::kv_export(export_table& table, uint64_t pinned_bytes)
+  : table_(table),
+    max_pinned_bytes_(pinned_bytes) {
+  std::lock_guard guard{table_.mutex_};
+  id_ = ++table_.last_id_;
+  table_.open_.emplace(id_, this);
+  table_.is_in_use_ = true;
+}
+
+// A state that the store has replaced is freed here, after the lock is released.
+kv_export::~kv_export() {
+  std::lock_guard guard{table_.mutex_};
+  table_.open_.erase(id_);
+  table_.is_in_use_ = !table_.open_.empty();
+}
+
+raft::bytes kv_export::query() const {
+  raft::bytes result(sizeof(id_) + 1);
+  std::memcpy(result.data(), &id_, sizeof(id_));
+  return result;
+}
+
+raft::result_of<kv_export::piece> kv_export::take() {
+  std::lock_guard guard{table_.mutex_};
+  if (failure_)
+    return *failure_;
+  auto content = std::exchange(next_.content, {});
+  auto result = next_;
+  result.content = std::move(content);
+  return result;
+}
+
+void kv_export::go_on(const std::shared_ptr<kv_state>& state) {
+  if (!state_) {
+    state_ = state;
+    view_ = std::make_unique<kv_view>(state);
+    counted_ = state->history.begin();
+    max_pinned_bytes_ = std::max(max_pinned_bytes_,
+                                 state->live_bytes() + state->history.bytes());
+    next_.revision = state->history.bounds().newest;
+    next_.keys = state->live().size();
+  }
+  if (!view_ || !next_.content.empty())
+    return;
+  // The export would keep a whole second state in memory.
+  if (state_ != state)
+    return fail("this member has loaded a snapshot of the leader meanwhile");
+  next_.is_last = !view_->read(next_.content, piece_bytes);
+  if (next_.is_last)
+    view_.reset();
+}
+
+void kv_export::count_pinned() {
+  auto& history = state_->history;
+  for (; counted_ < history.begin(); ++counted_) {
+    auto& x = history.at(counted_);
+    pinned_bytes_ += sizeof(x);
+    if (auto* old = x.version->older)
+      pinned_bytes_ += sizeof(*old) + old->value().size();
+    if (x.version->is_delete())
+      pinned_bytes_ += sizeof(stored_key) + x.key->name().size();
+  }
+  if (pinned_bytes_ > max_pinned_bytes_)
+    fail("it was too slow: the values that were replaced meanwhile take too "
+         "much memory");
+}
+
+void kv_export::fail(std::string reason) {
+  view_.reset();
+  failure_ = raft::failure{raft::errc::overloaded, std::move(reason)};
+}
+
+} // namespace kvnode

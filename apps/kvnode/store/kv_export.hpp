@@ -1,0 +1,112 @@
+#pragma once
+
+// Takes a snapshot out of a running store. Only the store's thread may read the
+// keys in order, so it copies one piece for each query that it gets from the reader.
+
+#include "kvnode/store/kv_codec.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+namespace kvnode {
+
+class kv_export;
+class kv_state;
+class kv_view;
+
+/// The exports of a store. Its functions are for the store's thread.
+class export_table {
+public:
+  /// Says if a payload is the query of an export. No other query has its size.
+  static bool is_query(raft::bytes_view payload) {
+    return payload.size() == sizeof(uint64_t) + 1;
+  }
+
+  /// Begins the export if it is new, and copies its next piece.
+  raft::bytes serve(raft::bytes_view query,
+                    const std::shared_ptr<kv_state>& state);
+
+  /// Ends the exports that keep too many old values in memory.
+  void limit_memory(const kv_state& state) {
+    if (is_in_use_.load(std::memory_order_relaxed)) [[unlikely]]
+      count_pinned(state);
+  }
+
+  /// Ends the exports that have begun, before the store changes its version.
+  void end_all();
+
+private:
+  friend class kv_export;
+
+  void count_pinned(const kv_state& state);
+
+  /// Also protects the exports.
+  std::mutex mutex_;
+  std::map<uint64_t, kv_export*> open_;
+  uint64_t last_id_ = 0;
+  std::atomic<bool> is_in_use_{false};
+};
+
+/// The bytes of one `kv_view`, for a reader on any thread. The reader sends `query`
+/// to this member, calls `take` after the outcome, and repeats that until the end.
+///
+/// Values that are replaced meanwhile stay in memory. The export fails once they
+/// exceed both the size of the store at its beginning and a given limit.
+class kv_export {
+public:
+  /// The store's thread copies this in less than a millisecond.
+  static constexpr size_t piece_bytes = 128 << 10;
+
+  static constexpr uint64_t default_pinned_bytes = 64 << 20;
+
+  struct piece {
+    raft::bytes content{};
+    bool is_last = false;
+    // These describe the whole state.
+    version_t revision{};
+    uint64_t keys = 0;
+  };
+
+  /// @param table Must outlive the export.
+  explicit kv_export(export_table& table,
+                     uint64_t pinned_bytes = default_pinned_bytes);
+
+  ~kv_export();
+
+  kv_export(const kv_export&) = delete;
+  kv_export& operator=(const kv_export&) = delete;
+
+  /// The first such query chooses the state, so its outcome has the index.
+  raft::bytes query() const;
+
+  /// Returns the bytes that the store has copied since the last call; maybe none.
+  raft::result_of<piece> take();
+
+private:
+  friend class export_table;
+
+  void go_on(const std::shared_ptr<kv_state>& state);
+  void count_pinned();
+  void fail(std::string reason);
+
+  export_table& table_;
+  uint64_t id_;
+  /// Null until the first query.
+  std::shared_ptr<kv_state> state_;
+  /// Null after the last piece and after a failure.
+  std::unique_ptr<kv_view> view_;
+  piece next_;
+  std::optional<raft::failure> failure_;
+  /// The view alone keeps the changes of the history before this position.
+  uint64_t counted_ = 0;
+  uint64_t pinned_bytes_ = 0;
+  uint64_t max_pinned_bytes_;
+};
+
+} // namespace kvnode
