@@ -20,13 +20,15 @@ public:
   raft::result_of<raft::done> load(raft::offline::stopped_member& member);
 
   /// Applies the next entry as a member would.
+  /// @returns The reason if a member would stop at it.
   raft::result_of<raft::done> apply(const raft::entry& x);
 
-  /// Turns the state into the first one of a new cluster, in version 2: each key was
-  /// last written at `revision`, the history begins there, and there are no cards of
-  /// members. So all earlier `If-Match` fail, and watches from earlier revisions are
-  /// told that these are compacted.
-  /// @pre `revision` is above every entry that was applied.
+  /// Turns the state into the first one of a new cluster, in version 2, without cards
+  /// of members. `revision` becomes the newest revision, and the history begins there.
+  /// Each key was last written just before it, and keeps its `created`, by which
+  /// etcd's locks are ordered. So all earlier `If-Match` fail, and watches from earlier
+  /// revisions are told that these are compacted.
+  /// @pre `revision - 1` is above every entry that was applied. There is no view.
   void begin_anew(version_t revision);
 
   /// Has the `loader` for a snapshot, and the `view` of the result.
@@ -38,7 +40,14 @@ public:
     return *content_->state();
   }
 
+  /// The history, for example the changes of the entry that was applied last.
+  const change_source& changes() const {
+    return *content_;
+  }
+
 private:
+  void apply_operation(const raft::entry& x);
+
   std::set<raft::entry_id> skipped_;
   std::shared_ptr<kv_content> content_;
   std::unique_ptr<kv_store> store_;

@@ -1,0 +1,106 @@
+#include "kvnode/offline/replayed_store.hpp"
+
+#include <caf/raft/data/operation.hpp>
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <stdexcept>
+#include <utility>
+
+namespace kvnode {
+
+replayed_store::replayed_store(std::set<raft::entry_id> skipped)
+  : skipped_(std::move(skipped)),
+    content_(std::make_shared<kv_content>()),
+    store_(std::make_unique<kv_store>(content_)) {
+  // nop
+}
+
+raft::result_of<raft::done>
+replayed_store::load(raft::offline::stopped_member& member) {
+  if (member.groups.empty())
+    return raft::done{};
+  auto& group = member.groups.front();
+  if (group.base.index > group.snapshot.index)
+    return raft::failure{
+      raft::errc::storage_failed,
+      fmt::format("the log begins after entry {}, and no intact snapshot has "
+                  "the entries up to there",
+                  group.base.index.value)};
+  if (group.snapshot.index) {
+    try {
+      auto loader = store_->loader();
+      auto read = member.read_snapshot(group.group, [&](raft::bytes_view x) {
+        loader->write(x);
+      });
+      if (!read)
+        return read;
+      loader->finish();
+      store_->enter_version(group.version);
+    } catch (const std::exception& ex) {
+      return raft::failure{raft::errc::storage_failed, ex.what()};
+    }
+  }
+  if (group.last.index <= group.snapshot.index)
+    return raft::done{};
+  raft::result_of<raft::done> applied = raft::done{};
+  auto read = member.read_log(group.group, group.snapshot.index + 1,
+                              [&](const raft::entry& x) {
+                                applied = apply(x);
+                                return static_cast<bool>(applied);
+                              });
+  return applied ? read : applied;
+}
+
+raft::result_of<raft::done> replayed_store::apply(const raft::entry& x) {
+  try {
+    if (x.kind() == raft::entry_kind::operation)
+      apply_operation(x);
+    else if (x.kind() == raft::entry_kind::command
+             && !skipped_.contains(x.id()))
+      store_->apply_entry({.index = x.index(), .term = x.term()}, x.payload());
+  } catch (const std::exception& ex) {
+    return raft::failure{raft::errc::machine_failed,
+                         fmt::format("cannot apply entry {}: {}",
+                                     to_string(x.id()), ex.what())};
+  }
+  return raft::done{};
+}
+
+/// Of all operations, only the switch of versions concerns the store: kvnode has
+/// neither sessions nor timers.
+void replayed_store::apply_operation(const raft::entry& x) {
+  auto decoded = raft::decode_operation(x.payload());
+  auto* to = decoded ? std::get_if<raft::op::switch_version>(&decoded->what)
+                     : nullptr;
+  if (!decoded || has_command(*decoded)
+      || (to != nullptr && to->version > store_->runnable_versions().newest))
+    throw std::runtime_error{"it needs a later release of kvnode"};
+  // Leaders may repeat a switch.
+  if (to == nullptr || state().history.bounds().has_history)
+    return;
+  if (to->from != 0)
+    store_->upgrade_state(
+      {.index = x.index(), .term = x.term(), .version = to->version});
+  store_->enter_version(to->version);
+}
+
+void replayed_store::begin_anew(version_t revision) {
+  auto& now = *content_->state();
+  now.history.compact(revision);
+  content_->collect_garbage(SIZE_MAX);
+  // In place, so that the keys are not in memory twice.
+  for (auto at = now.live().from(""); auto* key = at.get(); at.next()) {
+    auto record = key->newest->record(key->name());
+    record.modified = revision - 1;
+    kv_state::release(now.write(*key, record));
+  }
+  for (auto& [id, lease] : now.leases.all())
+    now.leases.renew(id, revision - 1, std::chrono::steady_clock::now());
+  now.cards.clear();
+  now.history.set_bounds(
+    {.compacted = revision, .newest = revision, .has_history = true});
+}
+
+} // namespace kvnode
