@@ -8,6 +8,7 @@
 #include <caf/raft/time.hpp>
 #include <caf/raft/types.hpp>
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,12 @@ struct new_cluster_settings {
   /// The highest index that the former cluster is known to have used.
   raft::index_t known_index{};
   raft::wall_time now{};
+  /// The highest term that it is known to have used.
+  raft::term_t known_term{};
+  /// The entries of `--skip-entries`, so that members may keep that option.
+  std::set<raft::entry_id> skipped{};
+  /// Whether data in the directory is set aside instead of refused.
+  bool sets_aside = false;
 };
 
 struct new_cluster {
@@ -32,7 +39,18 @@ struct new_cluster {
   version_t revision{};
   /// How to start each member, with commands that work as they are printed.
   std::string instructions;
+  /// Where the former data of the directory is; empty if there was none.
+  std::string set_aside{};
 };
+
+/// Returns the text as one word for a shell.
+std::string shell_word(const std::string& text);
+
+/// Returns how to start a member of a new cluster, as a command and as lines of the
+/// service's configuration file.
+std::string how_to_start(const new_cluster_settings& cfg,
+                         raft::cluster_id cluster, raft::server_id id,
+                         const std::string& data_dir);
 
 /// Writes the first directory of a cluster with a new identity and the keys of `from`.
 /// After a failure or a crash, no member can start with a part of the result.

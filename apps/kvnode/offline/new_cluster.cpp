@@ -1,0 +1,94 @@
+#include "kvnode/offline/new_cluster.hpp"
+
+#include "kvnode/store/kv_view.hpp"
+#include "kvnode/text.hpp"
+
+#include <caf/raft/founding.hpp>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cctype>
+
+namespace kvnode {
+
+namespace {
+
+std::string instructions_for_all(const new_cluster_settings& cfg,
+                                 raft::cluster_id cluster) {
+  auto result = fmt::format(
+    "Start member {} with this directory, and with your other options:\n{}",
+    cfg.id.value, how_to_start(cfg, cluster, cfg.id, cfg.data_dir));
+  for (raft::server_id id{1}; id.value <= cfg.members.size(); ++id)
+    if (id != cfg.id && !cfg.members[id.value - 1].empty())
+      result += fmt::format(
+        "Start member {} with an empty directory:\n{}", id.value,
+        how_to_start(cfg, cluster, id, fmt::format("kvnode-{}", id.value)));
+  return result;
+}
+
+} // namespace
+
+std::string shell_word(const std::string& text) {
+  auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0
+           || std::string_view{"/.,:_-+@"}.find(c) != std::string_view::npos;
+  };
+  if (!text.empty() && std::ranges::all_of(text, is_plain))
+    return text;
+  std::string result = "'";
+  for (auto c : text)
+    result += c == '\'' ? std::string{"'\\''"} : std::string{c};
+  return result + "'";
+}
+
+std::string how_to_start(const new_cluster_settings& cfg,
+                         raft::cluster_id cluster, raft::server_id id,
+                         const std::string& data_dir) {
+  // The position of an id that was left out needs an address, too. With `--join`,
+  // it may be the member's own, so that it looks for no lost member.
+  auto list = cfg.members;
+  while (list.back().empty())
+    list.pop_back();
+  std::ranges::replace(list, std::string{}, cfg.members[id.value - 1]);
+  auto addresses = fmt::format("{}", fmt::join(list, ","));
+  return fmt::format(
+    "    kvnode --id {0} --cluster {1} --join --cluster-id {2} --data-dir {3}\n"
+    "  With systemd, set these in /etc/kvnode.conf, then `systemctl start "
+    "kvnode`:\n"
+    "    id = {0}\n    cluster = {4}\n    join = true\n    cluster-id = {2}\n",
+    id.value, shell_word(addresses), to_string(cluster), shell_word(data_dir),
+    addresses);
+}
+
+raft::result_of<new_cluster> create_cluster(replayed_store& from,
+                                            const new_cluster_settings& cfg) {
+  raft::offline::first_member member{
+    .data_dir = cfg.data_dir,
+    .id = cfg.id,
+    .members = cfg.members,
+    .known = {cfg.known_term,
+              std::max(cfg.known_index, from.state().history.bounds().newest)},
+    .now = cfg.now,
+    .sets_aside = cfg.sets_aside};
+  auto first = first_entry(member);
+  if (!first)
+    return first.error();
+  from.begin_anew(first->index);
+  // The pointer does not own the store.
+  std::shared_ptr<raft::state_machine> store{std::shared_ptr<void>{},
+                                             &from.store()};
+  auto made = found_cluster(member, {{.machine = store,
+                                      .version = format_with_history,
+                                      .skipped = cfg.skipped}});
+  if (!made)
+    return raft::failure{made.error().code,
+                         fmt::format("cannot begin a cluster in {}: {}",
+                                     on_one_line(cfg.data_dir),
+                                     made.error().text)};
+  return new_cluster{made->cluster, first->index,
+                     instructions_for_all(cfg, made->cluster), made->set_aside};
+}
+
+} // namespace kvnode
