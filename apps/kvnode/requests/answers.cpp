@@ -107,6 +107,18 @@ http_answer failed(errc code, answer_kind kind, const std::string& text) {
                       text.empty() ? explain(code, kind) : text);
 }
 
+/// Adds the ways to this member's data if a local read has come before a leader.
+std::string with_ways_out(const raft::outcome& x) {
+  if (x.code != errc::no_leader
+      || !x.text.starts_with("no leader has confirmed"))
+    return x.text;
+  return x.text
+         + ". consistency=at-least:1 reads its last snapshot, which may be "
+           "older than earlier answers. If the majority is lost for good, stop "
+           "this member: kvnode export writes all its keys, and kvnode recover "
+           "makes a new cluster of them";
+}
+
 /// The version in the ETag of a key; none if the key does not exist.
 std::optional<version_t> tag_of(version_t version) {
   return version ? std::optional{version} : std::nullopt;
@@ -292,7 +304,7 @@ bool lacks(const raft::status& status, raft::index_t newest,
 
 http_answer make_answer(const reply_plan& plan, const raft::outcome& result) {
   if (result.code != errc::none)
-    return failed(result.code, plan.kind, result.text);
+    return failed(result.code, plan.kind, with_ways_out(result));
   if (plan.kind == answer_kind::snapshot)
     return json_answer(
       fmt::format(R"({{"index":{}}})", result.entry.index.value));
