@@ -4,6 +4,7 @@
 #include "kvctl/encoding.hpp"
 #include "kvctl/lock.hpp"
 #include "kvctl/store_views.hpp"
+#include "kvctl/support.hpp"
 #include "kvctl/views.hpp"
 #include "kvctl/watch.hpp"
 
@@ -366,6 +367,8 @@ command_result dispatch(const options& opts, std::string value,
       return show_all(opts, env, explanation, &explanation_text);
     case command_t::health:
       return show_all(opts, env, health_report, &health_text);
+    case command_t::support:
+      return collect_support(opts, env);
     case command_t::status:
       break;
   }

@@ -251,6 +251,11 @@ void describe_cluster(CLI::App& app, raw_options& xs, command_list& to) {
   auto& health = add_command(
     app, xs, "health", "Fail unless the members at all endpoints can serve");
   to.emplace_back(&health, command_t::health);
+  auto& support = add_command(app, xs, "support",
+                              "Write the logs, status, metrics and options of "
+                              "all members to a file, without keys or secrets");
+  add_subject(support, xs, "FILE", "The file to write, as JSON; - for stdout");
+  to.emplace_back(&support, command_t::support);
   auto& endpoint = add_command(
     app, xs, "endpoint", "The names that etcdctl has for health and status");
   endpoint.require_subcommand(1);

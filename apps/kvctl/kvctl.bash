@@ -26,7 +26,7 @@ _kvctl() {
           words=$(_kvctl_words "${command[@]}")
         fi
       done
-      if [[ ${command[1]-} == txn && $current != -* ]]; then
+      if [[ ${command[1]-} =~ ^(txn|support)$ && $current != -* ]]; then
         compopt -o default
         words=
       fi

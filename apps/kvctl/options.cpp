@@ -191,6 +191,10 @@ void check_subject(command_t command, const std::string& subject) {
     case command_t::lease_revoke:
       check_lease("ID", subject);
       break;
+    case command_t::support:
+      if (subject.empty())
+        refuse("FILE", subject, "the name of a file, or -");
+      break;
     case command_t::member_add:
       if (!is_address)
         refuse("HOST:PORT", subject,
@@ -401,6 +405,10 @@ std::vector<std::string> take_program(const CLI::App& lock,
 }
 
 } // namespace
+
+std::optional<endpoint> parse_url(std::string_view text) {
+  return parse_endpoint(text, 0);
+}
 
 std::string to_string(const endpoint& x) {
   auto is_ipv6 = x.host.find(':') != x.host.npos;

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -23,6 +24,9 @@ struct endpoint {
 /// Returns `HOST:PORT`, with IPv6 addresses in brackets.
 std::string to_string(const endpoint& x);
 
+/// Parses `http://HOST:PORT` or `https://HOST:PORT`.
+std::optional<endpoint> parse_url(std::string_view text);
+
 enum class command_t : uint8_t {
   get,
   put,
@@ -37,6 +41,7 @@ enum class command_t : uint8_t {
   status,
   explain,
   health,
+  support,
   watch,
   txn,
   lock,

@@ -187,6 +187,7 @@ request make_request(const options& opts) {
       return {.target = "/kv?leases"};
     case command_t::lease_revoke:
       return revoke_request(opts.subject);
+    case command_t::support:
     case command_t::leader:
     case command_t::status:
       break;

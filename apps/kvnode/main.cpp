@@ -12,6 +12,7 @@
 #include "kvnode/process/service_manager.hpp"
 #include "kvnode/process/shutdown_delay.hpp"
 #include "kvnode/process/signals.hpp"
+#include "kvnode/requests/audit.hpp"
 #include "kvnode/store/keeper.hpp"
 #include "kvnode/store/kv_store.hpp"
 #include "kvnode/text.hpp"
@@ -175,6 +176,18 @@ make_http_settings(const options& opts, const client_files& files,
   result.max_connections = std::min(result.max_connections,
                                     raise_file_limit() / 2);
   return result;
+}
+
+/// Connects the HTTP server with the log. Refusals are counted and logged until
+/// the result is destroyed.
+raft::repeated_task connect_log(http_settings& cfg, const options& opts,
+                                log_output& lines) {
+  cfg.routes.support = [&lines, given = opts.given] {
+    return lines.recent().report(given);
+  };
+  cfg.audit = std::make_shared<audit_log>(
+    [&lines](const audit_line& x) { lines.audit(x); });
+  return {audit_log::interval, [audit = cfg.audit] { audit->write_counts(); }};
 }
 
 /// Reads the files again that have changed. The node reports the certificate,
@@ -422,6 +435,7 @@ int run(options opts, const sigset_t& signals) {
   auto content = std::make_shared<kv_content>();
   auto facts = make_facts(opts, *files, content, address);
   auto http_cfg = make_http_settings(opts, *files, content, facts);
+  auto refusal_counts = connect_log(http_cfg, opts, lines);
   caf::actor_system_config cfg;
   raft::configure(cfg);
   caf::actor_system sys{cfg};
@@ -450,6 +464,7 @@ int run(options opts, const sigset_t& signals) {
   if (signal == SIGTERM && opts.shutdown_delay > 0ms)
     delay_shutdown(opts, *group, http, lines, delay);
   stop(**node, http, std::chrono::steady_clock::now() - since);
+  http_cfg.audit->write_counts();
   return EXIT_SUCCESS;
 }
 

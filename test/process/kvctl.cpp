@@ -7,7 +7,9 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
+#include <set>
 #include <thread>
 
 using namespace harness;
@@ -348,4 +350,60 @@ TEST_CASE("kvctl trusts an intermediate authority, and names a wrong host") {
               "127.0.0.1 as a DNS name");
   check_cause(serve_with(servers, home.path() + "/moved"), trust,
               "it has DNS:db1, IP Address:127.0.0.2");
+}
+
+TEST_CASE("kvctl support collects all members, with the audit log and without "
+          "keys or secrets") {
+  cluster servers{{.secured = true, .args = {"--log-level", "error"}}};
+  servers.start_all();
+  auto leader = servers.await_leader();
+  await_cards(servers);
+  temporary_directory home;
+  std::ofstream{home.path() + "/token"} << servers.access().token;
+  auto next = leader % 3 + 1;
+  auto as_admin = [&](std::vector<std::string> args) {
+    args.insert(args.end(), {"--tls-ca", servers.certificates() + "/ca.crt",
+                             "--token-file", home.path() + "/token"});
+    return insist("https://" + address_of(servers.http_port(leader)), args);
+  };
+  REQUIRE(as_admin({"leader", "move", std::to_string(next)}).status == 0);
+  auto down = next % 3 + 1;
+  servers.kill(down);
+  write_until_done(servers, "private-key", "private-value", leader);
+  CHECK(servers.client_without_token(leader).get("/kv/private-key").status
+        == 401);
+  auto file = home.path() + "/support.json";
+  auto done = as_admin({"support", file});
+  CAPTURE(done.out);
+  REQUIRE(done.status == 0);
+  namespace fs = std::filesystem;
+  CHECK(fs::status(file).permissions()
+        == (fs::perms::owner_read | fs::perms::owner_write));
+  auto text = contents_of(file);
+  CHECK(text.find("private-") == text.npos);
+  CHECK(text.find(servers.access().token) == text.npos);
+  auto members = json::parse(text)["members"];
+  REQUIRE(members.size() == 3);
+  CHECK(members[2]["id"] == down);
+  for (auto& x : {members[0], members[1]}) {
+    CHECK(x.at("problems").empty());
+    CHECK(x.at("options").at("--log-level") == "error");
+    CHECK(x.at("metrics").get<std::string>().find("raft_term") != text.npos);
+  }
+  std::set<std::string> audited;
+  for (auto& line : members[leader < next ? 0 : 1]["log"])
+    if (line.contains("audit")) {
+      auto& x = line["audit"];
+      CHECK(x["client"].get<std::string>().starts_with("127.0.0.1:"));
+      audited.insert(x["token"].dump() + " " + x["outcome"].get<std::string>());
+    }
+  CHECK(audited.contains("\"test\" done"));
+  CHECK(audited.contains("null refused"));
+  // Actions are written whatever the level.
+  await("the line in the log", [&] {
+    return servers.log_of(leader).find("audit: move the leadership to member "
+                                       + std::to_string(next)
+                                       + ", token 'test', from 127.0.0.1:")
+           != text.npos;
+  });
 }

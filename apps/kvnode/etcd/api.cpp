@@ -3,6 +3,7 @@
 #include "kvnode/etcd/plain_methods.hpp"
 #include "kvnode/etcd/shared_paths.hpp"
 #include "kvnode/etcd/waiting_methods.hpp"
+#include "kvnode/requests/audit.hpp"
 #include "kvnode/text.hpp"
 
 #include <boost/algorithm/string/predicate.hpp>
@@ -250,7 +251,7 @@ const method* find_method(std::string_view method::*column,
 
 // -- opening calls ------------------------------------------------------------
 
-/// The token of a client, or the reason to refuse it.
+/// The token of a client if it is valid, and the reason to refuse it, if any.
 struct admission {
   std::shared_ptr<const token_entry> token{};
   std::optional<rpc_error> refusal{};
@@ -269,14 +270,15 @@ admission admit(const server_facts& facts, const method& wanted,
     token = trimmed(token.substr(scheme.size()));
   if (token.empty())
     return {.refusal = rpc_error{grpc_code::invalid_argument,
-                                 "etcdserver: user name is empty"}};
+                                 "etcdserver: user name is empty",
+                                 token_is_missing}};
   auto all = facts.tokens->current();
   const auto* found = find_token(*all, token);
   if (found == nullptr)
     return {.refusal = invalid_token()};
   // A token with a prefix is for these keys only, whatever its role.
   if (found->role < needed || (needed == admin && !found->prefix.empty()))
-    return {.refusal = error_of(store_error::denied)};
+    return {.token = {all, found}, .refusal = error_of(store_error::denied)};
   return {.token = {all, found}};
 }
 
@@ -290,12 +292,13 @@ std::unique_ptr<call> open_method(const method& x, admission client,
   start.takes_stream = x.shape == streams;
   if (!client.refusal && start.needs_leader && !start.facts.has_leader)
     client.refusal = error_of(raft::errc::no_leader);
+  start.method = x.grpc_path;
+  start.token = std::move(client.token);
   if (client.refusal)
     return std::make_unique<refused_call>(std::move(start), *client.refusal);
-  if (client.token) {
-    start.role = client.token->role;
-    start.prefix = client.token->prefix;
-    start.token = std::move(client.token);
+  if (start.token) {
+    start.role = start.token->role;
+    start.prefix = start.token->prefix;
   } else if (start.facts.tokens) {
     start.role = token_role::none;
   }
@@ -330,8 +333,13 @@ std::string_view gateway_path(std::string_view path) {
 plan plan_method(const method& x, const http_request& request,
                  const server_facts& facts) {
   auto client = admit(facts, x, request.authorization.value_or(""));
-  if (client.refusal)
-    return json_error(*client.refusal, answers_with_stream(x));
+  if (client.refusal) {
+    plan refused{json_error(*client.refusal, answers_with_stream(x))};
+    refused.then.audit = audit_refusal(std::string{x.grpc_path},
+                                       client.token ? client.token->name : "",
+                                       client.refusal->refusal);
+    return refused;
+  }
   plan result{open_call{.open = [&x, &facts, client](call_channel& channel) {
     return open_method(x, client,
                        {.channel = channel, .facts = facts, .is_json = true});

@@ -1,5 +1,6 @@
 #include "kvnode/etcd/plain_methods.hpp"
 
+#include "kvnode/requests/audit.hpp"
 #include "kvnode/text.hpp"
 
 #include <boost/algorithm/string/split.hpp>
@@ -138,6 +139,7 @@ void serve_move_leader(rpc& call, pb::MoveLeaderRequest& x) {
   // The group would choose a member.
   if (x.targetid() == 0)
     return then({.id = {}, .code = raft::errc::invalid_argument});
+  call.audit(action_of(raft::server_id{x.targetid()}));
   call.start().channel.ask_to_lead(raft::server_id{x.targetid()}, then);
 }
 
@@ -163,7 +165,8 @@ void serve_authenticate(rpc& call, pb::AuthenticateRequest& x) {
   if (found == nullptr || found->name != x.name())
     return call.fail(
       {grpc_code::invalid_argument,
-       "etcdserver: authentication failed, invalid user ID or password"});
+       "etcdserver: authentication failed, invalid user ID or password",
+       "the user or the password is wrong"});
   pb::AuthenticateResponse response;
   call.fill(*response.mutable_header(), facts.changes->present().newest);
   response.set_token(x.password());

@@ -1,6 +1,7 @@
 #include "kvnode/etcd/rpc.hpp"
 
 #include "kvnode/etcd/json_mapping.hpp"
+#include "kvnode/requests/audit.hpp"
 #include "kvnode/requests/store_routes.hpp"
 
 #include <algorithm>
@@ -129,11 +130,24 @@ void rpc::fail(const rpc_error& x) {
   auto& to = start_.channel;
   if (std::exchange(has_failed_, true))
     return;
+  if (!x.refusal.empty())
+    audit_refusal(x.refusal);
   if (start_.is_json && !has_replied_)
     return to.answer(json_error(x, start_.is_stream));
   if (start_.is_json)
     to.send(json_error(x, start_.is_stream).body(), "\n");
   to.finish(x.code, x.text);
+}
+
+void rpc::audit(std::string action) const {
+  start_.channel.audit(
+    audit_action(std::move(action), start_.token ? start_.token->name : ""));
+}
+
+void rpc::audit_refusal(std::string_view reason) const {
+  start_.channel.audit(
+    kvnode::audit_refusal(std::string{start_.method},
+                          start_.token ? start_.token->name : "", reason));
 }
 
 void rpc::fill(pb::ResponseHeader& to, version_t revision) const {

@@ -43,6 +43,8 @@ struct server_facts {
 struct rpc_error {
   grpc_code code = grpc_code::unknown;
   std::string text{};
+  /// If the error refuses a token: the reason for the audit log.
+  std::string_view refusal{};
 };
 
 /// Returns the error with etcd's text.
@@ -72,6 +74,8 @@ struct rpc_start {
   bool takes_stream = is_stream;
   /// Null if the client needs none.
   std::shared_ptr<const token_entry> token{};
+  /// The path of the method, for the audit log.
+  std::string_view method{};
 };
 
 /// The base of all methods. It gives `on_request` each message, or each object of
@@ -103,6 +107,12 @@ public:
 
   /// Ends the call.
   void fail(const rpc_error& x);
+
+  /// Logs that the client has asked for this, and later how the call has ended.
+  void audit(std::string action) const;
+
+  /// Logs that the client's token was refused. `fail` does that by itself.
+  void audit_refusal(std::string_view reason) const;
 
   void fill(pb::ResponseHeader& to, version_t revision) const;
 

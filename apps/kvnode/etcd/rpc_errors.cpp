@@ -2,6 +2,8 @@
 
 #include "kvnode/etcd/rpc.hpp"
 
+#include "kvnode/requests/audit.hpp"
+
 #include <nlohmann/json.hpp>
 
 namespace kvnode::etcd {
@@ -79,7 +81,8 @@ rpc_error error_of(store_error x) {
       return as_etcd(out_of_range,
                      "mvcc: required revision is a future revision");
     case store_error::denied:
-      return as_etcd(permission_denied, "permission denied");
+      return {permission_denied, "etcdserver: permission denied",
+              token_lacks_rights};
   }
   return {internal, std::string{to_string(x)}};
 }
@@ -118,7 +121,8 @@ rpc_error error_of(raft::errc x, std::string_view reason) {
 }
 
 rpc_error invalid_token() {
-  return as_etcd(grpc_code::unauthenticated, "invalid auth token");
+  return {grpc_code::unauthenticated, "etcdserver: invalid auth token",
+          token_is_invalid};
 }
 
 http_answer json_error(const rpc_error& x, bool is_stream) {

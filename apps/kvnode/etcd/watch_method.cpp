@@ -1,6 +1,7 @@
 // The Watch stream.
 
 #include "kvnode/etcd/waiting_methods.hpp"
+#include "kvnode/requests/audit.hpp"
 #include "kvnode/text.hpp"
 #include "kvnode/watch/watch_hub.hpp"
 
@@ -269,6 +270,8 @@ private:
     auto present = hub().present();
     auto topic = topic_of(x, start_.is_json);
     auto id = x.watch_id();
+    if (!may({topic.key, topic.end}, false))
+      audit_refusal(token_lacks_rights);
     if (auto reason = refusal_of({topic.key, topic.end}, id); !reason.empty())
       return refuse(reason);
     if (id == 0)

@@ -1,5 +1,7 @@
 #include "kvnode/http/call_table.hpp"
 
+#include "kvnode/requests/audit.hpp"
+
 #include <algorithm>
 #include <chrono>
 
@@ -67,6 +69,12 @@ watch_hub& call_site::watches() {
 
 uint64_t call_site::connection() const {
   return reinterpret_cast<uintptr_t>(&table_);
+}
+
+void call_site::audit(const std::shared_ptr<audit_entry>& entry) {
+  entry->begin(table_.cfg_.audit, table_.owner_.client_address());
+  if (!audit_)
+    audit_ = entry;
 }
 
 bool call_site::can_go_on() const {

@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -34,6 +35,11 @@ public:
   virtual void changed() = 0;
 
   virtual watch_hub& watches() = 0;
+
+  /// Returns `HOST:PORT` of the client; empty if that is unknown.
+  virtual std::string client_address() const {
+    return {};
+  }
 
 protected:
   ~call_host() = default;
@@ -73,6 +79,7 @@ public:
   void set_alarm(raft::timespan after) final;
   watch_hub& watches() final;
   uint64_t connection() const final;
+  void audit(const std::shared_ptr<audit_entry>& entry) final;
 
 protected:
   /// The client has little left to read.
@@ -94,6 +101,8 @@ protected:
   /// The same, and destroys this object, too.
   void release();
 
+  /// Gets the outcome of the call; may be null.
+  std::shared_ptr<audit_entry> audit_;
   std::unique_ptr<call> call_;
   /// When the client gives up.
   raft::time_point deadline_ = raft::time_point::max();

@@ -1,6 +1,7 @@
 #include "kvnode/http/grpc_stream.hpp"
 
 #include "kvnode/http/grpc_text.hpp"
+#include "kvnode/requests/audit.hpp"
 
 #include <fmt/format.h>
 
@@ -219,6 +220,8 @@ void grpc_stream::send(std::string_view first, std::string_view rest) {
 void grpc_stream::finish(grpc_code code, std::string_view text) {
   if (has_ended())
     return;
+  if (audit_)
+    audit_->end(code, text);
   status_ = code;
   if (!text.empty())
     status_text_ = encode_grpc_message(text);

@@ -2,6 +2,8 @@
 
 #include "kvnode/http/http_session.hpp"
 
+#include "kvnode/requests/audit.hpp"
+
 #include <algorithm>
 #include <charconv>
 #include <initializer_list>
@@ -19,7 +21,7 @@ public:
     : call_site(session.calls()),
       session_(session),
       id_(id) {
-    // nop
+    audit_ = session.queue_.find(id)->audit;
   }
 
   void start(const open_call& step, std::string_view body) {
@@ -38,6 +40,8 @@ public:
   void answer(const http_answer& whole) override {
     if (has_ended())
       return;
+    if (audit_)
+      audit_->end(whole);
     if (!is_stream_)
       session_.settle(id_, whole);
     else
@@ -78,6 +82,8 @@ public:
   }
 
   void finish(grpc_code code, std::string_view text) override {
+    if (audit_ && !has_ended())
+      audit_->end(code, text);
     if (code == grpc_code::ok)
       begin_stream("application/octet-stream");
     answer(is_stream_ ? http_answer{} : error_answer(503, "unavailable", text));

@@ -212,4 +212,8 @@ watch_hub& http_connection::watches() {
   return worker_.watches();
 }
 
+std::string http_connection::client_address() const {
+  return is_closed() ? "" : peer_address(stream_->fd());
+}
+
 } // namespace kvnode

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace kvnode {
@@ -86,6 +87,7 @@ private:
                     raft::timespan time_left) override;
   void changed() override;
   watch_hub& watches() override;
+  std::string client_address() const override;
 
   size_t receive();
   void choose_protocol(std::string_view arrived);

@@ -1,5 +1,7 @@
 #include "kvnode/http/http_session.hpp"
 
+#include "kvnode/requests/audit.hpp"
+
 #include <algorithm>
 #include <utility>
 #include <variant>
@@ -291,6 +293,8 @@ void http_session::begin(const http_request& request, plan todo) {
   todo.then.arrived = arrived_;
   todo.then.taken = todo.then.timed ? owner_.look_at_clock() : owner_.now();
   auto deadline = todo.then.taken + limit;
+  if (todo.then.audit)
+    todo.then.audit->begin(cfg_.audit, owner_.client_address());
   carry_out(queue_.open(std::move(todo.then), form, deadline), todo.first,
             request.body);
 }
@@ -348,6 +352,7 @@ void http_session::continue_with(raft::request_id id, plan rest) {
   rest.then.timed = asked.timed;
   rest.then.arrived = asked.arrived;
   rest.then.taken = asked.taken;
+  rest.then.audit = asked.audit;
   queue_.replace(id, rest.then);
   carry_out(id, rest.first);
 }
@@ -411,8 +416,11 @@ void http_session::on(raft::request_id id, const std::string& metrics) {
 }
 
 void http_session::settle(raft::request_id id, const http_answer& answer) {
-  if (auto* asked = queue_.find(id))
+  if (auto* asked = queue_.find(id)) {
     own_.count_answer(asked->method, answer.status);
+    if (asked->audit)
+      asked->audit->end(answer);
+  }
   queue_.settle(id, answer, output_.text);
 }
 

@@ -17,6 +17,8 @@
 
 namespace kvnode {
 
+class audit_log;
+
 /// Copies the value that a key has in the present state of this member, on any
 /// thread.
 /// @returns The version of the value; zero: there is no such key.
@@ -46,6 +48,8 @@ struct http_settings {
 
   http_parser::limits limits;
   route_options routes;
+  /// Null: nothing is audited.
+  std::shared_ptr<audit_log> audit;
 
   /// Limit from the last byte of a request to its answer.
   raft::timespan request_timeout = std::chrono::seconds(5);

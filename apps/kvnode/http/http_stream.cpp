@@ -1,5 +1,7 @@
 #include "kvnode/http/http_stream.hpp"
 
+#include <netdb.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <cerrno>
@@ -55,6 +57,26 @@ private:
 
 std::unique_ptr<http_stream> open_plain_stream(raft::tcp_socket socket) {
   return std::make_unique<plain_stream>(std::move(socket));
+}
+
+std::string peer_address(int fd) {
+  // Unlike `getpeername`, this works after a reset. It fails for a size that is
+  // larger than the address.
+  for (socklen_t size :
+       {socklen_t{sizeof(sockaddr_in6)}, socklen_t{sizeof(sockaddr_in)}}) {
+    sockaddr_storage peer{};
+    char host[NI_MAXHOST];
+    char port[NI_MAXSERV];
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERNAME, &peer, &size) != 0
+        || getnameinfo(reinterpret_cast<sockaddr*>(&peer), size, host,
+                       sizeof(host), port, sizeof(port),
+                       NI_NUMERICHOST | NI_NUMERICSERV)
+             != 0)
+      continue;
+    std::string name = host;
+    return (peer.ss_family == AF_INET6 ? "[" + name + "]" : name) + ":" + port;
+  }
+  return {};
 }
 
 } // namespace kvnode

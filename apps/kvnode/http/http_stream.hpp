@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace kvnode {
@@ -69,5 +70,9 @@ using stream_opener
 
 /// Sends and receives without encryption.
 std::unique_ptr<http_stream> open_plain_stream(raft::tcp_socket socket);
+
+/// Returns the numeric `HOST:PORT` of the other end of a socket, also after that
+/// has reset the connection; empty if it has none.
+std::string peer_address(int fd);
 
 } // namespace kvnode

@@ -11,6 +11,7 @@
 #include <CLI/CLI.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <charconv>
@@ -373,6 +374,11 @@ parse_command_line(const std::vector<std::string>& args,
   auto result = parse(app, raw, all);
   if (!result)
     return bad(more.with_names(result.error().text));
+  if (auto* opts = std::get_if<options>(&*result))
+    for (const auto* x : app.get_options())
+      if (x->count() > 0)
+        opts->given.emplace_back(
+          x->get_name(), fmt::format("{}", fmt::join(x->results(), ",")));
   return result;
 }
 

@@ -2,6 +2,7 @@
 
 #include "kvnode/process/environment.hpp"
 #include "kvnode/process/log_text.hpp"
+#include "kvnode/process/recent_lines.hpp"
 #include "kvnode/store/history_limits.hpp"
 
 #include <caf/raft/error.hpp>
@@ -49,6 +50,9 @@ struct options {
   history_limits history{};
   /// How often a quiet watch is told its revision, if it has asked for that.
   std::chrono::milliseconds watch_progress{5000};
+  /// The options that were set, for `kvctl support`. Secrets are in files, and
+  /// options have only their names.
+  option_list given{};
 };
 
 /// The result of --help and --version: text to print, after which the program

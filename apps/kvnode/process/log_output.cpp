@@ -2,11 +2,13 @@
 
 #include "kvnode/process/program_output.hpp"
 #include "kvnode/process/service_manager.hpp"
+#include "kvnode/requests/audit.hpp"
 
 #include <fmt/format.h>
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <utility>
@@ -68,11 +70,24 @@ void flush_output() {
 }
 
 void log_output::say(const raft::log_line& x) {
-  if (x.level > level_)
+  if (x.level <= std::max(level_, raft::log_level::info))
+    write(x, x.level <= level_, nullptr);
+}
+
+void log_output::audit(const audit_line& x) {
+  auto is_refusal = x.outcome == audit_outcome::refused;
+  auto level = is_refusal ? raft::log_level::warning : raft::log_level::info;
+  write({level, {}, text_of(x)}, !is_refusal || level <= level_, &x);
+}
+
+void log_output::write(const raft::log_line& x, bool is_wanted,
+                       const audit_line* audit) {
+  auto now = std::chrono::system_clock::now();
+  recent_.add(log_style().as_json().line(x, now, audit));
+  if (!is_wanted)
     return;
-  auto line
-    = with_priority(STDERR_FILENO, x.level,
-                    log_style().line(x, std::chrono::system_clock::now()));
+  auto line = with_priority(STDERR_FILENO, x.level,
+                            log_style().line(x, now, audit));
   std::lock_guard guard{mutex_};
   if (running_ || x.level == raft::log_level::error)
     shared_output().write(STDERR_FILENO, std::move(line));

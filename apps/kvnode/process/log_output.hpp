@@ -3,6 +3,7 @@
 // Everything that a running kvnode prints. Any thread may call these functions.
 
 #include "kvnode/process/log_text.hpp"
+#include "kvnode/process/recent_lines.hpp"
 
 #include <caf/raft/log.hpp>
 
@@ -37,11 +38,22 @@ public:
 
   void say(const raft::log_line& x);
 
+  /// Writes an action whatever the level, and a refusal as a warning.
+  void audit(const audit_line& x);
+
+  /// Has the lines of the level `info`, too, even if they are not written.
+  const recent_lines& recent() const {
+    return recent_;
+  }
+
   /// The member runs.
   void begin();
 
 private:
+  void write(const raft::log_line& x, bool is_wanted, const audit_line* audit);
+
   raft::log_level level_;
+  recent_lines recent_;
   std::mutex mutex_;
   bool running_ = false;
   std::vector<std::string> early_;

@@ -1,5 +1,6 @@
 #include "kvnode/process/log_text.hpp"
 
+#include "kvnode/requests/audit.hpp"
 #include "kvnode/text.hpp"
 
 #include <fmt/format.h>
@@ -28,9 +29,20 @@ std::string text_of_time(log_text::time_point now) {
                      std::abs(offset) % 60);
 }
 
+nlohmann::ordered_json audit_fields(const audit_line& x) {
+  auto or_null = [](const std::string& text) {
+    return text.empty() ? nlohmann::ordered_json{}
+                        : nlohmann::ordered_json(text);
+  };
+  return {{"action", x.action},          {"token", or_null(x.token)},
+          {"client", or_null(x.client)}, {"outcome", to_string(x.outcome)},
+          {"reason", or_null(x.reason)}, {"count", x.count}};
+}
+
 } // namespace
 
-std::string log_text::line(const raft::log_line& x, time_point now) const {
+std::string log_text::line(const raft::log_line& x, time_point now,
+                           const audit_line* audit) const {
   if (format_ == log_format::text)
     return fmt::format("{} {} {}\n", text_of_time(now), to_string(x.level),
                        on_one_line(x.text));
@@ -40,6 +52,8 @@ std::string log_text::line(const raft::log_line& x, time_point now) const {
   if (x.group)
     result["group"] = x.group.value;
   result["message"] = x.text;
+  if (audit != nullptr)
+    result["audit"] = audit_fields(*audit);
   // ASCII only: no character that ends a line or controls a terminal is left.
   return result.dump(-1, ' ', true,
                      nlohmann::ordered_json::error_handler_t::replace)

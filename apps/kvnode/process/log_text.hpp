@@ -12,6 +12,8 @@ namespace kvnode {
 
 namespace raft = caf::raft;
 
+struct audit_line;
+
 enum class log_format : uint8_t { text, json };
 
 /// Formats the lines that the process writes. Each has its line end, and
@@ -28,7 +30,14 @@ public:
   }
 
   /// Returns a line of the log: `TIME LEVEL TEXT`, or a JSON object.
-  std::string line(const raft::log_line& x, time_point now) const;
+  /// @param audit If set, the object also has its fields.
+  std::string line(const raft::log_line& x, time_point now,
+                   const audit_line* audit = nullptr) const;
+
+  /// Returns the same style for JSON.
+  log_text as_json() const {
+    return {log_format::json, member_};
+  }
 
   /// Returns a line that does not belong to the log, but may be mixed with it:
   /// the text alone, or a JSON object like those of the log.

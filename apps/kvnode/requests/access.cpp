@@ -1,5 +1,6 @@
 #include "kvnode/requests/access.hpp"
 
+#include "kvnode/requests/audit.hpp"
 #include "kvnode/requests/routes.hpp"
 #include "kvnode/store/kv_codec.hpp"
 #include "kvnode/text.hpp"
@@ -58,16 +59,22 @@ permission check_token(const http_request& from, token_role needed,
     return {};
   auto token = token_in(from);
   if (token.empty())
-    return {unauthorized("this needs a token: Authorization: Bearer TOKEN")};
+    return {.refusal
+            = unauthorized("this needs a token: Authorization: Bearer TOKEN"),
+            .reason = token_is_missing};
   auto* found = find_token(*tokens, token);
   if (found == nullptr)
-    return {unauthorized("the token is not valid")};
+    return {.refusal = unauthorized(token_is_invalid),
+            .reason = token_is_invalid};
   if (found->role >= needed)
-    return {std::nullopt, found->prefix};
-  return {error_answer(
+    return {.prefix = found->prefix, .token = found};
+  auto refusal = error_answer(
     403, "forbidden",
     fmt::format("the token '{}' has the role {}, but this needs {}",
-                found->name, to_string(found->role), to_string(needed)))};
+                found->name, to_string(found->role), to_string(needed)));
+  return {.refusal = std::move(refusal),
+          .token = found,
+          .reason = token_lacks_rights};
 }
 
 bool stays_within(const plan& x, std::string_view prefix) {

@@ -22,6 +22,10 @@ struct permission {
   std::optional<http_answer> refusal{};
   /// The keys that it may use begin with this.
   std::string prefix{};
+  /// Its token, if that is valid. Points into the list.
+  const token_entry* token = nullptr;
+  /// The reason of a refusal, for the audit log.
+  std::string_view reason{};
 };
 
 /// Checks the token of a request.

@@ -16,6 +16,7 @@
 
 namespace kvnode {
 
+class audit_entry;
 class watch_hub;
 
 /// The status codes of gRPC.
@@ -90,6 +91,11 @@ public:
   /// Returns a number that is the same for all calls of a connection.
   virtual uint64_t connection() const {
     return 0;
+  }
+
+  /// Begins an entry of the audit log, which ends with the call.
+  virtual void audit(const std::shared_ptr<audit_entry>&) {
+    // nop
   }
 
 protected:

@@ -36,6 +36,8 @@ struct routed_request {
   std::string_view rest;
   const query_string& query;
   store_access access{};
+  /// Set for the handlers in the table of routes.cpp.
+  const route_options* options = nullptr;
 };
 
 /// Handles `KEY` with any method.

@@ -1,5 +1,6 @@
 #include "kvnode/requests/routes.hpp"
 
+#include "kvnode/requests/audit.hpp"
 #include "kvnode/requests/console.hpp"
 #include "kvnode/requests/key_routes.hpp"
 #include "kvnode/requests/member_routes.hpp"
@@ -69,7 +70,10 @@ plan change(raft::result_of<ask_change> wanted,
   auto only_at = wanted->change.only_at;
   auto member = kind == answer_kind::change ? subject_of(wanted->change)
                                             : nullptr;
+  auto audit = wanted->change.dry_run ? nullptr
+                                      : audit_action(action_of(wanted->change));
   plan result{std::move(*wanted), kind};
+  result.then.audit = std::move(audit);
   result.then.only_at = only_at;
   result.then.member = std::move(member);
   return result;
@@ -83,6 +87,7 @@ plan change_all(raft::result_of<ask_change> wanted) {
   if (!wanted || check_addresses(wanted->change, {}))
     return todo;
   plan result{ask_status{}, answer_kind::status};
+  result.then.audit = todo.then.audit;
   result.then.next_by_status = [=](const raft::status& current) -> plan {
     auto& members = current.members.value;
     auto ok = check_addresses(
@@ -176,11 +181,23 @@ plan leadership(const routed_request& x) {
   }
   plan result{ask_leadership{to}, answer_kind::leadership};
   result.then.to = to;
+  result.then.audit = audit_action(action_of(to));
   return result;
 }
 
 plan snapshot(const routed_request&) {
-  return {ask_snapshot{}, answer_kind::snapshot};
+  plan result{ask_snapshot{}, answer_kind::snapshot};
+  result.then.audit = audit_action("take a snapshot");
+  return result;
+}
+
+/// The options and the recent log. A GET of this path reads a key.
+plan support(const routed_request& x) {
+  if (!x.options->support)
+    return refuse(404, "not_found", "this member keeps no log");
+  plan result{json_answer(x.options->support())};
+  result.then.audit = audit_action("read the log and the options");
+  return result;
 }
 
 /// The console and its files. Programs get 404, as before there was one.
@@ -215,7 +232,7 @@ plan change_member(const routed_request& x) {
   if (!std::holds_alternative<ask_change>(todo.first))
     return todo;
   auto id = std::string{x.rest};
-  return with_version_of(id, [=](version_t current) -> plan {
+  auto result = with_version_of(id, [=](version_t current) -> plan {
     if (!current)
       return todo;
     return refuse(
@@ -229,6 +246,8 @@ plan change_member(const routed_request& x) {
                          "DELETE /members/{0} to remove the member",
                          id));
   });
+  result.then.audit = todo.then.audit;
+  return result;
 }
 
 /// raftexample's bare paths: GET and PUT address keys, POST and DELETE members.
@@ -347,6 +366,7 @@ constexpr entry beside_keys[] = {
   {"/txn", posting, readers, run_transaction},
   {"/leases", posting, writers, new_lease},
   {"/leases/", naming, writers, one_lease},
+  {"/support", posting, admins, support},
 };
 
 constexpr entry bare_path{"/", all, of_bare_paths, bare};
@@ -395,6 +415,21 @@ plan preflight(const methods& allowed, const query_string& query,
   return result;
 }
 
+/// Refuses a request for its token. The audit log gets the route and not the
+/// path, which may have a key or a value.
+plan refuse_token(http_answer answer, const entry& found, http_method method,
+                  const permission& client) {
+  constexpr std::string_view names[] = {"GET",    "HEAD",    "PUT", "POST",
+                                        "DELETE", "OPTIONS", "?"};
+  plan result{std::move(answer)};
+  result.then.audit = audit_refusal(
+    fmt::format("{} {}{}", names[static_cast<size_t>(method)], found.path,
+                found.path.ends_with('/') ? "*" : ""),
+    client.token != nullptr ? client.token->name : "",
+    client.refusal ? client.reason : token_lacks_rights);
+  return result;
+}
+
 /// Makes the plan of a request, unless its page or its token may not do this.
 plan handle(const entry& found, routed_request x,
             const route_options& options) {
@@ -406,17 +441,25 @@ plan handle(const entry& found, routed_request x,
     return refuse_page();
   auto needed = found.roles.of(x.request.method);
   auto allowed = check_token(x.request, needed, tokens.get());
+  auto refused = [&](http_answer& answer) {
+    return refuse_token(std::move(answer), found, x.request.method, allowed);
+  };
   if (allowed.refusal)
-    return {std::move(*allowed.refusal)};
+    return refused(*allowed.refusal);
+  x.options = &options;
   x.access = {options.history.get(), std::move(allowed.prefix),
               options.tokens.get()};
   auto result = found.handle(x);
   if (result.then.kind == answer_kind::transaction)
     allowed = check_token(x.request, token_role::write, tokens.get());
   if (allowed.refusal)
-    return {std::move(*allowed.refusal)};
+    return refused(*allowed.refusal);
   if (!stays_within(result, x.access.prefix))
-    return {refuse_keys(x.access.prefix)};
+    result = refuse_keys(x.access.prefix);
+  if (is_forbidden(result))
+    return refused(std::get<http_answer>(result.first));
+  if (result.then.audit && allowed.token != nullptr)
+    result.then.audit->set_token(allowed.token->name);
   result.then.has_token = tokens != nullptr && needed != token_role::none;
   return result;
 }

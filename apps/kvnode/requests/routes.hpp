@@ -33,6 +33,8 @@ struct route_options {
   std::function<std::optional<plan>(const http_request&)> gateway{};
   /// Tells if the store runs version 2; null: it never does.
   std::shared_ptr<const change_source> history{};
+  /// Returns the body of the answer to `POST /support`; null: there is none.
+  std::function<std::string()> support{};
 };
 
 /// Send a command or a query to the state machine.
@@ -151,6 +153,8 @@ struct reply_plan {
   raft::time_point arrived{};
   /// When the request was parsed.
   raft::time_point taken{};
+  /// Null unless the request belongs in the audit log.
+  std::shared_ptr<audit_entry> audit{};
 };
 
 /// How to handle a request: the first step and the data for its reply. If the
