@@ -15,7 +15,7 @@ using namespace caf::raft::test;
 
 namespace fs = std::filesystem;
 
-TEST_CASE("a flipped bit in the journal is found or costs the last batch") {
+TEST_CASE("a flipped bit in the journal is refused or corrected") {
   fast_io fast;
   hooked hook{fast};
   temp_dir dir;
@@ -62,14 +62,13 @@ TEST_CASE("a flipped bit in the journal is found or costs the last batch") {
           return xs;
         }()))
       return 'w';
-    auto in_the_last = where >= used - 3 * tail_journal::block_size;
-    return last == end - 3 && in_the_last ? 'l' : 'w';
+    return last == end ? 'c' : 'w';
   };
   outcomes result;
   run_cases(repeats(400), run, result);
   MESSAGE("flipped bits: ",
-          to_string(result, {{'r', "refused"}, {'l', "cost the last batch"}}));
-  CHECK(count(result, 'r') + count(result, 'l') == repeats(400));
-  CHECK(count(result, 'l') < repeats(100));
-  CHECK(count(result, 'r') > repeats(200));
+          to_string(result, {{'r', "refused"}, {'c', "corrected"}}));
+  CHECK(count(result, 'r') + count(result, 'c') == repeats(400));
+  // Only the header of the file is not corrected.
+  CHECK(count(result, 'r') < repeats(100));
 }

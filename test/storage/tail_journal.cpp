@@ -229,8 +229,12 @@ TEST_CASE_FIXTURE(fixture, "damage before the last batch is an error") {
   for (uint64_t number = 1; number <= 8; ++number) {
     CAPTURE(number);
     auto where = place_of(number) + numbers.below(block);
-    auto mask = static_cast<std::byte>(1u << numbers.below(8));
-    flip(where, mask);
+    auto bit = static_cast<std::byte>(1u << numbers.below(7));
+    // The checksum corrects one bit, but not two.
+    flip(where, bit);
+    CHECK(found().size() == 4);
+    flip(where, bit << 1);
+    auto mask = bit | bit << 1;
     auto first = (number - 1) / 2 * 2 + 1;
     if (first == 7) {
       // Damage in the last batch looks like an interrupted write.

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <utility>
+#include <vector>
 
 namespace caf::raft::storage {
 
@@ -45,14 +46,28 @@ file file::open(const std::string& path, int flags) {
   return result;
 }
 
+file file::open_direct(const std::string& path, int flags) {
+  try {
+    auto result = open(path, flags | O_DIRECT);
+    result.is_direct_ = true;
+    return result;
+  } catch (const storage_error& x) {
+    if (x.code() != EINVAL)
+      throw;
+    return open(path, flags);
+  }
+}
+
 file::file(file&& other) noexcept
   : descriptor_(std::exchange(other.descriptor_, -1)),
+    is_direct_(other.is_direct_),
     path_(std::move(other.path_)) {
   // nop
 }
 
 file& file::operator=(file&& other) noexcept {
   std::swap(descriptor_, other.descriptor_);
+  std::swap(is_direct_, other.is_direct_);
   std::swap(path_, other.path_);
   return *this;
 }
@@ -69,6 +84,19 @@ uint64_t file::size() const {
 }
 
 size_t file::read_at(uint64_t offset, std::span<std::byte> to) const {
+  if (!is_direct_)
+    return read_plainly(offset, to);
+  struct alignas(4096) block : std::array<std::byte, 4096> {};
+  auto before = offset % sizeof(block);
+  std::vector<block> blocks((before + to.size() - 1) / sizeof(block) + 1);
+  auto all = std::as_writable_bytes(std::span{blocks});
+  auto end = std::max<size_t>(read_plainly(offset - before, all), before);
+  auto count = std::min<size_t>(end - before, to.size());
+  std::ranges::copy(all.subspan(before, count), to.begin());
+  return count;
+}
+
+size_t file::read_plainly(uint64_t offset, std::span<std::byte> to) const {
   size_t done = 0;
   while (done < to.size()) {
     auto n = retried([&] {

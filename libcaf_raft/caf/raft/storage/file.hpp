@@ -16,6 +16,10 @@ public:
   /// @param flags As for open(2). O_CLOEXEC is always added.
   static file open(const std::string& path, int flags);
 
+  /// As `open`, but bypasses the page cache if the file system supports that.
+  /// Writes must be aligned to 4 KiB then; reads need not be.
+  static file open_direct(const std::string& path, int flags);
+
   file(file&& other) noexcept;
 
   file& operator=(file&& other) noexcept;
@@ -71,7 +75,10 @@ public:
   void drop_cache();
 
 private:
+  size_t read_plainly(uint64_t offset, std::span<std::byte> to) const;
+
   int descriptor_ = -1;
+  bool is_direct_ = false;
   std::string path_;
 };
 

@@ -2,6 +2,7 @@
 
 #include "caf/raft/error.hpp"
 
+#include <cerrno>
 #include <exception>
 #include <string>
 #include <utility>
@@ -48,6 +49,11 @@ private:
 /// Reports damage: something on disk is missing, unexpected or wrong.
 inline storage_error damage(std::string text) {
   return storage_error{{errc::storage_failed, std::move(text)}};
+}
+
+/// Reports intact data that this program must not use, such as a newer format.
+inline storage_error unusable(std::string text) {
+  return storage_error{{errc::storage_failed, std::move(text)}, ENOTSUP};
 }
 
 /// Whether an error number means that there is no free space.

@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cerrno>
+#include <bit>
 #include <fcntl.h>
 #include <map>
 #include <memory>
@@ -63,6 +63,9 @@ constexpr size_t capacity = sizeof(journal_block::content);
 /// earlier ones are copied to LMDB.
 constexpr uint64_t largest_share = 4;
 
+/// Limits the time that a start spends on damaged blocks.
+constexpr size_t most_corrections = 64;
+
 constexpr uint64_t blocks_for(size_t bytes) {
   return std::max<uint64_t>(1, (bytes + capacity - 1) / capacity);
 }
@@ -89,16 +92,17 @@ std::optional<bytes> join(const found_blocks& xs, uint64_t first,
   return result;
 }
 
-/// Opens a file for writes that are durable when they return. They bypass the
-/// page cache if the file system supports it.
-file open_durable(const std::string& path) {
-  try {
-    return file::open(path, O_RDWR | O_DSYNC | O_DIRECT);
-  } catch (const storage_error& x) {
-    if (x.code() != EINVAL)
-      throw;
-    return file::open(path, O_RDWR | O_DSYNC);
-  }
+/// Corrects a block that fails its checksum if exactly one bit is flipped. Each
+/// such bit gives another CRC-32C. This takes some milliseconds.
+bool correct_one_bit(journal_block& x) {
+  for (auto& byte : std::as_writable_bytes(std::span{&x, 1}))
+    for (auto bit = std::byte{1}; bit != std::byte{0}; bit <<= 1) {
+      byte ^= bit;
+      if (x.crc == crc_of(x))
+        return true;
+      byte ^= bit;
+    }
+  return false;
 }
 
 /// Removes the next bytes from the rest of a batch, and returns them.
@@ -168,36 +172,52 @@ void tail_journal::create(const std::string& directory, uint64_t ring,
   sync_directory(directory);
 }
 
-tail_journal::tail_journal(const std::string& directory, uint64_t ring)
-  : ring_(ring) {
+tail_journal::tail_journal(const std::string& directory, uint64_t ring,
+                           access mode)
+  : ring_(ring),
+    mode_(mode) {
   auto path = directory + "/journal";
-  // A descriptor without O_DIRECT, so that reads need not be aligned. What an
-  // earlier process wrote may be in the page cache only, even if the kernel
-  // failed to write it to the disk.
-  auto in = file::open(path, O_RDWR);
-  in.flush();
-  in.drop_cache();
+  auto in = mode == access::read ? file::open_direct(path, O_RDONLY)
+                                 : file::open(path, O_RDWR);
+  // Data that an earlier process wrote may be in the page cache only, even if
+  // the kernel failed to write it to the disk.
+  if (mode == access::write) {
+    in.flush();
+    in.drop_cache();
+  }
   file_header header{};
   if (in.read_at(0, std::as_writable_bytes(std::span{&header, 1})) < block_size
       || header.magic != journal_magic || header.crc != crc_of(header))
     throw damage(path + " is damaged: its header is invalid");
   if (header.version != journal_version)
-    throw damage(path + " has a newer format");
+    throw unusable(path + " has a newer format");
   if (header.ring != ring)
-    throw damage(path
-                 + " belongs to another directory. If the right journal is"
-                   " lost, acknowledged entries may be lost, and this"
-                   " directory cannot be used");
+    throw unusable(path
+                   + " belongs to another directory. If the right journal is"
+                     " lost, acknowledged entries may be lost, and this"
+                     " directory cannot be used");
   blocks_ = header.blocks;
   if (blocks_ < least_blocks || in.size() < size())
     throw damage(path + " is truncated");
-  file_ = open_durable(path);
+  file_ = mode == access::read ? std::move(in)
+                               : file::open_direct(path, O_RDWR | O_DSYNC);
 }
 
 tail_journal::recovered tail_journal::recover(uint64_t taken) const {
+  auto result = examine(taken);
+  if (!result.damage.empty())
+    throw damage(result.damage);
+  return result;
+}
+
+tail_journal::recovered tail_journal::examine(uint64_t taken) const {
+  recovered result;
+  size_t attempts = 0;
   constexpr uint64_t blocks_at_a_time = 256;
   found_blocks found;
-  auto in = file::open(file_.path(), O_RDONLY);
+  auto cached = mode_ == access::write ? file::open(file_.path(), O_RDONLY)
+                                       : file{};
+  auto& in = mode_ == access::write ? cached : file_;
   std::vector<journal_block> some;
   for (uint64_t place = 0; place < blocks_;) {
     some.resize(std::min(blocks_at_a_time, blocks_ - place));
@@ -205,13 +225,23 @@ tail_journal::recovered tail_journal::recover(uint64_t taken) const {
     if (in.read_at(place_of(place), to) < to.size())
       throw damage(file_.path() + " is truncated");
     for (auto& x : some) {
+      auto is_bad = std::popcount(x.ring ^ ring_) <= 1 && x.crc != crc_of(x);
+      auto is_valid = !is_bad
+                      || (++attempts <= most_corrections && correct_one_bit(x));
       if (x.ring == ring_ && x.number > taken && x.number % blocks_ == place
-          && x.size <= capacity && x.crc == crc_of(x))
-        found.emplace(x.number, x);
+          && x.size <= capacity) {
+        if (is_valid)
+          found.emplace(x.number, x);
+        if (is_bad)
+          result.remarks.push_back(fmt::format(
+            "block {} of {} {}", x.number, file_.path(),
+            is_valid ? "has a flipped bit, which its checksum corrects"
+                     : "fails its checksum, so its entries are left out: its "
+                       "write was interrupted, or it is damaged"));
+      }
       ++place;
     }
   }
-  recovered result;
   auto next = taken + 1;
   result.newest = taken;
   for (auto i = found.find(next); i != found.end(); i = found.find(next)) {
@@ -226,10 +256,10 @@ tail_journal::recovered tail_journal::recover(uint64_t taken) const {
   }
   for (auto i = found.lower_bound(next); i != found.end(); ++i) {
     auto& [number, block] = *i;
-    if (block.first != next)
-      throw damage(fmt::format(
+    if (block.first != next && result.damage.empty())
+      result.damage = fmt::format(
         "{} is damaged: block {} is missing, but the later block {} exists",
-        file_.path(), next, number));
+        file_.path(), next, number);
     result.newest = std::max(result.newest, next + block.count - 1);
   }
   return result;

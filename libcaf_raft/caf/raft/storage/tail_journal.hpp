@@ -64,7 +64,14 @@ public:
     std::vector<batch> batches;
     /// Numbers up to this one may have been used.
     uint64_t newest = 0;
+    /// Why later batches cannot be read; empty if there are none.
+    std::string damage;
+    /// A sentence for each block that was corrected or left out.
+    std::vector<std::string> remarks;
   };
+
+  /// With `read`, nothing is changed, and reads bypass the page cache.
+  enum class access { read, write };
 
   /// Creates a ring of zeros in real blocks, or replaces one. Durable, with its
   /// name, when this returns. After a crash the new ring is complete or not
@@ -77,14 +84,19 @@ public:
 
   /// Opens a ring. Everything that is then read from it is durable.
   /// @param ring The expected id.
-  tail_journal(const std::string& directory, uint64_t ring);
+  tail_journal(const std::string& directory, uint64_t ring,
+               access mode = access::write);
 
-  /// Reads the batches after block `taken`.
+  /// Reads the batches after block `taken`. A block with one flipped bit is
+  /// corrected in memory.
   /// @returns All complete batches up to the first incomplete one. Writing that
   ///          one was interrupted, so it was never acknowledged. But if there
   ///          are blocks of a later batch, the journal is damaged, and this
   ///          throws.
   recovered recover(uint64_t taken) const;
+
+  /// As `recover`, but reports missing blocks in the result.
+  recovered examine(uint64_t taken) const;
 
   /// Continues after block `newest`. All blocks of the ring are free then.
   void restart(uint64_t newest);
@@ -129,6 +141,7 @@ private:
 
   file file_;
   uint64_t ring_;
+  access mode_;
   uint64_t blocks_ = 0;
   uint64_t newest_ = 0;
   uint64_t released_ = 0;
