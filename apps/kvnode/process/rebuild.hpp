@@ -1,8 +1,23 @@
 #pragma once
 
+#include <caf/raft/node.hpp>
+
 #include <string>
+#include <vector>
 
 namespace kvnode {
+
+/// Notes how this process can start again. Call it before other threads start.
+/// @param args The arguments without the program's name.
+void prepare_rebuild(const caf::raft::node_settings& node,
+                     const std::vector<std::string>& args);
+
+/// The process is shutting down: from now on it ends instead of starting again.
+void forbid_restart();
+
+/// Ends the process after a fatal error of the member. If the member has met
+/// damage, the process starts again, since each start examines the directory.
+[[noreturn]] void end_after_failure(const caf::raft::failure& why);
 
 /// Takes this member out, for a reason that makes its data untrustworthy: it logs the
 /// reason, stops serving at once, sets its files aside, and starts again as a member

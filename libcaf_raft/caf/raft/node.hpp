@@ -79,6 +79,10 @@ struct node_settings {
   std::function<void(group_id)> on_removed{};
   /// The encryption of the connections between members (docs/security.md).
   tls_settings tls{};
+  /// Verify all files at the start. If some are damaged, set all aside and get
+  /// the data from the other members, provided that these can form a majority
+  /// (docs/damage.md). Not for state machines that have a disk of their own.
+  bool repair = false;
 };
 
 /// Adds options such as `raft.data-dir` to the configuration of an actor system:

@@ -32,14 +32,21 @@ struct stored_group {
   configuration_ptr members;
   /// One sentence for each damaged part; empty if all is intact.
   std::vector<std::string> damage;
+  /// The last entry that the member has stored, if that is known. It is above
+  /// `last` if damage hides entries.
+  index_t written{};
+  /// All readable configurations from that of `base` on, oldest first.
+  std::vector<placed_configuration> configurations{};
 };
 
 /// Reads a directory, and keeps a member from starting in it meanwhile.
 class stopped_member {
 public:
-  /// Reads and verifies everything. It loses nothing that the directory has.
-  /// @returns One line for the operator if this is no data directory, if it is in
-  ///          use, or if it is too damaged to tell whose it is.
+  /// Reads and verifies everything. It changes no byte of the directory,
+  /// and no damage can crash it.
+  /// @returns `rejected` if this is no data directory, or if it is in use, newer
+  ///          or unreadable; `storage_failed` if it is too damaged to tell whose
+  ///          it is.
   static result_of<std::unique_ptr<stopped_member>>
   open(const std::string& directory);
 
@@ -63,6 +70,24 @@ public:
   /// When the member last wrote to its log, by the clock of its machine.
   wall_time last_write{};
   std::vector<stored_group> groups;
+  /// All damage, each sentence once. Damage to parts that the groups share is
+  /// also listed in each group.
+  std::vector<std::string> damage;
+  /// Findings that keep no member from starting, such as an interrupted write.
+  std::vector<std::string> remarks;
 };
+
+/// Verifies the directory of a member that may be running, by reads that bypass
+/// the page cache. It takes no lock, and holds up no write (docs/damage.md).
+/// @param go_on Called with the number of bytes after each read. It may sleep,
+///              and ends the search by returning false.
+/// @returns The first damage; empty if there is none.
+result_of<std::string> find_damage(const std::string& directory,
+                                   const std::function<bool(size_t)>& go_on);
+
+/// Makes the next start with `node_settings::repair` treat a directory as
+/// damaged. Durable when this returns.
+result_of<done> distrust(const std::string& directory,
+                         const std::string& reason);
 
 } // namespace caf::raft::offline

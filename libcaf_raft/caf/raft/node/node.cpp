@@ -10,6 +10,7 @@
 #include "caf/raft/net/repeated_task.hpp"
 #include "caf/raft/net/tcp_transport.hpp"
 #include "caf/raft/node/node_runtime.hpp"
+#include "caf/raft/node/repair.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
 #include "caf/raft/storage/type_files.hpp"
@@ -269,7 +270,14 @@ struct node::impl {
     auto certificate = open_certificate(cfg, say);
     if (!certificate)
       return certificate.error();
-    std::mt19937_64 rng{cfg.seed != 0 ? cfg.seed : draw_seed()};
+    auto repairs = repair_directory(cfg, say);
+    if (!repairs)
+      return repairs.error();
+    // The cluster exists, so this member must not help to bootstrap another.
+    cfg.join = cfg.join || *repairs > 0;
+    // With a fixed seed, too, each repair needs a new incarnation.
+    std::mt19937_64 rng{cfg.seed != 0 ? cfg.seed + (*repairs << 32)
+                                      : draw_seed()};
     auto disk = disk_of(cfg, incarnation_t{rng() | 1});
     auto store = storage::open_log_store(disk);
     if (!store)

@@ -47,6 +47,7 @@ void add_options(actor_system_config& cfg, node_settings& to) {
     .add(to.bootstrap_wait, "bootstrap-wait",
          "how long the first member waits for a running cluster")
     .add(to.reserve_bytes, "reserve-bytes", "disk space reserved ahead of need")
+    .add(to.repair, "repair", "get damaged data from the other members")
     .add(to.journal_bytes, "journal-bytes", "the size of the journal")
     .add(to.map_bytes, "map-bytes", "the largest size of the log")
     .add(to.max_groups, "max-groups", "how many groups the directory can hold");

@@ -117,11 +117,7 @@ void lmdb_store::load_identity(const transaction& txn) {
       return *result;
     throw damage(fmt::format("the record {} is missing", key));
   };
-  auto version = unseal<uint64_t>(format_key, required(format_key)).body;
-  if (version < format_without_journal || version > format_version)
-    throw damage(fmt::format(
-      "it has format {}, but this version supports only formats {} to {}",
-      version, format_without_journal, format_version));
+  auto version = decode_format(required(format_key));
   if (auto mark = txn.get(main_, journal_key))
     mark_ = unseal<journal_mark>(journal_key, *mark).body;
   if (mark_.has_value() != (version > format_without_journal))

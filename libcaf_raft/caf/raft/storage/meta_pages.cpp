@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <array>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
@@ -12,35 +11,6 @@
 namespace caf::raft::storage {
 
 namespace {
-
-// The layout of LMDB 0.9: the header of a page, then what mdb.c calls MDB_meta.
-
-struct page_header {
-  uint64_t number;
-  uint16_t unused;
-  uint16_t flags;
-  uint32_t bounds;
-};
-
-struct tree {
-  uint32_t page_size; // only in the first tree
-  uint16_t flags;
-  uint16_t depth;
-  std::array<uint64_t, 5> counts;
-};
-
-struct meta_page {
-  page_header header;
-  uint32_t magic;
-  uint32_t version;
-  uint64_t address;
-  uint64_t map_size;
-  std::array<tree, 2> trees;
-  uint64_t last_page;
-  uint64_t transaction;
-};
-
-static_assert(sizeof(meta_page) == 16 + 136);
 
 constexpr uint32_t page_magic = 0xbeefc0de;
 constexpr uint32_t swapped_magic = 0xdec0efbe;
@@ -53,8 +23,8 @@ meta_page read_page(const file& data, uint64_t offset) {
   if (n != sizeof(result))
     throw damage(data.path() + " is truncated");
   if (result.magic == swapped_magic)
-    throw damage(data.path()
-                 + " was written by a machine with another byte order");
+    throw unusable(data.path()
+                   + " was written by a machine with another byte order");
   if (result.magic != page_magic || (result.header.flags & meta_flag) == 0
       || result.version != layout_version)
     throw damage(data.path() + " is damaged or not a file of LMDB 0.9");

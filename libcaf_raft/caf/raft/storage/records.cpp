@@ -2,6 +2,8 @@
 
 #include "caf/raft/storage/sealed.hpp"
 
+#include <fmt/format.h>
+
 #include <charconv>
 #include <cstddef>
 
@@ -48,6 +50,15 @@ std::optional<group_id> group_of(std::string_view prefix,
   if (key_of(prefix, result) != key)
     return std::nullopt;
   return result;
+}
+
+uint64_t decode_format(bytes_view record) {
+  auto version = unseal<uint64_t>(format_key, record).body;
+  if (version < format_without_journal || version > format_version)
+    throw unusable(fmt::format(
+      "it has format {}, but this version supports only formats {} to {}",
+      version, format_without_journal, format_version));
+  return version;
 }
 
 bytes encode_identity(const identity& x, const configuration_codec& codec) {

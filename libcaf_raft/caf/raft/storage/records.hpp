@@ -78,6 +78,9 @@ std::optional<group_id> group_of(std::string_view prefix, std::string_view key);
 
 // The decoders throw `storage_error` if the bytes are damaged.
 
+/// Also throws if this version does not support the format.
+uint64_t decode_format(bytes_view record);
+
 bytes encode_identity(const identity& x, const configuration_codec& codec);
 
 identity decode_identity(bytes_view record, const configuration_codec& codec);

@@ -2,6 +2,7 @@
 
 #include "caf/raft/assert.hpp"
 #include "caf/raft/detail/crc32c.hpp"
+#include "caf/raft/storage/lmdb_pages.hpp"
 #include "caf/raft/storage/meta_pages.hpp"
 #include "caf/raft/storage/sealed.hpp"
 #include "caf/raft/storage/storage_error.hpp"
@@ -82,7 +83,7 @@ snapshot_record read_record(transaction& txn,
     throw damage("it has no head record");
   auto [body, tail] = unseal<head_body>(head_key, *found);
   if (body.version < format_without_ledger || body.version > format_with_ledger)
-    throw damage(fmt::format(
+    throw unusable(fmt::format(
       "it has format {}, but this version supports only formats up to {}",
       body.version, format_with_ledger));
   snapshot_head head;
@@ -116,16 +117,7 @@ bytes encode_chunk(uint64_t number, bytes_view content) {
 /// @returns The content; empty if the table has no such chunk.
 bytes_view find_chunk(const transaction& txn, lmdb::table in, uint64_t number) {
   lmdb::cursor at{txn, in};
-  if (!at.find(number))
-    return {};
-  uint64_t crc = 0;
-  if (at.value().size() < sizeof(crc))
-    throw damage(fmt::format("chunk {} is too short", number));
-  std::memcpy(&crc, at.value().data(), sizeof(crc));
-  auto result = at.value().subspan(checksum_size);
-  if (crc32c(static_cast<uint32_t>(number), result) != crc)
-    throw damage(fmt::format("chunk {} fails its checksum", number));
-  return result;
+  return at.find(number) ? decode_chunk(number, at.value()) : bytes_view{};
 }
 
 // -- files of earlier releases ------------------------------------------------
@@ -175,7 +167,7 @@ lmdb::environment open_unfinished(const std::string& path, uint64_t limit) {
     // The page cache may still show data that the kernel failed to write back.
     data.flush();
     data.drop_cache();
-    check_meta_pages(data);
+    lmdb_pages{std::move(data), [](auto& why) { throw why; }}.check_all();
   }
   // For the checksums, and for the pages that lead to the content.
   auto overhead = limit / 16 + (16 << 20);
@@ -183,6 +175,16 @@ lmdb::environment open_unfinished(const std::string& path, uint64_t limit) {
 }
 
 } // namespace
+
+bytes_view decode_chunk(uint64_t number, bytes_view record) {
+  if (record.size() < checksum_size)
+    throw damage(fmt::format("chunk {} is too short", number));
+  auto content = record.subspan(checksum_size);
+  auto crc = crc32c(static_cast<uint32_t>(number), content);
+  if (crc != read_as<uint64_t>(record))
+    throw damage(fmt::format("chunk {} fails its checksum", number));
+  return content;
+}
 
 failure bad_snapshot(const std::string& path, const std::string& problem) {
   return {errc::storage_failed,

@@ -34,6 +34,9 @@ struct snapshot_record {
   bool is_complete = false;
 };
 
+/// Verifies a record of the table of chunks, and returns its content.
+bytes_view decode_chunk(uint64_t number, bytes_view record);
+
 /// Reports a damaged snapshot and says what to do about it.
 failure bad_snapshot(const std::string& path, const std::string& problem);
 

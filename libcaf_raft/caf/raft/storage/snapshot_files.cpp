@@ -334,6 +334,18 @@ private:
 
 } // namespace
 
+std::map<group_id, listed_snapshot>
+list_snapshots(const std::string& data_directory) {
+  std::map<group_id, listed_snapshot> result;
+  if (auto path = data_directory + "/snapshots"; fs::exists(path))
+    for (auto& x : fs::directory_iterator{path})
+      if (auto name = parse_file_name(x.path().filename().string());
+          name && name->state == snapshot_state::complete
+          && !is_older(name->last, result[name->group].last))
+        result[name->group] = {name->last, x.path().string()};
+  return result;
+}
+
 result_of<std::unique_ptr<snapshot_store>>
 open_snapshot_files(const std::string& data_directory,
                     const configuration_codec& codec, size_t limit) {

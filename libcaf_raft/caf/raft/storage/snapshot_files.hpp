@@ -4,6 +4,7 @@
 #include "caf/raft/storage/snapshot_store.hpp"
 
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -35,5 +36,15 @@ result_of<std::unique_ptr<snapshot_store>>
 open_snapshot_files(const std::string& data_directory,
                     const configuration_codec& codec,
                     size_t limit = usual_snapshot_limit);
+
+struct listed_snapshot {
+  entry_id last;
+  std::string path;
+};
+
+/// Finds the newest complete snapshot of each group by its name, and changes
+/// nothing. Throws if the files cannot be listed.
+std::map<group_id, listed_snapshot>
+list_snapshots(const std::string& data_directory);
 
 } // namespace caf::raft::storage

@@ -1,0 +1,133 @@
+#include "kvnode/process/rebuild.hpp"
+
+#include "kvnode/process/log_output.hpp"
+
+#include <caf/raft/stopped_member.hpp>
+
+#include <fcntl.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <mutex>
+#include <system_error>
+
+namespace kvnode {
+
+namespace {
+
+/// Tells the next program of this process why it was started. The same failure
+/// again ends the process, so that it cannot restart without end.
+constexpr auto restart_variable = "CAF_RAFT_RESTARTED_AFTER";
+
+struct restart_plan {
+  std::string directory;
+  bool repairs = false;
+  std::string program;
+  std::vector<std::string> args;
+  /// The signal for the end of the parent process. Only one thread has it.
+  int orphan_signal = 0;
+  std::atomic<bool> is_forbidden = false;
+  /// The first thread that ends the process keeps this.
+  std::mutex ending;
+};
+
+/// Never destroyed, so it works until the process exits.
+restart_plan& plan_of_restart() {
+  static auto* result = new restart_plan;
+  return *result;
+}
+
+[[noreturn]] void exit_with_failure() {
+  flush_output();
+  std::_Exit(EXIT_FAILURE);
+}
+
+std::vector<char*> pointers_to(std::vector<std::string>& xs) {
+  std::vector<char*> result;
+  result.reserve(xs.size() + 1);
+  for (auto& x : xs)
+    result.push_back(x.data());
+  result.push_back(nullptr);
+  return result;
+}
+
+/// Executes kvnode again in this process, so that a service manager or a shell
+/// still has it. Blocked signals stay pending, and the new program gets them.
+[[noreturn]] void execute_again(const std::string& reason) {
+  auto& plan = plan_of_restart();
+  if (plan.is_forbidden)
+    exit_with_failure();
+  auto prefix = std::string{restart_variable} + "=";
+  std::vector variables{prefix + reason};
+  for (auto** x = environ; *x != nullptr; ++x)
+    if (!std::string_view{*x}.starts_with(prefix))
+      variables.emplace_back(*x);
+  flush_output();
+  // Not all libraries mark their sockets to be closed.
+  constexpr auto first = STDERR_FILENO + 1;
+  if (close_range(first, ~0u, CLOSE_RANGE_CLOEXEC) != 0)
+    for (auto fd = first, end = getdtablesize(); fd < end; ++fd)
+      fcntl(fd, F_SETFD, FD_CLOEXEC);
+  prctl(PR_SET_PDEATHSIG, plan.orphan_signal);
+  execve(plan.program.c_str(), pointers_to(plan.args).data(),
+         pointers_to(variables).data());
+  auto problem = std::generic_category().message(errno);
+  complain("cannot execute " + plan.program + " again: " + problem);
+  exit_with_failure();
+}
+
+} // namespace
+
+void prepare_rebuild(const raft::node_settings& node,
+                     const std::vector<std::string>& args) {
+  auto& plan = plan_of_restart();
+  std::error_code ignored;
+  plan.directory = node.data_dir;
+  plan.repairs = node.repair;
+  plan.program = std::filesystem::read_symlink("/proc/self/exe", ignored);
+  plan.args = args;
+  plan.args.insert(plan.args.begin(), program_invocation_name);
+  prctl(PR_GET_PDEATHSIG, &plan.orphan_signal);
+}
+
+void forbid_restart() {
+  plan_of_restart().is_forbidden = true;
+}
+
+void end_after_failure(const raft::failure& why) {
+  auto& plan = plan_of_restart();
+  plan.ending.lock();
+  auto* before = std::getenv(restart_variable);
+  // Failed disks have the same code. They must end the process.
+  auto is_damage = false;
+  for (auto* words : {" is damaged", "MDB_CORRUPTED", "MDB_PAGE_NOTFOUND"})
+    is_damage = is_damage || why.text.find(words) != std::string::npos;
+  if (!plan.repairs || why.code != raft::errc::storage_failed || !is_damage
+      || (before != nullptr && why.text == before))
+    exit_with_failure();
+  complain("starting again to examine the data directory");
+  execute_again(why.text);
+}
+
+void rebuild_member(const std::string& reason) {
+  auto& plan = plan_of_restart();
+  plan.ending.lock();
+  if (!plan.repairs) {
+    complain("this member must stop, since --repair is off: " + reason);
+    exit_with_failure();
+  }
+  complain("this member starts again to get its data from the others: "
+           + reason);
+  if (auto ok = raft::offline::distrust(plan.directory, reason); !ok) {
+    complain(ok.error().text
+             + ". Move the data directory away, and start with an empty one");
+    exit_with_failure();
+  }
+  execute_again({});
+}
+
+} // namespace kvnode

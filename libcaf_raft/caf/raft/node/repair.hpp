@@ -1,0 +1,14 @@
+#pragma once
+
+#include "caf/raft/node.hpp"
+
+namespace caf::raft {
+
+/// Prepares the data directory for a start: with `node_settings::repair`, sets its
+/// files aside if they are damaged. Finishes an interrupted repair in any case.
+/// @returns How often this directory was repaired so far; `storage_failed` if it
+///          is damaged and the other members cannot replace it.
+result_of<uint64_t> repair_directory(const node_settings& cfg,
+                                     const logger& say);
+
+} // namespace caf::raft

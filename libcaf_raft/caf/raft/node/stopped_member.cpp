@@ -1,0 +1,144 @@
+#include "caf/raft/stopped_member.hpp"
+
+#include "caf/raft/core/ledger/ledger.hpp"
+#include "caf/raft/storage/examination.hpp"
+#include "caf/raft/storage/set_aside.hpp"
+#include "caf/raft/storage/snapshot_file.hpp"
+#include "caf/raft/storage/storage_error.hpp"
+#include "caf/raft/wire/configuration_codec.hpp"
+
+#include <algorithm>
+#include <fcntl.h>
+#include <filesystem>
+#include <sys/file.h>
+
+namespace caf::raft::offline {
+
+namespace {
+
+const storage::configuration_codec stored_codec{&wire::encode_configuration,
+                                                &wire::decode_configuration};
+
+class examined_member : public stopped_member {
+public:
+  explicit examined_member(const std::string& directory) : path_(directory) {
+    namespace fs = std::filesystem;
+    if (!fs::exists(path_ + "/log"))
+      throw storage::unusable("it is no data directory of a member");
+    // A copy may lack this file, and may be on a medium that is read-only.
+    if (fs::exists(path_ + "/LOCK")) {
+      lock_ = storage::file::open(path_ + "/LOCK", O_RDONLY);
+      if (flock(lock_.descriptor(), LOCK_SH | LOCK_NB) != 0)
+        throw storage::unusable("it is in use: stop its member first");
+    }
+    found_ = storage::examine(path_, stored_codec);
+    id = found_.owner.id;
+    incarnation = found_.owner.incarnation;
+    cluster = found_.owner.cluster;
+    damage = found_.damage;
+    remarks = found_.remarks;
+    if (auto reason = storage::read_distrust(path_))
+      remarks.push_back(*reason);
+    for (auto* name : {"/log/data.mdb", "/journal"})
+      if (fs::exists(path_ + name))
+        last_write = std::max<wall_time>(
+          last_write,
+          std::chrono::file_clock::to_sys(fs::last_write_time(path_ + name)));
+    for (auto& x : found_.groups) {
+      groups.push_back(x.second.summary);
+      if (x.second.has_intact_snapshot)
+        groups.back().version = version_in(x.second);
+    }
+  }
+
+  result_of<done>
+  read_log(group_id group, index_t first,
+           const std::function<bool(const entry&)>& each) override {
+    return storage::guarded([&]() -> result_of<done> {
+      auto& found = found_.groups[group];
+      if (first <= found.summary.base.index)
+        return failure{errc::compacted,
+                       "the log begins after entry "
+                         + to_string(found.summary.base.index)};
+      storage::read_examined(path_, found, first, stored_codec, each);
+      return done{};
+    });
+  }
+
+  result_of<done>
+  read_snapshot(group_id group,
+                const std::function<void(bytes_view)>& each) override {
+    return storage::guarded([&]() -> result_of<done> {
+      auto& found = found_.groups[group];
+      if (!found.summary.snapshot.index)
+        return done{};
+      if (!found.has_intact_snapshot)
+        throw storage::damage(found.snapshot_path + " is damaged");
+      storage::snapshot_file from{found.snapshot_path, stored_codec};
+      read_range(from, from.head().ledger_size, from.head().size, each);
+      return done{};
+    });
+  }
+
+private:
+  static void read_range(const storage::snapshot_file& from, uint64_t begin,
+                         uint64_t end,
+                         const std::function<void(bytes_view)>& each) {
+    while (begin < end) {
+      auto chunk = *from.read(begin / snapshot_chunk_bytes);
+      auto rest = bytes_view{chunk}.subspan(begin % snapshot_chunk_bytes);
+      each(rest.first(std::min<uint64_t>(rest.size(), end - begin)));
+      begin += rest.size();
+    }
+  }
+
+  static uint64_t version_in(const storage::examined_group& group) {
+    storage::snapshot_file from{group.snapshot_path, stored_codec};
+    bytes content;
+    read_range(from, 0, from.head().ledger_size, [&](bytes_view x) {
+      content.insert(content.end(), x.begin(), x.end());
+    });
+    auto ledger = core::load_ledger(content);
+    if (!ledger)
+      throw storage::unusable(group.snapshot_path + " has a newer format");
+    return ledger->version;
+  }
+
+  std::string path_;
+  storage::file lock_;
+  storage::examination found_;
+};
+
+} // namespace
+
+result_of<std::unique_ptr<stopped_member>>
+stopped_member::open(const std::string& directory) {
+  auto result
+    = storage::guarded([&]() -> result_of<std::unique_ptr<stopped_member>> {
+        return {std::make_unique<examined_member>(directory)};
+      });
+  if (!result)
+    return failure{errc::rejected,
+                   "cannot read " + directory + ": " + result.error().text};
+  if (!(*result)->id)
+    return failure{errc::storage_failed, "cannot tell whose directory this is: "
+                                           + (*result)->damage.at(0)};
+  return result;
+}
+
+result_of<std::string> find_damage(const std::string& directory,
+                                   const std::function<bool(size_t)>& go_on) {
+  return storage::guarded([&]() -> result_of<std::string> {
+    return storage::scrub(directory, stored_codec, go_on);
+  });
+}
+
+result_of<done> distrust(const std::string& directory,
+                         const std::string& reason) {
+  return storage::guarded([&]() -> result_of<done> {
+    storage::write_distrust(directory, reason);
+    return done{};
+  });
+}
+
+} // namespace caf::raft::offline

@@ -1,0 +1,433 @@
+#include "caf/raft/storage/examination.hpp"
+
+#include "caf/raft/storage/lmdb_pages.hpp"
+#include "caf/raft/storage/sealed.hpp"
+#include "caf/raft/storage/snapshot_file.hpp"
+#include "caf/raft/storage/snapshot_files.hpp"
+#include "caf/raft/storage/tail_journal.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <fcntl.h>
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+namespace caf::raft::storage {
+
+namespace {
+
+/// Further damage to a directory is not listed.
+constexpr size_t most_findings = 100;
+
+/// How often a scrub tries to read a part that the member keeps changing.
+constexpr int scrub_attempts = 12;
+
+/// LMDB overwrites the pages of a commit no earlier than two commits later.
+constexpr uint64_t harmless_commits = 1;
+
+/// Thrown to end the reading.
+struct read_enough {};
+
+/// Copies and verifies a record.
+entry entry_of(index_t index, bytes_view record,
+               const configuration_codec& codec) {
+  auto memory = std::make_shared<const bytes>(record.begin(), record.end());
+  auto x = entry::parse(index, *memory, memory);
+  if (!x)
+    throw damage(x.error().text);
+  if (x->kind() == entry_kind::configuration)
+    x->attach(*codec.decode(x->payload()));
+  return *x;
+}
+
+/// Reads the parts of a directory. If a member is running in it, the first damage
+/// ends the reading.
+class examiner : public examination {
+public:
+  /// @param go_on Null if no member is running.
+  examiner(std::string directory, const configuration_codec& codec,
+           const std::function<bool(size_t)>* go_on = nullptr)
+    : directory_(std::move(directory)),
+      codec_(codec),
+      go_on_(go_on) {
+    // nop
+  }
+
+  /// Comes before `read_journal` and `read_logs`.
+  void read_records() {
+    attempt(log_path_, [&] {
+      log_.emplace(open(log_path_, nullptr));
+      log_->read_main([&](bytes_view key, bytes_view value) {
+        read_record(as_text(key), value);
+      });
+      auto expected = (has_journal_record_ ? 4 : 3) + 3 * groups.size();
+      if (records_ != expected && damage.empty())
+        throw storage::damage("records are missing");
+    });
+  }
+
+  void read_snapshots() {
+    for (auto& [id, found] : list_snapshots(directory_)) {
+      auto& group = group_for(id);
+      auto before = findings_;
+      group.summary.snapshot = found.last;
+      group.snapshot_path = found.path;
+      attempt(
+        found.path, [&] { read_snapshot(group); }, &group);
+      group.has_intact_snapshot = findings_ == before;
+    }
+  }
+
+  void read_journal() {
+    if (mark_.ring == 0)
+      return;
+    attempt(directory_ + "/journal", [&] {
+      tail_journal journal{directory_, mark_.ring, tail_journal::access::read};
+      auto found = journal.examine(mark_.taken);
+      remarks = std::move(found.remarks);
+      std::vector<log_write> writes;
+      for (auto& x : found.batches)
+        decode_batch(x.content, writes);
+      for (auto& x : writes)
+        add_to_tail(group_for(x.group), x);
+      if (!found.damage.empty())
+        throw storage::damage(found.damage);
+    });
+  }
+
+  /// @param done The last entry of each group that needs no reading; updated.
+  void read_logs(std::map<group_id, index_t>& done) {
+    auto snapshots = list_snapshots(directory_);
+    for (auto& x : groups)
+      attempt(
+        log_path_,
+        [&] {
+          auto base = x.second.summary.base.index;
+          auto covered = snapshots[x.first].last.index;
+          if (covered < base)
+            note(
+              directory_ + "/snapshots",
+              fmt::format("the snapshot of group {} up to entry {} is missing",
+                          x.first.value, base.value),
+              &x.second);
+          read_log(x.second, covered, done[x.first]);
+        },
+        &x.second);
+    if (log_)
+      log_->check_free_pages();
+  }
+
+  /// The damage to parts that all groups share.
+  std::vector<std::string> shared;
+
+private:
+  examined_group& group_for(group_id id) {
+    groups[id].summary.group = id;
+    return groups[id];
+  }
+
+  /// @param group Null if the damage is to a part that all groups share.
+  void note(const std::string& path, std::string text, examined_group* group) {
+    if (!text.starts_with(path))
+      text = path + " is damaged: " + text;
+    ++findings_;
+    for (auto* xs :
+         {&damage, group != nullptr ? &group->summary.damage : &shared})
+      if (xs->size() < most_findings && std::ranges::count(*xs, text) == 0)
+        xs->push_back(text);
+    if (go_on_ != nullptr)
+      throw read_enough{};
+  }
+
+  /// Notes an error if it is damage, and throws it otherwise.
+  void note(const std::string& path, const storage_error& why,
+            examined_group* group) {
+    if (why.code() != 0 && why.code() != ENOENT)
+      throw storage_error{why};
+    note(path, why.code() == 0 ? why.what() : path + " is missing", group);
+  }
+
+  template <class F>
+  void attempt(const std::string& path, F f, examined_group* group = nullptr) {
+    try {
+      f();
+    } catch (const storage_error& x) {
+      note(path, x, group);
+    }
+  }
+
+  lmdb_pages open(const std::string& path, examined_group* group) {
+    auto report = [this, path, group](auto& why) {
+      note(path, why, group != nullptr ? group : reading_);
+    };
+    if (go_on_ != nullptr)
+      return {file::open_direct(path, O_RDONLY), report, [this](size_t n) {
+                if (!(*go_on_)(n))
+                  throw read_enough{};
+              }};
+    auto data = file::open(path, O_RDONLY);
+    data.drop_cache();
+    return {std::move(data), report};
+  }
+
+  void read_record(std::string_view key, bytes_view value) {
+    if (auto id = group_of(base_prefix, key)) {
+      auto base = decode_base(key, value, codec_);
+      auto& group = group_for(*id).summary;
+      group.base = group.last = base.id;
+      if (base.members)
+        group.configurations = {{base.members_index, base.members}};
+    } else if (auto id = group_of(log_prefix, key)) {
+      group_for(*id).table.assign(value.begin(), value.end());
+    } else if (auto id = group_of(state_prefix, key)) {
+      auto& state = states_[*id] = unseal<group_state>(key, value).body;
+      group_for(*id).summary.term = state.promise.term;
+      group_for(*id).summary.written = state.last.index;
+    } else if (key == format_key) {
+      decode_format(value);
+    } else if (key == identity_key) {
+      owner = decode_identity(value, codec_);
+    } else if (key == journal_key) {
+      mark_ = unseal<journal_mark>(key, value).body;
+      has_journal_record_ = true;
+    } else if (key != commit_key
+               || unseal<uint64_t>(key, value).body != log_->commit()) {
+      throw storage::damage("it has an unknown or outdated record");
+    }
+    ++records_;
+  }
+
+  void read_snapshot(examined_group& group) {
+    auto before = findings_;
+    auto pages = open(group.snapshot_path, &group);
+    std::vector<bytes> tables;
+    pages.read_main([&](bytes_view key, bytes_view value) {
+      if (as_text(key) == "chunks" || as_text(key) == "rest")
+        tables.emplace_back(value.begin(), value.end());
+      else if (value.size() < checksum_size
+               || seal_of(as_text(key), value.subspan(checksum_size))
+                    != read_as<uint64_t>(value))
+        throw storage::damage("a record of its head fails its checksum");
+    });
+    // This maps the file, which a running member may truncate at any time.
+    if (go_on_ == nullptr && findings_ == before) {
+      snapshot_file whole{group.snapshot_path, codec_};
+      auto& head = whole.head();
+      if (whole.group() != group.summary.group
+          || head.last != group.summary.snapshot)
+        throw storage::damage("its content does not match its name");
+      if (head.members)
+        group.summary.configurations.push_back(
+          {head.members_index, head.members});
+    }
+    for (auto& x : tables)
+      pages.read_table(x, [](bytes_view key, bytes_view value) {
+        decode_chunk(read_as<uint64_t>(key), value);
+      });
+  }
+
+  static void add_to_tail(examined_group& group, const log_write& x) {
+    if (x.state)
+      group.summary.term = x.state->term;
+    auto first = x.append.empty() ? x.truncate_from : x.append.front().index();
+    if (!first)
+      return;
+    auto& xs = group.journal;
+    while (!xs.empty() && xs.back().index() >= first)
+      xs.pop_back();
+    xs.insert(xs.end(), x.append.begin(), x.append.end());
+    group.journal_from = std::min(group.journal_from, first);
+    group.summary.written = std::min(group.summary.written, first - 1)
+                            + x.append.size();
+  }
+
+  /// @param covered The entries up to this one are known to be committed.
+  void read_log(examined_group& group, index_t covered, index_t& done) {
+    auto& state = states_[group.summary.group];
+    auto name = [&](index_t first, index_t last, const char* problem) {
+      auto which = first == last
+                     ? "entry " + to_string(first)
+                     : fmt::format("entries {} to {}", first.value, last.value);
+      note(log_path_,
+           fmt::format("{} of group {} {} ({}known to be committed)", which,
+                       group.summary.group.value, problem,
+                       last <= covered ? "" : "not "),
+           &group);
+    };
+    auto before = findings_;
+    auto is_all = !done;
+    auto next = std::max(done, group.summary.base.index) + 1;
+    uint64_t sum = 0;
+    auto visit = [&](bytes_view key, bytes_view record) {
+      index_t index{read_as<uint64_t>(key)};
+      if (index < next && !is_all)
+        return;
+      auto x = entry::parse(index, record, nullptr);
+      // The key of a damaged record may be wrong, too.
+      if (!x && next <= state.last.index) {
+        name(next, next, "fails its checksum");
+        ++next;
+      }
+      if (!x)
+        return;
+      if (index > next)
+        name(next, index - 1, "cannot be read");
+      sum ^= read_as<uint32_t>(record);
+      next = index + 1;
+      done = index;
+      if (index < group.journal_from)
+        add_entry(group.summary, *x);
+    };
+    reading_ = &group;
+    if (!group.table.empty())
+      log_->read_table(group.table, visit, is_all ? 0 : next.value);
+    reading_ = nullptr;
+    if (next <= state.last.index)
+      name(next, state.last.index, "cannot be read");
+    for (auto& x : group.journal)
+      add_entry(group.summary, x);
+    if (is_all && findings_ == before && damage.empty() && sum != state.sum)
+      throw storage::damage("it contains an entry that was replaced before");
+  }
+
+  /// Extends the usable part of a log. That begins anew after a gap that the
+  /// snapshot covers.
+  void add_entry(offline::stored_group& group, const entry& x) const {
+    auto& snapshot = group.snapshot;
+    if (x.index() == snapshot.index && x.id() != snapshot)
+      group.written = snapshot.index; // The snapshot replaces this log.
+    if (group.written && x.index() > group.written)
+      return;
+    if (x.kind() == entry_kind::configuration)
+      group.configurations.push_back(
+        {x.index(), entry_of(x.index(), x.record(), codec_).configuration()});
+    if (x.index() != group.last.index + 1) {
+      if (x.index() > snapshot.index + 1)
+        return;
+      group.base = x.index() > snapshot.index ? snapshot : x.id();
+    }
+    group.last = x.id();
+  }
+
+  std::string directory_;
+  std::string log_path_ = directory_ + "/log/data.mdb";
+  configuration_codec codec_;
+  const std::function<bool(size_t)>* go_on_;
+  std::optional<lmdb_pages> log_;
+  journal_mark mark_;
+  bool has_journal_record_ = false;
+  std::map<group_id, group_state> states_;
+  /// The group whose entries are being read.
+  examined_group* reading_ = nullptr;
+  size_t records_ = 0;
+  size_t findings_ = 0;
+};
+
+uint64_t newest_commit(const std::string& directory) {
+  auto path = directory + "/log/data.mdb";
+  if (!std::filesystem::exists(path))
+    return 0;
+  return lmdb_pages{file::open(path, O_RDONLY), [](auto&) {}}.commit();
+}
+
+/// Draws the conclusions when all parts of a group are read.
+void conclude(examined_group& group, const examiner& all) {
+  auto& x = group.summary;
+  x.damage.insert(x.damage.begin(), all.shared.begin(), all.shared.end());
+  // A log that begins with the first entry needs no snapshot.
+  if (!group.has_intact_snapshot && !x.base.index
+      && x.last.index >= x.snapshot.index)
+    x.snapshot = {};
+  // A snapshot was received, but the log was not replaced yet.
+  if (x.last.index <= x.snapshot.index && x.last != x.snapshot)
+    x.base = x.last = x.snapshot;
+  x.written = std::max(x.written, x.last.index);
+  auto& xs = x.configurations;
+  auto is_at_base = [&](auto& y) { return y.index <= x.base.index; };
+  if (all.owner.initial && std::ranges::none_of(xs, is_at_base))
+    xs.push_back({index_t{}, all.owner.initial});
+  auto index_of = &placed_configuration::index;
+  std::ranges::stable_sort(xs, {}, index_of);
+  xs.erase(std::ranges::unique(xs, {}, index_of).begin(), xs.end());
+  x.members = xs.empty() ? nullptr : xs.back().value;
+}
+
+} // namespace
+
+examination examine(const std::string& directory,
+                    const configuration_codec& codec) {
+  examiner found{directory, codec};
+  std::map<group_id, index_t> done;
+  found.read_records();
+  found.read_snapshots();
+  found.read_journal();
+  found.read_logs(done);
+  for (auto& [id, x] : found.groups)
+    conclude(x, found);
+  return std::move(static_cast<examination&>(found));
+}
+
+void read_examined(const std::string& directory, const examined_group& group,
+                   index_t first, const configuration_codec& codec,
+                   const std::function<bool(const entry&)>& each) {
+  auto next = first;
+  auto give = [&](index_t index, bytes_view record) {
+    if (next > group.summary.last.index
+        || (index == next && !each(entry_of(index, record, codec))))
+      throw read_enough{};
+    next = index == next ? next + 1 : next;
+  };
+  try {
+    // The examination has reported the damage outside of this range.
+    lmdb_pages log{file::open(directory + "/log/data.mdb", O_RDONLY),
+                   [](auto&) {}};
+    log.read_table(
+      group.table,
+      [&](bytes_view key, bytes_view record) {
+        if (index_t index{read_as<uint64_t>(key)}; index < group.journal_from)
+          give(index, record);
+      },
+      first.value);
+    for (auto& x : group.journal)
+      give(x.index(), x.record());
+  } catch (const read_enough&) {
+    return;
+  }
+  if (next <= group.summary.last.index)
+    throw damage("entry " + to_string(next) + " cannot be read");
+}
+
+std::string scrub(const std::string& directory,
+                  const configuration_codec& codec,
+                  const std::function<bool(size_t)>& go_on) {
+  enum part { snapshots, journal, logs };
+  std::map<group_id, index_t> done;
+  // The member writes meanwhile. So a finding counts only if its pages were not
+  // reused, and if another attempt, which begins there, has the same one.
+  for (auto which : {snapshots, journal, logs}) {
+    std::string before;
+    for (auto i = 0; i < scrub_attempts; ++i) {
+      auto commit = newest_commit(directory);
+      examiner found{directory, codec, &go_on};
+      try {
+        which == snapshots ? found.read_snapshots() : found.read_records();
+        if (which != snapshots)
+          which == journal ? found.read_journal() : found.read_logs(done);
+        break;
+      } catch (const read_enough&) {
+        if (found.damage.empty())
+          return {};
+      }
+      if ((which == snapshots
+           || newest_commit(directory) <= commit + harmless_commits)
+          && std::exchange(before, found.damage.front())
+               == found.damage.front())
+        return before;
+    }
+  }
+  return {};
+}
+
+} // namespace caf::raft::storage

@@ -1,0 +1,51 @@
+#pragma once
+
+#include "caf/raft/stopped_member.hpp"
+#include "caf/raft/storage/records.hpp"
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+/// Reads a data directory without changing it (docs/damage.md). Damage is a
+/// result. All functions throw for other errors, such as a newer format, missing
+/// permissions or a failed read.
+namespace caf::raft::storage {
+
+struct examined_group {
+  offline::stored_group summary;
+  /// The record of its table in LMDB.
+  bytes table;
+  /// From this index on, the entries are those of `journal`.
+  index_t journal_from{~uint64_t{0}};
+  entries journal;
+  /// Empty if there is no snapshot.
+  std::string snapshot_path;
+  bool has_intact_snapshot = false;
+};
+
+struct examination {
+  /// Without an id if its record cannot be read.
+  identity owner;
+  std::map<group_id, examined_group> groups;
+  /// As in `offline::stopped_member`.
+  std::vector<std::string> damage;
+  std::vector<std::string> remarks;
+};
+
+/// Verifies all files of a directory that is not in use.
+examination examine(const std::string& directory,
+                    const configuration_codec& codec);
+
+/// Gives the entries of a group from `first` on, while `each` returns true.
+void read_examined(const std::string& directory, const examined_group& group,
+                   index_t first, const configuration_codec& codec,
+                   const std::function<bool(const entry&)>& each);
+
+/// See `offline::find_damage`.
+std::string scrub(const std::string& directory,
+                  const configuration_codec& codec,
+                  const std::function<bool(size_t)>& go_on);
+
+} // namespace caf::raft::storage

@@ -1,0 +1,313 @@
+// Reading a directory without LMDB, to find damage.
+
+#include "caf/raft/storage/examination.hpp"
+
+#include "caf/raft/storage/sealed.hpp"
+#include "caf/raft/storage/set_aside.hpp"
+#include "storage/contents.hpp"
+#include "storage/io.hpp"
+#include "storage/snapshots.hpp"
+
+#include <doctest/doctest.h>
+
+#include <fcntl.h>
+#include <filesystem>
+
+using namespace caf::raft;
+using namespace caf::raft::storage;
+using namespace caf::raft::test;
+
+namespace fs = std::filesystem;
+
+namespace {
+
+constexpr size_t page = 4096;
+
+bytes image_of(const std::string& path) {
+  auto from = file::open(path, O_RDONLY);
+  bytes result(from.size());
+  from.read_at(0, result);
+  return result;
+}
+
+void flip(const std::string& path, uint64_t offset, std::byte mask) {
+  auto target = file::open(path, O_RDWR);
+  std::byte x{};
+  target.read_at(offset, {&x, 1});
+  x ^= mask;
+  target.write_at(offset, {&x, 1});
+}
+
+/// Flips two bits in each copy of an entry.
+void spoil(const std::string& path, const entry& x) {
+  auto image = image_of(path);
+  auto text = as_text(image);
+  auto wanted = as_text(x.record());
+  REQUIRE(text.find(wanted) != text.npos);
+  for (auto i = text.find(wanted); i != text.npos; i = text.find(wanted, i + 1))
+    flip(path, i + entry::header_size, std::byte{3});
+}
+
+struct examined_directory {
+  fast_io fast;
+  hooked hook{fast};
+  temp_dir dir;
+  store_settings settings = settings_for(dir.path());
+  std::string data = dir / "log/data.mdb";
+
+  examination look() const {
+    return examine(dir.path(), plain_codec());
+  }
+
+  std::string search() const {
+    return scrub(dir.path(), plain_codec(), [](size_t) { return true; });
+  }
+
+  entries entries_of(const examined_group& x) const {
+    entries result;
+    read_examined(dir.path(), x, x.summary.base.index + 1, plain_codec(),
+                  [&](auto& y) {
+                    result.push_back(y);
+                    return true;
+                  });
+    return result;
+  }
+
+  /// Random logs have no snapshots for their bases; all other damage counts.
+  static size_t real_damage(const examination& found) {
+    return std::ranges::count_if(found.damage, [](auto& x) {
+      return !contains(x, "the snapshot of group");
+    });
+  }
+
+  bool shows(const examination& found, const contents& expected) const {
+    for (auto& [id, log] : expected.groups) {
+      auto& x = found.groups.at(id);
+      if (x.summary.term != log.state.term || x.summary.base != log.base.id
+          || !same(entries_of(x), log.xs))
+        return false;
+    }
+    return true;
+  }
+
+  void write_entries() const {
+    put(*open_store(settings), appending(make_entries(1, 1, 300)));
+  }
+
+  std::string take_snapshot(uint64_t index) const {
+    auto files = open_snapshots(dir);
+    snapshot_head head;
+    head.last = id_of(1, index);
+    REQUIRE(files->take(group, head));
+    for (auto i = 0; i < 2; ++i)
+      REQUIRE(files->write(group, bytes(snapshot_chunk_bytes, std::byte{7})));
+    REQUIRE(files->finish(group));
+    return dir / ("snapshots/1-1-" + std::to_string(index) + ".snapshot");
+  }
+
+  void compact(uint64_t index) const {
+    auto write = with_state(1, 0);
+    write.base = log_base{id_of(1, index), nullptr, {}};
+    put(*open_store(settings), write);
+  }
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(
+  examined_directory,
+  "whatever a store has written is intact, and is read as it is") {
+  SUBCASE("with a journal") {
+    settings = with_journal(settings);
+  }
+  SUBCASE("without one") {
+  }
+  generator numbers{7};
+  contents now;
+  auto store = open_store(settings);
+  for (size_t i = 0; i < repeats(1000); ++i) {
+    CAPTURE(i);
+    auto batch = random_batch(now, numbers);
+    REQUIRE(store->commit(batch));
+    now.apply(batch);
+    auto found = look();
+    CAPTURE(found.damage.empty() ? "" : found.damage.back());
+    REQUIRE(real_damage(found) == 0);
+    REQUIRE(found.remarks.empty());
+    REQUIRE(shows(found, now));
+  }
+}
+
+TEST_CASE_FIXTURE(
+  examined_directory,
+  "a flipped bit in the log is found, or LMDB works on as before") {
+  generator numbers{11};
+  contents now;
+  {
+    auto store = open_store(settings);
+    for (auto i = 0; i < 80; ++i) {
+      auto batch = random_batch(now, numbers);
+      REQUIRE(store->commit(batch));
+      now.apply(batch);
+    }
+  }
+  auto image = image_of(data);
+  auto meta = read_as<uint64_t>(bytes_view{image}.subspan(page + 144))
+                  > read_as<uint64_t>(bytes_view{image}.subspan(144))
+                ? page
+                : 0;
+  auto pages = read_as<uint64_t>(bytes_view{image}.subspan(meta + 136)) + 1;
+  size_t named = 0;
+  for (size_t i = 0; i < repeats(1600); ++i) {
+    auto where = numbers.below(pages * page);
+    if (i % 4 == 0)
+      where = numbers.below(2) * page + numbers.below(152);
+    else if (i % 4 == 1)
+      where = where / page * page + numbers.below(32);
+    auto mask = static_cast<std::byte>(1 << numbers.below(8));
+    CAPTURE(where);
+    flip(data, where, mask);
+    if (real_damage(look()) > 0) {
+      ++named;
+      flip(data, where, mask);
+      continue;
+    }
+    auto later = now;
+    auto store = open_store(settings);
+    for (auto j = 0; j < 3; ++j) {
+      auto batch = random_batch(later, numbers);
+      REQUIRE(store->commit(batch));
+      later.apply(batch);
+    }
+    REQUIRE(same(*contents_of(*store), later));
+    store.reset();
+    file::open(data, O_RDWR).write_at(0, image);
+  }
+  CHECK(named > repeats(150));
+}
+
+TEST_CASE_FIXTURE(examined_directory,
+                  "a newest commit that looks older is found and read") {
+  {
+    auto store = open_store(settings);
+    for (uint64_t i = 1; i <= 5; ++i)
+      put(*store, appending(make_entries(i, 1, 1)));
+  }
+  auto image = image_of(data);
+  auto at = read_as<uint64_t>(bytes_view{image}.subspan(144)) == 6 ? 144
+                                                                   : page + 144;
+  REQUIRE(read_as<uint64_t>(bytes_view{image}.subspan(at)) == 6);
+  flip(data, at, std::byte{2});
+  auto found = look();
+  CHECK(contains(found.damage.at(0), "the number of an older commit"));
+  CHECK(found.groups.at(group).summary.last == id_of(1, 5));
+}
+
+TEST_CASE_FIXTURE(
+  examined_directory,
+  "damaged entries are named, with what is known of their commit") {
+  write_entries();
+  take_snapshot(100);
+  spoil(data, make_entries(50, 1, 1).front());
+  spoil(data, make_entries(200, 1, 1).front());
+  auto found = look();
+  REQUIRE(found.damage.size() == 2);
+  CHECK(found.damage[0]
+        == data
+             + " is damaged: entry 50 of group 1 fails its checksum (known to "
+               "be committed)");
+  CHECK(contains(
+    found.damage[1],
+    "entry 200 of group 1 fails its checksum (not known to be committed)"));
+  CHECK(search() == found.damage[0]);
+  auto& log = found.groups.at(group);
+  CHECK(log.summary.written == index_t{300});
+  CHECK(same(entries_of(log), make_entries(52, 1, 148)));
+}
+
+TEST_CASE_FIXTURE(examined_directory,
+                  "a damaged or missing snapshot is named") {
+  write_entries();
+  auto path = take_snapshot(100);
+  compact(90);
+  CHECK(search() == "");
+  flip(path, as_text(image_of(path)).rfind("\7\7\7\7\7\7\7\7"), std::byte{1});
+  CHECK(search() == path + " is damaged: chunk 1 fails its checksum");
+  CHECK(look().damage == std::vector{search()});
+  fs::remove(path);
+  CHECK(
+    contains(search(), "the snapshot of group 1 up to entry 90 is missing"));
+}
+
+TEST_CASE_FIXTURE(examined_directory,
+                  "the end of the journal is never left out in silence") {
+  settings = with_journal(settings);
+  {
+    auto store = open_store(settings);
+    for (uint64_t i = 1; i <= 4; ++i)
+      put(*store, appending(make_entries(i, 1, 1)));
+  }
+  spoil(dir / "journal", make_entries(4, 1, 1).front());
+  auto found = look();
+  CHECK(found.damage.empty());
+  CHECK(contains(found.remarks.at(0), "its entries are left out"));
+  spoil(dir / "journal", make_entries(3, 1, 1).front());
+  spoil(dir / "journal", make_entries(2, 1, 1).front());
+  CHECK(look().remarks.size() == 3);
+}
+
+TEST_CASE_FIXTURE(examined_directory, "a newer format is no damage") {
+  write_entries();
+  {
+    auto env = open_as_tool(dir, MDB_NOTLS);
+    lmdb::transaction txn{env, lmdb::transaction::access::write};
+    txn.put(txn.main_table(), format_key, seal(format_key, format_version + 1));
+    txn.commit();
+  }
+  CHECK_THROWS_WITH(look(), doctest::Contains("it has format 3"));
+}
+
+TEST_CASE_FIXTURE(examined_directory,
+                  "a scrub takes no write of the member for damage") {
+  take_snapshot(1'000'000);
+  auto store = open_store(settings);
+  generator numbers{5};
+  uint64_t next = 1;
+  auto write = [&](size_t) {
+    for (auto n = numbers.one_in(6) ? numbers.below(6) : 0; n > 0; --n) {
+      auto x = appending(make_entries(next, 1, 20, 300));
+      if (next > 200)
+        x.base = log_base{id_of(1, next - 200), nullptr, {}};
+      put(*store, x);
+      next += 20;
+    }
+    return true;
+  };
+  for (size_t i = 0; i < repeats(80); ++i)
+    REQUIRE(scrub(dir.path(), plain_codec(), write) == "");
+}
+
+TEST_CASE_FIXTURE(
+  examined_directory,
+  "files are set aside even after a crash, and two sets are kept") {
+  CHECK(finish_setting_aside(dir.path()) == 0);
+  file::open(dir / "notes", O_WRONLY | O_CREAT);
+  for (uint64_t i = 1; i <= 3; ++i) {
+    write_entries();
+    take_snapshot(100);
+    write_distrust(dir.path(), "why");
+    CHECK(finish_setting_aside(dir.path()) == i - 1);
+    CHECK(contains(read_distrust(dir.path()).value(), "why"));
+    begin_setting_aside(dir.path());
+    // A process has come so far.
+    fs::rename(dir / "log", dir / "damaged.new/log");
+    CHECK(finish_setting_aside(dir.path()) == i);
+    CHECK(!read_distrust(dir.path()));
+    CHECK(!fs::exists(dir / "snapshots"));
+  }
+  CHECK(!fs::exists(dir / "damaged-1"));
+  CHECK(fs::exists(dir / "notes"));
+  for (auto* name : {"damaged-2", "damaged-3"})
+    CHECK(examine(dir / name, plain_codec()).groups.at(group).summary.last
+          == id_of(1, 300));
+}
