@@ -94,6 +94,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} could not take a snapshot, so its log grows.'
 
+      - alert: KvnodeBackupsStopped
+        expr: kvnode_backup_age_seconds > 2 * kvnode_backup_interval_seconds + 300
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} has stopped making backups.'
+
       - alert: KvnodeRequestsFail
         expr: >-
           sum by (job, instance) (rate(kvnode_http_requests_total{code=~"429|5.."}[5m]))

@@ -255,6 +255,27 @@ tests:
             exp_annotations:
               summary: 'a:1 could not take a snapshot, so its log grows.'
 
+  - name: KvnodeBackupsStopped
+    interval: 15s
+    input_series:
+      - series: 'kvnode_backup_age_seconds{job="kvnode",instance="a:1"}'
+        values: '0+15x40'
+      - series: 'kvnode_backup_interval_seconds{job="kvnode",instance="a:1"}'
+        values: '60+0x40'
+    alert_rule_test:
+      - alertname: KvnodeBackupsStopped
+        eval_time: 7m
+        exp_alerts: []
+      - alertname: KvnodeBackupsStopped
+        eval_time: 7m15s
+        exp_alerts:
+          - exp_labels:
+              job: kvnode
+              instance: 'a:1'
+              severity: warning
+            exp_annotations:
+              summary: 'a:1 has stopped making backups.'
+
   - name: KvnodeRequestsFail
     interval: 15s
     input_series:

@@ -1,5 +1,6 @@
 #include "kvctl/commands.hpp"
 
+#include "kvctl/backup.hpp"
 #include "kvctl/calls.hpp"
 #include "kvctl/encoding.hpp"
 #include "kvctl/lock.hpp"
@@ -353,6 +354,10 @@ command_result dispatch(const options& opts, std::string value,
     case command_t::lease_list:
     case command_t::lease_revoke:
       return use_lease(opts, env);
+    case command_t::backup:
+      return save_backup(opts, env);
+    case command_t::backup_verify:
+      return verify_backup(opts, env);
     case command_t::member_list:
       return list_members(opts, env);
     case command_t::member_add:

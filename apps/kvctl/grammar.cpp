@@ -192,6 +192,22 @@ void describe_leases(CLI::App& app, raw_options& xs, command_list& to) {
   to.emplace_back(&list, command_t::lease_list);
 }
 
+void describe_backups(CLI::App& app, raw_options& xs, command_list& to) {
+  auto& backup = add_command(app, xs, "backup",
+                             "Save the whole store as one checked file");
+  backup.require_subcommand(0, 1);
+  backup.add_option("FILE", xs.subject, "The file to write; -: stdout")
+    ->type_name("");
+  add_value(backup, "--consistency", xs.consistency, "NAME",
+            "As for get; local works at a member without a majority "
+            "[linearizable]");
+  to.emplace_back(&backup, command_t::backup);
+  auto& verify = add_command(backup, xs, "verify",
+                             "Say if a backup is whole, and what it has");
+  add_subject(verify, xs, "FILE", "The backup; -: stdin");
+  to.emplace_back(&verify, command_t::backup_verify);
+}
+
 void add_change_options(CLI::App& app, raw_options& xs) {
   app.add_flag("--dry-run", xs.dry_run, "Show the result, change nothing");
   add_value(app, "--if-index", xs.if_index, "INDEX",
@@ -281,6 +297,7 @@ command_list describe_commands(CLI::App& app, raw_options& xs) {
   describe_keys(app, xs, result);
   describe_coordination(app, xs, result);
   describe_leases(app, xs, result);
+  describe_backups(app, xs, result);
   describe_members(app, xs, result);
   describe_cluster(app, xs, result);
   add_command(app, xs, "help", "Print the help of kvctl or of a command")

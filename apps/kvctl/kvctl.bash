@@ -26,7 +26,10 @@ _kvctl() {
           words=$(_kvctl_words "${command[@]}")
         fi
       done
-      if [[ ${command[1]-} =~ ^(txn|support)$ && $current != -* ]]; then
+      if [[ ${command[1]-} == backup && $current != -* ]]; then
+        compopt -o default
+        [[ $current ]] || words=
+      elif [[ ${command[1]-} =~ ^(txn|support)$ && $current != -* ]]; then
         compopt -o default
         words=
       fi

@@ -195,6 +195,12 @@ void check_subject(command_t command, const std::string& subject) {
       if (subject.empty())
         refuse("FILE", subject, "the name of a file, or -");
       break;
+    case command_t::backup:
+    case command_t::backup_verify:
+      if (subject.empty())
+        throw CLI::ValidationError{
+          "FILE is missing. Expected backup FILE or backup verify FILE"};
+      break;
     case command_t::member_add:
       if (!is_address)
         refuse("HOST:PORT", subject,

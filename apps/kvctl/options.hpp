@@ -32,6 +32,8 @@ enum class command_t : uint8_t {
   put,
   del,
   list,
+  backup,
+  backup_verify,
   member_list,
   member_add,
   member_remove,
@@ -100,8 +102,8 @@ struct options {
   /// Whether `timeout` was given without a unit.
   bool timeout_lacks_unit = false;
   bool json = false;
-  /// The key, the prefix of keys, the lock, the lease, or the member: its id or
-  /// address. May be empty for `list`, `watch` and `leader move`.
+  /// The key, the prefix of keys, the lock, the lease, the backup's file, or the
+  /// member: its id or address. May be empty for `list`, `watch` and `leader move`.
   std::string subject;
   /// Only for `put` and `txn`.
   value_source value;

@@ -151,6 +151,9 @@ request make_request(const options& opts) {
       return write_key("DELETE", opts);
     case command_t::list:
       return page_request(opts, {}, opts.limit);
+    case command_t::backup:
+    case command_t::backup_verify:
+      return read_from("/backup", opts, {"file"});
     case command_t::member_list:
       return {.target = "/members"};
     case command_t::member_add:

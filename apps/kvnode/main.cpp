@@ -1,3 +1,4 @@
+#include "kvnode/backup/backup_service.hpp"
 #include "kvnode/etcd/api.hpp"
 #include "kvnode/http/http_server.hpp"
 #include "kvnode/http/tls_stream.hpp"
@@ -454,12 +455,20 @@ int run(options opts, const sigset_t& signals) {
   // Connections wait in the backlog until they are accepted.
   if (auto ok = listener->listen(SOMAXCONN); !ok)
     return cannot_serve(listener->addresses(), ok.error());
+  backup_service backups{
+    {.source = {*group, content},
+     .schedule = opts.backups,
+     .member = opts.node.id,
+     .cluster = [&] { return raft::cluster_id{facts->cluster}; },
+     .say = opts.node.log_lines}};
+  http_cfg.routes.backups = facts->backups = &backups;
   http_server http{sys, *group, http_cfg, listener->release()};
   announce_start(describe_member(opts, address, (*node)->address()), manager,
                  lines);
   auto signal = serve(manager, sys, *group, signals, on_terminal);
   auto since = std::chrono::steady_clock::now();
   manager.notify("STOPPING=1");
+  backups.end_schedule();
   // The other signals come from people, who do not want to wait.
   if (signal == SIGTERM && opts.shutdown_delay > 0ms)
     delay_shutdown(opts, *group, http, lines, delay);

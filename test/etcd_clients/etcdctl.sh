@@ -139,11 +139,17 @@ both_ways() {
     || fail "GET /kv does not show what etcdctl has written"
 }
 
+# etcdctl checks the size and the hash of the file.
+snapshot() {
+  endpoints=${endpoints%%,*} prints '*Snapshot saved at*' snapshot save "$work/saved"
+}
+
 check_etcdctl() {
   keys
   leases
   watches
   locks
   status
+  snapshot
   [[ $server != kvnode ]] || both_ways
 }

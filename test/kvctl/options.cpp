@@ -290,7 +290,7 @@ TEST_CASE("a refusal suggests what may be meant") {
     {{"--limit", "2", "list"}, "It goes after list"},
     {{"kv", "get", "a"}, "Leave it out"},
     {{"move-leader", "2"}, "leader move"},
-    {{"snapshot", "save", "file"}, "Backups"},
+    {{"snapshot", "save", "file"}, "backup FILE"},
     {{"del", "--prefix", "a"}, "deletes one key"},
     {{"--cacert", "ca.crt", "status"}, "--tls-ca"},
     {{"put", "a", "two", "words"}, "needs quotes"},

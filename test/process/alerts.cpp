@@ -241,6 +241,13 @@ std::vector<fault> all_faults() {
        x.sim.snapshot(id, group, 5s, [](const raft::outcome&) {});
      },
      1min},
+    {"KvnodeBackupsStopped",
+     [](auto& x) {
+       auto& report = x.http[x.follower()].backups.emplace();
+       report.schedule = {.directory = "missing", .every = 1s};
+       x.repeated = [&report] { report.now += scrape_interval; };
+     },
+     6min},
     {"KvnodeRequestsFail", crash_majority, 7min},
     // Time begins with 1970 for promtool.
     {"KvnodeCertificateExpires",

@@ -49,7 +49,7 @@ public:
   backup_run(const backup_source& from, const std::atomic<bool>& is_cancelled)
     : group_(from.group),
       is_cancelled_(is_cancelled),
-      export_(from.content->exports, from.pinned_bytes) {
+      export_(from.content->exports, from.limits) {
     // nop
   }
 

@@ -19,8 +19,7 @@ namespace kvnode {
 struct backup_source {
   raft::group_actor group{};
   std::shared_ptr<kv_content> content{};
-  /// See `kv_export`.
-  uint64_t pinned_bytes = kv_export::default_pinned_bytes;
+  export_limits limits{};
 };
 
 /// Gives the bytes of a backup file to a function, which may block or throw. The

@@ -180,8 +180,6 @@ struct method {
 
 constexpr std::string_view no_member_changes
   = "kvnode changes its members with kvctl, not with etcd's API";
-constexpr std::string_view no_snapshots
-  = "kvnode cannot write etcd's database file; see Backups in operations.md";
 constexpr std::string_view no_downgrades
   = "kvnode has no versions of etcd to go back to";
 constexpr std::string_view no_users
@@ -227,7 +225,7 @@ constexpr method all_methods[] = {
   {"etcdserverpb.Maintenance/Hash", "maintenance/hash", reader, single, served_by<serve_hash>},
   {"etcdserverpb.Maintenance/HashKV", "maintenance/hashkv", reader, single, served_by<serve_hash_kv>},
   {"etcdserverpb.Maintenance/MoveLeader", "maintenance/transfer-leadership", admin, early, served_by<serve_move_leader>},
-  {"etcdserverpb.Maintenance/Snapshot", "maintenance/snapshot", reader, answers, refused<no_snapshots>},
+  {"etcdserverpb.Maintenance/Snapshot", "maintenance/snapshot", reader, answers, open_snapshot},
   {"etcdserverpb.Maintenance/Downgrade", "maintenance/downgrade", reader, early, refused<no_downgrades>},
 
   {"etcdserverpb.Auth/Authenticate", "auth/authenticate", anyone, early, served_by<serve_authenticate>},

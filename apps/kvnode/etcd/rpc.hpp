@@ -19,6 +19,12 @@
 #include <utility>
 #include <vector>
 
+namespace kvnode {
+
+class backup_service;
+
+} // namespace kvnode
+
 namespace kvnode::etcd {
 
 /// The member that serves the calls. Shared by all threads.
@@ -38,6 +44,8 @@ struct server_facts {
   std::string client_urls{};
   /// The largest value that a put may have, in bytes.
   size_t max_value = 1 << 20;
+  /// Required for the method Snapshot.
+  backup_service* backups = nullptr;
 };
 
 struct rpc_error {

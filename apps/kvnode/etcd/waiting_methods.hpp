@@ -1,6 +1,6 @@
 #pragma once
 
-// The methods that wait for changes.
+// The methods that wait for changes, or for the parts of a backup.
 
 #include "kvnode/etcd/rpc.hpp"
 
@@ -18,5 +18,7 @@ std::unique_ptr<call> open_proclaim(rpc_start start);
 std::unique_ptr<call> open_leader(rpc_start start);
 std::unique_ptr<call> open_observe(rpc_start start);
 std::unique_ptr<call> open_resign(rpc_start start);
+
+std::unique_ptr<call> open_snapshot(rpc_start start);
 
 } // namespace kvnode::etcd

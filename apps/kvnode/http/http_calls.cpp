@@ -89,6 +89,15 @@ public:
     answer(is_stream_ ? http_answer{} : error_answer(503, "unavailable", text));
   }
 
+  void break_off() override {
+    if (has_ended())
+      return;
+    if (audit_)
+      audit_->end(grpc_code::unavailable, "the stream was cut off");
+    session_.phase_ = phase_t::over;
+    release();
+  }
+
 private:
   bool can_send() const override {
     return session_.has_room_for_answers()

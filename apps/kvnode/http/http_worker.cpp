@@ -1,5 +1,6 @@
 #include "kvnode/http/http_worker.hpp"
 
+#include "kvnode/backup/backup_service.hpp"
 #include "kvnode/http/metrics_writer.hpp"
 
 #include <caf/raft/actor.hpp>
@@ -231,6 +232,8 @@ void http_worker::ask_metrics(const http_connection& from, raft::request_id id,
   auto& all = env_.statistics;
   http_numbers http{all.answers(), all.totals().connections,
                     env_.cfg.max_connections, all.unread_bytes, all.calls()};
+  if (auto* backups = env_.cfg.routes.backups)
+    http.backups = backups->report();
   auto writer = raft::spawn_at<metrics_writer>(env_.system,
                                                raft::placement::scheduled);
   raft::post_from_outside(writer,

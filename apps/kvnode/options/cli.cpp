@@ -16,6 +16,7 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <filesystem>
 #include <optional>
 #include <thread>
 
@@ -233,6 +234,26 @@ raft::result_of<raft::done> set_card(const raw_options& xs, options& to) {
   return raft::done{};
 }
 
+raft::result_of<raft::done> set_backups(const raw_options& xs, options& to) {
+  namespace fs = std::filesystem;
+  if (xs.backup_dir.empty() && (xs.backup_every != 0 || xs.backup_keep != 0))
+    return bad("--backup-every and --backup-keep need --backup-dir");
+  auto plain = [](const std::string& path) {
+    std::error_code ignored;
+    return (fs::absolute(path, ignored) / "").lexically_normal().string();
+  };
+  if (!xs.backup_dir.empty()
+      && plain(xs.backup_dir).starts_with(plain(to.node.data_dir)))
+    return bad("--backup-dir must be outside of --data-dir, or the backups are "
+               "lost with it");
+  to.backups.directory = xs.backup_dir;
+  if (xs.backup_every != 0)
+    to.backups.every = std::chrono::milliseconds(xs.backup_every);
+  if (xs.backup_keep != 0)
+    to.backups.keep = xs.backup_keep;
+  return raft::done{};
+}
+
 /// How long a busy machine may take to copy the largest value: 16 KiB/ms.
 std::chrono::milliseconds copying_time(uint64_t max_value) {
   constexpr uint64_t bytes_per_ms = 16 << 10;
@@ -316,6 +337,8 @@ raft::result_of<parsed_options> make_options(const raw_options& xs) {
                                  9 * group->max_command_bytes);
   result.node = std::move(*node);
   if (auto ok = set_encryption(xs, result); !ok)
+    return ok.error();
+  if (auto ok = set_backups(xs, result); !ok)
     return ok.error();
   auto origins = parse_origins(xs.origins);
   if (!origins)

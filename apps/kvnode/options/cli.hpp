@@ -1,5 +1,6 @@
 #pragma once
 
+#include "kvnode/backup/backup_schedule.hpp"
 #include "kvnode/process/environment.hpp"
 #include "kvnode/process/log_text.hpp"
 #include "kvnode/process/recent_lines.hpp"
@@ -43,6 +44,7 @@ struct options {
   std::string tokens{};
   /// Origins whose pages may use this member, as `allow_origin` takes them.
   std::vector<std::string> origins{};
+  backup_schedule backups{};
   /// How the list of members shows this one to etcd's clients.
   std::string name{};
   /// Empty: see `client_urls_of`.

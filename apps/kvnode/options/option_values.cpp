@@ -191,6 +191,26 @@ CLI::Validator number_between(uint64_t least, uint64_t most) {
                 });
 }
 
+CLI::Validator time_up_to_days(uint64_t most) {
+  constexpr uint64_t day = 86'400'000;
+  static constexpr std::pair<std::string_view, uint64_t> units[]
+    = {{"", 1},       {"ms", 1},       {"s", 1000},
+       {"m", 60'000}, {"h", day / 24}, {"d", day}};
+  auto to_milliseconds = [=](std::string& value) {
+    auto digits = std::min(value.find_first_not_of("0123456789"), value.size());
+    auto count = parse_number(value.substr(0, digits)).value_or(0);
+    for (auto [name, factor] : units)
+      if (value.substr(digits) == name && count > 0
+          && count <= most * day / factor) {
+        value = std::to_string(count * factor);
+        return true;
+      }
+    return false;
+  };
+  return expect(fmt::format("a time such as 30s, 15m or 6h, up to {}d", most),
+                to_milliseconds);
+}
+
 CLI::Validator one_of(std::vector<std::vector<std::string>> names) {
   std::string expected;
   for (auto& x : names)

@@ -15,6 +15,10 @@ namespace kvnode {
 /// Accepts an integer, decimal or hexadecimal with `0x`.
 CLI::Validator number_between(uint64_t least, uint64_t most);
 
+/// Accepts a time above zero with the unit `ms` (or none), `s`, `m`, `h` or `d`. The
+/// result is in milliseconds.
+CLI::Validator time_up_to_days(uint64_t most);
+
 /// Accepts one of several names, in any case.
 /// @param names The spellings of each name; the first one is the result.
 CLI::Validator one_of(std::vector<std::vector<std::string>> names);

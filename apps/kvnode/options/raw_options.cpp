@@ -192,6 +192,26 @@ void describe_history_and_card(CLI::App& app, raw_options& xs) {
     ->capture_default_str();
 }
 
+void describe_backups(CLI::App& app, raw_options& xs) {
+  app
+    .add_option("--backup-dir", xs.backup_dir,
+                "Make backups in this directory, which members may share")
+    ->type_name("DIR")
+    ->transform(path_of("a directory"));
+  app
+    .add_option("--backup-every", xs.backup_every,
+                "Time between them: 30s, 15m, 6h, 1d, or a number of "
+                "milliseconds [1h]")
+    ->type_name("TIME")
+    ->transform(time_up_to_days(365));
+  app
+    .add_option("--backup-keep", xs.backup_keep,
+                "How many of its own backups this member keeps there")
+    ->type_name("N")
+    ->transform(number_between(1, 100'000))
+    ->default_str(std::to_string(backup_schedule{}.keep));
+}
+
 void describe_encryption(CLI::App& app, raw_options& xs) {
   auto modes = one_of({{"off"}, {"optional"}, {"required"}});
   auto file = path_of("the name of a PEM file");
@@ -251,6 +271,7 @@ void describe(CLI::App& app, raw_options& xs) {
   describe_member(app, xs);
   describe_http(app, xs);
   describe_history_and_card(app, xs);
+  describe_backups(app, xs);
   describe_encryption(app, xs);
   describe_access(app, xs);
   describe_raft(app, xs);

@@ -59,6 +59,11 @@ struct raw_options {
   /// Empty: not given.
   std::string tls_clients;
   std::string tokens;
+  std::string backup_dir;
+  /// Zero: not given.
+  uint64_t backup_every = 0;
+  /// Zero: not given.
+  uint64_t backup_keep = 0;
   std::vector<std::string> origins;
   /// Empty: not given.
   std::string name;

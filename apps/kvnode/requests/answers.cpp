@@ -281,7 +281,8 @@ http_answer of_status(const reply_plan& plan, const raft::status& status,
     case answer_kind::explanation:
       return explanation_answer(status, plan.as_text);
     default:
-      return json_answer(status_json(status, counts, plan.history));
+      return json_answer(
+        status_json(status, counts, plan.history, plan.backups));
   }
 }
 

@@ -64,6 +64,11 @@ public:
   /// Ends a stream or a call of gRPC after what was sent. HTTP/1.1 drops the status.
   virtual void finish(grpc_code code, std::string_view text) = 0;
 
+  /// Ends a stream so that every client sees an error. HTTP/1.1 closes the connection.
+  virtual void break_off() {
+    finish(grpc_code::unavailable, {});
+  }
+
   // -- to the group -----------------------------------------------------------
 
   // Each request gets one reply, within the server's time limit. Commands of one

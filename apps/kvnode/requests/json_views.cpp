@@ -1,5 +1,6 @@
 #include "kvnode/requests/json_views.hpp"
 
+#include "kvnode/backup/backup_service.hpp"
 #include "kvnode/requests/json_fields.hpp"
 #include "kvnode/requests/request_fields.hpp"
 #include "kvnode/text.hpp"
@@ -225,6 +226,20 @@ json last_log_view(const raft::entry& from) {
   return result;
 }
 
+json backup_view(const backup_report& from) {
+  if (from.schedule.directory.empty())
+    return nullptr;
+  json result{{"every_ms", from.schedule.every.count()},
+              {"newest", nullptr},
+              {"problem", text_or_null(on_one_line(from.problem))}};
+  if (auto& x = from.newest)
+    result["newest"] = {{"file", on_one_line(x->path)},
+                        {"age_ms", ms(from.now - x->time)},
+                        {"revision", x->revision},
+                        {"bytes", x->bytes}};
+  return result;
+}
+
 void set_revisions(json& to, const change_source* from) {
   auto known = from != nullptr ? from->present() : change_source::bounds{};
   to["revision"] = known.has_history ? json(known.newest.value) : json{};
@@ -245,7 +260,8 @@ json page_view(json items, std::string_view next) {
 } // namespace
 
 std::string status_json(const raft::status& from, const http_counters& counts,
-                        const change_source* history) {
+                        const change_source* history,
+                        const backup_service* backups) {
   json result{
     {"id", from.id.value},
     {"role", raft::to_string(from.role)},
@@ -274,6 +290,8 @@ std::string status_json(const raft::status& from, const http_counters& counts,
   result["waiting_for"] = text_or_null(from.waiting_for);
   result["trouble"] = text_or_null(from.trouble);
   result["leader_unreachable"] = from.symptoms.is_leader_unreachable;
+  if (backups != nullptr)
+    result["backup"] = backup_view(backups->report());
   result["stages_us"] = stages_view(from);
   result["http"] = {{"connections", counts.connections},
                     {"requests", counts.requests}};

@@ -13,9 +13,12 @@
 
 namespace kvnode {
 
+class backup_service;
+
 /// GET /status.
 std::string status_json(const raft::status& from, const http_counters& counts,
-                        const change_source* history = nullptr);
+                        const change_source* history = nullptr,
+                        const backup_service* backups = nullptr);
 
 /// GET /members.
 std::string members_json(const raft::status& from);

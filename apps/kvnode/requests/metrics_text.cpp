@@ -134,6 +134,9 @@ prometheus::MetricFamily converted(const raft::metric& from) {
 std::string metrics_text(const raft::status& member, const http_numbers& http) {
   auto all = raft::metrics_of(member);
   add_http(all, http);
+  if (http.backups)
+    for (auto& x : backup_metrics(*http.backups))
+      all.push_back(std::move(x));
   std::vector<prometheus::MetricFamily> families;
   families.reserve(all.size());
   for (auto& x : all)

@@ -1,10 +1,12 @@
 #pragma once
 
+#include "kvnode/backup/backup_schedule.hpp"
 #include "kvnode/requests/http_counters.hpp"
 
 #include <caf/raft/status.hpp>
 
 #include <cstddef>
+#include <optional>
 #include <string>
 
 namespace kvnode {
@@ -17,6 +19,7 @@ struct http_numbers {
   /// The size of all answers that clients have not read.
   size_t unread_bytes = 0;
   call_counts calls{};
+  std::optional<backup_report> backups{};
 };
 
 /// Returns the metrics of a member in the text format of Prometheus, version

@@ -1,6 +1,7 @@
 #include "kvnode/requests/routes.hpp"
 
 #include "kvnode/requests/audit.hpp"
+#include "kvnode/requests/backup_route.hpp"
 #include "kvnode/requests/console.hpp"
 #include "kvnode/requests/key_routes.hpp"
 #include "kvnode/requests/member_routes.hpp"
@@ -47,6 +48,7 @@ constexpr auto bad_encoding
 
 plan status(const routed_request& x) {
   plan result{ask_status{.connections = true}, answer_kind::status};
+  result.then.backups = x.options->backups;
   result.then.history = x.access.history;
   return result;
 }
@@ -362,6 +364,7 @@ constexpr entry table[] = {
 /// Routes that came after the first release. With all other methods their paths
 /// are still the names of keys.
 constexpr entry beside_keys[] = {
+  {"/backup", getting, readers, get_backup},
   // One that writes needs more: see `handle`.
   {"/txn", posting, readers, run_transaction},
   {"/leases", posting, writers, new_lease},

@@ -19,6 +19,7 @@
 
 namespace kvnode {
 
+class backup_service;
 struct plan;
 struct reply_plan;
 
@@ -35,6 +36,8 @@ struct route_options {
   std::shared_ptr<const change_source> history{};
   /// Returns the body of the answer to `POST /support`; null: there is none.
   std::function<std::string()> support{};
+  /// Null: there are no backups.
+  backup_service* backups = nullptr;
 };
 
 /// Send a command or a query to the state machine.
@@ -121,6 +124,8 @@ struct reply_plan {
   result_view show{};
   /// The status: where the revisions come from. Points into the `route_options`.
   const change_source* history = nullptr;
+  /// The status: as in `route_options`.
+  const backup_service* backups = nullptr;
   /// Transfers of leadership: the new leader.
   raft::server_id to;
   /// Membership changes: the index of the configuration that the client has

@@ -36,9 +36,9 @@ void export_table::count_pinned(const kv_state& state) {
 
 // -- kv_export ----------------------------------------------------------------
 
-kv_export::kv_export(export_table& table, uint64_t pinned_bytes)
+kv_export::kv_export(export_table& table, export_limits limits)
   : table_(table),
-    max_pinned_bytes_(pinned_bytes) {
+    limits_(limits) {
   std::lock_guard guard{table_.mutex_};
   id_ = ++table_.last_id_;
   table_.open_.emplace(id_, this);
@@ -73,8 +73,9 @@ void kv_export::go_on(const std::shared_ptr<kv_state>& state) {
     state_ = state;
     view_ = std::make_unique<kv_view>(state);
     counted_ = state->history.begin();
-    max_pinned_bytes_ = std::max(max_pinned_bytes_,
-                                 state->live_bytes() + state->history.bytes());
+    limits_.pinned_bytes = std::max(limits_.pinned_bytes, state->live_bytes());
+    // The history is in memory already, but may be compacted all at once.
+    limits_.pinned_bytes += state->history.bytes();
     next_.revision = state->history.bounds().newest;
     next_.keys = state->live().size();
   }
@@ -83,7 +84,7 @@ void kv_export::go_on(const std::shared_ptr<kv_state>& state) {
   // The export would keep a whole second state in memory.
   if (state_ != state)
     return fail("this member has loaded a snapshot of the leader meanwhile");
-  next_.is_last = !view_->read(next_.content, piece_bytes);
+  next_.is_last = !view_->read(next_.content, limits_.piece_bytes);
   if (next_.is_last)
     view_.reset();
 }
@@ -98,7 +99,7 @@ void kv_export::count_pinned() {
     if (x.version->is_delete())
       pinned_bytes_ += sizeof(stored_key) + x.key->name().size();
   }
-  if (pinned_bytes_ > max_pinned_bytes_)
+  if (pinned_bytes_ > limits_.pinned_bytes)
     fail("it was too slow: the values that were replaced meanwhile take too "
          "much memory");
 }

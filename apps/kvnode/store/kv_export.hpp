@@ -53,18 +53,20 @@ private:
   std::atomic<bool> is_in_use_{false};
 };
 
+struct export_limits {
+  /// The store's thread copies this in less than a millisecond.
+  size_t piece_bytes = 128 << 10;
+  /// See `kv_export`.
+  uint64_t pinned_bytes = 64 << 20;
+};
+
 /// The bytes of one `kv_view`, for a reader on any thread. The reader sends `query`
 /// to this member, calls `take` after the outcome, and repeats that until the end.
 ///
 /// Values that are replaced meanwhile stay in memory. The export fails once they
-/// exceed both the size of the store at its beginning and a given limit.
+/// exceed both the size of the store at its beginning and `pinned_bytes`.
 class kv_export {
 public:
-  /// The store's thread copies this in less than a millisecond.
-  static constexpr size_t piece_bytes = 128 << 10;
-
-  static constexpr uint64_t default_pinned_bytes = 64 << 20;
-
   struct piece {
     raft::bytes content{};
     bool is_last = false;
@@ -74,8 +76,7 @@ public:
   };
 
   /// @param table Must outlive the export.
-  explicit kv_export(export_table& table,
-                     uint64_t pinned_bytes = default_pinned_bytes);
+  explicit kv_export(export_table& table, export_limits limits = {});
 
   ~kv_export();
 
@@ -106,7 +107,7 @@ private:
   /// The view alone keeps the changes of the history before this position.
   uint64_t counted_ = 0;
   uint64_t pinned_bytes_ = 0;
-  uint64_t max_pinned_bytes_;
+  export_limits limits_;
 };
 
 } // namespace kvnode

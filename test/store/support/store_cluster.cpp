@@ -48,7 +48,7 @@ public:
   raft::bytes query(raft::bytes_view payload) override {
     auto answer = kv_store::query(payload);
     auto decoded = decode_any_query(payload);
-    auto* request = std::get_if<store_request>(&*decoded);
+    auto* request = decoded ? std::get_if<store_request>(&*decoded) : nullptr;
     if (request && std::holds_alternative<due_leases>(*request)
         && cluster_.on_due)
       for (auto& x : result_in(answer).due)

@@ -1,0 +1,120 @@
+#include "backup_file/backup_file.hpp"
+#include "kvctl/commands.hpp"
+#include "kvctl/support/replies.hpp"
+#include "kvnode/support/temporary_file.hpp"
+
+#include <fstream>
+#include <iterator>
+#include <map>
+#include <string>
+#include <vector>
+
+using namespace kvctl;
+using namespace kvctl::testing;
+
+namespace {
+
+std::string whole_backup() {
+  std::string result;
+  backup_file::writer to{{.cluster = 10, .member = 2, .revision = 7, .keys = 3},
+                         [&](std::string_view x) { result += x; }};
+  to.write("content");
+  to.finish();
+  return result;
+}
+
+/// Two members. One without a stream runs an older release.
+struct backup_stage {
+  command_result run(const std::vector<std::string>& args) {
+    environment env;
+    env.send = [this](const endpoint& to, const request& asked, auto&) {
+      target = asked.target;
+      if (!streams.contains(to.port))
+        return refusal(404);
+      asked.listen(streams[to.port]);
+      return reply{.kind = reply::kind_t::answered, .status = 200};
+    };
+    env.send_to_all = [](auto& to, auto&, auto&) {
+      return std::vector(to.size(), success());
+    };
+    env.now = [] { return std::chrono::steady_clock::time_point{}; };
+    env.pause = [](auto) {};
+    env.print = [this](std::string_view x) {
+      printed += x;
+      return true;
+    };
+    env.on_terminal = on_terminal;
+    return run_command(parsed(args, "h:1,h:2"), {}, env);
+  }
+
+  std::string saved() const {
+    std::ifstream in{file.name()};
+    return {std::istreambuf_iterator<char>{in}, {}};
+  }
+
+  std::string whole = whole_backup();
+  std::string cut = whole.substr(0, whole.size() - 1);
+  std::map<uint16_t, std::string> streams;
+  kvnode::testing::temporary_file file{"old"};
+  bool on_terminal = false;
+  std::string target;
+  std::string printed;
+};
+
+} // namespace
+
+TEST_CASE("only a whole backup replaces the file") {
+  backup_stage x;
+  x.streams = {{1, x.cut}, {2, "<html>"}};
+  auto end = x.run({"backup", x.file.name()});
+  CHECK(end.code == outcome::not_done);
+  CHECK(end.problem.starts_with("not done: h:1: the backup is cut short"));
+  CHECK(x.saved() == "old");
+  x.streams[2] = x.whole;
+  CHECK(x.run({"backup", x.file.name()}).code == outcome::done);
+  CHECK(x.saved() == x.whole);
+  CHECK(x.target == "/backup?file");
+}
+
+TEST_CASE("members of an older release are passed over") {
+  backup_stage x;
+  CHECK(x.run({"backup", "-"}).problem.find("a release without backups")
+        != std::string::npos);
+  x.streams = {{2, x.whole}};
+  CHECK(x.run({"backup", "-", "--consistency", "local"}).code == outcome::done);
+  CHECK(x.printed == x.whole);
+  CHECK(x.target == "/backup?file&consistency=local");
+}
+
+TEST_CASE("stdout never gets a second backup, and a terminal gets none") {
+  backup_stage x;
+  x.streams = {{1, x.cut}, {2, x.whole}};
+  CHECK(x.run({"backup", "-"}).code == outcome::not_done);
+  x.on_terminal = true;
+  CHECK(x.run({"backup", "-"}).code == outcome::invalid);
+  CHECK(x.printed == x.cut);
+}
+
+TEST_CASE("a file that cannot be written is refused before any request") {
+  backup_stage x;
+  CHECK(x.run({"backup", x.file.name() + "/below"}).code == outcome::invalid);
+  CHECK(x.target == "");
+  CHECK(
+    std::holds_alternative<usage_error>(parse_command_line({"backup"}, "")));
+}
+
+TEST_CASE("verify says what a backup has, and whether it is whole") {
+  backup_stage x;
+  std::ofstream{x.file.name()} << x.whole;
+  CHECK(x.run({"backup", "verify", x.file.name(), "--json"}).code
+        == outcome::done);
+  CHECK(x.printed
+        == R"({"revision":7,"time":"1970-01-01T00:00:00Z","keys":3,)"
+           R"("cluster_id":"000000000000000a","member":2,"index":0,)"
+           "\"whole\":true}\n");
+  std::ofstream{x.file.name()} << x.cut;
+  auto end = x.run({"backup", "verify", x.file.name()});
+  CHECK(end.code == outcome::refused);
+  CHECK(end.problem == x.file.name() + ": the backup is cut short");
+  CHECK(x.target == "");
+}
