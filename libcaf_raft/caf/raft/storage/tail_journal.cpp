@@ -63,9 +63,6 @@ constexpr size_t capacity = sizeof(journal_block::content);
 /// earlier ones are copied to LMDB.
 constexpr uint64_t largest_share = 4;
 
-/// Limits the time that a start spends on damaged blocks.
-constexpr size_t most_corrections = 64;
-
 constexpr uint64_t blocks_for(size_t bytes) {
   return std::max<uint64_t>(1, (bytes + capacity - 1) / capacity);
 }
@@ -93,16 +90,21 @@ std::optional<bytes> join(const found_blocks& xs, uint64_t first,
 }
 
 /// Corrects a block that fails its checksum if exactly one bit is flipped. Each
-/// such bit gives another CRC-32C. This takes some milliseconds.
+/// such bit changes the CRC-32C in its own way, whatever the content is.
 bool correct_one_bit(journal_block& x) {
-  for (auto& byte : std::as_writable_bytes(std::span{&x, 1}))
-    for (auto bit = std::byte{1}; bit != std::byte{0}; bit <<= 1) {
-      byte ^= bit;
-      if (x.crc == crc_of(x))
-        return true;
-      byte ^= bit;
+  constexpr uint32_t polynomial = 0x82f63b78;
+  auto difference = x.crc ^ crc_of(x);
+  auto all = std::as_writable_bytes(std::span{&x, 1});
+  uint32_t effect = 1;
+  for (auto bit = 8 * all.size() - 1; bit >= 8 * sizeof(x.crc); --bit) {
+    effect = effect >> 1 ^ ((effect & 1) != 0 ? polynomial : 0);
+    if (effect == difference) {
+      all[bit / 8] ^= std::byte{1} << bit % 8;
+      return true;
     }
-  return false;
+  }
+  // The bit may be one of the checksum itself.
+  return std::has_single_bit(difference);
 }
 
 /// Removes the next bytes from the rest of a batch, and returns them.
@@ -212,7 +214,6 @@ tail_journal::recovered tail_journal::recover(uint64_t taken) const {
 
 tail_journal::recovered tail_journal::examine(uint64_t taken) const {
   recovered result;
-  size_t attempts = 0;
   constexpr uint64_t blocks_at_a_time = 256;
   found_blocks found;
   auto cached = mode_ == access::write ? file::open(file_.path(), O_RDONLY)
@@ -226,8 +227,7 @@ tail_journal::recovered tail_journal::examine(uint64_t taken) const {
       throw damage(file_.path() + " is truncated");
     for (auto& x : some) {
       auto is_bad = std::popcount(x.ring ^ ring_) <= 1 && x.crc != crc_of(x);
-      auto is_valid = !is_bad
-                      || (++attempts <= most_corrections && correct_one_bit(x));
+      auto is_valid = !is_bad || correct_one_bit(x);
       if (x.ring == ring_ && x.number > taken && x.number % blocks_ == place
           && x.size <= capacity) {
         if (is_valid)
