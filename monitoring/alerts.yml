@@ -101,6 +101,15 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has stopped making backups.'
 
+      - alert: KvnodeDamage
+        expr: >-
+          kvnode_damaged == 1 or increase(kvnode_damage_found_total[1h]) > 0
+            or changes(kvnode_last_repair_timestamp_seconds[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} has found damaged data.'
+
       - alert: KvnodeRequestsFail
         expr: >-
           sum by (job, instance) (rate(kvnode_http_requests_total{code=~"429|5.."}[5m]))

@@ -276,6 +276,25 @@ tests:
             exp_annotations:
               summary: 'a:1 has stopped making backups.'
 
+  - name: KvnodeDamage
+    interval: 15s
+    input_series:
+      - series: 'kvnode_last_repair_timestamp_seconds{job="kvnode",instance="a:1"}'
+        values: '0+0x3 60+0x10'
+    alert_rule_test:
+      - alertname: KvnodeDamage
+        eval_time: 45s
+        exp_alerts: []
+      - alertname: KvnodeDamage
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels:
+              job: kvnode
+              instance: 'a:1'
+              severity: warning
+            exp_annotations:
+              summary: 'a:1 has found damaged data.'
+
   - name: KvnodeRequestsFail
     interval: 15s
     input_series:

@@ -3,13 +3,14 @@ _kvnode() {
   local current=${COMP_WORDS[COMP_CWORD]} words=
   case ${COMP_WORDS[COMP_CWORD - 1]} in
     --config | --data-dir | --tls-cert | --tls-key | --tls-ca | --tls-client-ca \
-      | --backup-dir | --tokens | --add | --dir)
+      | --backup-dir | --tokens | --add | --dir | dump | verify)
       mapfile -t COMPREPLY < <(compgen -f -- "$current")
       # Completes directories with a slash, and quotes spaces.
       compopt -o filenames
       return
       ;;
-    --journal) words="on off" ;;
+    --journal | --repair) words="on off" ;;
+    log) words="dump verify" ;;
     --dialect) words="none ckite" ;;
     --log-level) words="error warning info debug" ;;
     --log-format) words="text json" ;;
@@ -19,10 +20,10 @@ _kvnode() {
     *)
       # The first word may be a command, which has options of its own.
       local command=()
-      [[ ${COMP_WORDS[1]} != @(certs|token) ]] || command=("${COMP_WORDS[1]}")
+      [[ ${COMP_WORDS[1]} != @(certs|log|token) ]] || command=("${COMP_WORDS[1]}")
       words=$("$1" "${command[@]}" --help 2>/dev/null \
         | sed -nE 's/^  (-h,)?(--[a-z-]+).*/\2/p')
-      ((COMP_CWORD > 1)) || words+=" certs token"
+      ((COMP_CWORD > 1)) || words+=" certs log token"
       ;;
   esac
   mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")

@@ -10,6 +10,8 @@
 #include "kvnode/options/exposure.hpp"
 #include "kvnode/process/host_lookup.hpp"
 #include "kvnode/process/log_output.hpp"
+#include "kvnode/process/rebuild.hpp"
+#include "kvnode/process/scrubber.hpp"
 #include "kvnode/process/service_manager.hpp"
 #include "kvnode/process/shutdown_delay.hpp"
 #include "kvnode/process/signals.hpp"
@@ -384,10 +386,7 @@ void handle_events(raft::node_settings& node, log_output& lines) {
   // A removed member shuts down cleanly, and at once: it cannot serve.
   node.on_removed = [](raft::group_id) { kill(getpid(), SIGINT); };
   node.log_lines = [&lines](const raft::log_line& x) { lines.say(x); };
-  node.on_fatal = [](const raft::failure&) {
-    flush_output();
-    std::_Exit(EXIT_FAILURE);
-  };
+  node.on_fatal = &end_after_failure;
 }
 
 std::string describe_member(const options& opts, const std::string& for_clients,
@@ -465,7 +464,10 @@ int run(options opts, const sigset_t& signals) {
   http_server http{sys, *group, http_cfg, listener->release()};
   announce_start(describe_member(opts, address, (*node)->address()), manager,
                  lines);
+  scrubber scrubbing{*group, opts.node, opts.scrub_every, lines};
   auto signal = serve(manager, sys, *group, signals, on_terminal);
+  forbid_restart();
+  scrubbing.stop();
   auto since = std::chrono::steady_clock::now();
   manager.notify("STOPPING=1");
   backups.end_schedule();
@@ -498,6 +500,7 @@ int run(const std::vector<std::string>& args, const sigset_t& signals) {
     }
     auto& opts = std::get<options>(*parsed);
     set_log_style({opts.format, opts.node.id});
+    prepare_rebuild(opts.node, args);
     raft::init_global_meta_objects<caf::id_block::kvnode,
                                    caf::id_block::kvnode_keeper>();
     return run(std::move(opts), signals);

@@ -2,6 +2,7 @@
 // The members are simulated, since some faults have to last for minutes.
 
 #include "kvnode/requests/answers.hpp"
+#include "kvnode/requests/damage_counts.hpp"
 #include "kvnode/requests/metrics_text.hpp"
 #include "process/support/testing.hpp"
 
@@ -248,6 +249,12 @@ std::vector<fault> all_faults() {
        x.repeated = [&report] { report.now += scrape_interval; };
      },
      6min},
+    {"KvnodeDamage",
+     [](auto&) {
+       kvnode::damage_so_far().is_used = true;
+       kvnode::damage_so_far().is_damaged = true;
+     },
+     1min},
     {"KvnodeRequestsFail", crash_majority, 7min},
     // Time begins with 1970 for promtool.
     {"KvnodeCertificateExpires",

@@ -1,5 +1,6 @@
 #include "kvnode/offline/offline_commands.hpp"
 
+#include "kvnode/offline/log_command.hpp"
 #include "kvnode/process/log_output.hpp"
 
 #include <CLI/CLI.hpp>
@@ -14,7 +15,9 @@ namespace kvnode {
 
 std::optional<int> run_offline_command(const std::vector<std::string>& args) {
   using runner = int (*)(const std::vector<std::string>&);
-  const std::map<std::string_view, runner> commands{};
+  const std::map<std::string_view, runner> commands{
+    {"log", &run_log_command},
+  };
   auto found = args.empty() ? commands.end() : commands.find(args.front());
   if (found == commands.end())
     return std::nullopt;

@@ -146,6 +146,7 @@ raft::result_of<raft::node_settings> make_node(const raw_options& xs) {
   }
   result.data_dir = xs.data_dir.empty() ? fmt::format("kvnode-{}", xs.id)
                                         : xs.data_dir;
+  result.repair = xs.repair == "on";
   if (xs.journal == "off")
     result.journal_bytes = 0;
   return result;
@@ -356,6 +357,7 @@ raft::result_of<parsed_options> make_options(const raw_options& xs) {
   result.http_threads = xs.http_threads != 0 ? xs.http_threads
                                              : usual_http_threads();
   result.max_value = xs.max_value;
+  result.scrub_every = std::chrono::milliseconds(xs.scrub_every);
   result.shutdown_delay = std::chrono::milliseconds(xs.shutdown_delay);
   result.ckite = xs.dialect == "ckite";
   result.level = level_of(xs.log_level);

@@ -34,6 +34,8 @@ struct options {
   size_t max_value = 1 << 20;
   /// How long the member still serves after SIGTERM.
   std::chrono::milliseconds shutdown_delay{2500};
+  /// The pause between two searches for damage on the disk; zero: none.
+  std::chrono::milliseconds scrub_every = std::chrono::hours(1);
   bool ckite = false;
   raft::log_level level = raft::log_level::info;
   log_format format = log_format::text;

@@ -52,6 +52,19 @@ void describe_member(CLI::App& app, raw_options& xs) {
     ->type_name("NAME")
     ->transform(one_of({{"on"}, {"off"}}))
     ->capture_default_str();
+  app
+    .add_option("--repair", xs.repair,
+                "on: set damaged files aside and get the data from the other "
+                "members; off: refuse to start with them")
+    ->type_name("NAME")
+    ->transform(one_of({{"on"}, {"off"}}))
+    ->capture_default_str();
+  app
+    .add_option("--scrub-every", xs.scrub_every,
+                "Pause between two searches for damage on the disk; 0: none")
+    ->type_name("MS")
+    ->transform(number_between(0, 365 * one_day_ms))
+    ->capture_default_str();
   app.add_flag("--join", xs.join,
                "Join a running cluster instead of bootstrapping one");
   app
@@ -298,6 +311,8 @@ void describe(CLI::App& app, raw_options& xs) {
   app.footer(
     "Commands:\n"
     "  certs                       Make certificates for a test cluster\n"
+    "  log                         Print or verify the log of a stopped "
+    "member\n"
     "  token                       Make a token for a client\n\n"
     "KVNODE_DATA_DIR sets --data-dir, and likewise for all options. "
     "The command line\ntakes precedence over variables, and these over "

@@ -29,6 +29,8 @@ struct raw_options {
   uint64_t http_threads = 0;
   std::string data_dir;
   std::string journal = "on";
+  std::string repair = "on";
+  uint64_t scrub_every = options{}.scrub_every / std::chrono::milliseconds(1);
   bool join = false;
   uint64_t bootstrap_wait = raft::node_settings{}.bootstrap_wait
                             / std::chrono::milliseconds(1);

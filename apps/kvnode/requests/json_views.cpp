@@ -181,6 +181,12 @@ void set_content(json& to, const raft::entry& from, size_t max_value) {
   }
 }
 
+json entry_view(const raft::entry& from) {
+  json result{{"index", from.index().value}, {"term", from.term().value}};
+  set_content(result, from, ~size_t{0});
+  return result;
+}
+
 int64_t ms(raft::timespan x) {
   using namespace std::chrono;
   return duration_cast<milliseconds>(x).count();
@@ -311,6 +317,10 @@ std::string change_json(const raft::members_changed& from) {
                {"losses_survived", from.losses_survived}});
 }
 
+std::string entry_json(const raft::entry& from) {
+  return entry_view(from).dump(-1, ' ', true, json::error_handler_t::replace);
+}
+
 std::string log_json(const raft::log_page& from) {
   auto list = json::array();
   json next = nullptr;
@@ -319,9 +329,7 @@ std::string log_json(const raft::log_page& from) {
     taken += x.payload().size();
     if (taken > max_log_page_bytes && !list.empty())
       break;
-    json view{{"index", x.index().value}, {"term", x.term().value}};
-    set_content(view, x, ~size_t{0});
-    list.push_back(std::move(view));
+    list.push_back(entry_view(x));
   }
   if (!list.empty()) {
     auto last = from.content[list.size() - 1].index();

@@ -29,6 +29,9 @@ std::string change_json(const raft::members_changed& from);
 /// GET /log. Ends early, with `next` set, at 4 MiB of commands.
 std::string log_json(const raft::log_page& from);
 
+/// One entry, as GET /log has it: ASCII without a line end.
+std::string entry_json(const raft::entry& from);
+
 /// GET /kv: the items of a page.
 std::string page_json(const answer& from);
 

@@ -1,5 +1,7 @@
 #include "kvnode/requests/metrics_text.hpp"
 
+#include "kvnode/requests/damage_counts.hpp"
+
 #include <caf/raft/metrics.hpp>
 
 #include <prometheus/text_serializer.h>
@@ -137,6 +139,7 @@ std::string metrics_text(const raft::status& member, const http_numbers& http) {
   if (http.backups)
     for (auto& x : backup_metrics(*http.backups))
       all.push_back(std::move(x));
+  add_damage_metrics(all);
   std::vector<prometheus::MetricFamily> families;
   families.reserve(all.size());
   for (auto& x : all)

@@ -1,0 +1,119 @@
+#include "kvnode/offline/log_command.hpp"
+
+#include "kvnode/offline/offline_commands.hpp"
+#include "kvnode/options/option_values.hpp"
+#include "kvnode/process/log_output.hpp"
+#include "kvnode/requests/json_views.hpp"
+#include "kvnode/text.hpp"
+
+#include <caf/raft/stopped_member.hpp>
+
+#include <CLI/CLI.hpp>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+#include <limits>
+
+namespace kvnode {
+
+namespace {
+
+using raft::offline::stopped_member;
+using raft::offline::stored_group;
+
+constexpr int exit_damaged = 2;
+
+void print_extent(const stored_group& x) {
+  fmt::print("group {}, term {}\n", x.group.value, x.term.value);
+  if (x.snapshot.index)
+    fmt::print("  snapshot: up to entry {}, which is committed\n",
+               to_string(x.snapshot));
+  if (x.last.index > x.base.index)
+    fmt::print("  log: entries {} to {}\n", x.base.index.value + 1,
+               to_string(x.last));
+  if (x.written > x.last.index)
+    fmt::print("  damage hides entries {} to {}\n", x.last.index.value + 1,
+               x.written.value);
+  if (x.written > x.snapshot.index)
+    fmt::print("  only the other members can tell whether the entries after {} "
+               "are committed\n",
+               x.snapshot.index.value);
+}
+
+void print_findings(const stopped_member& member) {
+  fmt::print("member {} of {}\n", member.id.value,
+             member.cluster ? "cluster " + to_string(member.cluster)
+                            : "no cluster");
+  for (auto& x : member.groups)
+    print_extent(x);
+  for (auto& x : member.remarks)
+    fmt::print("note: {}\n", on_one_line(x));
+  for (auto& x : member.damage)
+    fmt::print("{}\n", on_one_line(x));
+  fmt::print("{}\n", member.damage.empty()
+                       ? "no damage"
+                       : "If the other members are a majority, start this one: "
+                         "it gets the data from them.\n"
+                         "Otherwise use kvnode recover, or restore a backup.");
+}
+
+raft::result_of<raft::done> print_entries(stopped_member& member,
+                                          raft::index_t from, uint64_t limit) {
+  for (auto& x : member.remarks)
+    complain(x);
+  for (auto& x : member.damage)
+    complain(x);
+  if (member.groups.empty())
+    return raft::done{};
+  auto& group = member.groups.front();
+  return member.read_log(group.group, std::max(from, group.base.index + 1),
+                         [&](const raft::entry& x) {
+                           return std::puts(entry_json(x).c_str()) >= 0
+                                  && --limit > 0;
+                         });
+}
+
+} // namespace
+
+int run_log_command(const std::vector<std::string>& args) {
+  std::string action;
+  std::string directory;
+  raft::index_t from;
+  constexpr uint64_t most = std::numeric_limits<int64_t>::max();
+  auto limit = most;
+  CLI::App app{"Reads the directory of a stopped member, and changes nothing. "
+               "Exits with 2 if it is damaged.",
+               "kvnode log"};
+  app
+    .add_option(
+      "ACTION", action,
+      "dump: print each entry as a line of JSON; verify: check all files")
+    ->required()
+    ->check(CLI::IsMember({"dump", "verify"}));
+  app.add_option("DIR", directory, "The data directory")->required();
+  app.add_option("--from", from.value, "The first entry to dump")
+    ->type_name("INDEX")
+    ->transform(number_between(1, most));
+  app.add_option("--limit", limit, "Dump at most so many entries")
+    ->type_name("N")
+    ->transform(number_between(1, most));
+  if (auto status = parse_arguments(app, args))
+    return *status;
+  auto member = stopped_member::open(directory);
+  if (!member) {
+    complain(member.error().text);
+    return member.error().code == raft::errc::storage_failed ? exit_damaged
+                                                             : EXIT_FAILURE;
+  }
+  if (action == "verify")
+    print_findings(**member);
+  else if (auto ok = print_entries(**member, from, limit); !ok)
+    return complain(ok.error().text);
+  if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
+    return complain("cannot write the output");
+  return (*member)->damage.empty() ? EXIT_SUCCESS : exit_damaged;
+}
+
+} // namespace kvnode

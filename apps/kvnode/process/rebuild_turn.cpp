@@ -1,0 +1,39 @@
+#include "kvnode/process/rebuild_turn.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+namespace kvnode {
+
+bool is_dispensable(const caf::raft::status& member) {
+  auto& members = member.members.value;
+  if (!member.leader || member.symptoms.is_leader_unreachable || !members
+      || !members->outgoing.empty()
+      || member.members.index > member.commit_index)
+    return false;
+  size_t others = 0;
+  for (auto& x : member.symptoms.connections)
+    if (x.connected && x.id != member.id
+        && std::ranges::count(members->voters, x.id) > 0)
+      ++others;
+  return 2 * others > members->voters.size();
+}
+
+bool rebuild_turn::has_come(const caf::raft::status& member,
+                            caf::raft::wall_time now) {
+  if (!is_dispensable(member)) {
+    since_.reset();
+    return false;
+  }
+  since_ = since_.value_or(now);
+  // In this time, the leader takes the vote from a member that has left before.
+  auto turn = 2 * member.symptoms.election_timeout + std::chrono::seconds(1);
+  auto& voters = member.members.value->voters;
+  auto time = now.time_since_epoch();
+  auto whose = voters[static_cast<size_t>(time / turn) % voters.size()];
+  return std::ranges::count(voters, member.id) == 0
+         || (now - *since_ >= turn && whose == member.id
+             && time % turn < turn / 4);
+}
+
+} // namespace kvnode

@@ -1,0 +1,66 @@
+#include "kvnode/process/rebuild_turn.hpp"
+
+#include <doctest/doctest.h>
+
+#include <chrono>
+
+using namespace caf::raft;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// A member of three voters that are all connected.
+status healthy(uint64_t id) {
+  configuration members;
+  status result;
+  for (uint64_t i = 1; i <= 3; ++i) {
+    members.voters.emplace_back(i);
+    if (i != id)
+      result.symptoms.connections.push_back({server_id{i}, {}, true, {}});
+  }
+  result.id = server_id{id};
+  result.leader = server_id{1};
+  result.members.value = std::make_shared<configuration>(members);
+  result.symptoms.election_timeout = 1s;
+  return result;
+}
+
+} // namespace
+
+TEST_CASE("a damaged member stays while the others need it") {
+  auto member = healthy(2);
+  REQUIRE(kvnode::is_dispensable(member));
+  auto members = *member.members.value;
+  SUBCASE("another one is down") {
+    member.symptoms.connections[1].connected = false;
+  }
+  SUBCASE("another one is being readmitted") {
+    members.voters.pop_back();
+  }
+  SUBCASE("the voters are changing") {
+    members.outgoing = members.voters;
+  }
+  SUBCASE("the configuration is not committed") {
+    member.members.index = member.commit_index + 1;
+  }
+  SUBCASE("there is no leader") {
+    member.leader = {};
+  }
+  member.members.value = std::make_shared<configuration>(members);
+  CHECK(!kvnode::is_dispensable(member));
+}
+
+TEST_CASE("two damaged members never leave within two election timeouts") {
+  auto first_chance = [](uint64_t id, timespan found) {
+    kvnode::rebuild_turn turn;
+    auto now = found;
+    while (now < 60s && !turn.has_come(healthy(id), wall_time{now}))
+      now += 50ms;
+    CHECK(now - found >= 3s);
+    CHECK(now - found <= 12s);
+    return now;
+  };
+  for (timespan x = 0s; x < 9s; x += 350ms)
+    for (timespan y = 0s; y < 9s; y += 350ms)
+      CHECK(std::chrono::abs(first_chance(1, x) - first_chance(2, y)) > 2s);
+}
