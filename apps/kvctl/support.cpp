@@ -4,20 +4,17 @@
 #include "kvctl/encoding.hpp"
 #include "kvctl/views.hpp"
 
+#include "backup_file/new_file.hpp"
+
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
 #include <cstdlib>
 #include <ctime>
 #include <map>
 #include <set>
-#include <system_error>
+#include <stdexcept>
 
 namespace kvctl {
 
@@ -226,29 +223,6 @@ private:
 
 // -- the file -----------------------------------------------------------------
 
-/// Writes a file that only its owner can read, whole or not at all.
-/// @returns Why that has failed; empty if it has not.
-std::string write_support_file(const std::string& path, std::string_view text) {
-  // Renaming would replace a device or a link.
-  if (struct stat old{};
-      lstat(path.c_str(), &old) == 0 && !S_ISREG(old.st_mode))
-    return "it is not a regular file. Use - for stdout";
-  auto temporary = path + ".XXXXXX";
-  auto fd = mkstemp(temporary.data());
-  if (fd < 0)
-    return std::generic_category().message(errno);
-  for (ssize_t n = 0; !text.empty() && n >= 0;)
-    if (n = ::write(fd, text.data(), text.size()); n > 0)
-      text.remove_prefix(static_cast<size_t>(n));
-  auto ok = text.empty() && fsync(fd) == 0
-            && std::rename(temporary.c_str(), path.c_str()) == 0;
-  auto problem = ok ? "" : std::generic_category().message(errno);
-  ::close(fd);
-  if (!ok)
-    ::unlink(temporary.c_str());
-  return problem;
-}
-
 std::string support_problems(const json& member) {
   std::string result;
   for (const auto& x : member.at("problems"))
@@ -294,9 +268,13 @@ command_result collect_support(const options& opts, const environment& env) {
   auto text = all.dump(1, ' ', true, json::error_handler_t::replace) + "\n";
   if (opts.subject == "-")
     return print_read(env, text);
-  if (auto problem = write_support_file(opts.subject, text); !problem.empty())
-    return {outcome::not_done,
-            fmt::format("cannot write {}: {}", opts.subject, problem)};
+  try {
+    backup_file::new_file file{opts.subject};
+    file.write(text);
+    file.commit();
+  } catch (const std::runtime_error& x) {
+    return {outcome::not_done, x.what()};
+  }
   env.print(support_summary(members, opts));
   return {};
 }

@@ -10,12 +10,12 @@
 #include "kvnode/options/exposure.hpp"
 #include "kvnode/process/host_lookup.hpp"
 #include "kvnode/process/log_output.hpp"
+#include "kvnode/process/origin_note.hpp"
 #include "kvnode/process/rebuild.hpp"
 #include "kvnode/process/scrubber.hpp"
 #include "kvnode/process/service_manager.hpp"
 #include "kvnode/process/shutdown_delay.hpp"
 #include "kvnode/process/signals.hpp"
-#include "kvnode/requests/audit.hpp"
 #include "kvnode/store/keeper.hpp"
 #include "kvnode/store/kv_store.hpp"
 #include "kvnode/text.hpp"
@@ -465,6 +465,7 @@ int run(options opts, const sigset_t& signals) {
   announce_start(describe_member(opts, address, (*node)->address()), manager,
                  lines);
   scrubber scrubbing{*group, opts.node, opts.scrub_every, lines};
+  log_origin_note(opts.node.data_dir, lines);
   auto signal = serve(manager, sys, *group, signals, on_terminal);
   forbid_restart();
   scrubbing.stop();

@@ -119,8 +119,7 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(
   support_fixture,
   "support fails without a member, a valid token or a place for its file") {
-  CHECK(run("h:1", TEST_SOURCE_DIR)
-          .problem.ends_with("it is not a regular file. Use - for stdout"));
+  CHECK(run("h:1", TEST_SOURCE_DIR).code == outcome::not_done);
   down = {1};
   CHECK(run("h:1").code == outcome::not_done);
   special["1 /status"] = refusal(401);

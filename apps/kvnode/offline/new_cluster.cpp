@@ -1,5 +1,6 @@
 #include "kvnode/offline/new_cluster.hpp"
 
+#include "kvnode/process/origin_note.hpp"
 #include "kvnode/store/kv_view.hpp"
 #include "kvnode/text.hpp"
 
@@ -10,6 +11,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <stdexcept>
 
 namespace kvnode {
 
@@ -26,6 +28,23 @@ std::string instructions_for_all(const new_cluster_settings& cfg,
         "Start member {} with an empty directory:\n{}", id.value,
         how_to_start(cfg, cluster, id, fmt::format("kvnode-{}", id.value)));
   return result;
+}
+
+/// @returns A line for the operator if the note could not be written.
+std::string note_origin(const new_cluster_settings& cfg,
+                        raft::cluster_id cluster,
+                        const change_source::bounds& source) {
+  try {
+    leave_origin_note(
+      cfg.data_dir,
+      fmt::format("begin cluster {} with {} keys of revision {}",
+                  to_string(cluster), source.keys, source.newest.value),
+      cfg.now);
+    return {};
+  } catch (const std::runtime_error& x) {
+    return fmt::format("The member cannot log who has made this cluster: {}\n",
+                       on_one_line(x.what()));
+  }
 }
 
 } // namespace
@@ -75,6 +94,7 @@ raft::result_of<new_cluster> create_cluster(replayed_store& from,
   auto first = first_entry(member);
   if (!first)
     return first.error();
+  auto source = from.changes().present();
   from.begin_anew(first->index);
   // The pointer does not own the store.
   std::shared_ptr<raft::state_machine> store{std::shared_ptr<void>{},
@@ -87,8 +107,10 @@ raft::result_of<new_cluster> create_cluster(replayed_store& from,
                          fmt::format("cannot begin a cluster in {}: {}",
                                      on_one_line(cfg.data_dir),
                                      made.error().text)};
+  auto warning = note_origin(cfg, made->cluster, source);
   return new_cluster{made->cluster, first->index,
-                     instructions_for_all(cfg, made->cluster), made->set_aside};
+                     warning + instructions_for_all(cfg, made->cluster),
+                     made->set_aside};
 }
 
 } // namespace kvnode

@@ -2,7 +2,6 @@
 
 #include "kvnode/process/program_output.hpp"
 #include "kvnode/process/service_manager.hpp"
-#include "kvnode/requests/audit.hpp"
 
 #include <fmt/format.h>
 

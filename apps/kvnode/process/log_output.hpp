@@ -4,6 +4,7 @@
 
 #include "kvnode/process/log_text.hpp"
 #include "kvnode/process/recent_lines.hpp"
+#include "kvnode/requests/audit.hpp"
 
 #include <caf/raft/log.hpp>
 

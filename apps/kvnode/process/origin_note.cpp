@@ -1,0 +1,80 @@
+#include "kvnode/process/origin_note.hpp"
+
+#include "backup_file/new_file.hpp"
+#include "kvnode/text.hpp"
+
+#include <caf/raft/net/watched_files.hpp>
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <tuple>
+
+namespace kvnode {
+
+namespace {
+
+std::string origin_note_in(const std::string& data_dir) {
+  return data_dir + "/origin";
+}
+
+std::string user_of_process() {
+  const auto* known = getpwuid(getuid());
+  auto result = known != nullptr ? std::string{known->pw_name}
+                                 : std::to_string(getuid());
+  if (const auto* before = std::getenv("SUDO_USER"))
+    result += fmt::format(" (sudo by {})", before);
+  return result;
+}
+
+std::string command_of_process() {
+  std::string result;
+  std::ifstream words{"/proc/self/cmdline"};
+  for (std::string word; std::getline(words, word, '\0');)
+    result += (result.empty() ? "" : " ") + word;
+  return result;
+}
+
+} // namespace
+
+void leave_origin_note(const std::string& data_dir, const std::string& action,
+                       raft::wall_time now) {
+  using std::chrono::seconds;
+  std::time_t time
+    = std::chrono::floor<seconds>(now.time_since_epoch()).count();
+  std::error_code ignored;
+  auto path = origin_note_in(data_dir);
+  backup_file::new_file note{path};
+  note.write(on_one_line(fmt::format(
+               "{}, at {:%FT%TZ}, user {}, with `{}` in {}", action,
+               fmt::gmtime(time), user_of_process(), command_of_process(),
+               std::filesystem::current_path(ignored).string()))
+             + "\n");
+  note.commit();
+  // The member's user could not read a file of root.
+  if (struct stat info{}; geteuid() == 0 && stat(data_dir.c_str(), &info) == 0)
+    std::ignore = lchown(path.c_str(), info.st_uid, info.st_gid);
+}
+
+void log_origin_note(const std::string& data_dir, log_output& lines) {
+  auto path = origin_note_in(data_dir);
+  std::error_code ignored;
+  if (!std::filesystem::exists(path, ignored))
+    return;
+  auto text = raft::read_file(path);
+  if (!text)
+    return lines.say({raft::log_level::warning, {}, text.error().text});
+  lines.audit(
+    {.action = std::string{trimmed(*text)}, .outcome = audit_outcome::done});
+  std::filesystem::rename(path, path + ".logged", ignored);
+}
+
+} // namespace kvnode

@@ -1,0 +1,22 @@
+#pragma once
+
+// `kvnode restore` and `kvnode recover` run without a log. So they leave a note in
+// the data directory, which the member logs at its first start.
+
+#include "kvnode/process/log_output.hpp"
+
+#include <caf/raft/time.hpp>
+
+#include <string>
+
+namespace kvnode {
+
+/// Notes what this process has done, with the time, its user and its command line.
+/// @throws std::runtime_error if the note cannot be written.
+void leave_origin_note(const std::string& data_dir, const std::string& action,
+                       raft::wall_time now);
+
+/// Writes the note to the audit log, if there is one that was not logged yet.
+void log_origin_note(const std::string& data_dir, log_output& lines);
+
+} // namespace kvnode
