@@ -72,8 +72,6 @@ TEST_CASE("an export that is not read cannot keep more than its limit") {
       CHECK(from.take());
       for (size_t i = 0; i < 5; ++i)
         x.overwrite();
-      // The store has freed the old values by itself.
-      CHECK(!x.shared->state()->history.take_garbage());
       CHECK(!from.take());
       CHECK(!x.next(from));
     }

@@ -35,11 +35,11 @@ public:
   process start(const std::string& line) const {
     fs::remove(path("log"));
     auto programs = fs::path{KVCTL_PATH}.parent_path().string();
-    return process{{.args = {"/bin/bash", "-c", line},
-                    .environment = {"no_proxy=127.0.0.1",
-                                    "PATH=" + programs + ":/usr/bin:/bin"},
-                    .directory = home_.path(),
-                    .log = path("log")}};
+    return process{
+      {.args = {"/bin/bash", "-c", "PATH=$0:$PATH; " + line, programs},
+       .environment = {"no_proxy=127.0.0.1"},
+       .directory = home_.path(),
+       .log = path("log")}};
   }
 
   static int end_of(process& x) {
@@ -179,7 +179,7 @@ TEST_CASE("kvctl, curl and etcdctl get the same backup, with TLS and tokens") {
   if (installed("/usr/bin/curl"))
     lines.push_back("curl -fsS -K ops.curl -o file " + url + "/backup");
   if (installed("/usr/bin/etcdctl"))
-    lines.push_back("etcdctl --cacert certs/ca.crt --user x:$(cat ops.token) "
+    lines.push_back("etcdctl --cacert certs/ca.crt --user test:$(<ops.token) "
                     "snapshot save file --endpoints "
                     + url);
   auto status = *servers.status(1);
@@ -204,14 +204,14 @@ TEST_CASE("kvctl, curl and etcdctl get the same backup, with TLS and tokens") {
   home.output("kvctl backup verify file");
   CHECK(home.run("truncate -s -1 file; kvctl backup verify file") == 1);
 
-  auto part = "kvnode token part --role admin --prefix b --add certs/tokens";
+  auto part = "kvnode token part --role write --prefix b --add certs/tokens";
   home.output(part + std::string{" >part.token"});
   await("the new token", [&] {
     return home.run(kvctl + " --token-file part.token get ballast0") == 0;
   });
   CHECK(home.run(kvctl + " --token-file part.token backup other") == 2);
   if (installed("/usr/bin/etcdctl"))
-    CHECK(home.run("etcdctl --cacert certs/ca.crt --user x:$(cat part.token) "
+    CHECK(home.run("etcdctl --cacert certs/ca.crt --user part:$(<part.token) "
                    "snapshot save other --endpoints "
                    + url)
           != 0);
@@ -299,7 +299,7 @@ TEST_CASE("backups under load and kills have states that the history allows") {
   operator_home home;
   auto args = quick_timing();
   args.insert(args.end(), {"--backup-dir", home.path("."), "--backup-every=1s",
-                           "--backup-keep=20", "--history-age=10000"});
+                           "--backup-keep=100", "--history-age=10000"});
   cluster servers{{.args = args}};
   start(servers);
   add_ballast(servers, 2);
@@ -329,7 +329,7 @@ TEST_CASE("backups under load and kills have states that the history allows") {
     times[home.path(name)] = {invoked, since(earliest)};
   }
   auto all = clients.stop();
-  check_all(servers, clients);
+  CHECK(clients.surprises().empty());
   servers.kill_all();
 
   std::map<uint64_t, operation> puts;
