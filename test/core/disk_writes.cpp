@@ -38,6 +38,22 @@ TEST_CASE("writes take room until they are stored") {
   CHECK(x.room() == 700);
 }
 
+TEST_CASE("the last room is only for commands that free space") {
+  settings cfg;
+  disk_writes x;
+  x.reported(2 << 20);
+  auto put = as_bytes("put");
+  auto erase = as_bytes("delete");
+  CHECK(x.admits(put, 2 << 20, false, cfg));
+  cfg.frees_space = [](bytes_view y) { return as_text(y) != "put"; };
+  CHECK(x.admits(put, 512 << 10, false, cfg));
+  CHECK_FALSE(x.admits(put, (512 << 10) + 1, false, cfg));
+  CHECK_FALSE(x.admits(put, 100, true, cfg));
+  CHECK_FALSE(x.admits({}, 100, true, cfg));
+  CHECK(x.admits(erase, 2 << 20, true, cfg));
+  CHECK_FALSE(x.admits(erase, (2 << 20) + 1, true, cfg));
+}
+
 TEST_CASE("a write out of order stops the process") {
   disk_writes x;
   x.sent(write_id{2}, 0, t0);

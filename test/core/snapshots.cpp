@@ -122,6 +122,16 @@ TEST_CASE("compaction removes one slice per write, one write at a time") {
   CHECK(writes == 3);
 }
 
+TEST_CASE("by default, the kept entries take a quarter of snapshot_bytes") {
+  auto self = long_log(100);
+  snapshot_available(self, snapshot(at(90, 1)));
+  settings cfg;
+  CHECK_FALSE(next_compaction(self, index_t{100}, cfg));
+  cfg.snapshot_bytes = 80 * self.log.usual_record_size();
+  next_compaction(self, index_t{100}, cfg);
+  CHECK(self.log.base() == at(70, 1));
+}
+
 TEST_CASE("an older snapshot than the newest one changes nothing") {
   auto self = long_log(100);
   snapshot_available(self, snapshot(at(90, 1)));

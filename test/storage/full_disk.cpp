@@ -87,6 +87,18 @@ TEST_CASE_FIXTURE(
   CHECK(reclaim_space(*store) < 8);
 }
 
+TEST_CASE_FIXTURE(fixture, "no space is reserved beyond max_log_bytes") {
+  uint64_t most = 4 * MiB;
+  settings.max_log_bytes = [&] { return most; };
+  settings.reserve_bytes = 16 * MiB;
+  auto store = open_store(settings);
+  for (auto size : {4 * MiB, 8 * MiB}) {
+    most = size;
+    reclaim_space(*store);
+    CHECK(std::filesystem::file_size(dir / "log/data.mdb") == size);
+  }
+}
+
 TEST_CASE_FIXTURE(fixture, "a thousand groups leave space for commands") {
   settings.reserve_bytes = 8 * MiB;
   auto store = open_store(settings);

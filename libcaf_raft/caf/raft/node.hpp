@@ -83,6 +83,11 @@ struct node_settings {
   /// the data from the other members, provided that these can form a majority
   /// (docs/damage.md). Not for state machines that have a disk of their own.
   bool repair = false;
+  /// If set, no space is reserved beyond this size of the log's file, which leaves
+  /// the rest of the disk to snapshots. Called often, on the thread of the log.
+  std::function<uint64_t()> max_log_bytes{};
+  /// The largest size of a snapshot, in bytes of address space.
+  size_t snapshot_map_bytes = size_t{64} << 30;
 };
 
 /// Adds options such as `raft.data-dir` to the configuration of an actor system:

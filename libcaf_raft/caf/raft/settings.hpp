@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/bytes.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/time.hpp"
 
@@ -109,7 +110,8 @@ struct settings {
   std::function<bool(const log_growth&)> snapshot_policy{};
 
   /// How many entries before a snapshot stay in the log, for followers that are
-  /// slightly behind. If not set, a tenth of `snapshot_entries`.
+  /// slightly behind. If not set, a tenth of `snapshot_entries`, but no more than
+  /// take about a quarter of `snapshot_bytes`.
   std::optional<uint64_t> snapshot_keep_entries{};
 
   /// The most chunks of a snapshot that are sent to a follower and not yet
@@ -151,6 +153,11 @@ struct settings {
   /// "17@3,25@4": the way out if `apply` throws at every start. Members that differ
   /// in this setting ignore each other (docs/versions.md).
   std::string skip_entries{};
+
+  /// Tells whether a command frees space, as a delete does. If set, the last space
+  /// of the log is kept for such commands, and a member whose log cannot grow takes
+  /// a snapshot and removes all entries before it. Only called when space is short.
+  std::function<bool(bytes_view command)> frees_space{};
 };
 
 /// Returns an error if the settings cannot work, for example if the heartbeat

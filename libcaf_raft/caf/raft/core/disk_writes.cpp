@@ -8,6 +8,9 @@ namespace caf::raft::core {
 
 namespace {
 
+/// Room for more than ten thousand small commands.
+constexpr size_t kept_for_freeing = 3 << 19;
+
 /// Even slow disks are this fast.
 timespan time_to_write(size_t bytes) {
   constexpr size_t bytes_per_ms = (8 << 20) / 1000;
@@ -38,6 +41,15 @@ void disk_writes::stored(const durable<write_id>& up_to, time_point now) {
 
 size_t disk_writes::room() const {
   return free_ - std::min(free_, underway_bytes_);
+}
+
+bool disk_writes::admits(bytes_view command, size_t bytes, bool is_full,
+                         const settings& cfg) const {
+  if (bytes > room())
+    return false;
+  auto is_last = is_full || room() - bytes < kept_for_freeing;
+  return !is_last || !cfg.frees_space
+         || (!command.empty() && cfg.frees_space(command));
 }
 
 std::optional<timespan> disk_writes::waits(time_point now) const {

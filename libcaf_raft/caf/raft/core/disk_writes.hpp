@@ -36,6 +36,14 @@ public:
   /// by it before they are appended or sent, so they cannot meet a full disk.
   size_t room() const;
 
+  /// Returns whether a leader may append a command. With `settings::frees_space`,
+  /// only those that free space get the last of the room.
+  /// @param command Empty for an operation.
+  /// @param bytes   The size of its record, and of those before it in the batch.
+  /// @param is_full The disk counts as full.
+  bool admits(bytes_view command, size_t bytes, bool is_full,
+              const settings& cfg) const;
+
   /// Returns for how long the disk has stored nothing although writes wait for
   /// it; empty if none waits.
   std::optional<timespan> waits(time_point now) const;

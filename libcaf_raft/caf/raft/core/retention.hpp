@@ -37,6 +37,12 @@ public:
                                         : bytes >= large_log_;
   }
 
+  /// Returns whether a log that cannot grow gains enough by a snapshot.
+  bool would_free_space() const {
+    constexpr uint64_t least_gain = 256 << 10;
+    return cfg_.frees_space && growth_.bytes >= least_gain;
+  }
+
   /// A snapshot was begun; it lacks the entries that are applied from now on.
   void begun();
 

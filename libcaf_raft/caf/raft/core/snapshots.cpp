@@ -18,8 +18,11 @@ bool covers(const raft_state& self, const entry_id& last) {
   return last.index <= self.commit_index || self.log.has(last);
 }
 
-uint64_t kept_entries(const settings& cfg) {
-  return cfg.snapshot_keep_entries.value_or(cfg.snapshot_entries / 10);
+uint64_t kept_entries(const log_tail& log, const settings& cfg) {
+  auto usual = cfg.snapshot_entries / 10;
+  if (auto size = log.usual_record_size(); size > 0 && cfg.snapshot_bytes > 0)
+    usual = std::min(usual, cfg.snapshot_bytes / 4 / size);
+  return cfg.snapshot_keep_entries.value_or(usual);
 }
 
 log_write replace_log(raft_state& self, const snapshot_head_ptr& head) {
@@ -62,14 +65,19 @@ uint64_t most_entries_held(const raft_state& self, const settings& cfg) {
 
 std::optional<log_write> next_compaction(raft_state& self, index_t needed,
                                          const settings& cfg) {
-  auto& log = self.log;
-  if (!self.snapshot || self.compacting > log.stored_write() || self.installing)
+  if (!self.snapshot)
     return std::nullopt;
   auto covered = self.snapshot->last.index;
-  auto kept = std::min(kept_entries(cfg), covered.value);
+  auto kept = std::min(kept_entries(self.log, cfg), covered.value);
+  return compact_up_to(self, std::min(covered - kept, needed));
+}
+
+std::optional<log_write> compact_up_to(raft_state& self, index_t last) {
+  auto& log = self.log;
+  if (self.compacting > log.stored_write() || self.installing)
+    return std::nullopt;
   auto base = log.base().index;
-  auto last = std::min(
-    {covered - kept, needed, log.durable_index(), base + compaction_slice});
+  last = std::min({last, log.durable_index(), base + compaction_slice});
   if (last <= base)
     return std::nullopt;
   log_write result;

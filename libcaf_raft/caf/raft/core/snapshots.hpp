@@ -37,6 +37,10 @@ uint64_t most_entries_held(const raft_state& self, const settings& cfg);
 std::optional<log_write> next_compaction(raft_state& self, index_t needed,
                                          const settings& cfg);
 
+/// The same, but keeps no entries for followers.
+/// @pre The snapshot covers `last`.
+std::optional<log_write> compact_up_to(raft_state& self, index_t last);
+
 // -- installing a snapshot (§5.2) ---------------------------------------------
 
 /// The effects of a chunk of a snapshot.

@@ -85,6 +85,10 @@ struct disk_space {
   /// How many bytes are written at once from now on, for any group. Zero if
   /// they are few.
   size_t about_to_write = 0;
+  /// The log cannot grow, and little space is left.
+  bool is_short = false;
+  /// The part of `free_space` that may be used in spite of a `problem`.
+  size_t last_reserve = 0;
 };
 
 /// The answer to `recover_group`.

@@ -33,6 +33,10 @@ constexpr auto short_of_space_retry_interval = std::chrono::seconds(1);
 /// Smaller changes of the free space are not reported, in bytes.
 constexpr size_t free_space_step = 1 << 20;
 
+/// The same while space is short. So much also stays free when the last reserve is
+/// used up, for the entries of elections.
+constexpr size_t small_space_step = 64 << 10;
+
 /// The disk counts as full if less than this is reserved and no more can be, in
 /// bytes.
 constexpr size_t full_below = 3 << 20;
@@ -260,7 +264,10 @@ private:
 
   /// Like `succeeded`, but after `no_space` the caller's work is tried again.
   bool is_stored(const result_of<done>& result) {
-    if (result || result.error().code != errc::no_space)
+    auto lacks_space = !result && result.error().code == errc::no_space;
+    if (std::exchange(is_blocked_, lacks_space))
+      reported_space_ = 0;
+    if (!lacks_space)
       return succeeded(result);
     if (!std::exchange(is_full_, true))
       say_.error(result.error().text);
@@ -321,7 +328,10 @@ private:
       say_.info("the disk has free space again");
     }
     auto [less, more] = std::minmax(space, reported_space_);
-    if (more - less < free_space_step && was_full == is_full_)
+    auto step = is_short_ ? small_space_step : free_space_step;
+    auto was_short = std::exchange(is_short_,
+                                   space < enough_space && space_is_all_);
+    if (more - less < step && was_full == is_full_ && was_short == is_short_)
       return;
     reported_space_ = space;
     tell_space(space);
@@ -329,8 +339,10 @@ private:
 
   void tell_space(size_t space, size_t about_to_write = 0) {
     auto problem = is_full_ ? disk_is_full : "";
+    auto last = is_blocked_ ? 0 : space - std::min(space, small_space_step);
     for (auto& [group, client] : groups_)
-      post(self_, client.server, disk_space{space, problem, about_to_write});
+      post(self_, client.server,
+           disk_space{space, problem, about_to_write, is_short_, last});
   }
 
   scheduled_actor* self_;
@@ -354,6 +366,9 @@ private:
   /// The last step reserved as much disk space as wanted, or as there is.
   bool space_is_all_ = false;
   bool is_full_ = false;
+  bool is_short_ = false;
+  /// The last commit has failed for lack of space, and all others wait for it.
+  bool is_blocked_ = false;
   bool failed_ = false;
   size_t reported_space_ = 0;
 };

@@ -158,6 +158,7 @@ storage::store_settings disk_of(const node_settings& cfg,
   result.reserve_bytes = cfg.reserve_bytes;
   result.journal_bytes = cfg.journal_bytes;
   result.max_groups = cfg.max_groups;
+  result.max_log_bytes = cfg.max_log_bytes;
   return result;
 }
 
@@ -290,7 +291,8 @@ struct node::impl {
                                  "that data is not needed, empty the directory",
                                  cfg.data_dir, to_string(identity.cluster),
                                  to_string(cfg.cluster))};
-    auto snapshots = storage::open_snapshot_files(cfg.data_dir, disk.codec);
+    auto snapshots = storage::open_snapshot_files(cfg.data_dir, disk.codec,
+                                                  cfg.snapshot_map_bytes);
     if (!snapshots)
       return snapshots.error();
     auto stored = (*store)->groups();

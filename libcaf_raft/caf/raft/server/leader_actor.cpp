@@ -118,7 +118,9 @@ errc leader_state::check(server_id origin, const proposal& x,
     return errc::no_leader;
   if (x.command.size() > cfg().max_command_bytes)
     return errc::too_large;
-  if (batch_bytes + x.command.size() + entry_overhead > writes().room())
+  auto bytes = batch_bytes + x.command.size() + entry_overhead;
+  auto command = x.is_operation ? bytes_view{} : bytes_view{x.command};
+  if (!writes().admits(command, bytes, disk_is_full_, cfg()))
     return errc::no_space;
   return errc::none;
 }

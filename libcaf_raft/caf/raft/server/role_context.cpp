@@ -67,7 +67,9 @@ void role_context::on(const snapshot_stored& msg) {
 }
 
 void role_context::on(const disk_space& msg) {
-  writes().reported(usable_space(msg));
+  writes().reported(usable_space(msg, cfg()));
+  is_short_of_space_ = msg.is_short && cfg().frees_space;
+  may_compact_ = may_compact_ || is_short_of_space_;
   if (msg.about_to_write > 0)
     writes().busy_with(msg.about_to_write, now());
 }
@@ -226,7 +228,10 @@ void role_context::release() {
 void role_context::compact() {
   if (!std::exchange(may_compact_, false) || !state().snapshot)
     return;
-  if (auto write = core::next_compaction(state(), needed_by_followers(), cfg()))
+  if (auto write
+      = is_short_of_space_
+          ? core::compact_up_to(state(), state().snapshot->last.index)
+          : core::next_compaction(state(), needed_by_followers(), cfg()))
     store(std::move(*write));
 }
 

@@ -218,6 +218,8 @@ private:
   std::vector<appended_command> appended_;
   size_t next_appended_ = 0;
   size_t appended_bytes_ = 0;
+  /// The log needs the space of the entries that are kept for followers.
+  bool is_short_of_space_ = false;
   /// When entries became durable here that are not released yet.
   core::releases durable_;
   std::deque<pending_vote> votes_;
@@ -241,10 +243,13 @@ public:
   }
 };
 
-/// Returns how much space new entries may use: none if the disk counts as full.
-/// The remaining space is reserved for entries that were accepted before.
-inline size_t usable_space(const disk_space& msg) {
-  return msg.problem.empty() ? msg.free_space : 0;
+/// Returns how much space new entries may use. If the disk counts as full, the rest
+/// is for entries that were accepted before, and for those that free space. A
+/// follower can take these only after the others, so it takes all that fit.
+inline size_t usable_space(const disk_space& msg, const settings& cfg) {
+  if (msg.problem.empty())
+    return msg.free_space;
+  return cfg.frees_space ? msg.last_reserve : 0;
 }
 
 } // namespace caf::raft

@@ -300,7 +300,7 @@ void server_state::on(entries_applied& msg) {
   subscriptions_.applied(applied_index_, msg.voids);
   open_.applied(msg.last, std::move(msg.answers));
   retention_.applied(msg.count, msg.bytes);
-  if (retention_.is_due())
+  if (retention_.is_due() || disk_space_.is_short)
     take_snapshot_if_due();
   // A snapshot may have arrived before the entries that it covers were applied.
   if (is_snapshot_untold_)
@@ -387,6 +387,8 @@ void server_state::on(const disk_space& msg) {
   // A later role must not take this write for a new one.
   disk_space_.about_to_write = 0;
   roles_.tell(msg);
+  if (msg.is_short && retention_.would_free_space())
+    take_snapshot_if_due();
 }
 
 } // namespace caf::raft

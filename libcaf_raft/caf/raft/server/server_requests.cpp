@@ -1,5 +1,6 @@
 #include "caf/raft/core/change_plan.hpp"
 #include "caf/raft/data/operation.hpp"
+#include "caf/raft/server/role_context.hpp"
 #include "caf/raft/server/server_actor.hpp"
 
 #include <algorithm>
@@ -135,7 +136,8 @@ void server_state::forward_requests() {
     return;
   // This member could not store the entries, and so not learn the outcome.
   if (to.leader != env_.me.id && !disk_space_.problem.empty())
-    open_.refuse_writes(errc::no_space);
+    open_.refuse_writes(errc::no_space,
+                        usable_space(disk_space_, env_.cfg) > 0);
   if (open_.has_waiting_commands())
     forward_commands(to);
   if (auto attempt = open_.request_read_index())

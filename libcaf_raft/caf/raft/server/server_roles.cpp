@@ -50,7 +50,7 @@ void server_state::begin() {
   state.voted_for = log_->state.voted_for;
   state.commit_index = log_->base.index;
   first->released = log_->base.index;
-  first->writes.reported(usable_space(disk_space_));
+  first->writes.reported(usable_space(disk_space_, env_.cfg));
   state.log = tail_of(std::move(*log_), initial_, env_.cfg.recent_log_bytes);
   log_ = storage::recovered_log{};
   stored_term_ = state.term;

@@ -99,7 +99,8 @@ void server_state::on(snapshot_wake) {
 }
 
 void server_state::take_snapshot_if_due() {
-  if (!snapshots_.begin_if_due(retention_.is_due()))
+  auto is_urgent = disk_space_.is_short && retention_.would_free_space();
+  if (!snapshots_.begin_if_due(is_urgent || retention_.is_due()))
     return;
   retention_.begun();
   post(self_, applier_, take_snapshot{});

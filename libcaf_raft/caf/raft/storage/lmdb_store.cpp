@@ -342,7 +342,8 @@ bool lmdb_store::reclaim_space() {
   // Before the file grows: a reader whose process died may be all that keeps
   // free pages from being reused.
   env_.check_readers();
-  auto left = without(limit(), used() + reserved());
+  auto most = settings_.max_log_bytes ? settings_.max_log_bytes() : UINT64_MAX;
+  auto left = without(std::min(limit(), most), used() + reserved());
   return left == 0 || !reserve(std::min<uint64_t>(reserve_step, left))
          || reserved() >= wanted;
 }

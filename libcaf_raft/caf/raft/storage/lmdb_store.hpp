@@ -8,6 +8,7 @@
 #include "caf/raft/storage/records.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
+#include <functional>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -40,6 +41,9 @@ struct store_settings {
   /// The size of the journal in bytes; zero for none. A journal of another size
   /// is replaced.
   size_t journal_bytes = 0;
+
+  /// As in `node_settings`.
+  std::function<uint64_t()> max_log_bytes{};
 };
 
 /// Returns how many bytes of records certainly fit if this much space is

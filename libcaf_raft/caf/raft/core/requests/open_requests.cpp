@@ -136,10 +136,12 @@ void open_requests::place_returned() {
   }
 }
 
-void open_requests::refuse_writes(errc code) {
+void open_requests::refuse_writes(errc code, bool has_reserve) {
   for (auto* queue : {&returned_, &small_, &large_})
-    while (!queue->empty())
-      finish(queue->begin(), code);
+    for (auto next = queue->begin(); next != queue->end();)
+      if (auto i = next++;
+          !has_reserve || i->is_operation || !cfg_.frees_space(i->payload))
+        finish(i, code);
   for (auto next = waiting_wishes_.begin(); next != waiting_wishes_.end();)
     if (auto i = next++;
         i->kind == open_kind::change && !i->details->what.dry_run)

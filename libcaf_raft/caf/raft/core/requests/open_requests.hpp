@@ -227,7 +227,8 @@ public:
   take_wishes(leader_of_term to);
 
   /// Ends the waiting commands and changes instead of sending them.
-  void refuse_writes(errc code);
+  /// @param has_reserve Whether commands that free space may still be sent.
+  void refuse_writes(errc code, bool has_reserve);
 
   /// Starts one attempt to get a read index for all queries that have none.
   /// @returns The number of this attempt; none if the leader need not be asked,
