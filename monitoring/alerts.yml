@@ -87,6 +87,46 @@ groups:
         annotations:
           summary: 'The disk of {{ $labels.instance }} is full, and the member uses its last reserve.'
 
+      - alert: KvnodeDiskFillsUp
+        # At the rate of the last hour it is full within six, or a tenth is left.
+        expr: >-
+          (predict_linear(kvnode_disk_free_bytes[1h], 6 * 3600) < 0
+            and kvnode_disk_free_bytes / kvnode_disk_size_bytes < 0.5)
+          or kvnode_disk_free_bytes / kvnode_disk_size_bytes < 0.1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} will soon be full.'
+
+      - alert: KvnodeStoreNearlyFull
+        # At the rate of the last hour it is full within six, or a fifth is left.
+        expr: >-
+          max by (job) (
+            kvnode_store_data_bytes / kvnode_store_limit_bytes > 0.8
+            or (predict_linear(kvnode_store_data_bytes[1h], 6 * 3600) > kvnode_store_limit_bytes
+              and kvnode_store_data_bytes / kvnode_store_limit_bytes > 0.5))
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The store of {{ $labels.job }} will soon reach its limit.'
+
+      - alert: KvnodeStoreFull
+        expr: max by (job) (kvnode_store_full) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The store of {{ $labels.job }} is full, and refuses writes that add data.'
+
+      - alert: KvnodeMemoryLow
+        expr: kvnode_memory_used_bytes / kvnode_memory_limit_bytes > 0.85
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} uses nearly all the memory that it may.'
+
       - alert: KvnodeSnapshotFailed
         expr: increase(raft_snapshot_failures_total[1h]) > 0
         labels:

@@ -236,6 +236,93 @@ tests:
             exp_annotations:
               summary: 'The disk of a:1 is full, and the member uses its last reserve.'
 
+  # The first disk is full after ten hours. The second one loses nothing.
+  - name: KvnodeDiskFillsUp
+    interval: 1m
+    input_series:
+      - series: 'kvnode_disk_free_bytes{job="kvnode",instance="a:1"}'
+        values: '600-1x320'
+      - series: 'kvnode_disk_size_bytes{job="kvnode",instance="a:1"}'
+        values: '600+0x320'
+      - series: 'kvnode_disk_free_bytes{job="kvnode",instance="b:1"}'
+        values: '100+0x320'
+      - series: 'kvnode_disk_size_bytes{job="kvnode",instance="b:1"}'
+        values: '600+0x320'
+    alert_rule_test:
+      - alertname: KvnodeDiskFillsUp
+        eval_time: 5h
+        exp_alerts: []
+      - alertname: KvnodeDiskFillsUp
+        eval_time: 5h10m
+        exp_alerts:
+          - exp_labels:
+              job: kvnode
+              instance: 'a:1'
+              severity: warning
+            exp_annotations:
+              summary: 'The disk of a:1 will soon be full.'
+
+  - name: KvnodeStoreNearlyFull
+    interval: 1m
+    input_series:
+      - series: 'kvnode_store_data_bytes{job="kvnode",instance="a:1"}'
+        values: '0+1x320'
+      - series: 'kvnode_store_limit_bytes{job="kvnode",instance="a:1"}'
+        values: '600+0x320'
+    alert_rule_test:
+      - alertname: KvnodeStoreNearlyFull
+        eval_time: 5h
+        exp_alerts: []
+      - alertname: KvnodeStoreNearlyFull
+        eval_time: 5h5m
+        exp_alerts:
+          - exp_labels:
+              job: kvnode
+              severity: warning
+            exp_annotations:
+              summary: 'The store of kvnode will soon reach its limit.'
+
+  - name: KvnodeStoreFull
+    interval: 1m
+    input_series:
+      - series: 'kvnode_store_full{job="kvnode",instance="a:1"}'
+        values: '0 0 1'
+      - series: 'kvnode_store_full{job="kvnode",instance="b:1"}'
+        values: '0 0 1'
+    alert_rule_test:
+      - alertname: KvnodeStoreFull
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: KvnodeStoreFull
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels:
+              job: kvnode
+              severity: critical
+            exp_annotations:
+              summary: 'The store of kvnode is full, and refuses writes that add data.'
+
+  - name: KvnodeMemoryLow
+    interval: 1m
+    input_series:
+      - series: 'kvnode_memory_used_bytes{job="kvnode",instance="a:1"}'
+        values: '80 90+0x5'
+      - series: 'kvnode_memory_limit_bytes{job="kvnode",instance="a:1"}'
+        values: '100+0x6'
+    alert_rule_test:
+      - alertname: KvnodeMemoryLow
+        eval_time: 2m
+        exp_alerts: []
+      - alertname: KvnodeMemoryLow
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels:
+              job: kvnode
+              instance: 'a:1'
+              severity: warning
+            exp_annotations:
+              summary: 'a:1 uses nearly all the memory that it may.'
+
   - name: KvnodeSnapshotFailed
     interval: 15s
     input_series:

@@ -83,6 +83,9 @@ struct Answer {
       next @6 :Data;
       # The first key after this page; empty if there is none.
     }
+
+    noSpace @7 :Void;
+    busy @8 :Void;
   }
 }
 
@@ -187,6 +190,8 @@ struct Card {
   id @0 :UInt64;
   name @1 :Data;
   clientUrls @2 :Data;
+  maxData @3 :UInt64;
+  maxDataByDisk @4 :UInt64;
 }
 
 struct Result {

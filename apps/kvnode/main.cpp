@@ -1,4 +1,5 @@
 #include "kvnode/backup/backup_service.hpp"
+#include "kvnode/capacity_guard.hpp"
 #include "kvnode/etcd/api.hpp"
 #include "kvnode/http/http_server.hpp"
 #include "kvnode/http/tls_stream.hpp"
@@ -111,9 +112,12 @@ std::vector<std::string> known_hosts(const options& opts) {
 
 /// If several threads serve clients, the state machine has one, too.
 raft::node::machine_factory
-store_factory(const options& opts, const std::shared_ptr<kv_content>& content) {
-  return [content, has_own_thread = opts.http_threads > 1] {
-    return std::make_unique<kv_store>(content, has_own_thread);
+store_factory(const options& opts, const std::shared_ptr<kv_content>& content,
+              const std::shared_ptr<answer_budget>& answers) {
+  return [content, answers, has_own_thread = opts.http_threads > 1] {
+    auto result = std::make_unique<kv_store>(content, has_own_thread);
+    result->limit_answers(answers);
+    return result;
   };
 }
 
@@ -141,11 +145,13 @@ make_keeper_settings(const options& opts,
           .client_urls = facts->client_urls,
           .history = opts.history,
           .changes = facts->changes,
-          .tell = [facts](const group_news& x) {
-            facts->cluster = x.cluster.value;
-            facts->term = x.term.value;
-            facts->has_leader = x.has_leader;
-          }};
+          .tell =
+            [facts](const group_news& x) {
+              facts->cluster = x.cluster.value;
+              facts->term = x.term.value;
+              facts->has_leader = x.has_leader;
+            },
+          .limits = [facts] { return facts->capacity->report().own; }};
 }
 
 http_settings
@@ -436,6 +442,8 @@ int run(options opts, const sigset_t& signals) {
   auto facts = make_facts(opts, *files, content, address);
   auto http_cfg = make_http_settings(opts, *files, content, facts);
   auto refusal_counts = connect_log(http_cfg, opts, lines);
+  capacity_guard capacity{opts, http_cfg, content, opts.node.log_lines};
+  facts->capacity = capacity.watch();
   caf::actor_system_config cfg;
   raft::configure(cfg);
   caf::actor_system sys{cfg};
@@ -443,7 +451,8 @@ int run(options opts, const sigset_t& signals) {
   auto node = raft::node::start(sys, opts.node);
   if (!node)
     return complain(node.error().text);
-  auto group = (*node)->spawn_group(store_factory(opts, content), opts.group);
+  auto group = (*node)->spawn_group(
+    store_factory(opts, content, http_cfg.answers), opts.group);
   if (!group)
     return complain(group.error().text);
   start_keeper(*group, make_keeper_settings(opts, facts));

@@ -66,6 +66,11 @@ public:
     REQUIRE(sim.run_until([this] { return bool{sim.leader()}; }, 60s));
     for (auto id : sim.ids())
       http[id].max_connections = 100;
+    for (auto id : sim.ids())
+      http[id].capacity
+        = kvnode::capacity_report{.store = {.limit = 1000},
+                                  .usable_memory = 1000,
+                                  .disk = {.size = 1000, .free = 500}};
   }
 
   server_id follower() const {
@@ -235,6 +240,19 @@ std::vector<fault> all_faults() {
     {"KvnodeDiskFull", [](auto& x) { x.sim.fill_disk(x.follower(), 0); }, 1min},
     {"KvnodeDiskSpaceLow",
      [](auto& x) { x.sim.fill_disk(x.follower(), 5 << 20); }, 2min},
+    {"KvnodeDiskFillsUp",
+     [](auto& x) {
+       x.repeated = [&x] { --x.http[server_id{1}].capacity->disk.free; };
+     },
+     6min},
+    {"KvnodeStoreNearlyFull",
+     [](auto& x) { x.http[x.follower()].capacity->store.data_bytes = 810; },
+     3min},
+    {"KvnodeStoreFull",
+     [](auto& x) { x.http[x.follower()].capacity->store.data_bytes = 1000; },
+     1min},
+    {"KvnodeMemoryLow",
+     [](auto& x) { x.http[x.follower()].capacity->used_memory = 900; }, 3min},
     {"KvnodeSnapshotFailed",
      [](auto& x) {
        auto id = x.follower();

@@ -53,7 +53,8 @@ function explained(all, found) {
           || isEffect(member, x) || isEcho(member, x))
         return [];
       // All others are about the member that says them.
-      const isShared = x.members.length > 0 || x.code === 'change_in_progress';
+      const isShared = x.members.length > 0 || x.code === 'change_in_progress'
+        || x.code.startsWith('store_');
       if (isShared)
         said.add(topic);
       const text = named(id, x.text);

@@ -220,7 +220,7 @@ constexpr method all_methods[] = {
   {"etcdserverpb.Cluster/Member*", "cluster/member/*", reader, early, refused<no_member_changes>},
 
   {"etcdserverpb.Maintenance/Status", "maintenance/status", reader, early, served_by<serve_status>},
-  {"etcdserverpb.Maintenance/Alarm", "maintenance/alarm", reader, early, served_by<serve_nothing>},
+  {"etcdserverpb.Maintenance/Alarm", "maintenance/alarm", reader, early, served_by<serve_alarms>},
   {"etcdserverpb.Maintenance/Defragment", "maintenance/defragment", admin, early, served_by<serve_nothing>},
   {"etcdserverpb.Maintenance/Hash", "maintenance/hash", reader, single, served_by<serve_hash>},
   {"etcdserverpb.Maintenance/HashKV", "maintenance/hashkv", reader, single, served_by<serve_hash_kv>},

@@ -40,6 +40,10 @@ bool is_learner(const raft::configuration& in, raft::server_id id) {
          && std::count(in.outgoing.begin(), in.outgoing.end(), id) == 0;
 }
 
+bool is_store_full(const server_facts& facts) {
+  return facts.capacity && facts.capacity->report().is_full();
+}
+
 void fill_card(pb::Member& to, const member_card& from) {
   to.set_name(on_one_line(from.name));
   std::vector<std::string> urls;
@@ -100,8 +104,23 @@ void serve_status(rpc& call, pb::Empty&) {
       response.add_errors(error_of(raft::errc::no_leader).text);
     if (!status.trouble.empty())
       response.add_errors(on_one_line(status.trouble));
+    if (is_store_full(call.start().facts))
+      response.add_errors("memberID:" + raft::to_string(status.id)
+                          + " alarm:NOSPACE ");
     call.reply(response);
   });
+}
+
+/// The alarm ends by itself, so all actions only list it.
+void serve_alarms(rpc& call, pb::Empty&) {
+  const auto& facts = call.start().facts;
+  pb::AlarmResponse response;
+  if (is_store_full(facts)) {
+    auto& alarm = *response.add_alarms();
+    alarm.set_memberid(facts.member.value);
+    alarm.set_alarm(pb::AlarmMember::NOSPACE);
+  }
+  call.reply(response);
 }
 
 void serve_hash(rpc& call, pb::Empty&) {

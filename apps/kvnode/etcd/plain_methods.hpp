@@ -30,6 +30,7 @@ std::unique_ptr<call> open_keep_alive(rpc_start start);
 // member_methods.cpp
 void serve_members(rpc& call, pb::Empty& x);
 void serve_status(rpc& call, pb::Empty& x);
+void serve_alarms(rpc& call, pb::Empty& x);
 void serve_hash(rpc& call, pb::Empty& x);
 void serve_hash_kv(rpc& call, pb::RevisionRequest& x);
 void serve_move_leader(rpc& call, pb::MoveLeaderRequest& x);

@@ -3,6 +3,7 @@
 // The base of all methods of etcd's API, for gRPC and JSON (docs/etcd.md).
 
 #include "etcd.pb.h"
+#include "kvnode/capacity/capacity_watch.hpp"
 #include "kvnode/requests/call.hpp"
 #include "kvnode/requests/tokens.hpp"
 #include "kvnode/store/change_source.hpp"
@@ -46,6 +47,8 @@ struct server_facts {
   size_t max_value = 1 << 20;
   /// Required for the method Snapshot.
   backup_service* backups = nullptr;
+  /// Null: the store is never full.
+  std::shared_ptr<const capacity_watch> capacity{};
 };
 
 struct rpc_error {

@@ -83,6 +83,12 @@ rpc_error error_of(store_error x) {
     case store_error::denied:
       return {permission_denied, "etcdserver: permission denied",
               token_lacks_rights};
+    case store_error::no_space:
+      return error_of(raft::errc::no_space);
+    case store_error::busy:
+      return error_of(raft::errc::overloaded);
+    case store_error::result_dropped:
+      return {unavailable, std::string{to_string(x)}};
   }
   return {internal, std::string{to_string(x)}};
 }

@@ -14,7 +14,9 @@ bool has_key(const raft::outcome& x) {
   if (x.code != raft::errc::none)
     return false;
   auto decoded = decode_answer(x.answer);
-  return decoded && decoded->kind == answer::kind_t::found;
+  return decoded
+         && (decoded->kind == answer::kind_t::found
+             || decoded->kind == answer::kind_t::busy);
 }
 
 class key_or_call final : public call {

@@ -1,6 +1,7 @@
 #include "kvnode/http/http_server.hpp"
 
 #include "kvnode/http/http_worker.hpp"
+#include "kvnode/store/answer_budget.hpp"
 
 #include <caf/raft/actor.hpp>
 
@@ -25,6 +26,9 @@ http_server::http_server(caf::actor_system& sys, group_front group,
                          const std::vector<int>& listeners)
   : env_(sys, std::move(group), cfg, workers_for(cfg)),
     released_(std::make_shared<raft::countdown>(workers_for(cfg))) {
+  if (cfg.answers)
+    cfg.answers->count_unread(
+      [this] { return env_.statistics.unread_bytes.load(); });
   for (size_t i = 0; i < workers_for(cfg); ++i)
     workers_.push_back(std::make_unique<http_worker>(env_, i, i == 0));
   if (workers_.size() > 1)
@@ -49,6 +53,8 @@ void http_server::start(http_worker& worker) {
 }
 
 http_server::~http_server() {
+  if (env_.cfg.answers)
+    env_.cfg.answers->count_unread(nullptr);
   for (auto& x : workers_)
     x->post([&worker = *x] { worker.stop(); });
   for (auto& x : threads_)

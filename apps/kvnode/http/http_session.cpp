@@ -339,7 +339,7 @@ void http_session::continue_after(raft::request_id id,
                                   const raft::outcome& reply) {
   auto& asked = *queue_.find(id);
   auto decoded = decode_answer(reply.answer);
-  if (!decoded)
+  if (!decoded || decoded->kind == answer::kind_t::busy)
     return settle(id, make_answer(asked, reply));
   auto current = decoded->kind == answer::kind_t::found ? decoded->version
                                                         : version_t{};

@@ -18,6 +18,7 @@
 namespace kvnode {
 
 class audit_log;
+class answer_budget;
 
 /// Copies the value that a key has in the present state of this member, on any
 /// thread.
@@ -114,6 +115,9 @@ struct http_settings {
   /// read from connections with waiting requests, and large incomplete headers
   /// are refused. Above all of it, all connections that add to it are.
   size_t max_all_waiting_bytes = 64 << 20;
+
+  /// The budget of the store, if it has one. It is told which answers have arrived.
+  std::shared_ptr<answer_budget> answers;
 };
 
 } // namespace kvnode

@@ -1,7 +1,9 @@
 #include "kvnode/http/http_worker.hpp"
 
 #include "kvnode/backup/backup_service.hpp"
+#include "kvnode/capacity/capacity_watch.hpp"
 #include "kvnode/http/metrics_writer.hpp"
+#include "kvnode/store/answer_budget.hpp"
 
 #include <caf/raft/actor.hpp>
 #include <caf/raft/assert.hpp>
@@ -234,6 +236,8 @@ void http_worker::ask_metrics(const http_connection& from, raft::request_id id,
                     env_.cfg.max_connections, all.unread_bytes, all.calls()};
   if (auto* backups = env_.cfg.routes.backups)
     http.backups = backups->report();
+  if (auto& capacity = env_.cfg.routes.capacity)
+    http.capacity = capacity->report();
   auto writer = raft::spawn_at<metrics_writer>(env_.system,
                                                raft::placement::scheduled);
   raft::post_from_outside(writer,
@@ -247,6 +251,8 @@ void http_worker::answer(const raft::outcome_batch& replies) {
       reads_->settle(x, [this](auto id, const auto& y) { answer(id, y); });
     else
       answer(x);
+    if (x.answer.size() >= answer_budget::large && env_.cfg.answers)
+      env_.cfg.answers->give_back(x.answer.size());
   }
 }
 

@@ -358,6 +358,7 @@ raft::result_of<parsed_options> make_options(const raw_options& xs) {
                                              : usual_http_threads();
   result.max_value = xs.max_value;
   result.scrub_every = std::chrono::milliseconds(xs.scrub_every);
+  result.max_data = xs.max_data;
   result.shutdown_delay = std::chrono::milliseconds(xs.shutdown_delay);
   result.ckite = xs.dialect == "ckite";
   result.level = level_of(xs.log_level);

@@ -57,6 +57,8 @@ struct options {
   /// The options that were set, for `kvctl support`. Secrets are in files, and
   /// options have only their names.
   option_list given{};
+  /// Zero: see `usual_max_data`.
+  uint64_t max_data = 0;
 };
 
 /// The result of --help and --version: text to print, after which the program

@@ -185,6 +185,13 @@ void describe_history_and_card(CLI::App& app, raw_options& xs) {
       text_of("URLs such as http://10.0.0.1:9121, separated by commas"))
     ->allow_extra_args(false);
   app
+    .add_option("--max-data", xs.max_data,
+                "Refuse writes that let keys and leases grow beyond this size; "
+                "the smallest of all members holds [about a quarter of the "
+                "memory, at most a sixth of the disk]")
+    ->type_name("BYTES")
+    ->transform(number_between(1, uint64_t{1} << 50));
+  app
     .add_option("--history-age", xs.history_age,
                 "How long old values and changes can be read and watched")
     ->type_name("MS")
@@ -192,7 +199,8 @@ void describe_history_and_card(CLI::App& app, raw_options& xs) {
     ->capture_default_str();
   app
     .add_option("--history-bytes", xs.history_bytes,
-                "Memory for them; the last 30 seconds may take twice as much")
+                "Memory for them, at most an eighth of --max-data; the last 30 "
+                "seconds may take twice as much")
     ->type_name("BYTES")
     ->transform(number_between(1, uint64_t{1} << 40))
     ->capture_default_str();

@@ -47,6 +47,8 @@ struct raw_options {
   /// Zero: not given.
   uint64_t request_timeout = 0;
   uint64_t max_value = 1 << 20;
+  /// Zero: not given.
+  uint64_t max_data = 0;
   uint64_t shutdown_delay = options{}.shutdown_delay
                             / std::chrono::milliseconds(1);
   std::string dialect = "none";

@@ -1,5 +1,6 @@
 #include "kvnode/requests/answers.hpp"
 
+#include "kvnode/capacity/capacity_watch.hpp"
 #include "kvnode/requests/explanation.hpp"
 #include "kvnode/requests/store_routes.hpp"
 
@@ -172,6 +173,10 @@ http_answer of_store(const reply_plan& plan, const answer& from) {
       return found(plan, from);
     case answer::kind_t::page:
       return json_answer(page_json(from));
+    case answer::kind_t::no_space:
+      return store_refusal(store_error::no_space);
+    case answer::kind_t::busy:
+      return store_refusal(store_error::busy);
   }
   return failed(errc::storage_failed, plan.kind, {});
 }
@@ -257,6 +262,20 @@ http_answer with_certificate(http_answer health, const raft::status& status) {
   return health;
 }
 
+http_answer with_capacity(http_answer status, const reply_plan& plan) {
+  if (plan.capacity != nullptr)
+    status.text.insert(status.text.size() - 1,
+                       R"(,"capacity":)"
+                         + capacity_json(plan.capacity->report()));
+  return status;
+}
+
+std::vector<raft::finding> capacity_findings(const reply_plan& plan) {
+  if (plan.capacity == nullptr)
+    return {};
+  return findings_of(plan.capacity->report());
+}
+
 http_answer of_status(const reply_plan& plan, const raft::status& status,
                       const http_counters& counts) {
   switch (plan.kind) {
@@ -279,10 +298,11 @@ http_answer of_status(const reply_plan& plan, const raft::status& status,
     case answer_kind::live:
       return json_answer(R"({"status":"live"})");
     case answer_kind::explanation:
-      return explanation_answer(status, plan.as_text);
+      return explanation_answer(status, plan.as_text, capacity_findings(plan));
     default:
-      return json_answer(
-        status_json(status, counts, plan.history, plan.backups));
+      return with_capacity(
+        json_answer(status_json(status, counts, plan.history, plan.backups)),
+        plan);
   }
 }
 

@@ -62,8 +62,10 @@ std::string explanation_text(const raft::status& from,
 
 } // namespace
 
-http_answer explanation_answer(const raft::status& from, bool as_text) {
+http_answer explanation_answer(const raft::status& from, bool as_text,
+                               const std::vector<raft::finding>& more) {
   auto findings = raft::explain(from);
+  findings.insert(findings.end(), more.begin(), more.end());
   auto result = json_answer(as_text ? explanation_text(from, findings)
                                     : explanation_json(from, findings));
   if (as_text)

@@ -2,7 +2,10 @@
 
 #include "kvnode/requests/http_message.hpp"
 
+#include <caf/raft/explain.hpp>
 #include <caf/raft/status.hpp>
+
+#include <vector>
 
 namespace kvnode {
 
@@ -10,6 +13,8 @@ namespace kvnode {
 /// snapshots wait. docs/explain.md describes the fields and codes.
 /// @param from   The status with its connections.
 /// @param as_text Whether to answer with text for people instead of JSON.
-http_answer explanation_answer(const raft::status& from, bool as_text);
+/// @param more   The findings of kvnode itself.
+http_answer explanation_answer(const raft::status& from, bool as_text,
+                               const std::vector<raft::finding>& more = {});
 
 } // namespace kvnode

@@ -140,6 +140,8 @@ std::string metrics_text(const raft::status& member, const http_numbers& http) {
     for (auto& x : backup_metrics(*http.backups))
       all.push_back(std::move(x));
   add_damage_metrics(all);
+  if (http.capacity)
+    add_metrics(all, *http.capacity);
   std::vector<prometheus::MetricFamily> families;
   families.reserve(all.size());
   for (auto& x : all)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "kvnode/backup/backup_schedule.hpp"
+#include "kvnode/capacity/report.hpp"
 #include "kvnode/requests/http_counters.hpp"
 
 #include <caf/raft/status.hpp>
@@ -20,6 +21,7 @@ struct http_numbers {
   size_t unread_bytes = 0;
   call_counts calls{};
   std::optional<backup_report> backups{};
+  std::optional<capacity_report> capacity{};
 };
 
 /// Returns the metrics of a member in the text format of Prometheus, version

@@ -464,6 +464,7 @@ plan handle(const entry& found, routed_request x,
   if (result.then.audit && allowed.token != nullptr)
     result.then.audit->set_token(allowed.token->name);
   result.then.has_token = tokens != nullptr && needed != token_role::none;
+  result.then.capacity = options.capacity.get();
   return result;
 }
 

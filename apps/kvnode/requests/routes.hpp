@@ -20,6 +20,7 @@
 namespace kvnode {
 
 class backup_service;
+class capacity_watch;
 struct plan;
 struct reply_plan;
 
@@ -38,6 +39,8 @@ struct route_options {
   std::function<std::string()> support{};
   /// Null: there are no backups.
   backup_service* backups = nullptr;
+  /// Null: answers do not say how full the member is.
+  std::shared_ptr<const capacity_watch> capacity{};
 };
 
 /// Send a command or a query to the state machine.
@@ -160,6 +163,8 @@ struct reply_plan {
   raft::time_point taken{};
   /// Null unless the request belongs in the audit log.
   std::shared_ptr<audit_entry> audit{};
+  /// Points into the `route_options`.
+  const capacity_watch* capacity = nullptr;
 };
 
 /// How to handle a request: the first step and the data for its reply. If the

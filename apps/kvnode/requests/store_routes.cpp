@@ -126,6 +126,12 @@ http_answer store_refusal(store_error why) {
       return error_answer(413, "too_large", text);
     case store_error::denied:
       return error_answer(403, "forbidden", text);
+    case store_error::no_space:
+      return error_answer(503, "no_space", text);
+    case store_error::busy:
+      return error_answer(429, "overloaded", text);
+    case store_error::result_dropped:
+      return error_answer(504, "outcome_unknown", text);
     default:
       return bad_request(text);
   }

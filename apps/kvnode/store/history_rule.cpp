@@ -65,15 +65,16 @@ void history_rule::note(raft::time_point now, version_t newest) {
   settled_.note(now, newest);
 }
 
-version_t history_rule::wanted(const change_source& changes,
-                               uint64_t bytes) const {
+version_t history_rule::wanted(const change_source& changes, uint64_t bytes,
+                               uint64_t most) const {
   if (bytes == 0)
     return {};
   auto present = changes.present();
+  auto limit = std::min(bytes_, most);
   auto result = std::max({
     old_.get(),
-    revision_to_fit(changes, bytes, bytes_, settled_.get()),
-    revision_to_fit(changes, bytes, 2 * bytes_, present.newest),
+    revision_to_fit(changes, bytes, limit, settled_.get()),
+    revision_to_fit(changes, bytes, 2 * limit, present.newest),
   });
   return result > present.compacted ? result : version_t{};
 }

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <map>
 #include <utility>
+#include <vector>
 
 namespace kvnode {
 
@@ -59,6 +60,7 @@ public:
   void on(const raft::status_report& x) {
     news_.cluster = x.value.cluster;
     tell();
+    remove_former_cards(x.value);
   }
 
   void on(const raft::outcome& x) {
@@ -104,11 +106,13 @@ private:
     if (!present.has_history)
       return;
     history_.note(raft::now(self_), present.newest);
+    has_card_ = has_card_ && is_up_to_date(told_, own_limits());
     if (!has_card_ && news_.has_leader)
       announce_card();
     if (leads_) {
       end_leases();
       limit_history();
+      look_at_cards();
     }
   }
 
@@ -126,16 +130,59 @@ private:
     // A local copy could show a card that a later entry has replaced.
     send(card_, raft::request_kind::query, describe_store{},
          [this](const store_result& x, raft::index_t) {
-           has_card_
-             = std::any_of(x.members.begin(), x.members.end(), [&](auto& y) {
-                 return y.id == cfg_.id && y.name == cfg_.name
-                        && y.client_urls == cfg_.client_urls;
-               });
+           auto limits = own_limits();
+           auto found = std::ranges::find_if(x.members, [&](auto& y) {
+             return y.id == cfg_.id && y.name == cfg_.name
+                    && y.client_urls == cfg_.client_urls
+                    && is_up_to_date(y.limits, limits);
+           });
+           has_card_ = found != x.members.end();
+           told_ = has_card_ ? found->limits : limits;
            if (!has_card_)
              send(card_, raft::request_kind::command,
-                  member_card{cfg_.id, cfg_.name, cfg_.client_urls},
+                  member_card{cfg_.id, cfg_.name, cfg_.client_urls, limits},
                   [this](auto&, auto) { has_card_ = true; });
          });
+  }
+
+  member_limits own_limits() const {
+    return cfg_.limits ? cfg_.limits() : member_limits{};
+  }
+
+  /// The limits of a member must not outlive it.
+  void look_at_cards() {
+    if (cards_.open > 0 || cards_.seen >= committed_
+        || raft::now(self_) < next_look_at_cards_)
+      return;
+    next_look_at_cards_ = raft::now(self_) + pause_when_idle;
+    send(cards_, raft::request_kind::local_query, describe_store{},
+         [this](const store_result& x, raft::index_t seen) {
+           cards_.seen = seen;
+           card_owners_.clear();
+           for (auto& y : x.members)
+             card_owners_.push_back(y.id);
+           raft::post(self_, group_, raft::get_status{.reply_to = me()});
+         });
+  }
+
+  /// A card comes after the entry that has added its member, and ids are not used
+  /// again. So if a later, committed configuration lacks the member, it is gone.
+  void remove_former_cards(const raft::status& x) {
+    // Without a result, the next look tries again.
+    auto seen = std::exchange(cards_.seen, {});
+    if (!x.members.value || x.members.index > x.commit_index
+        || x.commit_index < seen)
+      return card_owners_.clear();
+    auto is_member = [&](raft::server_id id) {
+      return std::ranges::any_of(x.members.value->members,
+                                 [&](auto& y) { return y.id == id; });
+    };
+    std::erase_if(card_owners_, is_member);
+    if (card_owners_.empty())
+      cards_.seen = seen;
+    for (auto id : std::exchange(card_owners_, {}))
+      send(cards_, raft::request_kind::command, member_card{id},
+           [](auto&, auto) {});
   }
 
   void end_leases() {
@@ -168,6 +215,11 @@ private:
          [this](const store_result& x, raft::index_t seen) {
            compaction_.seen = seen;
            history_bytes_ = x.history_bytes;
+           std::vector<member_limits> all;
+           all.reserve(x.members.size());
+           for (auto& y : x.members)
+             all.push_back(y.limits);
+           most_history_ = limits_of_cluster(all).history;
            // After a client's compaction meanwhile, the size is too large.
            if (x.compacted == cfg_.changes->present().compacted)
              compact();
@@ -176,7 +228,8 @@ private:
 
   void compact() {
     // The entry causes the next look.
-    if (auto revision = history_.wanted(*cfg_.changes, history_bytes_))
+    if (auto revision = history_.wanted(*cfg_.changes, history_bytes_,
+                                        most_history_))
       send(compaction_, raft::request_kind::command, compact_history{revision},
            [](auto&, auto) {});
   }
@@ -214,6 +267,12 @@ private:
 
   job card_;
   bool has_card_ = false;
+  member_limits told_;
+
+  job cards_;
+  raft::time_point next_look_at_cards_{};
+  /// Of the state at `cards_.seen`.
+  std::vector<raft::server_id> card_owners_;
 
   job leases_;
   bool has_leases_ = false;
@@ -221,6 +280,7 @@ private:
   job compaction_;
   history_rule history_;
   uint64_t history_bytes_ = 0;
+  uint64_t most_history_ = UINT64_MAX;
 };
 
 } // namespace

@@ -29,11 +29,13 @@ struct keeper_settings {
   std::shared_ptr<const change_source> changes{};
   /// If set, is called on the I/O thread when the news may have changed.
   std::function<void(const group_news&)> tell{};
+  /// If set, is called on the I/O thread for the present limits of this member.
+  std::function<member_limits()> limits{};
 };
 
 /// Starts the actor that sends a member's own commands, once the store runs version
-/// 2: its card, and as a leader the ends of leases and the compactions of history. It
-/// ends with the group.
+/// 2: its card, and as a leader the ends of leases, the compactions of history and the
+/// removal of the cards of former members. It ends with the group.
 ///
 /// It needs no proof of leadership, since its commands are harmless if they come late:
 /// an `expire_lease` names its term, and a revision that was old stays old.

@@ -80,6 +80,10 @@ raft::result_of<answer> read_answer(schema::Answer::Reader from) {
     }
     case schema::Answer::PAGE:
       return read_page(from.getPage());
+    case schema::Answer::NO_SPACE:
+      return answer{.kind = kind::no_space};
+    case schema::Answer::BUSY:
+      return answer{.kind = kind::busy};
   }
   return kv_wire::unreadable("unknown answer");
 }
@@ -198,6 +202,12 @@ raft::bytes encode(const answer& from) {
       }
       case kind::page:
         fill(to.initPage(), from);
+        break;
+      case kind::no_space:
+        to.setNoSpace();
+        break;
+      case kind::busy:
+        to.setBusy();
         break;
     }
   });

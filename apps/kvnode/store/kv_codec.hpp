@@ -81,6 +81,9 @@ struct answer {
     found,
     /// The result of a `list`.
     page,
+    /// As in `store_error`.
+    no_space,
+    busy,
   };
 
   kind_t kind = kind_t::done;

@@ -18,6 +18,7 @@ void kv_content::swap(std::shared_ptr<kv_state>& other) {
     state_.swap(other);
     keys_ = state_->live().size();
   }
+  publish_usage();
   wake_waiters();
 }
 
@@ -32,6 +33,26 @@ void kv_content::collect_garbage(size_t limit) {
     std::lock_guard guard{locks_[name.part].mutex};
     state_->remove(name, *x->key);
   }
+}
+
+void kv_content::publish_usage(bool has_refused) {
+  constexpr auto relaxed = std::memory_order_relaxed;
+  leases_.store(state_->leases.all().size(), relaxed);
+  data_bytes_.store(state_->data_bytes(), relaxed);
+  history_bytes_.store(state_->history.bytes(), relaxed);
+  limit_.store(state_->limits().data, relaxed);
+  if (!has_refused)
+    return;
+  refused_room_ = limit_ - data_bytes_;
+  ++refusals_;
+}
+
+store_usage kv_content::usage() const {
+  store_usage result{keys_,          leases_, data_bytes_,
+                     history_bytes_, limit_,  refusals_};
+  result.is_refusing = result.refusals > 0
+                       && refused_room_ == result.limit - result.data_bytes;
+  return result;
 }
 
 raft::bytes kv_content::get(std::string_view key) const {
@@ -150,7 +171,10 @@ void kv_writer::commit() {
   unlock();
   if (!state_.leases.all().empty())
     move_keys_between_leases();
+  // A large value needs the memory of many small ones.
   auto count = changes.size();
+  for (auto& x : changes)
+    count += x.version->value().size() / cost_of_key;
   changes.clear();
   content_.wake_waiters();
   content_.collect_garbage(count + extra_garbage);

@@ -38,7 +38,14 @@ public:
   /// Calls those who wait for a revision that the state now has.
   void wake_waiters();
 
+  /// Shows the present size of the state to `usage`.
+  /// @param has_refused The last command was refused for the limit.
+  void publish_usage(bool has_refused = false);
+
   // -- for all threads --------------------------------------------------------
+
+  /// Its numbers may be of different entries.
+  store_usage usage() const;
 
   /// Returns the encoded answer to a `get`.
   raft::bytes get(std::string_view key) const;
@@ -84,6 +91,14 @@ private:
   std::atomic<bool> has_waiters_{false};
   /// A copy of the number of keys, for other threads.
   std::atomic<size_t> keys_{0};
+  /// More copies, as in `store_usage`.
+  std::atomic<uint64_t> leases_{0};
+  std::atomic<uint64_t> data_bytes_{0};
+  std::atomic<uint64_t> history_bytes_{0};
+  std::atomic<uint64_t> limit_{UINT64_MAX};
+  std::atomic<uint64_t> refusals_{0};
+  /// The room below the limit at the last refusal, modulo 2^64.
+  std::atomic<uint64_t> refused_room_{0};
 };
 
 /// Changes keys for one entry. Other threads see all of its changes at `commit`,

@@ -63,6 +63,7 @@ void kv_loader::finish() {
     fresh_->history.set_bounds(bounds_);
   }
   fresh_->leases.restart_all(clock_());
+  fresh_->update_limits();
   of_.swap(fresh_);
 }
 
@@ -73,7 +74,7 @@ size_t kv_loader::numbers_of_next() const {
     case item::lease:
       return 4;
     case item::card:
-      return 3;
+      return has_limits_ ? 5 : 3;
     case item::record:
       return bounds_.has_history ? 6 : 3;
     default:
@@ -117,6 +118,8 @@ void kv_loader::take_item(std::string_view first, std::string_view second) {
     if (!cards.empty() && id <= cards.rbegin()->first)
       refuse("its members are not in order");
     cards[id] = {std::string{first}, std::string{second}};
+    if (has_limits_)
+      cards[id].limits = {numbers_[3], numbers_[4]};
     --cards_left_;
   } else {
     take_record(first, second);
@@ -131,11 +134,12 @@ void kv_loader::take_item(std::string_view first, std::string_view second) {
 
 void kv_loader::take_format() {
   auto format = numbers_[0];
-  if (format != format_without_history && format != format_with_history)
+  if (format < format_without_history || format > format_with_limits)
     refuse("it has format " + std::to_string(format)
-           + ", but this version of kvnode reads formats 1 and 2. Update this "
+           + ", but this version of kvnode reads formats 1 to 3. Update this "
              "member");
-  bounds_.has_history = format == format_with_history;
+  bounds_.has_history = format >= format_with_history;
+  has_limits_ = format == format_with_limits;
   next_ = item::head;
 }
 

@@ -48,6 +48,7 @@ private:
   store_clock clock_;
   std::shared_ptr<kv_state> fresh_;
   change_source::bounds bounds_;
+  bool has_limits_ = false;
   item next_ = item::format;
   /// The numbers of the next item, if they are complete.
   std::array<uint64_t, 6> numbers_{};

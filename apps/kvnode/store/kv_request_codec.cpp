@@ -187,11 +187,15 @@ void fill(schema::Card::Builder to, const member_card& x) {
   to.setId(x.id.value);
   to.setName(blob(x.name));
   to.setClientUrls(blob(x.client_urls));
+  to.setMaxData(x.limits.max_data);
+  to.setMaxDataByDisk(x.limits.by_disk);
 }
 
 member_card read_card(schema::Card::Reader x) {
-  return {raft::server_id{x.getId()}, text(x.getName()),
-          text(x.getClientUrls())};
+  return {raft::server_id{x.getId()},
+          text(x.getName()),
+          text(x.getClientUrls()),
+          {x.getMaxData(), x.getMaxDataByDisk()}};
 }
 
 void fill(schema::Lease::Builder to, const expire_lease& x) {

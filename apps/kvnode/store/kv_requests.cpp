@@ -174,6 +174,15 @@ std::string_view to_string(store_error x) {
              "ranges";
     case store_error::denied:
       return "this request may not end the lease";
+    case store_error::no_space:
+      return "the store is full: delete keys, or raise --max-data; nothing "
+             "was done";
+    case store_error::busy:
+      return "the answers to other requests take too much memory; nothing was "
+             "done";
+    case store_error::result_dropped:
+      return "the transaction has run, but its result is lost: the answers to "
+             "other requests take too much memory";
   }
   return "unknown error";
 }

@@ -4,6 +4,7 @@
 // transactions, leases and history (docs/store.md). They mean what they mean in
 // etcd. All views point into the encoded bytes, or into the data to encode.
 
+#include "kvnode/store/data_limit.hpp"
 #include "kvnode/store/kv_codec.hpp"
 
 #include <caf/raft/client.hpp>
@@ -160,12 +161,14 @@ struct compact_history {
   version_t revision{};
 };
 
-/// Tells where a member serves clients.
+/// Tells where a member serves clients, and how much it can hold. One without a name
+/// and URLs removes the card.
 struct member_card {
   raft::server_id id{};
   std::string_view name{};
   /// URLs, separated by commas.
   std::string_view client_urls{};
+  member_limits limits{};
 };
 
 // -- other queries ------------------------------------------------------------
@@ -223,6 +226,12 @@ enum class store_error : uint8_t {
   /// The request would read or delete more than one request may.
   too_much,
   denied,
+  /// The request would add data beyond the limit of the cluster.
+  no_space,
+  /// Other answers take too much memory at this member.
+  busy,
+  /// The same for a command. This is the only error after which it has taken effect.
+  result_dropped,
 };
 
 /// Returns a sentence for people.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 namespace kvnode {
 
@@ -12,6 +13,21 @@ kv_state::~kv_state() {
   for (auto* order : {&live_, &deleted_})
     for (auto at = order->from(""); auto* key = at.get(); at.next())
       stored_key::destroy(key);
+}
+
+uint64_t kv_state::cost_of(const stored_key& key) {
+  if (!is_live(key.newest))
+    return 0;
+  return cost_of_key + key.name().size() + key.newest->value().size()
+         + (key.newest->lease() != 0 ? cost_of_attachment : 0);
+}
+
+void kv_state::update_limits() {
+  std::vector<member_limits> all;
+  all.reserve(cards.size());
+  for (auto& [id, x] : cards)
+    all.push_back(x.limits);
+  limits_ = limits_of_cluster(all);
 }
 
 std::string_view kv_state::last_name() const {
@@ -63,10 +79,14 @@ key_order* kv_state::order_for(const stored_version* x) {
 
 void kv_state::set_newest(stored_key& key, stored_version* x) {
   auto* old = std::exchange(key.newest, x);
-  if (is_live(old))
+  if (is_live(old)) {
     live_bytes_ -= key.name().size() + old->value().size();
-  if (is_live(x))
+    leased_keys_ -= old->lease() != 0 ? 1 : 0;
+  }
+  if (is_live(x)) {
     live_bytes_ += key.name().size() + x->value().size();
+    leased_keys_ += x->lease() != 0 ? 1 : 0;
+  }
   auto* from = order_for(old);
   auto* to = order_for(x);
   if (from == to)

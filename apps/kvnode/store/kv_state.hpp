@@ -17,6 +17,7 @@ namespace kvnode {
 struct stored_card {
   std::string name;
   std::string client_urls;
+  member_limits limits{};
 };
 
 /// The contents of a kv_store. It has no locks for the keys: see `kv_content`.
@@ -73,6 +74,23 @@ public:
     return live_bytes_;
   }
 
+  /// The size that counts for the limit: keys and leases, with their overhead.
+  uint64_t data_bytes() const {
+    return live_bytes_ + live_.size() * cost_of_key
+           + leased_keys_ * cost_of_attachment
+           + leases.all().size() * cost_of_lease;
+  }
+
+  /// Returns a key's part of `data_bytes`.
+  static uint64_t cost_of(const stored_key& key);
+
+  const cluster_limits& limits() const {
+    return limits_;
+  }
+
+  /// Must follow each change of the `cards`.
+  void update_limits();
+
   /// Returns a name that no key comes after, not even a deleted one.
   std::string_view last_name() const;
 
@@ -109,6 +127,8 @@ private:
   key_order live_;
   key_order deleted_;
   uint64_t live_bytes_ = 0;
+  uint64_t leased_keys_ = 0;
+  cluster_limits limits_;
 };
 
 } // namespace kvnode

@@ -50,9 +50,11 @@ raft::bytes kv_store::apply_entry(const raft::entry_info& entry,
     throw std::runtime_error{"invalid kvnode command: " + any.error().text};
   see_term(entry.term);
   content_->exports.limit_memory(state());
-  if (auto* cmd = std::get_if<command>(&*any))
-    return encode(write(*cmd, entry.index));
-  return serve(std::get<store_request>(*any), entry);
+  auto* cmd = std::get_if<command>(&*any);
+  auto result = cmd != nullptr ? encode(write(*cmd, entry.index))
+                               : serve(std::get<store_request>(*any), entry);
+  content_->publish_usage();
+  return result;
 }
 
 raft::bytes kv_store::query(raft::bytes_view payload) {
@@ -61,9 +63,13 @@ raft::bytes kv_store::query(raft::bytes_view payload) {
   auto any = decode_any_query(payload);
   if (!any)
     return {};
-  if (auto* asked = std::get_if<kvnode::query>(&*any))
-    return asked->op == query::op_t::get ? content_->get(asked->key)
-                                         : encode(list(*asked));
+  if (auto* asked = std::get_if<kvnode::query>(&*any)) {
+    auto result = asked->op == query::op_t::get ? content_->get(asked->key)
+                                                : encode(list(*asked));
+    if (!may_give(result, raft::request_kind::query))
+      return encode(answer{.kind = answer::kind_t::busy});
+    return result;
+  }
   auto& request = std::get<store_request>(*any);
   if (kind_of(request) == raft::request_kind::command)
     return {};
@@ -78,6 +84,22 @@ std::unique_ptr<raft::state_loader> kv_store::loader() {
   return std::make_unique<kv_loader>(*content_, clock_);
 }
 
+// -- limits -------------------------------------------------------------------
+
+bool kv_store::refuses_growth(uint64_t added, uint64_t removed) {
+  auto size = state().data_bytes();
+  if (!exceeds_limit(size, size - removed + added, state().limits().data))
+    return false;
+  content_->publish_usage(true);
+  return true;
+}
+
+bool kv_store::may_give(const raft::bytes& answer,
+                        raft::request_kind kind) const {
+  return answer.size() < answer_budget::large || !answers_
+         || answers_->take(answer.size(), kind, clock_());
+}
+
 // -- version 1 ----------------------------------------------------------------
 
 answer kv_store::write(const command& cmd, raft::index_t index) {
@@ -90,6 +112,10 @@ answer kv_store::write(const command& cmd, raft::index_t index) {
   auto is_put = cmd.op == command::op_t::put;
   if (!is_put && !exists)
     return {.kind = answer::kind_t::not_found};
+  if (is_put
+      && refuses_growth(cost_of_key + cmd.key.size() + cmd.value.size(),
+                        exists ? kv_state::cost_of(*key) : 0))
+    return {.kind = answer::kind_t::no_space};
   kv_writer writer{*content_, index, kv_writer::extent::one_key};
   if (is_put)
     writer.put(name, key, raft::as_text(cmd.value), lease_id{});
@@ -151,11 +177,24 @@ raft::bytes kv_store::serve(const store_request& x,
                   : store_result{.error = store_error::not_switched};
   result.revision = bounds.newest;
   result.compacted = bounds.compacted;
-  return encode_result(result);
+  auto encoded = encode_result(result);
+  auto is_command = static_cast<bool>(entry.index);
+  if (may_give(encoded, is_command ? raft::request_kind::command
+                                   : raft::request_kind::query))
+    return encoded;
+  return encode_result(
+    {.error = is_command ? store_error::result_dropped : store_error::busy,
+     .revision = bounds.newest,
+     .compacted = bounds.compacted});
 }
 
 store_result kv_store::on(const transaction& x, const raft::entry_info& entry) {
-  return run_transaction(*content_, x, entry.index, clock_);
+  transaction_limits limits;
+  limits.result_bytes = std::min(limits.result_bytes, state().limits().result);
+  auto result = run_transaction(*content_, x, entry.index, clock_, limits);
+  if (result.error == store_error::no_space)
+    content_->publish_usage(true);
+  return result;
 }
 
 store_result kv_store::on(const compact_history& x, const raft::entry_info&) {
@@ -173,7 +212,9 @@ store_result kv_store::on(const member_card& x, const raft::entry_info&) {
   if (x.name.empty() && x.client_urls.empty())
     state().cards.erase(x.id);
   else
-    state().cards[x.id] = {std::string{x.name}, std::string{x.client_urls}};
+    state().cards[x.id] = {std::string{x.name}, std::string{x.client_urls},
+                           x.limits};
+  state().update_limits();
   return {};
 }
 
@@ -182,7 +223,7 @@ store_result kv_store::on(describe_store, const raft::entry_info&) const {
                       .live_bytes = state().live_bytes(),
                       .history_bytes = state().history.bytes()};
   for (auto& [id, card] : state().cards)
-    result.members.push_back({id, card.name, card.client_urls});
+    result.members.push_back({id, card.name, card.client_urls, card.limits});
   return result;
 }
 
@@ -228,6 +269,8 @@ store_result kv_store::on(const grant_lease& x, const raft::entry_info& entry) {
     return {.error = store_error::lease_too_long};
   if (leases.find(x.id) != nullptr)
     return {.error = store_error::lease_exists};
+  if (refuses_growth(cost_of_lease))
+    return {.error = store_error::no_space};
   auto id = leases.grant(x.id, {.seconds = x.seconds, .renewed = entry.index},
                          clock_());
   return {.leases = {{id, leases.find(id)->seconds}}};

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "kvnode/store/answer_budget.hpp"
 #include "kvnode/store/kv_codec.hpp"
 #include "kvnode/store/kv_content.hpp"
 #include "kvnode/store/kv_requests.hpp"
@@ -7,6 +8,7 @@
 #include <caf/raft/state_machine.hpp>
 
 #include <memory>
+#include <utility>
 
 namespace kvnode {
 
@@ -59,6 +61,11 @@ public:
 
   void enter_version(uint64_t version) override;
 
+  /// From now on, large answers are given only if this budget allows it.
+  void limit_answers(std::shared_ptr<answer_budget> budget) {
+    answers_ = std::move(budget);
+  }
+
   size_t size() const {
     return state().live().size();
   }
@@ -71,6 +78,8 @@ private:
   answer write(const command& cmd, raft::index_t index);
   answer list(const kvnode::query& wanted) const;
   raft::bytes serve(const store_request& x, const raft::entry_info& entry);
+  bool refuses_growth(uint64_t added, uint64_t removed = 0);
+  bool may_give(const raft::bytes& answer, raft::request_kind kind) const;
   void see_term(raft::term_t term);
   void end_lease(lease_id id, raft::index_t index);
 
@@ -90,6 +99,7 @@ private:
   std::shared_ptr<kv_content> content_;
   bool has_own_thread_ = false;
   store_clock clock_;
+  std::shared_ptr<answer_budget> answers_;
   /// No lease's time has begun before this member saw this term.
   raft::term_t term_;
 };

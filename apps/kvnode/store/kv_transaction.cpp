@@ -114,11 +114,14 @@ public:
       writer_.emplace(content_, entry_,
                       writes_ == 1 ? kv_writer::extent::one_key
                                    : kv_writer::extent::many_keys);
+    auto before = state_.data_bytes();
     run(x, result.transaction);
-    if (is_exhausted()) {
+    auto after = state_.data_bytes() - ending_leases_ * cost_of_lease;
+    if (is_exhausted() || exceeds_limit(before, after, state_.limits().data)) {
       for (auto& lease : granted_)
         state_.leases.erase(lease.id);
-      return {.error = store_error::too_much};
+      return {.error = is_exhausted() ? store_error::too_much
+                                      : store_error::no_space};
     }
     if (writer_)
       writer_->commit();
@@ -285,6 +288,8 @@ private:
                                   clock_());
       granted_.push_back({lease, state_.leases.find(lease)->seconds});
     }
+    if (lease != old.lease)
+      leave_lease(old.lease);
     writer_->put(name, key, x.keeps_value ? old.value : x.value, lease);
   }
 
@@ -300,8 +305,17 @@ private:
     if (is_exhausted())
       return;
     result.count = keys.size();
-    for (auto* key : keys)
+    for (auto* key : keys) {
+      leave_lease(key->newest->lease());
       writer_->erase(*key);
+    }
+  }
+
+  /// A key's own lease ends only with the commit, but its size is needed before.
+  void leave_lease(lease_id id) {
+    auto* lease = id != 0 ? state_.leases.find(id) : nullptr;
+    if (lease != nullptr && lease->ends_with_keys && lease->keys.size() == 1)
+      ++ending_leases_;
   }
 
   void count_in_result(const key_record& x) {
@@ -316,6 +330,7 @@ private:
   transaction_limits used_{.result_bytes = 0, .steps = 0, .deletes = 0};
   /// Above one if it may write several keys.
   size_t writes_ = 0;
+  uint64_t ending_leases_ = 0;
   std::optional<kv_writer> writer_;
   std::vector<lease_record> granted_;
 };

@@ -55,15 +55,20 @@ void kv_view::write_head() {
   if (!bounds_.has_history)
     return add_numbers(head_, {format_without_history, state_->live().size()});
   auto& leases = state_->leases.all();
-  add_numbers(head_,
-              {format_with_history, bounds_.compacted.value,
-               bounds_.newest.value, leases.size(), state_->cards.size()});
+  auto has_limits = std::ranges::any_of(state_->cards, [](auto& x) {
+    return x.second.limits != member_limits{};
+  });
+  add_numbers(head_, {has_limits ? format_with_limits : format_with_history,
+                      bounds_.compacted.value, bounds_.newest.value,
+                      leases.size(), state_->cards.size()});
   for (auto& [id, x] : leases)
     add_numbers(head_,
                 {static_cast<uint64_t>(id), static_cast<uint64_t>(x.seconds),
                  x.renewed.value, uint64_t{x.ends_with_keys}});
   for (auto& [id, x] : state_->cards) {
     add_numbers(head_, {x.name.size(), x.client_urls.size(), id.value});
+    if (has_limits)
+      add_numbers(head_, {x.limits.max_data, x.limits.by_disk});
     add(head_, x.name);
     add(head_, x.client_urls);
   }

@@ -12,10 +12,11 @@
 
 namespace kvnode {
 
-/// The formats of snapshots (docs/store.md); each is that of a version of the
-/// store.
+/// The formats of snapshots (docs/store.md). Backups contain them, so all of them
+/// stay readable.
 constexpr uint64_t format_without_history = 1;
 constexpr uint64_t format_with_history = 2;
+constexpr uint64_t format_with_limits = 3;
 
 /// Writes a snapshot while writes go on: the keys as they were before the history
 /// begins, then its changes. It pins the history, so an open view uses as much

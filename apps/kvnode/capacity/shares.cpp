@@ -1,0 +1,85 @@
+#include "kvnode/capacity/shares.hpp"
+
+#include "kvnode/store/kv_requests.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace kvnode {
+
+namespace {
+
+/// The memory of the program, its threads and the newest entries.
+constexpr uint64_t memory_of_program = 64 << 20;
+
+/// A state needs up to 1.4 times its size, with history and what the allocator rounds
+/// up, and there are two while a snapshot is loaded. The rest is for buffers.
+constexpr uint64_t memory_per_data = 4;
+
+/// Two snapshots with history, and some margin.
+constexpr uint64_t snapshot_space_per_data = 3;
+
+/// With less, the log would have no room for a large value.
+constexpr uint64_t least_log_share = 12 << 20;
+
+uint64_t space_of_member(const disk_usage& x) {
+  return x.free + x.log + x.snapshots;
+}
+
+bool has_puts(const transaction& x) {
+  auto puts = [](const transaction_part& part) {
+    auto* nested = std::get_if<transaction>(&part);
+    return nested != nullptr ? has_puts(*nested)
+                             : std::holds_alternative<put_key>(part);
+  };
+  return std::any_of(x.success.begin(), x.success.end(), puts)
+         || std::any_of(x.failure.begin(), x.failure.end(), puts);
+}
+
+} // namespace
+
+uint64_t memory_to_share(const machine_memory& memory) {
+  // Files take half of the address space, and stacks some more.
+  return std::min(memory.usable, memory.address_space / 4);
+}
+
+uint64_t usual_max_data(const machine_memory& memory, const disk_usage& disk) {
+  auto all = memory_to_share(memory);
+  auto result = (all - std::min(memory_of_program, all / 2)) / memory_per_data;
+  if (disk.size == 0)
+    return result;
+  return std::min(result, data_share({.size = disk.size, .free = disk.size}));
+}
+
+uint64_t log_share(const disk_usage& disk) {
+  if (disk.size == 0)
+    return UINT64_MAX;
+  return std::max(space_of_member(disk) / 2, least_log_share);
+}
+
+uint64_t data_share(const disk_usage& disk) {
+  if (disk.size == 0)
+    return 0;
+  // The file of the log never shrinks.
+  auto all = space_of_member(disk);
+  auto rest = all - std::min(all, std::max(disk.log, log_share(disk)));
+  return std::max<uint64_t>(rest / snapshot_space_per_data, 1);
+}
+
+bool adds_no_data(raft::bytes_view command) {
+  auto any = decode_any_command(command);
+  if (!any)
+    return false;
+  if (auto* plain = std::get_if<kvnode::command>(&*any))
+    return plain->op == kvnode::command::op_t::del;
+  auto& request = std::get<store_request>(*any);
+  if (auto* parts = std::get_if<transaction>(&request))
+    return !has_puts(*parts);
+  return std::holds_alternative<revoke_lease>(request)
+         || std::holds_alternative<expire_lease>(request)
+         || std::holds_alternative<renew_lease>(request)
+         || std::holds_alternative<compact_history>(request)
+         || std::holds_alternative<member_card>(request);
+}
+
+} // namespace kvnode

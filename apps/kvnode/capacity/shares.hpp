@@ -1,0 +1,31 @@
+#pragma once
+
+// Divides the memory and the disk of a member (docs/capacity.md). Pure functions.
+
+#include "kvnode/capacity/machine.hpp"
+
+#include <caf/raft/bytes.hpp>
+
+#include <cstdint>
+
+namespace kvnode {
+
+/// Returns the memory for the state and the buffers.
+uint64_t memory_to_share(const machine_memory& memory);
+
+/// Returns the default of `--max-data`. It depends only on sizes that stay the same
+/// from one start to the next.
+uint64_t usual_max_data(const machine_memory& memory, const disk_usage& disk);
+
+/// Returns the size up to which the log's file may grow.
+uint64_t log_share(const disk_usage& disk);
+
+/// Returns the most data for which two snapshots fit beside the log; at least 1, or
+/// zero if the disk is not known.
+uint64_t data_share(const disk_usage& disk);
+
+/// As `raft::settings::frees_space`: true for the commands that add no data.
+/// Renewals are among them, or all leases would end while a disk is full.
+bool adds_no_data(caf::raft::bytes_view command);
+
+} // namespace kvnode

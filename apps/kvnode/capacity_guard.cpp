@@ -1,0 +1,91 @@
+#include "kvnode/capacity_guard.hpp"
+
+#include "kvnode/capacity/shares.hpp"
+#include "kvnode/http/http_settings.hpp"
+#include "kvnode/options/cli.hpp"
+#include "kvnode/store/answer_budget.hpp"
+#include "kvnode/store/kv_content.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace kvnode {
+
+namespace {
+
+/// The log and each snapshot may map this part of a limited address space.
+constexpr uint64_t address_space_per_map = 8;
+
+/// Each kind of buffer may take this part of the memory.
+constexpr uint64_t memory_per_buffer = 16;
+
+void scale_down(size_t& setting, uint64_t share, uint64_t least = 1) {
+  setting = std::min<uint64_t>(setting, std::max(share, least));
+}
+
+} // namespace
+
+void fit_to_machine(options& to, const machine_memory& memory,
+                    const disk_usage& disk) {
+  if (to.max_data == 0)
+    to.max_data = usual_max_data(memory, disk);
+  auto& group = to.group;
+  group.frees_space = adds_no_data;
+  scale_down(group.max_open_bytes, memory_to_share(memory) / memory_per_buffer,
+             4 * group.max_command_bytes);
+  auto map = memory.address_space / address_space_per_map;
+  scale_down(to.node.map_bytes, map);
+  scale_down(to.node.snapshot_map_bytes, map);
+  // The log also holds kept entries, and those that come while a snapshot is written.
+  auto bytes = std::min<uint64_t>(log_share(disk), to.node.map_bytes) / 4;
+  if (bytes >= group.snapshot_bytes)
+    return;
+  group.snapshot_bytes = bytes;
+  if (group.snapshot_ratio == raft::automatic_snapshot_ratio)
+    group.snapshot_ratio = 1;
+}
+
+void fit_to_machine(http_settings& to, const machine_memory& memory) {
+  auto share = memory_to_share(memory) / memory_per_buffer;
+  scale_down(to.max_pending_bytes, share, 8 * to.limits.max_body);
+  scale_down(to.max_held_bytes, share, 8 * to.limits.max_body);
+  scale_down(to.max_all_waiting_bytes, share / 4);
+  to.answers = std::make_shared<answer_budget>(to.max_held_bytes,
+                                               to.request_timeout);
+}
+
+capacity_guard::capacity_guard(options& opts, http_settings& http,
+                               std::shared_ptr<const kv_content> content,
+                               const raft::log_line_sink& say) {
+  auto memory = measure_memory();
+  if (auto safe = usual_max_data(memory, {}); opts.max_data > safe)
+    say({raft::log_level::warning,
+         {},
+         fmt::format(
+           "--max-data {} is more than the {} that is safe with {} of "
+           "memory: this member may be killed before it refuses writes",
+           opts.max_data, safe, size_for_people(memory_to_share(memory)))});
+  auto disk = [directory = opts.node.data_dir,
+               journal = opts.node.journal_bytes] {
+    return measure_disk(directory, journal);
+  };
+  fit_to_machine(opts, memory, disk());
+  fit_to_machine(http, memory);
+  watch_ = std::make_shared<capacity_watch>(
+    opts.max_data, memory_to_share(memory),
+    [content = std::move(content)] { return content->usage(); });
+  http.routes.capacity = watch_;
+  opts.node.max_log_bytes = [watch = watch_] { return watch->max_log_bytes(); };
+  auto measure = [watch = watch_, say, disk] {
+    for (auto& x : watch->note(std::chrono::steady_clock::now(), disk(),
+                               measure_used_memory()))
+      say({x.level, {}, x.advice.empty() ? x.text : x.text + " " + x.advice});
+  };
+  measure();
+  task_.emplace(capacity_watch::interval, measure);
+}
+
+} // namespace kvnode

@@ -1,0 +1,37 @@
+#include "kvnode/store/answer_budget.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace kvnode {
+
+bool answer_budget::take(size_t size, caf::raft::request_kind kind,
+                         caf::raft::time_point now) {
+  std::lock_guard guard{mutex_};
+  for (; !underway_.empty() && underway_.front().ends <= now;
+       underway_.pop_front())
+    sum_ -= underway_.front().size;
+  auto limit = kind == caf::raft::request_kind::command ? 2 * limit_ : limit_;
+  if (sum_ + (unread_ ? unread_() : 0) >= limit)
+    return false;
+  underway_.push_back({size, now + lifetime_});
+  sum_ += size;
+  return true;
+}
+
+void answer_budget::give_back(size_t size) {
+  std::lock_guard guard{mutex_};
+  auto found = std::find_if(underway_.begin(), underway_.end(),
+                            [&](auto& x) { return x.size == size; });
+  if (found == underway_.end())
+    return;
+  underway_.erase(found);
+  sum_ -= size;
+}
+
+void answer_budget::count_unread(std::function<size_t()> unread) {
+  std::lock_guard guard{mutex_};
+  unread_ = std::move(unread);
+}
+
+} // namespace kvnode

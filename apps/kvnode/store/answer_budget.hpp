@@ -1,0 +1,55 @@
+#pragma once
+
+#include <caf/raft/client.hpp>
+
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <mutex>
+
+namespace kvnode {
+
+/// Bounds the memory of the large answers that the store has made and clients have
+/// not read. Their size is not known before, and thousands of requests may run at
+/// once. For all threads.
+class answer_budget {
+public:
+  /// Smaller answers do not count: the number of open requests bounds them.
+  static constexpr size_t large = 8 << 10;
+
+  /// @param lifetime The time after which an answer counts as gone. That of a late
+  ///                 request, or of another member's, never reaches a client here.
+  answer_budget(size_t limit, caf::raft::timespan lifetime)
+    : limit_(limit),
+      lifetime_(lifetime) {
+    // nop
+  }
+
+  /// Counts a large answer, unless the others have reached the limit. Commands have
+  /// twice the limit, since they have taken effect and cannot be repeated.
+  bool take(size_t size, caf::raft::request_kind kind,
+            caf::raft::time_point now);
+
+  /// The server has received an answer of this size.
+  void give_back(size_t size);
+
+  /// Sets the source of the size of the answers that the server still has. With a
+  /// null function, returns when no call of the earlier one is under way.
+  void count_unread(std::function<size_t()> unread);
+
+private:
+  struct taken {
+    size_t size;
+    caf::raft::time_point ends;
+  };
+
+  size_t limit_;
+  caf::raft::timespan lifetime_;
+  std::mutex mutex_;
+  std::function<size_t()> unread_;
+  /// Oldest first.
+  std::deque<taken> underway_;
+  size_t sum_ = 0;
+};
+
+} // namespace kvnode

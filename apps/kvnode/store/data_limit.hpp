@@ -1,0 +1,67 @@
+#pragma once
+
+// The size of the store, and its limit (docs/capacity.md). Both follow from the
+// replicated state alone, so all members refuse the same writes. A change of these
+// rules needs a new version of the state machine.
+
+#include <cstdint>
+#include <span>
+
+namespace kvnode {
+
+/// The memory of a key besides its name and value, in bytes.
+constexpr uint64_t cost_of_key = 112;
+
+/// The memory of a key's place in its lease.
+constexpr uint64_t cost_of_attachment = 64;
+
+constexpr uint64_t cost_of_lease = 192;
+
+/// The most data that one member can hold, in bytes; zero: it has not told.
+struct member_limits {
+  /// Its `--max-data`.
+  uint64_t max_data = 0;
+  /// By the space that its disk has at present.
+  uint64_t by_disk = 0;
+
+  bool operator==(const member_limits&) const = default;
+};
+
+/// In bytes.
+struct cluster_limits {
+  /// Keys and leases do not grow beyond this size.
+  uint64_t data = UINT64_MAX;
+  /// The leader's `--history-bytes` counts up to this size.
+  uint64_t history = UINT64_MAX;
+  /// The records in the result of one request.
+  uint64_t result = UINT64_MAX;
+};
+
+/// The smallest `max_data` holds, since a member that lacks memory is killed. But
+/// the disks of a minority do not count: these members merely fall behind.
+cluster_limits limits_of_cluster(std::span<const member_limits> members);
+
+/// Returns whether a member need not tell its present limits. The space on a disk
+/// changes all the time, so small differences do not count.
+bool is_up_to_date(const member_limits& told, const member_limits& present);
+
+/// Returns whether a change of the size is refused. One that adds nothing never is.
+constexpr bool exceeds_limit(uint64_t before, uint64_t after, uint64_t limit) {
+  return after > limit && after > before;
+}
+
+/// The store at one moment, for people.
+struct store_usage {
+  uint64_t keys = 0;
+  uint64_t leases = 0;
+  uint64_t data_bytes = 0;
+  uint64_t history_bytes = 0;
+  /// As `cluster_limits::data`.
+  uint64_t limit = UINT64_MAX;
+  /// The writes that this process has refused for the limit.
+  uint64_t refusals = 0;
+  /// Neither the size nor the limit has changed since the last of them.
+  bool is_refusing = false;
+};
+
+} // namespace kvnode

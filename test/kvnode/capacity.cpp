@@ -1,0 +1,168 @@
+#include "kvnode/capacity/capacity_watch.hpp"
+#include "kvnode/capacity/machine.hpp"
+#include "kvnode/capacity/shares.hpp"
+#include "kvnode/capacity_guard.hpp"
+#include "kvnode/http/http_settings.hpp"
+#include "kvnode/options/cli.hpp"
+
+#include <doctest/doctest.h>
+
+#include <chrono>
+#include <map>
+#include <string>
+#include <vector>
+
+using namespace kvnode;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr uint64_t mib = 1 << 20;
+
+uint64_t limit_in(std::map<std::string, std::string> files) {
+  return memory_of_control_groups(
+    [&](const std::string& x) { return files[x]; });
+}
+
+disk_usage empty_disk(uint64_t size) {
+  return {.size = size, .free = size};
+}
+
+struct watched_member {
+  /// Lets time pass, and returns the lines for the log.
+  std::string after(raft::timespan time) {
+    std::string result;
+    for (auto& x : watch.note(now += time, disk, 0))
+      result += x.text + "\n";
+    return result;
+  }
+
+  store_usage store{.limit = 100 * mib};
+  disk_usage disk = empty_disk(6000 * mib);
+  raft::time_point now{};
+  capacity_watch watch{100 * mib, 400 * mib, [this] { return store; }};
+};
+
+} // namespace
+
+TEST_CASE("the smallest limit of a control group and its ancestors counts") {
+  std::map<std::string, std::string> files{
+    {"/proc/self/cgroup", "0::/a/b:c\n"},
+    {"/proc/self/mountinfo",
+     "1 0 8:1 / / rw - ext4 /dev/sda rw\n"
+     "2 1 0:2 / /cg rw shared:4 - cgroup2 cgroup2 rw\n"},
+    {"/cg/a/b:c/memory.max", "max\n"},
+    {"/cg/other/memory.max", "1\n"}};
+  CHECK(limit_in(files) == UINT64_MAX);
+  files["/cg/a/b:c/memory.max"] = "900\n";
+  CHECK(limit_in(files) == 900);
+  files["/cg/a/memory.high"] = "800\n";
+  CHECK(limit_in(files) == 800);
+  files["/cg/memory.max"] = "700\n";
+  CHECK(limit_in(files) == 700);
+  CHECK(limit_in({}) == UINT64_MAX);
+}
+
+TEST_CASE("control groups of version 1 count, also in a container") {
+  std::map<std::string, std::string> files{
+    {"/proc/self/cgroup", "5:cpu:/x\n4:blkio,memory:/docker/id/in\n0::/\n"},
+    {"/proc/self/mountinfo",
+     "2 1 0:2 /docker/id /m rw - cgroup cgroup rw,blkio,memory\n"
+     "3 1 0:3 / /cpu rw - cgroup cgroup rw,cpu\n"},
+    {"/cpu/memory.limit_in_bytes", "1\n"},
+    {"/m/in/memory.limit_in_bytes", "900\n"}};
+  CHECK(limit_in(files) == 900);
+  files["/m/memory.stat"] = "cache 1\nhierarchical_memory_limit 800\n";
+  CHECK(limit_in(files) == 800);
+}
+
+TEST_CASE("the default limit follows the memory or the disk") {
+  CHECK(usual_max_data({400 * mib}, {}) == 84 * mib);
+  CHECK(usual_max_data({64 * mib}, {}) == 8 * mib);
+  CHECK(usual_max_data({.address_space = 1600 * mib}, {}) == 84 * mib);
+  CHECK(usual_max_data({400 * mib}, empty_disk(60 * mib)) == 10 * mib);
+  // Free space changes from one start to the next.
+  CHECK(usual_max_data({400 * mib}, {.size = 6000 * mib}) == 84 * mib);
+}
+
+TEST_CASE("the log leaves room for two snapshots") {
+  disk_usage disk{.size = 9000 * mib,
+                  .free = 400 * mib,
+                  .log = 100 * mib,
+                  .snapshots = 100 * mib};
+  CHECK(log_share(disk) == 300 * mib);
+  CHECK(data_share(disk) == 100 * mib);
+  disk.log = 900 * mib;
+  CHECK(data_share(disk) == 500 * mib / 3);
+  disk.free = disk.snapshots = 0;
+  CHECK(data_share(disk) == 1);
+  CHECK(log_share({}) == UINT64_MAX);
+  CHECK(data_share({}) == 0);
+}
+
+TEST_CASE("only a small machine changes the other settings") {
+  options opts;
+  http_settings http;
+  fit_to_machine(opts, {8000 * mib}, empty_disk(9000 * mib));
+  fit_to_machine(http, {8000 * mib});
+  CHECK(opts.group.snapshot_bytes == raft::settings{}.snapshot_bytes);
+  CHECK(opts.group.max_open_bytes == raft::settings{}.max_open_bytes);
+  CHECK(http.max_held_bytes == http_settings{}.max_held_bytes);
+  opts.max_data = 7;
+  fit_to_machine(opts, {400 * mib}, empty_disk(800 * mib));
+  fit_to_machine(http, {400 * mib});
+  CHECK(opts.max_data == 7);
+  CHECK(opts.group.snapshot_bytes == 100 * mib);
+  CHECK(opts.group.max_open_bytes == 25 * mib);
+  CHECK(http.max_held_bytes == 25 * mib);
+  CHECK(http.max_pending_bytes == 25 * mib);
+}
+
+TEST_CASE("commands without puts and grants add no data") {
+  transaction deletes{.success = {delete_keys{{"a", "z"}}}};
+  transaction puts{.failure = {put_key{"a"}}};
+  for (auto& x : std::vector<store_request>{deletes, revoke_lease{},
+                                            expire_lease{}, renew_lease{},
+                                            compact_history{}, member_card{}})
+    CHECK(adds_no_data(encode_request(x)));
+  for (auto& x : std::vector<store_request>{
+         puts, transaction{.success = {deletes, puts}}, grant_lease{}})
+    CHECK_FALSE(adds_no_data(encode_request(x)));
+  CHECK(adds_no_data(encode(command{.op = command::op_t::del, .key = "a"})));
+  CHECK_FALSE(adds_no_data(encode(command{.key = "a"})));
+  CHECK_FALSE(adds_no_data(raft::to_bytes("no command")));
+}
+
+TEST_CASE_FIXTURE(watched_member,
+                  "a growing store is logged once at each level") {
+  store.data_bytes = 79 * mib;
+  CHECK(after(1s).empty());
+  store.data_bytes = 81 * mib;
+  CHECK(after(2min).starts_with(
+    "The store is nearly full: its keys and leases take 81.0 MiB of 100.0 MiB. "
+    "At this rate it is full in 19 min."));
+  CHECK(after(2min).empty());
+  store.is_refusing = true;
+  CHECK(after(1s).starts_with("The store is full"));
+  store = {.limit = store.limit};
+  CHECK(after(1s) == "The store has room again.\n");
+  store.data_bytes = store.limit;
+  CHECK(after(1s).empty());
+  CHECK(after(1min).starts_with("The store is full"));
+}
+
+TEST_CASE_FIXTURE(watched_member,
+                  "less space counts when it lasts, more at once") {
+  store.data_bytes = 9 * mib;
+  after(1s);
+  disk.free = 60 * mib;
+  CHECK(after(1min).empty());
+  CHECK(watch.max_log_bytes() == 30 * mib);
+  CHECK(watch.report().own.by_disk == 1000 * mib);
+  CHECK(watch.report().growth.disk == 99 * mib);
+  CHECK(after(1min).starts_with("The disk of this member has 60.0 MiB free"));
+  CHECK(watch.report().own.by_disk == 10 * mib);
+  disk.free = 600 * mib;
+  after(1s);
+  CHECK(watch.report().own.by_disk == 100 * mib);
+}
