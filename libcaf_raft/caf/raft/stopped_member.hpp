@@ -37,6 +37,11 @@ struct stored_group {
   index_t written{};
   /// All readable configurations from that of `base` on, oldest first.
   std::vector<placed_configuration> configurations{};
+  /// The library's own state in the snapshot, and the latest time at its entry.
+  bytes ledger{};
+  wall_time time{};
+  /// The snapshot cannot be read, and the log does not replace it.
+  bool lacks_snapshot = false;
 };
 
 /// Reads a directory, and keeps a member from starting in it meanwhile.

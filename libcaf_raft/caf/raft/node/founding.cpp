@@ -97,7 +97,7 @@ std::string move_aside(const path& directory) {
   for (auto& x : directory_iterator{directory})
     if (x.path().extension() == ".types")
       parts.push_back(x.path().filename());
-  for (auto* name : {"snapshots", "journal", "log"})
+  for (auto* name : {"DAMAGED", "damaged.new", "snapshots", "journal", "log"})
     if (exists(directory / name))
       parts.emplace_back(name);
   if (parts.empty())

@@ -47,7 +47,10 @@ public:
     for (auto& x : found_.groups) {
       groups.push_back(x.second.summary);
       if (x.second.has_intact_snapshot)
-        groups.back().version = version_in(x.second);
+        read_ledger(x.second, groups.back());
+      else
+        groups.back().lacks_snapshot = x.second.summary.snapshot.index
+                                       || x.second.summary.base.index;
     }
   }
 
@@ -92,16 +95,17 @@ private:
     }
   }
 
-  static uint64_t version_in(const storage::examined_group& group) {
+  static void read_ledger(const storage::examined_group& group,
+                          stored_group& to) {
     storage::snapshot_file from{group.snapshot_path, stored_codec};
-    bytes content;
     read_range(from, 0, from.head().ledger_size, [&](bytes_view x) {
-      content.insert(content.end(), x.begin(), x.end());
+      to.ledger.insert(to.ledger.end(), x.begin(), x.end());
     });
-    auto ledger = core::load_ledger(content);
+    auto ledger = core::load_ledger(to.ledger);
     if (!ledger)
       throw storage::unusable(group.snapshot_path + " has a newer format");
-    return ledger->version;
+    to.version = ledger->version;
+    to.time = from.head().time;
   }
 
   std::string path_;

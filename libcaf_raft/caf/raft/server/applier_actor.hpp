@@ -3,9 +3,10 @@
 #include "caf/raft/core/ledger/ledger.hpp"
 #include "caf/raft/data/member_identity.hpp"
 #include "caf/raft/data/operation.hpp"
+#include "caf/raft/founding.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
-#include "caf/raft/state_machine.hpp"
+#include "caf/raft/stopped_member.hpp"
 
 #include <deque>
 #include <exception>
@@ -83,6 +84,11 @@ public:
   void on(take_snapshot);
   void on(const chunk_written& msg);
   void on(view_more);
+
+  /// Applies all that a stopped member has of the group, and gives the machine away.
+  /// For an applier that is no actor and has no handles; its `fatal` must throw.
+  offline::first_state replay(offline::stopped_member& from,
+                              const offline::stored_group& stored);
 
 private:
   bool may_read_locally();

@@ -166,6 +166,34 @@ void applier_state::start() {
   work();
 }
 
+offline::first_state
+applier_state::replay(offline::stopped_member& from,
+                      const offline::stored_group& stored) {
+  if (known_to_machine_)
+    fail("cannot recover", "the state machine is not empty");
+  snapshot_head head{stored.snapshot, nullptr, index_t{}};
+  loading_ = {std::make_shared<snapshot_head>(head), true, stored.ledger};
+  if (head.last.index && begin_with_ledger()) {
+    *from.read_snapshot(env_.group, [&](auto x) { loading_.to->write(x); });
+    loading_.to->finish();
+    ledger_ = loading_.ledger.value();
+    time_ = stored.time;
+    enter_version();
+  }
+  *from.read_log(env_.group, head.last.index + 1, [&](const entry& x) {
+    if (entries_applied ignored; problem_.empty() && can_apply(x))
+      apply(x, ignored);
+    return problem_.empty();
+  });
+  if (!problem_.empty())
+    fail("cannot recover", problem_);
+  return {.group = env_.group,
+          .machine = std::move(machine_),
+          .version = std::max(ledger_.version, versions_.oldest),
+          .ledger = core::save(ledger_),
+          .time = time_};
+}
+
 // -- saving -------------------------------------------------------------------
 
 void applier_state::on(take_snapshot) {
