@@ -20,10 +20,10 @@ _kvnode() {
     *)
       # The first word may be a command, which has options of its own.
       local command=()
-      [[ ${COMP_WORDS[1]} != @(certs|log|token) ]] || command=("${COMP_WORDS[1]}")
+      [[ ${COMP_WORDS[1]} != @(certs|log|recover|token) ]] || command=("${COMP_WORDS[1]}")
       words=$("$1" "${command[@]}" --help 2>/dev/null \
         | sed -nE 's/^  (-h,)?(--[a-z-]+).*/\2/p')
-      ((COMP_CWORD > 1)) || words+=" certs log token"
+      ((COMP_CWORD > 1)) || words+=" certs log recover token"
       ;;
   esac
   mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")

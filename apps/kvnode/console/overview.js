@@ -4,7 +4,7 @@ import {chartView, shownTime} from './chart.js';
 import {h} from './dom.js';
 import {allIsWell, whyNotAsked} from './findings.js';
 import {table} from './table.js';
-import {counted, duration, number} from './text.js';
+import {duration, number} from './text.js';
 
 /** @import {Chart} from './chart.js' */
 /** @import {Cluster, MemberView} from './cluster.js' */
@@ -104,8 +104,8 @@ const columns = [
 
 /** @param {Cluster} cluster */
 function progress({term, leading}) {
-  return leading && `term ${number(term)}, ${
-    counted(leading.commit_index, 'entry', 'entries')} committed`;
+  return leading && `term ${number(term)}, committed up to entry ${
+    number(leading.commit_index)}`;
 }
 
 /**

@@ -1,6 +1,7 @@
 #include "kvnode/offline/offline_commands.hpp"
 
 #include "kvnode/offline/log_command.hpp"
+#include "kvnode/offline/recover_command.hpp"
 #include "kvnode/process/log_output.hpp"
 
 #include <CLI/CLI.hpp>
@@ -17,6 +18,7 @@ std::optional<int> run_offline_command(const std::vector<std::string>& args) {
   using runner = int (*)(const std::vector<std::string>&);
   const std::map<std::string_view, runner> commands{
     {"log", &run_log_command},
+    {"recover", &run_recover},
   };
   auto found = args.empty() ? commands.end() : commands.find(args.front());
   if (found == commands.end())

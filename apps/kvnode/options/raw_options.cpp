@@ -321,6 +321,8 @@ void describe(CLI::App& app, raw_options& xs) {
     "  certs                       Make certificates for a test cluster\n"
     "  log                         Print or verify the log of a stopped "
     "member\n"
+    "  recover                     Make a new cluster when the majority is "
+    "lost\n"
     "  token                       Make a token for a client\n\n"
     "KVNODE_DATA_DIR sets --data-dir, and likewise for all options. "
     "The command line\ntakes precedence over variables, and these over "

@@ -1,0 +1,241 @@
+#include "kvnode/offline/recover_command.hpp"
+
+#include "kvnode/offline/offline_commands.hpp"
+#include "kvnode/offline/recovery_text.hpp"
+#include "kvnode/process/log_output.hpp"
+#include "kvnode/text.hpp"
+
+#include <caf/raft/data/announcement.hpp>
+
+#include <CLI/CLI.hpp>
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <iostream>
+#include <stdexcept>
+#include <unistd.h>
+
+// Dereferencing a failure throws it, and `main` prints its text.
+
+namespace kvnode {
+
+namespace {
+
+struct recover_options {
+  std::vector<std::string> directories;
+  bool yes = false;
+  bool dry_run = false;
+  std::vector<uint64_t> lost;
+  std::vector<std::string> addresses;
+  std::string skip_entries;
+  std::string set_aside_for;
+};
+
+void describe_recover(CLI::App& app, recover_options& xs) {
+  app
+    .add_option("DIR", xs.directories,
+                "The data directories that are left. The first is that of the "
+                "member on this machine; the others may be copies")
+    ->required();
+  auto* yes = app.add_flag("--yes", xs.yes, "Recover without asking");
+  auto* dry_run = app.add_flag("--dry-run", xs.dry_run,
+                               "Start the result in a temporary directory, and "
+                               "check it; change nothing");
+  dry_run->excludes(yes);
+  app
+    .add_option("--address", xs.addresses,
+                "Give a member of the new cluster another address, or add one "
+                "that starts empty")
+    ->type_name("ID=HOST:PORT")
+    ->allow_extra_args(false);
+  app
+    .add_option("--lost", xs.lost,
+                "These members are lost, although something answers at their "
+                "addresses")
+    ->type_name("ID,...")
+    ->delimiter(',')
+    ->allow_extra_args(false);
+  app
+    .add_option("--skip-entries", xs.skip_entries,
+                "As the members were started")
+    ->type_name("INDEX@TERM,...");
+  app
+    .add_option("--set-aside-for", xs.set_aside_for,
+                "Only set the data in DIR aside, so that its member can join "
+                "this new cluster")
+    ->type_name("CLUSTER-ID")
+    ->excludes(yes, dry_run);
+}
+
+int set_aside_to_join(const recover_options& xs) {
+  auto& directory = xs.directories.front();
+  if (xs.directories.size() > 1 || !std::filesystem::is_directory(directory))
+    return complain("--set-aside-for needs one directory that exists");
+  if (xs.set_aside_for.size() != 16
+      || xs.set_aside_for.find_first_not_of("0123456789abcdef")
+           != std::string::npos)
+    return complain("--set-aside-for: expected the id that the recovery has "
+                    "printed, 16 hexadecimal digits");
+  // A damaged directory is set aside, too.
+  if (auto found = raft::offline::stopped_member::open(directory);
+      found && to_string((*found)->cluster) == xs.set_aside_for)
+    return complain(directory
+                    + " already belongs to that cluster. Start its member");
+  auto where = raft::offline::set_aside(directory);
+  if (!where)
+    return complain(
+      fmt::format("cannot set {} aside: {}", directory, where.error().text));
+  if (where->empty())
+    fmt::print("The directory has no data.\n");
+  else
+    fmt::print("The former data is in {}.\n", on_one_line(*where));
+  return EXIT_SUCCESS;
+}
+
+void change_address(std::vector<std::string>& members,
+                    const std::string& text) {
+  auto equals = text.find('=');
+  auto id = parse_number(text.substr(0, equals)).value_or(0);
+  auto address = raft::parse_address(text.substr(equals + 1));
+  if (id == 0 || id > raft::max_member_id || !address
+      || address->ends_with(":0"))
+    throw std::runtime_error{
+      fmt::format("--address: '{}' is not valid. Expected ID=HOST:PORT", text)};
+  members.resize(std::max<size_t>(members.size(), id));
+  members[id - 1] = *address;
+}
+
+new_cluster_settings plan_recovery(const recover_options& xs,
+                                   const raft::offline::examination& from) {
+  auto skipped = raft::parse_entry_ids(xs.skip_entries);
+  if (!skipped)
+    throw std::runtime_error{"--skip-entries: expected INDEX@TERM,..."};
+  new_cluster_settings result{
+    .data_dir = std::filesystem::absolute(xs.directories.front()),
+    .id = from.survivors.front()->id,
+    .members = from.found.members,
+    .known_index = from.found.known.index,
+    .now = std::chrono::system_clock::now(),
+    .known_term = from.found.known.term,
+    .skipped = *skipped,
+    .sets_aside = true};
+  auto& members = result.members;
+  for (auto& x : xs.addresses)
+    change_address(members, x);
+  for (auto& x : members)
+    if (!x.empty() && std::ranges::count(members, x) > 1)
+      throw std::runtime_error{"--address: two members would be at " + x};
+  if (result.id.value > members.size() || members[result.id.value - 1].empty())
+    throw std::runtime_error{fmt::format(
+      "the first directory is that of member {0}, which the cluster does not "
+      "have. Name another one first, or add --address {0}=HOST:PORT",
+      result.id.value)};
+  return result;
+}
+
+/// Checks that a running store has the keys of `expected`, and takes a write.
+raft::result_of<raft::done> check_trial(const raft::group_actor& group,
+                                        replayed_store& expected) {
+  using raft::offline::await_outcome;
+  auto question = encode_request(hash_store{});
+  auto wanted = expected.store().query(question);
+  auto found = await_outcome(group, raft::request_kind::query, question);
+  auto result = decode_result(found.answer);
+  if (!result || result->hash != decode_result(wanted)->hash)
+    return raft::failure{raft::errc::rejected, "it has other keys"};
+  auto written = await_outcome(group, raft::request_kind::command,
+                               encode(command{.key = "dry-run"}));
+  if (written.code != raft::errc::none)
+    return raft::failure{written.code, "a write has failed: " + written.text};
+  return raft::done{};
+}
+
+int try_recovery(replayed_store& store, new_cluster_settings cfg) {
+  namespace fs = std::filesystem;
+  cfg.data_dir = fs::temp_directory_path() / "kvnode-dry-run-XXXXXX";
+  if (mkdtemp(cfg.data_dir.data()) == nullptr)
+    return complain("cannot create " + cfg.data_dir + ". Set TMPDIR");
+  cfg.id = raft::server_id{1};
+  cfg.members = {raft::offline::trial_address};
+  cfg.skipped = {};
+  raft::result_of<raft::done> result = raft::done{};
+  if (auto made = create_cluster(store, cfg); !made) {
+    result = made.error();
+  } else {
+    caf::actor_system_config actors;
+    raft::configure(actors);
+    caf::actor_system sys{actors};
+    auto make = [] { return std::make_unique<kv_store>(); };
+    result = raft::offline::try_out(
+      sys, cfg.data_dir, {{raft::group_id{1}, {make}}},
+      [&](auto, auto& group) { return check_trial(group, store); });
+  }
+  fs::remove_all(cfg.data_dir);
+  if (!result)
+    return complain("the dry run has failed: " + result.error().text);
+  fmt::print("\nDry run: a member has started with the result, had all {} keys "
+             "and taken a write.\nNothing was changed. To recover, repeat the "
+             "command with --yes instead of --dry-run.\n",
+             store.store().size());
+  return EXIT_SUCCESS;
+}
+
+bool operator_agrees() {
+  if (isatty(STDIN_FILENO) == 0 || isatty(STDOUT_FILENO) == 0)
+    return false;
+  fmt::print("\nType yes to recover: ");
+  std::fflush(stdout);
+  std::string answer;
+  return std::getline(std::cin, answer) && trimmed(answer) == "yes";
+}
+
+int recover_from(const recover_options& xs) {
+  std::set<raft::server_id> lost;
+  for (auto id : xs.lost)
+    lost.emplace(id);
+  auto from = raft::offline::examine(xs.directories, lost).value();
+  fmt::print("{}", describe_findings(from));
+  std::fflush(stdout);
+  auto& found = from.found.groups.front();
+  if (!from.found.refusal.empty())
+    return complain(fmt::format(
+      "recovery is refused: {}{}", from.found.refusal,
+      found.can_live ? "" : ". If it is another program, add --lost ID"));
+  auto cfg = plan_recovery(xs, from);
+  fmt::print("{}", describe_plan(from, cfg));
+  if (!xs.yes && !xs.dry_run && !operator_agrees()) {
+    fmt::print("\nNothing was changed. Add --dry-run to try the plan, or --yes "
+               "to recover.\n");
+    return EXIT_SUCCESS;
+  }
+  std::fflush(stdout);
+  replayed_store store{cfg.skipped};
+  *store.load(*from.survivors[found.best]);
+  if (xs.dry_run)
+    return try_recovery(store, cfg);
+  std::map<raft::server_id, std::string> others;
+  for (size_t i = 1; i < xs.directories.size(); ++i)
+    others.emplace(from.survivors[i]->id,
+                   std::filesystem::absolute(xs.directories[i]));
+  from.survivors.front().reset();
+  auto made = create_cluster(store, cfg).value();
+  fmt::print("{}", describe_next_steps(cfg, made, others));
+  return EXIT_SUCCESS;
+}
+
+} // namespace
+
+int run_recover(const std::vector<std::string>& args) {
+  CLI::App app{"Makes a new cluster of the directories that are left when the "
+               "majority is lost for good.",
+               "kvnode recover"};
+  recover_options xs;
+  describe_recover(app, xs);
+  if (auto status = parse_arguments(app, args))
+    return *status;
+  return app.count("--set-aside-for") > 0 ? set_aside_to_join(xs)
+                                          : recover_from(xs);
+}
+
+} // namespace kvnode
