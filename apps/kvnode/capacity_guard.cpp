@@ -51,7 +51,8 @@ void fit_to_machine(options& to, const machine_memory& memory,
 void fit_to_machine(http_settings& to, const machine_memory& memory) {
   auto share = memory_to_share(memory) / memory_per_buffer;
   scale_down(to.max_pending_bytes, share, 8 * to.limits.max_body);
-  scale_down(to.max_held_bytes, share, 8 * to.limits.max_body);
+  // An answer is copied several times, and grows as JSON.
+  scale_down(to.max_held_bytes, share / 2, 8 * to.limits.max_body);
   scale_down(to.max_all_waiting_bytes, share / 4);
   to.answers = std::make_shared<answer_budget>(to.max_held_bytes,
                                                to.request_timeout);

@@ -104,7 +104,7 @@ TEST_CASE("only a small machine changes the other settings") {
   options opts;
   http_settings http;
   fit_to_machine(opts, {8000 * mib}, empty_disk(9000 * mib));
-  fit_to_machine(http, {8000 * mib});
+  fit_to_machine(http, {9000 * mib});
   CHECK(opts.group.snapshot_bytes == raft::settings{}.snapshot_bytes);
   CHECK(opts.group.max_open_bytes == raft::settings{}.max_open_bytes);
   CHECK(http.max_held_bytes == http_settings{}.max_held_bytes);
@@ -114,7 +114,7 @@ TEST_CASE("only a small machine changes the other settings") {
   CHECK(opts.max_data == 7);
   CHECK(opts.group.snapshot_bytes == 100 * mib);
   CHECK(opts.group.max_open_bytes == 25 * mib);
-  CHECK(http.max_held_bytes == 25 * mib);
+  CHECK(http.max_held_bytes == 25 * mib / 2);
   CHECK(http.max_pending_bytes == 25 * mib);
 }
 

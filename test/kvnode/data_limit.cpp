@@ -62,7 +62,7 @@ TEST_CASE("the smallest memory limits a cluster, and the disks of a majority") {
   auto of_one
     = limits_of_cluster(std::vector<member_limits>{{800 << 20, 80 << 20}});
   CHECK(of_one.history == 10 << 20);
-  CHECK(of_one.result == 200 << 20);
+  CHECK(of_one.result == 100 << 20);
 }
 
 TEST_CASE("a member tells a new limit, but not each change of its disk") {
@@ -145,9 +145,9 @@ TEST_CASE("a snapshot of format 2 is loaded, and has no limit") {
   CHECK(bytes_of(kv.store) == old);
 }
 
-TEST_CASE("one result takes at most a quarter of the limit") {
+TEST_CASE("one result takes at most an eighth of the limit") {
   store_fixture kv;
-  kv.ask(member_card{raft::server_id{1}, "one", "", {68 << 20}});
+  kv.ask(member_card{raft::server_id{1}, "one", "", {136 << 20}});
   for (int i = 0; i < 18; ++i)
     kv.put(std::to_string(i), std::string(1 << 20, 'v'));
   CHECK(kv.run(read_keys{all_keys}).error == store_error::too_much);

@@ -115,13 +115,12 @@ TEST_CASE("a client that writes without end does not exhaust the memory") {
   // The sanitizer reserves terabytes.
   if (has_sanitizer)
     return;
-  size_t memory = short_run() ? 200'000'000 : 400'000'000;
+  size_t memory = 400'000'000;
   temporary_directory home;
   auto program = home.path() + "/kvnode";
-  // Beyond this limit allocations fail, which ends a member. It counts whole stacks.
+  // Beyond this limit allocations fail, which ends a member.
   std::ofstream{program} << fmt::format(
-    "#!/bin/sh\nulimit -d {}\nulimit -s 1024\nexec '{}' \"$@\"\n", memory >> 10,
-    KVNODE_PATH);
+    "#!/bin/sh\nulimit -d {}\nexec '{}' \"$@\"\n", memory >> 10, KVNODE_PATH);
   std::filesystem::permissions(program, std::filesystem::perms::owner_all);
   cluster servers{
     {.members = short_run() ? 1u : 3u, .args = {"--http-threads", "2"}}};

@@ -112,7 +112,8 @@ machine_memory measure_memory() {
   };
   auto ram = static_cast<uint64_t>(sysconf(_SC_PHYS_PAGES))
              * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
-  return {.usable = std::min({ram, limit_of(RLIMIT_DATA),
+  // RLIMIT_DATA also counts the unused parts of stacks and of the heap.
+  return {.usable = std::min({ram, limit_of(RLIMIT_DATA) / 2,
                               memory_of_control_groups(read_system_file)}),
           .address_space = limit_of(RLIMIT_AS)};
 }

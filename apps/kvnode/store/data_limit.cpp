@@ -21,7 +21,7 @@ cluster_limits limits_of_cluster(std::span<const member_limits> members) {
   // A result is copied several times on its way to the client.
   return {.data = data,
           .history = std::max(data / 8, least_history),
-          .result = std::max(smallest / 4, least_result)};
+          .result = std::max(smallest / 8, least_result)};
 }
 
 bool is_up_to_date(const member_limits& told, const member_limits& present) {
