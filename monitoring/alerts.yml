@@ -160,6 +160,20 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} refuses more than one of 100 requests.'
 
+      - alert: KvnodeArchiveStopped
+        expr: time() - kvnode_archive_complete_timestamp_seconds > 600
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The archive of {{ $labels.instance }} lacks the newest writes.'
+
+      - alert: KvnodeArchiveGap
+        expr: increase(kvnode_archive_gaps_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The archive of {{ $labels.instance }} has a gap.'
+
       - alert: KvnodeCertificateExpires
         expr: raft_certificate_expiry_timestamp_seconds - time() < 7 * 24 * 3600
         labels:

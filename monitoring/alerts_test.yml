@@ -403,6 +403,44 @@ tests:
             exp_annotations:
               summary: 'a:1 refuses more than one of 100 requests.'
 
+  - name: KvnodeArchiveStopped
+    interval: 15s
+    input_series:
+      - series: 'kvnode_archive_complete_timestamp_seconds{job="kvnode",instance="a:1"}'
+        values: '0+15x4 60+0x50'
+    alert_rule_test:
+      - alertname: KvnodeArchiveStopped
+        eval_time: 11m
+        exp_alerts: []
+      - alertname: KvnodeArchiveStopped
+        eval_time: 11m15s
+        exp_alerts:
+          - exp_labels:
+              job: kvnode
+              instance: 'a:1'
+              severity: warning
+            exp_annotations:
+              summary: 'The archive of a:1 lacks the newest writes.'
+
+  - name: KvnodeArchiveGap
+    interval: 15s
+    input_series:
+      - series: 'kvnode_archive_gaps_total{job="kvnode",instance="a:1"}'
+        values: '0+0x3 1+0x10'
+    alert_rule_test:
+      - alertname: KvnodeArchiveGap
+        eval_time: 45s
+        exp_alerts: []
+      - alertname: KvnodeArchiveGap
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels:
+              job: kvnode
+              instance: 'a:1'
+              severity: warning
+            exp_annotations:
+              summary: 'The archive of a:1 has a gap.'
+
   - name: KvnodeCertificateExpires
     interval: 15s
     input_series:

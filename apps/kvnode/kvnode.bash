@@ -3,7 +3,7 @@ _kvnode() {
   local current=${COMP_WORDS[COMP_CWORD]} words=
   case ${COMP_WORDS[COMP_CWORD - 1]} in
     --config | --data-dir | --tls-cert | --tls-key | --tls-ca | --tls-client-ca \
-      | --backup-dir | --tokens | --add | --dir | dump | verify)
+      | --backup-dir | --archive-dir | --tokens | --add | --dir | dump | verify)
       mapfile -t COMPREPLY < <(compgen -f -- "$current")
       # Completes directories with a slash, and quotes spaces.
       compopt -o filenames
@@ -20,10 +20,11 @@ _kvnode() {
     *)
       # The first word may be a command, which has options of its own.
       local command=()
-      [[ ${COMP_WORDS[1]} != @(certs|log|recover|token) ]] || command=("${COMP_WORDS[1]}")
+      [[ ${COMP_WORDS[1]} != @(archive|certs|export|log|recover|restore|token) ]] \
+        || command=("${COMP_WORDS[1]}")
       words=$("$1" "${command[@]}" --help 2>/dev/null \
         | sed -nE 's/^  (-h,)?(--[a-z-]+).*/\2/p')
-      ((COMP_CWORD > 1)) || words+=" certs log recover token"
+      ((COMP_CWORD > 1)) || words+=" archive certs export log recover restore token"
       ;;
   esac
   mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")

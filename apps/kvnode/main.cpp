@@ -1,3 +1,4 @@
+#include "kvnode/archive/archiver.hpp"
 #include "kvnode/backup/backup_service.hpp"
 #include "kvnode/capacity_guard.hpp"
 #include "kvnode/etcd/api.hpp"
@@ -458,6 +459,11 @@ int run(options opts, const sigset_t& signals) {
   start_keeper(*group, make_keeper_settings(opts, facts));
   ask_status(sys, *group).wait();
   patience.reset();
+  auto archiver = archive::start_archiver({*group, content}, opts.archive_dir,
+                                          opts.archive_limits, opts.group,
+                                          opts.node.log_lines);
+  if (archiver)
+    http_cfg.more_metrics = [&] { return archiver->metrics(); };
   raft::repeated_task watch{raft::file_check_interval,
                             [&] { refresh(*files, lines); }};
   // Connections wait in the backlog until they are accepted.
@@ -484,6 +490,8 @@ int run(options opts, const sigset_t& signals) {
   // The other signals come from people, who do not want to wait.
   if (signal == SIGTERM && opts.shutdown_delay > 0ms)
     delay_shutdown(opts, *group, http, lines, delay);
+  if (archiver)
+    archiver->finish(http_stop_limit);
   stop(**node, http, std::chrono::steady_clock::now() - since);
   http_cfg.audit->write_counts();
   return EXIT_SUCCESS;

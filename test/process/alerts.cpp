@@ -1,6 +1,7 @@
 // Causes the fault of each alert, and asks Prometheus' own tool whether the alert fires.
 // The members are simulated, since some faults have to last for minutes.
 
+#include "kvnode/archive/archiver.hpp"
 #include "kvnode/requests/answers.hpp"
 #include "kvnode/requests/damage_counts.hpp"
 #include "kvnode/requests/metrics_text.hpp"
@@ -214,6 +215,12 @@ void transfer_leadership(scraped_cluster& x) {
     x.sim.transfer(leader, group, server_id{}, 5s, [](const raft::outcome&) {});
 }
 
+/// The simulated members have no archives.
+void show_archive(scraped_cluster& x,
+                  const kvnode::archive::writer::numbers& counts) {
+  x.http[x.follower()].more = kvnode::archive::archive_metrics(counts);
+}
+
 std::vector<fault> all_faults() {
   return {
     {"KvnodeDown", [](auto& x) { crash(x, x.follower()); }, 2min},
@@ -274,6 +281,16 @@ std::vector<fault> all_faults() {
      },
      1min},
     {"KvnodeRequestsFail", crash_majority, 7min},
+    {"KvnodeArchiveStopped",
+     [](auto& x) { show_archive(x, {.complete_at = raft::wall_time{1min}}); },
+     11min},
+    {"KvnodeArchiveGap",
+     [](auto& x) {
+       show_archive(x, {});
+       x.run_for(scrape_interval);
+       show_archive(x, {.gaps = 1});
+     },
+     1min},
     // Time begins with 1970 for promtool.
     {"KvnodeCertificateExpires",
      [](auto& x) { x.certificates_end = raft::wall_time{7 * 24h}; }, 1min},

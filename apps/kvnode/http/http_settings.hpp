@@ -6,6 +6,7 @@
 #include "kvnode/store/change_source.hpp"
 
 #include <caf/raft/bytes.hpp>
+#include <caf/raft/metrics.hpp>
 #include <caf/raft/time.hpp>
 
 #include <chrono>
@@ -14,6 +15,7 @@
 #include <functional>
 #include <memory>
 #include <string_view>
+#include <vector>
 
 namespace kvnode {
 
@@ -28,6 +30,9 @@ using key_lookup
 
 /// The limits of the HTTP server, and how it runs.
 struct http_settings {
+  /// If set, returns further metrics, on any thread.
+  std::function<std::vector<raft::metric>()> more_metrics;
+
   /// With 1, the node's I/O thread serves all clients. With more, this many
   /// other threads do.
   size_t threads = 1;

@@ -238,6 +238,8 @@ void http_worker::ask_metrics(const http_connection& from, raft::request_id id,
     http.backups = backups->report();
   if (auto& capacity = env_.cfg.routes.capacity)
     http.capacity = capacity->report();
+  if (env_.cfg.more_metrics)
+    http.more = env_.cfg.more_metrics();
   auto writer = raft::spawn_at<metrics_writer>(env_.system,
                                                raft::placement::scheduled);
   raft::post_from_outside(writer,

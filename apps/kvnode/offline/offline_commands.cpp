@@ -2,6 +2,7 @@
 
 #include "kvnode/offline/log_command.hpp"
 #include "kvnode/offline/recover_command.hpp"
+#include "kvnode/offline/restore_command.hpp"
 #include "kvnode/process/log_output.hpp"
 
 #include <CLI/CLI.hpp>
@@ -17,8 +18,9 @@ namespace kvnode {
 std::optional<int> run_offline_command(const std::vector<std::string>& args) {
   using runner = int (*)(const std::vector<std::string>&);
   const std::map<std::string_view, runner> commands{
-    {"log", &run_log_command},
-    {"recover", &run_recover},
+    {"log", &run_log_command}, {"recover", &run_recover},
+    {"archive", &run_archive}, {"export", &run_export},
+    {"restore", &run_restore},
   };
   auto found = args.empty() ? commands.end() : commands.find(args.front());
   if (found == commands.end())

@@ -317,6 +317,20 @@ raft::result_of<raft::settings> make_group(const raw_options& xs) {
   return result;
 }
 
+raft::result_of<raft::done> set_archive(const raw_options& xs, options& to) {
+  if (xs.archive_dir.empty() && (xs.archive_age != 0 || xs.archive_bytes != 0))
+    return bad("--archive-age and --archive-bytes need --archive-dir");
+  to.archive_dir = xs.archive_dir;
+  if (xs.archive_age != 0)
+    to.archive_limits.age = std::chrono::milliseconds(xs.archive_age);
+  if (xs.archive_bytes != 0)
+    to.archive_limits.bytes = xs.archive_bytes;
+  // For `restore --until TIME`.
+  if (!xs.archive_dir.empty())
+    to.group.wall_clock = [] { return std::chrono::system_clock::now(); };
+  return raft::done{};
+}
+
 raft::result_of<parsed_options> make_options(const raw_options& xs) {
   options result;
   auto node = make_node(xs);
@@ -352,6 +366,8 @@ raft::result_of<parsed_options> make_options(const raw_options& xs) {
   result.watch_progress = std::chrono::milliseconds(xs.watch_progress);
   result.tokens = xs.tokens;
   result.group = *group;
+  if (auto ok = set_archive(xs, result); !ok)
+    return ok.error();
   result.http_host = xs.host;
   result.http_port = xs.port;
   result.http_threads = xs.http_threads != 0 ? xs.http_threads

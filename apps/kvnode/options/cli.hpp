@@ -1,5 +1,6 @@
 #pragma once
 
+#include "kvnode/archive/archive_limits.hpp"
 #include "kvnode/backup/backup_schedule.hpp"
 #include "kvnode/process/environment.hpp"
 #include "kvnode/process/log_text.hpp"
@@ -36,6 +37,9 @@ struct options {
   std::chrono::milliseconds shutdown_delay{2500};
   /// The pause between two searches for damage on the disk; zero: none.
   std::chrono::milliseconds scrub_every = std::chrono::hours(1);
+  /// Empty: the log is not archived.
+  std::string archive_dir{};
+  archive::limits archive_limits{};
   bool ckite = false;
   raft::log_level level = raft::log_level::info;
   log_format format = log_format::text;

@@ -76,6 +76,26 @@ void describe_member(CLI::App& app, raw_options& xs) {
     ->capture_default_str();
 }
 
+void describe_archive(CLI::App& app, raw_options& xs) {
+  app
+    .add_option("--archive-dir", xs.archive_dir,
+                "Keep the committed log in this directory, to restore "
+                "any moment; members may share it")
+    ->type_name("DIR")
+    ->transform(path_of("a directory"));
+  app
+    .add_option("--archive-age", xs.archive_age,
+                "How far back the archive reaches: 12h, 30d [7d]")
+    ->type_name("TIME")
+    ->transform(time_up_to_days(3650));
+  app
+    .add_option("--archive-bytes", xs.archive_bytes,
+                "It reaches less far back if it needs more than this")
+    ->type_name("BYTES")
+    ->transform(number_between(1 << 20, uint64_t{1} << 50))
+    ->default_str(std::to_string(archive::limits{}.bytes));
+}
+
 void describe_raft(CLI::App& app, raw_options& xs) {
   app
     .add_option("--election-timeout", xs.election_timeout,
@@ -293,6 +313,7 @@ void describe(CLI::App& app, raw_options& xs) {
   describe_http(app, xs);
   describe_history_and_card(app, xs);
   describe_backups(app, xs);
+  describe_archive(app, xs);
   describe_encryption(app, xs);
   describe_access(app, xs);
   describe_raft(app, xs);
@@ -318,6 +339,11 @@ void describe(CLI::App& app, raw_options& xs) {
   // As CLI11 lists subcommands: cmake/man_page.awk reads this.
   app.footer(
     "Commands:\n"
+    "  restore                     Begin a cluster with a backup or archive\n"
+    "  archive                     Check an archive and list its large "
+    "deletes\n"
+    "  export                      Print the keys of a stopped member or "
+    "backup\n"
     "  certs                       Make certificates for a test cluster\n"
     "  log                         Print or verify the log of a stopped "
     "member\n"

@@ -28,6 +28,11 @@ struct raw_options {
   /// Zero: not given.
   uint64_t http_threads = 0;
   std::string data_dir;
+  std::string archive_dir;
+  /// Zero: not given.
+  uint64_t archive_age = 0;
+  /// Zero: not given.
+  uint64_t archive_bytes = 0;
   std::string journal = "on";
   std::string repair = "on";
   uint64_t scrub_every = options{}.scrub_every / std::chrono::milliseconds(1);

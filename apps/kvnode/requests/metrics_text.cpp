@@ -142,6 +142,7 @@ std::string metrics_text(const raft::status& member, const http_numbers& http) {
   add_damage_metrics(all);
   if (http.capacity)
     add_metrics(all, *http.capacity);
+  all.insert(all.end(), http.more.begin(), http.more.end());
   std::vector<prometheus::MetricFamily> families;
   families.reserve(all.size());
   for (auto& x : all)

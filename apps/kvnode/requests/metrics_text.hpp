@@ -4,6 +4,7 @@
 #include "kvnode/capacity/report.hpp"
 #include "kvnode/requests/http_counters.hpp"
 
+#include <caf/raft/metrics.hpp>
 #include <caf/raft/status.hpp>
 
 #include <cstddef>
@@ -22,6 +23,8 @@ struct http_numbers {
   call_counts calls{};
   std::optional<backup_report> backups{};
   std::optional<capacity_report> capacity{};
+  /// See `http_settings::more_metrics`.
+  std::vector<raft::metric> more{};
 };
 
 /// Returns the metrics of a member in the text format of Prometheus, version

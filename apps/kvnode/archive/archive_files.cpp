@@ -1,0 +1,274 @@
+#include "kvnode/archive/archive_files.hpp"
+
+#include "kvnode/store/key_table.hpp"
+#include "kvnode/text.hpp"
+
+#include <boost/endian/arithmetic.hpp>
+#include <boost/endian/conversion.hpp>
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <system_error>
+#include <tuple>
+#include <utility>
+
+namespace kvnode::archive {
+
+namespace {
+
+/// "kvlog" and the number of the format.
+constexpr uint64_t block_magic = 0x3130'2067'6f6c'766b;
+
+/// The digits of each number in the name of a file.
+constexpr size_t name_digits = 20;
+
+/// Precedes the records of entries, which have checksums of their own.
+struct block_header {
+  using number = boost::endian::little_uint64_t;
+
+  number magic;
+  number cluster;
+  number first;
+  number size;
+  number time;
+  number checksum;
+
+  uint64_t sum() const {
+    return sip_hash({}, {reinterpret_cast<const char*>(this),
+                         offsetof(block_header, checksum)});
+  }
+};
+
+uint64_t nanoseconds_of(raft::wall_time x) {
+  return static_cast<uint64_t>(x.time_since_epoch().count());
+}
+
+raft::wall_time from_nanoseconds(uint64_t x) {
+  return raft::wall_time{raft::timespan{static_cast<int64_t>(x)}};
+}
+
+/// Returns the size of the record at the beginning, or less if it is cut off.
+size_t size_of_record(raft::bytes_view from) {
+  if (from.size() < raft::entry::header_size)
+    return from.size();
+  size_t payload = boost::endian::load_little_u32(
+    reinterpret_cast<const unsigned char*>(from.data()) + sizeof(uint32_t));
+  return std::min(from.size(),
+                  raft::entry::header_size + (payload + 7) / 8 * 8);
+}
+
+/// Gives the entries of a segment up to any damage, while `each` returns true.
+/// @returns The size of the blocks that it has given completely.
+template <class F>
+uint64_t read_segment(const file& segment, raft::cluster_id cluster, F each) {
+  open_file from{segment.path, O_RDONLY};
+  auto index = segment.index;
+  uint64_t result = 0;
+  block_header head{};
+  while (from.read(std::as_writable_bytes(std::span{&head, 1}))
+         && head.magic == block_magic && head.checksum == head.sum()
+         && head.cluster == cluster.value && head.first == index.value
+         && head.size <= segment.size) {
+    auto records = std::make_shared<raft::bytes>(head.size.value());
+    if (!from.read(*records))
+      break;
+    for (raft::bytes_view rest = *records; !rest.empty(); ++index) {
+      auto size = size_of_record(rest);
+      auto x = raft::entry::parse(index, rest.first(size), records);
+      if (!x || !each(*x, from_nanoseconds(head.time)))
+        return result;
+      rest = rest.subspan(size);
+    }
+    result += sizeof(head) + head.size;
+  }
+  return result;
+}
+
+/// Finds the leader's time of each entry, if that leader has put it into the log.
+class leaders_clock {
+public:
+  std::optional<raft::wall_time> time_of(const raft::entry& x) {
+    // Any leader tells the time before an operation, so that says nothing about the
+    // commands after it.
+    if (std::exchange(term_, x.term()) != x.term()
+        || x.kind() == raft::entry_kind::operation)
+      told_.reset();
+    if (auto time = x.time())
+      told_ = time;
+    return told_;
+  }
+
+private:
+  raft::term_t term_;
+  std::optional<raft::wall_time> told_;
+};
+
+} // namespace
+
+// -- the directory ------------------------------------------------------------
+
+uint64_t listing::bytes() const {
+  uint64_t result = 0;
+  for (auto* xs : {&bases, &segments})
+    for (auto& x : *xs)
+      result += x.size;
+  return result;
+}
+
+std::string name_of(std::string_view kind, raft::index_t index,
+                    raft::wall_time time) {
+  return fmt::format("{}-{:0{}}-{:0{}}", kind, index.value, name_digits,
+                     nanoseconds_of(time), name_digits);
+}
+
+listing list(const std::filesystem::path& directory) {
+  listing result;
+  for (auto& x : std::filesystem::directory_iterator{directory}) {
+    auto name = x.path().filename().string();
+    auto kind = name.substr(0, name.find('-'));
+    auto* to = kind == "base"  ? &result.bases
+               : kind == "log" ? &result.segments
+               : kind == "gap" ? &result.gaps
+                               : nullptr;
+    if (to == nullptr || name.size() != name_of(kind, {}, {}).size())
+      continue;
+    auto index = parse_number(name.substr(kind.size() + 1, name_digits));
+    auto time = parse_number(name.substr(name.size() - name_digits));
+    // A running member may remove a file at any time.
+    std::error_code is_gone;
+    auto size = x.file_size(is_gone);
+    if (index && time && !is_gone)
+      to->push_back(
+        {raft::index_t{*index}, from_nanoseconds(*time), x.path(), size});
+  }
+  for (auto* xs : {&result.bases, &result.segments, &result.gaps})
+    std::sort(xs->begin(), xs->end(), [](auto& x, auto& y) {
+      return std::tie(x.index, x.time) < std::tie(y.index, y.time);
+    });
+  return result;
+}
+
+// -- open_file ----------------------------------------------------------------
+
+open_file::open_file(std::filesystem::path path, int flags)
+  : path_(std::move(path)),
+    fd_(::open(path_.c_str(), flags | O_CLOEXEC, S_IRUSR | S_IWUSR)) {
+  if (fd_ < 0)
+    fail("open");
+}
+
+open_file::~open_file() {
+  ::close(fd_);
+}
+
+bool open_file::read(std::span<std::byte> to) {
+  while (!to.empty()) {
+    auto count = ::read(fd_, to.data(), to.size());
+    if (count == 0)
+      return false;
+    if (count > 0)
+      to = to.subspan(static_cast<size_t>(count));
+    else if (errno != EINTR)
+      fail("read");
+  }
+  return true;
+}
+
+void open_file::write(raft::bytes_view from) {
+  while (!from.empty()) {
+    auto count = ::write(fd_, from.data(), from.size());
+    if (count >= 0)
+      from = from.subspan(static_cast<size_t>(count));
+    else if (errno != EINTR)
+      fail("write");
+  }
+}
+
+void open_file::flush() {
+  if (::fsync(fd_) != 0)
+    fail("flush");
+}
+
+bool open_file::try_lock() {
+  if (::flock(fd_, LOCK_EX | LOCK_NB) == 0)
+    return true;
+  if (errno != EWOULDBLOCK)
+    fail("lock");
+  return false;
+}
+
+void open_file::fail(const char* verb) const {
+  auto code = errno;
+  throw std::system_error{code, std::generic_category(),
+                          fmt::format("cannot {} {}", verb, path_.string())};
+}
+
+// -- segments -----------------------------------------------------------------
+
+raft::bytes encode_block(raft::cluster_id cluster, const raft::entries& xs,
+                         raft::wall_time now) {
+  block_header head{.magic = block_magic,
+                    .cluster = cluster.value,
+                    .first = xs.front().index().value,
+                    .size = size_in_bytes(xs),
+                    .time = nanoseconds_of(now),
+                    .checksum = 0};
+  head.checksum = head.sum();
+  auto* first = reinterpret_cast<const std::byte*>(&head);
+  raft::bytes result{first, first + sizeof(head)};
+  result.reserve(sizeof(head) + head.size);
+  for (auto& x : xs)
+    result.insert(result.end(), x.record().begin(), x.record().end());
+  return result;
+}
+
+raft::index_t read_log(const listing& from, raft::cluster_id cluster,
+                       raft::index_t first,
+                       const std::function<bool(const timed_entry&)>& each) {
+  auto& all = from.segments;
+  auto next = first;
+  auto goes_on = true;
+  leaders_clock clock;
+  auto give = [&](const raft::entry& x, raft::wall_time archived) {
+    auto told = clock.time_of(x);
+    if (x.index() < next)
+      return true;
+    goes_on = each({x, told.value_or(archived), told.has_value()});
+    if (goes_on)
+      ++next;
+    return goes_on;
+  };
+  for (size_t i = 0; goes_on && i < all.size() && all[i].index <= next; ++i)
+    if (i + 1 == all.size() || all[i + 1].index > next)
+      read_segment(all[i], cluster, give);
+  return next;
+}
+
+raft::index_t last_index(const listing& of, raft::cluster_id cluster) {
+  raft::index_t result;
+  if (!of.segments.empty())
+    result = read_log(of, cluster, of.segments.back().index,
+                      [](auto&) { return true; })
+             - 1;
+  if (!of.gaps.empty())
+    result = std::max(result, of.gaps.back().index);
+  return result;
+}
+
+uint64_t unread_bytes(const listing& of, raft::cluster_id cluster) {
+  if (of.segments.empty())
+    return 0;
+  auto& last = of.segments.back();
+  auto intact = read_segment(last, cluster, [](auto&, auto) { return true; });
+  return last.size - std::min(last.size, intact);
+}
+
+} // namespace kvnode::archive

@@ -1,0 +1,61 @@
+#include "kvnode/archive/archive_rules.hpp"
+
+#include <algorithm>
+
+namespace kvnode::archive {
+
+namespace {
+
+constexpr int bases_within_limits = 4;
+
+/// One of them may be damaged, or newer than the accident.
+constexpr size_t least_bases = 2;
+
+} // namespace
+
+bool has_current_base(const listing& xs) {
+  return !xs.bases.empty()
+         && (xs.gaps.empty() || xs.gaps.back().index <= xs.bases.back().index);
+}
+
+bool is_base_due(const listing& xs, const limits& kept, raft::index_t last,
+                 raft::wall_time now) {
+  if (!has_current_base(xs))
+    return true;
+  auto& base = xs.bases.back();
+  uint64_t grown = 0;
+  for (auto& x : xs.segments)
+    grown += x.index > base.index ? x.size : 0;
+  return last > base.index
+         && (now - base.time >= kept.age / bases_within_limits
+             || grown >= std::max(kept.bytes / bases_within_limits, base.size));
+}
+
+std::vector<file> expired_files(const listing& xs, const limits& kept,
+                                raft::wall_time now) {
+  std::vector<file> result;
+  auto bytes = xs.bytes();
+  auto remove = [&](const file& x) {
+    result.push_back(x);
+    bytes -= x.size;
+  };
+  size_t segment = 0;
+  size_t gap = 0;
+  for (size_t base = 0; base < xs.bases.size(); ++base) {
+    auto oldest = xs.bases[base].index;
+    for (; segment + 1 < xs.segments.size()
+           && xs.segments[segment + 1].index <= oldest + 1;
+         ++segment)
+      remove(xs.segments[segment]);
+    for (; gap < xs.gaps.size() && xs.gaps[gap].index < oldest; ++gap)
+      result.push_back(xs.gaps[gap]);
+    // A base is needed for all moments before the next one.
+    if (xs.bases.size() - base <= least_bases
+        || (bytes <= kept.bytes && now - xs.bases[base + 1].time <= kept.age))
+      break;
+    remove(xs.bases[base]);
+  }
+  return result;
+}
+
+} // namespace kvnode::archive

@@ -1,0 +1,244 @@
+#include "kvnode/archive/archive_writer.hpp"
+
+#include "kvnode/archive/archive_rules.hpp"
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+namespace kvnode::archive {
+
+namespace {
+
+/// A start reads the last segment.
+constexpr uint64_t largest_segment = 16 << 20;
+
+constexpr uint64_t segments_within_limit = 16;
+
+// The pauses after a base has failed.
+constexpr raft::timespan shortest_base_pause = std::chrono::seconds(1);
+constexpr raft::timespan longest_base_pause = std::chrono::seconds(60);
+
+constexpr auto unfinished_base = "unfinished-base";
+
+void flush_directory(const std::filesystem::path& path) {
+  open_file{path, O_RDONLY | O_DIRECTORY}.flush();
+}
+
+} // namespace
+
+/// After a failure, only the files tell what was stored. So it opens them again.
+template <class F>
+void writer::attempt(raft::wall_time now, F f) {
+  try {
+    f();
+  } catch (const std::exception& ex) {
+    std::error_code ignored;
+    if (segment_ && segment_bytes_ == 0)
+      std::filesystem::remove(segment_->path(), ignored);
+    segment_.reset();
+    if (!is_writing_base_)
+      lock_.reset();
+    next_ = {};
+    last_known_.reset();
+    openings_.last = now;
+    // The names of files differ from one attempt to the next.
+    auto* error = dynamic_cast<const std::system_error*>(&ex);
+    std::string kind = error != nullptr ? error->code().message() : ex.what();
+    if (std::exchange(problem_, kind) != kind)
+      cfg_.say(raft::log_level::error,
+               fmt::format("the archive is not written: {}. Retrying",
+                           ex.what()));
+  }
+}
+
+void writer::take(applied_page page, raft::wall_time now) {
+  attempt(now, [&] {
+    if (!next_ && !open(page, now))
+      return;
+    if (last_known_)
+      compare_last(page);
+    if (!page.content.empty() && page.content.front().index() == next_) {
+      append(page.content, now);
+    } else if (next_ < page.oldest && next_ <= page.applied) {
+      ++counts_.gaps;
+      cfg_.say(raft::log_level::warning,
+               fmt::format("the archive lacks entries {} to {}, since a "
+                           "snapshot has replaced the log. It goes on with a "
+                           "new base",
+                           next_.value, page.applied.value));
+      skip_to(page.applied, now);
+    }
+    if (tidyings_.is_due(now))
+      tidy(now);
+  });
+  if (flushes_.is_due(now))
+    flush(now);
+  if (is_standing_by_ || (next_ > page.applied && has_current_base(files_)))
+    counts_.complete_at = now;
+}
+
+void writer::flush(raft::wall_time now) {
+  if (!segment_ || is_flushed_)
+    return;
+  flushes_.last = now;
+  attempt(now, [&] {
+    segment_->flush();
+    is_flushed_ = true;
+    if (!std::exchange(problem_, {}).empty())
+      cfg_.say(raft::log_level::info, "the archive is written again");
+  });
+}
+
+bool writer::open(const applied_page& page, raft::wall_time now) {
+  if (!page.cluster || !page.applied || is_writing_base_
+      || !openings_.is_due(now))
+    return false;
+  openings_.last = now;
+  auto has_stood_by = std::exchange(is_standing_by_, false);
+  cluster_ = page.cluster;
+  path_ = std::filesystem::path{cfg_.directory} / to_string(cluster_);
+  if (std::filesystem::create_directories(path_)) {
+    std::filesystem::permissions(path_, std::filesystem::perms::owner_all);
+    flush_directory(cfg_.directory);
+  }
+  is_standing_by_ = !lock_.emplace(path_ / "lock", O_RDWR | O_CREAT).try_lock();
+  if (is_standing_by_) {
+    if (!has_stood_by)
+      cfg_.say(raft::log_level::info,
+               fmt::format("another member writes the archive in {}; this one "
+                           "takes over when it stops",
+                           path_.string()));
+    return false;
+  }
+  std::filesystem::remove(path_ / unfinished_base);
+  files_ = list(path_);
+  // The last process may have ended before it flushed.
+  if (!files_.segments.empty())
+    open_file{files_.segments.back().path, O_RDONLY}.flush();
+  if (auto last = last_index(files_, cluster_))
+    next_ = last + 1;
+  else
+    skip_to(page.applied, now);
+  read_log(files_, cluster_, next_ - 1, [this](const timed_entry& x) {
+    last_known_ = x.entry;
+    return false;
+  });
+  if (problem_.empty())
+    cfg_.say(raft::log_level::info,
+             fmt::format("archiving the log in {} from entry {} on",
+                         path_.string(), next_.value));
+  tidy(now);
+  return true;
+}
+
+/// A cluster that is started from old copies of all its directories keeps its id, and
+/// uses indexes again. Its log must not continue the one that it has abandoned.
+void writer::compare_last(applied_page& page) {
+  auto& xs = page.content;
+  if (!xs.empty() && xs.front().index() == last_known_->index()) {
+    // The archive has skipped entries without their content.
+    auto is_skipped = last_known_->kind() == raft::entry_kind::noop
+                      && last_known_->payload().empty();
+    if (is_skipped
+          ? xs.front().term() != last_known_->term()
+          : !std::ranges::equal(xs.front().record(), last_known_->record()))
+      throw std::runtime_error{fmt::format(
+        "{} has another entry {} than this member. Move that directory aside",
+        path_.string(), next_.value - 1)};
+    xs.erase(xs.begin());
+    last_known_.reset();
+  } else if (page.oldest >= next_) {
+    last_known_.reset();
+  }
+}
+
+/// The file for the gap comes first, so that a later process knows of it, too.
+void writer::skip_to(raft::index_t last, raft::wall_time now) {
+  close_segment();
+  open_file{path_ / name_of("gap", last, now), O_WRONLY | O_CREAT}.flush();
+  flush_directory(path_);
+  next_ = last + 1;
+  tidy(now);
+}
+
+void writer::append(raft::entries& xs, raft::wall_time now) {
+  if (!cfg_.skipped.empty())
+    for (auto& x : xs)
+      if (x.kind() == raft::entry_kind::command
+          && cfg_.skipped.contains(x.id()))
+        x = raft::entry::make(x.index(), x.term(), raft::entry_kind::noop, {});
+  if (!segment_) {
+    segment_bytes_ = 0;
+    segment_.emplace(path_ / name_of("log", next_, now),
+                     O_WRONLY | O_CREAT | O_EXCL);
+    flush_directory(path_);
+  }
+  auto block = encode_block(cluster_, xs, now);
+  segment_->write(block);
+  segment_bytes_ += block.size();
+  is_flushed_ = false;
+  next_ = xs.back().index() + 1;
+  if (segment_bytes_
+      >= std::min(largest_segment, cfg_.kept.bytes / segments_within_limit))
+    close_segment();
+}
+
+void writer::close_segment() {
+  if (segment_)
+    segment_->flush();
+  segment_.reset();
+}
+
+void writer::tidy(raft::wall_time now) {
+  tidyings_.last = now;
+  if (!exists(lock_->path()) || (segment_ && !exists(segment_->path())))
+    throw std::runtime_error{"files in " + path_.string() + " were removed"};
+  files_ = list(path_);
+  if (auto xs = expired_files(files_, cfg_.kept, now); !xs.empty()) {
+    for (auto& x : xs)
+      std::filesystem::remove(x.path);
+    files_ = list(path_);
+  }
+  counts_.bytes = files_.bytes();
+}
+
+std::optional<std::filesystem::path> writer::begin_base(raft::wall_time now) {
+  if (!next_ || is_writing_base_ || !failed_bases_.is_due(now)
+      || !is_base_due(files_, cfg_.kept, next_ - 1, now))
+    return std::nullopt;
+  is_writing_base_ = true;
+  return path_ / unfinished_base;
+}
+
+void writer::end_base(const raft::result_of<raft::index_t>& index,
+                      raft::wall_time now) {
+  is_writing_base_ = false;
+  if (!index) {
+    // A single failure is normal, as when a new cluster switches its version.
+    auto is_first = !std::exchange(failed_bases_.last, now);
+    failed_bases_.pause = std::clamp(2 * failed_bases_.pause,
+                                     shortest_base_pause, longest_base_pause);
+    return cfg_.say(is_first ? raft::log_level::info : raft::log_level::error,
+                    fmt::format("cannot write a base of the archive: {}. "
+                                "Retrying",
+                                index.error().text));
+  }
+  failed_bases_ = {};
+  attempt(now, [&] {
+    std::filesystem::rename(path_ / unfinished_base,
+                            path_ / name_of("base", *index, now));
+    flush_directory(path_);
+    cfg_.say(raft::log_level::info,
+             fmt::format("the archive has a base at entry {}", index->value));
+    // Then the log before the base can be removed by itself.
+    close_segment();
+    tidy(now);
+  });
+}
+
+} // namespace kvnode::archive

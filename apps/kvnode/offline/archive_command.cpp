@@ -1,0 +1,134 @@
+#include "kvnode/offline/offline_commands.hpp"
+#include "kvnode/offline/restore_command.hpp"
+#include "kvnode/offline/saved_state.hpp"
+#include "kvnode/options/option_values.hpp"
+#include "kvnode/process/log_output.hpp"
+#include "kvnode/text.hpp"
+
+#include <CLI/CLI.hpp>
+#include <fmt/format.h>
+
+#include <cstdlib>
+
+namespace kvnode {
+
+namespace {
+
+/// Replays an archive, and prints its bases, its holes and the wanted entries.
+struct archive_tour {
+  uint64_t least_deletes = 10;
+  /// If set, the wanted entries are those that change such a key.
+  std::optional<std::string> prefix;
+  bool has_found_damage = false;
+
+  void show(const archived_cluster& from) {
+    fmt::print("Cluster {} in {}, {} bytes\n", to_string(from.id),
+               on_one_line(from.path.string()), from.files.bytes());
+    // A member may append meanwhile.
+    auto last = archive::last_index(from.files, from.id);
+    raft::index_t next;
+    for (auto& base : from.files.bases) {
+      // Each base is loaded, since a restore may need any of them.
+      auto store = load_base(from, base);
+      if (!store) {
+        has_found_damage = true;
+        fmt::print("Damaged: {}\n", on_one_line(store.error().text));
+      } else if (base.index >= next) {
+        if (next && next < base.index)
+          show_hole(from, next, base.index - 1);
+        fmt::print("{}  {}  first state, {} keys\n", exact_time(base.time),
+                   base.index.value, store->state().live().size());
+        next = show_log(from, base, *store);
+      }
+    }
+    if (next && next <= last)
+      show_hole(from, next, last);
+    if (auto text = describe_unread_end(from); !text.empty())
+      fmt::print("{}\n", on_one_line(text));
+  }
+
+  void show_hole(const archived_cluster& from, raft::index_t first,
+                 raft::index_t last) {
+    auto& gaps = from.files.gaps;
+    auto is_gap = std::any_of(gaps.begin(), gaps.end(), [&](auto& x) {
+      return x.index >= first && x.index <= last + 1;
+    });
+    has_found_damage = has_found_damage || !is_gap;
+    fmt::print("Revisions {} to {} cannot be restored: {}\n", first.value,
+               last.value,
+               is_gap ? "entries were gone before they were archived"
+                      : "a file is damaged or missing");
+  }
+
+  /// @returns The first entry that is missing.
+  raft::index_t show_log(const archived_cluster& from,
+                         const archive::file& base,
+                         replayed_store& store) const {
+    auto time = base.time;
+    auto next = archive::read_log(from.files, from.id, base.index + 1,
+                                  [&](const archive::timed_entry& x) {
+                                    *store.apply(x.entry);
+                                    show_entry(x, store);
+                                    time = x.time;
+                                    return true;
+                                  });
+    fmt::print("{}  {}  last state, {} keys\n", exact_time(time),
+               next.value - 1, store.state().live().size());
+    return next;
+  }
+
+  void show_entry(const archive::timed_entry& x,
+                  const replayed_store& store) const {
+    uint64_t deletes = 0;
+    uint64_t puts = 0;
+    std::string first;
+    auto count = [&](const key_change& y) {
+      if (prefix ? !y.now.key.starts_with(*prefix) : !y.is_delete())
+        return;
+      if (deletes + puts == 0)
+        first = y.now.key;
+      ++(y.is_delete() ? deletes : puts);
+    };
+    store.changes().read(x.entry.index(), count, [] { return true; });
+    if (deletes + puts < (prefix ? 1 : least_deletes))
+      return;
+    fmt::print("{}  {}  deletes {}{} keys, first '{}'. Before it: --until {}\n",
+               exact_time(x.time), x.entry.index().value, deletes,
+               puts > 0 ? fmt::format(" and writes {}", puts) : "",
+               on_one_line(first), x.entry.index().value - 1);
+  }
+};
+
+} // namespace
+
+int run_archive(const std::vector<std::string>& args) {
+  CLI::App app{"Checks an archive, and lists what it covers and its large "
+               "deletes",
+               "kvnode archive"};
+  std::string path;
+  archive_tour tour;
+  app.add_option("directory", path, "An --archive-dir")
+    ->type_name("DIR")
+    ->required();
+  auto* deletes = app
+                    .add_option("--deletes", tour.least_deletes,
+                                "List the entries that delete at least N keys")
+                    ->type_name("N")
+                    ->transform(number_between(1, uint64_t{1} << 40))
+                    ->capture_default_str();
+  app
+    .add_option("--prefix", tour.prefix,
+                "Instead, list all that change a key which begins with this")
+    ->type_name("TEXT")
+    ->excludes(deletes);
+  if (auto status = parse_arguments(app, args))
+    return *status;
+  auto found = find_archives(path);
+  if (found.empty())
+    return complain(path + " is no archive, or has no base yet");
+  for (auto& x : found)
+    tour.show(x);
+  return tour.has_found_damage ? EXIT_FAILURE : EXIT_SUCCESS;
+}
+
+} // namespace kvnode

@@ -1,0 +1,224 @@
+#include "kvnode/offline/saved_state.hpp"
+
+#include "backup_file/backup_file.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <stdexcept>
+#include <utility>
+
+namespace kvnode {
+
+namespace {
+
+[[noreturn]] void not_covered(const archived_cluster& from,
+                              const std::string& reason) {
+  throw std::runtime_error{
+    fmt::format("{}. 'kvnode archive {}' shows what the archive covers", reason,
+                from.path.string())};
+}
+
+backup_file::summary read_backup(const std::filesystem::path& path,
+                                 replayed_store& to) {
+  auto loader = to.store().loader();
+  // Damage is the likelier cause of wrong content, and shows only at the end.
+  std::exception_ptr refusal;
+  auto result = backup_file::read(path.string(), [&](std::string_view x) {
+    try {
+      if (!refusal)
+        loader->write(raft::as_bytes(x));
+    } catch (const std::runtime_error&) {
+      refusal = std::current_exception();
+    }
+  });
+  if (refusal)
+    std::rethrow_exception(refusal);
+  loader->finish();
+  return result;
+}
+
+void add_if_archive(std::vector<archived_cluster>& to,
+                    const std::filesystem::path& path) {
+  auto name = weakly_canonical(path).filename().string();
+  raft::cluster_id id;
+  std::from_chars(name.data(), name.data() + name.size(), id.value, 16);
+  if (name != to_string(id) || !is_directory(path))
+    return;
+  if (auto files = archive::list(path); !files.bases.empty())
+    to.push_back({id, path, std::move(files)});
+}
+
+/// Returns the last revision up to a time. An entry with only the time of its archiving
+/// may be older than that, so the search goes on after it.
+raft::index_t revision_at(const archived_cluster& from, raft::wall_time until,
+                          std::vector<std::string>& findings) {
+  auto& bases = from.files.bases;
+  auto base = std::find_if(bases.rbegin(), bases.rend(),
+                           [&](auto& x) { return x.time <= until; });
+  if (base == bases.rend())
+    not_covered(from, "the archive begins at " + exact_time(bases[0].time));
+  auto result = base->index;
+  auto reached = base->time;
+  std::optional<archive::timed_entry> later;
+  auto look_at = [&](const archive::timed_entry& x) {
+    if (x.entry.kind() != raft::entry_kind::command)
+      return true;
+    if (x.time <= until) {
+      result = x.entry.index();
+      reached = x.time;
+      later.reset();
+    } else if (!later) {
+      later = x;
+    }
+    return x.time <= until || !x.has_leaders_time;
+  };
+  archive::read_log(from.files, from.id, base->index + 1, look_at);
+  if (!later)
+    not_covered(from, fmt::format("the archive does not tell what happened "
+                                  "between {} and that time. For the state "
+                                  "before, use --until {}",
+                                  exact_time(reached), result.value));
+  findings.push_back(
+    fmt::format("The first command that is left out is entry {}, {} at {}.",
+                later->entry.index().value,
+                later->has_leaders_time ? "appended" : "archived",
+                exact_time(later->time)));
+  return result;
+}
+
+/// Replays from the newest intact base that is not after `until`.
+replayed_store replay(const archived_cluster& from, raft::index_t until,
+                      std::vector<std::string>& findings) {
+  auto& bases = from.files.bases;
+  std::string damage;
+  for (auto base = bases.rbegin(); base != bases.rend(); ++base) {
+    if (base->index > until)
+      continue;
+    auto result = load_base(from, *base);
+    if (!result) {
+      damage += result.error().text + ". ";
+      findings.push_back("Passed over " + result.error().text + ".");
+      continue;
+    }
+    auto next = archive::read_log(from.files, from.id, base->index + 1,
+                                  [&](auto& x) {
+                                    if (x.entry.index() > until)
+                                      return false;
+                                    *result->apply(x.entry);
+                                    return true;
+                                  });
+    if (next <= until)
+      not_covered(from, fmt::format("{}entry {} is missing or damaged. For the "
+                                    "state before it, use --until {}",
+                                    damage, next.value, next.value - 1));
+    return std::move(*result);
+  }
+  not_covered(from, fmt::format("{}the archive has no base up to revision {}",
+                                damage, until.value));
+}
+
+saved_state load_archive(const archived_cluster& from,
+                         const std::optional<moment>& until) {
+  saved_state result;
+  result.known_index = std::max(archive::last_index(from.files, from.id),
+                                from.files.bases.back().index);
+  auto last = result.known_index;
+  if (auto* time = until ? std::get_if<raft::wall_time>(&*until) : nullptr)
+    last = revision_at(from, *time, result.findings);
+  else if (until)
+    last = std::get<raft::index_t>(*until);
+  if (last > result.known_index)
+    not_covered(from, fmt::format("the archive ends with entry {}",
+                                  result.known_index.value));
+  result.store = replay(from, last, result.findings);
+  auto& state = result.store.state();
+  result.findings.insert(
+    result.findings.begin(),
+    fmt::format("Archive of cluster {}, up to entry {} of {}: revision {}, {} "
+                "keys.",
+                to_string(from.id), last.value, result.known_index.value,
+                state.history.bounds().newest.value, state.live().size()));
+  if (auto text = until ? "" : describe_unread_end(from); !text.empty())
+    result.findings.push_back(text);
+  return result;
+}
+
+saved_state load_backup(const std::filesystem::path& path) {
+  saved_state result;
+  auto about = read_backup(path, result.store);
+  result.known_index = raft::index_t{std::max(about.index, about.revision)};
+  result.findings = {fmt::format(
+    "Backup of cluster {}, taken at {}: revision {}, {} keys.",
+    to_string(raft::cluster_id{about.cluster}),
+    exact_time(raft::wall_time{std::chrono::microseconds{about.time}}),
+    about.revision, about.keys)};
+  return result;
+}
+
+} // namespace
+
+std::vector<archived_cluster> find_archives(const std::filesystem::path& path) {
+  std::vector<archived_cluster> result;
+  if (!is_directory(path))
+    return result;
+  add_if_archive(result, path);
+  for (auto& x : std::filesystem::directory_iterator{path})
+    add_if_archive(result, x.path());
+  std::sort(result.begin(), result.end(), [](auto& x, auto& y) {
+    return x.files.bases[0].time < y.files.bases[0].time;
+  });
+  return result;
+}
+
+raft::result_of<replayed_store> load_base(const archived_cluster& from,
+                                          const archive::file& base) {
+  try {
+    replayed_store result;
+    auto about = read_backup(base.path, result);
+    if (about.cluster != from.id.value || about.index != base.index.value)
+      throw std::runtime_error{"it is of another cluster or entry"};
+    return result;
+  } catch (const std::runtime_error& ex) {
+    return raft::failure{raft::errc::storage_failed,
+                         fmt::format("the base at entry {}: {}",
+                                     base.index.value, ex.what())};
+  }
+}
+
+std::string describe_unread_end(const archived_cluster& of) {
+  auto unread = archive::unread_bytes(of.files, of.id);
+  if (unread == 0)
+    return {};
+  return fmt::format("The last {} bytes of {} are unfinished or damaged.",
+                     unread, of.files.segments.back().path.string());
+}
+
+saved_state load_saved_state(const std::filesystem::path& path,
+                             const std::optional<moment>& until) {
+  if (!is_directory(path)) {
+    if (until)
+      throw std::runtime_error{fmt::format(
+        "--until needs the directory of an archive, which {} is not",
+        path.string())};
+    return load_backup(path);
+  }
+  auto found = find_archives(path);
+  if (found.empty())
+    throw std::runtime_error{fmt::format(
+      "{} is neither a backup nor an archive with a base. For the data "
+      "directory of a member, see 'kvnode recover --help'",
+      path.string())};
+  if (found.size() == 1)
+    return load_archive(found.front(), until);
+  std::string choice;
+  for (auto& x : found)
+    choice += fmt::format("{} {} (from {})", choice.empty() ? ":" : ",",
+                          x.path.string(), exact_time(x.files.bases[0].time));
+  throw std::runtime_error{
+    "the archive has several clusters. Name the directory of one" + choice};
+}
+
+} // namespace kvnode

@@ -1,0 +1,50 @@
+#pragma once
+
+// Loads a store from a backup or an archive. All functions throw `std::runtime_error`
+// with a line for the operator if they cannot.
+
+#include "kvnode/archive/archive_files.hpp"
+#include "kvnode/offline/moment.hpp"
+#include "kvnode/offline/replayed_store.hpp"
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace kvnode {
+
+/// The part of an archive that belongs to one cluster.
+struct archived_cluster {
+  raft::cluster_id id;
+  std::filesystem::path path;
+  archive::listing files;
+};
+
+/// Returns the clusters that have a base in an `--archive-dir`, the oldest first, or the
+/// one whose directory this is. There are none in any other file or directory.
+std::vector<archived_cluster> find_archives(const std::filesystem::path& path);
+
+/// Loads one of the bases of a cluster.
+/// @returns The reason if it is damaged.
+raft::result_of<replayed_store> load_base(const archived_cluster& from,
+                                          const archive::file& base);
+
+/// Returns a line for the operator if the log does not end with an intact entry.
+std::string describe_unread_end(const archived_cluster& of);
+
+struct saved_state {
+  replayed_store store;
+  /// The highest index that the source knows of, also after the chosen moment.
+  raft::index_t known_index;
+  /// Lines for the operator: which state this is.
+  std::vector<std::string> findings;
+};
+
+/// Loads a backup, or replays an archive.
+/// @param until The last revision or time to include; the end of the archive if empty.
+///              It is refused unless the archive has every entry up to there.
+saved_state load_saved_state(const std::filesystem::path& path,
+                             const std::optional<moment>& until);
+
+} // namespace kvnode

@@ -1,0 +1,372 @@
+// Archives of a scripted member, and what can be restored from them.
+
+#include "kvnode/archive/archive_rules.hpp"
+#include "kvnode/support/archive_fixture.hpp"
+#include "kvnode/support/kv_fixture.hpp"
+
+#include <caf/raft/data/operation.hpp>
+
+using namespace kvnode;
+using namespace kvnode::testing;
+using namespace std::chrono_literals;
+
+namespace {
+
+namespace fs = std::filesystem;
+
+using raft::entry_kind;
+
+constexpr raft::wall_time start{1'000'000'000s};
+
+/// Begins with entry 1, and an archive with a base at that entry.
+struct archived_member {
+  explicit archived_member(archive::limits limits = {}) : kept(limits) {
+    add(entry_kind::noop, {});
+    restart();
+    archive();
+  }
+
+  void add(entry_kind kind, const bytes& payload) {
+    log.push_back(raft::entry::make(last() + 1, term, kind, payload));
+    REQUIRE(store.apply(log.back()));
+  }
+
+  void put(std::string_view key) {
+    add(entry_kind::command, encode(command{.key = key}));
+  }
+
+  void tell_time(raft::wall_time x) {
+    log.push_back(raft::entry::make(last() + 1, term, x));
+  }
+
+  index_t last() const {
+    return index_t{log.size()};
+  }
+
+  void restart(std::set<raft::entry_id> skipped = {}) {
+    writer.emplace(settings(std::move(skipped)));
+  }
+
+  archive::settings settings(std::set<raft::entry_id> skipped = {}) {
+    return {home.path, kept, std::move(skipped),
+            [this](auto, const std::string& x) { said += x + '\n'; }};
+  }
+
+  void copy(archive::writer& to) {
+    archive::applied_page page{cluster, last(), oldest};
+    if (auto first = to.next(); first >= oldest && first <= last())
+      page.content.assign(log.begin() + static_cast<long>(first.value - 1),
+                          log.end());
+    to.take(std::move(page), now += 1ms);
+  }
+
+  /// Brings the archive up to date.
+  void archive() {
+    copy(*writer);
+    copy(*writer);
+    if (auto path = writer->begin_base(now)) {
+      write_base(*path, cluster, last(), bytes_of(store.store()));
+      writer->end_base(last(), now);
+    }
+  }
+
+  /// Adds a key for each letter, and archives each by itself.
+  void put_each(std::string_view letters) {
+    for (size_t i = 0; i < letters.size(); ++i) {
+      put(letters.substr(i, 1));
+      archive();
+    }
+  }
+
+  archive::listing files() const {
+    return archive::list(fs::path{home.path} / to_string(cluster));
+  }
+
+  /// Returns the restored keys one after the other, or "!" and the complaint.
+  std::string keys_at(std::optional<moment> until = {}) const {
+    try {
+      auto saved = load_saved_state(home.path, until);
+      std::string result;
+      for (auto at = saved.store.state().live().from(""); at.get(); at.next())
+        result += at.get()->name();
+      return result;
+    } catch (const std::runtime_error& ex) {
+      return std::string{"!"} + ex.what();
+    }
+  }
+
+  archive_home home;
+  archive::limits kept;
+  raft::cluster_id cluster{0xabc};
+  raft::term_t term{1};
+  raft::entries log;
+  index_t oldest{1};
+  replayed_store store;
+  raft::wall_time now = start;
+  std::string said;
+  std::optional<archive::writer> writer;
+};
+
+void flip_bit(const fs::path& path, uint64_t position) {
+  std::fstream file{path, std::ios::in | std::ios::out | std::ios::binary};
+  auto at = static_cast<std::streamoff>(position);
+  auto old = file.seekg(at).get();
+  file.seekp(at).put(static_cast<char>(old ^ (1 << position % 8)));
+}
+
+using doctest::Contains;
+
+doctest::String text(const std::string& x) {
+  return x.c_str();
+}
+
+} // namespace
+
+TEST_CASE_FIXTURE(archived_member, "an archive gives each of its revisions") {
+  put_each("abc");
+  CHECK(keys_at(index_t{1}).empty());
+  CHECK(keys_at(index_t{3}) == "ab");
+  CHECK(keys_at() == "abc");
+  CHECK(text(keys_at(index_t{5})) == Contains{"ends with entry 4"});
+  CHECK(fs::status(files().segments.at(0).path).permissions()
+        == (fs::perms::owner_read | fs::perms::owner_write));
+}
+
+TEST_CASE("an archive goes on wherever a crash has cut it off") {
+  for (uint64_t size = 0;; size += 7) {
+    archived_member x;
+    x.put_each("ab");
+    auto segment = x.files().segments.at(0);
+    if (size > segment.size)
+      break;
+    fs::resize_file(segment.path, size);
+    x.restart();
+    x.put_each("c");
+    CHECK(x.keys_at() == "abc");
+    CHECK(x.files().bases.size() == 1);
+  }
+}
+
+TEST_CASE_FIXTURE(archived_member, "no flipped bit of a segment is restored") {
+  put_each("ab");
+  restart();
+  put_each("c");
+  auto segment = files().segments.at(0);
+  for (uint64_t i = 0; i < segment.size; ++i) {
+    flip_bit(segment.path, i);
+    CHECK(text(keys_at()) == Contains{"is missing or damaged"});
+    flip_bit(segment.path, i);
+  }
+  CHECK(keys_at() == "abc");
+}
+
+TEST_CASE_FIXTURE(archived_member, "a damaged end is named") {
+  put_each("ab");
+  auto segment = files().segments.at(0);
+  flip_bit(segment.path, segment.size - 1);
+  CHECK(keys_at() == "a");
+  CHECK(text(load_saved_state(home.path, {}).findings.back())
+        == Contains{"unfinished or damaged"});
+}
+
+TEST_CASE_FIXTURE(archived_member, "a gap is logged and never crossed") {
+  put_each("a");
+  put("b");
+  put("c");
+  oldest = last() + 1;
+  copy(*writer);
+  CHECK(text(said) == Contains{"lacks entries 3 to 4"});
+  CHECK(writer->counts().gaps == 1);
+  put("d");
+  copy(*writer);
+  CHECK(writer->counts().complete_at < now);
+  CHECK(text(keys_at()) == Contains{"use --until 2"});
+  // The next process knows that a base is missing.
+  restart();
+  archive();
+  put_each("e");
+  CHECK(writer->counts().complete_at == now);
+  CHECK(keys_at(index_t{2}) == "a");
+  CHECK(text(keys_at(index_t{4})) == Contains{"entry 3 is missing"});
+  CHECK(keys_at() == "abcde");
+}
+
+TEST_CASE_FIXTURE(archived_member, "an older base replaces a damaged one") {
+  put_each("a");
+  now += kept.age / 2;
+  put_each("bc");
+  REQUIRE(files().bases.size() == 2);
+  flip_bit(files().bases[1].path, 100);
+  CHECK(keys_at() == "abc");
+  flip_bit(files().bases[0].path, 100);
+  CHECK(text(keys_at()) == Contains{"the base at entry 1"});
+}
+
+TEST_CASE_FIXTURE(archived_member, "times are the leader's if it tells them") {
+  for (auto [key, after] : {std::pair{"a", 10s}, {"b", 20s}, {"c", 30s}}) {
+    tell_time(start + after);
+    put(key);
+  }
+  now += 1h;
+  archive();
+  CHECK(keys_at(start + 5s).empty());
+  CHECK(keys_at(start + 20s - 1ns) == "a");
+  CHECK(keys_at(start + 20s) == "ab");
+  CHECK(text(keys_at(start - 1s)) == Contains{"the archive begins at"});
+  CHECK(text(keys_at(start + 31s)) == Contains{"use --until 7"});
+}
+
+TEST_CASE_FIXTURE(archived_member, "other leaders' entries get a later time") {
+  tell_time(start + 1s);
+  SUBCASE("in another term") {
+    ++term;
+  }
+  SUBCASE("after an operation") {
+    add(entry_kind::operation,
+        raft::encode_operation({raft::op::switch_version{2, 1}}));
+  }
+  now = start + 10s;
+  put_each("a");
+  now = start + 20s;
+  put_each("b");
+  CHECK(keys_at(start + 5s).empty());
+  CHECK(keys_at(start + 15s) == "a");
+}
+
+TEST_CASE_FIXTURE(archived_member, "a late archiving hides no earlier entry") {
+  put("a");
+  tell_time(start + 10s);
+  put("b");
+  tell_time(start + 20s);
+  put("c");
+  now += 1h;
+  archive();
+  CHECK(keys_at(start + 15s) == "ab");
+}
+
+TEST_CASE_FIXTURE(archived_member, "skipped entries are archived empty") {
+  restart({{term, index_t{3}}});
+  put_each("abc");
+  CHECK(keys_at() == "ac");
+}
+
+TEST_CASE_FIXTURE(archived_member, "clusters do not mix") {
+  put_each("a");
+  auto first = fs::path{home.path} / to_string(cluster);
+  ++cluster;
+  restart();
+  put_each("bc");
+  CHECK(text(keys_at()) == Contains{"several clusters"});
+  CHECK(load_saved_state(first, {}).store.state().live().size() == 1);
+  auto foreign = files().segments.at(0).path;
+  fs::copy(foreign, first / archive::name_of("log", index_t{4}, now));
+  CHECK_THROWS(load_saved_state(first, index_t{4}));
+}
+
+TEST_CASE_FIXTURE(archived_member, "another history does not continue it") {
+  put_each("ab");
+  log.pop_back();
+  restart();
+  put_each("xy");
+  CHECK(text(said) == Contains{"has another entry 3 than this member"});
+  CHECK(keys_at() == "ab");
+}
+
+TEST_CASE_FIXTURE(archived_member, "a log that begins at its end is no gap") {
+  put_each("a");
+  oldest = last() + 1;
+  restart();
+  put_each("b");
+  CHECK(writer->counts().gaps == 0);
+  CHECK(keys_at() == "ab");
+}
+
+TEST_CASE_FIXTURE(archived_member, "one of two members writes a directory") {
+  archive::writer other{settings()};
+  copy(other);
+  CHECK(!other.next());
+  CHECK(text(said) == Contains{"another member writes"});
+  put_each("a");
+  writer.reset();
+  put("b");
+  now += 3s;
+  copy(other);
+  copy(other);
+  CHECK(keys_at() == "ab");
+}
+
+TEST_CASE_FIXTURE(archived_member, "an archive begins again after a failure") {
+  put_each("a");
+  fs::remove_all(home.path);
+  std::ofstream{home.path} << "no directory";
+  auto before = now;
+  for (auto key : {"b", "c", "d"}) {
+    now += 3s;
+    put_each(key);
+  }
+  CHECK(text(said) == Contains{"the archive is not written"});
+  CHECK(writer->counts().complete_at <= before);
+  fs::remove(home.path);
+  now += 3s;
+  put_each("ef");
+  CHECK(keys_at() == "abcdef");
+}
+
+TEST_CASE("an archive stays within its size") {
+  archived_member x{{.bytes = 8000}};
+  for (int i = 0; i < 300; ++i) {
+    x.now += 3s;
+    x.put_each("a");
+    REQUIRE(x.files().bytes() < 8500);
+  }
+  CHECK(x.files().bytes() > 4000);
+  CHECK(x.keys_at(x.files().bases.front().index + 1) == "a");
+  CHECK(text(x.keys_at(index_t{2})) == Contains{"no base up to revision 2"});
+}
+
+TEST_CASE("the rules for bases and for removals") {
+  auto at = [](uint64_t index, raft::timespan time, uint64_t size) {
+    return archive::file{index_t{index}, start + time, std::to_string(index),
+                         size};
+  };
+  archive::listing xs{.bases = {at(10, 0h, 10), at(20, 1h, 10), at(30, 2h, 10),
+                                at(40, 3h, 10)},
+                      .segments = {at(11, 0h, 50), at(22, 1h, 50),
+                                   at(31, 2h, 50), at(41, 3h, 50)},
+                      .gaps = {at(9, 0h, 0)}};
+  auto expired = [&](archive::limits kept) {
+    std::string result;
+    for (auto& x : expired_files(xs, kept, start + 4h))
+      result += x.path.string() + ' ';
+    return result;
+  };
+  CHECK(expired({3h, 240}) == "9 ");
+  // Base 20 needs entry 21 of the first segment.
+  CHECK(expired({3h - 1s, 240}) == "9 10 ");
+  CHECK(expired({3h, 239}) == "9 10 ");
+  CHECK(expired({3h, 229}) == "9 10 20 11 22 ");
+  CHECK(expired({1s, 1}) == "9 10 20 11 22 ");
+  auto is_due = [&](archive::limits kept, uint64_t last) {
+    return is_base_due(xs, kept, index_t{last}, start + 4h);
+  };
+  CHECK(!is_due({5h, 204}, 50));
+  CHECK(is_due({4h, 204}, 50));
+  CHECK(is_due({5h, 200}, 50));
+  CHECK(!is_due({4h, 204}, 40));
+  xs.bases.back().size = 51;
+  CHECK(!is_due({5h, 200}, 50));
+  xs.gaps.push_back(at(41, 3h, 0));
+  CHECK(is_due({5h, 204}, 41));
+}
+
+TEST_CASE("a moment is a revision, or a time with its zone") {
+  CHECK(parse_moment("17") == moment{index_t{17}});
+  for (auto x : {"2001-09-09T01:46:40.25Z", "2001-09-09 03:46:40.250+02:00",
+                 "2001-09-08T22:16:40.2500000009-0330"})
+    CHECK(parse_moment(x) == moment{start + 250ms});
+  CHECK(exact_time(start + 250ms) == "2001-09-09T01:46:40.250000Z");
+  for (auto x : {"", "0", "-1", "2001-09-09", "2001-09-09T01:46:40",
+                 "2001-02-30T01:46:40Z", "2001-09-09T01:46:40Zx",
+                 "9999-09-09T01:46:40Z", "99999999999999999999999"})
+    CHECK_MESSAGE(!parse_moment(x), std::string{x});
+}

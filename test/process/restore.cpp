@@ -1,0 +1,201 @@
+// `kvnode archive`, `export` and `restore`, as docs/restore.md has them.
+
+#include "kvnode/offline/moment.hpp"
+#include "process/support/testing.hpp"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <map>
+#include <regex>
+
+using namespace harness;
+
+namespace {
+
+namespace fs = std::filesystem;
+
+struct ended_command {
+  int code = -1;
+  std::string output;
+
+  bool says(std::string_view text) const {
+    return output.find(text) != std::string::npos;
+  }
+};
+
+struct archived_store {
+  explicit archived_store(size_t members) : servers(options_for(members)) {
+    servers.start_all();
+    servers.await_leader();
+    await_cards(servers);
+    await("a base", [&] { return run("kvnode archive archive").code == 0; });
+  }
+
+  cluster_options options_for(size_t members) const {
+    auto args = quick_timing();
+    args.insert(args.end(), {"--archive-dir", home.path() + "/archive",
+                             "--shutdown-delay", "0"});
+    return {.members = members, .args = args};
+  }
+
+  /// Runs a line of bash in `home`.
+  ended_command run(const std::string& line) const {
+    auto log = home.path() + "/output";
+    fs::remove(log);
+    process shell{{.args = {"/bin/bash", "-c",
+                            fmt::format("kvnode() {{ '{}' \"$@\"; }}; {}",
+                                        KVNODE_PATH, line)},
+                   .environment = {"no_proxy=127.0.0.1"},
+                   .directory = home.path(),
+                   .log = log}};
+    auto end = shell.wait(seconds(120));
+    REQUIRE(end);
+    return {end->code.value_or(-1), contents_of(log)};
+  }
+
+  /// Writes a key, and notes its ETag.
+  void put(const std::string& key, const std::string& value) {
+    write_until_done(servers, key, value);
+    etags.emplace(key, read_until_answered(servers, 1, key).header("etag"));
+  }
+
+  /// Deletes all keys below `users/`.
+  /// @returns The revision before that, as `kvnode archive` names it.
+  std::string have_accident() {
+    auto body = R"({"then": {"delete": {"prefix": "users/"}}})";
+    REQUIRE(servers.client(1).post("/txn", body).status == 200);
+    std::smatch found;
+    std::string listed;
+    await("the archive to show the delete", [&] {
+      listed = run("kvnode archive archive --deletes 3").output;
+      return std::regex_search(listed, found, std::regex{"--until ([0-9]+)"});
+    });
+    return found[1];
+  }
+
+  temporary_directory home;
+  cluster servers;
+  std::multimap<std::string, std::string> etags;
+};
+
+} // namespace
+
+TEST_CASE("a deleted prefix is back as of the moment before") {
+  archived_store x{3};
+  auto& servers = x.servers;
+  auto count = short_run() ? 20 : 1000;
+  auto user = [](int i) { return fmt::format("users/{}", i); };
+  for (int i = 0; i < count; ++i)
+    x.put(user(i), "first");
+  servers.kill_all();
+  servers.start_all();
+  for (int i = 0; i < count; i += 2)
+    x.put(user(i), "second");
+  REQUIRE(servers.client(1).put("/kv/lock?ttl=600", "mine").status == 204);
+  auto time = kvnode::exact_time(std::chrono::system_clock::now());
+  auto revision = x.have_accident();
+  x.put(user(0), "too late");
+  x.put("later", "too late");
+  auto watched = x.etags.find("later")->second;
+  std::erase(watched, '"');
+  servers.kill_all();
+
+  auto by_time = x.run("kvnode export archive 2>/dev/null --until " + time);
+  CHECK(by_time.says("users/1"));
+  CHECK(
+    by_time.output
+    == x.run("kvnode export archive 2>/dev/null --until " + revision).output);
+  auto left = x.run("kvnode export " + servers.data_dir(1));
+  CHECK(left.code == 0);
+  CHECK(left.says(R"({"key":"later","value":"too late","version":)" + watched));
+  CHECK(!left.says("users/1"));
+  CHECK(left.says("not known to be committed"));
+
+  for (size_t id = 1; id <= 3; ++id) {
+    servers.wipe(id);
+    servers.give_arguments(id, {"--join"});
+  }
+  auto restored = x.run(
+    fmt::format("kvnode restore archive --until {} --data-dir {} --cluster {}",
+                revision, servers.data_dir(1), servers.list()));
+  REQUIRE_MESSAGE(restored.code == 0, restored.output);
+  servers.start_all();
+  servers.await_leader();
+  CHECK(servers.await_equal().size() == count + 1);
+  auto client = servers.client(3);
+  for (int i = 0; i < count; ++i)
+    CHECK(read_until_answered(servers, 3, user(i)).body
+          == (i % 2 == 0 ? "second" : "first"));
+  write_until_done(servers, "later", "again");
+  for (auto& [key, etag] : x.etags)
+    CHECK(client.send({"PUT", "/kv/" + key, "x", {{"If-Match", etag}}}).status
+          == 412);
+  CHECK(client.get("/watch?from=" + watched).status == 410);
+  CHECK(json::parse(client.get("/kv?prefix=lock").body)["items"][0].contains(
+    "lease"));
+  await("the archive of the new cluster", [&] {
+    return x.run("kvnode export archive").says("several clusters");
+  });
+}
+
+TEST_CASE("the manual's script puts any keys back into a running cluster") {
+  if (!installed("/usr/bin/jq") || !installed("/usr/bin/curl"))
+    return;
+  archived_store x{1};
+  std::map<std::string, std::string> keys{
+    {"users/line%0Aend", std::string{"\0\1\n", 3}},
+    {"users/%FF%FE", "\xff"},
+    {"users/100%25%20%22q%5C", ""},
+    {"users/large", std::string(300'000, 'x')},
+    {"users/again", "old"}};
+  for (auto& [key, value] : keys)
+    x.put(key, value);
+  auto revision = x.have_accident();
+  x.put("users/again", keys["users/again"] = "new");
+  auto page = contents_of(TEST_SOURCE_DIR "/../docs/restore.md");
+  auto begin = page.find("```sh\n") + 6;
+  auto script = page.substr(begin, page.find("```", begin) - begin);
+  for (auto [from, to] :
+       {std::pair<std::string, std::string>{"/mnt/archive", "archive"},
+        {"4710", revision},
+        {"localhost:8081",
+         fmt::format("127.0.0.1:{}", x.servers.http_port(1))}})
+    script.replace(script.find(from), from.size(), to);
+  CHECK(x.run(script).code == 0);
+  for (auto& [key, value] : keys) {
+    auto answer = read_until_answered(x.servers, 1, key);
+    CHECK_MESSAGE((answer.status == 200 && answer.body == value), key);
+  }
+  CHECK(x.servers.client(1).get("/metrics").body.find("\nkvnode_archive_bytes")
+        != std::string::npos);
+}
+
+TEST_CASE("a restore that is refused writes nothing") {
+  archived_store x{1};
+  x.put("last", "before the stop");
+  CHECK(x.run("kvnode export " + x.servers.data_dir(1)).code == 1);
+  REQUIRE(x.servers.stop(1).code == 0);
+  CHECK(x.run("kvnode export archive").says("before the stop"));
+  REQUIRE(x.run("cp archive/*/base-* whole; head -c -1 whole >cut").code == 0);
+  std::map<std::string, std::string> refusals{
+    {"cut", "cut"},
+    {"missing", "missing"},
+    {"whole --until 3", "needs the directory of an archive"},
+    {"archive --until 999999", "the archive ends with entry"},
+    {"archive --until 2001-01-01T00:00:00Z", "the archive begins at"},
+    {"archive --until 14:05", "a time with its zone"},
+    {"archive --id 2", "has no entry in --cluster"},
+    {x.servers.data_dir(1), "kvnode recover"}};
+  for (auto& [args, reason] : refusals) {
+    auto result = x.run("kvnode restore --data-dir new " + args);
+    CHECK_MESSAGE((result.code == 1 && result.says(reason)), result.output);
+    CHECK(!fs::exists(x.home.path() + "/new"));
+  }
+  CHECK(x.run("kvnode restore whole --data-dir new").code == 0);
+  CHECK(x.run("kvnode restore whole --data-dir new").says("is not empty"));
+  CHECK(x.run("kvnode export archive >/dev/full").code == 1);
+  REQUIRE(x.run("truncate -s -1 archive/*/base-*").code == 0);
+  auto listed = x.run("kvnode archive archive");
+  CHECK((listed.code == 1 && listed.says("Damaged: the base")));
+}

@@ -1,0 +1,205 @@
+// Each member of a cluster under faults keeps an archive. CAF_RAFT_SEEDS=N runs the first
+// N seeds.
+
+#include "caf/raft/testing/swarm_faults.hpp"
+#include "kvnode/support/archive_fixture.hpp"
+#include "store/support/store_clients.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+
+using namespace kvnode;
+using namespace kvnode::testing;
+using namespace std::chrono_literals;
+
+namespace {
+
+using raft::testing::fault_kind;
+
+/// The archiver of one process.
+struct sim_archiver {
+  sim_archiver(archive::settings cfg, std::weak_ptr<store_process> of)
+    : writer(std::move(cfg)),
+      process(std::move(of)) {
+    // nop
+  }
+
+  archive::writer writer;
+  std::weak_ptr<store_process> process;
+  raft::cluster_id cluster;
+  bool is_fetching = false;
+  /// It stands still until then, as on a slow disk.
+  raft::time_point busy_until{};
+};
+
+/// An export, and the state that must outlive it.
+struct base_export {
+  std::shared_ptr<kv_content> content;
+  kv_export pieces{content->exports};
+};
+
+class sim_archives {
+public:
+  sim_archives(store_cluster& cluster, bool is_shared)
+    : cluster_(cluster),
+      is_shared_(is_shared) {
+    cluster.repeat(100ms, [this] {
+      for (auto id : cluster_.sim.ids())
+        turn(id);
+      return true;
+    });
+  }
+
+  std::string directory_of(raft::server_id id) const {
+    return fmt::format("{}/{}", home_.path, is_shared_ ? 0 : id.value);
+  }
+
+  bool has_faults = true;
+
+private:
+  void turn(raft::server_id id) {
+    auto& sim = cluster_.sim;
+    auto& x = running_[id];
+    if (x && x->process.expired()) {
+      auto has_written = static_cast<bool>(x->writer.next());
+      x.reset();
+      if (has_written)
+        lose_unflushed(id);
+    }
+    auto process = cluster_.process(id);
+    if (!process || sim.is_paused(id))
+      return;
+    if (!x)
+      x = std::make_shared<sim_archiver>(settings_of(id), process);
+    if (has_faults && cluster_.draw(300) == 0)
+      x->busy_until = sim.now() + 3s;
+    if (x->is_fetching || sim.now() < x->busy_until)
+      return;
+    x->is_fetching = true;
+    archive::fetch_page(process->group, x->writer.next(),
+                        [this, weak = std::weak_ptr{x}](auto page) {
+                          if (auto to = weak.lock()) {
+                            to->is_fetching = false;
+                            to->cluster = page.cluster;
+                            to->writer.take(page, cluster_.sim.wall_clock());
+                          }
+                        });
+    if (auto path = x->writer.begin_base(sim.wall_clock()))
+      take_base(id, *path);
+  }
+
+  archive::settings settings_of(raft::server_id id) {
+    auto say = [this](raft::log_level level, const std::string&) {
+      if (level == raft::log_level::warning)
+        ++cluster_.seen["gap"];
+    };
+    return {directory_of(id), {.age = 30s}, {}, say};
+  }
+
+  void lose_unflushed(raft::server_id id) {
+    for (auto& x : find_archives(directory_of(id)))
+      if (!x.files.segments.empty()) {
+        auto& last = x.files.segments.back();
+        resize_file(last.path, last.size - cluster_.draw(last.size % 1000 + 1));
+        ++cluster_.seen["torn segment"];
+      }
+  }
+
+  void take_base(raft::server_id id, const std::filesystem::path& path) {
+    auto& x = running_[id];
+    std::shared_ptr<base_export> base{
+      new base_export{cluster_.process(id)->content}};
+    auto then = [this, base, path,
+                 weak = std::weak_ptr{x}](const raft::outcome& answer) {
+      auto to = weak.lock();
+      if (!to)
+        return;
+      auto piece = base->pieces.take();
+      auto now = cluster_.sim.wall_clock();
+      if (answer.code != raft::errc::none || !piece || !piece->is_last)
+        return to->writer.end_base(raft::failure{answer.code, "failed"}, now);
+      write_base(path, to->cluster, answer.entry.index, piece->content);
+      to->writer.end_base(answer.entry.index, now);
+    };
+    cluster_.sim.submit(id, only_group, raft::request_kind::query,
+                        base->pieces.query(), 2s, then,
+                        raft::read_as::at_least{x->writer.next() - 1});
+  }
+
+  store_cluster& cluster_;
+  bool is_shared_;
+  archive_home home_;
+  std::map<raft::server_id, std::shared_ptr<sim_archiver>> running_;
+};
+
+std::vector<std::string> keys_of(const saved_state& x) {
+  std::vector<std::string> result;
+  for (auto at = x.store.state().live().from(""); at.get(); at.next())
+    result.push_back(text_of(at.get()->newest->record(at.get()->name())));
+  return result;
+}
+
+void check_archive(store_cluster& cluster, const std::string& directory) {
+  constexpr key_range everything{"a", "z"};
+  auto& truth = cluster.truth;
+  CHECK(keys_of(load_saved_state(directory, {}))
+        == truth.range_at(everything, truth.newest()));
+  auto first = find_archives(directory).at(0).files.bases.front().index;
+  first = std::min(std::max(first, version_t{20}), truth.newest());
+  for (int i = 0; i < 40; ++i) {
+    auto until = first + cluster.draw(truth.newest() - first + 1);
+    CAPTURE(until.value);
+    try {
+      REQUIRE(keys_of(load_saved_state(directory, until))
+              == truth.range_at(everything, until));
+      ++cluster.seen["restored"];
+    } catch (const std::runtime_error&) {
+      ++cluster.seen["refused"];
+    }
+  }
+}
+
+void run(uint64_t seed, tally& seen) {
+  store_cluster cluster{seed, {.age = 2s}, seen};
+  auto& sim = cluster.sim;
+  sim_archives archives{cluster, seed % 2 == 0};
+  sim.start_all();
+  REQUIRE(sim.run_until([&] { return !!cluster.truth.newest(); }, 10s));
+  sim.run_for(1s);
+  store_clients clients{cluster};
+  clients.start();
+  auto plan = raft::testing::draw_plan(seed).faults;
+  // The first two can leave no majority. Ages need steady clocks.
+  for (auto x : {fault_kind::rot, fault_kind::wipe, fault_kind::clock})
+    std::erase(plan.kinds, x);
+  plan.kinds.push_back(fault_kind::crash);
+  raft::testing::swarm_faults faults{sim, plan};
+  faults.start();
+  sim.run_for(15s);
+  faults.stop();
+  archives.has_faults = false;
+  sim.run_for(3s);
+  clients.stop();
+  // Leases end, and a base that has failed is taken again.
+  sim.run_for(20s);
+  for (auto id : faults.sound())
+    check_archive(cluster, archives.directory_of(id));
+}
+
+} // namespace
+
+TEST_CASE("an archive gives the true state of a revision, or refuses") {
+  auto* wanted = std::getenv("CAF_RAFT_SEEDS");
+  auto last = std::max(wanted != nullptr ? std::atoi(wanted) : 0, 3);
+  tally seen;
+  for (int seed = 1; seed <= last; ++seed) {
+    CAPTURE(seed);
+    run(static_cast<uint64_t>(seed), seen);
+  }
+  MESSAGE(seen["restored"], " restored, ", seen["refused"], " refused, ",
+          seen["gap"], " gaps, ", seen["torn segment"], " torn segments");
+  CHECK(seen["restored"] > seen["refused"]);
+  for (std::string what : {"gap", "torn segment", "refused"})
+    CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);
+}
