@@ -72,8 +72,7 @@ bool contains(const ids& xs, server_id id) {
 
 const connection_status* connection_to(const status& x, server_id id) {
   auto& all = x.symptoms.connections;
-  auto i = std::find_if(all.begin(), all.end(),
-                        [=](auto& y) { return y.id == id; });
+  auto i = std::ranges::find(all, id, &connection_status::id);
   return i == all.end() ? nullptr : &*i;
 }
 

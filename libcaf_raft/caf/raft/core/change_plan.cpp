@@ -8,7 +8,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <iterator>
+#include <set>
 #include <utility>
 
 namespace caf::raft::core {
@@ -24,15 +24,13 @@ failure no_member(server_id id) {
 }
 
 member* find(configuration& conf, server_id id) {
-  auto i = std::find_if(conf.members.begin(), conf.members.end(),
-                        [id](auto& x) { return x.id == id; });
+  auto i = std::ranges::find(conf.members, id, &member::id);
   return i == conf.members.end() ? nullptr : &*i;
 }
 
 const member* find_address(const configuration& conf,
                            const std::string& address) {
-  auto i = std::find_if(conf.members.begin(), conf.members.end(),
-                        [&](auto& x) { return x.address == address; });
+  auto i = std::ranges::find(conf.members, address, &member::address);
   return i == conf.members.end() ? nullptr : &*i;
 }
 
@@ -90,8 +88,7 @@ void keep(const configuration& conf, member& x) {
 
 void make_voter(configuration& conf, member& x) {
   if (!is_voter(conf, x.id))
-    conf.voters.insert(
-      std::lower_bound(conf.voters.begin(), conf.voters.end(), x.id), x.id);
+    conf.voters.insert(std::ranges::lower_bound(conf.voters, x.id), x.id);
   x.promote = false;
   x.returns = false;
 }
@@ -123,11 +120,8 @@ result_of<done> put(configuration& conf, wanted_member x) {
                                  x.id.value, max_member_id)};
     if (auto ok = check_address(conf, x.id, x.address); !ok)
       return ok;
-    member one{x.id, x.address, {}, x.voter};
-    auto less = [](const member& y, server_id id) { return y.id < id; };
-    conf.members.insert(std::lower_bound(conf.members.begin(),
-                                         conf.members.end(), x.id, less),
-                        one);
+    auto place = std::ranges::lower_bound(conf.members, x.id, {}, &member::id);
+    conf.members.insert(place, member{x.id, x.address, {}, x.voter});
     return done{};
   }
   keep(conf, *known);
@@ -181,32 +175,27 @@ result_of<done> move(configuration& conf, const wanted_member& x) {
 
 result_of<done> replace(configuration& conf,
                         const std::vector<wanted_member>& xs) {
-  std::vector<server_id> listed;
+  std::set<server_id> listed;
   for (auto& x : xs) {
     if (auto ok = put(conf, x); !ok)
       return ok;
     auto id = x.id ? x.id : find_address(conf, x.address)->id;
-    if (std::find(listed.begin(), listed.end(), id) != listed.end())
+    if (!listed.insert(id).second)
       return failure{errc::invalid_argument,
                      fmt::format("member {} is named twice", id.value)};
-    listed.push_back(id);
     if (!x.voter)
       make_learner(conf, *find(conf, id));
   }
-  auto is_listed = [&](server_id id) {
-    return std::find(listed.begin(), listed.end(), id) != listed.end();
-  };
-  auto has_unlisted_voter = !std::all_of(conf.voters.begin(), conf.voters.end(),
-                                         is_listed);
+  auto is_listed = [&](server_id id) { return listed.contains(id); };
+  auto has_unlisted_voter = !std::ranges::all_of(conf.voters, is_listed);
   // Without new members, those that return take their part.
   if (std::none_of(conf.members.begin(), conf.members.end(),
                    [&](auto& x) { return is_new_voter(x) && is_listed(x.id); }))
     for (auto& x : conf.members)
       x.returns = x.returns && !has_unlisted_voter;
   // Voters stay until the members that replace them have caught up.
-  auto waits
-    = std::any_of(conf.members.begin(), conf.members.end(),
-                  [&](auto& x) { return x.promote && is_listed(x.id); });
+  auto comes = [&](auto& x) { return x.promote && is_listed(x.id); };
+  auto waits = std::ranges::any_of(conf.members, comes);
   auto before = conf.members;
   for (auto& x : before) {
     if (is_listed(x.id))
@@ -314,8 +303,7 @@ configuration promoted(const configuration& conf,
     if (x.returns && ready(x.id))
       make_voter(result, x);
   // Members leave in one joint change with all other promotions.
-  if (std::any_of(xs.begin(), xs.end(), leaves)
-      && std::any_of(xs.begin(), xs.end(), waits))
+  if (std::ranges::any_of(xs, leaves) && std::ranges::any_of(xs, waits))
     return result;
   auto anybody_comes = false;
   for (auto& x : result.members)

@@ -8,12 +8,10 @@ namespace caf::raft::core {
 
 namespace {
 
-bool is_before(index_t index, const entry_id& start) {
-  return index < start.index;
-}
-
-bool is_placed_before(index_t index, const placed_configuration& x) {
-  return index < x.index;
+/// Returns the first term or configuration that begins after an entry.
+template <class List>
+auto first_after(List& xs, index_t index) {
+  return std::ranges::upper_bound(xs, index, {}, &List::value_type::index);
 }
 
 /// Checks the conditions on which the answers of `log_tail` rely.
@@ -75,9 +73,7 @@ std::optional<term_t> log_tail::term_at(index_t index) const {
     return std::nullopt;
   if (index == base_.index)
     return base_.term;
-  auto i = std::upper_bound(term_starts_.begin(), term_starts_.end(), index,
-                            is_before);
-  return std::prev(i)->term;
+  return std::prev(first_after(term_starts_, index))->term;
 }
 
 bool log_tail::has(entry_id id) const {
@@ -90,8 +86,7 @@ entry_id log_tail::last_not_above(entry_id bound) const {
   };
   // Both indexes and terms of the runs ascend, so the runs that begin within
   // the bound come first.
-  auto end = std::partition_point(term_starts_.begin(), term_starts_.end(),
-                                  allowed);
+  auto end = std::ranges::partition_point(term_starts_, allowed);
   if (end == term_starts_.begin())
     return base_;
   auto run_ends = end == term_starts_.end() ? last_index_ : end->index - 1;
@@ -99,8 +94,7 @@ entry_id log_tail::last_not_above(entry_id bound) const {
 }
 
 const placed_configuration& log_tail::configuration_at(index_t index) const {
-  auto i = std::upper_bound(configurations_.begin(), configurations_.end(),
-                            index, is_placed_before);
+  auto i = first_after(configurations_, index);
   return i == configurations_.begin() ? *i : *std::prev(i);
 }
 
@@ -152,8 +146,7 @@ void log_tail::compact(index_t last) {
   auto term = term_at(last);
   CAF_RAFT_ASSERT(term.has_value());
   CAF_RAFT_ASSERT(last <= durable_index());
-  auto run = std::upper_bound(term_starts_.begin(), term_starts_.end(), last,
-                              is_before);
+  auto run = first_after(term_starts_, last);
   // The run that continues after the new base begins there.
   auto next = last + 1;
   if (last < last_index_ && (run == term_starts_.end() || run->index != next)) {
@@ -161,8 +154,7 @@ void log_tail::compact(index_t last) {
     *run = {run->term, next};
   }
   term_starts_.erase(term_starts_.begin(), run);
-  auto conf = std::upper_bound(configurations_.begin(), configurations_.end(),
-                               last, is_placed_before);
+  auto conf = first_after(configurations_, last);
   if (conf != configurations_.begin())
     configurations_.erase(configurations_.begin(), std::prev(conf));
   while (!recent_.empty() && recent_.front().index() <= last) {

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <string>
 
@@ -20,16 +21,14 @@ bool contains(const id_list& xs, server_id id) {
 
 id_list union_of(const id_list& xs, const id_list& ys) {
   id_list result;
-  std::set_union(xs.begin(), xs.end(), ys.begin(), ys.end(),
-                 std::back_inserter(result));
+  std::ranges::set_union(xs, ys, std::back_inserter(result));
   return result;
 }
 
 /// Whether the ids ascend, without zero and duplicates.
 bool in_order(const id_list& xs) {
-  auto not_ascending = [](server_id x, server_id y) { return x >= y; };
   return (xs.empty() || xs.front())
-         && std::adjacent_find(xs.begin(), xs.end(), not_ascending) == xs.end();
+         && std::ranges::adjacent_find(xs, std::greater_equal{}) == xs.end();
 }
 
 id_list ids_of(const std::vector<member>& xs) {
@@ -64,8 +63,7 @@ std::string check_voters(const configuration& conf, const id_list& voters,
 } // namespace
 
 const member* find_member(const configuration& conf, server_id id) {
-  auto less = [](const member& x, server_id y) { return x.id < y; };
-  auto i = std::lower_bound(conf.members.begin(), conf.members.end(), id, less);
+  auto i = std::ranges::lower_bound(conf.members, id, {}, &member::id);
   return i != conf.members.end() && i->id == id ? &*i : nullptr;
 }
 
@@ -98,8 +96,7 @@ std::vector<server_id> others(const configuration& conf, server_id self) {
 }
 
 configuration bootstrap_configuration(std::vector<member> members) {
-  auto less = [](const member& x, const member& y) { return x.id < y.id; };
-  std::sort(members.begin(), members.end(), less);
+  std::ranges::sort(members, {}, &member::id);
   configuration result;
   result.members = std::move(members);
   result.voters = ids_of(result.members);
@@ -130,12 +127,10 @@ configuration joint(const configuration& from, const configuration& to) {
 
 configuration leave_joint(const configuration& conf) {
   CAF_RAFT_ASSERT(is_joint(conf));
-  configuration result;
-  for (auto& x : conf.members)
-    if (!contains(conf.removed, x.id))
-      result.members.push_back(x);
-  result.voters = conf.voters;
-  result.removed = conf.removed;
+  auto result = conf;
+  std::erase_if(result.members,
+                [&](auto& x) { return contains(conf.removed, x.id); });
+  result.outgoing.clear();
   return result;
 }
 

@@ -26,9 +26,7 @@ uint64_t kept_entries(const log_tail& log, const settings& cfg) {
 }
 
 log_write replace_log(raft_state& self, const snapshot_head_ptr& head) {
-  log_write result;
-  result.group = self.group;
-  result.number = self.log.next_write();
+  auto result = self.next_write();
   result.base = log_base{head->last, head->members, head->members_index};
   self.log.reset(*result.base, result.number);
   advance_commit(self, head->last.index);
@@ -80,9 +78,7 @@ std::optional<log_write> compact_up_to(raft_state& self, index_t last) {
   last = std::min({last, log.durable_index(), base + compaction_slice});
   if (last <= base)
     return std::nullopt;
-  log_write result;
-  result.group = self.group;
-  result.number = log.next_write();
+  auto result = self.next_write();
   result.base = log.base_at(last);
   log.compact(last);
   self.compacting = result.number;

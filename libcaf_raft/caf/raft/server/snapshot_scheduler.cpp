@@ -12,13 +12,6 @@ namespace {
 /// can be written, since a snapshot frees space in the log.
 constexpr auto snapshot_retry_interval = std::chrono::seconds(10);
 
-outcome without_snapshot(errc code, std::string text) {
-  outcome result;
-  result.code = code;
-  result.text = std::move(text);
-  return result;
-}
-
 } // namespace
 
 // -- the newest snapshot on this member's disk --------------------------------
@@ -79,24 +72,22 @@ void snapshot_scheduler::ended(const result_of<snapshot_head>& result) {
     problem_ = reason.text;
     ++history_.failed;
   }
-  answer(without_snapshot(reason.code, reason.text));
+  answer({.id = {}, .code = reason.code, .text = reason.text});
 }
 
 void snapshot_scheduler::have(const snapshot_head& head) {
   problem_.clear();
-  outcome result;
-  result.entry = head.last;
   if (!head.is_of_first_release)
-    answer(std::move(result));
+    answer({.id = {}, .entry = head.last});
 }
 
 void snapshot_scheduler::expire() {
   auto* text = "the snapshot was not durable in time; it may still complete";
-  answer(without_snapshot(errc::outcome_unknown, text), now(self_));
+  answer({.id = {}, .code = errc::outcome_unknown, .text = text}, now(self_));
 }
 
 void snapshot_scheduler::close() {
-  answer(without_snapshot(errc::rejected, "this member is stopping"));
+  answer({.id = {}, .code = errc::rejected, .text = "this member is stopping"});
 }
 
 void snapshot_scheduler::answer(outcome result, time_point up_to) {
