@@ -372,6 +372,7 @@ TEST_CASE("kvctl support collects all members, with the audit log and without "
   write_until_done(servers, "private-key", "private-value", leader);
   CHECK(servers.client_without_token(leader).get("/kv/private-key").status
         == 401);
+  REQUIRE(as_admin({"backup", home.path() + "/backup"}).status == 0);
   auto file = home.path() + "/support.json";
   auto done = as_admin({"support", file});
   CAPTURE(done.out);
@@ -395,10 +396,10 @@ TEST_CASE("kvctl support collects all members, with the audit log and without "
     if (line.contains("audit")) {
       auto& x = line["audit"];
       CHECK(x["client"].get<std::string>().starts_with("127.0.0.1:"));
-      audited.insert(x["token"].dump() + " " + x["outcome"].get<std::string>());
+      audited.insert(json{x["action"], x["token"], x["outcome"]}.dump());
     }
-  CHECK(audited.contains("\"test\" done"));
-  CHECK(audited.contains("null refused"));
+  CHECK(audited.contains(R"(["take a backup","test","done"])"));
+  CHECK(audited.contains(R"(["GET /kv/*",null,"refused"])"));
   // Actions are written whatever the level.
   await("the line in the log", [&] {
     return servers.log_of(leader).find("audit: move the leadership to member "

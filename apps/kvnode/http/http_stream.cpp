@@ -1,5 +1,7 @@
 #include "kvnode/http/http_stream.hpp"
 
+#include <fmt/format.h>
+
 #include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -73,8 +75,8 @@ std::string peer_address(int fd) {
                        NI_NUMERICHOST | NI_NUMERICSERV)
              != 0)
       continue;
-    std::string name = host;
-    return (peer.ss_family == AF_INET6 ? "[" + name + "]" : name) + ":" + port;
+    return peer.ss_family == AF_INET6 ? fmt::format("[{}]:{}", host, port)
+                                      : fmt::format("{}:{}", host, port);
   }
   return {};
 }
