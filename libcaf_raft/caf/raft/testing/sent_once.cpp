@@ -94,8 +94,6 @@ void sent_once::forget_chunks(group_id group, const install_result& refusal) {
 
 void sent_once::count(const piece& next, const message& msg) {
   auto& sent = times_sent_[next.of];
-  if (sent.size() < next.last)
-    sent.resize(2 * next.last);
   follower to{next.of.group, next.of.to, next.of.tenure};
   uint64_t refused = 0;
   if (!next.of.snapshot) {

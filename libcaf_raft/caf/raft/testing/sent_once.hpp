@@ -9,7 +9,6 @@
 #include <set>
 #include <string>
 #include <tuple>
-#include <vector>
 
 namespace caf::raft::testing {
 
@@ -98,7 +97,7 @@ private:
   std::map<follower, uint64_t> sent_up_to_;
   std::map<follower, uint64_t> refused_up_to_;
   /// How often each entry or chunk of a stream was sent, by index or number.
-  std::map<stream, std::vector<uint8_t>> times_sent_;
+  std::map<stream, std::map<uint64_t, uint8_t>> times_sent_;
   uint64_t bytes_sent_ = 0;
   uint64_t bytes_sent_again_ = 0;
 
