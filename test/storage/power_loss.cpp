@@ -3,12 +3,14 @@
 // the store and check that this would be noticed; sanitizers find nothing new
 // there.
 
+#include "caf/raft/storage/examination.hpp"
 #include "storage/child.hpp"
 #include "storage/contents.hpp"
 #include "storage/volatile_disk.hpp"
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
 #include <optional>
@@ -57,6 +59,15 @@ store_settings with_other_options(store_settings xs, generator& numbers) {
   xs.journal_bytes = journals[numbers.below(journals.size())];
   xs.reserve_bytes = numbers.below(3) << 20;
   return xs;
+}
+
+/// A power failure must never lead to a repair: it may hit all members at once.
+bool looks_damaged(const std::string& directory) {
+  // These logs have bases without snapshots.
+  return std::ranges::any_of(examine(directory, plain_codec()).damage,
+                             [](auto& x) {
+                               return !contains(x, "the snapshot of group");
+                             });
 }
 
 /// A store on a simulated disk, and a record of all that was promised.
@@ -219,6 +230,8 @@ private:
     auto settings = how_.change_options ? with_other_options(settings_, numbers)
                                         : settings_;
     settings.directory = dir_ / "copy";
+    if (looks_damaged(settings.directory))
+      return 'r';
     auto store = open_log_store(settings);
     if (!store)
       return 'r';
