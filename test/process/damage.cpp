@@ -199,7 +199,13 @@ TEST_CASE(
   servers.start(1);
   write_until_done(servers, "a", "precious");
   auto directory = servers.data_dir(1);
-  REQUIRE(servers.client(1).post("/snapshot").status == 200);
+  // The switch to the store's second version discards a snapshot in the making.
+  await("the switch", [&] {
+    auto status = servers.status(1);
+    return status && !status->at("revision").is_null();
+  });
+  await("a snapshot",
+        [&] { return servers.client(1).post("/snapshot").status == 200; });
   spoil(snapshot_in(directory), "precious");
   await("a new snapshot",
         [&] { return has(servers.log_of(1), "the disk is intact again"); });
