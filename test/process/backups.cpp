@@ -160,6 +160,26 @@ void check_puts(loaded_backup& x, const std::map<uint64_t, operation>& puts) {
   }
 }
 
+/// Checks that a new cluster has the keys of a backup, at later revisions.
+void check_restore(const operator_home& home, const std::string& path,
+                   const std::set<std::string>& keys) {
+  cluster servers{{.members = 1}};
+  home.output("kvnode restore " + path + " --data-dir " + servers.data_dir(1)
+              + " --cluster " + servers.list());
+  start(servers);
+  loaded_backup x{path};
+  for (auto& key : keys) {
+    auto expected = x.read(key);
+    auto found = read_until_answered(servers, 1, key);
+    REQUIRE((found.status == 200) == (expected.result == op_result::ok));
+    if (found.status != 200)
+      continue;
+    CHECK(found.body == expected.value);
+    CHECK(version_of(found) > x.about.index);
+  }
+  CHECK(servers.status(1).value()["keys"] == x.about.keys);
+}
+
 } // namespace
 
 TEST_CASE("kvctl, curl and etcdctl get the same backup, with TLS and tokens") {
@@ -354,6 +374,8 @@ TEST_CASE("backups under load and kills have states that the history allows") {
       std::tie(read.invoked, read.returned) = time;
     }
   }
+  for (size_t round = 1; round < rounds; round += 6)
+    check_restore(home, home.path(std::to_string(round) + ".kvctl"), keys);
   auto report = raft::testing::check_linearizability(all);
   CHECK_MESSAGE(report.result == raft::testing::verdict::linearizable,
                 report.explanation);

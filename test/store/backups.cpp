@@ -102,6 +102,8 @@ private:
     auto answer = x.copy.query(
       encode_request(transaction{.success = {read_keys{every_key, revision}}}));
     auto found = result_in(answer);
+    if (found.error != store_error::none)
+      return {std::string{to_string(found.error)}};
     std::vector<std::string> result;
     for (auto& record : found.transaction.parts.at(0).records)
       result.push_back(text_of(record));
