@@ -140,6 +140,20 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.instance }} has stopped making backups.'
+      - alert: KvnodeMemberDiverged
+        expr: max by (job, member) (increase(kvnode_divergences_total[1h])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The state of member {{ $labels.member }} has differed from that of the majority.'
+
+      - alert: KvnodeStatesDiffer
+        expr: max by (job) (kvnode_states_differ) == 1
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The states of the members differ, and no rebuild has mended that.'
 
       - alert: KvnodeDamage
         expr: >-

@@ -114,6 +114,7 @@ struct Request {
       term @11 :UInt64;
       limit @12 :UInt64;
     }
+    comparing @13 :Comparing;
   }
 }
 
@@ -192,6 +193,32 @@ struct Card {
   clientUrls @2 :Data;
   maxData @3 :UInt64;
   maxDataByDisk @4 :UInt64;
+}
+
+struct Comparing {
+  # A step in the comparison of the members' states.
+
+  entry @0 :UInt64;
+  member @1 :UInt64;
+  # In a verdict: the one that is rebuilt.
+
+  hash @2 :UInt64;
+  # In a verdict: that of the majority.
+
+  union {
+    begin @3 :Void;
+    hashPiece @4 :Void;
+
+    report @5 :UInt64;
+    # The incarnation of the member.
+
+    verdict @6 :List(MemberHash);
+  }
+}
+
+struct MemberHash {
+  member @0 :UInt64;
+  hash @1 :UInt64;
 }
 
 struct Result {

@@ -98,6 +98,8 @@ std::string_view check_after(command_t command) {
     case command_t::lock:
     case command_t::lease_revoke:
       return "kvctl lease show";
+    case command_t::compare:
+      return "kvctl explain";
     case command_t::leader_move:
       return "kvctl leader";
     default:

@@ -2,6 +2,7 @@
 
 #include "kvctl/backup.hpp"
 #include "kvctl/calls.hpp"
+#include "kvctl/compare.hpp"
 #include "kvctl/encoding.hpp"
 #include "kvctl/lock.hpp"
 #include "kvctl/store_views.hpp"
@@ -370,6 +371,8 @@ command_result dispatch(const options& opts, std::string value,
       return move_leader(opts, env);
     case command_t::explain:
       return show_all(opts, env, explanation, &explanation_text);
+    case command_t::compare:
+      return compare(opts, env);
     case command_t::health:
       return show_all(opts, env, health_report, &health_text);
     case command_t::support:

@@ -272,6 +272,10 @@ void describe_cluster(CLI::App& app, raw_options& xs, command_list& to) {
                               "all members to a file, without keys or secrets");
   add_subject(support, xs, "FILE", "The file to write, as JSON; - for stdout");
   to.emplace_back(&support, command_t::support);
+  auto& compare = add_command(
+    app, xs, "compare",
+    "Have the members compare their states; one that has diverged is rebuilt");
+  to.emplace_back(&compare, command_t::compare);
   auto& endpoint = add_command(
     app, xs, "endpoint", "The names that etcdctl has for health and status");
   endpoint.require_subcommand(1);

@@ -44,6 +44,7 @@ enum class command_t : uint8_t {
   explain,
   health,
   support,
+  compare,
   watch,
   txn,
   lock,

@@ -175,6 +175,9 @@ request make_request(const options& opts) {
       return {.target = "/explain"};
     case command_t::health:
       return {.target = "/health"};
+    case command_t::compare:
+      // A repetition would let the hashing of a large store begin again.
+      return {.method = "POST", .target = "/compare", .effect = effect_t::each};
     case command_t::watch:
       return watch_request(opts);
     case command_t::txn:

@@ -18,6 +18,7 @@
 #include "kvnode/process/service_manager.hpp"
 #include "kvnode/process/shutdown_delay.hpp"
 #include "kvnode/process/signals.hpp"
+#include "kvnode/store/comparer.hpp"
 #include "kvnode/store/keeper.hpp"
 #include "kvnode/store/kv_store.hpp"
 #include "kvnode/text.hpp"
@@ -173,6 +174,7 @@ make_http_settings(const options& opts, const client_files& files,
   result.max_pending_bytes = std::max(result.max_pending_bytes,
                                       8 * opts.max_value);
   result.routes.history = content;
+  result.routes.comparisons = {content, &content->comparisons()};
   result.routes.ckite = opts.ckite;
   result.routes.tokens = files.tokens;
   result.routes.origins.hosts = known_hosts(opts);
@@ -457,6 +459,10 @@ int run(options opts, const sigset_t& signals) {
   if (!group)
     return complain(group.error().text);
   start_keeper(*group, make_keeper_settings(opts, facts));
+  start_comparer(*group, {.interval = opts.compare_every,
+                          .content = content,
+                          .log = {opts.node.log_lines, ""},
+                          .rebuild = &rebuild_member});
   ask_status(sys, *group).wait();
   patience.reset();
   auto archiver = archive::start_archiver({*group, content}, opts.archive_dir,

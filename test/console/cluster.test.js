@@ -164,6 +164,15 @@ test('it is said why a member does not answer, as far as the others know', () =>
   assert.equal(all.said().length, 1);
 });
 
+test('a member that has diverged is named, also while it is down', () => {
+  const all = new Example;
+  all.loses(3, 9000);
+  for (const id of [1, 2])
+    all.of(id).explained = [{code: 'member_diverged', level: 'warning', advice: '',
+                             members: [3], text: 'The state of member 3 has diverged.'}];
+  assert.equal(all.said().filter(x => x.includes('member 3 has diverged')).length, 1);
+});
+
 test('for a minute it is said that a member hung, or was started again', () => {
   const paused = new Example;
   const history = new History;

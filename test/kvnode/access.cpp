@@ -94,6 +94,7 @@ TEST_CASE("each route needs a role") {
          row{get, "/changecluster/a:1", token_role::admin},
          row{post, "/leadership", token_role::admin},
          row{post, "/snapshot", token_role::admin},
+         row{post, "/compare", token_role::admin},
        }) {
     CAPTURE(x.target);
     auto request = request_of(x.method, x.target);

@@ -426,6 +426,12 @@ TEST_CASE("history and the progress of watches have options") {
   CHECK(refused({"--history-age=10m"}) != "");
 }
 
+TEST_CASE("members compare their states every ten minutes, or as told") {
+  CHECK(parsed({}).compare_every == 10min);
+  CHECK(parsed({"--compare-every=0"}).compare_every == 0ms);
+  CHECK(refused({"--compare-every=-1"}) != "");
+}
+
 TEST_CASE("a member's name is a short line of text") {
   CHECK(parsed({"--id=2", "--cluster=a:1,b:1"}).name == "kvnode-2");
   CHECK(parsed({"--name", "Zürich 1"}).name == "Zürich 1");

@@ -280,6 +280,18 @@ std::vector<fault> all_faults() {
        kvnode::damage_so_far().is_damaged = true;
      },
      1min},
+    // test/store/comparing.cpp shows that a divergence leads to such news.
+    {"KvnodeMemberDiverged",
+     [](auto& x) {
+       x.http[x.sim.leader()].comparisons.times_named[x.follower()] = 1;
+     },
+     1min},
+    {"KvnodeStatesDiffer",
+     [](auto& x) {
+       x.http[x.sim.leader()].comparisons.verdict
+         = {raft::index_t{9}, {{server_id{1}, 7}, {server_id{2}, 8}}};
+     },
+     11min},
     {"KvnodeRequestsFail", crash_majority, 7min},
     {"KvnodeArchiveStopped",
      [](auto& x) { show_archive(x, {.complete_at = raft::wall_time{1min}}); },

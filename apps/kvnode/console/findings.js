@@ -49,12 +49,14 @@ function explained(all, found) {
     .flatMap(member => member.explained.flatMap(x => {
       const {id, leads} = member;
       const topic = `${x.code} ${x.members}`;
-      if (said.has(topic) || (x.members.length && x.members.every(isKnown))
+      // A member that is being rebuilt is also down for a moment, but this is the cause.
+      const isCause = x.code === 'member_diverged';
+      if (said.has(topic) || (!isCause && x.members.length && x.members.every(isKnown))
           || isEffect(member, x) || isEcho(member, x))
         return [];
       // All others are about the member that says them.
       const isShared = x.members.length > 0 || x.code === 'change_in_progress'
-        || x.code.startsWith('store_');
+        || x.code === 'states_differ' || x.code.startsWith('store_');
       if (isShared)
         said.add(topic);
       const text = named(id, x.text);

@@ -24,6 +24,9 @@ const shown = (text, base64) => shortened(escaped(
 function commandView(x) {
   if (x.op === 'unknown')
     return `a command of another version, ${byteSize(x.size ?? 0)}`;
+  if (x.op === 'compare' || x.op === 'report' || x.op === 'verdict')
+    return [h('b', {}, x.op), x.result ? ` of the comparison: ${x.result}`
+      : x.member ? ` the hash of member ${x.member}` : ' the states of the members'];
   const detail = x.lease ? `lease ${x.lease}`
     : x.ttl !== undefined ? `a lease of ${number(x.ttl)} s`
       : x.revision !== undefined ? `the history before ${number(x.revision)}`

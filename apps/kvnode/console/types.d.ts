@@ -101,7 +101,7 @@ export interface Page {
 
 export interface Command {
   op: 'put' | 'delete' | 'txn' | 'grant' | 'renew' | 'revoke' | 'expire' | 'compact'
-    | 'announce' | 'unknown';
+    | 'announce' | 'compare' | 'report' | 'verdict' | 'unknown';
   key?: string;
   key_base64?: string;
   value?: string;
@@ -113,6 +113,7 @@ export interface Command {
   lease?: string;
   revision?: number;
   member?: number;
+  result?: string;
 }
 
 export interface Entry {

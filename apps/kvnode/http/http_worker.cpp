@@ -240,6 +240,8 @@ void http_worker::ask_metrics(const http_connection& from, raft::request_id id,
     http.capacity = capacity->report();
   if (env_.cfg.more_metrics)
     http.more = env_.cfg.more_metrics();
+  if (auto& table = env_.cfg.routes.comparisons)
+    http.comparisons = table->news();
   auto writer = raft::spawn_at<metrics_writer>(env_.system,
                                                raft::placement::scheduled);
   raft::post_from_outside(writer,

@@ -364,6 +364,7 @@ raft::result_of<parsed_options> make_options(const raw_options& xs) {
   result.history = {.age = std::chrono::milliseconds(xs.history_age),
                     .bytes = xs.history_bytes};
   result.watch_progress = std::chrono::milliseconds(xs.watch_progress);
+  result.compare_every = std::chrono::milliseconds(xs.compare_every);
   result.tokens = xs.tokens;
   result.group = *group;
   if (auto ok = set_archive(xs, result); !ok)

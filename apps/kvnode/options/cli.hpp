@@ -63,6 +63,8 @@ struct options {
   option_list given{};
   /// Zero: see `usual_max_data`.
   uint64_t max_data = 0;
+  /// How often the members compare their states; zero: only on request.
+  std::chrono::milliseconds compare_every{600'000};
 };
 
 /// The result of --help and --version: text to print, after which the program

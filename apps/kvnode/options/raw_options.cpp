@@ -139,6 +139,13 @@ void describe_raft(CLI::App& app, raw_options& xs) {
     ->transform(number_between(1, uint64_t{1} << 40))
     ->default_str(std::to_string(raft::settings{}.snapshot_entries));
   app
+    .add_option(
+      "--compare-every", xs.compare_every,
+      "How often the members compare their states; 0: only on request")
+    ->type_name("MS")
+    ->transform(number_between(0, 365 * one_day_ms))
+    ->capture_default_str();
+  app
     .add_option("--skip-entries", xs.skip_entries,
                 "Do not apply these entries, at which every start fails; the "
                 "same on all members")

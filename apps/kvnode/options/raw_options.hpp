@@ -81,6 +81,8 @@ struct raw_options {
   uint64_t history_bytes = history_limits{}.bytes;
   uint64_t watch_progress = options{}.watch_progress
                             / std::chrono::milliseconds(1);
+  uint64_t compare_every = options{}.compare_every
+                           / std::chrono::milliseconds(1);
 };
 
 /// Defines all options, with their help and the values that they accept.

@@ -1,6 +1,7 @@
 #include "kvnode/requests/answers.hpp"
 
 #include "kvnode/capacity/capacity_watch.hpp"
+#include "kvnode/requests/comparison_routes.hpp"
 #include "kvnode/requests/explanation.hpp"
 #include "kvnode/requests/store_routes.hpp"
 
@@ -227,7 +228,12 @@ std::string certificate_json(const raft::status& status) {
                      utc_text(x.expires), x.left / std::chrono::hours(24));
 }
 
-http_answer of_health(const raft::status& status) {
+http_answer of_health(const raft::status& status,
+                      const comparison_news& compared) {
+  if (compared.is_wrong)
+    return error_answer(
+      503, "diverged",
+      "the state of this member differs from that of the majority");
   if (!status.waiting_for.empty())
     return error_answer(503, "no_leader", status.waiting_for);
   if (!status.trouble.empty())
@@ -270,14 +276,19 @@ http_answer with_capacity(http_answer status, const reply_plan& plan) {
   return status;
 }
 
-std::vector<raft::finding> capacity_findings(const reply_plan& plan) {
-  if (plan.capacity == nullptr)
-    return {};
-  return findings_of(plan.capacity->report());
+std::vector<raft::finding> store_findings(const reply_plan& plan,
+                                          const comparison_news& compared) {
+  auto result = comparison_findings(compared);
+  if (plan.capacity != nullptr)
+    for (auto& x : findings_of(plan.capacity->report()))
+      result.push_back(std::move(x));
+  return result;
 }
 
 http_answer of_status(const reply_plan& plan, const raft::status& status,
                       const http_counters& counts) {
+  auto compared = plan.comparisons != nullptr ? plan.comparisons->news()
+                                              : comparison_news{};
   switch (plan.kind) {
     case answer_kind::members: {
       auto result = json_answer(members_json(status));
@@ -291,18 +302,20 @@ http_answer of_status(const reply_plan& plan, const raft::status& status,
       auto result = with_verdict(
         plan.is_stopping
           ? error_answer(503, "stopping", "this member is shutting down")
-          : of_health(status));
+          : of_health(status, compared));
       return plan.verbose ? with_certificate(std::move(result), status)
                           : result;
     }
     case answer_kind::live:
       return json_answer(R"({"status":"live"})");
     case answer_kind::explanation:
-      return explanation_answer(status, plan.as_text, capacity_findings(plan));
+      return explanation_answer(status, plan.as_text,
+                                store_findings(plan, compared));
     default:
-      return with_capacity(
-        json_answer(status_json(status, counts, plan.history, plan.backups)),
-        plan);
+      return with_capacity(json_answer(status_json(status, counts, plan.history,
+                                                   plan.backups,
+                                                   compared.verdict)),
+                           plan);
   }
 }
 

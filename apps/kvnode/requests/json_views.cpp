@@ -1,8 +1,10 @@
 #include "kvnode/requests/json_views.hpp"
 
 #include "kvnode/backup/backup_service.hpp"
+#include "kvnode/requests/comparison_routes.hpp"
 #include "kvnode/requests/json_fields.hpp"
 #include "kvnode/requests/request_fields.hpp"
+#include "kvnode/store/comparison_rule.hpp"
 #include "kvnode/text.hpp"
 
 #include <fmt/format.h>
@@ -98,6 +100,12 @@ json request_view(const store_request& from, size_t max_value) {
     return {{"op", "compact"}, {"revision", x->revision.value}};
   if (auto* x = std::get_if<member_card>(&from))
     return {{"op", "announce"}, {"member", x->id.value}};
+  if (std::holds_alternative<compare_states>(from))
+    return {{"op", "compare"}};
+  if (auto* x = std::get_if<report_hash>(&from))
+    return {{"op", "report"}, {"member", x->member.value}};
+  if (auto* x = std::get_if<comparison_verdict>(&from))
+    return {{"op", "verdict"}, {"result", to_string(conclusion_of(*x))}};
   return {{"op", "unknown"}};
 }
 
@@ -267,7 +275,8 @@ json page_view(json items, std::string_view next) {
 
 std::string status_json(const raft::status& from, const http_counters& counts,
                         const change_source* history,
-                        const backup_service* backups) {
+                        const backup_service* backups,
+                        const comparison_verdict& compared) {
   json result{
     {"id", from.id.value},
     {"role", raft::to_string(from.role)},
@@ -293,6 +302,7 @@ std::string status_json(const raft::status& from, const http_counters& counts,
   result["priority"] = from.priority;
   result["machine_version"] = machine_version_view(from.machine_version);
   set_revisions(result, history);
+  result["comparison"] = comparison_view(compared, from);
   result["waiting_for"] = text_or_null(from.waiting_for);
   result["trouble"] = text_or_null(from.trouble);
   result["leader_unreachable"] = from.symptoms.is_leader_unreachable;

@@ -18,7 +18,8 @@ class backup_service;
 /// GET /status.
 std::string status_json(const raft::status& from, const http_counters& counts,
                         const change_source* history = nullptr,
-                        const backup_service* backups = nullptr);
+                        const backup_service* backups = nullptr,
+                        const comparison_verdict& compared = {});
 
 /// GET /members.
 std::string members_json(const raft::status& from);

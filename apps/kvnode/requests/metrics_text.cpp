@@ -1,5 +1,6 @@
 #include "kvnode/requests/metrics_text.hpp"
 
+#include "kvnode/requests/comparison_routes.hpp"
 #include "kvnode/requests/damage_counts.hpp"
 
 #include <caf/raft/metrics.hpp>
@@ -143,6 +144,8 @@ std::string metrics_text(const raft::status& member, const http_numbers& http) {
   if (http.capacity)
     add_metrics(all, *http.capacity);
   all.insert(all.end(), http.more.begin(), http.more.end());
+  for (auto& x : comparison_metrics(http.comparisons, member))
+    all.push_back(std::move(x));
   std::vector<prometheus::MetricFamily> families;
   families.reserve(all.size());
   for (auto& x : all)

@@ -3,6 +3,7 @@
 #include "kvnode/backup/backup_schedule.hpp"
 #include "kvnode/capacity/report.hpp"
 #include "kvnode/requests/http_counters.hpp"
+#include "kvnode/store/comparison_table.hpp"
 
 #include <caf/raft/metrics.hpp>
 #include <caf/raft/status.hpp>
@@ -25,6 +26,7 @@ struct http_numbers {
   std::optional<capacity_report> capacity{};
   /// See `http_settings::more_metrics`.
   std::vector<raft::metric> more{};
+  comparison_news comparisons{};
 };
 
 /// Returns the metrics of a member in the text format of Prometheus, version

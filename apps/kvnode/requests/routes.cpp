@@ -2,6 +2,7 @@
 
 #include "kvnode/requests/audit.hpp"
 #include "kvnode/requests/backup_route.hpp"
+#include "kvnode/requests/comparison_routes.hpp"
 #include "kvnode/requests/console.hpp"
 #include "kvnode/requests/key_routes.hpp"
 #include "kvnode/requests/member_routes.hpp"
@@ -370,6 +371,7 @@ constexpr entry beside_keys[] = {
   {"/leases", posting, writers, new_lease},
   {"/leases/", naming, writers, one_lease},
   {"/support", posting, admins, support},
+  {"/compare", posting, admins, compare_members},
 };
 
 constexpr entry bare_path{"/", all, of_bare_paths, bare};
@@ -504,6 +506,7 @@ plan find_plan(const http_request& request, const route_options& options) {
                        "this path does not support the method");
   auto result = handle(found, {request, path.substr(found.path.size()), *query},
                        options);
+  result.then.comparisons = options.comparisons.get();
   result.then.timed = query->find("timing").has_value();
   result.then.cluster = query->find("cluster").value_or("");
   return result;

@@ -21,6 +21,7 @@ namespace kvnode {
 
 class backup_service;
 class capacity_watch;
+class comparison_table;
 struct plan;
 struct reply_plan;
 
@@ -41,6 +42,8 @@ struct route_options {
   backup_service* backups = nullptr;
   /// Null: answers do not say how full the member is.
   std::shared_ptr<const capacity_watch> capacity{};
+  /// Null: this member compares no states.
+  std::shared_ptr<const comparison_table> comparisons{};
 };
 
 /// Send a command or a query to the state machine.
@@ -129,6 +132,8 @@ struct reply_plan {
   const change_source* history = nullptr;
   /// The status: as in `route_options`.
   const backup_service* backups = nullptr;
+  /// The status, health and explanations: the same for the comparisons.
+  const comparison_table* comparisons = nullptr;
   /// Transfers of leadership: the new leader.
   raft::server_id to;
   /// Membership changes: the index of the configuration that the client has

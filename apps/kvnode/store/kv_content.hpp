@@ -1,6 +1,7 @@
 #pragma once
 
 #include "kvnode/store/change_source.hpp"
+#include "kvnode/store/comparison_table.hpp"
 #include "kvnode/store/kv_export.hpp"
 #include "kvnode/store/kv_state.hpp"
 
@@ -46,6 +47,10 @@ public:
 
   /// Its numbers may be of different entries.
   store_usage usage() const;
+
+  comparison_table& comparisons() {
+    return comparisons_;
+  }
 
   /// Returns the encoded answer to a `get`.
   raft::bytes get(std::string_view key) const;
@@ -99,6 +104,7 @@ private:
   std::atomic<uint64_t> refusals_{0};
   /// The room below the limit at the last refusal, modulo 2^64.
   std::atomic<uint64_t> refused_room_{0};
+  comparison_table comparisons_;
 };
 
 /// Changes keys for one entry. Other threads see all of its changes at `commit`,

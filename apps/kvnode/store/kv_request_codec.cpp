@@ -1,3 +1,4 @@
+#include "kvnode/store/comparison_codec.hpp"
 #include "kvnode/store/kv_requests.hpp"
 #include "kvnode/store/kv_wire.hpp"
 
@@ -178,8 +179,12 @@ size_t words_of_request(const store_request& x) {
     return result + words_of(*parts);
   if (auto* card = std::get_if<member_card>(&x))
     return result + capnp::sizeInWords<schema::Card>() + words_of(*card);
+  if (auto* verdict = std::get_if<comparison_verdict>(&x))
+    return result + words_of_verdict(*verdict);
   if (auto* revoke = std::get_if<revoke_lease>(&x))
     result += words_of(revoke->only_prefix);
+  static_assert(capnp::sizeInWords<schema::Comparing>()
+                <= capnp::sizeInWords<schema::Lease>());
   return result + capnp::sizeInWords<schema::Lease>();
 }
 
@@ -266,6 +271,10 @@ struct request_filler {
     due.setTerm(x.term.value);
     due.setLimit(x.limit);
   }
+
+  void operator()(const comparison_step auto& x) {
+    fill_step(to.initComparing(), x);
+  }
 };
 
 store_request read_request(schema::Request::Reader x) {
@@ -296,6 +305,8 @@ store_request read_request(schema::Request::Reader x) {
       return describe_store{};
     case schema::Request::HASH_STORE:
       return hash_store{version_t{x.getHashStore()}};
+    case schema::Request::COMPARING:
+      return read_step(x.getComparing());
     case schema::Request::DUE_LEASES: {
       auto due = x.getDueLeases();
       return due_leases{raft::term_t{due.getTerm()}, due.getLimit()};

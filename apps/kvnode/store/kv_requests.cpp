@@ -223,6 +223,7 @@ raft::request_kind kind_of(const store_request& x) {
                     : std::holds_alternative<describe_lease>(x)
                         || std::holds_alternative<list_leases>(x)
                         || std::holds_alternative<describe_store>(x)
+                        || std::holds_alternative<hash_piece>(x)
                         || std::holds_alternative<hash_store>(x)
                         || std::holds_alternative<due_leases>(x);
   return is_query ? raft::request_kind::query : raft::request_kind::command;

@@ -171,6 +171,42 @@ struct member_card {
   member_limits limits{};
 };
 
+// -- comparisons (docs/comparing.md) ------------------------------------------
+
+/// Has each member hash its state as it is at this entry.
+struct compare_states {};
+
+struct report_hash {
+  /// That of the `compare_states`.
+  raft::index_t entry{};
+  raft::server_id member{};
+  raft::incarnation_t incarnation{};
+  /// Not zero.
+  uint64_t hash = 0;
+
+  bool operator==(const report_hash&) const = default;
+};
+
+/// The leader's decision.
+struct comparison_verdict {
+  struct member_hash {
+    raft::server_id member{};
+    uint64_t hash = 0;
+  };
+
+  /// That of the `compare_states`.
+  raft::index_t entry{};
+  /// The reports that count.
+  std::vector<member_hash> hashes{};
+  /// That of the majority; zero if there is none.
+  uint64_t right_hash = 0;
+  /// The member that has to be rebuilt, or that has not come back from that yet.
+  raft::server_id rebuilt{};
+};
+
+/// A query that has this member hash the next piece of its state.
+struct hash_piece {};
+
 // -- other queries ------------------------------------------------------------
 
 struct describe_lease {
@@ -199,7 +235,8 @@ struct due_leases {
 using store_request
   = std::variant<transaction, grant_lease, renew_lease, revoke_lease,
                  expire_lease, compact_history, member_card, describe_lease,
-                 list_leases, describe_store, hash_store, due_leases>;
+                 list_leases, describe_store, hash_store, due_leases,
+                 compare_states, report_hash, comparison_verdict, hash_piece>;
 
 // -- results ------------------------------------------------------------------
 

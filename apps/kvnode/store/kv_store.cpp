@@ -81,6 +81,7 @@ std::unique_ptr<raft::state_view> kv_store::view() {
 }
 
 std::unique_ptr<raft::state_loader> kv_store::loader() {
+  content_->comparisons().forget_state();
   return std::make_unique<kv_loader>(*content_, clock_);
 }
 
@@ -243,6 +244,30 @@ store_result kv_store::on(const hash_store& x, const raft::entry_info&) const {
     }
   // Never zero, which JSON would leave out.
   return {.hash = std::max(static_cast<uint32_t>(hash), uint32_t{1})};
+}
+
+// -- comparisons --------------------------------------------------------------
+
+store_result kv_store::on(compare_states, const raft::entry_info& entry) {
+  content_->comparisons().begin(entry.index, state().history.bounds().newest,
+                                kv_store::view());
+  return {};
+}
+
+store_result kv_store::on(const report_hash& x, const raft::entry_info&) {
+  content_->comparisons().add(x);
+  return {};
+}
+
+store_result kv_store::on(const comparison_verdict& x,
+                          const raft::entry_info&) {
+  content_->comparisons().add(x);
+  return {};
+}
+
+store_result kv_store::on(hash_piece, const raft::entry_info&) {
+  content_->comparisons().hash_more();
+  return {};
 }
 
 // -- leases -------------------------------------------------------------------

@@ -95,6 +95,10 @@ private:
   store_result on(describe_store, const raft::entry_info&) const;
   store_result on(const hash_store& x, const raft::entry_info&) const;
   store_result on(const due_leases& x, const raft::entry_info&);
+  store_result on(compare_states, const raft::entry_info& entry);
+  store_result on(const report_hash& x, const raft::entry_info&);
+  store_result on(const comparison_verdict& x, const raft::entry_info&);
+  store_result on(hash_piece, const raft::entry_info&);
 
   std::shared_ptr<kv_content> content_;
   bool has_own_thread_ = false;

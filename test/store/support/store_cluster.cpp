@@ -109,6 +109,8 @@ store_cluster::settings_for(uint64_t seed, history_limits limits) {
                          .changes = starting_->content,
                          .tell = tell});
     processes_[id] = starting_;
+    if (on_start)
+      on_start(id, *starting_);
     return std::exchange(starting_, nullptr);
   };
   return result;

@@ -65,6 +65,8 @@ public:
   /// Is called when a leader has found that a lease is due, before its keeper
   /// hears of that.
   std::function<void(raft::server_id, const expire_lease&)> on_due;
+  /// Is called at each start of a member, to start further actors.
+  std::function<void(raft::server_id, store_process&)> on_start;
 
 private:
   raft::testing::cluster_settings settings_for(uint64_t seed,

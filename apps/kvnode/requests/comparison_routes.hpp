@@ -1,0 +1,28 @@
+#pragma once
+
+// Comparisons of the members' states, as clients see them (docs/comparing.md).
+
+#include "kvnode/requests/json_fields.hpp"
+#include "kvnode/requests/key_routes.hpp"
+#include "kvnode/store/comparison_table.hpp"
+
+#include <caf/raft/explain.hpp>
+#include <caf/raft/metrics.hpp>
+
+#include <vector>
+
+namespace kvnode {
+
+/// Handles POST /compare: begins a comparison, and answers with its verdict.
+plan compare_members(const routed_request& x);
+
+/// Returns null if there was no comparison.
+json comparison_view(const comparison_verdict& from,
+                     const raft::status& member);
+
+std::vector<raft::finding> comparison_findings(const comparison_news& from);
+
+std::vector<raft::metric> comparison_metrics(const comparison_news& from,
+                                             const raft::status& member);
+
+} // namespace kvnode

@@ -1,0 +1,31 @@
+#pragma once
+
+#include "kvnode/store/kv_content.hpp"
+
+#include <caf/raft/client.hpp>
+#include <caf/raft/log.hpp>
+
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace kvnode {
+
+struct comparer_settings {
+  /// The time between two comparisons; zero: only on request.
+  raft::timespan interval{};
+  /// That of this member's store.
+  std::shared_ptr<kv_content> content{};
+  raft::logger log{};
+  /// Is called once, with the reason, when this member has to be rebuilt.
+  std::function<void(const std::string&)> rebuild{};
+};
+
+/// Starts the actor that takes part in comparisons (docs/comparing.md): it has the
+/// store hash its state, reports the hash, and acts on verdicts. At the leader it also
+/// begins and decides them. It ends with the group.
+///
+/// Its timer is that of the keeper, whose type ids must be registered.
+void start_comparer(const raft::group_actor& group, comparer_settings settings);
+
+} // namespace kvnode

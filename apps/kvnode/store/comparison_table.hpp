@@ -1,0 +1,97 @@
+#pragma once
+
+#include "kvnode/store/kv_requests.hpp"
+
+#include <caf/raft/state_machine.hpp>
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <set>
+
+namespace kvnode {
+
+/// A member's knowledge of comparisons, for people.
+struct comparison_news {
+  /// Its `entry` is zero if there was none.
+  comparison_verdict verdict{};
+  /// Whether this member's present state is known to differ from the majority's.
+  bool is_wrong = false;
+  /// How often each member was named since this process began.
+  std::map<raft::server_id, uint64_t> times_named{};
+  /// The members that were named within the last hour.
+  std::set<raft::server_id> named_of_late{};
+};
+
+/// The newest comparison, as far as a member has applied it.
+struct comparison_progress {
+  /// The entry of its `compare_states`; zero if this state has not seen one.
+  raft::index_t entry{};
+  /// The newest revision at that entry.
+  version_t revision{};
+  bool is_hashing = false;
+  /// Zero until it is complete.
+  uint64_t own_hash = 0;
+  std::map<raft::server_id, report_hash> reports{};
+  /// The newest one. It is that of an earlier entry while the comparison is open.
+  comparison_verdict verdict{};
+  /// As in `comparison_news`.
+  bool is_wrong = false;
+
+  bool is_open() const {
+    return verdict.entry < entry;
+  }
+};
+
+/// The part of a store that applies the commands of comparisons. It is no part of the
+/// replicated state: snapshots lack it, and no answer to a command depends on it.
+///
+/// A member takes itself for wrong only by a hash that it has computed from its present
+/// state. So a verdict that is replayed, or one about a state that a snapshot has
+/// replaced, does not harm it.
+class comparison_table {
+public:
+  /// The size of the pieces that are hashed, in bytes. It is part of the hash's
+  /// definition.
+  static constexpr size_t piece_size = 64 << 10;
+
+  // -- for the store's thread -------------------------------------------------
+
+  /// Gives up the comparison before, and keeps the view until it is hashed.
+  void begin(raft::index_t entry, version_t revision,
+             std::unique_ptr<raft::state_view> view);
+
+  /// Hashes about one piece, which takes less than a millisecond.
+  void hash_more();
+
+  void add(const report_hash& x);
+
+  /// Only the first verdict for an entry counts.
+  void add(const comparison_verdict& x);
+
+  /// Forgets all that was computed from the state, which is about to be replaced.
+  void forget_state();
+
+  // -- for all threads --------------------------------------------------------
+
+  comparison_progress progress() const;
+
+  comparison_news news() const;
+
+  void publish(comparison_news x);
+
+private:
+  void stop_hashing();
+
+  std::unique_ptr<raft::state_view> view_;
+  /// The bytes of the view that do not fill a piece yet.
+  raft::bytes unhashed_;
+  uint64_t hash_so_far_ = 0;
+
+  mutable std::mutex mutex_;
+  comparison_progress progress_;
+  comparison_news news_;
+};
+
+} // namespace kvnode
