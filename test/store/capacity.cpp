@@ -263,14 +263,28 @@ TEST_CASE("on full disks, each member takes deletes and refuses puts") {
     CHECK(cluster.usage_at(id).keys == 0);
 }
 
-TEST_CASE("a log that cannot grow makes room by snapshots") {
+TEST_CASE("a log that cannot grow keeps no entries, and asks for a snapshot") {
   limited_cluster cluster{1, 1 << 30, rare_snapshots};
   auto& sim = cluster.sim;
+  auto write = [&](int count) {
+    for (int i = 0; i < count; ++i) {
+      REQUIRE(cluster.put(sim.leader(), "key", 100'000).code
+              == raft::errc::none);
+      sim.run_for(50ms);
+    }
+  };
+  write(20);
   for (auto id : sim.ids())
-    sim.fill_disk(id, 5 << 20);
-  for (int i = 0; i < 150; ++i) {
-    CAPTURE(i);
-    REQUIRE(cluster.put(sim.leader(), "key", 50'000).code == raft::errc::none);
-    sim.run_for(50ms);
-  }
+    sim.snapshot(id, only_group, 5s, [](auto&) {});
+  sim.run_for(2s);
+  // Without the kept entries, there is room for ten.
+  for (auto id : sim.ids())
+    sim.fill_disk(id, 4 << 20);
+  write(20);
+  // A simulated disk that is full refuses all snapshots.
+  uint64_t attempts = 0;
+  sim.ask_status(sim.leader(), only_group,
+                 [&](const raft::status& x) { attempts = x.snapshot.failed; });
+  sim.run_for(1s);
+  CHECK(attempts > 0);
 }

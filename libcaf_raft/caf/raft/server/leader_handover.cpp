@@ -67,10 +67,14 @@ void leader_state::step_aside_if_needed() {
                   && core::others_are_quorum(leader_, time, cfg());
   if ((!is_stuck && !disk_is_full_) || time < next_step_aside_)
     return;
+  // If all disks are full, each leader must stay long enough to free space.
+  auto pause = 5 * cfg().election_timeout;
+  if (!is_stuck && cfg().frees_space && time < leader_.since + pause)
+    return;
   auto to = begin_transfer(server_id{});
   if (!to)
     return;
-  next_step_aside_ = time + 5 * cfg().election_timeout;
+  next_step_aside_ = time + pause;
   setup_.say.warning(
     std::string{disk_is_full_ ? "the disk is full" : "the disk is stuck"}
     + ": transferring leadership to member " + to_string(*to));
