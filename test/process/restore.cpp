@@ -131,7 +131,7 @@ TEST_CASE("a deleted prefix is back as of the moment before") {
   for (auto& [key, etag] : x.etags)
     CHECK(client.send({"PUT", "/kv/" + key, "x", {{"If-Match", etag}}}).status
           == 412);
-  CHECK(client.get("/watch?from=" + watched).status == 410);
+  CHECK(client.get("/kv?watch&from=" + watched).status == 410);
   CHECK(json::parse(client.get("/kv?prefix=lock").body)["items"][0].contains(
     "lease"));
   await("the archive of the new cluster", [&] {
@@ -179,7 +179,7 @@ TEST_CASE("a restore that is refused writes nothing") {
   CHECK(x.run("kvnode export archive").says("before the stop"));
   REQUIRE(x.run("cp archive/*/base-* whole; head -c -1 whole >cut").code == 0);
   std::map<std::string, std::string> refusals{
-    {"cut", "cut"},
+    {"cut", "kvnode: cut: "},
     {"missing", "missing"},
     {"whole --until 3", "needs the directory of an archive"},
     {"archive --until 999999", "the archive ends with entry"},

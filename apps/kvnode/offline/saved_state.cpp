@@ -203,7 +203,11 @@ saved_state load_saved_state(const std::filesystem::path& path,
       throw std::runtime_error{fmt::format(
         "--until needs the directory of an archive, which {} is not",
         path.string())};
-    return load_backup(path);
+    try {
+      return load_backup(path);
+    } catch (const backup_file::unreadable& ex) {
+      throw std::runtime_error{path.string() + ": " + ex.what()};
+    }
   }
   auto found = find_archives(path);
   if (found.empty())
