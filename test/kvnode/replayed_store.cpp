@@ -84,3 +84,17 @@ TEST_CASE("a store of version 1, also an empty one, begins anew in version 2") {
     CHECK(next.shared->present().compacted == version_t{1000});
   }
 }
+
+TEST_CASE("a comparison in the log pins no history during a replay") {
+  replayed_store replay;
+  for (auto& x : {switch_at(1, 2), put_at(2, "a"),
+                  entry_at(3, raft::entry_kind::command,
+                           encode_request(compare_states{})),
+                  put_at(4, "a")})
+    REQUIRE(replay.apply(x));
+  auto& history = const_cast<kv_state&>(replay.state()).history;
+  history.compact(version_t{3});
+  auto garbage = history.take_garbage();
+  REQUIRE(garbage);
+  kv_state::release(*garbage);
+}

@@ -65,6 +65,8 @@ raft::result_of<raft::done> replayed_store::apply(const raft::entry& x) {
                          fmt::format("cannot apply entry {}: {}",
                                      to_string(x.id()), ex.what())};
   }
+  // A replay hashes nothing, so the view of a comparison would pin all later history.
+  content_->comparisons().forget_state();
   return raft::done{};
 }
 
