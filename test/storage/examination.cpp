@@ -268,6 +268,30 @@ TEST_CASE_FIXTURE(examined_directory, "a newer format is no damage") {
 }
 
 TEST_CASE_FIXTURE(examined_directory,
+                  "an entry of a newer release is no damage") {
+  SUBCASE("in the journal") {
+    settings = with_journal(settings);
+  }
+  SUBCASE("in the log") {
+  }
+  auto store = open_store(settings);
+  put(*store, appending(make_entries(1, 1, 1)));
+  put(*store,
+      appending({entry::make(index_t{2}, term_t{1}, entry_kind{200}, {})}));
+  CHECK_THROWS_WITH(look(), doctest::Contains("this version does not know"));
+}
+
+TEST_CASE_FIXTURE(examined_directory,
+                  "a distrusted directory is damaged, and can be read") {
+  write_entries();
+  write_distrust(dir.path(), "it has diverged");
+  auto found = look();
+  CHECK(contains(found.damage.at(0), "it has diverged"));
+  CHECK(found.groups.at(group).summary.damage == found.damage);
+  CHECK(entries_of(found.groups.at(group)).size() == 300);
+}
+
+TEST_CASE_FIXTURE(examined_directory,
                   "a scrub takes no write of the member for damage") {
   take_snapshot(1'000'000);
   auto store = open_store(settings);

@@ -43,8 +43,6 @@ bool needs_repair(const node_settings& cfg, const logger& say) {
     return false;
   for (auto& x : found.remarks)
     say.warning(x);
-  if (auto reason = storage::read_distrust(cfg.data_dir))
-    found.damage.push_back(*reason);
   if (found.damage.empty())
     return false;
   if (!others_can_replace(found, cfg))

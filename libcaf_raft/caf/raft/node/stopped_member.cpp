@@ -37,8 +37,6 @@ public:
     cluster = found_.owner.cluster;
     damage = found_.damage;
     remarks = found_.remarks;
-    if (auto reason = storage::read_distrust(path_))
-      remarks.push_back(*reason);
     for (auto* name : {"/log/data.mdb", "/journal"})
       if (fs::exists(path_ + name))
         last_write = std::max<wall_time>(

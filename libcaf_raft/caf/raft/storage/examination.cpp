@@ -2,6 +2,7 @@
 
 #include "caf/raft/storage/lmdb_pages.hpp"
 #include "caf/raft/storage/sealed.hpp"
+#include "caf/raft/storage/set_aside.hpp"
 #include "caf/raft/storage/snapshot_file.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
 #include "caf/raft/storage/tail_journal.hpp"
@@ -265,6 +266,8 @@ private:
       if (index < next && !is_all)
         return;
       auto x = entry::parse(index, record, nullptr);
+      if (!x && is_of_newer_release(x.error()))
+        throw unusable(x.error().text);
       // The key of a damaged record may be wrong, too.
       if (!x && next <= state.last.index) {
         name(next, next, "fails its checksum");
@@ -364,6 +367,9 @@ examination examine(const std::string& directory,
   found.read_snapshots();
   found.read_journal();
   found.read_logs(done);
+  if (auto reason = read_distrust(directory))
+    for (auto* xs : {&found.damage, &found.shared})
+      xs->push_back(*reason);
   for (auto& [id, x] : found.groups)
     conclude(x, found);
   return std::move(static_cast<examination&>(found));

@@ -156,6 +156,8 @@ void decode_batch(bytes_view from, std::vector<log_write>& to) {
       auto size = read_as<uint64_t>(take_bytes(rest, sizeof(uint64_t)));
       auto x = entry::parse(header.first_index + i, take_bytes(rest, size),
                             memory);
+      if (!x && is_of_newer_release(x.error()))
+        throw unusable(x.error().text);
       if (!x)
         throw damage("an entry in the journal is damaged: " + x.error().text);
       write.append.push_back(std::move(*x));
