@@ -242,6 +242,30 @@ TEST_CASE_FIXTURE(two_members, "a silent end of a handshake has its deadline") {
   CHECK(silent.accepter.downs()[0].reason == "no hello in time");
 }
 
+TEST_CASE_FIXTURE(two_members,
+                  "each round trip of a handshake has a deadline") {
+  connection slow{one, two};
+  auto almost = handshake_timeout - 1ms;
+  slow.opener.process.run_for(almost);
+  slow.exchange();
+  slow.opener.process.run_for(almost);
+  CHECK(slow.opener.downs().empty());
+  SUBCASE("an answer in time completes it") {
+    slow.shake_hands();
+    slow.opener.process.run_for(handshake_timeout);
+    CHECK(slow.opener.downs().empty());
+  }
+  SUBCASE("an answer that trickles in gets no more time") {
+    slow.exchange();
+    slow.accepter.admit(welcome_of_2());
+    auto answer = slow.accepter.stream->take();
+    slow.opener.hear(bytes_view{answer}.first(answer.size() - 1));
+    slow.opener.process.run_for(1ms);
+    REQUIRE(slow.opener.downs().size() == 1);
+    CHECK(slow.opener.downs()[0].reason == "no answer in time");
+  }
+}
+
 TEST_CASE_FIXTURE(two_members, "a part of a TLS record is a sign of life") {
   connection both{one, two};
   establish(both);

@@ -140,3 +140,15 @@ TEST_CASE("a member with the certificate of another one stays out") {
   sim.run_for(5s);
   CHECK(sim.write(id) == errc::none);
 }
+
+TEST_CASE("members whose round trip takes almost 2 s connect with TLS") {
+  auto cfg = secured_cluster::with(tls_mode::required);
+  cfg.network.min_latency = 980ms;
+  cfg.network.max_latency = 990ms;
+  cfg.group.election_timeout = 6s;
+  sim_cluster sim{cfg};
+  auto leader = start_and_elect(sim);
+  CHECK(outcome_at(sim, leader, request_kind::command, to_bytes("put a 1"), 20s)
+          .code
+        == errc::none);
+}

@@ -64,21 +64,19 @@ outgoing_connection::outgoing_connection(scheduled_actor* self,
 
 // -- the handshake ------------------------------------------------------------
 
-void outgoing_connection::start() {
-  wake_at(self_, now(self_) + handshake_timeout, wake{handshake_timer});
-  say_hello();
-}
-
 void outgoing_connection::say_hello() {
   stream_.out(wire::encode(node_message{me_}));
 }
 
-void outgoing_connection::on_handshake_deadline() {
-  if (state_ == state_t::handshake)
-    close("no answer in time");
+void outgoing_connection::await_answer(timespan limit) {
+  round_trip_limit_ = limit;
+  answer_due_ = now(self_) + limit;
+  wake_at(self_, answer_due_, wake{round_trip_timer});
 }
 
 void outgoing_connection::on_bytes(bytes_view arrived) {
+  if (!std::exchange(has_answer_, true))
+    answer_due_ = now(self_) + round_trip_limit_;
   if (state_ == state_t::down || arrived.empty())
     return;
   reader_.feed(arrived);
@@ -170,10 +168,14 @@ void outgoing_connection::watch_progress() {
 }
 
 void outgoing_connection::on(wake msg) {
-  if (msg.generation == handshake_timer)
-    on_handshake_deadline();
-  else if (msg.generation == patience_timer)
-    watch_progress();
+  if (msg.generation == patience_timer)
+    return watch_progress();
+  if (state_ != state_t::handshake)
+    return;
+  if (msg.generation == round_trip_timer && now(self_) < answer_due_)
+    wake_at(self_, answer_due_, msg);
+  else if (msg.generation <= round_trip_timer)
+    close("no answer in time");
 }
 
 // -- the end ------------------------------------------------------------------

@@ -36,15 +36,14 @@ public:
   outgoing_connection(scheduled_actor* self, secure_stream& stream, hello me,
                       peer_actor owner);
 
-  /// Sends the hello, and sets a timer for the handshake deadline. Call it once.
-  void start();
-
-  /// Sends the hello; the host calls `on_handshake_deadline` itself. The stream
-  /// may still be connecting if it buffers what it is given.
+  /// Sends the hello. The stream may still be connecting if it buffers what it
+  /// is given.
   void say_hello();
 
-  /// Ends the connection unless the handshake is done.
-  void on_handshake_deadline();
+  /// Sets the deadline of the handshake. Call it once, when the stream is
+  /// connected. The first answer, which is that of TLS if there is any, sets it
+  /// anew.
+  void await_answer(timespan limit = handshake_timeout);
 
   /// Whether the handshake is done, and the connection has not ended.
   bool is_up() const {
@@ -64,7 +63,8 @@ public:
   /// `max_outstanding_bytes` are queued.
   static constexpr timespan patience = std::chrono::seconds(2);
 
-  /// Handles `handshake_timer` and `patience_timer`; others belong to the host.
+  /// Handles `handshake_timer`, `round_trip_timer` and `patience_timer`; others
+  /// belong to the host.
   void on(wake msg);
 
   /// Ends the connection; frames that were sent before are still written. The
@@ -101,6 +101,10 @@ private:
   wire::frame_reader reader_;
   state_t state_ = state_t::handshake;
   bool takes_ledgers_ = false;
+  /// The time for one round trip, and when the present one must be complete.
+  timespan round_trip_limit_{};
+  time_point answer_due_;
+  bool has_answer_ = false;
   /// `stream_.taken()` at the last check. Set while the timer for `patience`
   /// runs.
   std::optional<uint64_t> taken_;

@@ -119,6 +119,7 @@ void secure_stream::on_first_byte(std::byte first) {
 }
 
 void secure_stream::decrypt(bytes_view arrived, const receiver& to) {
+  auto was_ready = session_->is_ready();
   session_->feed(arrived);
   auto is_part = true;
   for (auto some = session_->next(); !some.empty(); some = session_->next()) {
@@ -126,7 +127,7 @@ void secure_stream::decrypt(bytes_view arrived, const receiver& to) {
     has_content_ = true;
     to(some);
   }
-  if (is_part && has_content_)
+  if (is_part && (has_content_ || (!was_ready && session_->is_ready())))
     to({});
   if (session_->is_ready())
     for (auto& x : std::exchange(early_, {}))

@@ -296,8 +296,11 @@ public:
   }
 
   void on(const io::data_transferred_msg& msg) {
-    if (stream_.is_for(msg.handle))
-      stream_.on_written(msg.written);
+    if (!stream_.is_for(msg.handle))
+      return;
+    if (!stream_.is_established())
+      connection_.await_answer(to_.cfg.handshake);
+    stream_.on_written(msg.written);
   }
 
   void on(const io::connection_closed_msg& msg) {
@@ -325,8 +328,7 @@ private:
       }
       if (!is_loopback(address))
         post(self_, to_.acceptor, node_is_elsewhere{});
-      tried_since_ = now(self_);
-      wake_at(self_, tried_since_ + time, wake{address_timer + tried_});
+      wake_at(self_, now(self_) + time, wake{address_timer + tried_});
       stream_.connect(made->release());
       secured_.begin();
       return;
@@ -335,19 +337,14 @@ private:
   }
 
   /// The time to connect to the current address is up. A connection that was
-  /// made gets the full time for its handshake.
+  /// made has the deadlines of its handshake instead.
   void on_address_timer() {
-    auto deadline = tried_since_ + to_.cfg.handshake;
-    if (stream_.is_established() && now(self_) < deadline) {
-      wake_at(self_, deadline, wake{address_timer + tried_});
-    } else if (stream_.is_established()) {
-      connection_.on_handshake_deadline();
-    } else if (!stream_.is_closing()) {
-      // If it was given up, the loop is about to report its end.
-      stream_.drop();
-      on_failure("no answer in time");
-      try_next();
-    }
+    // If it was given up, the loop is about to report its end.
+    if (stream_.is_established() || stream_.is_closing())
+      return;
+    stream_.drop();
+    on_failure("no answer in time");
+    try_next();
   }
 
   /// Records that the current address has failed.
@@ -380,7 +377,6 @@ private:
   dial_order addresses_;
   /// How many addresses were tried; the last one may still be in progress.
   size_t tried_ = 0;
-  time_point tried_since_;
   /// The resolver knows the result of the current address, or there is none yet.
   bool told_resolver_ = true;
   /// Why the addresses tried so far have failed.

@@ -18,7 +18,7 @@ struct tcp_settings {
   /// cluster needs, and well below the limit of open files, at which accepting
   /// fails again and again.
   size_t max_incoming = 256;
-  /// The timeout of a handshake, for each address of a name.
+  /// The time for each round trip of a handshake, at each address of a name.
   timespan handshake = handshake_timeout;
   /// How long an outgoing connection waits for a new lookup of its name. If no
   /// address is known by then, the peer actor tries another address and soon

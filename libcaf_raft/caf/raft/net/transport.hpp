@@ -14,14 +14,16 @@
 
 namespace caf::raft {
 
-/// The longest time from opening a connection to the answer to its hello, on
-/// both sides.
+/// The longest time for each round trip of a handshake: that of TCP, that of TLS,
+/// and the hello with its answer. The side that accepts waits for only one.
 inline constexpr timespan handshake_timeout = std::chrono::seconds(2);
 
 /// The timers of a connection. A `wake` has one of them as its generation.
 enum connection_timer : uint64_t {
   /// The handshake must be complete.
   handshake_timer,
+  /// The present round trip of the handshake must be complete.
+  round_trip_timer,
   /// The other side must have read everything and closed.
   linger_timer,
   /// The other side must have read something.

@@ -33,7 +33,8 @@ public:
       secured_(*stream_, std::move(tls), std::move(address)),
       connection_(self, secured_, me, std::move(owner)) {
     secured_.begin();
-    connection_.start();
+    connection_.await_answer();
+    connection_.say_hello();
   }
 
   void on(const auto& msg) {
