@@ -25,6 +25,10 @@ public:
     values_[name].push_back(value);
   }
 
+  bool has(const std::string& name) const {
+    return values_.contains(name);
+  }
+
   double median_of(const std::string& name) const;
 
   /// "0.466 (0.455 .. 0.502)"
