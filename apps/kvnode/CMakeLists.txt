@@ -6,8 +6,9 @@ pkg_check_modules(CAF_RAFT_NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 # The CMake package of prometheus-cpp also wants what its HTTP client and server need.
 pkg_check_modules(CAF_RAFT_PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
 
-# Everything but main and etcd/, for the tests and the bench programs.
-set(main ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
+# Everything but etcd/ and the files that use it, for the tests and the bench programs.
+set(main ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp
+         ${CMAKE_CURRENT_SOURCE_DIR}/part_settings.cpp)
 caf_raft_collect_sources(sources *.cpp */*.cpp)
 caf_raft_collect_sources(etcd_sources etcd/*.cpp)
 list(REMOVE_ITEM sources ${main} ${etcd_sources})
@@ -45,11 +46,10 @@ target_include_directories(kvnode_etcd SYSTEM PUBLIC ${generated})
 target_link_libraries(kvnode_etcd PUBLIC kvnode_lib protobuf::libprotobuf)
 caf_raft_target_joined(kvnode_etcd)
 
-if(EXISTS ${main})
-  add_executable(kvnode ${main})
-  target_link_libraries(kvnode PRIVATE kvnode_etcd)
-  caf_raft_target_allocator(kvnode)
-  set_target_properties(kvnode PROPERTIES
-                        RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-  caf_raft_target_man_page(kvnode)
-endif()
+add_executable(kvnode ${main})
+target_link_libraries(kvnode PRIVATE kvnode_etcd)
+caf_raft_target_allocator(kvnode)
+set_target_properties(kvnode PROPERTIES
+                      RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+caf_raft_target_man_page(kvnode)
+caf_raft_target_joined(kvnode)

@@ -1,15 +1,13 @@
 #include "kvnode/archive/archiver.hpp"
 #include "kvnode/backup/backup_service.hpp"
 #include "kvnode/capacity_guard.hpp"
-#include "kvnode/etcd/api.hpp"
 #include "kvnode/http/http_server.hpp"
-#include "kvnode/http/tls_stream.hpp"
 #include "kvnode/offline/offline_commands.hpp"
 #include "kvnode/options/cli.hpp"
 #include "kvnode/options/client_files.hpp"
-#include "kvnode/options/client_urls.hpp"
 #include "kvnode/options/commands.hpp"
 #include "kvnode/options/exposure.hpp"
+#include "kvnode/part_settings.hpp"
 #include "kvnode/process/host_lookup.hpp"
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/process/origin_note.hpp"
@@ -20,7 +18,6 @@
 #include "kvnode/process/signals.hpp"
 #include "kvnode/store/comparer.hpp"
 #include "kvnode/store/keeper.hpp"
-#include "kvnode/store/kv_store.hpp"
 #include "kvnode/text.hpp"
 
 #include <caf/raft/actor.hpp>
@@ -29,12 +26,10 @@
 #include <caf/raft/net/tcp_socket.hpp>
 #include <caf/raft/node.hpp>
 
-#include <boost/algorithm/string/case_conv.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <malloc.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -70,16 +65,6 @@ const char* variable(const char* name) {
 
 // -- the process --------------------------------------------------------------
 
-/// Raises the soft limit of open files to the hard limit.
-/// @returns The new limit.
-size_t raise_file_limit() {
-  rlimit limit{};
-  if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
-    return 1024;
-  auto soft = std::exchange(limit.rlim_cur, limit.rlim_max);
-  return setrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_max : soft;
-}
-
 /// Exits when the time for a clean shutdown is over; acknowledged writes are on
 /// disk. Further signals change nothing: a terminal and a Procfile runner may
 /// both send one.
@@ -101,105 +86,6 @@ void limit_stop(raft::timespan limit) {
 bool is_hidden_by_name(const std::string& host, const std::string& address) {
   return address.starts_with("127.") && !host.starts_with("127.")
          && host != "localhost";
-}
-
-/// Returns the names by which clients know the members: the hosts of `--host`
-/// and `--cluster`.
-std::vector<std::string> known_hosts(const options& opts) {
-  std::vector<std::string> result{boost::to_lower_copy(opts.http_host)};
-  for (auto& x : opts.node.members)
-    result.push_back(boost::to_lower_copy(x.substr(0, x.rfind(':'))));
-  return result;
-}
-
-/// If several threads serve clients, the state machine has one, too.
-raft::node::machine_factory
-store_factory(const options& opts, const std::shared_ptr<kv_content>& content,
-              const std::shared_ptr<answer_budget>& answers) {
-  return [content, answers, has_own_thread = opts.http_threads > 1] {
-    auto result = std::make_unique<kv_store>(content, has_own_thread);
-    result->limit_answers(answers);
-    return result;
-  };
-}
-
-/// @param bound Where clients are served.
-std::shared_ptr<etcd::server_facts>
-make_facts(const options& opts, const client_files& files,
-           const std::shared_ptr<kv_content>& content,
-           const std::string& bound) {
-  auto result = std::make_shared<etcd::server_facts>();
-  result->member = opts.node.id;
-  result->tokens = files.tokens;
-  result->progress_interval = opts.watch_progress;
-  result->changes = content;
-  result->max_value = opts.max_value;
-  result->name = opts.name;
-  result->client_urls = client_urls_of(opts, bound, machine_name());
-  return result;
-}
-
-keeper_settings
-make_keeper_settings(const options& opts,
-                     const std::shared_ptr<etcd::server_facts>& facts) {
-  return {.id = facts->member,
-          .name = facts->name,
-          .client_urls = facts->client_urls,
-          .history = opts.history,
-          .changes = facts->changes,
-          .tell =
-            [facts](const group_news& x) {
-              facts->cluster = x.cluster.value;
-              facts->term = x.term.value;
-              facts->has_leader = x.has_leader;
-            },
-          .limits = [facts] { return facts->capacity->report().own; }};
-}
-
-http_settings
-make_http_settings(const options& opts, const client_files& files,
-                   const std::shared_ptr<kv_content>& content,
-                   const std::shared_ptr<etcd::server_facts>& facts) {
-  http_settings result;
-  result.changes = content;
-  result.open_grpc = etcd::grpc_methods(facts);
-  result.routes.gateway = etcd::gateway_routes(facts);
-  result.threads = opts.http_threads;
-  if (opts.http_threads > 1)
-    result.look_up = [content](std::string_view key, raft::bytes& value) {
-      return content->find(key, value);
-    };
-  result.open_stream = make_stream_opener(opts.client_tls, files.certificate);
-  result.limits.max_body = opts.max_value;
-  result.max_pending_bytes = std::max(result.max_pending_bytes,
-                                      8 * opts.max_value);
-  result.routes.history = content;
-  result.routes.comparisons = {content, &content->comparisons()};
-  result.routes.ckite = opts.ckite;
-  result.routes.tokens = files.tokens;
-  result.routes.origins.hosts = known_hosts(opts);
-  result.routes.origins.is_encrypted = opts.client_tls
-                                       == raft::tls_mode::required;
-  for (auto& x : opts.origins)
-    result.routes.origins.allowed.push_back(allow_origin(x));
-  result.request_timeout = opts.group.request_timeout;
-  // Allow clients that send 64 KiB/s.
-  result.receive_timeout += std::chrono::seconds(opts.max_value >> 16);
-  result.max_connections = std::min(result.max_connections,
-                                    raise_file_limit() / 2);
-  return result;
-}
-
-/// Connects the HTTP server with the log. Refusals are counted and logged until
-/// the result is destroyed.
-raft::repeated_task connect_log(http_settings& cfg, const options& opts,
-                                log_output& lines) {
-  cfg.routes.support = [&lines, given = opts.given] {
-    return lines.recent().report(given);
-  };
-  cfg.audit = std::make_shared<audit_log>(
-    [&lines](const audit_line& x) { lines.audit(x); });
-  return {audit_log::interval, [audit = cfg.audit] { audit->write_counts(); }};
 }
 
 /// Reads the files again that have changed. The node reports the certificate,

@@ -1,0 +1,46 @@
+#pragma once
+
+// From the options to the settings of the parts that `main` starts.
+
+#include "kvnode/etcd/api.hpp"
+#include "kvnode/http/http_settings.hpp"
+#include "kvnode/options/cli.hpp"
+#include "kvnode/options/client_files.hpp"
+#include "kvnode/process/log_output.hpp"
+#include "kvnode/store/keeper.hpp"
+#include "kvnode/store/kv_store.hpp"
+
+#include <caf/raft/net/repeated_task.hpp>
+#include <caf/raft/node.hpp>
+
+#include <memory>
+#include <string>
+
+namespace kvnode {
+
+/// If several threads serve clients, the state machine has one, too.
+raft::node::machine_factory
+store_factory(const options& opts, const std::shared_ptr<kv_content>& content,
+              const std::shared_ptr<answer_budget>& answers);
+
+/// @param bound Where clients are served.
+std::shared_ptr<etcd::server_facts>
+make_facts(const options& opts, const client_files& files,
+           const std::shared_ptr<kv_content>& content,
+           const std::string& bound);
+
+keeper_settings
+make_keeper_settings(const options& opts,
+                     const std::shared_ptr<etcd::server_facts>& facts);
+
+http_settings
+make_http_settings(const options& opts, const client_files& files,
+                   const std::shared_ptr<kv_content>& content,
+                   const std::shared_ptr<etcd::server_facts>& facts);
+
+/// Connects the HTTP server with the log. Refusals are counted and logged until
+/// the result is destroyed.
+raft::repeated_task connect_log(http_settings& cfg, const options& opts,
+                                log_output& lines);
+
+} // namespace kvnode
