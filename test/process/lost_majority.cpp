@@ -3,6 +3,7 @@
 #include "process/support/testing.hpp"
 
 #include <filesystem>
+#include <fstream>
 #include <sstream>
 
 using namespace harness;
@@ -141,7 +142,13 @@ TEST_CASE("a survivor whose snapshot is damaged is passed over, and joins") {
   await("a shorter log", [&] {
     write_until_done(servers, "b", "2");
     auto status = servers.status(3);
-    return status && status->at("first_index") > 1;
+    if (!status || status->at("first_index") <= 1)
+      return false;
+    // The log on the disk is shortened later than the one in memory.
+    servers.kill(3);
+    auto found = run_line("kvnode log verify " + servers.data_dir(3));
+    servers.start(3);
+    return found.text.find("log: entries 1 to") == std::string::npos;
   });
   servers.kill_all();
   for (auto& x :
@@ -154,6 +161,35 @@ TEST_CASE("a survivor whose snapshot is damaged is passed over, and joins") {
   follow_instructions(servers, done.text);
   await_voters(servers, 2, 2);
   CHECK(read_until_answered(servers, 2, "a").body == "1");
+}
+
+TEST_CASE("members that have all set their files aside recover from them") {
+  cluster servers{{.args = quick_timing()}};
+  servers.start_all();
+  write_until_done(servers, "a", "1");
+  servers.await_equal();
+  servers.kill_all();
+  auto aside = [&](size_t id) { return servers.data_dir(id) + "/damaged-1"; };
+  for (size_t id = 1; id <= 3; ++id) {
+    std::ofstream{servers.data_dir(id) + "/DAMAGED"} << "a reason";
+    servers.start(id);
+    await("the start", [&] { return servers.status(id).has_value(); });
+  }
+  servers.kill_all();
+  CHECK(run_line("kvnode log verify " + aside(1)).status == 2);
+  run_line("kvnode recover " + servers.data_dir(1)).says("Member 1 knows most");
+  auto others = " " + aside(2) + " " + servers.data_dir(3);
+  run_line("kvnode recover --yes " + aside(1) + others).says("cannot begin in");
+  auto done = run_line("kvnode recover --yes " + servers.data_dir(1) + others);
+  INFO(done.text);
+  REQUIRE(done.status == 0);
+  CHECK(done.text.find("--data-dir " + aside(2)) == std::string::npos);
+  follow_instructions(servers, done.text);
+  await_voters(servers, 2, 3);
+  CHECK(read_until_answered(servers, 3, "a").body == "1");
+  // The folders are of the former cluster now.
+  servers.kill_all();
+  run_line("kvnode recover " + servers.data_dir(2)).says("Member 2 knows most");
 }
 
 TEST_CASE("a member joins the new cluster although the old one would readmit "

@@ -10,6 +10,7 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
@@ -91,6 +92,64 @@ int set_aside_to_join(const recover_options& xs) {
   else
     fmt::print("The former data is in {}.\n", on_one_line(*where));
   return EXIT_SUCCESS;
+}
+
+constexpr std::string_view repair_folder_prefix = "damaged-";
+
+/// Returns the data directory that has this folder `damaged-N`; any other
+/// directory is its own.
+std::filesystem::path home_of(const std::string& directory) {
+  auto path = std::filesystem::canonical(directory);
+  return path.filename().string().starts_with(repair_folder_prefix)
+             && exists(path.parent_path() / "LOCK")
+           ? path.parent_path()
+           : std::filesystem::absolute(directory);
+}
+
+/// Returns the folders `damaged-N` with data, unless they are in `named`.
+std::vector<std::string> repair_folders(const std::string& directory,
+                                        const std::vector<std::string>& named) {
+  std::vector<std::string> result;
+  std::error_code ignored;
+  for (auto& x : std::filesystem::directory_iterator{directory, ignored})
+    if (x.path().filename().string().starts_with(repair_folder_prefix)
+        && exists(x.path() / "log", ignored)
+        && std::ranges::none_of(named, [&](auto& y) {
+             return std::filesystem::equivalent(x.path(), y, ignored);
+           }))
+      result.push_back(x.path());
+  std::ranges::sort(result);
+  return result;
+}
+
+/// Adds the files that members have set aside, if they know more than the member's
+/// directory. They may be the only copy: the repair needs a majority.
+std::vector<std::string>
+with_repair_folders(const std::vector<std::string>& named) {
+  auto has_folders = [&](auto& x) { return !repair_folders(x, named).empty(); };
+  if (std::ranges::none_of(named, has_folders))
+    return named;
+  auto look_at = [](const std::string& directory) {
+    auto x = raft::offline::stopped_member::open(directory);
+    return x && !(*x)->groups.empty()
+             ? std::pair{(*x)->cluster, (*x)->groups.front().last}
+             : std::pair{raft::cluster_id{}, raft::entry_id{}};
+  };
+  raft::cluster_id cluster;
+  std::map<std::string, raft::entry_id> ends;
+  for (auto& x : named) {
+    auto [its_cluster, last] = look_at(x);
+    cluster = cluster ? cluster : its_cluster;
+    ends[x] = last;
+  }
+  auto result = named;
+  for (auto& [directory, end] : ends)
+    for (auto& x : repair_folders(directory, named))
+      // A folder may be older than an earlier recovery.
+      if (auto [its_cluster, last] = look_at(x);
+          last > end && (!cluster || its_cluster == cluster))
+        result.push_back(x);
+  return result;
 }
 
 void change_address(std::vector<std::string>& members,
@@ -194,7 +253,13 @@ int recover_from(const recover_options& xs) {
   std::set<raft::server_id> lost;
   for (auto id : xs.lost)
     lost.emplace(id);
-  auto from = raft::offline::examine(xs.directories, lost).value();
+  auto from
+    = raft::offline::examine(with_repair_folders(xs.directories), lost).value();
+  auto& first = xs.directories.front();
+  if (auto home = home_of(first); !equivalent(home, first))
+    return complain(fmt::format(
+      "the new cluster cannot begin in {}. Name the data directory {} first",
+      first, home.string()));
   fmt::print("{}", describe_findings(from));
   std::fflush(stdout);
   auto& found = from.found.groups.front();
@@ -216,8 +281,7 @@ int recover_from(const recover_options& xs) {
     return try_recovery(store, cfg);
   std::map<raft::server_id, std::string> others;
   for (size_t i = 1; i < xs.directories.size(); ++i)
-    others.emplace(from.survivors[i]->id,
-                   std::filesystem::absolute(xs.directories[i]));
+    others.emplace(from.survivors[i]->id, home_of(xs.directories[i]));
   from.survivors.front().reset();
   auto made = create_cluster(store, cfg).value();
   fmt::print("{}", describe_next_steps(cfg, made, others));
