@@ -34,6 +34,12 @@ TEST_CASE("a damaged member stays while the others need it") {
   SUBCASE("another one is down") {
     member.symptoms.connections[1].connected = false;
   }
+  SUBCASE("another one is connected, but does not answer its leader") {
+    member.peers.push_back({server_id{3}, {}, {}, "replicate", 2s});
+  }
+  SUBCASE("another one needs a snapshot") {
+    member.peers.push_back({server_id{3}, {}, {}, "snapshot"});
+  }
   SUBCASE("another one is being readmitted") {
     members.voters.pop_back();
   }

@@ -89,6 +89,16 @@ std::vector<std::string> arguments(std::vector<std::string> more) {
   return more;
 }
 
+/// The switch of the store's version adds fields to the contents, and discards a
+/// snapshot in the making.
+void await_second_version(const cluster& servers) {
+  for (size_t id = 1; id <= servers.size(); ++id)
+    await("the store's second version", [&] {
+      auto status = servers.status(id);
+      return status && !status->at("revision").is_null();
+    });
+}
+
 /// Waits until a member has all data and its vote, in an intact directory. Starts it
 /// again if it has ended, as a service manager would.
 void await_mended(cluster& servers, size_t id) {
@@ -151,6 +161,7 @@ TEST_CASE(
   "a damaged member 1 is named, founds no cluster, and gets its data back") {
   cluster servers{{.args = arguments({"--journal", "off"})}};
   servers.start_all();
+  await_second_version(servers);
   write_until_done(servers, "a", "precious");
   auto before = servers.await_equal();
   auto directory = servers.data_dir(1);
@@ -199,11 +210,7 @@ TEST_CASE(
   servers.start(1);
   write_until_done(servers, "a", "precious");
   auto directory = servers.data_dir(1);
-  // The switch to the store's second version discards a snapshot in the making.
-  await("the switch", [&] {
-    auto status = servers.status(1);
-    return status && !status->at("revision").is_null();
-  });
+  await_second_version(servers);
   await("a snapshot",
         [&] { return servers.client(1).post("/snapshot").status == 200; });
   spoil(snapshot_in(directory), "precious");
@@ -226,6 +233,7 @@ TEST_CASE(
   cluster servers{
     {.args = arguments({"--journal", "off", "--scrub-every", "200"})}};
   servers.start_all();
+  await_second_version(servers);
   write_until_done(servers, "a", "precious");
   auto before = servers.await_equal();
   auto id = servers.await_leader();
@@ -240,6 +248,52 @@ TEST_CASE(
   CHECK(servers.stop(id).code == 0);
 }
 
+TEST_CASE("a file that cannot be read raises the alert, and is not given up") {
+  cluster servers{{.members = 1, .args = arguments({"--scrub-every", "100"})}};
+  servers.start(1);
+  write_until_done(servers, "a", "precious");
+  auto says_damaged = [&](char value) {
+    return has(servers.client(1).get("/metrics").body,
+               fmt::format("\nkvnode_damaged {}\n", value));
+  };
+  auto unreadable = servers.data_dir(1) + "/snapshots/2-1-1.snapshot";
+  fs::create_symlink(unreadable, unreadable);
+  await("the alert", [&] { return says_damaged('1'); });
+  fs::remove(unreadable);
+  await("its end", [&] { return says_damaged('0'); });
+  CHECK(!has(servers.log_of(1), "gets its data anew"));
+}
+
+TEST_CASE("a leader that reads damage for a follower starts again, and is "
+          "rebuilt") {
+  cluster servers{
+    {.args = arguments({"--scrub-every", "0", "--snapshot-entries", "4"})}};
+  servers.start_all();
+  await_second_version(servers);
+  write_until_done(servers, "a", "precious");
+  servers.await_equal();
+  servers.kill(3);
+  write_until_done(servers, "b", "1");
+  auto id = servers.await_leader();
+  auto missed = servers.status(id).value().at("commit_index");
+  await("a shorter log", [&] {
+    write_until_done(servers, "b", "2");
+    auto status = servers.status(id);
+    return status && status->at("first_index") > missed;
+  });
+  await("a snapshot",
+        [&] { return servers.client(id).post("/snapshot").status == 200; });
+  auto pid = servers.process(id).pid();
+  spoil(snapshot_in(servers.data_dir(id)), "precious");
+  servers.start(3);
+  await("the repair",
+        [&] { return fs::exists(servers.data_dir(id) + "/damaged-1"); });
+  await_mended(servers, id);
+  CHECK(has(servers.log_of(id), "starting again to examine"));
+  CHECK(servers.process(id).pid() == pid);
+  CHECK(read_until_answered(servers, 3, "a").body == "precious");
+}
+
 TEST_CASE(
   "flipped bits in all kinds of files are harmless, or found and mended") {
   constexpr size_t bits_in_a_round = 40;
@@ -249,6 +303,7 @@ TEST_CASE(
   cluster servers{{.args = arguments(
                      {"--scrub-every", "500", "--snapshot-entries", "1000"})}};
   servers.start_all();
+  await_second_version(servers);
   std::map<std::string, size_t> counts;
   for (size_t round = 0; round * bits_in_a_round < bits; ++round) {
     auto id = round % 3 + 1;

@@ -11,9 +11,18 @@ bool is_dispensable(const caf::raft::status& member) {
       || !members->outgoing.empty()
       || member.members.index > member.commit_index)
     return false;
+  // A process that hangs or has lost its directory is connected, too. Only a
+  // leader knows that.
+  auto fails_to_follow = [&](caf::raft::server_id id) {
+    return std::ranges::any_of(member.peers, [&](auto& x) {
+      return x.id == id
+             && (x.last_ack > member.symptoms.election_timeout
+                 || x.state == "snapshot");
+    });
+  };
   size_t others = 0;
   for (auto& x : member.symptoms.connections)
-    if (x.connected && x.id != member.id
+    if (x.connected && x.id != member.id && !fails_to_follow(x.id)
         && std::ranges::count(members->voters, x.id) > 0)
       ++others;
   return 2 * others > members->voters.size();

@@ -22,7 +22,8 @@ private:
 };
 
 /// Whether there is a leader, the members are not changing, and the other voters
-/// that this member is connected to are a majority.
+/// that this member is connected to are a majority. A leader counts only those that
+/// answer it and need no snapshot.
 bool is_dispensable(const caf::raft::status& member);
 
 } // namespace kvnode

@@ -115,9 +115,7 @@ void scrubber::scrub() {
   auto& counts = damage_so_far();
   auto damage = search();
   if (damage && !damage->empty()) {
-    if (!counts.is_damaged.exchange(true))
-      ++counts.found;
-    say(raft::log_level::error, *damage);
+    report_damage(*damage);
     if (!repairs_)
       return;
     take_snapshot();
@@ -127,7 +125,7 @@ void scrubber::scrub() {
     rebuild_in_turn(*damage);
   else if (damage && counts.is_damaged.exchange(false))
     say(raft::log_level::warning,
-        "the damaged data is replaced: the disk is intact again");
+        "the damage is gone: the disk is intact again");
 }
 
 std::optional<std::string> scrubber::search() {
@@ -138,9 +136,10 @@ std::optional<std::string> scrubber::search() {
     bytes %= scrub_step;
     return steps == 0 || !stopped_.wait_for(steps * scrub_step_pause);
   });
+  // A bad sector ends the search. It raises the alert, but the files are not given
+  // up for an error that may pass.
   if (!found)
-    say(raft::log_level::error,
-        "cannot search the disk for damage: " + found.error().text);
+    report_damage("cannot search the disk for damage: " + found.error().text);
   if (!found || stopped_.wait_for(0s))
     return std::nullopt;
   ++damage_so_far().scrubs;
@@ -183,6 +182,13 @@ void scrubber::rebuild_in_turn(const std::string& damage) {
     if (!stopped_.wait_for(0s))
       rebuild_member(damage);
   }
+}
+
+void scrubber::report_damage(const std::string& text) {
+  auto& counts = damage_so_far();
+  if (!counts.is_damaged.exchange(true))
+    ++counts.found;
+  say(raft::log_level::error, text);
 }
 
 void scrubber::say(raft::log_level level, const std::string& text) {

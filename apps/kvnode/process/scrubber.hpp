@@ -42,6 +42,9 @@ private:
   template <class Answer, class Message>
   std::optional<Answer> request(Message msg);
 
+  /// Logs it, and raises the alert.
+  void report_damage(const std::string& text);
+
   void say(raft::log_level level, const std::string& text);
 
   raft::group_actor group_;
