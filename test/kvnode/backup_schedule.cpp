@@ -127,3 +127,15 @@ TEST_CASE("the options of backups are checked") {
   CHECK(!schedule_of({"--backup-dir=d/b", "--data-dir=d"}));
   CHECK(schedule_of({"--backup-dir=d-b", "--data-dir=d"}));
 }
+
+TEST_CASE("neither backups nor an archive may lie in the data directory") {
+  directory_fixture x;
+  fs::create_directory(x.home + "/data");
+  fs::create_directory_symlink("data", x.home + "/link");
+  auto data = "--data-dir=" + x.home + "/data";
+  for (std::string option : {"--backup-dir=", "--archive-dir="}) {
+    CHECK(!schedule_of({data, option + x.home + "/data/more"}));
+    CHECK(!schedule_of({data, option + x.home + "/link/more"}));
+    CHECK(schedule_of({data, option + x.home + "/more"}));
+  }
+}

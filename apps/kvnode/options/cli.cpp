@@ -235,16 +235,22 @@ raft::result_of<raft::done> set_card(const raw_options& xs, options& to) {
   return raft::done{};
 }
 
-raft::result_of<raft::done> set_backups(const raw_options& xs, options& to) {
+/// Whether a path, which need not exist, is a directory or lies below it.
+bool lies_within(const std::string& path, const std::string& directory) {
   namespace fs = std::filesystem;
+  auto plain = [](const std::string& x) {
+    std::error_code error;
+    auto absolute = fs::absolute(x, error);
+    auto real = fs::weakly_canonical(absolute, error);
+    return ((error ? absolute : real) / "").lexically_normal().string();
+  };
+  return !path.empty() && plain(path).starts_with(plain(directory));
+}
+
+raft::result_of<raft::done> set_backups(const raw_options& xs, options& to) {
   if (xs.backup_dir.empty() && (xs.backup_every != 0 || xs.backup_keep != 0))
     return bad("--backup-every and --backup-keep need --backup-dir");
-  auto plain = [](const std::string& path) {
-    std::error_code ignored;
-    return (fs::absolute(path, ignored) / "").lexically_normal().string();
-  };
-  if (!xs.backup_dir.empty()
-      && plain(xs.backup_dir).starts_with(plain(to.node.data_dir)))
+  if (lies_within(xs.backup_dir, to.node.data_dir))
     return bad("--backup-dir must be outside of --data-dir, or the backups are "
                "lost with it");
   to.backups.directory = xs.backup_dir;
@@ -320,6 +326,9 @@ raft::result_of<raft::settings> make_group(const raw_options& xs) {
 raft::result_of<raft::done> set_archive(const raw_options& xs, options& to) {
   if (xs.archive_dir.empty() && (xs.archive_age != 0 || xs.archive_bytes != 0))
     return bad("--archive-age and --archive-bytes need --archive-dir");
+  if (lies_within(xs.archive_dir, to.node.data_dir))
+    return bad("--archive-dir must be outside of --data-dir, or the archive is "
+               "lost with it");
   to.archive_dir = xs.archive_dir;
   if (xs.archive_age != 0)
     to.archive_limits.age = std::chrono::milliseconds(xs.archive_age);
