@@ -169,6 +169,19 @@ TEST_CASE_FIXTURE(archived_member, "a damaged end is named") {
         == Contains{"unfinished or damaged"});
 }
 
+TEST_CASE_FIXTURE(archived_member, "damage before the end is no early end") {
+  put_each("a");
+  auto first_block = files().segments.at(0).size;
+  put_each("bc");
+  auto segment = files().segments.at(0);
+  for (auto i = first_block; i < 2 * first_block; ++i) {
+    flip_bit(segment.path, i);
+    CHECK(text(keys_at()) == Contains{"entry 3 is damaged"});
+    CHECK(keys_at(index_t{2}) == "a");
+    flip_bit(segment.path, i);
+  }
+}
+
 TEST_CASE_FIXTURE(archived_member, "a gap is logged and never crossed") {
   put_each("a");
   put("b");
@@ -272,6 +285,16 @@ TEST_CASE_FIXTURE(archived_member, "another history does not continue it") {
   CHECK(keys_at() == "ab");
 }
 
+TEST_CASE_FIXTURE(archived_member, "another history gives it no base") {
+  put_each("ab");
+  log.pop_back();
+  restart();
+  put("x");
+  now += kept.age / 2;
+  copy(*writer);
+  CHECK(!writer->begin_base(now));
+}
+
 TEST_CASE_FIXTURE(archived_member, "a log that begins at its end is no gap") {
   put_each("a");
   oldest = last() + 1;
@@ -293,6 +316,32 @@ TEST_CASE_FIXTURE(archived_member, "one of two members writes a directory") {
   copy(other);
   copy(other);
   CHECK(keys_at() == "ab");
+}
+
+TEST_CASE_FIXTURE(archived_member, "a writer that is cut off gives way") {
+  put_each("a");
+  archive::writer other{settings()};
+  archive::applied_page stuck{cluster, last(), oldest, {}, true};
+  put("b");
+  auto wait = [&](int seconds) {
+    for (int i = 0; i < seconds; ++i) {
+      writer->take(stuck, now += 1s);
+      copy(other);
+    }
+  };
+  wait(4);
+  CHECK(keys_at() == "a");
+  SUBCASE("to another member") {
+    wait(8);
+    CHECK(keys_at() == "ab");
+  }
+  SUBCASE("and goes on when it is back") {
+    for (int i = 0; i < 8; ++i)
+      writer->take(stuck, now += 1s);
+    CHECK(!writer->next());
+    put_each("c");
+    CHECK(keys_at() == "abc");
+  }
 }
 
 TEST_CASE_FIXTURE(archived_member, "an archive begins again after a failure") {

@@ -26,6 +26,8 @@ public:
 
   void on(const raft::status_report& x) {
     result_ = {x.value.cluster, x.value.applied_index, x.value.first_index};
+    result_.is_cut_off = !x.value.leader
+                         || x.value.symptoms.is_leader_unreachable;
     if (!first_ || first_ < result_.oldest || first_ > result_.applied)
       return finish();
     raft::post(self_, group_,

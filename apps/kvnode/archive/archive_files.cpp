@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstddef>
+#include <cstring>
 #include <memory>
 #include <optional>
 #include <system_error>
@@ -45,6 +46,10 @@ struct block_header {
     return sip_hash({}, {reinterpret_cast<const char*>(this),
                          offsetof(block_header, checksum)});
   }
+
+  bool is_intact(raft::cluster_id of) const {
+    return magic == block_magic && checksum == sum() && cluster == of.value;
+  }
 };
 
 uint64_t nanoseconds_of(raft::wall_time x) {
@@ -74,8 +79,7 @@ uint64_t read_segment(const file& segment, raft::cluster_id cluster, F each) {
   uint64_t result = 0;
   block_header head{};
   while (from.read(std::as_writable_bytes(std::span{&head, 1}))
-         && head.magic == block_magic && head.checksum == head.sum()
-         && head.cluster == cluster.value && head.first == index.value
+         && head.is_intact(cluster) && head.first == index.value
          && head.size <= segment.size) {
     auto records = std::make_shared<raft::bytes>(head.size.value());
     if (!from.read(*records))
@@ -269,6 +273,36 @@ uint64_t unread_bytes(const listing& of, raft::cluster_id cluster) {
   auto& last = of.segments.back();
   auto intact = read_segment(last, cluster, [](auto&, auto) { return true; });
   return last.size - std::min(last.size, intact);
+}
+
+bool has_entries_after_damage(const listing& of, raft::cluster_id cluster) {
+  auto unread = unread_bytes(of, cluster);
+  if (unread == 0
+      || (!of.gaps.empty() && of.gaps.back().index >= of.segments.back().index))
+    return false;
+  // Only up to the listed size: a running member may have appended since.
+  auto& last = of.segments.back();
+  open_file from{last.path, O_RDONLY};
+  raft::bytes piece;
+  block_header head{};
+  constexpr uint64_t piece_size = 64 << 10;
+  auto* window = reinterpret_cast<std::byte*>(&head);
+  // Blocks begin at multiples of this size.
+  constexpr size_t step = sizeof(block_header::number);
+  for (uint64_t done = 0; done < last.size;) {
+    piece.resize(std::min(piece_size, last.size - done));
+    if (!from.read(piece))
+      return false;
+    for (size_t i = 0; i + step <= piece.size(); i += step) {
+      std::memmove(window, window + step, sizeof(head) - step);
+      std::memcpy(window + sizeof(head) - step, &piece[i], step);
+      if (done + i + step > last.size - unread + sizeof(head)
+          && head.is_intact(cluster))
+        return true;
+    }
+    done += piece.size();
+  }
+  return false;
 }
 
 } // namespace kvnode::archive

@@ -104,4 +104,8 @@ raft::index_t last_index(const listing& of, raft::cluster_id cluster);
 /// Returns how many bytes follow the last intact entry of the last segment.
 uint64_t unread_bytes(const listing& of, raft::cluster_id cluster);
 
+/// Returns whether another block begins within those bytes. Then they are damaged, and
+/// not just unfinished.
+bool has_entries_after_damage(const listing& of, raft::cluster_id cluster);
+
 } // namespace kvnode::archive

@@ -23,6 +23,9 @@ constexpr uint64_t segments_within_limit = 16;
 constexpr raft::timespan shortest_base_pause = std::chrono::seconds(1);
 constexpr raft::timespan longest_base_pause = std::chrono::seconds(60);
 
+/// Longer than an election usually takes.
+constexpr auto most_time_cut_off = std::chrono::seconds(5);
+
 constexpr auto unfinished_base = "unfinished-base";
 
 void flush_directory(const std::filesystem::path& path) {
@@ -57,6 +60,10 @@ void writer::attempt(raft::wall_time now, F f) {
 }
 
 void writer::take(applied_page page, raft::wall_time now) {
+  if (!page.is_cut_off) {
+    cut_off_at_.reset();
+    left_at_ = {};
+  }
   attempt(now, [&] {
     if (!next_ && !open(page, now))
       return;
@@ -75,6 +82,8 @@ void writer::take(applied_page page, raft::wall_time now) {
     }
     if (tidyings_.is_due(now))
       tidy(now);
+    if (page.is_cut_off)
+      give_way(page, now);
   });
   if (flushes_.is_due(now))
     flush(now);
@@ -95,7 +104,7 @@ void writer::flush(raft::wall_time now) {
 }
 
 bool writer::open(const applied_page& page, raft::wall_time now) {
-  if (!page.cluster || !page.applied || is_writing_base_
+  if (!page.cluster || page.applied <= left_at_ || is_writing_base_
       || !openings_.is_due(now))
     return false;
   openings_.last = now;
@@ -134,6 +143,22 @@ bool writer::open(const applied_page& page, raft::wall_time now) {
                          path_.string(), next_.value));
   tidy(now);
   return true;
+}
+
+/// A member that is cut off must not keep the others from writing a shared directory.
+void writer::give_way(const applied_page& page, raft::wall_time now) {
+  cut_off_at_ = std::min(cut_off_at_.value_or(now), now);
+  if (now - *cut_off_at_ < most_time_cut_off || next_ <= page.applied
+      || is_writing_base_)
+    return;
+  close_segment();
+  lock_.reset();
+  last_known_.reset();
+  next_ = {};
+  left_at_ = page.applied;
+  is_standing_by_ = true;
+  cfg_.say(raft::log_level::info,
+           "this member has no leader; another one may write its archive");
 }
 
 /// A cluster that is started from old copies of all its directories keeps its id, and
@@ -208,7 +233,8 @@ void writer::tidy(raft::wall_time now) {
 }
 
 std::optional<std::filesystem::path> writer::begin_base(raft::wall_time now) {
-  if (!next_ || is_writing_base_ || !failed_bases_.is_due(now)
+  // Until the last entry is compared, the member may have another history.
+  if (!next_ || last_known_ || is_writing_base_ || !failed_bases_.is_due(now)
       || !is_base_due(files_, cfg_.kept, next_ - 1, now))
     return std::nullopt;
   is_writing_base_ = true;

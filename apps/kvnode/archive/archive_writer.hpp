@@ -78,6 +78,7 @@ private:
   void attempt(raft::wall_time now, F f);
 
   bool open(const applied_page& page, raft::wall_time now);
+  void give_way(const applied_page& page, raft::wall_time now);
   void compare_last(applied_page& page);
   void skip_to(raft::index_t last, raft::wall_time now);
   void append(raft::entries& xs, raft::wall_time now);
@@ -96,6 +97,10 @@ private:
   raft::index_t next_;
   /// The last entry that it has found in the files, until the member's is compared.
   std::optional<raft::entry> last_known_;
+  /// Since when the member has been cut off.
+  std::optional<raft::wall_time> cut_off_at_;
+  /// What it had applied when it gave way to other members; zero if it has not.
+  raft::index_t left_at_;
   bool is_standing_by_ = false;
   bool is_writing_base_ = false;
   /// The last failure that was logged.

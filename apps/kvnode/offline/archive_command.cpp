@@ -45,6 +45,11 @@ struct archive_tour {
       show_hole(from, next, last);
     if (auto text = describe_unread_end(from); !text.empty())
       fmt::print("{}\n", on_one_line(text));
+    if (archive::has_entries_after_damage(from.files, from.id)) {
+      has_found_damage = true;
+      fmt::print("Damaged: entry {}. The later ones cannot be restored\n",
+                 last.value + 1);
+    }
   }
 
   void show_hole(const archived_cluster& from, raft::index_t first,

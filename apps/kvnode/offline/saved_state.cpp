@@ -130,6 +130,10 @@ saved_state load_archive(const archived_cluster& from,
     last = revision_at(from, *time, result.findings);
   else if (until)
     last = std::get<raft::index_t>(*until);
+  else if (archive::has_entries_after_damage(from.files, from.id))
+    not_covered(from, fmt::format("entry {} is damaged, and later ones follow. "
+                                  "For the state before it, use --until {}",
+                                  last.value + 1, last.value));
   if (last > result.known_index)
     not_covered(from, fmt::format("the archive ends with entry {}",
                                   result.known_index.value));
