@@ -134,6 +134,21 @@ TEST_CASE("a deleted prefix is back as of the moment before") {
   CHECK(client.get("/kv?watch&from=" + watched).status == 410);
   CHECK(json::parse(client.get("/kv?prefix=lock").body)["items"][0].contains(
     "lease"));
+  if (installed("/usr/bin/etcdctl")) {
+    auto etcdctl = [&](const std::string& args) {
+      return x.run(fmt::format("timeout 60 etcdctl --command-timeout 30s "
+                               "--dial-timeout 30s --endpoints 127.0.0.1:{} {}",
+                               servers.http_port(3), args));
+    };
+    auto old = x.etags.find(user(1))->second;
+    std::erase(old, '"');
+    CHECK(etcdctl("get users/1").says("first"));
+    CHECK(etcdctl("get users/1 --rev " + old).says("has been compacted"));
+    CHECK(etcdctl("watch users/1 --rev " + old).says("has been compacted"));
+    CHECK(etcdctl(fmt::format(R"(txn <<<$'mod("users/1") = "{}"\n\n\n')", old))
+            .says("FAILURE"));
+    CHECK(etcdctl("lock mutex echo held").says("held"));
+  }
   await("the archive of the new cluster", [&] {
     return x.run("kvnode export archive").says("several clusters");
   });
