@@ -151,7 +151,7 @@ private:
 
   /// The limits of a member must not outlive it.
   void look_at_cards() {
-    if (cards_.open > 0 || cards_.seen >= committed_
+    if (!cfg_.limits || cards_.open > 0 || cards_.seen >= committed_
         || raft::now(self_) < next_look_at_cards_)
       return;
     next_look_at_cards_ = raft::now(self_) + pause_when_idle;
