@@ -56,6 +56,7 @@ make_facts(const options& opts, const client_files& files,
   result->tokens = files.tokens;
   result->progress_interval = opts.watch_progress;
   result->changes = content;
+  result->comparisons = {content, &content->comparisons()};
   result->max_value = opts.max_value;
   result->name = opts.name;
   result->client_urls = client_urls_of(opts, bound, machine_name());

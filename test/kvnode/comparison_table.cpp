@@ -1,5 +1,6 @@
 #include "kvnode/store/comparison_table.hpp"
 
+#include "kvnode/etcd/api.hpp"
 #include "kvnode/requests/answers.hpp"
 #include "kvnode/requests/json_views.hpp"
 #include "kvnode/requests/metrics_text.hpp"
@@ -100,10 +101,55 @@ TEST_CASE("the hash does not depend on where the reads of a view end") {
   busy.ask(compact_history{busy.last});
   compared_store quiet;
   load(quiet.store, bytes_of(busy.store));
-  busy.ask(compare_states{});
+  auto view = busy.store.view();
   for (size_t i = 0; i < 10'000; ++i)
     busy.put("key5", "later");
+  busy.shared->comparisons().begin(busy.last, {}, std::move(view));
   CHECK(busy.finish() == quiet.hash());
+}
+
+TEST_CASE("hashing ends before writes have replaced half of the store") {
+  for (size_t size : {10, 3000, 60'000}) {
+    compared_store x;
+    x.ask(compare_states{});
+    for (size_t written = 0; written < 200'000; written += size + 128)
+      x.put("key5", std::string(size, 'w'));
+    CHECK(x.progress().own_hash == compared_store{}.hash());
+  }
+}
+
+TEST_CASE("a member that has diverged gives no keys and no backups") {
+  compared_store x;
+  auto facts = std::make_shared<etcd::server_facts>();
+  route_options options;
+  options.history = facts->changes = x.shared;
+  options.comparisons = facts->comparisons = {x.shared,
+                                              &x.shared->comparisons()};
+  auto check_refusals = [&](bool expected) {
+    for (auto* text : {"GET /kv/a", "PUT /kv/a", "GET /kv", "GET /kv?watch"}) {
+      auto todo = route(request_from(text), options);
+      auto* answer = std::get_if<http_answer>(&todo.first);
+      CHECK((answer != nullptr && answer->status == 503) == expected);
+    }
+    CHECK(std::holds_alternative<ask_status>(
+      route(request_from("GET /status"), options).first));
+    direct_store other;
+    fake_channel channel{other};
+    auto served = etcd::grpc_methods(facts)({.path = "/etcdserverpb.KV/Range"},
+                                            channel);
+    served->on_message("\x0a\x01k");
+    CHECK(static_cast<bool>(channel.end) == expected);
+    channel.settle();
+    kv_export backup{x.shared->exports};
+    x.store.query(backup.query());
+    CHECK(!backup.take() == expected);
+  };
+  auto hash = x.hash();
+  check_refusals(false);
+  x.decide(x.last, hash + 1);
+  check_refusals(true);
+  load(x.store, bytes_of(x.store));
+  check_refusals(false);
 }
 
 TEST_CASE("a flipped bit in memory changes the hash") {

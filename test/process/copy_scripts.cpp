@@ -80,7 +80,8 @@ bool has_tools() {
 
 } // namespace
 
-TEST_CASE("the scripts bring all keys to another cluster, with TLS and tokens") {
+TEST_CASE(
+  "the scripts bring all keys to another cluster, with TLS and tokens") {
   if (!has_tools())
     return;
   cluster from{{.members = 1, .secured = true}};

@@ -135,6 +135,11 @@ struct comparing_cluster {
   }
 
   void check_equal() {
+    // A leader's snapshots may leave no state with a majority, and only the alarm.
+    if (has_spread()
+        && conclusion_of(news_at(sim.leader()).verdict)
+             == comparison_result::split)
+      return;
     same_everywhere(sim, only_group, encode_request(describe_store{}),
                     sim.ids());
     for (auto id : sim.ids()) {
@@ -251,6 +256,12 @@ TEST_CASE("two members that have diverged are rebuilt one after the other") {
   x.sim.pause(ids[0]);
   x.sim.run_for(20s);
   CHECK(x.news_at(ids[1]).is_wrong);
+  // As the leader, the second one would give its state to the first.
+  REQUIRE(x.sim.leader() != ids[1]);
+  x.sim.transfer(x.sim.leader(), only_group, ids[1], 2s, [](auto&) {});
+  REQUIRE(x.sim.run_until([&] { return x.sim.leader() == ids[1]; }, 5s));
+  x.sim.run_for(2s);
+  CHECK(x.sim.leader() != ids[1]);
   x.sim.resume(ids[0]);
   x.sim.run_for(80s);
   CHECK(x.rebuilt == ids);

@@ -4,6 +4,7 @@
 #include "kvnode/etcd/shared_paths.hpp"
 #include "kvnode/etcd/waiting_methods.hpp"
 #include "kvnode/requests/audit.hpp"
+#include "kvnode/store/comparison_table.hpp"
 #include "kvnode/text.hpp"
 
 #include <boost/algorithm/string/predicate.hpp>
@@ -290,6 +291,11 @@ std::unique_ptr<call> open_method(const method& x, admission client,
   start.takes_stream = x.shape == streams;
   if (!client.refusal && start.needs_leader && !start.facts.has_leader)
     client.refusal = error_of(raft::errc::no_leader);
+  if (auto& compared = start.facts.comparisons;
+      !client.refusal && x.shape != early && compared && compared->is_wrong())
+    client.refusal
+      = rpc_error{grpc_code::unavailable,
+                  "the state of this member differs from that of the majority"};
   start.method = x.grpc_path;
   start.token = std::move(client.token);
   if (client.refusal)

@@ -23,6 +23,7 @@
 namespace kvnode {
 
 class backup_service;
+class comparison_table;
 
 } // namespace kvnode
 
@@ -49,6 +50,8 @@ struct server_facts {
   backup_service* backups = nullptr;
   /// Null: the store is never full.
   std::shared_ptr<const capacity_watch> capacity{};
+  /// Null: this member compares no states.
+  std::shared_ptr<const comparison_table> comparisons{};
 };
 
 struct rpc_error {

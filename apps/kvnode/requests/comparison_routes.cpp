@@ -80,6 +80,18 @@ plan compare_members(const routed_request& x) {
   return result;
 }
 
+void refuse_if_for_store(plan& x) {
+  if (!std::holds_alternative<ask_store>(x.first)
+      && !std::holds_alternative<ask_key>(x.first)
+      && !std::holds_alternative<open_call>(x.first))
+    return;
+  auto has_token = x.then.has_token;
+  x = {error_answer(503, "diverged",
+                    "the state of this member differs from that of the "
+                    "majority; nothing was done. Ask another member")};
+  x.then.has_token = has_token;
+}
+
 json comparison_view(const comparison_verdict& from,
                      const raft::status& member) {
   if (!from.entry)

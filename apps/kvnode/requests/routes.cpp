@@ -536,6 +536,8 @@ plan route(const http_request& request, const route_options& options) {
   auto result = request.target.starts_with('/')
                   ? find_plan(request, options)
                   : find_plan_for_url(request, options);
+  if (options.comparisons && options.comparisons->is_wrong()) [[unlikely]]
+    refuse_if_for_store(result);
   if (auto* page = find_origin(request, options.origins))
     result.then.cors = page->header;
   return result;

@@ -32,6 +32,8 @@ constexpr int wait_for_slower_members = 4;
 constexpr auto most_silence_of_living = 2s;
 
 constexpr auto time_to_hand_over = 1s;
+/// Writes wait during a handover, also one that fails.
+constexpr auto pause_between_handovers = 5s;
 constexpr auto named_members_are_shown_for = 1h;
 
 /// Has at most one request open. Each step follows from the table and the status alone,
@@ -70,7 +72,7 @@ public:
     look_at_table();
     if (must_go(x.value.id))
       leave(x.value);
-    else if (!take_part(x.value))
+    else if (!stop_leading(x.value) && !take_part(x.value))
       pause(comparer_pause);
   }
 
@@ -188,14 +190,36 @@ private:
            && raft::now(self_) >= quiet_until_;
   }
 
+  /// A member that waits for its rebuild must not lead: it would send its state to the
+  /// one that is being rebuilt.
+  /// @returns Whether it has asked for a handover.
+  bool stop_leading(const raft::status& x) {
+    if (!seen_.is_wrong || x.role != raft::role_name::leader || !x.members.value
+        || seen_.verdict.rebuilt == x.id || raft::now(self_) < next_handover_)
+      return false;
+    auto alive = facts_from(x).alive;
+    for (auto& [id, hash] : seen_.verdict.hashes)
+      if (hash == seen_.verdict.right_hash && alive.contains(id)
+          && std::ranges::count(x.members.value->voters, id) > 0) {
+        next_handover_ = raft::now(self_) + pause_between_handovers;
+        hand_over(id);
+        return true;
+      }
+    return false;
+  }
+
   /// A leader hands over first, which spares the clients an election timeout.
   void leave(const raft::status& x) {
     is_leaving_ = true;
     if (x.role != raft::role_name::leader)
       return rebuild();
+    hand_over({});
+  }
+
+  void hand_over(raft::server_id to) {
     raft::post(self_, group_,
                raft::transfer_leadership{
-                 .to = {}, .time_left = time_to_hand_over, .reply_to = me()});
+                 .to = to, .time_left = time_to_hand_over, .reply_to = me()});
   }
 
   void rebuild() const {
@@ -234,6 +258,7 @@ private:
   raft::time_point last_report_{};
   /// Until then, requests that wait for the verdict may not have seen it.
   raft::time_point quiet_until_{};
+  raft::time_point next_handover_{};
   raft::index_t log_end_at_start_{};
   int doublings_ = 0;
   bool has_started_ = false;

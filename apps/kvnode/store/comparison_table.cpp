@@ -39,6 +39,16 @@ void comparison_table::hash_more() {
   stop_hashing();
 }
 
+void comparison_table::hash_for(size_t command_size) {
+  // About the memory of a change beside its key and value.
+  constexpr size_t overhead = 128;
+  owed_ += 2 * (command_size + overhead);
+  while (owed_ >= piece_size) {
+    owed_ -= piece_size;
+    hash_more();
+  }
+}
+
 void comparison_table::add(const report_hash& x) {
   std::lock_guard guard{mutex_};
   if (x.entry == progress_.entry)
@@ -54,6 +64,7 @@ void comparison_table::add(const comparison_verdict& x) {
   if (x.entry == progress_.entry && progress_.own_hash != 0
       && x.right_hash != 0)
     progress_.is_wrong = progress_.own_hash != x.right_hash;
+  is_wrong_ = progress_.is_wrong;
   stop_hashing();
 }
 
@@ -61,6 +72,7 @@ void comparison_table::forget_state() {
   std::lock_guard guard{mutex_};
   stop_hashing();
   progress_ = {.verdict = progress_.verdict};
+  is_wrong_ = false;
 }
 
 comparison_progress comparison_table::progress() const {
@@ -83,6 +95,7 @@ void comparison_table::stop_hashing() {
   view_.reset();
   unhashed_ = raft::bytes{};
   hash_so_far_ = 0;
+  owed_ = 0;
   progress_.is_hashing = false;
 }
 

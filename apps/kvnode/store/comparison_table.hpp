@@ -4,6 +4,7 @@
 
 #include <caf/raft/state_machine.hpp>
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -65,6 +66,13 @@ public:
   /// Hashes about one piece, which takes less than a millisecond.
   void hash_more();
 
+  /// Hashes twice as much as a command adds. The view keeps all values that are
+  /// replaced, so this limits them to half of its own size under any load.
+  void keep_pace(size_t command_size) {
+    if (view_) [[unlikely]]
+      hash_for(command_size);
+  }
+
   void add(const report_hash& x);
 
   /// Only the first verdict for an entry counts.
@@ -77,17 +85,27 @@ public:
 
   comparison_progress progress() const;
 
+  /// As in `comparison_news`, but cheap enough for each request.
+  bool is_wrong() const {
+    return is_wrong_.load(std::memory_order_relaxed);
+  }
+
   comparison_news news() const;
 
   void publish(comparison_news x);
 
 private:
+  void hash_for(size_t command_size);
   void stop_hashing();
 
   std::unique_ptr<raft::state_view> view_;
   /// The bytes of the view that do not fill a piece yet.
   raft::bytes unhashed_;
   uint64_t hash_so_far_ = 0;
+  /// The bytes that `keep_pace` has yet to hash.
+  size_t owed_ = 0;
+  /// A copy of that in `progress_`.
+  std::atomic<bool> is_wrong_{false};
 
   mutable std::mutex mutex_;
   comparison_progress progress_;

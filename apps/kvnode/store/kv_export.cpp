@@ -11,11 +11,18 @@ namespace kvnode {
 // -- export_table -------------------------------------------------------------
 
 raft::bytes export_table::serve(raft::bytes_view query,
-                                const std::shared_ptr<kv_state>& state) {
+                                const std::shared_ptr<kv_state>& state,
+                                bool has_diverged) {
   uint64_t id = 0;
   std::memcpy(&id, query.data(), sizeof(id));
   std::lock_guard guard{mutex_};
-  if (auto found = open_.find(id); found != open_.end())
+  auto found = open_.find(id);
+  if (found == open_.end())
+    return {};
+  if (has_diverged)
+    found->second->fail(
+      "this member's state differs from that of the majority");
+  else
     found->second->go_on(state);
   return {};
 }

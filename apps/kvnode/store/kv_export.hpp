@@ -29,8 +29,9 @@ public:
   }
 
   /// Begins the export if it is new, and copies its next piece.
+  /// @param has_diverged Ends the export instead: its backup would replace good ones.
   raft::bytes serve(raft::bytes_view query,
-                    const std::shared_ptr<kv_state>& state);
+                    const std::shared_ptr<kv_state>& state, bool has_diverged);
 
   /// Ends the exports that keep too many old values in memory.
   void limit_memory(const kv_state& state) {

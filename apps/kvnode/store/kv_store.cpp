@@ -50,6 +50,7 @@ raft::bytes kv_store::apply_entry(const raft::entry_info& entry,
     throw std::runtime_error{"invalid kvnode command: " + any.error().text};
   see_term(entry.term);
   content_->exports.limit_memory(state());
+  content_->comparisons().keep_pace(payload.size());
   auto* cmd = std::get_if<command>(&*any);
   auto result = cmd != nullptr ? encode(write(*cmd, entry.index))
                                : serve(std::get<store_request>(*any), entry);
@@ -59,7 +60,8 @@ raft::bytes kv_store::apply_entry(const raft::entry_info& entry,
 
 raft::bytes kv_store::query(raft::bytes_view payload) {
   if (export_table::is_query(payload))
-    return content_->exports.serve(payload, content_->state());
+    return content_->exports.serve(payload, content_->state(),
+                                   content_->comparisons().is_wrong());
   auto any = decode_any_query(payload);
   if (!any)
     return {};
