@@ -1,43 +1,30 @@
 #include "caf/raft/error.hpp"
 
+#include <array>
 #include <stdexcept>
 
 namespace caf::raft {
 
 std::string_view to_string(errc code) {
-  switch (code) {
-    case errc::none:
-      return "none";
-    case errc::no_leader:
-      return "no_leader";
-    case errc::overloaded:
-      return "overloaded";
-    case errc::no_space:
-      return "no_space";
-    case errc::outcome_unknown:
-      return "outcome_unknown";
-    case errc::rejected:
-      return "rejected";
-    case errc::invalid_argument:
-      return "invalid_argument";
-    case errc::too_large:
-      return "too_large";
-    case errc::compacted:
-      return "compacted";
-    case errc::storage_failed:
-      return "storage_failed";
-    case errc::wrong_cluster:
-      return "wrong_cluster";
-    case errc::removed:
-      return "removed";
-    case errc::session_ended:
-      return "session_ended";
-    case errc::update_pending:
-      return "update_pending";
-    case errc::machine_failed:
-      return "machine_failed";
-  }
-  return "unknown";
+  // In the order of `errc`.
+  constexpr std::array names{"none",
+                             "no_leader",
+                             "overloaded",
+                             "no_space",
+                             "outcome_unknown",
+                             "rejected",
+                             "invalid_argument",
+                             "too_large",
+                             "compacted",
+                             "storage_failed",
+                             "wrong_cluster",
+                             "removed",
+                             "session_ended",
+                             "update_pending",
+                             "machine_failed"};
+  static_assert(names.size() == static_cast<size_t>(errc::machine_failed) + 1);
+  auto position = static_cast<size_t>(code);
+  return position < names.size() ? names[position] : "unknown";
 }
 
 void throw_failure(const failure& reason) {

@@ -276,9 +276,7 @@ answer_unformed(member_identity self, const configuration& initial,
 
 std::string list_problem(const std::vector<std::string>& list,
                          const configuration& members) {
-  auto last = members.members.back().id;
-  for (auto id : members.removed)
-    last = std::max(last, id);
+  auto last = core::highest_id(members);
   std::vector<std::string> unknown;
   for (auto id = last.value + 1; id <= list.size(); ++id)
     unknown.push_back(named(server_id{id}, list[id - 1]));

@@ -67,10 +67,7 @@ group_findings compare_copies(std::vector<group_copy> all) {
 /// Leaves an empty address for each other id that a group has used.
 void add_addresses(std::vector<std::string>& to, const configuration& conf,
                    const survivor_list& survivors) {
-  auto last = conf.members.back().id;
-  for (auto id : conf.removed)
-    last = std::max(last, id);
-  to.resize(std::max<size_t>(to.size(), last.value));
+  to.resize(std::max<size_t>(to.size(), core::highest_id(conf).value));
   for (auto& x : survivors)
     if (auto* known = core::find_member(conf, x->id))
       to[x->id.value - 1] = known->address;

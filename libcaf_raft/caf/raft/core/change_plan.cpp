@@ -42,13 +42,8 @@ void erase(configuration& conf, server_id id) {
 /// Returns an id above all that were ever used. If the largest one is taken,
 /// returns the smallest that was never used, or none.
 server_id next_free_id(const configuration& conf) {
-  uint64_t last = 0;
-  for (auto& x : conf.members)
-    last = std::max(last, x.id.value);
-  for (auto x : conf.removed)
-    last = std::max(last, x.value);
-  if (last < max_member_id)
-    return server_id{last + 1};
+  if (auto last = highest_id(conf); last.value < max_member_id)
+    return last + 1;
   for (server_id id{1}; id.value <= max_member_id; ++id)
     if (find_member(conf, id) == nullptr && !is_removed(conf, id))
       return id;
@@ -267,9 +262,9 @@ configuration step_towards(const configuration& from, const configuration& to) {
   for (auto& x : from.members)
     if (find_member(to, x.id) == nullptr)
       result.removed.push_back(x.id);
-  std::sort(result.removed.begin(), result.removed.end());
-  auto last = std::unique(result.removed.begin(), result.removed.end());
-  result.removed.erase(last, result.removed.end());
+  std::ranges::sort(result.removed);
+  result.removed.erase(std::ranges::unique(result.removed).begin(),
+                       result.removed.end());
   return result;
 }
 

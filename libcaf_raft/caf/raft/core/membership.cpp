@@ -83,6 +83,11 @@ bool is_joint(const configuration& conf) {
   return !conf.outgoing.empty();
 }
 
+server_id highest_id(const configuration& conf) {
+  auto all = union_of(ids_of(conf.members), conf.removed);
+  return all.empty() ? server_id{} : std::ranges::max(all);
+}
+
 bool names(const configuration& conf, const member_identity& identity) {
   auto* ptr = find_member(conf, identity.id);
   return ptr != nullptr && ptr->incarnation

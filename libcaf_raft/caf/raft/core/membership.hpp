@@ -25,6 +25,9 @@ bool is_removed(const configuration& conf, server_id id);
 /// Whether this is a joint configuration: a change is in progress (§4.3).
 bool is_joint(const configuration& conf);
 
+/// Returns the highest id that was ever used: by a member, or by a removed one.
+server_id highest_id(const configuration& conf);
+
 /// Whether the configuration names this incarnation of a member. Only then do
 /// its votes and acknowledgements count (docs/membership.md).
 bool names(const configuration& conf, const member_identity& identity);

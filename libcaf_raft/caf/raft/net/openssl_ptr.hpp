@@ -8,37 +8,19 @@
 
 #include <memory>
 #include <string>
+#include <tuple>
 
 namespace caf::raft {
 
 /// Frees objects of OpenSSL.
 struct openssl_free {
-  void operator()(BIO* x) const {
-    BIO_free(x);
-  }
-
-  void operator()(EVP_PKEY* x) const {
-    EVP_PKEY_free(x);
-  }
-
-  void operator()(GENERAL_NAMES* x) const {
-    GENERAL_NAMES_free(x);
-  }
-
-  void operator()(SSL* x) const {
-    SSL_free(x);
-  }
-
-  void operator()(X509* x) const {
-    X509_free(x);
-  }
-
-  void operator()(X509_EXTENSION* x) const {
-    X509_EXTENSION_free(x);
-  }
-
-  void operator()(X509_STORE_CTX* x) const {
-    X509_STORE_CTX_free(x);
+  template <class T>
+  void operator()(T* x) const {
+    std::tuple by_type{&BIO_vfree,          &EVP_PKEY_free,
+                       &GENERAL_NAMES_free, &SSL_free,
+                       &X509_free,          &X509_EXTENSION_free,
+                       &X509_STORE_CTX_free};
+    std::get<void (*)(T*)>(by_type)(x);
   }
 };
 

@@ -3,6 +3,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -216,6 +217,22 @@ result_of<tcp_socket> begin_connect(const std::string& address) {
     return failure{errc::rejected, error_text()};
   watch_liveness(result->fd());
   return result;
+}
+
+result_of<std::vector<std::string>>
+find_open_address(int patience_ms, const std::string& address) {
+  auto found = look_up_address(address);
+  if (!found)
+    return found;
+  for (auto& x : *found) {
+    auto socket = begin_connect(x);
+    // After a failure, the socket also reports an error or a hang-up.
+    pollfd wanted{socket ? socket->fd() : -1, POLLOUT, 0};
+    if (socket && poll(&wanted, 1, patience_ms) == 1
+        && wanted.revents == POLLOUT)
+      return std::vector{x};
+  }
+  return failure{errc::rejected, "no connection was accepted"};
 }
 
 void watch_liveness(int fd) {

@@ -91,6 +91,13 @@ private:
 /// @param address Numeric `HOST:PORT`.
 result_of<tcp_socket> begin_connect(const std::string& address);
 
+/// Resolves `HOST:PORT`, and connects to its addresses in turn. May block for
+/// many seconds.
+/// @param patience_ms How long a machine may take to accept a connection.
+/// @returns The first address that accepts connections.
+result_of<std::vector<std::string>>
+find_open_address(int patience_ms, const std::string& address);
+
 /// Makes the system close the connection within seconds if the other side stops
 /// acknowledging data or keep-alive probes. Otherwise a connection that was cut
 /// by a partition can stay silent for minutes after the partition has ended.

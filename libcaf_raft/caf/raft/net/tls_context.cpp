@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <chrono>
 #include <ctime>
+#include <stdexcept>
 #include <utility>
 
 namespace caf::raft {
@@ -19,28 +20,39 @@ failure unusable(std::string text) {
   return {errc::invalid_argument, std::move(text)};
 }
 
-failure cannot_work(const std::string& reason) {
-  return unusable(fmt::format(
+/// The steps that load a certificate throw the reason of a failure, as
+/// dereferencing one does. This runs them, and returns the reason.
+template <class F>
+auto or_unusable(F steps) -> result_of<decltype(steps())> {
+  try {
+    return steps();
+  } catch (const std::runtime_error& x) {
+    return unusable(x.what());
+  }
+}
+
+/// Throws with the reason that OpenSSL gives, unless `ok`.
+void require_of_openssl(bool ok, const char* problem) {
+  if (!ok)
+    throw std::runtime_error{problem + (": " + openssl_error())};
+}
+
+std::runtime_error cannot_work(const std::string& reason) {
+  return std::runtime_error{fmt::format(
     "no connection can be made with this certificate ({}). It and its "
     "authorities must allow this use, be signed with SHA-256 or better, and "
     "have keys of RSA with at least 2048 bits, P-256, P-384, P-521 or Ed25519",
-    reason));
+    reason)};
 }
 
 // -- files --------------------------------------------------------------------
 
 result_of<tls_texts> read_texts(const tls_files& files) {
-  auto certificate = read_file(files.certificate);
-  if (!certificate)
-    return certificate.error();
-  auto key = read_file(files.key);
-  if (!key)
-    return key.error();
-  auto authority = files.authority.empty() ? std::string{}
-                                           : read_file(files.authority);
-  if (!authority)
-    return authority.error();
-  return tls_texts{*certificate, *key, *authority};
+  return or_unusable([&] {
+    return tls_texts{*read_file(files.certificate), *read_file(files.key),
+                     files.authority.empty() ? ""
+                                             : *read_file(files.authority)};
+  });
 }
 
 // -- time ---------------------------------------------------------------------
@@ -78,7 +90,9 @@ std::string time_problem(const certificate_period& present,
 // -- the context --------------------------------------------------------------
 
 std::shared_ptr<SSL_CTX> new_context() {
-  return {SSL_CTX_new(TLS_method()), &SSL_CTX_free};
+  auto* result = SSL_CTX_new(TLS_method());
+  require_of_openssl(result != nullptr, "cannot use TLS");
+  return {result, &SSL_CTX_free};
 }
 
 void set_protocol(SSL_CTX* to, bool others_have_certificates) {
@@ -93,55 +107,47 @@ void set_protocol(SSL_CTX* to, bool others_have_certificates) {
 }
 
 /// @param own The certificate, then its chain.
-result_of<done> set_certificate(SSL_CTX* to, const certificate_list& own,
-                                EVP_PKEY* key) {
+void set_certificate(SSL_CTX* to, const certificate_list& own, EVP_PKEY* key) {
   auto ok = SSL_CTX_use_certificate(to, own.front().get()) == 1;
   for (auto i = own.begin() + 1; ok && i != own.end(); ++i)
     ok = SSL_CTX_add1_chain_cert(to, i->get()) == 1;
   if (!ok)
-    return cannot_work(openssl_error());
-  if (SSL_CTX_use_PrivateKey(to, key) != 1
-      || SSL_CTX_check_private_key(to) != 1)
-    return unusable("the certificate and the key do not match: "
-                    + openssl_error());
-  return done{};
+    throw cannot_work(openssl_error());
+  require_of_openssl(SSL_CTX_use_PrivateKey(to, key) == 1
+                       && SSL_CTX_check_private_key(to) == 1,
+                     "the certificate and the key do not match");
 }
 
 /// Accepts only certificates of these authorities.
-result_of<done> set_authority(SSL_CTX* to, const std::string& text) {
-  auto all = certificates_in(text, "authority");
-  if (!all)
-    return all.error();
+void set_authority(SSL_CTX* to, const std::string& text) {
+  auto all = certificates_in(text, "authority").value();
   auto* store = SSL_CTX_get_cert_store(to);
   // An authority need not be a root.
   auto ok = X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN) == 1;
-  for (auto& x : *all)
+  for (auto& x : all)
     ok = ok && X509_STORE_add_cert(store, x.get()) == 1
          && SSL_CTX_add_client_CA(to, x.get()) == 1;
-  if (!ok)
-    return unusable("cannot use the authority: " + openssl_error());
+  require_of_openssl(ok, "cannot use the authority");
   SSL_CTX_set_verify(to, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
                      nullptr);
-  return done{};
 }
 
 /// Checks our certificate as other members do, except for the time.
 /// @returns When it and the certificates that it depends on are valid.
-result_of<certificate_period> check_as_member(SSL_CTX* context, X509* own) {
+certificate_period check_as_member(SSL_CTX* context, X509* own) {
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(context, &chain);
   openssl_ptr<X509_STORE_CTX> check{X509_STORE_CTX_new()};
-  if (X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context), own,
-                          chain)
-      != 1)
-    return unusable("cannot check the certificate: " + openssl_error());
+  auto* store = SSL_CTX_get_cert_store(context);
+  require_of_openssl(X509_STORE_CTX_init(check.get(), store, own, chain) == 1,
+                     "cannot check the certificate");
   X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
   if (X509_verify_cert(check.get()) != 1) {
     ERR_clear_error();
     auto code = X509_STORE_CTX_get_error(check.get());
-    return unusable(fmt::format("other members would not trust this "
-                                "certificate: {}",
-                                X509_verify_cert_error_string(code)));
+    throw std::runtime_error{
+      fmt::format("other members would not trust this certificate: {}",
+                  X509_verify_cert_error_string(code))};
   }
   auto result = all_times;
   auto* path = X509_STORE_CTX_get0_chain(check.get());
@@ -152,7 +158,7 @@ result_of<certificate_period> check_as_member(SSL_CTX* context, X509* own) {
 
 /// Makes a connection in memory, whatever the time. Only that shows all that
 /// OpenSSL demands of purposes, keys and signatures.
-result_of<done> try_handshake(SSL_CTX* of_client, SSL_CTX* of_server) {
+void try_handshake(SSL_CTX* of_client, SSL_CTX* of_server) {
   auto* checks = SSL_CTX_get0_param(of_client);
   X509_VERIFY_PARAM_set_flags(checks, X509_V_FLAG_NO_CHECK_TIME);
   tls_session client{of_client, tls_session::end_t::client};
@@ -162,22 +168,20 @@ result_of<done> try_handshake(SSL_CTX* of_client, SSL_CTX* of_server) {
   for (auto *from = &client, *to = &server;; std::swap(from, to)) {
     auto sent = from->take_output();
     if (sent.empty())
-      return done{};
+      return;
     to->feed(sent);
     to->next();
     if (!to->problem().empty())
-      return cannot_work(to->problem());
+      throw cannot_work(to->problem());
   }
 }
 
 /// Connects as a client that trusts whoever has issued our certificate.
 /// @pre The context asks clients for no certificate.
-result_of<done> try_as_client(SSL_CTX* context, const std::string& own) {
+void try_as_client(SSL_CTX* context, const std::string& own) {
   auto client = new_context();
-  if (client == nullptr)
-    return unusable("cannot use TLS: " + openssl_error());
-  auto ok = set_authority(client.get(), own);
-  return ok ? try_handshake(client.get(), context) : ok;
+  set_authority(client.get(), own);
+  try_handshake(client.get(), context);
 }
 
 } // namespace
@@ -186,39 +190,26 @@ time_t seconds_of(wall_time x) {
   return x.time_since_epoch() / std::chrono::seconds(1);
 }
 
-result_of<tls_context::loaded> tls_context::load(const tls_texts& texts,
-                                                 tls_purpose purpose) {
+tls_context::loaded tls_context::load(const tls_texts& texts,
+                                      tls_purpose purpose) {
   // Errors that the application has left would be reported as ours.
   ERR_clear_error();
-  auto own = certificates_in(texts.certificate, "certificate");
-  if (!own)
-    return own.error();
-  auto key = key_in(texts.key);
-  if (!key)
-    return key.error();
-  loaded result{new_context(), all_times, names_in(own->front().get())};
+  auto own = certificates_in(texts.certificate, "certificate").value();
+  auto key = key_in(texts.key).value();
+  loaded result{new_context(), all_times, names_in(own.front().get())};
   auto* context = result.context.get();
-  if (context == nullptr)
-    return unusable("cannot use TLS: " + openssl_error());
   set_protocol(context, !texts.authority.empty());
-  if (auto ok = set_certificate(context, *own, key->get()); !ok)
-    return ok.error();
+  set_certificate(context, own, key.get());
   if (purpose == tls_purpose::clients && result.names.is_for_servers)
-    if (auto ok = try_as_client(context, texts.certificate); !ok)
-      return ok.error();
+    try_as_client(context, texts.certificate);
   if (!texts.authority.empty())
-    if (auto ok = set_authority(context, texts.authority); !ok)
-      return ok.error();
-  for (auto& x : *own)
+    set_authority(context, texts.authority);
+  for (auto& x : own)
     limit_period(result.period, x.get());
   if (purpose == tls_purpose::members) {
-    auto period = check_as_member(context, own->front().get());
-    if (!period)
-      return period.error();
-    result.period = *period;
+    result.period = check_as_member(context, own.front().get());
     if (result.names.is_for_servers && result.names.is_for_clients)
-      if (auto ok = try_handshake(context, context); !ok)
-        return ok.error();
+      try_handshake(context, context);
   }
   return result;
 }
@@ -271,7 +262,7 @@ void tls_context::check_next(certificate_check problem_of) {
 }
 
 result_of<done> tls_context::replace(const tls_texts& texts) {
-  auto next = load(texts, purpose_);
+  auto next = or_unusable([&] { return load(texts, purpose_); });
   if (!next)
     return next.error();
   auto problem = time_problem(period(), next->period);
@@ -287,9 +278,7 @@ result_of<done> tls_context::replace(const tls_texts& texts) {
 result_of<bool> tls_context::refresh() {
   auto result = files_.refresh([this]() -> result_of<done> {
     auto texts = read_texts(names_);
-    if (!texts)
-      return texts.error();
-    return replace(*texts);
+    return texts ? replace(*texts) : texts.error();
   });
   if (!result)
     return unusable(fmt::format("cannot use {}: {}. The former certificate "

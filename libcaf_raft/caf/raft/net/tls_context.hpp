@@ -104,7 +104,8 @@ private:
     // nop
   }
 
-  static result_of<loaded> load(const tls_texts& texts, tls_purpose purpose);
+  /// @throws std::runtime_error with the reason if the texts cannot be used.
+  static loaded load(const tls_texts& texts, tls_purpose purpose);
 
   const tls_purpose purpose_;
   certificate_check problem_of_;

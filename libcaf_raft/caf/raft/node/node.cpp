@@ -149,17 +149,15 @@ std::string wildcard_problem(const std::string& address) {
 
 storage::store_settings disk_of(const node_settings& cfg,
                                 incarnation_t incarnation) {
-  storage::store_settings result;
-  result.directory = cfg.data_dir;
-  result.id = cfg.id;
-  result.incarnation = incarnation;
-  result.codec = {&wire::encode_configuration, &wire::decode_configuration};
-  result.map_size = cfg.map_bytes;
-  result.reserve_bytes = cfg.reserve_bytes;
-  result.journal_bytes = cfg.journal_bytes;
-  result.max_groups = cfg.max_groups;
-  result.max_log_bytes = cfg.max_log_bytes;
-  return result;
+  return {.directory = cfg.data_dir,
+          .id = cfg.id,
+          .incarnation = incarnation,
+          .codec = {&wire::encode_configuration, &wire::decode_configuration},
+          .map_size = cfg.map_bytes,
+          .reserve_bytes = cfg.reserve_bytes,
+          .max_groups = cfg.max_groups,
+          .journal_bytes = cfg.journal_bytes,
+          .max_log_bytes = cfg.max_log_bytes};
 }
 
 /// Keeps the application from waiting on this thread until the end of a scope.

@@ -10,7 +10,6 @@
 
 #include <fstream>
 #include <future>
-#include <poll.h>
 
 // Dereferencing a failure throws it, and `storage::guarded` returns it again.
 
@@ -20,14 +19,7 @@ namespace {
 
 bool accepts_connections(const std::string& address) {
   constexpr int patience_ms = 2000;
-  auto accepts = [](const std::string& numeric) {
-    auto socket = begin_connect(numeric);
-    pollfd wanted{socket ? socket->fd() : -1, POLLOUT, 0};
-    return socket && poll(&wanted, 1, patience_ms) == 1
-           && wanted.revents == POLLOUT;
-  };
-  auto found = look_up_address(address);
-  return found && std::ranges::any_of(*found, accepts);
+  return static_cast<bool>(find_open_address(patience_ms, address));
 }
 
 /// @returns A refusal that names the members that still answer; empty if none does.

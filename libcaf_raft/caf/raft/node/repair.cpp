@@ -62,7 +62,7 @@ bool needs_repair(const node_settings& cfg, const logger& say) {
 result_of<uint64_t> repair_directory(const node_settings& cfg,
                                      const logger& say) {
   auto& path = cfg.data_dir;
-  auto result = storage::guarded([&]() -> result_of<uint64_t> {
+  auto repair = [&]() -> result_of<uint64_t> {
     auto lock = storage::directory::open(path);
     auto repairs = storage::finish_setting_aside(path);
     if (!cfg.repair || !std::filesystem::exists(path + "/log")
@@ -76,11 +76,9 @@ result_of<uint64_t> repair_directory(const node_settings& cfg,
                   "from the others when a majority of them has readmitted it",
                   path, repairs));
     return repairs;
-  });
-  if (!result)
-    return failure{result.error().code, "cannot use the data directory " + path
-                                          + ": " + result.error().text};
-  return result;
+  };
+  return storage::guarded(repair,
+                          "cannot use the data directory " + path + ": ");
 }
 
 } // namespace caf::raft

@@ -10,9 +10,7 @@
 #include <caf/io/middleman.hpp>
 #include <caf/send.hpp>
 
-#include <poll.h>
-#include <sys/socket.h>
-
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -22,34 +20,6 @@ namespace {
 
 /// How long a machine may take to accept a connection.
 constexpr int patience_ms = 1000;
-
-/// @param address Numeric.
-bool accepts_connections(const std::string& address) {
-  auto socket = begin_connect(address);
-  if (!socket)
-    return false;
-  pollfd waiting{socket->fd(), POLLOUT, 0};
-  if (poll(&waiting, 1, patience_ms) != 1)
-    return false;
-  int error = 0;
-  socklen_t size = sizeof(error);
-  return getsockopt(socket->fd(), SOL_SOCKET, SO_ERROR, &error, &size) == 0
-         && error == 0;
-}
-
-/// Resolves `HOST:PORT`, and connects to its addresses in turn. May block for
-/// many seconds.
-/// @returns The first address that accepts connections.
-result_of<std::vector<std::string>>
-find_open_address(const std::string& address) {
-  auto found = look_up_address(address);
-  if (!found)
-    return found;
-  for (auto& x : *found)
-    if (accepts_connections(x))
-      return std::vector<std::string>{x};
-  return failure{errc::rejected, "no connection was accepted"};
-}
 
 /// Connects one remote client to published groups with CAF's middleman.
 ///
@@ -68,7 +38,8 @@ public:
     : self_(self),
       group_(group),
       middleman_(std::move(middleman)),
-      resolver_(spawn_resolver(self->system(), &find_open_address)) {
+      resolver_(spawn_resolver(
+        self->system(), std::bind_front(&find_open_address, patience_ms))) {
     // nop
   }
 

@@ -104,7 +104,8 @@ void applied_subscriptions::refuse(const poll& x, errc code, const char* text) {
   post(self_, x.reply_to, outcome{.id = x.id, .code = code, .text = text});
 }
 
-void applied_subscriptions::close_polls() {
+void applied_subscriptions::close() {
+  open_.clear();
   is_closed_ = true;
   waiting_.merge(reading_);
   for (auto& [id, x] : std::exchange(waiting_, {}))

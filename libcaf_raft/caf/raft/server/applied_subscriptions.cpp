@@ -99,9 +99,4 @@ void applied_subscriptions::on_handled(log_read_id id, bool is_handled) {
     open_.erase(i);
 }
 
-void applied_subscriptions::close() {
-  open_.clear();
-  close_polls();
-}
-
 } // namespace caf::raft

@@ -103,7 +103,6 @@ private:
   void answer(const poll& x, const std::optional<core::feed_page>& page);
   void answer(const poll& x, const feed_answer& content);
   void refuse(const poll& x, errc code, const char* text);
-  void close_polls();
 
   scheduled_actor* self_;
   group_id group_;

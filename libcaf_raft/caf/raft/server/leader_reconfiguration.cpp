@@ -13,10 +13,7 @@
 namespace caf::raft {
 
 void leader_state::on(const request_change& msg) {
-  change_result result;
-  result.from = leader_.state.me;
-  result.term = leader_.state.term;
-  result.id = msg.id;
+  change_result result{leader_.state.me, leader_.state.term, msg.id};
   auto ok = core::check_request(msg.what);
   auto begun = ok ? core::begin_change(leader_, msg.what, now(), cfg())
                   : ok.error();

@@ -48,18 +48,9 @@ public:
     return connected_.count(id) > 0;
   }
 
-  /// Returns whether a member ran a release without operations when it was last
-  /// connected.
-  bool is_older(server_id id) const {
-    return older_.contains(id);
-  }
-
+  /// The members that ran a release without operations when they were last connected.
   const std::set<server_id>& older() const {
     return older_;
-  }
-
-  bool has_older() const {
-    return !older_.empty();
   }
 
   // -- from the others --------------------------------------------------------

@@ -336,6 +336,11 @@ group_event server_state::event(group_event::kind_t kind) const {
 
 // -- from the node and the log ------------------------------------------------
 
+void server_state::fail(const failure& reason) const {
+  env_.say.error(reason.text);
+  env_.fatal(reason);
+}
+
 void server_state::on(const formed& msg) {
   cluster_ = msg.cluster;
   initial_ = msg.initial;
@@ -348,11 +353,8 @@ void server_state::on(const not_formed& msg) {
 }
 
 void server_state::on(recovered& msg) {
-  if (!msg.log) {
-    env_.say.error(msg.log.error().text);
-    env_.fatal(msg.log.error());
-    return;
-  }
+  if (!msg.log)
+    return fail(msg.log.error());
   log_ = std::move(*msg.log);
   if (!initial_)
     waiting_for_ = "waiting to join or bootstrap a cluster";

@@ -142,6 +142,9 @@ private:
 
   void turn_ends();
   void set_timer();
+
+  /// Logs an error with which this member cannot go on, and reports it.
+  void fail(const failure& reason) const;
   /// When a request has to be answered whose client waits for that long.
   time_point deadline_of(timespan time_left) const;
   bool may_be_repeated(const message& msg) const;

@@ -60,13 +60,10 @@ void server_state::on(submit_batch& msg) {
 }
 
 void server_state::on(const change_members& msg) {
-  if (auto ok = core::check_request(msg.what); !ok) {
-    members_changed refusal;
-    refusal.id = msg.id;
-    refusal.code = ok.error().code;
-    refusal.text = ok.error().text;
-    return post(self_, msg.reply_to, std::move(refusal));
-  }
+  if (auto ok = core::check_request(msg.what); !ok)
+    return post(
+      self_, msg.reply_to,
+      members_changed{msg.id, ok.error().code, ok.error().text, {}, {}});
   core::wish details{.what = msg.what, .wait_for_voters = msg.wait_for_voters};
   accept({.id = msg.id, .listener = msg.reply_to}, msg.time_left,
          {.kind = open_kind::change,

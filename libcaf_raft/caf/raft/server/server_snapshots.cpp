@@ -15,11 +15,8 @@ namespace caf::raft {
 // -- at the start -------------------------------------------------------------
 
 void server_state::on(const snapshot_recovered& msg) {
-  if (!msg.newest) {
-    env_.say.error(msg.newest.error().text);
-    env_.fatal(msg.newest.error());
-    return;
-  }
+  if (!msg.newest)
+    return fail(msg.newest.error());
   snapshots_.recovered(*msg.newest, msg.age);
   begin();
 }
@@ -29,16 +26,13 @@ bool server_state::begin_with_snapshot(role_handoff& first) {
   auto& head = snapshots_.newest();
   auto base = state.log.base();
   if (base.index && (!head || head->last.index < base.index)) {
-    failure reason{
-      errc::storage_failed,
-      fmt::format("the log of group {} begins after entry {}, but the "
-                  "snapshot of the entries before it is missing. Nothing "
-                  "was changed. If other members have this log, move the "
-                  "data directory away and restart this member with an "
-                  "empty one",
-                  env_.group.value, base.index.value)};
-    env_.say.error(reason.text);
-    env_.fatal(reason);
+    fail({errc::storage_failed,
+          fmt::format("the log of group {} begins after entry {}, but the "
+                      "snapshot of the entries before it is missing. Nothing "
+                      "was changed. If other members have this log, move the "
+                      "data directory away and restart this member with an "
+                      "empty one",
+                      env_.group.value, base.index.value)});
     return false;
   }
   // Only entries that are durable here are applied. So a state that is ahead

@@ -55,8 +55,10 @@ void server_state::on(version_changed& msg) {
 /// for commands. So a group begins to use them only while none of its members is
 /// known to run that release.
 bool server_state::takes_operations() const {
-  auto is_older = [&](const member& x) { return others_.is_older(x.id); };
-  return !others_.is_older(roles_.leader().id())
+  auto is_older = [&](const member& x) {
+    return others_.older().contains(x.id);
+  };
+  return !others_.older().contains(roles_.leader().id())
          && (has_operations_ || !newest_
              || std::ranges::none_of(newest_->members, is_older));
 }
@@ -96,12 +98,12 @@ std::vector<proposal_result>
 server_state::refuse_too_new(std::vector<proposal>& xs,
                              server_id origin) const {
   std::vector<proposal_result> result;
-  if (!others_.has_older() && version_.running >= env_.versions.newest)
+  if (others_.older().empty() && version_.running >= env_.versions.newest)
     return result;
   std::erase_if(xs, [&](const proposal& x) {
     auto code = check_update(x);
     // 0.1.0 does not know this code.
-    if (code == errc::update_pending && others_.is_older(origin))
+    if (code == errc::update_pending && others_.older().contains(origin))
       code = errc::rejected;
     if (code != errc::none)
       result.push_back({x.id, code, {}});
@@ -153,7 +155,7 @@ machine_version_status server_state::describe_versions() const {
     result.held_up_by = core::unable_to_run(next, *newest_, announced_, others);
   for (auto& x : newest_->members) {
     auto i = announced_.find({x.id, x.incarnation});
-    if ((has_operations_ && others_.is_older(x.id))
+    if ((has_operations_ && others_.older().contains(x.id))
         || (i != announced_.end() && i->second.newest < result.running))
       result.left_behind.push_back(x.id);
   }

@@ -43,11 +43,9 @@ fs::path create(const std::string& path) {
   if (path.empty())
     throw storage_error{{errc::invalid_argument, "the path is empty"}};
   fs::create_directories(path, code);
-  if (code)
-    throw storage_error::from_errno(code.value(), "cannot create it");
+  check_code(code, "cannot create it");
   auto result = fs::canonical(path, code);
-  if (code)
-    throw storage_error::from_errno(code.value(), "cannot resolve its path");
+  check_code(code, "cannot resolve its path");
   return result;
 }
 

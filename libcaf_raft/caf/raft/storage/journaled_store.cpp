@@ -441,14 +441,10 @@ private:
 result_of<std::unique_ptr<log_store>> open_log_store(const store_settings& xs) {
   CAF_RAFT_ASSERT(xs.id && xs.incarnation);
   CAF_RAFT_ASSERT(xs.codec.encode != nullptr && xs.codec.decode != nullptr);
-  auto result = guarded([&]() -> result_of<std::unique_ptr<log_store>> {
+  auto open = [&]() -> result_of<std::unique_ptr<log_store>> {
     return {std::make_unique<journaled_store>(xs)};
-  });
-  if (!result)
-    return failure{result.error().code, "cannot use the data directory "
-                                          + xs.directory + ": "
-                                          + result.error().text};
-  return result;
+  };
+  return guarded(open, "cannot use the data directory " + xs.directory + ": ");
 }
 
 } // namespace caf::raft::storage

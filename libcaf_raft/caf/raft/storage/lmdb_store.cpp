@@ -60,8 +60,7 @@ void create_log(const std::string& path, const store_settings& settings) {
   fs::remove_all(aside, code);
   if (!code)
     fs::create_directory(aside, code);
-  if (code)
-    throw storage_error::from_errno(code.value(), "cannot create " + aside);
+  check_code(code, "cannot create " + aside);
   overwrite_in_place(file::open(aside, O_RDONLY | O_DIRECTORY));
   {
     auto env = open_lmdb(aside, settings);

@@ -21,8 +21,7 @@ void removals::remove(const std::string& path) {
   auto open = hold(path);
   std::error_code code;
   std::filesystem::remove(path, code);
-  if (code)
-    throw storage_error::from_errno(code.value(), "cannot remove " + path);
+  check_code(code, "cannot remove " + path);
   take_over(std::move(open));
 }
 

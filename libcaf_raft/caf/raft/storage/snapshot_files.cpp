@@ -86,12 +86,6 @@ bool is_older(const entry_id& x, const entry_id& y) {
   return std::pair{x.index, x.term} < std::pair{y.index, y.term};
 }
 
-/// Throws if a function of `std::filesystem` has failed.
-void check_code(const std::error_code& code, const std::string& attempt) {
-  if (code)
-    throw storage_error::from_errno(code.value(), attempt);
-}
-
 // -- the store ----------------------------------------------------------------
 
 class snapshot_files : public snapshot_store {

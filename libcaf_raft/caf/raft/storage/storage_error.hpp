@@ -5,9 +5,15 @@
 #include <cerrno>
 #include <exception>
 #include <string>
+#include <system_error>
 #include <utility>
 
 namespace caf::raft::storage {
+
+/// Whether an error number means that there is no free space.
+inline bool is_no_space(int code) {
+  return code == ENOSPC || code == EDQUOT || code == EFBIG;
+}
 
 /// The exception of `storage/`. It does not leave the layer: the public
 /// functions return errors as values, with the help of `guarded`.
@@ -20,7 +26,11 @@ public:
   /// Translates an error number of the operating system: `no_space` if a disk,
   /// a quota or a file size limit is full, otherwise `storage_failed`.
   /// @param attempt What failed, as in "cannot write to /data/LOCK".
-  static storage_error from_errno(int code, const std::string& attempt);
+  static storage_error from_errno(int code, const std::string& attempt) {
+    auto kind = is_no_space(code) ? errc::no_space : errc::storage_failed;
+    auto reason = std::generic_category().message(code);
+    return {{kind, attempt + ": " + reason}, code};
+  }
 
   const failure& why() const {
     return why_;
@@ -56,18 +66,23 @@ inline storage_error unusable(std::string text) {
   return storage_error{{errc::storage_failed, std::move(text)}, ENOTSUP};
 }
 
-/// Whether an error number means that there is no free space.
-bool is_no_space(int code);
+/// Throws if a function of `std::filesystem` has failed.
+inline void check_code(const std::error_code& code,
+                       const std::string& attempt) {
+  if (code)
+    throw storage_error::from_errno(code.value(), attempt);
+}
 
 /// Runs `f`, which returns a `result_of`, and turns exceptions into its error.
+/// @param prefix Begins the text of such an error.
 template <class F>
-auto guarded(F&& f) -> decltype(f()) {
+auto guarded(F&& f, std::string_view prefix = {}) -> decltype(f()) {
   try {
     return std::forward<F>(f)();
   } catch (const storage_error& x) {
-    return x.why();
+    return failure{x.why().code, std::string{prefix} + x.what()};
   } catch (const std::exception& x) {
-    return failure{errc::storage_failed, x.what()};
+    return failure{errc::storage_failed, std::string{prefix} + x.what()};
   }
 }
 

@@ -143,8 +143,8 @@ void copy_field(Struct io, T& x, Value (Reader::*get)() const,
 // -- unions -------------------------------------------------------------------
 
 // The root of a frame is a union of structs, which share its only pointer. Our
-// variant has the same members in the same order. `Kinds` is a tuple with a pair
-// of functions for each: `initX` of the builder and `getX` of the reader.
+// variant has the same members in the same order. `Kinds` is a tuple with the
+// builder's function `initX` for each.
 
 /// Calls `write` with a builder for the content of `msg`, and that content.
 template <auto& Kinds, size_t I = 0, class Builder, class Variant, class F>
@@ -152,8 +152,7 @@ void write_union(Builder to, const Variant& msg, F write) {
   if constexpr (I < std::variant_size_v<Variant>) {
     if (msg.index() != I)
       return write_union<Kinds, I + 1>(to, msg, write);
-    auto init = std::get<I>(Kinds).first;
-    write((to.*init)(), std::get<I>(msg));
+    write((to.*std::get<I>(Kinds))(), std::get<I>(msg));
   }
 }
 
@@ -166,8 +165,10 @@ void read_union(Reader from, Variant& msg, F read) {
       return read_union<Kinds, I + 1>(from, msg, read);
     auto pointers = capnp::AnyStruct::Reader{from}.getPointerSection();
     require_part(pointers.size() > 0 && !pointers[0].isNull());
-    auto get = std::get<I>(Kinds).second;
-    read((from.*get)(), msg.template emplace<I>());
+    using builder = typename capnp::FromReader<Reader>::Builder;
+    using content = std::invoke_result_t<decltype(std::get<I>(Kinds)), builder>;
+    read(pointers[0].getAs<capnp::FromBuilder<content>>(),
+         msg.template emplace<I>());
   } else {
     throw malformed{"a message is of a kind that this version does not know"};
   }

@@ -17,14 +17,13 @@ using wire_verdict = schema::IntroductionAnswer::Verdict;
 
 /// In the order of `node_message`; see `write_union`.
 constexpr std::tuple node_kinds{
-  std::pair{&node_builder::initHello, &node_reader::getHello},
-  std::pair{&node_builder::initWelcome, &node_reader::getWelcome},
-  std::pair{&node_builder::initRefusal, &node_reader::getRefusal},
-  std::pair{&node_builder::initIntroduce, &node_reader::getIntroduce},
-  std::pair{&node_builder::initIntroductionAnswer,
-            &node_reader::getIntroductionAnswer},
-  std::pair{&node_builder::initBootstrapped, &node_reader::getBootstrapped},
-  std::pair{&node_builder::initMachineTypes, &node_reader::getMachineTypes},
+  &node_builder::initHello,
+  &node_builder::initWelcome,
+  &node_builder::initRefusal,
+  &node_builder::initIntroduce,
+  &node_builder::initIntroductionAnswer,
+  &node_builder::initBootstrapped,
+  &node_builder::initMachineTypes,
 };
 
 static_assert(same(refusal_reason::version, wire_reason::VERSION)

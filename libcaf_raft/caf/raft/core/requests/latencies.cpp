@@ -6,11 +6,7 @@
 
 namespace caf::raft::core {
 
-namespace {
-
-using microseconds = std::chrono::microseconds;
-
-} // namespace
+using std::chrono::microseconds;
 
 /// Below `steps` each microsecond has its own bucket. Above, the three bits
 /// after the highest one select the bucket.

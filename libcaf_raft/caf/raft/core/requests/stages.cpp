@@ -31,9 +31,7 @@ void releases::add(const release& x) {
 }
 
 std::optional<release> releases::find(index_t index) const {
-  auto i
-    = std::lower_bound(all_.begin(), all_.end(), index,
-                       [](const release& x, index_t y) { return x.last < y; });
+  auto i = std::ranges::lower_bound(all_, index, {}, &release::last);
   return i == all_.end() ? std::nullopt : std::optional{*i};
 }
 
