@@ -21,9 +21,9 @@
 #include "kvnode/text.hpp"
 
 #include <caf/raft/actor.hpp>
-#include <caf/raft/net/certificate_watch.hpp>
-#include <caf/raft/net/repeated_task.hpp>
+#include <caf/raft/net/countdown.hpp>
 #include <caf/raft/net/tcp_socket.hpp>
+#include <caf/raft/net/tls_context.hpp>
 #include <caf/raft/node.hpp>
 
 #include <fmt/format.h>

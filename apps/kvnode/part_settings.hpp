@@ -10,7 +10,7 @@
 #include "kvnode/store/keeper.hpp"
 #include "kvnode/store/kv_store.hpp"
 
-#include <caf/raft/net/repeated_task.hpp>
+#include <caf/raft/net/countdown.hpp>
 #include <caf/raft/node.hpp>
 
 #include <memory>

@@ -1,7 +1,7 @@
 // When the log actor commits, syncs, reserves space and gives up. The store
 // records how it is called.
 
-#include "caf/raft/node/log_actor.hpp"
+#include "caf/raft/node/disk_actors.hpp"
 
 #include "net_fakes.hpp"
 

@@ -1,7 +1,5 @@
 #include "caf/raft/net/countdown.hpp"
 
-#include "caf/raft/net/repeated_task.hpp"
-
 #include <doctest/doctest.h>
 
 #include <thread>

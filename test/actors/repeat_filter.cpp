@@ -1,4 +1,4 @@
-#include "caf/raft/node/repeat_filter.hpp"
+#include "caf/raft/node/node_actor.hpp"
 
 #include <doctest/doctest.h>
 

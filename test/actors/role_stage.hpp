@@ -4,7 +4,7 @@
 #include "actors/stored_writes.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/messages.hpp"
-#include "caf/raft/node/log_actor.hpp"
+#include "caf/raft/node/disk_actors.hpp"
 #include "caf/raft/server/role_context.hpp"
 #include "caf/raft/testing/sim_disk.hpp"
 #include "caf/raft/wire/codec.hpp"

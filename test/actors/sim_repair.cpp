@@ -1,6 +1,6 @@
 // Members that give up a damaged directory if the rule for repairs allows it.
 
-#include "caf/raft/cluster/repair_rule.hpp"
+#include "caf/raft/cluster/admission.hpp"
 #include "sim_fixture.hpp"
 
 #include <doctest/doctest.h>

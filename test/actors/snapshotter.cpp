@@ -1,7 +1,7 @@
 // What the snapshotter answers to the chunks of another member's snapshot.
 
 #include "caf/raft/detail/crc32c.hpp"
-#include "caf/raft/node/snapshotter_actor.hpp"
+#include "caf/raft/node/disk_actors.hpp"
 #include "caf/raft/testing/sim_snapshots.hpp"
 
 #include "net_fakes.hpp"

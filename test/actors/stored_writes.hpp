@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/net_fakes.hpp"
-#include "caf/raft/node/log_actor.hpp"
+#include "caf/raft/node/disk_actors.hpp"
 #include "caf/raft/testing/sim_disk.hpp"
 
 #include <doctest/doctest.h>

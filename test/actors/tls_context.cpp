@@ -1,6 +1,5 @@
 #include "caf/raft/net/tls_context.hpp"
 
-#include "caf/raft/net/certificate_watch.hpp"
 #include "caf/raft/net/pem.hpp"
 #include "caf/raft/net/tls_session.hpp"
 #include "tls_support.hpp"

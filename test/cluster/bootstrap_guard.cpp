@@ -1,4 +1,4 @@
-#include "caf/raft/cluster/bootstrap_guard.hpp"
+#include "caf/raft/cluster/cluster_bootstrap.hpp"
 
 #include "core/fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "caf/raft/cluster/dial_order.hpp"
+#include "caf/raft/cluster/name_table.hpp"
 
 #include "core/fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "caf/raft/cluster/repair_rule.hpp"
+#include "caf/raft/cluster/admission.hpp"
 
 #include <doctest/doctest.h>
 

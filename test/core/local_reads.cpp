@@ -1,4 +1,4 @@
-#include "caf/raft/core/local_reads.hpp"
+#include "caf/raft/core/read_lease.hpp"
 
 #include "core/fixture.hpp"
 

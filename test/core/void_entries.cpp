@@ -1,5 +1,3 @@
-#include "caf/raft/core/ledger/void_entries.hpp"
-
 #include "caf/raft/core/ledger/ledger.hpp"
 #include "caf/raft/data/operation.hpp"
 

@@ -1,6 +1,6 @@
 // Copy-on-write file systems: what the store asks of them.
 
-#include "caf/raft/storage/copy_on_write.hpp"
+#include "caf/raft/storage/file.hpp"
 
 #include "caf/raft/storage/lmdb.hpp"
 #include "storage/child.hpp"

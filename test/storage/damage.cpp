@@ -1,6 +1,6 @@
 // Damaged logs.
 
-#include "caf/raft/storage/sealed.hpp"
+#include "caf/raft/storage/records.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 #include "storage/fixture.hpp"
 

@@ -1,6 +1,6 @@
 #include "storage/fixture.hpp"
 
-#include "caf/raft/storage/directory_handles.hpp"
+#include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
 
 #include <doctest/doctest.h>

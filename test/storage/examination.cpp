@@ -2,8 +2,8 @@
 
 #include "caf/raft/storage/examination.hpp"
 
-#include "caf/raft/storage/sealed.hpp"
-#include "caf/raft/storage/set_aside.hpp"
+#include "caf/raft/storage/directory.hpp"
+#include "caf/raft/storage/records.hpp"
 #include "storage/contents.hpp"
 #include "storage/io.hpp"
 #include "storage/snapshots.hpp"

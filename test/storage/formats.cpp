@@ -1,7 +1,7 @@
 // The bytes on disk. Several structs are stored as they are in memory, so a
 // change to one of them would change the format.
 
-#include "caf/raft/storage/sealed.hpp"
+#include "caf/raft/storage/records.hpp"
 #include "storage/fixture.hpp"
 
 #include <doctest/doctest.h>

@@ -1,7 +1,7 @@
 #include "caf/raft/storage/lmdb_store.hpp"
 
-#include "caf/raft/storage/meta_pages.hpp"
-#include "caf/raft/storage/sealed.hpp"
+#include "caf/raft/storage/lmdb_pages.hpp"
+#include "caf/raft/storage/records.hpp"
 #include "storage/child.hpp"
 #include "storage/counting_io.hpp"
 #include "storage/fixture.hpp"

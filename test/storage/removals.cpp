@@ -1,6 +1,6 @@
 // Removing files slice by slice.
 
-#include "caf/raft/storage/removals.hpp"
+#include "caf/raft/storage/snapshot_file.hpp"
 
 #include "storage/io.hpp"
 #include "storage/snapshots.hpp"

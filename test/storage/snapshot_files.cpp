@@ -56,7 +56,7 @@ std::vector<bytes> values_in(const std::string& path) {
     if (auto x = txn.get(txn.main_table(), key))
       result.emplace_back(x->begin(), x->end());
   lmdb::cursor at{txn, *txn.open_table("chunks", false)};
-  for (auto found = at.first(); found; found = at.next())
+  for (auto found = at.move(MDB_FIRST); found; found = at.move(MDB_NEXT))
     result.emplace_back(at.value().begin(), at.value().end());
   return result;
 }

@@ -2,7 +2,7 @@
 
 #include "caf/raft/detail/crc32c.hpp"
 #include "caf/raft/storage/lmdb.hpp"
-#include "caf/raft/storage/sealed.hpp"
+#include "caf/raft/storage/records.hpp"
 
 #include <algorithm>
 #include <array>

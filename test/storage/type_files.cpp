@@ -1,4 +1,4 @@
-#include "caf/raft/storage/type_files.hpp"
+#include "caf/raft/storage/directory.hpp"
 
 #include "fixture.hpp"
 

@@ -1,6 +1,6 @@
 #include "caf/raft/wire/configuration_codec.hpp"
 
-#include "caf/raft/wire/limits.hpp"
+#include "caf/raft/wire/frame.hpp"
 #include "wire/samples.hpp"
 
 #include <doctest/doctest.h>

@@ -1,5 +1,5 @@
 #include "caf/raft/wire/codec.hpp"
-#include "caf/raft/wire/limits.hpp"
+#include "caf/raft/wire/frame.hpp"
 #include "wire/samples.hpp"
 
 #include <doctest/doctest.h>

@@ -1,7 +1,7 @@
 #include "wire/samples.hpp"
 
 #include "caf/raft/wire/configuration_codec.hpp"
-#include "caf/raft/wire/limits.hpp"
+#include "caf/raft/wire/frame.hpp"
 
 #include <fmt/format.h>
 

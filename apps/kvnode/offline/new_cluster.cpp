@@ -4,7 +4,7 @@
 #include "kvnode/store/kv_view.hpp"
 #include "kvnode/text.hpp"
 
-#include <caf/raft/founding.hpp>
+#include <caf/raft/stopped_member.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -3,9 +3,8 @@
 // Makes a new cluster of the directories that are left after the majority is lost
 // (docs/recovery.md). All functions block; they are for `main`.
 
-#include "caf/raft/founding.hpp"
 #include "caf/raft/node.hpp"
-#include "caf/raft/survivors.hpp"
+#include "caf/raft/stopped_member.hpp"
 
 #include <map>
 

@@ -3,19 +3,11 @@
 namespace caf::raft {
 
 std::string_view to_string(role_name role) {
-  switch (role) {
-    case role_name::follower:
-      return "follower";
-    case role_name::pre_candidate:
-      return "pre_candidate";
-    case role_name::candidate:
-      return "candidate";
-    case role_name::leader:
-      return "leader";
-    case role_name::learner:
-      return "learner";
-  }
-  return "unknown";
+  // In the order of `role_name`.
+  constexpr std::array names{"follower", "pre_candidate", "candidate", "leader",
+                             "learner"};
+  auto position = static_cast<size_t>(role);
+  return position < names.size() ? names[position] : "unknown";
 }
 
 } // namespace caf::raft

@@ -6,11 +6,13 @@
 #include "caf/raft/configuration.hpp"
 #include "caf/raft/entry.hpp"
 #include "caf/raft/error.hpp"
+#include "caf/raft/state_machine.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -94,5 +96,96 @@ result_of<std::string> find_damage(const std::string& directory,
 /// damaged. Durable when this returns.
 result_of<done> distrust(const std::string& directory,
                          const std::string& reason);
+
+// The rules for a cluster that has lost its majority (docs/recovery.md).
+
+using survivor_list = std::vector<std::unique_ptr<stopped_member>>;
+
+/// What is left of one group.
+struct group_findings {
+  /// The position of the survivor that knows most: its last entry has the highest
+  /// term, and then the highest index, as in an election (§3.6.1).
+  size_t best = 0;
+  /// What that survivor has. All its entries are kept, committed or not.
+  stored_group kept;
+  /// The voters without an intact directory of the right incarnation.
+  std::vector<server_id> lost{};
+  /// Whether no acknowledged write is missing, since each quorum includes a
+  /// survivor. Otherwise the lost voters may have committed entries after
+  /// `kept.last`, or in a later term.
+  bool is_complete = false;
+  /// Whether the survivors can elect a leader by themselves.
+  bool can_live = false;
+};
+
+struct findings {
+  cluster_id cluster;
+  std::vector<group_findings> groups{};
+  /// The highest term and the highest index of any survivor.
+  entry_id known{};
+  /// The addresses of the survivors by id, as `first_member::members`.
+  std::vector<std::string> members{};
+  /// Why the cluster must not be recovered, for the operator; empty if it may.
+  std::string refusal{};
+};
+
+/// Compares the directories that are left. It cannot tell if one is an old copy.
+/// @returns `invalid_argument` if they are of different clusters, or of none.
+result_of<findings> compare_survivors(const survivor_list& survivors);
+
+// Begins a cluster with the state of an earlier one (docs/recovery.md).
+
+/// The member with which a new cluster begins; at first its only voter.
+struct first_member {
+  std::string data_dir;
+  server_id id{1};
+  /// As in `node_settings`. The others start with `join`, the new cluster id and
+  /// empty directories, and become voters by themselves. An id with an empty
+  /// address counts as removed.
+  std::vector<std::string> members;
+  /// The highest term and the highest index that the former cluster is known to
+  /// have used.
+  entry_id known{};
+  wall_time now{};
+  /// Whether data in the directory is set aside. Otherwise it must be empty.
+  bool sets_aside = false;
+};
+
+/// The state with which a group begins.
+struct first_state {
+  group_id group{1};
+  /// Has the state, and must have snapshots.
+  std::shared_ptr<state_machine> machine;
+  /// The version that the machine runs.
+  uint64_t version = 1;
+  /// The entries of `settings::skip_entries`.
+  std::set<entry_id> skipped{};
+  /// The library's own state, and the latest time in the log; from a recovery.
+  bytes ledger{};
+  wall_time time{};
+};
+
+struct founded_cluster {
+  cluster_id cluster;
+  /// The entry of the first snapshot.
+  entry_id first;
+  /// Where the former data of the directory is; empty if there was none.
+  std::string set_aside;
+};
+
+/// Returns the entry with which a new cluster begins. Its index is the number of
+/// microseconds since 2020, and its term that of seconds. No cluster is that fast,
+/// so no earlier one has used them, not even in the part of its log that is lost.
+/// @returns `invalid_argument` if the index is not above the known one.
+result_of<entry_id> first_entry(const first_member& cfg);
+
+/// Writes the first directory of a cluster with a new identity. After a failure or a
+/// crash, no member can start with a part of the result.
+result_of<founded_cluster>
+found_cluster(const first_member& cfg, const std::vector<first_state>& groups);
+
+/// Moves the data of a stopped member to a new directory within its own.
+/// @returns That directory; empty if there was no data.
+result_of<std::string> set_aside(const std::string& data_dir);
 
 } // namespace caf::raft::offline

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 namespace caf::raft {
@@ -69,6 +70,18 @@ bootstrapped_for(member_identity self, cluster_id cluster,
       return result;
     }
   return std::nullopt;
+}
+
+bool can_be_readmitted(const configuration& newest, server_id id) {
+  auto has_majority = [&](const std::vector<server_id>& voters) {
+    std::set<server_id> all{voters.begin(), voters.end()};
+    for (auto& x : newest.members)
+      if (x.returns && x.id != id)
+        all.insert(x.id);
+    return 2 * (all.size() - all.count(id)) > all.size();
+  };
+  return has_majority(newest.voters)
+         && (newest.outgoing.empty() || has_majority(newest.outgoing));
 }
 
 } // namespace caf::raft

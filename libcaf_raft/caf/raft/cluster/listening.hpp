@@ -32,7 +32,7 @@ bool is_name_on_loopback(const own_address& own);
 /// @param members_elsewhere Whether some member is not at a loopback address,
 ///                          or none is known. A member that bootstraps a
 ///                          cluster alone must be reachable for members that
-///                          know it (cluster/bootstrap_guard.hpp).
+///                          know it (`bootstrap_guard`).
 std::vector<std::string> where_to_listen(const own_address& own,
                                          bool members_elsewhere);
 

@@ -1,4 +1,4 @@
-#include "caf/raft/survivors.hpp"
+#include "caf/raft/stopped_member.hpp"
 
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/quorum.hpp"

@@ -1,13 +1,11 @@
 #pragma once
 
 #include "caf/raft/core/batch_timing.hpp"
-#include "caf/raft/core/catch_up.hpp"
 #include "caf/raft/core/priority.hpp"
 #include "caf/raft/core/progress.hpp"
 #include "caf/raft/core/raft_state.hpp"
 #include "caf/raft/core/read_queue.hpp"
 #include "caf/raft/core/snapshot_sender.hpp"
-#include "caf/raft/data/durable.hpp"
 #include "caf/raft/data/log_write.hpp"
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/error.hpp"

@@ -3,7 +3,6 @@
 #include "caf/raft/change.hpp"
 #include "caf/raft/core/leader.hpp"
 
-#include <memory>
 #include <optional>
 #include <string>
 

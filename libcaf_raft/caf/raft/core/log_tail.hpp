@@ -33,19 +33,7 @@ struct batch_size {
 class log_tail {
 public:
   /// The contents of the log when it was opened; all of it is durable.
-  struct contents {
-    /// The entry before the first one.
-    entry_id base;
-    /// The newest configuration as of `base`, and its index.
-    configuration_ptr base_configuration;
-    index_t base_configuration_index;
-    /// The first index of each term, in order.
-    std::vector<entry_id> term_starts;
-    index_t last_index;
-    /// The configurations after the base, in order.
-    std::vector<placed_configuration> configurations;
-    /// The newest entries.
-    entries recent;
+  struct contents : detail::log_contents {
     /// How many bytes of records stay in memory after they are durable.
     size_t max_recent_bytes = 8 << 20;
   };

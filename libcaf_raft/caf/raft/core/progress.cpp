@@ -3,7 +3,6 @@
 #include "caf/raft/assert.hpp"
 
 #include <algorithm>
-#include <optional>
 
 namespace caf::raft::core {
 
@@ -194,6 +193,20 @@ void progress::forget_inflight() {
   inflight_.clear();
   inflight_bytes_ = 0;
   asks_ = false;
+}
+
+void catch_up::progressed(index_t match, index_t last, time_point now,
+                          timespan limit) {
+  if (match < target_)
+    return;
+  ready_ = match == last || now - begun_ < limit;
+  if (ready_)
+    too_slow_ = false;
+  else if (round_ == max_rounds)
+    too_slow_ = true;
+  round_ = ready_ || round_ == max_rounds ? 1 : round_ + 1;
+  target_ = last;
+  begun_ = now;
 }
 
 } // namespace caf::raft::core

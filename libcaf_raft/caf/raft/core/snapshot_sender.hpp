@@ -4,7 +4,6 @@
 #include "caf/raft/settings.hpp"
 #include "caf/raft/time.hpp"
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <vector>

@@ -5,6 +5,7 @@
 #include "caf/raft/types.hpp"
 
 #include <optional>
+#include <vector>
 
 namespace caf::raft {
 
@@ -43,5 +44,27 @@ struct log_write {
   /// base.
   std::optional<log_base> base{};
 };
+
+namespace detail {
+
+/// A stored log, as far as a member keeps it in memory.
+struct log_contents {
+  /// The entry before the first one: 0@0, or the last entry of a snapshot.
+  entry_id base;
+  /// The newest configuration as of `base`. A store has null here if the group has
+  /// none of its own; then the initial configuration applies.
+  configuration_ptr base_configuration;
+  /// The index of that configuration.
+  index_t base_configuration_index;
+  /// The first retained entry of each term, in order.
+  std::vector<entry_id> term_starts;
+  index_t last_index;
+  /// The configurations among the entries, in order.
+  std::vector<placed_configuration> configurations;
+  /// The newest entries, up to a limit in bytes.
+  entries recent;
+};
+
+} // namespace detail
 
 } // namespace caf::raft

@@ -18,17 +18,15 @@
 
 #include "caf/raft/actor.hpp"
 #include "caf/raft/client.hpp"
-#include "caf/raft/core/raft_state.hpp"
+#include "caf/raft/compat/message_types.hpp"
 #include "caf/raft/data/durable.hpp"
 #include "caf/raft/data/log_write.hpp"
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/interfaces/applier_messages.hpp"
-#include "caf/raft/interfaces/remote_messages.hpp"
 #include "caf/raft/interfaces/role_messages.hpp"
 #include "caf/raft/interfaces/snapshotter_messages.hpp"
 #include "caf/raft/interfaces/tcp_messages.hpp"
-#include "caf/raft/status.hpp"
 #include "caf/raft/storage/log_store.hpp"
 #include "caf/raft/wire/frame.hpp"
 
@@ -465,4 +463,26 @@ using remote_client_actor = receiver_of<
 
 } // namespace caf::raft
 
-#include "caf/raft/interfaces/message_ids.hpp"
+// Registers these messages with CAF, which never serializes them:
+// `wire/` encodes the messages between nodes. A new message needs nothing here
+// if one of these handles takes it.
+
+namespace caf::raft::detail {
+
+/// For actors whose handles are defined beside their code.
+using other_actors = receiver_of<name_resolved, listen_at, stop_accepting,
+                                 node_is_elsewhere, give_way, work_ended>;
+
+struct actor_messages
+  : message_block<
+      id_block::caf_raft::end,
+      messages_to<server_actor, role_actor, applier_actor, log_actor,
+                  log_reader_actor, snapshotter_actor, node_actor, peer_actor,
+                  resolver_actor, incoming_connection_actor,
+                  remote_client_actor, remote_dialer_actor, other_actors>> {};
+
+static_assert(actor_messages::end <= first_machine_type_id);
+
+} // namespace caf::raft::detail
+
+CAF_RAFT_NUMBER_MESSAGES(raft::detail::actor_messages)

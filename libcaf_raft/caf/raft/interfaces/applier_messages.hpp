@@ -5,7 +5,7 @@
 
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/configuration.hpp"
-#include "caf/raft/core/ledger/void_entries.hpp"
+#include "caf/raft/core/ledger/ledger.hpp"
 #include "caf/raft/data/snapshot.hpp"
 #include "caf/raft/data/state_machine_work.hpp"
 #include "caf/raft/entry.hpp"

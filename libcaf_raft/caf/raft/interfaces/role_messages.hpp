@@ -7,13 +7,12 @@
 #include "caf/raft/core/disk_writes.hpp"
 #include "caf/raft/core/priority.hpp"
 #include "caf/raft/core/raft_state.hpp"
-#include "caf/raft/core/requests/latencies.hpp"
+#include "caf/raft/core/requests/stages.hpp"
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/data/snapshot.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/time.hpp"
 
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>

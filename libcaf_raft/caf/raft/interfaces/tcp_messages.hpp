@@ -1,9 +1,11 @@
 #pragma once
 
 #include "caf/raft/actor.hpp"
-#include "caf/raft/cluster/dial_order.hpp"
+#include "caf/raft/cluster/name_table.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/time.hpp"
+
+#include <caf/actor.hpp>
 
 #include <optional>
 #include <string>
@@ -66,5 +68,30 @@ using address_watcher = receiver_of<node_is_elsewhere>;
 
 /// To an incoming connection: it must end, since a newer one needs its slot.
 struct give_way {};
+
+// Messages of a process that is no member of a group.
+
+/// The result of `dial_remote`.
+struct remote_found {
+  /// As in the request.
+  std::string address;
+  /// The gateway of the member; none if there is no connection.
+  actor gateway;
+  /// Why there is no connection.
+  std::string reason;
+};
+
+using remote_listener = receiver_of<remote_found>;
+
+/// Connects to the member that has published its group at `HOST:PORT`.
+struct dial_remote {
+  std::string address;
+  remote_listener reply_to;
+};
+
+/// The connection to the gateway at this address is lost.
+struct remote_lost {
+  std::string address;
+};
 
 } // namespace caf::raft

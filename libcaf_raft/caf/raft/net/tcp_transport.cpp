@@ -13,7 +13,6 @@
 
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <future>
 #include <string>
 #include <utility>

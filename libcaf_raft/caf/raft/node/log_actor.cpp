@@ -1,7 +1,7 @@
-#include "caf/raft/node/log_actor.hpp"
+#include "caf/raft/node/disk_actors.hpp"
 
+#include "caf/raft/core/requests/command_window.hpp"
 #include "caf/raft/data/durable.hpp"
-#include "caf/raft/data/large_command.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -53,7 +53,7 @@ constexpr size_t large_batch = 1 << 20;
 
 bool has_large_command(const log_write& x) {
   return std::any_of(x.append.begin(), x.append.end(), [](const entry& y) {
-    return is_large_command(y.record().size());
+    return core::is_large_command(y.record().size());
   });
 }
 

@@ -5,15 +5,14 @@
 #include "caf/raft/compat/message_types.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/detail/type_tree.hpp"
-#include "caf/raft/net/certificate_watch.hpp"
 #include "caf/raft/net/countdown.hpp"
-#include "caf/raft/net/repeated_task.hpp"
 #include "caf/raft/net/tcp_transport.hpp"
+#include "caf/raft/net/tls_context.hpp"
 #include "caf/raft/node/node_runtime.hpp"
 #include "caf/raft/node/repair.hpp"
+#include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
-#include "caf/raft/storage/type_files.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
 #include <fmt/format.h>
@@ -25,7 +24,6 @@
 #include <optional>
 #include <random>
 #include <set>
-#include <utility>
 
 namespace caf::raft {
 
@@ -269,7 +267,7 @@ struct node::impl {
     auto certificate = open_certificate(cfg, say);
     if (!certificate)
       return certificate.error();
-    auto repairs = repair_directory(cfg, say);
+    auto repairs = offline::repair_directory(cfg, say);
     if (!repairs)
       return repairs.error();
     // The cluster exists, so this member must not help to bootstrap another.

@@ -1,10 +1,7 @@
 #include "caf/raft/node/node_actor.hpp"
 
-#include "caf/raft/core/membership.hpp"
-
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <utility>
 #include <variant>
 

@@ -1,11 +1,9 @@
 #include "caf/raft/node/node_runtime.hpp"
 
 #include "caf/raft/data/announcement.hpp"
-#include "caf/raft/node/log_actor.hpp"
-#include "caf/raft/node/log_reader_actor.hpp"
-#include "caf/raft/node/snapshotter_actor.hpp"
+#include "caf/raft/node/disk_actors.hpp"
 #include "caf/raft/server/server_actor.hpp"
-#include "caf/raft/storage/directory_handles.hpp"
+#include "caf/raft/storage/directory.hpp"
 #include "caf/raft/wire/codec.hpp"
 
 namespace caf::raft {

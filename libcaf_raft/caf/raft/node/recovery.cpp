@@ -1,15 +1,24 @@
 #include "caf/raft/recovery.hpp"
 
+#include "caf/raft/core/ledger/ledger.hpp"
 #include "caf/raft/data/announcement.hpp"
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/net/tcp_socket.hpp"
+#include "caf/raft/node_address.hpp"
 #include "caf/raft/server/applier_actor.hpp"
+#include "caf/raft/storage/journaled_store.hpp"
+#include "caf/raft/storage/snapshot_files.hpp"
 #include "caf/raft/storage/storage_error.hpp"
+#include "caf/raft/wire/configuration_codec.hpp"
 
 #include <fmt/format.h>
 
+#include <filesystem>
 #include <fstream>
 #include <future>
+#include <random>
+#include <sys/stat.h>
+#include <unistd.h>
 
 // Dereferencing a failure throws it, and `storage::guarded` returns it again.
 
@@ -17,20 +26,17 @@ namespace caf::raft::offline {
 
 namespace {
 
-bool accepts_connections(const std::string& address) {
-  constexpr int patience_ms = 2000;
-  return static_cast<bool>(find_open_address(patience_ms, address));
-}
-
 /// @returns A refusal that names the members that still answer; empty if none does.
 std::string still_running(const findings& found,
                           const std::set<server_id>& lost) {
-  std::map<std::string, std::future<bool>> tried;
+  constexpr int patience_ms = 2000;
+  std::map<std::string, std::future<result_of<std::vector<std::string>>>> tried;
   for (auto& group : found.groups)
     for (auto& x : group.kept.members->members)
       if (!lost.contains(x.id))
         tried[fmt::format("member {} at {}", x.id.value, x.address)]
-          = std::async(std::launch::async, accepts_connections, x.address);
+          = std::async(std::launch::async, find_open_address, patience_ms,
+                       x.address);
   std::string result;
   for (auto& [name, answers] : tried)
     if (answers.get())
@@ -74,6 +80,111 @@ result_of<std::vector<first_state>> replay_all(examination& from,
       result.push_back(replay_group(from, x, groups));
     return result;
   });
+}
+
+using std::filesystem::directory_iterator;
+using std::filesystem::path;
+
+constexpr std::string_view aside_prefix = "before-recovery-";
+
+uint64_t draw_identity() {
+  std::random_device device;
+  return (uint64_t{device()} << 32) | device() | 1;
+}
+
+configuration first_members(const first_member& cfg, incarnation_t own) {
+  configuration result{.members = {}, .voters = {cfg.id}};
+  for (server_id id{1}; id.value <= cfg.members.size(); ++id)
+    if (auto& address = cfg.members[id.value - 1]; address.empty())
+      result.removed.push_back(id);
+    else
+      result.members.push_back({id, *parse_address(address),
+                                id == cfg.id ? own : incarnation_t{},
+                                id != cfg.id});
+  return result;
+}
+
+void write_snapshot(storage::snapshot_store& to, snapshot_head head,
+                    const first_state& x) {
+  auto ledger = core::load_ledger(x.ledger).value();
+  ledger.is_used = ledger.is_used || x.version > 1 || !x.skipped.empty();
+  if (std::exchange(ledger.version, x.version) != x.version)
+    ledger.version_since = head.last.index;
+  ledger.skipped.insert(x.skipped.begin(), x.skipped.end());
+  auto content = core::save(ledger);
+  head.ledger_size = content.size();
+  head.time = x.time;
+  auto view = x.machine->view();
+  if (!view)
+    throw storage::damage("the state machine needs snapshots for this");
+  *to.take(x.group, head);
+  for (auto more = true; more || !content.empty();) {
+    while (more && content.size() < snapshot_chunk_bytes)
+      more = view->read(content, snapshot_chunk_bytes - content.size());
+    auto size = std::min(content.size(), snapshot_chunk_bytes);
+    if (size > 0)
+      *to.write(x.group, bytes_view{content}.first(size));
+    content.erase(content.begin(), content.begin() + size);
+  }
+  *to.finish(x.group);
+}
+
+void write_directory(const path& where, const first_member& cfg,
+                     const founded_cluster& identity,
+                     const std::vector<first_state>& groups) {
+  storage::store_settings disk{.directory = where,
+                               .id = cfg.id,
+                               .incarnation = incarnation_t{draw_identity()},
+                               .codec = {&wire::encode_configuration,
+                                         &wire::decode_configuration}};
+  auto members = std::make_shared<const configuration>(
+    first_members(cfg, disk.incarnation));
+  auto log = storage::open_log_store(disk).value();
+  auto snapshots = storage::open_snapshot_files(where, disk.codec).value();
+  auto first = identity.first;
+  std::vector<log_write> bases;
+  for (auto& x : groups) {
+    write_snapshot(*snapshots, {first, members, first.index}, x);
+    bases.push_back({x.group, write_id{1}, hard_state{first.term, server_id{}},
+                     index_t{}, entries{},
+                     log_base{first, members, first.index}});
+  }
+  *log->bootstrap(identity.cluster, members);
+  *log->commit(bases);
+  *log->sync();
+}
+
+/// The log goes last: a member that has lost other parts does not take part.
+std::string move_aside(const path& directory) {
+  std::vector<path> parts;
+  for (auto& x : directory_iterator{directory})
+    if (x.path().extension() == ".types")
+      parts.push_back(x.path().filename());
+  for (auto* name : {"DAMAGED", "damaged.new", "snapshots", "journal", "log"})
+    if (exists(directory / name))
+      parts.emplace_back(name);
+  if (parts.empty())
+    return {};
+  path to;
+  int number = 0;
+  do
+    to = directory / fmt::format("{}{}", aside_prefix, ++number);
+  while (!create_directory(to));
+  for (auto& x : parts)
+    storage::give_name(directory / x, to / x);
+  storage::sync_directory(to);
+  storage::sync_directory(directory);
+  return to;
+}
+
+/// If root has written the files, the member's user could not read them.
+void give_to_owner_of(const path& directory, const path& files) {
+  struct stat info = {};
+  if (geteuid() != 0 || stat(directory.c_str(), &info) != 0)
+    return;
+  for (auto& x : std::filesystem::recursive_directory_iterator{files})
+    std::ignore = chown(x.path().c_str(), info.st_uid, info.st_gid);
+  std::ignore = chown((directory / "LOCK").c_str(), info.st_uid, info.st_gid);
 }
 
 } // namespace
@@ -152,6 +263,52 @@ outcome await_outcome(const group_actor& group, request_kind kind,
   outcome result;
   self->receive([&](outcome& x) { result = std::move(x); });
   return result;
+}
+
+result_of<entry_id> first_entry(const first_member& cfg) {
+  using namespace std::chrono;
+  auto age = std::max(cfg.now - sys_days{2020y / 1 / 1}, timespan{});
+  entry_id result{std::max(term_t(age / 1s), cfg.known.term + 1),
+                  index_t(age / 1us)};
+  if (result.index <= cfg.known.index)
+    return failure{errc::invalid_argument,
+                   "the clock of this machine is behind the data: set it"};
+  return result;
+}
+
+result_of<founded_cluster>
+found_cluster(const first_member& cfg, const std::vector<first_state>& groups) {
+  if (!cfg.id || cfg.id.value > cfg.members.size()
+      || cfg.members[cfg.id.value - 1].empty())
+    return failure{errc::invalid_argument,
+                   fmt::format("member {} is not in the list", cfg.id.value)};
+  return storage::guarded([&]() -> result_of<founded_cluster> {
+    founded_cluster result{cluster_id{draw_identity()}, *first_entry(cfg), {}};
+    auto locked = storage::directory::open(cfg.data_dir);
+    path directory = locked.path();
+    auto unfinished = directory / "unfinished-cluster";
+    remove_all(unfinished);
+    for (auto& x : directory_iterator{directory})
+      if (std::string name = x.path().filename();
+          !cfg.sets_aside && name != "LOCK" && name != "lost+found"
+          && !name.starts_with(aside_prefix))
+        return failure{errc::invalid_argument, "it is not empty"};
+    write_directory(unfinished, cfg, result, groups);
+    give_to_owner_of(directory, unfinished);
+    result.set_aside = move_aside(directory);
+    // No member starts with a log whose snapshot is missing.
+    for (auto* name : {"log", "snapshots"})
+      storage::give_name(unfinished / name, directory / name);
+    remove_all(unfinished);
+    locked.make_durable();
+    return result;
+  });
+}
+
+result_of<std::string> set_aside(const std::string& data_dir) {
+  return storage::guarded([&]() -> result_of<std::string> {
+    return move_aside(storage::directory::open(data_dir).path());
+  });
 }
 
 } // namespace caf::raft::offline

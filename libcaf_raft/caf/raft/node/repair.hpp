@@ -2,7 +2,7 @@
 
 #include "caf/raft/node.hpp"
 
-namespace caf::raft {
+namespace caf::raft::offline {
 
 /// Prepares the data directory for a start: with `node_settings::repair`, sets its
 /// files aside if they are damaged. Finishes an interrupted repair in any case.
@@ -11,4 +11,4 @@ namespace caf::raft {
 result_of<uint64_t> repair_directory(const node_settings& cfg,
                                      const logger& say);
 
-} // namespace caf::raft
+} // namespace caf::raft::offline

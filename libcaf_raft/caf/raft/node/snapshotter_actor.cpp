@@ -1,4 +1,4 @@
-#include "caf/raft/node/snapshotter_actor.hpp"
+#include "caf/raft/node/disk_actors.hpp"
 
 #include <fmt/format.h>
 

@@ -8,7 +8,7 @@
 #include "caf/raft/node_address.hpp"
 #include "caf/raft/remote_group.hpp"
 #include "caf/raft/server/event_subscribers.hpp"
-#include "caf/raft/server/reply_address.hpp"
+#include "caf/raft/server/waiting_clients.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
 #include <fmt/format.h>

@@ -3,7 +3,6 @@
 #include "caf/raft/compat/middleman.hpp"
 #include "caf/raft/net/resolver_actor.hpp"
 #include "caf/raft/net/tcp_socket.hpp"
-#include "caf/raft/remote/group_router.hpp"
 #include "caf/raft/remote/remote_client.hpp"
 #include "caf/raft/remote/remote_gateway.hpp"
 
@@ -12,7 +11,6 @@
 
 #include <functional>
 #include <optional>
-#include <utility>
 
 namespace caf::raft {
 

@@ -1,6 +1,10 @@
 #include "caf/raft/server/applied_subscriptions.hpp"
 
-#include <algorithm>
+#include "caf/raft/fields.hpp"
+#include "caf/raft/server/waiting_clients.hpp"
+#include "caf/raft/wire/configuration_codec.hpp"
+
+#include <chrono>
 #include <utility>
 
 namespace caf::raft {
@@ -10,6 +14,19 @@ namespace {
 /// How many bytes of records may wait in the mailbox of a subscriber. A larger
 /// entry is sent alone.
 constexpr size_t max_unhandled_bytes = 64 << 10;
+
+/// How long a poll waits for news. Its feed then asks again, and so leaves a member
+/// that was cut off meanwhile.
+constexpr auto longest_poll = std::chrono::seconds(1);
+
+constexpr size_t max_polls = 4096;
+
+/// How many bytes of records a poll reads. A larger entry is sent alone.
+constexpr size_t max_polled_bytes = 256 << 10;
+
+/// How many polls read at a time. If there are more, they share the bytes of this
+/// many, since their answers may wait for slow clients.
+constexpr size_t max_reading = 64;
 
 } // namespace
 
@@ -97,6 +114,92 @@ void applied_subscriptions::on_handled(log_read_id id, bool is_handled) {
     go_on(id);
   else
     open_.erase(i);
+}
+
+// How a member answers the polls of feeds (data/feed_protocol.hpp).
+
+std::optional<bytes>
+applied_subscriptions::add(const submit& msg, log_read_id id, time_point now) {
+  poll x{msg.id, msg.reply_to, {}, now + longest_poll};
+  if (!from_fields(msg.payload, x.asked))
+    refuse(x, errc::invalid_argument, "this is no request of a feed");
+  else if (x.asked.query)
+    return std::move(x.asked.query);
+  else if (waiting_.size() + reading_.size() >= max_polls)
+    refuse(x, errc::overloaded, "too many feeds follow this member");
+  else if (!serve(id, x))
+    waiting_.emplace(id, std::move(x));
+  return std::nullopt;
+}
+
+void applied_subscriptions::committed(const placed_configuration& members) {
+  members_ = members;
+  serve_polls();
+}
+
+void applied_subscriptions::serve_polls() {
+  std::erase_if(waiting_, [this](auto& x) { return serve(x.first, x.second); });
+}
+
+/// @returns False if the poll has to wait.
+bool applied_subscriptions::serve(log_read_id id, const poll& x) {
+  auto wants_members = x.asked.wants_members;
+  // The first members have no entry.
+  auto from = std::max(x.asked.from, index_t{wants_members ? 0U : 1U});
+  // A removed member still tells of its removal.
+  if (wants_members && members_.value && from <= members_.index) {
+    answer(x,
+           feed_answer{.next = members_.index + 1,
+                       .members = wire::encode_configuration(*members_.value)});
+  } else if (is_closed_) {
+    refuse(x, errc::removed, removed_text);
+  } else if (!wants_members && from <= applied_
+             && reading_.size() < max_reading) {
+    reading_.emplace(id, x);
+    auto polls = std::max(waiting_.size() + reading_.size(), max_reading);
+    read(id, from, max_polled_bytes * max_reading / polls);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void applied_subscriptions::expire(time_point now) {
+  while (next_deadline() <= now) {
+    auto x = waiting_.extract(waiting_.begin());
+    answer(x.mapped(), feed_answer{.next = x.mapped().asked.from});
+  }
+}
+
+void applied_subscriptions::answer(const poll& x,
+                                   const std::optional<core::feed_page>& page) {
+  // Others may be waiting for its place.
+  if (reading_.size() + 1 == max_reading)
+    serve_polls();
+  if (!page)
+    return refuse(x, errc::no_leader, "this member cannot read its log");
+  feed_answer result{.next = page->next, .has_gap = page->has_gap};
+  result.commands.reserve(page->commands.size());
+  for (auto& y : page->commands)
+    result.commands.push_back(
+      {y.index(), y.term(), {y.payload().begin(), y.payload().end()}});
+  answer(x, result);
+}
+
+void applied_subscriptions::answer(const poll& x, const feed_answer& content) {
+  post(self_, x.reply_to, outcome{.id = x.id, .answer = to_fields(content)});
+}
+
+void applied_subscriptions::refuse(const poll& x, errc code, const char* text) {
+  post(self_, x.reply_to, outcome{.id = x.id, .code = code, .text = text});
+}
+
+void applied_subscriptions::close() {
+  open_.clear();
+  is_closed_ = true;
+  waiting_.merge(reading_);
+  for (auto& [id, x] : std::exchange(waiting_, {}))
+    refuse(x, errc::no_leader, "this member is stopping");
 }
 
 } // namespace caf::raft

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/core/ledger/void_entries.hpp"
+#include "caf/raft/core/ledger/ledger.hpp"
 #include "caf/raft/data/feed_protocol.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 
@@ -96,7 +96,7 @@ private:
 
   void on_handled(log_read_id id, bool is_handled);
 
-  // -- polls (applied_polls.cpp) ----------------------------------------------
+  // -- polls -------------------------------------------------------------------
 
   void serve_polls();
   bool serve(log_read_id id, const poll& x);

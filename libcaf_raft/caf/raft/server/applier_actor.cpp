@@ -1,6 +1,6 @@
 #include "caf/raft/server/applier_actor.hpp"
 
-#include "caf/raft/core/local_reads.hpp"
+#include "caf/raft/core/read_lease.hpp"
 
 #include <algorithm>
 #include <utility>

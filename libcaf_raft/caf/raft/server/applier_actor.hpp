@@ -3,7 +3,6 @@
 #include "caf/raft/core/ledger/ledger.hpp"
 #include "caf/raft/data/member_identity.hpp"
 #include "caf/raft/data/operation.hpp"
-#include "caf/raft/founding.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
 #include "caf/raft/stopped_member.hpp"
@@ -120,7 +119,7 @@ private:
   void apply(const op::once& x, operation_call& call);
   void apply(const op::settle& x, operation_call& call);
 
-  // -- timers (applier_timers.cpp) --------------------------------------------
+  // -- timers -----------------------------------------------------------------
 
   std::optional<wall_time> next_due();
   void session_ended(as_client::session_id id, operation_call& call);

@@ -1,6 +1,10 @@
 #include "caf/raft/assert.hpp"
+#include "caf/raft/once.hpp"
 #include "caf/raft/server/applier_actor.hpp"
+#include "caf/raft/timer_table.hpp"
 
+#include <algorithm>
+#include <utility>
 #include <variant>
 
 // How the applier applies operations: the entries of the library itself.
@@ -40,6 +44,154 @@ void applier_state::note_effect(const operation& x, index_t index,
 void applier_state::note_void(index_t index) {
   ledger_.voids.add(index);
   new_voids_.add(index);
+}
+
+// -- sessions -----------------------------------------------------------------
+
+using namespace as_client;
+using namespace in_machine;
+
+namespace {
+
+std::optional<bytes> kept_answer(const core::kept_operation& x) {
+  if (!x.answer)
+    return std::nullopt;
+  auto view = as_bytes(*x.answer);
+  return bytes{view.begin(), view.end()};
+}
+
+/// Answers a repetition as the original was answered.
+void answer_again(const core::kept_operation& x, applied_answer& result) {
+  result.original = x.entry;
+  if (auto answer = kept_answer(x))
+    result.answer = std::move(*answer);
+  else
+    result.code = x.entry.index ? errc::compacted : errc::rejected;
+}
+
+/// The limits of one round, which the commands of clients wait behind.
+constexpr size_t max_due_operations = 1024;
+constexpr size_t max_due_bytes = 256 << 10;
+
+timer_table::session_test test_of(const core::sessions& xs) {
+  return [&xs](as_client::session_id id) { return xs.is_open(id); };
+}
+
+} // namespace
+
+void applier_state::apply(const op::open_session& x, operation_call& call) {
+  call.result.code = ledger_.sessions.open(session_id{call.entry.index.value},
+                                           x.time_to_live, time_,
+                                           x.is_hidden != 0);
+}
+
+void applier_state::apply(const op::renew_session& x, operation_call& call) {
+  if (!ledger_.sessions.renew(x.session, time_))
+    call.result.code = errc::session_ended;
+}
+
+void applier_state::apply(const op::close_session& x, operation_call& call) {
+  if (ledger_.sessions.close(x.session))
+    session_ended(x.session, call);
+}
+
+void applier_state::apply(const op::once& x, operation_call& call) {
+  operation_id id{x.session, x.number};
+  auto past = ledger_.sessions.use(id, x.done_below, time_);
+  if (past.is_too_late) {
+    call.result.code = errc::session_ended;
+    return;
+  }
+  if (past.end != nullptr)
+    return answer_again(*past.end, call.result);
+  if (env_.skipped.contains(call.result.entry)) {
+    ledger_.sessions.keep(id, entry_id{}, std::nullopt);
+    return;
+  }
+  // A machine with a disk of its own does not answer again after a restart.
+  auto has_answer = call.entry.index > known_to_machine_;
+  call.entry.client = past.client;
+  call.result.answer = run_command(call.entry, call.command);
+  ledger_.sessions.keep(
+    id, call.result.entry,
+    has_answer ? std::optional<bytes_view>{call.result.answer} : std::nullopt);
+}
+
+void applier_state::apply(const op::settle& x, operation_call& call) {
+  operation_id id{x.session, x.number};
+  auto past = ledger_.sessions.use(id, 0, time_);
+  if (past.is_too_late) {
+    call.result.code = errc::session_ended;
+    return;
+  }
+  fate result;
+  if (past.end != nullptr)
+    result = {past.end->entry.index, kept_answer(*past.end)};
+  else
+    ledger_.sessions.keep(id, entry_id{}, std::nullopt);
+  call.result.answer = to_fields(result);
+}
+
+// -- timers -------------------------------------------------------------------
+
+// Time as an input: the applier says what is due, the leader's server proposes it
+// (server_proposals.cpp), and the applier of each member checks it again.
+
+/// Returns the time at which the leader has something to propose, if there is one.
+std::optional<wall_time> applier_state::next_due() {
+  auto result = ledger_.sessions.next_due(applied_.term);
+  if (auto* timers = machine_->table_of_timers())
+    timers->visit(test_of(ledger_.sessions), [&](timer_key, auto& x) {
+      result = std::min(x.due, result.value_or(x.due));
+      return false;
+    });
+  // The clock of the leader may be behind the replicated time.
+  return result && *result <= time_ ? wall_time::min() : result;
+}
+
+void applier_state::on(const collect_due& msg) {
+  due_operations result{.until = std::max(msg.now, time_)};
+  auto end = ledger_.sessions.next_due(applied_.term);
+  if (end && *end <= result.until)
+    result.operations.push_back(encode_operation({op::tick{*end}}));
+  size_t size = 0;
+  auto add = [&](timer_key key, const timer_table::timer& x) {
+    if (x.due > result.until)
+      return false;
+    auto payload = encode_operation({op::fire{key.value}, x.command});
+    if (payload.size() <= msg.max_command_bytes) {
+      size += payload.size();
+      result.operations.push_back(std::move(payload));
+    } else if (!std::exchange(has_warned_of_timer_, true)) {
+      env_.say.error("timer " + to_string(key)
+                     + " cannot fire: its command needs a larger "
+                       "max_command_bytes");
+    }
+    return result.operations.size() < max_due_operations
+           && size < max_due_bytes;
+  };
+  if (auto* timers = machine_->table_of_timers())
+    timers->visit(test_of(ledger_.sessions), add);
+  post(self_, env_.server, std::move(result));
+}
+
+void applier_state::session_ended(as_client::session_id id, operation_call&) {
+  if (auto* timers = machine_->table_of_timers())
+    timers->session_ended(id);
+}
+
+void applier_state::apply(const op::tick&, operation_call&) {
+  // Sessions end before every operation.
+}
+
+void applier_state::apply(const op::fire& x, operation_call& call) {
+  // The timers of such a machine are those of a later entry.
+  if (call.entry.index <= known_to_machine_)
+    return;
+  auto* timers = machine_->table_of_timers();
+  if (timers != nullptr
+      && timers->take(timer_key{x.timer}, time_, test_of(ledger_.sessions)))
+    run_command(call.entry, call.command);
 }
 
 } // namespace caf::raft

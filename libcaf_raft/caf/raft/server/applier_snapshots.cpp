@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <memory>
 #include <utility>
 
 // How the state of a state machine is saved in a snapshot and loaded from one.

@@ -6,8 +6,6 @@
 #include "caf/raft/core/term_check.hpp"
 #include "caf/raft/wire/codec.hpp"
 
-#include <utility>
-
 namespace caf::raft {
 
 namespace {

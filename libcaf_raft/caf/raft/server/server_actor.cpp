@@ -4,7 +4,6 @@
 #include "caf/raft/core/messages.hpp"
 
 #include <utility>
-#include <variant>
 
 namespace caf::raft {
 

@@ -1,7 +1,6 @@
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/server/server_actor.hpp"
 
-#include <algorithm>
 #include <utility>
 
 // Changes of the members, and how a removed member is told and stops.

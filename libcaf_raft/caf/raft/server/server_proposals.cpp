@@ -1,6 +1,5 @@
 #include "caf/raft/server/server_actor.hpp"
 
-#include <algorithm>
 #include <utility>
 
 // The operations that a leader proposes by itself (core/requests/own_proposals).

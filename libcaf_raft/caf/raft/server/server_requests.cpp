@@ -3,7 +3,6 @@
 #include "caf/raft/server/role_context.hpp"
 #include "caf/raft/server/server_actor.hpp"
 
-#include <algorithm>
 #include <utility>
 
 // The requests of this member's clients: into the table of open requests, from

@@ -2,30 +2,13 @@
 
 #include "caf/raft/core/quorum.hpp"
 
-#include <memory>
 #include <utility>
-#include <vector>
 
 // From one role to the next, and which member leads.
 
 namespace caf::raft {
 
 namespace {
-
-core::log_tail tail_of(storage::recovered_log&& log, configuration_ptr initial,
-                       size_t max_recent_bytes) {
-  core::log_tail::contents xs;
-  xs.base = log.base;
-  xs.base_configuration = log.base_configuration ? log.base_configuration
-                                                 : std::move(initial);
-  xs.base_configuration_index = log.base_configuration_index;
-  xs.term_starts = std::move(log.term_starts);
-  xs.last_index = log.last_index;
-  xs.configurations = std::move(log.configurations);
-  xs.recent = std::move(log.recent);
-  xs.max_recent_bytes = max_recent_bytes;
-  return core::log_tail{std::move(xs)};
-}
 
 /// Returns whether this member is the only voter. It then campaigns without
 /// waiting for a leader.
@@ -51,7 +34,9 @@ void server_state::begin() {
   state.commit_index = log_->base.index;
   first->released = log_->base.index;
   first->writes.reported(usable_space(disk_space_, env_.cfg));
-  state.log = tail_of(std::move(*log_), initial_, env_.cfg.recent_log_bytes);
+  if (!log_->base_configuration)
+    log_->base_configuration = initial_;
+  state.log = core::log_tail{{std::move(*log_), env_.cfg.recent_log_bytes}};
   log_ = storage::recovered_log{};
   stored_term_ = state.term;
   if (!begin_with_snapshot(*first))

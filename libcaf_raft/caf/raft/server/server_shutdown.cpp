@@ -1,6 +1,5 @@
 #include "caf/raft/server/server_actor.hpp"
 
-#include <algorithm>
 #include <utility>
 
 // How a member of a group stops, and how it hears that others do.

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <utility>
 
 // The snapshots of a member: when one is taken, and what follows when one has

@@ -1,6 +1,5 @@
 #include "caf/raft/server/server_actor.hpp"
 
-#include <algorithm>
 #include <utility>
 
 // The status of a server, and pages of its log.

@@ -1,13 +1,9 @@
 #include "caf/raft/while_leading.hpp"
 
 #include "caf/raft/core/work_lease.hpp"
-#include "caf/raft/data/deadline.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 
 #include <caf/send.hpp>
-
-#include <algorithm>
-#include <utility>
 
 namespace caf::raft {
 

@@ -1,8 +1,14 @@
 #include "caf/raft/storage/directory.hpp"
 
+#include "caf/raft/bytes.hpp"
+#include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <fcntl.h>
 #include <filesystem>
 #include <map>
@@ -11,6 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <utility>
+#include <vector>
 
 namespace caf::raft::storage {
 
@@ -54,6 +61,43 @@ dev_t device_of(const fs::path& path) {
   return stat(path.c_str(), &info) == 0 ? info.st_dev : dev_t{};
 }
 
+/// Returns a pointer to `part` that also keeps the directory open.
+template <class T>
+std::shared_ptr<T>
+keep_open(std::shared_ptr<log_store> directory, std::shared_ptr<T> part) {
+  auto* target = part.get();
+  auto release = [directory = std::move(directory),
+                  part = std::move(part)](T*) mutable {
+    part = nullptr;
+    directory = nullptr;
+  };
+  return {target, std::move(release)};
+}
+
+/// @returns Empty if there is no such file.
+std::string read_whole(const std::string& path) {
+  if (!fs::exists(path))
+    return {};
+  auto from = file::open(path, O_RDONLY);
+  bytes content(from.size());
+  content.resize(from.read_at(0, content));
+  return std::string{as_text(content)};
+}
+
+void replace_whole(const std::string& path, const std::string& text) {
+  auto to = file::open(path + ".new", O_WRONLY | O_CREAT | O_TRUNC);
+  to.write_at(0, as_bytes(text));
+  to.flush();
+  fs::rename(to.path(), path);
+}
+
+constexpr auto distrust_file = "DAMAGED";
+constexpr auto unfinished_folder = "/damaged.new";
+constexpr std::string_view folder_prefix = "damaged-";
+
+/// The newest folders stay. The member has got all data again after each older one.
+constexpr uint64_t kept_folders = 2;
+
 } // namespace
 
 directory directory::open(const std::string& path) {
@@ -94,6 +138,98 @@ void directory::make_durable() const {
       break;
     sync_directory(here.string());
   }
+}
+
+directory_handles share_directory(std::shared_ptr<log_store> log,
+                                  std::shared_ptr<snapshot_store> snapshots) {
+  directory_handles result;
+  result.reader = keep_open(log, std::shared_ptr<log_reader>{log->reader()});
+  result.snapshots = keep_open(log, std::move(snapshots));
+  result.log = std::move(log);
+  return result;
+}
+
+void write_distrust(const std::string& directory, const std::string& reason) {
+  auto to = file::open(fs::path{directory} / distrust_file,
+                       O_WRONLY | O_CREAT | O_TRUNC);
+  sync_directory(directory);
+  to.write_at(0, as_bytes(reason));
+  to.flush();
+}
+
+std::optional<std::string> read_distrust(const std::string& directory) {
+  auto path = fs::path{directory} / distrust_file;
+  if (!fs::exists(path))
+    return std::nullopt;
+  bytes text(4096);
+  text.resize(file::open(path, O_RDONLY).read_at(0, text));
+  return path.string() + " says: " + std::string{as_text(text)};
+}
+
+void begin_setting_aside(const std::string& directory) {
+  fs::create_directory(directory + unfinished_folder);
+  sync_directory(directory);
+}
+
+uint64_t finish_setting_aside(const std::string& directory) {
+  uint64_t newest = 0;
+  std::vector<std::string> files;
+  for (auto& x : fs::directory_iterator{directory}) {
+    auto name = x.path().filename().string();
+    if (name.starts_with(folder_prefix))
+      newest = std::max<uint64_t>(
+        newest, std::strtoull(&name[folder_prefix.size()], nullptr, 10));
+    else if (name == "log" || name == "journal" || name == "snapshots"
+             || name == distrust_file || name.ends_with(".types"))
+      files.push_back("/" + name);
+  }
+  auto aside = directory + unfinished_folder;
+  if (!fs::exists(aside))
+    return newest;
+  auto folder = [&](uint64_t number) {
+    return directory + "/" + std::string{folder_prefix}
+           + std::to_string(number);
+  };
+  for (auto& x : files)
+    give_name(directory + x, aside + x);
+  sync_directory(aside);
+  sync_directory(directory);
+  if (++newest > kept_folders)
+    fs::remove_all(folder(newest - kept_folders));
+  give_name(aside, folder(newest));
+  sync_directory(directory);
+  return newest;
+}
+
+result_of<done> keep_types(const std::string& directory, group_id group,
+                           const std::string& types, bool has_data) {
+  auto result = guarded([&]() -> result_of<done> {
+    auto path = fmt::format("{}/{}.types", directory, group.value);
+    auto found = read_whole(path);
+    auto stored = has_data && !types.empty() ? found : std::string{};
+    auto conflict = detail::type_conflict(types, stored,
+                                          detail::types_of::stored_data);
+    if (!stored.empty() && detail::parse_versions(stored).empty())
+      conflict = "that file is damaged";
+    if (!conflict.empty())
+      return failure{
+        errc::invalid_argument,
+        fmt::format("the state machine of group {} does not fit the stored "
+                    "data, which {} describes: {}. If it can read all that is "
+                    "stored nevertheless, remove the file",
+                    group.value, path, conflict)};
+    auto wanted = detail::merge_types(stored, types);
+    if (wanted == found)
+      return done{};
+    if (wanted.empty())
+      fs::remove(path);
+    else
+      replace_whole(path, wanted);
+    sync_directory(directory);
+    return done{};
+  });
+  // A full disk must not keep a member from starting. The next start tries again.
+  return result || result.error().code != errc::no_space ? result : done{};
 }
 
 } // namespace caf::raft::storage

@@ -1,7 +1,14 @@
 #pragma once
 
+#include "caf/raft/error.hpp"
 #include "caf/raft/storage/file.hpp"
+#include "caf/raft/storage/log_store.hpp"
+#include "caf/raft/storage/snapshot_store.hpp"
+#include "caf/raft/types.hpp"
 
+#include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
 
 namespace caf::raft::storage {
@@ -16,8 +23,6 @@ public:
   static directory open(const std::string& path);
 
   directory(directory&&) = default;
-
-  directory& operator=(directory&&) = delete;
 
   ~directory();
 
@@ -37,5 +42,46 @@ private:
   std::string path_;
   file lock_;
 };
+
+/// What the actors of a node use of its data directory, each on its own thread.
+/// Every handle keeps the directory open and locked, so the actors may end in
+/// any order: the last one closes it.
+struct directory_handles {
+  std::shared_ptr<log_store> log;
+  std::shared_ptr<log_reader> reader;
+  std::shared_ptr<snapshot_store> snapshots;
+};
+
+directory_handles share_directory(std::shared_ptr<log_store> log,
+                                  std::shared_ptr<snapshot_store> snapshots);
+
+// The next four functions move the files of a damaged data directory into a folder
+// `damaged-N` inside of it (docs/damage.md). They throw.
+
+/// See `offline::distrust`.
+void write_distrust(const std::string& directory, const std::string& reason);
+
+/// Returns the reason of `write_distrust`, if that was called.
+std::optional<std::string> read_distrust(const std::string& directory);
+
+/// Decides that the files are to be set aside. Durable when this returns.
+void begin_setting_aside(const std::string& directory);
+
+/// Carries out that decision if it was made, perhaps by a process that crashed.
+/// The directory must be locked.
+/// @returns The highest N of a folder `damaged-N`; zero if there is none.
+uint64_t finish_setting_aside(const std::string& directory);
+
+/// Compares the types of a group's state machine with the description that is
+/// kept beside its data. Durably replaces that by one that covers both, unless
+/// the disk is full.
+/// @param directory The data directory; this process must have locked it.
+/// @param types     See `state_machine::describe_types`. If empty, the stored
+///                  description is removed: it could become wrong.
+/// @param has_data  Whether the group has ever stored anything.
+/// @returns `invalid_argument` if the machine would misread the data. Nothing
+///          was changed then.
+result_of<done> keep_types(const std::string& directory, group_id group,
+                           const std::string& types, bool has_data);
 
 } // namespace caf::raft::storage

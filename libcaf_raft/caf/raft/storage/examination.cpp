@@ -1,8 +1,7 @@
 #include "caf/raft/storage/examination.hpp"
 
+#include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/lmdb_pages.hpp"
-#include "caf/raft/storage/sealed.hpp"
-#include "caf/raft/storage/set_aside.hpp"
 #include "caf/raft/storage/snapshot_file.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
 #include "caf/raft/storage/tail_journal.hpp"

@@ -1,7 +1,6 @@
 #include "caf/raft/storage/group_log.hpp"
 
 #include "caf/raft/assert.hpp"
-#include "caf/raft/storage/sealed.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
 #include <fmt/format.h>
@@ -34,9 +33,10 @@ storage_error missing(group_id group, index_t index) {
 /// Explains why `first` is not in the log.
 storage_error not_there(group_id group, lmdb::cursor& log, index_t first) {
   auto where = std::string{"the log is empty"};
-  if (log.first()) {
+  if (log.move(MDB_FIRST)) {
     auto begin = log.number();
-    if (!log.last() || (begin <= first.value && first.value <= log.number()))
+    if (!log.move(MDB_LAST)
+        || (begin <= first.value && first.value <= log.number()))
       return missing(group, first);
     where = fmt::format("the log has entries {} to {}", begin, log.number());
   }
@@ -99,7 +99,7 @@ std::vector<bytes_view> find_records(lmdb::cursor at, group_id group,
       break;
     result.push_back(at.value());
     total += padded(at.value().size());
-  } while (++index < last && at.next());
+  } while (++index < last && at.move(MDB_NEXT));
   return result;
 }
 
@@ -114,7 +114,7 @@ recovered_log check_log(const lmdb::transaction& txn, const group_log& log,
   auto last = log.base.id;
   uint32_t sum = 0;
   lmdb::cursor at{txn, log.entries};
-  for (auto more = at.first(); more; more = at.next()) {
+  for (auto more = at.move(MDB_FIRST); more; more = at.move(MDB_NEXT)) {
     if (at.number() != last.index.value + 1)
       throw missing(log.id, last.index + 1);
     auto x = parse(log.id, last.index + 1, at.value());
@@ -144,7 +144,7 @@ index_t first_recent(const lmdb::transaction& txn, const group_log& log,
   auto result = log.state.last.index + 1;
   lmdb::cursor at{txn, log.entries};
   size_t total = 0;
-  for (auto more = at.last(); more; more = at.previous()) {
+  for (auto more = at.move(MDB_LAST); more; more = at.move(MDB_PREV)) {
     total += at.value().size();
     if (total > max_bytes)
       break;
@@ -162,7 +162,7 @@ void begin_after(lmdb::transaction& txn, group_log& log, const log_base& base) {
   if (base.id.index < log.state.last.index && has_entry(txn, log, base.id)) {
     lmdb::cursor at{txn, log.entries};
     for (auto index = log.base.id.index + 1; index <= base.id.index; ++index) {
-      if (!at.first() || at.number() != index.value)
+      if (!at.move(MDB_FIRST) || at.number() != index.value)
         throw missing(log.id, index);
       log.state.sum ^= checksum_of(at.value());
       at.erase();
@@ -181,7 +181,7 @@ void truncate(lmdb::transaction& txn, group_log& log, index_t from) {
     return;
   lmdb::cursor at{txn, log.entries};
   auto last_record = [&](index_t expected) {
-    if (!at.last() || at.number() != expected.value)
+    if (!at.move(MDB_LAST) || at.number() != expected.value)
       throw missing(log.id, expected);
     return at.value();
   };

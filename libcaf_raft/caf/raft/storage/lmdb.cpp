@@ -1,6 +1,6 @@
 #include "caf/raft/storage/lmdb.hpp"
 
-#include "caf/raft/storage/sealed.hpp"
+#include "caf/raft/storage/records.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
 #include <fmt/format.h>
@@ -174,22 +174,6 @@ cursor::cursor(const transaction& txn, table handle) {
 bool cursor::move(MDB_cursor_op operation) {
   return check_found(mdb_cursor_get(cursor_.get(), &key_, &value_, operation),
                      "read the log");
-}
-
-bool cursor::first() {
-  return move(MDB_FIRST);
-}
-
-bool cursor::last() {
-  return move(MDB_LAST);
-}
-
-bool cursor::next() {
-  return move(MDB_NEXT);
-}
-
-bool cursor::previous() {
-  return move(MDB_PREV);
 }
 
 bool cursor::find(uint64_t key) {

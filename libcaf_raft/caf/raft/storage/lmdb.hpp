@@ -118,13 +118,8 @@ public:
 
   // These functions return whether there is such a record.
 
-  bool first();
-
-  bool last();
-
-  bool next();
-
-  bool previous();
+  /// @param operation `MDB_FIRST`, `MDB_LAST`, `MDB_NEXT` or `MDB_PREV`.
+  bool move(MDB_cursor_op operation);
 
   /// Moves to exactly this key.
   bool find(uint64_t key);
@@ -144,8 +139,6 @@ public:
   void append(uint64_t key, bytes_view value);
 
 private:
-  bool move(MDB_cursor_op operation);
-
   owned<MDB_cursor> cursor_{nullptr, mdb_cursor_close};
   MDB_val key_{};
   MDB_val value_{};

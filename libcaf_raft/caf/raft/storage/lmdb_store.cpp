@@ -1,9 +1,6 @@
 #include "caf/raft/storage/lmdb_store.hpp"
 
-#include "caf/raft/assert.hpp"
-#include "caf/raft/storage/copy_on_write.hpp"
-#include "caf/raft/storage/meta_pages.hpp"
-#include "caf/raft/storage/sealed.hpp"
+#include "caf/raft/storage/lmdb_pages.hpp"
 
 #include <fmt/format.h>
 
@@ -140,7 +137,8 @@ void lmdb_store::load_groups(transaction& txn) {
   size_t records = 0;
   size_t parts = 0;
   lmdb::cursor at{txn, main_};
-  for (auto more = at.first(); more; more = at.next(), ++records) {
+  for (auto more = at.move(MDB_FIRST); more;
+       more = at.move(MDB_NEXT), ++records) {
     auto key = as_text(at.key());
     if (auto group = group_of(base_prefix, key)) {
       groups_[*group].base = decode_base(key, at.value(), settings_.codec);

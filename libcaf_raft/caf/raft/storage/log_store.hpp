@@ -7,9 +7,7 @@
 #include "caf/raft/types.hpp"
 
 #include <memory>
-#include <optional>
 #include <span>
-#include <string>
 #include <vector>
 
 namespace caf::raft::storage {
@@ -25,22 +23,8 @@ struct identity {
 };
 
 /// The log of one group, as found when it was opened.
-struct recovered_log {
+struct recovered_log : detail::log_contents {
   hard_state state;
-  /// The entry before the first one: 0@0, or the last entry of a snapshot.
-  entry_id base;
-  /// The configuration as of `base`; null if the group has none of its own.
-  /// Then the initial configuration applies.
-  configuration_ptr base_configuration;
-  /// The index of that configuration.
-  index_t base_configuration_index;
-  /// The first retained entry of each term, in order.
-  std::vector<entry_id> term_starts;
-  index_t last_index;
-  /// The configurations among the entries, in order.
-  std::vector<placed_configuration> configurations;
-  /// The newest entries, up to a limit in bytes.
-  entries recent;
 
   /// Takes note of the next entry, but does not add it to `recent`.
   void add(const entry& x) {

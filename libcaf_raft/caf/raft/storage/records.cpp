@@ -1,7 +1,5 @@
 #include "caf/raft/storage/records.hpp"
 
-#include "caf/raft/storage/sealed.hpp"
-
 #include <fmt/format.h>
 
 #include <charconv>

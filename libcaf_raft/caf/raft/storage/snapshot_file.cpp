@@ -3,8 +3,6 @@
 #include "caf/raft/assert.hpp"
 #include "caf/raft/detail/crc32c.hpp"
 #include "caf/raft/storage/lmdb_pages.hpp"
-#include "caf/raft/storage/meta_pages.hpp"
-#include "caf/raft/storage/sealed.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
 #include <fmt/format.h>
@@ -305,7 +303,7 @@ std::string unfinished_snapshot::complete() {
       throw storage_error::from_errno(errno, "cannot flush " + data_.path());
   } catch (const storage_error& x) {
     // A full disk counts as a failure, too: it is unknown what was lost.
-    throw storage_error{{errc::storage_failed, x.why().text}, x.code()};
+    throw x.as(errc::storage_failed);
   }
   env_ = {};
   return data_.path();
@@ -322,7 +320,7 @@ void unfinished_snapshot::write(F f) {
     constexpr size_t page = 4096;
     if (x.code() == EIO && env_.is_alive()
         && data_.write_zeros(data_.size(), page) < page)
-      throw storage_error{{errc::no_space, x.why().text}, x.code()};
+      throw x.as(errc::no_space);
     throw;
   }
 }
@@ -349,8 +347,48 @@ void unfinished_snapshot::recount(const transaction& txn) {
     // The valid part ends before this chunk.
   }
   lmdb::cursor at{txn, chunks_};
-  while (at.last() && at.number() >= stored().chunks())
+  while (at.move(MDB_LAST) && at.number() >= stored().chunks())
     at.erase();
+}
+
+file removals::hold(const std::string& path) {
+  try {
+    return file::open(path, O_RDWR);
+  } catch (const storage_error&) {
+    return {};
+  }
+}
+
+void removals::remove(const std::string& path) {
+  auto open = hold(path);
+  std::error_code code;
+  std::filesystem::remove(path, code);
+  check_code(code, "cannot remove " + path);
+  take_over(std::move(open));
+}
+
+void removals::take_over(file removed) {
+  if (removed.descriptor() >= 0)
+    files_.push_back(std::move(removed));
+}
+
+bool removals::free_some() {
+  if (files_.empty())
+    return false;
+  auto& x = files_.back();
+  try {
+    auto size = x.size();
+    auto rest = size - std::min(size, slice);
+    if (rest > 0) {
+      x.shrink_to(rest);
+      x.flush();
+      return true;
+    }
+  } catch (const storage_error&) {
+    // Closing the file frees the rest at once.
+  }
+  files_.pop_back();
+  return !files_.empty();
 }
 
 } // namespace caf::raft::storage

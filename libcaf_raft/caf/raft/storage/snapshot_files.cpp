@@ -1,6 +1,5 @@
 #include "caf/raft/storage/snapshot_files.hpp"
 
-#include "caf/raft/storage/removals.hpp"
 #include "caf/raft/storage/snapshot_file.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
@@ -10,7 +9,6 @@
 #include <charconv>
 #include <cstdio>
 #include <filesystem>
-#include <map>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -302,8 +300,7 @@ private:
     auto to = path_of(name);
     auto replaced = known.newest ? removals::hold(known.newest->path())
                                  : file{};
-    fs::rename(path, to, code);
-    check_code(code, "cannot create " + to);
+    give_name(path, to);
     // Until then a power failure may leave only the old snapshot.
     sync_directory(path_);
     auto old = std::exchange(known.newest,

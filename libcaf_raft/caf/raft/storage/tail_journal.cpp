@@ -2,8 +2,7 @@
 
 #include "caf/raft/assert.hpp"
 #include "caf/raft/detail/crc32c.hpp"
-#include "caf/raft/storage/copy_on_write.hpp"
-#include "caf/raft/storage/sealed.hpp"
+#include "caf/raft/storage/records.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
 #include <fmt/format.h>

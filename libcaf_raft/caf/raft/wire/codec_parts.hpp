@@ -4,7 +4,6 @@
 #include "caf/raft/configuration.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/wire/frame.hpp"
-#include "caf/raft/wire/limits.hpp"
 
 #include <capnp/any.h>
 #include <capnp/message.h>

@@ -1,6 +1,5 @@
 #include "caf/raft/core/requests/command_window.hpp"
 
-#include "caf/raft/data/large_command.hpp"
 #include "caf/raft/entry.hpp"
 
 #include <algorithm>

@@ -9,6 +9,13 @@
 
 namespace caf::raft::core {
 
+/// Returns whether a command of this size is large: writing it to disk takes
+/// longer than a flush. Clients with smaller commands should not have to wait
+/// for it (docs/performance.md).
+constexpr bool is_large_command(size_t bytes) {
+  return bytes >= 32 << 10;
+}
+
 /// Limits the commands that were sent to one leader and are not done, so that
 /// each is done while its client still waits. Without a limit, an overloaded
 /// cluster commits only commands whose clients have given up.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <utility>
 
 // The queries and barriers among the open requests (§6.4).
 

@@ -1,7 +1,6 @@
 #include "caf/raft/core/requests/open_requests.hpp"
 
 #include "caf/raft/assert.hpp"
-#include "caf/raft/data/large_command.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -1,7 +1,6 @@
 #include "caf/raft/core/requests/remote_requests.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace caf::raft::core {
 

@@ -1,0 +1,71 @@
+#pragma once
+
+#include "caf/raft/interfaces/actors.hpp"
+#include "caf/raft/log.hpp"
+#include "caf/raft/storage/log_store.hpp"
+#include "caf/raft/storage/snapshot_store.hpp"
+
+#include <memory>
+
+namespace caf::raft {
+
+/// Spawns the only writer of the log: one per data directory, for all groups.
+/// It commits all writes that were queued during the last commit as one
+/// transaction, and tells the role of each group which of its writes are
+/// durable. It decides nothing.
+///
+/// With the journal, a commit is durable when it returns. With LMDB alone, it
+/// becomes durable with the next one or by a sync. A sync runs when nothing else
+/// is queued, and after each commit that contains a term or a vote
+/// (docs/storage.md).
+log_actor spawn_log_actor(actor_system& sys, placement where,
+                          std::shared_ptr<storage::log_store> store, logger say,
+                          fatal_handler fatal);
+
+/// Reads old entries on a thread of its own: for slow followers, for the
+/// applier at startup and for operators who inspect the log. An unreadable log
+/// ends the process: a leader could not bring any follower up to date from it,
+/// and would keep a healthy member from leading.
+class log_reader_state {
+public:
+  using handle = log_reader_actor;
+  static constexpr const char* name = "raft.log_reader";
+
+  log_reader_state(scheduled_actor* self,
+                   std::shared_ptr<storage::log_reader> reader,
+                   fatal_handler fatal)
+    : self_(self),
+      reader_(std::move(reader)),
+      fatal_(std::move(fatal)) {
+    // nop
+  }
+
+  void on(const read_log& msg) {
+    auto content = reader_->read(msg.group, msg.first, msg.last, msg.max_bytes);
+    if (!content && content.error().code == errc::storage_failed)
+      fatal_(content.error());
+    post(self_, msg.reply_to, log_read{msg.id, msg.first, std::move(content)});
+  }
+
+  void on(stop) {
+    self_->quit();
+  }
+
+private:
+  scheduled_actor* self_;
+  std::shared_ptr<storage::log_reader> reader_;
+  fatal_handler fatal_;
+};
+
+/// Spawns the actor that writes, receives and reads the snapshots of all groups
+/// of a node. One per data directory, on a thread of its own, since all of this
+/// waits for the disk. Decides nothing.
+///
+/// An unreadable snapshot ends the process, as an unreadable log does. A
+/// snapshot that cannot be written is dropped: nothing refers to it yet.
+snapshotter_actor
+spawn_snapshotter(actor_system& sys, placement where,
+                  std::shared_ptr<storage::snapshot_store> store, logger say,
+                  fatal_handler fatal);
+
+} // namespace caf::raft
