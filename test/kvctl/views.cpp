@@ -134,6 +134,15 @@ TEST_CASE("the status has a row for each endpoint, and the leader's peers") {
            "2     7       replicate  12 ms ago\n");
 }
 
+TEST_CASE("the status says if the endpoints belong to different clusters") {
+  auto x = leader;
+  auto y = candidate;
+  x.status["cluster_id"] = y.status["cluster_id"] = "1a";
+  CHECK(status_text({x, y, down}).find("CLUSTER") == std::string::npos);
+  y.status["cluster_id"] = "2b";
+  CHECK(status_text({x, y, down}).ends_with("h:1       1a\nh:3       2b\n"));
+}
+
 TEST_CASE("a peer that has never answered has no last answer") {
   auto x = leader;
   x.status["peers"][0]["match_index"] = 0;
