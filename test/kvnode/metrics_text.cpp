@@ -1,5 +1,8 @@
 #include "kvnode/requests/metrics_text.hpp"
 
+#include "kvnode/archive/archiver.hpp"
+#include "kvnode/requests/damage_counts.hpp"
+
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -115,7 +118,14 @@ TEST_CASE("the documentation, the alerts and the dashboard know the metrics") {
   http_numbers http;
   http.answers = {{{http_method::get, 200}, 1}};
   http.calls = {{grpc_code::ok, 1}};
+  http.backups.emplace().schedule.directory = "backups";
+  http.backups->newest.emplace();
+  http.capacity.emplace().disk.size = 1;
+  http.more = archive::archive_metrics({});
+  http.comparisons.times_named[member.id] = 1;
+  damage_so_far().is_used = true;
   auto known = names_in(metrics_text(member, http));
+  damage_so_far().is_used = false;
   CHECK(names_in(content_of("docs/metrics.md")) == known);
   for (auto path : {"monitoring/alerts.yml", "monitoring/alerts_test.yml",
                     "monitoring/dashboard.json", "docs/operations.md"})
