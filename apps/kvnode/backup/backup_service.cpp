@@ -115,9 +115,9 @@ backup_report backup_service::report() const {
   return result;
 }
 
-void backup_service::say(raft::log_level level, std::string text) const {
+void backup_service::say(raft::log_level level, const std::string& text) const {
   if (cfg_.say)
-    cfg_.say({level, {}, std::move(text)});
+    cfg_.say({level, {}, text});
 }
 
 // -- backups in the directory -------------------------------------------------

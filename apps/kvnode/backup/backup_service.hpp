@@ -84,7 +84,7 @@ private:
   void follow_schedule();
   void note_newest(const backup_directory& files);
   std::string save(const backup_directory& files, raft::wall_time time);
-  void say(raft::log_level level, std::string text) const;
+  void say(raft::log_level level, const std::string& text) const;
 
   settings cfg_;
   mutable std::mutex mutex_;

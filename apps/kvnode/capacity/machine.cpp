@@ -96,8 +96,8 @@ uint64_t memory_of_control_groups(const text_source& read) {
       continue;
     // A container may have mounted only its own part of the tree.
     auto path = own_control_group(groups, type == "cgroup2");
-    if (root != "/")
-      path = path.starts_with(root + "/") ? path.substr(root.size()) : "";
+    if (auto inside = root + "/"; root != "/")
+      path = path.starts_with(inside) ? path.substr(root.size()) : "";
     result = std::min(result, limit_along(read, mount, path));
   }
   return result;
