@@ -12,7 +12,7 @@
 
 namespace backup_file {
 
-/// What a backup says about itself.
+/// The description in the head of a backup.
 struct summary {
   uint64_t cluster = 0;
   /// The member that has taken it.

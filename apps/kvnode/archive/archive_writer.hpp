@@ -99,7 +99,7 @@ private:
   std::optional<raft::entry> last_known_;
   /// Since when the member has been cut off.
   std::optional<raft::wall_time> cut_off_at_;
-  /// What it had applied when it gave way to other members; zero if it has not.
+  /// The last entry that it had applied when it gave way to other members; zero if it has not.
   raft::index_t left_at_;
   bool is_standing_by_ = false;
   bool is_writing_base_ = false;

@@ -18,7 +18,7 @@
 
 namespace caf::raft::offline {
 
-/// What a directory has of one group. It ends before any damage.
+/// One group's data in a directory. It ends before any damage.
 struct stored_group {
   group_id group;
   /// The newest term that the member has seen.
@@ -101,12 +101,12 @@ result_of<done> distrust(const std::string& directory,
 
 using survivor_list = std::vector<std::unique_ptr<stopped_member>>;
 
-/// What is left of one group.
+/// The remains of one group.
 struct group_findings {
   /// The position of the survivor that knows most: its last entry has the highest
   /// term, and then the highest index, as in an election (§3.6.1).
   size_t best = 0;
-  /// What that survivor has. All its entries are kept, committed or not.
+  /// That survivor's data. All its entries are kept, committed or not.
   stored_group kept;
   /// The voters without an intact directory of the right incarnation.
   std::vector<server_id> lost{};

@@ -263,7 +263,8 @@ configuration step_towards(const configuration& from, const configuration& to) {
     if (find_member(to, x.id) == nullptr)
       result.removed.push_back(x.id);
   std::ranges::sort(result.removed);
-  result.removed.erase(std::ranges::unique(result.removed).begin(),
+  result.removed.erase(std::unique(result.removed.begin(),
+                                   result.removed.end()),
                        result.removed.end());
   return result;
 }

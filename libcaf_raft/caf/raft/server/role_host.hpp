@@ -16,7 +16,7 @@
 
 namespace caf::raft {
 
-/// What a member knows of the leader of the present term.
+/// The leader of the present term, as a member knows it.
 class leader_contact {
 public:
   /// The leader; none if it is not known.

@@ -43,7 +43,7 @@ private:
   file lock_;
 };
 
-/// What the actors of a node use of its data directory, each on its own thread.
+/// The parts of a data directory that the actors of a node use, each on its own thread.
 /// Every handle keeps the directory open and locked, so the actors may end in
 /// any order: the last one closes it.
 struct directory_handles {

@@ -352,7 +352,8 @@ void conclude(examined_group& group, const examiner& all) {
     xs.push_back({index_t{}, all.owner.initial});
   auto index_of = &placed_configuration::index;
   std::ranges::stable_sort(xs, {}, index_of);
-  xs.erase(std::ranges::unique(xs, {}, index_of).begin(), xs.end());
+  auto same_index = [](auto& a, auto& b) { return a.index == b.index; };
+  xs.erase(std::unique(xs.begin(), xs.end(), same_index), xs.end());
   x.members = xs.empty() ? nullptr : xs.back().value;
 }
 
