@@ -124,6 +124,9 @@ TEST_CASE("compaction removes one slice per write, one write at a time") {
 
 TEST_CASE("by default, the kept entries take a quarter of snapshot_bytes") {
   auto self = long_log(100);
+  // The size of records is known from those in memory.
+  self.log.append({entry::make(index_t{101}, term_t{1}, entry_kind::noop, {})},
+                  self.log.next_write());
   snapshot_available(self, snapshot(at(90, 1)));
   settings cfg;
   CHECK_FALSE(next_compaction(self, index_t{100}, cfg));
