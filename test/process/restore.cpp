@@ -178,9 +178,11 @@ TEST_CASE("the manual's script puts any keys back into a running cluster") {
          fmt::format("127.0.0.1:{}", x.servers.http_port(1))}})
     script.replace(script.find(from), from.size(), to);
   CHECK(x.run(script).code == 0);
-  for (auto& [key, value] : keys) {
+  for (auto& item : keys) {
+    auto& [key, value] = item;
+    CAPTURE(item.first);
     auto answer = read_until_answered(x.servers, 1, key);
-    CHECK_MESSAGE((answer.status == 200 && answer.body == value), key);
+    CHECK((answer.status == 200 && answer.body == value));
   }
   CHECK(x.servers.client(1).get("/metrics").body.find("\nkvnode_archive_bytes")
         != std::string::npos);
