@@ -302,6 +302,99 @@ void announce_start(const std::string& news, const service_manager& manager,
   manager.notify("READY=1\nSTATUS=" + on_one_line(news));
 }
 
+/// The parts of the process that exist before the member starts.
+struct process_parts {
+  options& opts;
+  const sigset_t& signals;
+  bool on_terminal;
+  log_output& lines;
+  const service_manager& manager;
+  const client_files& files;
+  shutdown_delay& delay;
+  raft::tcp_listener& listener;
+};
+
+/// Runs the HTTP server, backups, the archive and the scrubber until a signal comes,
+/// and then stops the member.
+int serve_clients(const process_parts& process, raft::node& node,
+                  const raft::group_actor& group,
+                  const std::shared_ptr<kv_content>& content,
+                  const std::shared_ptr<etcd::server_facts>& facts,
+                  http_settings& http_cfg) {
+  auto& opts = process.opts;
+  auto& lines = process.lines;
+  auto& sys = group.home_system();
+  auto archiver = archive::start_archiver({group, content}, opts.archive_dir,
+                                          opts.archive_limits, opts.group,
+                                          opts.node.log_lines);
+  if (archiver)
+    http_cfg.more_metrics = [&] { return archiver->metrics(); };
+  raft::repeated_task watch{raft::file_check_interval,
+                            [&] { refresh(process.files, lines); }};
+  // Connections wait in the backlog until they are accepted.
+  if (auto ok = process.listener.listen(SOMAXCONN); !ok)
+    return cannot_serve(process.listener.addresses(), ok.error());
+  backup_service backups{
+    {.source = {group, content},
+     .schedule = opts.backups,
+     .member = opts.node.id,
+     .cluster = [&] { return raft::cluster_id{facts->cluster}; },
+     .say = opts.node.log_lines}};
+  http_cfg.routes.backups = facts->backups = &backups;
+  http_server http{sys, group, http_cfg, process.listener.release()};
+  announce_start(describe_member(opts, process.listener.addresses().front(),
+                                 node.address()),
+                 process.manager, lines);
+  scrubber scrubbing{group, opts.node, opts.scrub_every, lines};
+  log_origin_note(opts.node.data_dir, lines);
+  auto signal = serve(process.manager, sys, group, process.signals,
+                      process.on_terminal);
+  forbid_restart();
+  scrubbing.stop();
+  auto since = std::chrono::steady_clock::now();
+  process.manager.notify("STOPPING=1");
+  backups.end_schedule();
+  // The other signals come from people, who do not want to wait.
+  if (signal == SIGTERM && opts.shutdown_delay > 0ms)
+    delay_shutdown(opts, group, http, lines, process.delay);
+  if (archiver)
+    archiver->finish(http_stop_limit);
+  stop(node, http, std::chrono::steady_clock::now() - since);
+  http_cfg.audit->write_counts();
+  return EXIT_SUCCESS;
+}
+
+/// Starts the node and the store, and waits until the log is read.
+int run_member(const process_parts& process) {
+  auto& opts = process.opts;
+  auto content = std::make_shared<kv_content>();
+  auto facts = make_facts(opts, process.files, content,
+                          process.listener.addresses().front());
+  auto http_cfg = make_http_settings(opts, process.files, content, facts);
+  auto refusal_counts = connect_log(http_cfg, opts, process.lines);
+  capacity_guard capacity{opts, http_cfg, content, opts.node.log_lines};
+  facts->capacity = capacity.watch();
+  caf::actor_system_config cfg;
+  raft::configure(cfg);
+  caf::actor_system sys{cfg};
+  auto patience = ask_for_time(process.manager);
+  auto node = raft::node::start(sys, opts.node);
+  if (!node)
+    return complain(node.error().text);
+  auto group = (*node)->spawn_group(
+    store_factory(opts, content, http_cfg.answers), opts.group);
+  if (!group)
+    return complain(group.error().text);
+  start_keeper(*group, make_keeper_settings(opts, facts));
+  start_comparer(*group, {.interval = opts.compare_every,
+                          .content = content,
+                          .log = {opts.node.log_lines, ""},
+                          .rebuild = &rebuild_member});
+  ask_status(sys, *group).wait();
+  patience.reset();
+  return serve_clients(process, **node, *group, content, facts, http_cfg);
+}
+
 int run(options opts, const sigset_t& signals) {
   log_output lines{opts.level};
   service_manager manager{&variable, getpid()};
@@ -325,68 +418,15 @@ int run(options opts, const sigset_t& signals) {
   auto listener = raft::tcp_listener::bind(**host);
   if (!listener)
     return cannot_serve(**host, listener.error());
-  auto& address = listener->addresses().front();
   warn_of_reach(lines, opts, listener->addresses());
-  auto content = std::make_shared<kv_content>();
-  auto facts = make_facts(opts, *files, content, address);
-  auto http_cfg = make_http_settings(opts, *files, content, facts);
-  auto refusal_counts = connect_log(http_cfg, opts, lines);
-  capacity_guard capacity{opts, http_cfg, content, opts.node.log_lines};
-  facts->capacity = capacity.watch();
-  caf::actor_system_config cfg;
-  raft::configure(cfg);
-  caf::actor_system sys{cfg};
-  auto patience = ask_for_time(manager);
-  auto node = raft::node::start(sys, opts.node);
-  if (!node)
-    return complain(node.error().text);
-  auto group = (*node)->spawn_group(
-    store_factory(opts, content, http_cfg.answers), opts.group);
-  if (!group)
-    return complain(group.error().text);
-  start_keeper(*group, make_keeper_settings(opts, facts));
-  start_comparer(*group, {.interval = opts.compare_every,
-                          .content = content,
-                          .log = {opts.node.log_lines, ""},
-                          .rebuild = &rebuild_member});
-  ask_status(sys, *group).wait();
-  patience.reset();
-  auto archiver = archive::start_archiver({*group, content}, opts.archive_dir,
-                                          opts.archive_limits, opts.group,
-                                          opts.node.log_lines);
-  if (archiver)
-    http_cfg.more_metrics = [&] { return archiver->metrics(); };
-  raft::repeated_task watch{raft::file_check_interval,
-                            [&] { refresh(*files, lines); }};
-  // Connections wait in the backlog until they are accepted.
-  if (auto ok = listener->listen(SOMAXCONN); !ok)
-    return cannot_serve(listener->addresses(), ok.error());
-  backup_service backups{
-    {.source = {*group, content},
-     .schedule = opts.backups,
-     .member = opts.node.id,
-     .cluster = [&] { return raft::cluster_id{facts->cluster}; },
-     .say = opts.node.log_lines}};
-  http_cfg.routes.backups = facts->backups = &backups;
-  http_server http{sys, *group, http_cfg, listener->release()};
-  announce_start(describe_member(opts, address, (*node)->address()), manager,
-                 lines);
-  scrubber scrubbing{*group, opts.node, opts.scrub_every, lines};
-  log_origin_note(opts.node.data_dir, lines);
-  auto signal = serve(manager, sys, *group, signals, on_terminal);
-  forbid_restart();
-  scrubbing.stop();
-  auto since = std::chrono::steady_clock::now();
-  manager.notify("STOPPING=1");
-  backups.end_schedule();
-  // The other signals come from people, who do not want to wait.
-  if (signal == SIGTERM && opts.shutdown_delay > 0ms)
-    delay_shutdown(opts, *group, http, lines, delay);
-  if (archiver)
-    archiver->finish(http_stop_limit);
-  stop(**node, http, std::chrono::steady_clock::now() - since);
-  http_cfg.audit->write_counts();
-  return EXIT_SUCCESS;
+  return run_member({.opts = opts,
+                     .signals = signals,
+                     .on_terminal = on_terminal,
+                     .lines = lines,
+                     .manager = manager,
+                     .files = *files,
+                     .delay = delay,
+                     .listener = *listener});
 }
 
 int run(const std::vector<std::string>& args, const sigset_t& signals) {
