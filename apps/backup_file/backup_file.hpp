@@ -30,7 +30,7 @@ struct summary {
 /// Returns a `summary::time` in the form `2026-01-31T23:59:00Z`.
 std::string time_text(int64_t time);
 
-/// The file is no backup, is not whole, or has a newer format; the text says which.
+/// The file is not a backup, is incomplete, or has a newer format. The text says which.
 struct unreadable : std::runtime_error {
   using std::runtime_error::runtime_error;
 };

@@ -8,7 +8,7 @@ namespace kvnode::archive {
 
 namespace {
 
-/// Asks for the status first. The `commit_index` of a page is no bound for it: the disk
+/// Asks for the status first. The `commit_index` of a page cannot be trusted: the disk
 /// of a follower may still hold the entries that the committed ones replace.
 class page_fetcher {
 public:

@@ -17,7 +17,7 @@ struct applied_page {
   raft::index_t oldest{};
   /// Begins with the entry that was asked for. May be empty although there are more.
   raft::entries content{};
-  /// Whether it hears from no leader, so that others may apply entries without it.
+  /// The member hears from no leader, so others may apply entries without it.
   bool is_cut_off = false;
 };
 

@@ -48,7 +48,7 @@ std::vector<raft::finding> capacity_watch::note(raft::time_point now,
   last_.store = store_();
   last_.disk = disk;
   last_.used_memory = used_memory;
-  // The state that is loaded at the start is no growth.
+  // Loading the state at the start does not count as growth.
   while (!samples_.empty()
          && (samples_.front().time + time_of_growth < now
              || (samples_.front().values.store.limit == UINT64_MAX
