@@ -389,3 +389,38 @@ TEST_CASE("whoever has no certificate is refused by a member that has one") {
   REQUIRE(closed);
   CHECK(closed->reason.find("TLS") != std::string::npos);
 }
+
+TEST_CASE("frames that wait together arrive in their order, and all of them") {
+  two_sides both;
+  both.listen();
+  auto connection = both.connect_and_admit();
+  // Most are small, some exceed what is written together, and the last is small.
+  constexpr uint64_t count = 500;
+  auto frame_of = [](uint64_t i) {
+    introduce result{.address = "a:1", .to = incarnation_t{i}};
+    if (i % 100 == 50)
+      result.initial_members.assign(64, std::string(255, 'a'));
+    return wire::encode(node_message{result});
+  };
+  auto ends = false;
+  SUBCASE("although no other message follows") {
+    ends = false;
+  }
+  SUBCASE("although the connection is closed right after them") {
+    ends = true;
+  }
+  // The connection cannot run before all of them are in its mailbox.
+  connection.home_system().middleman().backend().post([=] {
+    for (uint64_t i = 1; i <= count; ++i)
+      post_from_outside(connection, send_frame{frame_of(i)});
+    if (ends)
+      post_from_outside(connection, stop{});
+  });
+  for (uint64_t i = 1; i <= count; ++i) {
+    auto got = both.at_door->wait_for<node_message_received>();
+    REQUIRE(got);
+    REQUIRE(std::get<introduce>(got->body).to == incarnation_t{i});
+  }
+  post_from_outside(connection, stop{});
+  REQUIRE(both.at_door->wait_for<incoming_closed>());
+}

@@ -59,12 +59,21 @@ public:
   /// Shuts down our side once everything is written, then waits up to `linger`
   /// for the other side to close.
   void close() override {
+    write_gathered();
     if (std::exchange(is_closing_, true) || !is_open())
       return;
     if (!is_established_)
       return abort();
     wake_at(self_, now(self_) + linger, wake{linger_timer});
     finish_if_written();
+  }
+
+  /// While this is on, small frames are gathered. They are written with one system
+  /// call when it is turned off, or when they fill `max_gathered`.
+  void gather(bool on) {
+    gathers_ = on;
+    if (!on)
+      write_gathered();
   }
 
   /// Takes over a socket that is connecting. The first bytes must follow at once:
@@ -146,6 +155,9 @@ private:
   /// After this many small reads in a row, a connection is no longer busy.
   static constexpr size_t small_reads_before_shrinking = 16;
 
+  /// More bytes than this gain little from a common system call.
+  static constexpr size_t max_gathered = 16 << 10;
+
   /// How long the other side has to read what is queued and to close.
   static constexpr timespan linger = std::chrono::seconds(1);
 
@@ -163,6 +175,21 @@ private:
   }
 
   void write(bytes_view xs) {
+    if (gathered_.size() + xs.size() > max_gathered)
+      write_gathered();
+    if (gathers_ && xs.size() <= max_gathered)
+      append_to(gathered_, xs);
+    else
+      write_now(xs);
+  }
+
+  void write_gathered() {
+    if (!gathered_.empty())
+      write_now(gathered_);
+    gathered_.clear();
+  }
+
+  void write_now(bytes_view xs) {
     if (is_closing_ || !is_open())
       return;
     sent_ += xs.size();
@@ -201,6 +228,9 @@ private:
   io::connection_handle handle_;
   uint64_t sent_ = 0;
   size_t outstanding_ = 0;
+  /// Frames that wait for the end of the turn. They count as sent only then.
+  bytes gathered_;
+  bool gathers_ = false;
   size_t read_size_ = small_read;
   size_t small_reads_ = 0;
   bool is_established_ = false;
@@ -254,7 +284,12 @@ public:
   /// Handles a message, and ends the actor when its connection has ended.
   template <class T>
   void take(const T& msg) {
+    // Events of the socket bypass the mailbox, which must not be asked then.
+    auto has_more = std::same_as<T, send_frame> && has_more_messages(self_);
+    if (has_more)
+      stream_.gather(true);
     on(msg);
+    stream_.gather(has_more);
     if (connection_.is_up() || stream_.is_closing())
       tell_resolver(connection_.is_up());
     if (stream_.is_closing() && !stream_.is_open())
