@@ -1,5 +1,5 @@
-# The messages between nodes: handshake and bootstrap. See raft.capnp for the
-# rules for changes to this file.
+# The messages between nodes: handshake, bootstrap and pulses. See raft.capnp for
+# the rules for changes to this file.
 
 @0xe5a1d3c97b60f482;
 
@@ -18,6 +18,7 @@ struct NodeMessage {
     introductionAnswer @4 :IntroductionAnswer;
     bootstrapped @5 :Bootstrapped;
     machineTypes @6 :MachineTypes;
+    pulse @7 :Pulse;
   }
 }
 
@@ -164,4 +165,12 @@ struct MachineTypes {
 
   description @1 :Text;
   # In the format of detail/type_tree.hpp.
+}
+
+struct Pulse {
+  # A sign of life of a node with several groups, in place of the heartbeats of
+  # those that sleep. Not for members before 0.2.0.
+
+  hears @0 :Bool;
+  # Whether the pulses of the receiver arrive at the sender.
 }

@@ -71,6 +71,10 @@ struct Envelope {
   priority @25 :UInt8;
   # With the answer to a heartbeat: the follower's priority to lead; zero while it
   # is not fit to. The byte is free here, too.
+
+  sleeps @26 :Bool;
+  # With a heartbeat: the group is idle, and the follower may fall asleep. With the
+  # answer: it has.
 }
 
 struct RequestVote {

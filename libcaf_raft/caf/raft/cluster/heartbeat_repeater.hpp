@@ -32,6 +32,11 @@ public:
   /// A complete message arrived.
   void on_message(const envelope& msg);
 
+  /// A complete message of no group arrived, such as a pulse.
+  void on_node_message() {
+    since_.reset();
+  }
+
   /// Bytes arrived that do not complete a message.
   /// @returns The messages to deliver again now.
   std::vector<envelope> on_partial_message(time_point now);

@@ -252,11 +252,13 @@ heartbeat_result on_heartbeat(follower& self, const heartbeat& msg,
   CAF_RAFT_ASSERT(msg.term == self.state.term);
   on_leader_message(self, msg.from, msg.tenure, now);
   follow_commit(self, msg.commit);
+  self.sleeps = msg.sleeps;
   return {.from = self.state.me,
           .term = self.state.term,
           .tenure = msg.tenure,
           .round = msg.round,
-          .priority = msg.own_priority};
+          .priority = msg.own_priority,
+          .sleeps = msg.sleeps};
 }
 
 bool lacks_acknowledged(const follower& self, const heartbeat& msg) {
@@ -298,7 +300,8 @@ void on_candidacy(follower& self, const request_vote& msg, time_point now) {
 }
 
 bool election_due(const follower& self, time_point now) {
-  return now >= self.election_deadline && may_campaign(self.state);
+  return !self.sleeps && now >= self.election_deadline
+         && may_campaign(self.state);
 }
 
 time_point next_election_check(const follower& self, time_point now) {

@@ -45,6 +45,8 @@ struct follower {
   };
 
   std::optional<untaken_entries> untaken;
+  /// Pulses speak for the leader, and `election_deadline` is void (sleep.hpp).
+  bool sleeps = false;
 };
 
 /// Starts a followership. It begins without a leader, even if the previous role

@@ -170,6 +170,7 @@ void on_peer_reset(peer_record& peer) {
   if (peer.snapshot)
     peer.snapshot->on_reset();
   peer.offer = {};
+  peer.sleeps = false;
   peer.unformed = incarnation_t{};
 }
 

@@ -74,6 +74,8 @@ struct peer_record {
   /// forgotten with the connection, and when the named one answers.
   incarnation_t unformed{};
   priority_offer offer{};
+  /// It has answered that it is asleep, and pulses speak for it.
+  bool sleeps = false;
 };
 
 /// The state of one leadership.
@@ -116,6 +118,9 @@ struct leader {
   /// A `timeout_now` was sent. It may arrive at any later time, even if the
   /// transfer is abandoned, and the election that it starts ignores all pledges.
   bool has_released_pledges = false;
+  /// The first of the rounds that let followers fall asleep (sleep.hpp); none while
+  /// the group is awake.
+  round_t drowsy_since;
 };
 
 /// Starts a leadership: probes all members after our last entry, and appends a

@@ -96,6 +96,8 @@ heartbeat heartbeat_for(const leader& self, const peer_record& to) {
     result.acknowledged = to.progress.match_index();
     result.incarnation = known->incarnation;
   }
+  result.sleeps = self.drowsy_since
+                  && result.commit == self.state.log.last_index();
   return result;
 }
 
@@ -127,6 +129,8 @@ on_heartbeat_result(leader& self, const heartbeat_result& msg, time_point now) {
   from->progress.heard(now);
   from->progress.answered(msg.round, now);
   from->offer.priority = msg.priority;
+  from->sleeps = msg.sleeps && self.drowsy_since
+                 && msg.round >= self.drowsy_since;
   auto before = from->answered.value_or(round_t{});
   from->answered = std::max(before, msg.round);
   // Later answers to the same round say nothing about the round-trip time.

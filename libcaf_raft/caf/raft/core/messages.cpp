@@ -55,8 +55,10 @@ void mark_as_overtaking(message& msg) {
   if (auto* x = std::get_if<heartbeat>(&msg)) {
     x->round = {};
     x->commit = {};
+    x->sleeps = false;
   } else if (auto* y = std::get_if<heartbeat_result>(&msg)) {
     y->round = {};
+    y->sleeps = false;
   }
 }
 

@@ -35,6 +35,8 @@ lane lane_of(const message& msg);
 ///   sent before it has arrived (`progress::stalled`).
 /// - It has no commit index, since a member must know which entries hold its
 ///   commands before it learns that they are committed.
+/// - It lets no member sleep, since it may also arrive after the heartbeat that
+///   has ended the sleep.
 void mark_as_overtaking(message& msg);
 
 /// Whether a message has this name.

@@ -108,6 +108,8 @@ struct heartbeat {
   bool unheard = false;
   /// The priority for the answer. Not sent: the follower's server sets it.
   uint8_t own_priority = 0;
+  /// The group is idle, and the follower may fall asleep (core/sleep.hpp).
+  bool sleeps = false;
 
   bool operator==(const heartbeat&) const = default;
 };
@@ -122,6 +124,8 @@ struct heartbeat_result {
   timespan pledge{};
   /// The follower's priority to lead; zero while it is not fit to, and in 0.1.0.
   uint8_t priority = 0;
+  /// The follower is asleep. Otherwise it needs heartbeats.
+  bool sleeps = false;
 
   bool operator==(const heartbeat_result&) const = default;
 };
@@ -410,8 +414,17 @@ struct machine_types {
   bool operator==(const machine_types&) const = default;
 };
 
+/// A sign of life of a node with several groups, in place of the heartbeats of
+/// those that sleep (cluster/pulse_watch.hpp).
+struct pulse {
+  /// The pulses of the receiver arrive at the sender.
+  bool hears = false;
+
+  bool operator==(const pulse&) const = default;
+};
+
 using node_message
   = std::variant<hello, welcome, refusal, introduce, introduction_answer,
-                 bootstrapped, machine_types>;
+                 bootstrapped, machine_types, pulse>;
 
 } // namespace caf::raft

@@ -30,6 +30,9 @@ inline constexpr library_release unstated_release{1'000};
 /// The first release that knows entries of the kind `operation`.
 inline constexpr library_release first_release_with_operations{2'000};
 
+/// The first release that knows `pulse`, and whose groups sleep.
+inline constexpr library_release first_release_with_pulses{2'000};
+
 /// Returns "1.2.3".
 std::string to_string(library_release x);
 

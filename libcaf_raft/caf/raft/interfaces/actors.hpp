@@ -18,6 +18,7 @@
 
 #include "caf/raft/actor.hpp"
 #include "caf/raft/client.hpp"
+#include "caf/raft/cluster/pulse_watch.hpp"
 #include "caf/raft/compat/message_types.hpp"
 #include "caf/raft/data/durable.hpp"
 #include "caf/raft/data/log_write.hpp"
@@ -270,7 +271,7 @@ using role_actor = receiver_of<
   // from the server
   append_commands, await_commit, read_index, request_transfer, request_change,
   commit_known, member_seen, report_role, disk_space, peer_changed, new_peers,
-  snapshot_stored, chunk_received, end_role,
+  pulse_changed, snapshot_stored, chunk_received, end_role,
   // from the log (or an earlier role), its reader, the snapshotter and itself
   log_stored, log_read, chunk_read, role_wake>;
 
@@ -307,7 +308,7 @@ using server_actor = receiver_of<
   subscribe_applied, submit_batch,
   // from the node and the connections
   formed, not_formed, received, peer_changed, new_peers, member_seen,
-  connections_reported,
+  pulse_changed, connections_reported,
   // from the log and its reader
   recovered, term_stored, disk_space, log_read,
   // from the snapshotter
@@ -369,6 +370,8 @@ struct node_message_received {
   /// cluster.
   cluster_id cluster;
   node_message body;
+  /// As in `admitted`.
+  uint64_t connection = 0;
 };
 
 /// An incoming connection has closed.
@@ -410,7 +413,13 @@ struct add_group {
   server_actor server;
   /// The `announcement` of its state machine; empty if there is none.
   std::string types{};
+  /// From its settings, for the pace of pulses.
+  timespan heartbeat_interval = settings{}.heartbeat_interval;
+  timespan election_timeout = settings{}.election_timeout;
 };
+
+/// To itself: the next pulses are due.
+struct pulse_due {};
 
 /// A group has stopped on this node.
 struct remove_group {
@@ -428,8 +437,8 @@ struct configuration_known {
 using node_actor
   = receiver_of<hello_received, node_message_received, incoming_closed,
                 peer_link_changed, add_group, remove_group, configuration_known,
-                report_connections, cluster_bootstrapped, listening, wake,
-                stop>;
+                report_connections, cluster_bootstrapped, listening, pulse_due,
+                wake, stop>;
 
 /// To the acceptor: accepts connections for a node at this address instead of
 /// the previous one.

@@ -139,9 +139,11 @@ void incoming_connection::on_message(node_message& msg) {
       || std::holds_alternative<refusal>(msg))
     return malformed("a second handshake");
   heard_message_ = true;
+  heartbeats_.on_node_message();
   if (auto* types = std::get_if<machine_types>(&msg))
     return keep(*types);
-  post(self_, owner_, node_message_received{from_, cluster_, std::move(msg)});
+  post(self_, owner_,
+       node_message_received{from_, cluster_, std::move(msg), number_});
 }
 
 void incoming_connection::keep(machine_types& msg) {

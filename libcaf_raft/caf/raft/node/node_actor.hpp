@@ -123,6 +123,7 @@ public:
   void on(const node_message_received& msg);
   void on(const cluster_bootstrapped& msg);
   void on(listening);
+  void on(pulse_due);
   void on(wake msg);
 
 private:
@@ -137,6 +138,7 @@ private:
   void keep_peers();
   void tell_peers();
   void tell_links();
+  void on_pulse(const node_message_received& msg);
 
   template <class T>
   void tell_servers(const T& msg) {
@@ -225,6 +227,10 @@ private:
   std::map<server_id, old_member> too_old_;
   /// The connected peers, as last reported to the servers.
   std::set<server_id> connected_;
+  pulse_watch pulses_;
+  /// The newest change for each node, for groups that start later. Empty until
+  /// the second group starts.
+  std::map<server_id, pulse_changed> told_pulses_;
   std::string told_waiting_for_;
   /// Set while this node is an initial member without a cluster.
   std::optional<cluster_bootstrap> bootstrap_;

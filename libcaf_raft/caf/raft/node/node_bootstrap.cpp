@@ -17,6 +17,8 @@ void node_state::on(const node_message_received& msg) {
     on(msg.cluster, *x);
   else if (auto* x = std::get_if<bootstrapped>(&msg.body))
     on(msg.cluster, *x);
+  else if (std::holds_alternative<pulse>(msg.body))
+    on_pulse(msg);
 }
 
 void node_state::on(cluster_id theirs, const introduce& msg) {

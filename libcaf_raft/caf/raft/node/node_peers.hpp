@@ -81,7 +81,8 @@ public:
 
   std::set<server_id> connected() const;
 
-  /// @pre The member is connected.
+  /// @returns None if the member is not connected.
+  /// @pre It has a peer.
   library_release release_of(server_id id) const {
     return peers_.at(id).link.release;
   }

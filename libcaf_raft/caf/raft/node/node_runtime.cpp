@@ -65,7 +65,9 @@ server_actor node_runtime::add_group(group_settings cfg) {
   setup->seed = rng_();
   setup->say = cfg_.node.say.of_group(cfg.group);
   auto result = spawn_at<server_state>(sys_, cfg_.node.place, std::move(setup));
-  post_from_outside(actors().node, raft::add_group{cfg.group, result, types});
+  post_from_outside(actors().node, raft::add_group{cfg.group, result, types,
+                                                   cfg.cfg.heartbeat_interval,
+                                                   cfg.cfg.election_timeout});
   return result;
 }
 

@@ -1,5 +1,5 @@
-#include "caf/raft/core/follower.hpp"
 #include "caf/raft/core/membership.hpp"
+#include "caf/raft/core/sleep.hpp"
 #include "caf/raft/core/snapshots.hpp"
 #include "caf/raft/server/role_context.hpp"
 
@@ -110,10 +110,9 @@ public:
   }
 
   void on(role_wake) {
+    has_timer_ = false;
     if (core::election_due(follower_, now()))
       campaign();
-    else
-      set_timer();
   }
 
   void on(end_role msg) {
@@ -121,9 +120,27 @@ public:
     role::on(msg);
   }
 
+  // -- sleep ------------------------------------------------------------------
+
+  /// A heartbeat says itself whether the sleep goes on.
+  template <class T>
+  void notice(const T&) {
+    if constexpr (core::one_of<T, append_entries, install_snapshot,
+                               request_vote, timeout_now, end_role>)
+      if (follower_.sleeps)
+        wake_up(now(), follower_.timeout);
+  }
+
+  void on(const pulse_changed& msg) {
+    if (follower_.sleeps && msg.id == follower_.state.leader)
+      wake_up(msg.last, core::timeout_in_turn(follower_, cfg()));
+  }
+
   // -- after each message -----------------------------------------------------
 
   void turn_ends() {
+    if (!has_timer_ && !follower_.sleeps)
+      set_timer();
     auto leader = follower_.state.leader;
     if (std::exchange(reported_leader_, leader) != leader)
       notify_server(leader_known{follower_.state.tenure, leader});
@@ -160,15 +177,21 @@ private:
     return lane::urgent;
   }
 
-  /// One timer is always pending. When it fires, the role checks whether it has
-  /// heard the leader meanwhile.
+  void wake_up(time_point heard, timespan timeout) {
+    send(follower_.state.leader, core::end_sleep(follower_, heard, timeout));
+  }
+
+  /// One timer is pending unless the role sleeps. When it fires, the role checks
+  /// whether it has heard the leader meanwhile.
   void set_timer() {
+    has_timer_ = true;
     wake_at(self_, core::next_election_check(follower_, now()),
             role_wake{role_timer::election});
   }
 
   core::follower follower_;
   server_id reported_leader_;
+  bool has_timer_ = false;
   /// When the next answer to a heartbeat is urgent.
   time_point urgent_again_;
   /// The snapshot that the present leader sends, as long as it is needed.

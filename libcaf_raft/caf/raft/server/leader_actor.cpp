@@ -33,6 +33,8 @@ leader_state::leader_state(scheduled_actor* self, role_setup setup)
 
 /// A step may cause changes for later steps, never for earlier ones.
 void leader_state::turn_ends() {
+  if (is_asleep_ && !core::followers_sleep(leader_, setup_.connected))
+    stay_awake();
   if (changed_.commit)
     commit();
   if (changed_.members)
@@ -404,6 +406,8 @@ void leader_state::on_heartbeat_due() {
   changed_.members = true;
   turn_ends();
   CAF_RAFT_ASSERT(!over());
+  if (falls_asleep())
+    return;
   heartbeat_round();
   changed_ = {.commit = true, .reads = true, .log = true};
   may_compact_ = true;
@@ -425,8 +429,11 @@ void leader_state::on(const peer_changed& msg) {
   auto* peer = core::find_peer(leader_, msg.id);
   if (peer != nullptr)
     core::on_peer_reset(*peer);
+  setup_.connected.erase(msg.id);
   if (!msg.connected)
     return;
+  stay_awake();
+  setup_.connected.insert(msg.id);
   left_behind_.erase(msg.id);
   if (msg.release < first_release_with_operations)
     setup_.older.insert(msg.id);
@@ -473,6 +480,7 @@ void leader_state::on(end_role) {
 }
 
 void leader_state::resign() {
+  stay_awake();
   // The next role may vote.
   if (setup_.lease)
     setup_.lease->ends_at(time_point::min());

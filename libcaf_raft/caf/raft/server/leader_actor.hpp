@@ -1,7 +1,7 @@
 #pragma once
 
 #include "caf/raft/assert.hpp"
-#include "caf/raft/core/leader.hpp"
+#include "caf/raft/core/sleep.hpp"
 #include "caf/raft/server/role_context.hpp"
 
 #include <optional>
@@ -38,6 +38,7 @@ public:
   void on(const member_seen& msg);
   void on(const request_transfer& msg);
   void on(const disk_space& msg);
+  void on(const pulse_changed& msg);
 
   void on(const timeout_now&) {
     // A leader need not campaign.
@@ -47,6 +48,18 @@ public:
   template <from_leader T>
   void on(const T&) {
     CAF_RAFT_ASSERT(!"another leader in the same term");
+  }
+
+  /// Every message wakes the group, except for those that are listed here. Their
+  /// handlers decide that.
+  template <class T>
+  void notice(const T&) {
+    if constexpr (!core::one_of<T, role_wake, heartbeat_result, report_role,
+                                disk_space, new_peers, peer_changed,
+                                pulse_changed>)
+      stay_awake();
+    else if (is_asleep_ && !std::same_as<T, pulse_changed>)
+      core::hear_sleepers(leader_, now());
   }
 
   void turn_ends();
@@ -129,6 +142,8 @@ private:
   void step_aside_if_needed();
   void give_way_to_priority();
   void step_down();
+  bool falls_asleep();
+  void stay_awake();
 
   core::leader leader_;
   /// A tenure begins with its no-op, and with members that it has not looked at.
@@ -157,6 +172,10 @@ private:
   std::optional<time_point> batch_due_;
   bool notice_pending_ = false;
   bool disk_is_full_ = false;
+  /// There was something to do since the last heartbeats were due.
+  bool was_busy_ = true;
+  /// No timer for heartbeats is pending.
+  bool is_asleep_ = false;
   /// The member is stopping, and was asked to transfer leadership for that.
   bool stops_ = false;
   /// If the disk is full or stuck, do not try to transfer leadership again

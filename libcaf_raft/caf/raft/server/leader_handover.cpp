@@ -1,8 +1,10 @@
 #include "caf/raft/server/leader_actor.hpp"
 
+#include <algorithm>
 #include <string>
 
-// When a leader hands over to another member (§3.10).
+// When a leader stops working: it hands over to another member (§3.10), or its
+// group sleeps (core/sleep.hpp).
 
 namespace caf::raft {
 
@@ -54,6 +56,8 @@ void leader_state::give_up_transfer_if_late() {
 void leader_state::on(const disk_space& msg) {
   role::on(msg);
   disk_is_full_ = !msg.problem.empty();
+  if (disk_is_full_)
+    stay_awake();
   step_aside_if_needed();
 }
 
@@ -99,6 +103,47 @@ void leader_state::step_down() {
   setup_.say.info("this member is not a voter any more: transferring "
                   "leadership to member "
                   + to_string(*to));
+}
+
+// -- sleep --------------------------------------------------------------------
+
+/// Called when heartbeats are due.
+/// @returns Whether none are needed any more.
+bool leader_state::falls_asleep() {
+  auto belongs = [this](server_id id) { return is_member(id); };
+  if (std::exchange(was_busy_, false) || !setup_.may_sleep || stops_
+      || disk_is_full_ || std::ranges::any_of(setup_.older, belongs)
+      || !core::is_idle(leader_, setup_.connected, cfg())) {
+    core::end_sleep(leader_);
+    return false;
+  }
+  if (!leader_.drowsy_since)
+    leader_.drowsy_since = leader_.round + 1;
+  is_asleep_ = core::followers_sleep(leader_, setup_.connected);
+  return is_asleep_;
+}
+
+/// Wakes the followers at once: the tenure may end before the next heartbeats, and
+/// then pulses would go on speaking for it.
+void leader_state::stay_awake() {
+  was_busy_ = true;
+  if (!leader_.drowsy_since)
+    return;
+  if (std::exchange(is_asleep_, false)) {
+    core::hear_sleepers(leader_, now());
+    wake_at(self_, now() + cfg().heartbeat_interval,
+            role_wake{role_timer::heartbeat});
+  }
+  core::end_sleep(leader_);
+  heartbeat_round();
+}
+
+void leader_state::on(const pulse_changed& msg) {
+  if (msg.id == leader_.state.me.id)
+    setup_.may_sleep = true;
+  auto* peer = core::find_peer(leader_, msg.id);
+  if (peer != nullptr && std::exchange(peer->sleeps, false))
+    peer->progress.heard(msg.last);
 }
 
 } // namespace caf::raft

@@ -22,6 +22,13 @@ void member_connections::send(server_id to, const message& msg) const {
          send_frame{wire::encode(group_, msg), core::lane_of(msg)});
 }
 
+bool member_connections::has_pulses(const member_identity& x) const {
+  auto pulses = pulses_on_.find(x.id);
+  auto messages = spoke_on_.find(x);
+  return pulses != pulses_on_.end() && messages != spoke_on_.end()
+         && pulses->second == messages->second;
+}
+
 bool member_connections::takes_requests(server_id id, term_t term) const {
   auto i = left_in_.find(id);
   return peers_.contains(id) && is_connected(id)

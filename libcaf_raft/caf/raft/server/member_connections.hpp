@@ -26,6 +26,10 @@ public:
 
   void changed(const peer_changed& msg);
 
+  void changed(const pulse_changed& msg) {
+    pulses_on_[msg.id] = msg.connection;
+  }
+
   // -- to the others ----------------------------------------------------------
 
   /// Sends a message to another member, if it is a peer.
@@ -66,6 +70,15 @@ public:
     return connection <=> std::exchange(newest, std::max(newest, connection));
   }
 
+  /// Returns whether this member's own node sends pulses.
+  bool sends_pulses(server_id me) const {
+    return pulses_on_.contains(me);
+  }
+
+  /// Returns whether pulses speak for another member: they arrive on the same
+  /// connection as its messages, so none of these is lost unnoticed.
+  bool has_pulses(const member_identity& x) const;
+
   /// A member has sent a shutdown notice: it does not lead this term or an
   /// earlier one.
   void left(server_id id, term_t term) {
@@ -79,6 +92,7 @@ private:
   std::set<server_id> connected_;
   std::set<server_id> older_;
   std::map<member_identity, uint64_t> spoke_on_;
+  std::map<server_id, uint64_t> pulses_on_;
   std::map<server_id, term_t> left_in_;
 };
 

@@ -36,6 +36,28 @@ public:
   void forget() {
     id_ = server_id{};
     is_unheard_ = false;
+    sleeps_under_ = {};
+    round_ = {};
+  }
+
+  /// A heartbeat lets this member fall asleep, or wakes it.
+  /// @returns Whether it sleeps. A heartbeat that comes late does not let it.
+  bool set_sleeps(server_id from, bool value, round_t round, time_point now) {
+    wake(from, now);
+    round_ = std::max(round_, round);
+    if (value && round == round_)
+      sleeps_under_ = from;
+    return bool{sleeps_under_};
+  }
+
+  /// Ends the sleep if it relies on the pulses of this member, which have spoken
+  /// for it until `last`.
+  void wake(server_id member, time_point last) {
+    if (member != sleeps_under_)
+      return;
+    sleeps_under_ = {};
+    heard_ = std::max(heard_, last);
+    reached_ = std::max(reached_, last);
   }
 
   /// A heartbeat says whether the leader hears this member. Call it before
@@ -69,13 +91,13 @@ public:
 
   /// Whether a leader other than `asking` was heard from within `timeout`.
   bool is_alive(server_id asking, time_point now, timespan timeout) const {
-    return id_ && id_ != asking && now < heard_ + timeout;
+    return id_ && id_ != asking && (sleeps_under_ || now < heard_ + timeout);
   }
 
   /// Whether messages have not passed in both directions within `timeout`. A
   /// connection that is replaced sooner goes unnoticed.
   bool is_unreachable(time_point now, timespan timeout) const {
-    return id_ && now >= reached_ + timeout;
+    return id_ && !sleeps_under_ && now >= reached_ + timeout;
   }
 
 private:
@@ -85,6 +107,10 @@ private:
   time_point reached_;
   bool is_silent_ = false;
   bool is_unheard_ = false;
+  /// The leader while this member sleeps. The role may not have named it yet.
+  server_id sleeps_under_;
+  /// The newest round of its heartbeats.
+  round_t round_;
 };
 
 /// How the next tenure begins.

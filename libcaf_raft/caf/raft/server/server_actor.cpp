@@ -240,7 +240,14 @@ void server_state::dispatch(message& msg) {
       leader.set_unheard(x.unheard);
       roles_.pledge(now_);
       x.own_priority = offered_priority(x.commit);
+      x.sleeps = leader.set_sleeps(x.from.id, may_sleep(x), x.round, now_);
       from_leader(x);
+    },
+    [&](heartbeat_result& x) {
+      // `hand_over` tries again only when a message arrives.
+      x.sleeps = x.sleeps && others_.has_pulses(x.from)
+                 && version_.problem.empty();
+      roles_.tell(x);
     },
     [&](install_snapshot& x) { from_leader(x); },
     [&](propose& x) {
@@ -376,6 +383,12 @@ void server_state::on(const peer_changed& msg) {
 
 void server_state::on(const new_peers& msg) {
   others_.changed(msg);
+  roles_.tell(msg);
+}
+
+void server_state::on(const pulse_changed& msg) {
+  others_.changed(msg);
+  roles_.leader().wake(msg.id, msg.last);
   roles_.tell(msg);
 }
 

@@ -72,6 +72,7 @@ public:
   void on(received& msg);
   void on(const peer_changed& msg);
   void on(const new_peers& msg);
+  void on(const pulse_changed& msg);
   void on(const member_seen& msg);
   void on(connections_reported& msg);
   void on(recovered& msg);
@@ -206,6 +207,7 @@ private:
   void begin();
   void start_role(next_tenure next);
   uint8_t offered_priority(index_t commit);
+  bool may_sleep(const heartbeat& msg) const;
 
   // -- status (server_status.cpp) ---------------------------------------------
 

@@ -65,6 +65,13 @@ uint8_t server_state::offered_priority(index_t commit) {
   return is_fit ? static_cast<uint8_t>(env_.cfg.priority) : 0;
 }
 
+/// A member that has a priority and cannot offer it yet stays awake, since it offers
+/// that in the answers to heartbeats.
+bool server_state::may_sleep(const heartbeat& msg) const {
+  return msg.sleeps && others_.has_pulses(msg.from)
+         && msg.own_priority == env_.cfg.priority;
+}
+
 void server_state::start_role(next_tenure next) {
   if (shutdown_)
     shutdown_->has_no_successor = false;

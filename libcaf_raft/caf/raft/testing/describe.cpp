@@ -64,11 +64,12 @@ std::string details(const install_result& x) {
 }
 
 std::string details(const heartbeat& x) {
-  return fmt::format(" round={}{}", x.round.value, commit(x.commit));
+  return fmt::format(" round={}{}{}", x.round.value, commit(x.commit),
+                     x.sleeps ? " sleeps" : "");
 }
 
 std::string details(const heartbeat_result& x) {
-  return fmt::format(" round={}", x.round.value);
+  return fmt::format(" round={}{}", x.round.value, x.sleeps ? " sleeps" : "");
 }
 
 std::string details(const commit_notice& x) {

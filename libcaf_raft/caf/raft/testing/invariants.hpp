@@ -56,6 +56,8 @@ namespace caf::raft::testing {
 ///   earlier than that of the commands before it;
 /// - a query does not change the state of an application's state machine;
 /// - the status of a member keeps its promises, and its counters never decrease;
+/// - a leader lets a member sleep only if all entries that it has sent there are
+///   acknowledged and committed, and wakes it before it gives up its leadership;
 /// - the work of two leaders (`while_leading`) does not overlap;
 /// - subscribers (`subscribe_applied`) get every applied command, in order and
 ///   once, and miss only commands that are gone from the log.
@@ -112,6 +114,9 @@ public:
   }
 
   void on_sent(server_id to, const envelope& msg);
+
+  /// Checks who sleeps, by the order of the messages on one connection.
+  void check_sleep(uint64_t connection, server_id to, const envelope& msg);
 
   /// The state machine of a member is about to apply a command.
   void on_applied(group_id id, server_id member, index_t index,
@@ -294,7 +299,15 @@ private:
     size_t committed = 0;
   };
 
+  /// The messages of a leader on one connection.
+  struct connection_view {
+    /// The newest entry, by the term of its message.
+    entry_id sent;
+    bool sleeps = false;
+  };
+
   struct group_view {
+    std::map<uint64_t, connection_view> connections;
     std::map<term_t, server_id> leaders;
     std::map<entry_id, fingerprint> entries;
     std::map<index_t, committed> log;

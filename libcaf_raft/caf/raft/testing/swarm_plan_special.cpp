@@ -118,6 +118,20 @@ void draw_slow_disks(random_source& rng, swarm_plan& to) {
   to.faults.distance = {};
 }
 
+/// Draws four groups that are asleep most of the time, and the faults that sleepers
+/// have to notice.
+void draw_sleeping_groups(random_source& rng, swarm_plan& to) {
+  to.cluster.groups = {group_id{1}, group_id{2}, group_id{3}, group_id{4}};
+  to.quiet_between = true;
+  to.workload.clients = 1 + rng() % 2;
+  to.workload.usual_pause = 2 * to.cluster.group.election_timeout;
+  to.workload.rush_gap = {};
+  to.workload.rush_operations = 0;
+  using kind = fault_kind;
+  add(to.faults, {kind::crash, kind::pause, kind::transfer, kind::one_way_cut,
+                  kind::break_connection, kind::stop_group});
+}
+
 } // namespace
 
 bool chance(random_source& rng, unsigned percent) {
@@ -152,6 +166,8 @@ void draw_special(random_source& rng, swarm_plan& to) {
       return draw_busy_links(rng, to);
     case 29:
       return draw_readmission(rng, to);
+    case 31:
+      return draw_sleeping_groups(rng, to);
     default:
       return;
   }

@@ -432,6 +432,8 @@ frame_ptr encode(group_id group, const message& msg) {
           x.pledge / std::chrono::milliseconds(1), UINT32_MAX)));
       if constexpr (requires { x.by_lease; })
         root.setByLease(x.by_lease);
+      if constexpr (requires { x.sleeps; })
+        root.setSleeps(x.sleeps);
       copy_fields(to, x);
       if constexpr (requires { write(to, x); })
         write(to, x);
@@ -451,6 +453,8 @@ result_of<envelope> decode_group(member_identity sender, bytes_view body,
         x.pledge = std::chrono::milliseconds(root.getPledgeMillis());
       if constexpr (requires { x.by_lease; })
         x.by_lease = root.getByLease();
+      if constexpr (requires { x.sleeps; })
+        x.sleeps = root.getSleeps();
       copy_fields(from, x);
       if constexpr (requires { read(from, x); })
         read(from, x);

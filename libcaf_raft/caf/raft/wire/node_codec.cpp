@@ -24,6 +24,7 @@ constexpr std::tuple node_kinds{
   &node_builder::initIntroductionAnswer,
   &node_builder::initBootstrapped,
   &node_builder::initMachineTypes,
+  &node_builder::initPulse,
 };
 
 static_assert(same(refusal_reason::version, wire_reason::VERSION)
@@ -167,6 +168,14 @@ void read(schema::MachineTypes::Reader from, machine_types& msg) {
   require(from.hasDescription(), "types without a description");
   auto text = from.getDescription();
   msg = {group_id{from.getGroup()}, {text.begin(), text.size()}};
+}
+
+void write(schema::Pulse::Builder to, const pulse& msg) {
+  to.setHears(msg.hears);
+}
+
+void read(schema::Pulse::Reader from, pulse& msg) {
+  msg.hears = from.getHears();
 }
 
 /// Returns the most words that the body of a frame takes.

@@ -1,0 +1,99 @@
+#pragma once
+
+#include "caf/raft/data/message.hpp"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace caf::raft {
+
+/// The pulses between this node and another one have begun, have stopped, or go on
+/// by another connection. In each case messages may have been lost, so groups that
+/// sleep stop relying on that node.
+struct pulse_changed {
+  /// This node itself if it has begun to send pulses.
+  server_id id;
+  /// The number of the connection on which they arrive, as in `admitted`; zero if
+  /// they have stopped in either direction.
+  uint64_t connection = 0;
+  /// When the earlier pulses last passed in both directions.
+  time_point last{};
+
+  bool operator==(const pulse_changed&) const = default;
+};
+
+/// Decides with which other nodes pulses pass in both directions. It counts ticks
+/// instead of time, so that a node that was held up does not take the others for
+/// silent before it has read their pulses.
+class pulse_watch {
+public:
+  /// Makes the pulses quick enough for a group with these settings.
+  void add_group(timespan heartbeat_interval, timespan election_timeout) {
+    interval_ = std::min(interval_, heartbeat_interval);
+    timeout_ = std::min(timeout_, election_timeout);
+  }
+
+  /// The time between two calls of `tick`: the shortest heartbeat interval.
+  timespan interval() const {
+    return interval_;
+  }
+
+  /// Returns whether the pulses of a node arrive.
+  bool hears(server_id id) const {
+    return nodes_.contains(id);
+  }
+
+  /// Handles a pulse. It is ignored while others of that node arrive on a newer
+  /// connection.
+  std::optional<pulse_changed> on_pulse(server_id id, uint64_t connection,
+                                        pulse msg, time_point now) {
+    auto& x = nodes_[id];
+    if (connection < x.connection)
+      return std::nullopt;
+    auto is_steady = msg.hears || connection == x.steady_on;
+    pulse_changed result{id, is_steady ? connection : 0, x.last};
+    x.connection = connection;
+    x.silent = 0;
+    if (msg.hears)
+      x = {.connection = connection, .steady_on = x.steady_on, .last = now};
+    if (std::exchange(x.steady_on, result.connection) == result.connection)
+      return std::nullopt;
+    return result;
+  }
+
+  /// Returns the nodes that have been silent, or have not heard this one, for half
+  /// of the shortest election timeout. Each is returned once.
+  std::vector<pulse_changed> tick(time_point now) {
+    // Ticks and pulses are not in step, so one tick without a pulse means nothing.
+    auto limit = std::max<int64_t>(timeout_ / 2 / interval_, 2);
+    std::vector<pulse_changed> result;
+    for (auto& [id, x] : nodes_) {
+      ++x.silent;
+      if (++x.deaf > limit && std::exchange(x.steady_on, 0) != 0)
+        result.push_back({id, 0, std::max(x.last, now - x.deaf * interval_)});
+    }
+    std::erase_if(nodes_, [&](auto& x) { return x.second.silent > limit; });
+    return result;
+  }
+
+private:
+  struct contact {
+    uint64_t connection = 0;
+    /// The same while pulses pass in both directions, otherwise zero.
+    uint64_t steady_on = 0;
+    /// The ticks since its last pulse, and since the last one that had `hears`.
+    int64_t silent = 0;
+    int64_t deaf = 0;
+    /// When that one arrived.
+    time_point last{};
+  };
+
+  timespan interval_ = timespan::max();
+  timespan timeout_ = timespan::max();
+  std::map<server_id, contact> nodes_;
+};
+
+} // namespace caf::raft
