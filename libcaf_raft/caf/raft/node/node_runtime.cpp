@@ -41,6 +41,7 @@ server_actor node_runtime::add_group(group_settings cfg) {
   auto setup = std::make_shared<server_setup>(cfg_.server);
   setup->group = cfg.group;
   setup->cfg = cfg.cfg;
+  setup->initial = cfg.initial;
   if (!cfg.cfg.wall_clock && cfg.machine->table_of_timers() != nullptr)
     setup->cfg.wall_clock = [] { return std::chrono::system_clock::now(); };
   wire::fit_batches(setup->cfg);

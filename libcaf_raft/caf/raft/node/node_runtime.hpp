@@ -38,6 +38,10 @@ struct group_settings {
   std::shared_ptr<void> machine_use{};
   /// If set, called on the thread of the state machine before anything else.
   std::function<void()> on_machine_thread{};
+  /// The members with which the group begins; null for those of the cluster. It is
+  /// not stored, and must be the same at all members and at every start. A node
+  /// that it does not name waits until it is added.
+  configuration_ptr initial{};
 
   /// Returns the description of the machine's types, if they are checked.
   std::string types() const {

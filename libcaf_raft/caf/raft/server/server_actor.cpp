@@ -349,7 +349,7 @@ void server_state::fail(const failure& reason) const {
 
 void server_state::on(const formed& msg) {
   cluster_ = msg.cluster;
-  initial_ = msg.initial;
+  initial_ = env_.initial ? env_.initial : msg.initial;
   begin();
 }
 

@@ -19,6 +19,8 @@ struct server_setup {
   settings cfg;
   /// The identity of this member.
   member_identity me;
+  /// Replaces the initial configuration of the cluster; may be null.
+  configuration_ptr initial;
   log_actor disk;
   log_reader_actor reader;
   snapshotter_actor snapshotter;
