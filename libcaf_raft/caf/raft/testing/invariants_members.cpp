@@ -19,13 +19,13 @@ placed_configuration members_before(const sim_disk& disk, group_id group,
                                     index_t end) {
   auto* log = disk.find(group);
   if (log == nullptr)
-    return {index_t{}, disk.initial()};
+    return {index_t{}, disk.initial(group)};
   for (auto i = log->log.rbegin(); i != log->log.rend(); ++i)
     if (auto conf = i->configuration(); conf && i->index() < end)
       return {i->index(), conf};
   if (log->base_configuration && log->base_configuration_index < end)
     return {log->base_configuration_index, log->base_configuration};
-  return {index_t{}, disk.initial()};
+  return {index_t{}, disk.initial(group)};
 }
 
 bool has_durable(const sim_disk& disk, group_id group, entry_id entry) {

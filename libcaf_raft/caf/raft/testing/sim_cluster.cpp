@@ -72,6 +72,9 @@ sim_cluster::sim_cluster(cluster_settings cfg)
     make_member(server_id{i});
   if (cfg_.formed)
     form_directories();
+  for (auto& [group, nodes] : cfg_.nodes_of)
+    for (auto& [id, x] : members_)
+      x.disk.set_initial(group, voters_from(nodes.members));
 }
 
 sim_cluster::member& sim_cluster::make_member(server_id id) {
@@ -94,12 +97,18 @@ sim_cluster::~sim_cluster() {
   }
 }
 
-void sim_cluster::form_directories() {
+configuration_ptr
+sim_cluster::voters_from(const std::set<server_id>& ids) const {
   std::vector<raft::member> all;
-  for (auto& [id, x] : members_)
-    all.push_back({id, address(id), x.disk.incarnation()});
-  auto initial = std::make_shared<configuration>(
+  for (auto id : ids)
+    all.push_back({id, address(id), members_.at(id).disk.incarnation()});
+  return std::make_shared<configuration>(
     core::bootstrap_configuration(std::move(all)));
+}
+
+void sim_cluster::form_directories() {
+  auto all = ids();
+  auto initial = voters_from({all.begin(), all.end()});
   auto cluster = cluster_id{rng_() | 1};
   for (auto& [id, x] : members_)
     x.disk.form(cluster, initial);
@@ -111,6 +120,16 @@ std::vector<server_id> sim_cluster::ids() const {
   std::vector<server_id> result;
   for (auto& kvp : members_)
     result.push_back(kvp.first);
+  return result;
+}
+
+std::vector<group_id> sim_cluster::groups_of(server_id id) const {
+  auto result = cfg_.groups;
+  std::erase_if(result, [&](group_id group) {
+    auto i = cfg_.nodes_of.find(group);
+    return i != cfg_.nodes_of.end() && !i->second.members.contains(id)
+           && !i->second.spare.contains(id);
+  });
   return result;
 }
 
@@ -129,7 +148,7 @@ void sim_cluster::start(server_id id) {
     for (auto other : ids())
       cfg.addresses.push_back(present_address(other));
   cfg.join = x.joins;
-  cfg.groups = cfg_.groups;
+  cfg.groups = groups_of(id);
   cfg.cfg = settings_of(id);
   auto is_old = cfg_.make_first_machine && x.starts < id.value % 3;
   auto usual = is_old ? sim_release::previous : sim_release::current;

@@ -37,6 +37,14 @@ inline settings settings_with_snapshots() {
   return result;
 }
 
+/// The nodes that run one group.
+struct group_nodes {
+  /// The voters with which it begins.
+  std::set<server_id> members;
+  /// Further nodes, which wait until they are added.
+  std::set<server_id> spare{};
+};
+
 /// The settings of a simulated cluster.
 struct cluster_settings {
   size_t members = 3;
@@ -123,6 +131,8 @@ struct cluster_settings {
   timespan max_clock_offset = std::chrono::milliseconds(100);
   /// If set, may change the settings of a member at each of its starts.
   std::function<void(server_id, sim_release, settings&)> change_settings{};
+  /// Those of `groups` that have members of their own. The others run on all nodes.
+  std::map<group_id, group_nodes> nodes_of{};
 };
 
 /// A cluster of real members, each in its own actor system, on a simulated
@@ -151,6 +161,9 @@ public:
   const std::vector<group_id>& groups() const {
     return cfg_.groups;
   }
+
+  /// The groups that a member runs (`cluster_settings::nodes_of`).
+  std::vector<group_id> groups_of(server_id id) const;
 
   /// The address of a member that was never moved.
   static std::string address(server_id id);
@@ -459,6 +472,7 @@ private:
   void on_lost(uint64_t number) override;
   void on_link_changed(const link_changed& event) override;
 
+  configuration_ptr voters_from(const std::set<server_id>& ids) const;
   void form_directories();
   sim_process& process(server_id id);
   void lose_requests(server_id at);

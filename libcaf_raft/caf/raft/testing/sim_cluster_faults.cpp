@@ -49,7 +49,7 @@ bool sim_cluster::shut_down(server_id id, timespan limit, action then) {
            && (x.stopped.count(group) == 0 || stopping_.count({id, group}) > 0);
   };
   auto left = std::make_shared<size_t>(0);
-  for (auto group : groups())
+  for (auto group : groups_of(id))
     if (runs(group)) {
       ++*left;
       stop(id, group, limit * 3 / 4, [left, stop_node] {

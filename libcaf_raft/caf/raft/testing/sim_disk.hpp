@@ -161,6 +161,18 @@ public:
     return initial_;
   }
 
+  /// The same for one group, which may begin with members of its own.
+  const configuration_ptr& initial(group_id group) const {
+    auto i = own_initials_.find(group);
+    return i == own_initials_.end() ? initial_ : i->second;
+  }
+
+  /// Lets a group begin with these members. An application knows them at each
+  /// start, so `wipe` keeps them.
+  void set_initial(group_id group, configuration_ptr members) {
+    own_initials_[group] = std::move(members);
+  }
+
   /// Stores the initial configuration, as the bootstrap of a cluster does.
   void form(cluster_id cluster, configuration_ptr initial);
 
@@ -228,6 +240,7 @@ private:
   incarnation_t incarnation_;
   cluster_id cluster_;
   configuration_ptr initial_;
+  std::map<group_id, configuration_ptr> own_initials_;
   std::map<group_id, group_log> groups_;
   /// The same without the unsafe commit.
   std::map<group_id, group_log> durable_;

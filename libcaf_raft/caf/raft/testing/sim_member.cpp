@@ -298,6 +298,7 @@ sim_process::sim_process(sim_network& net, sim_disk& disk,
     group_settings group;
     group.group = id;
     group.cfg = cfg.cfg;
+    group.initial = disk.initial(id);
     if (group.cfg.wall_clock)
       group.cfg.wall_clock = [this] { return sys_.wall_clock(); };
     auto make = [&] {
