@@ -124,11 +124,11 @@ struct applier_fixture : virtual_process {
                            size_t answer_size = 0,
                            std::vector<int64_t>* times = nullptr,
                            std::set<entry_id> skipped = {}) {
-    applier_state::setup setup;
+    server_setup setup;
     setup.group = group_id{1};
     setup.me = member_of(1);
-    setup.make = [this, has, answer_size,
-                  times]() -> std::unique_ptr<state_machine> {
+    setup.make_machine = [this, has, answer_size,
+                          times]() -> std::unique_ptr<state_machine> {
       if (times != nullptr)
         return std::make_unique<timed_machine>(applied, *times);
       if (has)
@@ -139,10 +139,9 @@ struct applier_fixture : virtual_process {
     setup.fatal = [this](const failure& x) { failures.push_back(x); };
     setup.reader = reader.as<log_reader_actor>();
     setup.snapshotter = snapshotter.as<snapshotter_actor>();
-    using server_t = decltype(setup.server);
-    setup.server = server.as<server_t>();
     applier = spawn_at<applier_state>(sys.system(), placement::scheduled,
-                                      std::move(setup));
+                                      std::make_shared<server_setup>(setup),
+                                      server.as<server_actor>());
     run();
     if (begins)
       tell(applier, start_applying{});

@@ -75,14 +75,18 @@ struct stage {
 
   explicit stage(role_t kind, uint64_t first_in_memory = 1,
                  const settings& cfg = {}) {
+    auto env = std::make_shared<server_setup>();
+    env->group = group_id{1};
+    env->me = self;
+    env->cfg = cfg;
+    env->disk = log.as<log_actor>();
+    env->reader = reader.as<log_reader_actor>();
+    env->snapshotter = snapshotter.as<snapshotter_actor>();
     role_setup setup;
-    setup.cfg = cfg;
+    setup.env = env;
     setup.kind = kind;
     setup.server = server.as<server_actor>();
     setup.applier = applier.as<applier_actor>();
-    setup.disk = log.as<log_actor>();
-    setup.reader = reader.as<log_reader_actor>();
-    setup.snapshotter = snapshotter.as<snapshotter_actor>();
     setup.peers.emplace(server_id{2}, remote.as<peer_actor>());
     setup.handoff = std::make_shared<role_handoff>();
     setup.handoff->state = make_tenure(first_in_memory);
@@ -92,7 +96,7 @@ struct stage {
       setup.handoff->state.voted_for = self.id;
     if (kind == role_t::candidate)
       newest_write = setup.term_write = setup.handoff->state.log.next_write();
-    role = spawn_role(process.sys.system(), placement::scheduled, setup);
+    role = spawn_role(process.sys.system(), setup);
     process.run();
     report();
   }

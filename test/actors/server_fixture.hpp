@@ -28,7 +28,7 @@ struct server_fixture : virtual_process {
   stored_listener role;
 
   explicit server_fixture(
-    const settings& cfg = {}, applier_state::machine_factory make_machine = [] {
+    const settings& cfg = {}, machine_factory make_machine = [] {
       return std::make_unique<testing::sample_store>();
     }) {
     auto setup = std::make_shared<server_setup>();

@@ -61,13 +61,13 @@ first_state replay_group(examination& from, const group_findings& found,
                                         detail::types_of::stored_data);
   if (cfg.check_types && !conflict.empty())
     throw storage::damage("the state machine does not fit: " + conflict);
-  applier_state::setup env;
-  env.group = group;
-  env.make = [&] { return std::move(machine); };
-  env.fatal = &throw_failure;
-  env.skipped = parse_entry_ids(cfg.skip_entries).value();
-  return applier_state{nullptr, std::move(env)}.replay(
-    *from.survivors[found.best], found.kept);
+  auto env = std::make_shared<server_setup>();
+  env->group = group;
+  env->make_machine = [&] { return std::move(machine); };
+  env->fatal = &throw_failure;
+  env->skipped = parse_entry_ids(cfg.skip_entries).value();
+  return applier_state{nullptr, env, {}}.replay(*from.survivors[found.best],
+                                                found.kept);
 }
 
 result_of<std::vector<first_state>> replay_all(examination& from,

@@ -5,6 +5,7 @@
 #include "caf/raft/wire/configuration_codec.hpp"
 
 #include <chrono>
+#include <functional>
 #include <utility>
 
 namespace caf::raft {
@@ -30,15 +31,6 @@ constexpr size_t max_reading = 64;
 
 } // namespace
 
-applied_subscriptions::applied_subscriptions(scheduled_actor* self,
-                                             group_id group,
-                                             log_reader_actor reader)
-  : self_(self),
-    group_(group),
-    reader_(std::move(reader)) {
-  // nop
-}
-
 void applied_subscriptions::add(const subscribe_applied& msg, log_read_id id) {
   open_[id] = {actor_cast<weak_actor_ptr>(msg.who),
                std::max(msg.from, index_t{1})};
@@ -60,8 +52,8 @@ void applied_subscriptions::go_on(log_read_id id) {
 void applied_subscriptions::read(log_read_id id, index_t first,
                                  size_t max_bytes) {
   log_read_receiver me = actor_cast<server_actor>(self_);
-  post(self_, reader_,
-       read_log{id, group_, first, applied_ + 1, max_bytes, me});
+  post(self_, env_.reader,
+       read_log{id, env_.group, first, applied_ + 1, max_bytes, me});
 }
 
 std::optional<core::feed_page>
@@ -87,22 +79,15 @@ void applied_subscriptions::take(const log_read& msg) {
     return;
   }
   i->second.next = page->next;
-  auto& commands = page->commands;
-  for (auto& x : commands) {
-    if (&x == &commands.back() && !page->has_gap)
-      return send_last(msg.id, to, applied_command{std::move(x)});
+  auto then = std::bind_front(&applied_subscriptions::on_handled, this, msg.id);
+  for (auto& x : page->commands) {
+    if (&x == &page->commands.back() && !page->has_gap)
+      return post_and_wait(self_, to, applied_command{std::move(x)}, then);
     post(self_, to, applied_command{std::move(x)});
   }
   if (page->has_gap)
-    return send_last(msg.id, to, commands_compacted{page->next - 1});
+    return post_and_wait(self_, to, commands_compacted{page->next - 1}, then);
   on_handled(msg.id, true);
-}
-
-template <class T>
-void applied_subscriptions::send_last(log_read_id id,
-                                      const applied_subscriber& to, T msg) {
-  post_and_wait(self_, to, std::move(msg),
-                [this, id](bool is_handled) { on_handled(id, is_handled); });
 }
 
 void applied_subscriptions::on_handled(log_read_id id, bool is_handled) {

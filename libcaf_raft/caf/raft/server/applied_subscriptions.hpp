@@ -2,7 +2,7 @@
 
 #include "caf/raft/core/ledger/ledger.hpp"
 #include "caf/raft/data/feed_protocol.hpp"
-#include "caf/raft/interfaces/actors.hpp"
+#include "caf/raft/server/server_setup.hpp"
 
 #include <algorithm>
 #include <map>
@@ -19,8 +19,12 @@ namespace caf::raft {
 class applied_subscriptions {
 public:
   /// @param self Must forward every `log_read` to `take`.
-  applied_subscriptions(scheduled_actor* self, group_id group,
-                        log_reader_actor reader);
+  /// @param env  Must outlive this object.
+  applied_subscriptions(scheduled_actor* self, const server_setup& env)
+    : self_(self),
+      env_(env) {
+    // nop
+  }
 
   /// @param id For its reads of the log; differs from those of all others.
   void add(const subscribe_applied& msg, log_read_id id);
@@ -89,11 +93,7 @@ private:
 
   void go_on(log_read_id id);
 
-  /// Sends the last message of a batch. The next batch follows when the
-  /// subscriber has handled it.
-  template <class T>
-  void send_last(log_read_id id, const applied_subscriber& to, T msg);
-
+  /// The subscriber has handled the last message of a batch, or has ended.
   void on_handled(log_read_id id, bool is_handled);
 
   // -- polls -------------------------------------------------------------------
@@ -105,8 +105,7 @@ private:
   void refuse(const poll& x, errc code, const char* text);
 
   scheduled_actor* self_;
-  group_id group_;
-  log_reader_actor reader_;
+  const server_setup& env_;
   index_t applied_;
   core::void_entries voids_;
   placed_configuration members_;

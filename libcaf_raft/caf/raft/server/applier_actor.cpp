@@ -2,6 +2,8 @@
 
 #include "caf/raft/core/read_lease.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -26,11 +28,11 @@ constexpr size_t max_early_queries = 16384;
 
 } // namespace
 
-applier_state::applier_state(scheduled_actor* self, setup env)
+applier_state::applier_state(scheduled_actor* self, server_setup_ptr setup,
+                             server_actor server)
   : self_(self),
-    env_(std::move(env)),
-    machine_(env_.make()),
-    known_to_machine_(machine_->applied_index()) {
+    setup_(std::move(setup)),
+    server_(std::move(server)) {
   // nop
 }
 
@@ -63,26 +65,20 @@ void applier_state::on(run_queries& msg) {
   }
   queries_answered result;
   result.answers.reserve(msg.queries.size());
-  auto too_early = !may_read_locally();
+  if (!may_read_locally_ && members_.value)
+    may_read_locally_ = core::has_group_state(applied_.index, *members_.value,
+                                              env_.me)
+                        && core::holds_all_committed(applied_, log_end_);
   // The disk of the machine may have passed a switch that is not replayed yet.
   auto may_be_upgraded = applied_.index < known_to_machine_
                          && std::max(ledger_.version, versions_.oldest)
                               < versions_.newest;
   for (auto& x : msg.queries)
-    if (may_be_upgraded || (x.local && too_early))
+    if (may_be_upgraded || (x.local && !may_read_locally_))
       result.answers.push_back(query_answer{.id = x.id, .too_early = true});
     else
       result.answers.push_back(answer(x));
-  post(self_, env_.server, std::move(result));
-}
-
-bool applier_state::may_read_locally() {
-  if (!may_read_locally_)
-    may_read_locally_ = members_.value
-                        && core::has_group_state(applied_.index,
-                                                 *members_.value, env_.me)
-                        && core::holds_all_committed(applied_, log_end_);
-  return may_read_locally_;
+  post(self_, server_, std::move(result));
 }
 
 /// A query that throws does no harm, since queries do not change the state.
@@ -158,7 +154,7 @@ void applier_state::work() {
   auto is_due_new = std::exchange(told_due_, report.next_due)
                     != report.next_due;
   if (report.count > 0 || !report.released.empty() || is_due_new)
-    post(self_, env_.server, std::move(report));
+    post(self_, server_, std::move(report));
   if (is_interrupted_) {
     post_self(self_, wake{});
   } else if (is_ready && problem_.empty() && applied_.index < target_
@@ -195,7 +191,8 @@ void applier_state::apply(const entry& entry, entries_applied& report) {
 /// Gives the state machine a command, unless it has kept it on its own disk.
 bytes applier_state::run_command(entry_info entry, bytes_view command) {
   bytes answer;
-  if (env_.skipped.contains({entry.term, entry.index}))
+  entry_id id{entry.term, entry.index};
+  if (env_.skipped.contains(id))
     return answer;
   last_command_ = entry.index;
   if (entry.index <= known_to_machine_)
@@ -203,7 +200,11 @@ bytes applier_state::run_command(entry_info entry, bytes_view command) {
   entry.version = ledger_.version;
   if (auto error
       = thrown_by([&] { answer = machine_->apply_entry(entry, command); }))
-    fail_at(entry, *error);
+    fail("the state machine failed at entry " + to_string(entry.index),
+         fmt::format("{}. If this happens at every start, correct the program, "
+                     "or start all members with settings::skip_entries "
+                     "(--skip-entries) set to {}",
+                     *error, to_string(id)));
   return answer;
 }
 
@@ -215,9 +216,9 @@ void applier_state::drop_applied() {
   }
 }
 
-void applier_state::fail(const std::string& problem, const std::string& reason,
-                         errc code) const {
-  env_.fatal({code, problem + ": " + reason});
+void applier_state::fail(const std::string& problem,
+                         const std::string& reason) const {
+  env_.fatal({errc::machine_failed, problem + ": " + reason});
 }
 
 } // namespace caf::raft

@@ -1,18 +1,14 @@
 #pragma once
 
 #include "caf/raft/core/ledger/ledger.hpp"
-#include "caf/raft/data/member_identity.hpp"
 #include "caf/raft/data/operation.hpp"
-#include "caf/raft/interfaces/actors.hpp"
-#include "caf/raft/log.hpp"
+#include "caf/raft/server/server_setup.hpp"
 #include "caf/raft/stopped_member.hpp"
 
 #include <deque>
 #include <exception>
-#include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -44,29 +40,8 @@ public:
   using handle = applier_actor;
   static constexpr const char* name = "raft.applier";
 
-  using machine_factory = std::function<std::unique_ptr<state_machine>()>;
-
-  struct setup {
-    group_id group;
-    member_identity me;
-    machine_factory make;
-    log_reader_actor reader;
-    snapshotter_actor snapshotter;
-    /// Receives the results; the server of the group.
-    raft::handle<
-      caf::result<void>(entries_applied), caf::result<void>(queries_answered),
-      caf::result<void>(snapshot_loaded), caf::result<void>(snapshot_taken),
-      caf::result<void>(due_operations), caf::result<void>(version_changed)>
-      server;
-    logger say;
-    fatal_handler fatal;
-    /// Released after the state machine; may be null.
-    std::shared_ptr<void> machine_use{};
-    /// `settings::skip_entries`
-    std::set<entry_id> skipped{};
-  };
-
-  applier_state(scheduled_actor* self, setup env);
+  applier_state(scheduled_actor* self, server_setup_ptr setup,
+                server_actor server);
 
   void on(apply_entries& msg);
   void on(run_queries& msg);
@@ -90,14 +65,13 @@ public:
                               const offline::stored_group& stored);
 
 private:
-  bool may_read_locally();
   query_answer answer(const query_request& query);
   void work();
   void apply(const entry& entry, entries_applied& report);
   bytes run_command(entry_info entry, bytes_view command);
   void drop_applied();
-  void fail(const std::string& problem, const std::string& reason,
-            errc code = errc::storage_failed) const;
+  /// Stops the process with `machine_failed`.
+  void fail(const std::string& problem, const std::string& reason) const;
 
   // -- operations (applier_operations.cpp) ------------------------------------
 
@@ -109,7 +83,6 @@ private:
   };
 
   void apply_operation(const entry& entry, applied_answer& result);
-  void note_effect(const operation& x, index_t index, uint64_t version_before);
   /// Subscribers must skip this entry.
   void note_void(index_t index);
 
@@ -122,7 +95,7 @@ private:
   // -- timers -----------------------------------------------------------------
 
   std::optional<wall_time> next_due();
-  void session_ended(as_client::session_id id, operation_call& call);
+  void session_ended(as_client::session_id id);
   void apply(const op::tick& x, operation_call& call);
   void apply(const op::fire& x, operation_call& call);
 
@@ -130,31 +103,31 @@ private:
 
   void apply(const op::switch_version& x, operation_call& call);
   bool can_apply(const entry& next);
-  bool can_load(const core::ledger* next);
+  bool can_load();
   void note_skipped(const entry& entry, applied_answer& result);
   bool cannot_follow(std::string problem, uint64_t missing = 0);
   bool lacks_version(const std::string& what, uint64_t version);
   void enter_version();
-  void fail_at(const entry_info& entry, const std::string& reason) const;
 
   // -- snapshots (applier_snapshots.cpp) --------------------------------------
 
   void load(const snapshot_head_ptr& head, bool with_machine);
-  bytes_view take_ledger(bytes_view chunk);
   bool begin_with_ledger();
   void go_on_loading(bytes_view chunk);
-  void start_after(const snapshot_head_ptr& head);
+  void end_loading();
   void start();
   void begin_view_if_possible();
   void abandon_view();
   void view_more_soon();
 
   scheduled_actor* self_;
-  setup env_;
-  std::unique_ptr<state_machine> machine_;
+  server_setup_ptr setup_;
+  const server_setup& env_ = *setup_;
+  server_actor server_;
+  std::unique_ptr<state_machine> machine_ = env_.make_machine();
   /// A machine that keeps its state on a disk of its own has already applied
   /// the entries up to here.
-  index_t known_to_machine_;
+  index_t known_to_machine_ = machine_->applied_index();
   core::ledger ledger_;
   /// The part of `ledger_.voids` that the server has not been told of yet.
   core::void_entries new_voids_;

@@ -19,26 +19,10 @@ void applier_state::apply_operation(const entry& entry,
   operation_call call{{entry.index(), entry.term(), time_}, x->command, result};
   ledger_.sessions.enter_term(entry.term(), time_);
   for (auto id : ledger_.sessions.expire(time_))
-    session_ended(id, call);
-  auto version = ledger_.version;
+    session_ended(id);
   std::visit([&](auto& what) { apply(what, call); }, x->what);
-  note_effect(*x, entry.index(), version);
-}
-
-/// Notes what subscribers cannot tell from the log.
-void applier_state::note_effect(const operation& x, index_t index,
-                                uint64_t version_before) {
-  if (std::holds_alternative<op::switch_version>(x.what)) {
-    if (ledger_.version == version_before)
-      note_void(index);
-  } else if (std::holds_alternative<op::fire>(x.what)
-             && index <= known_to_machine_) {
-    // Timers belong to the state of the machine, which is ahead of this entry.
-    ledger_.voids.forget_up_to(index);
-    new_voids_.forget_up_to(index);
-  } else if (has_command(x) && last_command_ != index) {
-    note_void(index);
-  }
+  if (has_command(*x) && last_command_ != entry.index())
+    note_void(entry.index());
 }
 
 void applier_state::note_void(index_t index) {
@@ -53,18 +37,11 @@ using namespace in_machine;
 
 namespace {
 
-std::optional<bytes> kept_answer(const core::kept_operation& x) {
-  if (!x.answer)
-    return std::nullopt;
-  auto view = as_bytes(*x.answer);
-  return bytes{view.begin(), view.end()};
-}
-
 /// Answers a repetition as the original was answered.
 void answer_again(const core::kept_operation& x, applied_answer& result) {
   result.original = x.entry;
-  if (auto answer = kept_answer(x))
-    result.answer = std::move(*answer);
+  if (x.answer)
+    result.answer = to_bytes(*x.answer);
   else
     result.code = x.entry.index ? errc::compacted : errc::rejected;
 }
@@ -92,7 +69,7 @@ void applier_state::apply(const op::renew_session& x, operation_call& call) {
 
 void applier_state::apply(const op::close_session& x, operation_call& call) {
   if (ledger_.sessions.close(x.session))
-    session_ended(x.session, call);
+    session_ended(x.session);
 }
 
 void applier_state::apply(const op::once& x, operation_call& call) {
@@ -125,10 +102,12 @@ void applier_state::apply(const op::settle& x, operation_call& call) {
     return;
   }
   fate result;
-  if (past.end != nullptr)
-    result = {past.end->entry.index, kept_answer(*past.end)};
-  else
+  if (past.end == nullptr)
     ledger_.sessions.keep(id, entry_id{}, std::nullopt);
+  else if (auto& answer = past.end->answer)
+    result = {past.end->entry.index, to_bytes(*answer)};
+  else
+    result = {past.end->entry.index, std::nullopt};
   call.result.answer = to_fields(result);
 }
 
@@ -172,10 +151,10 @@ void applier_state::on(const collect_due& msg) {
   };
   if (auto* timers = machine_->table_of_timers())
     timers->visit(test_of(ledger_.sessions), add);
-  post(self_, env_.server, std::move(result));
+  post(self_, server_, std::move(result));
 }
 
-void applier_state::session_ended(as_client::session_id id, operation_call&) {
+void applier_state::session_ended(as_client::session_id id) {
   if (auto* timers = machine_->table_of_timers())
     timers->session_ended(id);
 }
@@ -185,9 +164,13 @@ void applier_state::apply(const op::tick&, operation_call&) {
 }
 
 void applier_state::apply(const op::fire& x, operation_call& call) {
-  // The timers of such a machine are those of a later entry.
-  if (call.entry.index <= known_to_machine_)
+  // The timers of such a machine are those of a later entry, so it is not known
+  // whether this one has fired.
+  if (call.entry.index <= known_to_machine_) {
+    ledger_.voids.forget_up_to(call.entry.index);
+    new_voids_.forget_up_to(call.entry.index);
     return;
+  }
   auto* timers = machine_->table_of_timers();
   if (timers != nullptr
       && timers->take(timer_key{x.timer}, time_, test_of(ledger_.sessions)))

@@ -72,8 +72,9 @@ void applier_state::on(const chunk_read& msg) {
   if (!x.head || !x.head->is_same(*msg.head) || msg.number != x.next)
     return;
   if (!msg.chunk)
-    return fail("cannot load snapshot " + to_string(x.head->last),
-                msg.chunk.error().text);
+    return env_.fatal({errc::storage_failed, "cannot load snapshot "
+                                               + to_string(x.head->last) + ": "
+                                               + msg.chunk.error().text});
   ++x.next;
   go_on_loading(**msg.chunk);
 }
@@ -81,10 +82,15 @@ void applier_state::on(const chunk_read& msg) {
 /// @param chunk The next chunk; empty at the beginning.
 void applier_state::go_on_loading(bytes_view chunk) {
   auto& x = loading_;
-  chunk = take_ledger(chunk);
-  if (!x.ledger && x.ledger_bytes.size() == x.head->ledger_size
-      && !begin_with_ledger())
-    return;
+  if (!x.ledger) {
+    // The ledger precedes the bytes of the state machine.
+    auto missing = x.head->ledger_size - x.ledger_bytes.size();
+    auto own = chunk.first(std::min<uint64_t>(chunk.size(), missing));
+    x.ledger_bytes.insert(x.ledger_bytes.end(), own.begin(), own.end());
+    chunk = chunk.subspan(own.size());
+    if (own.size() == missing && !begin_with_ledger())
+      return;
+  }
   auto needed = x.with_machine ? x.head->chunks()
                                : chunks_for(x.head->ledger_size);
   auto is_last = x.next == needed;
@@ -97,23 +103,14 @@ void applier_state::go_on_loading(bytes_view chunk) {
   if (error)
     return fail("the state machine cannot load snapshot "
                   + to_string(x.head->last),
-                *error, errc::machine_failed);
+                *error);
   auto end = std::min(needed, x.next + max_asked_chunks);
   for (; x.asked < end; ++x.asked)
     post(self_, env_.snapshotter,
          read_chunk{env_.group, x.head, x.asked,
                     actor_cast<applier_actor>(self_), server_id{}});
-  if (!is_last)
-    return;
-  if (x.to) {
-    // The loader may hold the previous state, which takes long to destroy.
-    post(self_, env_.snapshotter, dispose{std::move(x.to)});
-    // The machine has lost what it had applied after the snapshot.
-    known_to_machine_ = x.head->last.index;
-  }
-  ledger_ = std::move(*x.ledger);
-  enter_version();
-  start_after(std::exchange(loading_, {}).head);
+  if (is_last)
+    end_loading();
 }
 
 /// Creates the loader for the version that the ledger names.
@@ -121,7 +118,7 @@ void applier_state::go_on_loading(bytes_view chunk) {
 bool applier_state::begin_with_ledger() {
   auto& x = loading_;
   x.ledger = core::load_ledger(std::exchange(x.ledger_bytes, {}));
-  if (!can_load(x.ledger ? &*x.ledger : nullptr)) {
+  if (!can_load()) {
     loading_ = {};
     return false;
   }
@@ -131,30 +128,27 @@ bool applier_state::begin_with_ledger() {
   if (!x.to)
     fail("cannot load a snapshot",
          "this state machine has no loader, so this member cannot catch up; "
-         "add a loader that reads what its view writes",
-         errc::machine_failed);
+         "add a loader that reads what its view writes");
   return x.to != nullptr;
 }
 
-/// Keeps the bytes of a chunk that belong to the ledger, and returns the others.
-bytes_view applier_state::take_ledger(bytes_view chunk) {
-  if (loading_.ledger)
-    return chunk;
-  auto& to = loading_.ledger_bytes;
-  auto own = chunk.first(
-    std::min<uint64_t>(chunk.size(), loading_.head->ledger_size - to.size()));
-  to.insert(to.end(), own.begin(), own.end());
-  return chunk.subspan(own.size());
-}
-
-/// The state machine has all that this snapshot covers.
-void applier_state::start_after(const snapshot_head_ptr& head) {
-  applied_ = head->last;
-  members_ = {head->members_index, head->members};
-  time_ = head->time;
+/// The state machine has all that the snapshot covers.
+void applier_state::end_loading() {
+  auto x = std::exchange(loading_, {});
+  if (x.to) {
+    // The loader may hold the previous state, which takes long to destroy.
+    post(self_, env_.snapshotter, dispose{std::move(x.to)});
+    // The machine has lost what it had applied after the snapshot.
+    known_to_machine_ = x.head->last.index;
+  }
+  ledger_ = std::move(*x.ledger);
+  enter_version();
+  applied_ = x.head->last;
+  members_ = {x.head->members_index, x.head->members};
+  time_ = x.head->time;
   drop_applied();
   // Clients may be waiting for entries that the snapshot covers.
-  post(self_, env_.server, snapshot_loaded{head, ledger_.voids});
+  post(self_, server_, snapshot_loaded{x.head, ledger_.voids});
   start();
 }
 
@@ -212,10 +206,9 @@ void applier_state::begin_view_if_possible() {
   wants_snapshot_ = false;
   viewing_ = {};
   if (auto error = thrown_by([&] { viewing_.from = machine_->view(); }))
-    return fail("the state machine cannot be saved", *error,
-                errc::machine_failed);
+    return fail("the state machine cannot be saved", *error);
   if (!viewing_.from)
-    return post(self_, env_.server,
+    return post(self_, server_,
                 snapshot_taken{failure{errc::rejected,
                                        "this state machine has no snapshots"}});
   viewing_.allowed = max_waiting_chunks;
@@ -259,8 +252,7 @@ void applier_state::on(view_more) {
   if (x.more && content.size() < snapshot_chunk_bytes) {
     auto wanted = std::min(piece_bytes, snapshot_chunk_bytes - content.size());
     if (auto error = thrown_by([&] { x.more = x.from->read(content, wanted); }))
-      return fail("the state machine cannot be saved", *error,
-                  errc::machine_failed);
+      return fail("the state machine cannot be saved", *error);
   }
   if (x.more && content.size() < snapshot_chunk_bytes)
     return view_more_soon();

@@ -29,7 +29,7 @@ std::string has_applied(entry_id id) {
 
 void applier_state::apply(const op::switch_version& x, operation_call& call) {
   if (!core::takes_effect(x, ledger_.version))
-    return;
+    return note_void(call.entry.index);
   // A view has to show the old state, which the upgrade may take apart.
   abandon_view();
   ledger_.version = call.entry.version = x.version;
@@ -38,7 +38,7 @@ void applier_state::apply(const op::switch_version& x, operation_call& call) {
     if (auto error = thrown_by([&] { machine_->upgrade_state(call.entry); }))
       fail(fmt::format("the upgrade of the state machine to version {} failed",
                        x.version),
-           *error, errc::machine_failed);
+           *error);
   enter_version();
 }
 
@@ -52,7 +52,7 @@ void applier_state::enter_version() {
                   ledger_.version, ledger_.version_since.value));
   auto has_waited = !std::exchange(problem_, {}).empty();
   if (has_waited || ledger_.version > 1)
-    post(self_, env_.server,
+    post(self_, server_,
          version_changed{{ledger_.version, ledger_.version_since}});
 }
 
@@ -70,17 +70,17 @@ bool applier_state::can_apply(const entry& next) {
   return true;
 }
 
-/// @param next The ledger of the snapshot; null if it cannot be read.
-bool applier_state::can_load(const core::ledger* next) {
-  auto last = loading_.head->last;
-  auto name = "snapshot " + to_string(last);
-  if (next == nullptr)
+/// Judges by the ledger of the snapshot, which is empty if it cannot be read.
+bool applier_state::can_load() {
+  auto& next = loading_.ledger;
+  auto name = "snapshot " + to_string(loading_.head->last);
+  if (!next)
     return cannot_follow(is_of_later_release(name));
   if (next->version > versions_.newest
       || (loading_.with_machine && next->version < versions_.oldest))
     return lacks_version(name, next->version);
   for (auto& id : env_.skipped)
-    if (id.index <= last.index && !next->skipped.contains(id))
+    if (id.index <= loading_.head->last.index && !next->skipped.contains(id))
       return cannot_follow(has_applied(id));
   return true;
 }
@@ -99,24 +99,13 @@ bool applier_state::lacks_version(const std::string& what, uint64_t version) {
 bool applier_state::cannot_follow(std::string problem, uint64_t missing) {
   problem_ = std::move(problem);
   env_.say.error("this member cannot follow the group, and waits: " + problem_);
-  post(self_, env_.server,
+  post(self_, server_,
        version_changed{{ledger_.version, ledger_.version_since, problem_},
                        missing});
   return false;
 }
 
-// -- commands that throw ------------------------------------------------------
-
-void applier_state::fail_at(const entry_info& entry,
-                            const std::string& reason) const {
-  auto id = to_string(entry_id{entry.term, entry.index});
-  fail("the state machine failed at entry " + to_string(entry.index),
-       fmt::format("{}. If this happens at every start, correct the program, "
-                   "or start all members with settings::skip_entries "
-                   "(--skip-entries) set to {}",
-                   reason, id),
-       errc::machine_failed);
-}
+// -- skipped entries ----------------------------------------------------------
 
 /// If the settings name the index of this entry, notes in the ledger that it was
 /// reached, and tells its client and subscribers.

@@ -11,10 +11,10 @@ namespace {
 core::candidate begin_candidacy(const role_setup& setup, time_point now) {
   auto& state = setup.handoff->state;
   if (setup.kind == core::role_kind::pre_candidate)
-    return core::become_pre_candidate(std::move(state), now, setup.cfg,
+    return core::become_pre_candidate(std::move(state), now, setup.env->cfg,
                                       setup.draw);
   return core::become_candidate(std::move(state), setup.transfer, now,
-                                setup.cfg, setup.draw);
+                                setup.env->cfg, setup.draw);
 }
 
 /// One tenure as a candidate or pre-candidate: applies the rules
@@ -108,9 +108,8 @@ private:
 
 } // namespace
 
-role_actor spawn_candidate(actor_system& sys, placement where,
-                           role_setup setup) {
-  return spawn_at<candidate_state>(sys, where, std::move(setup));
+role_actor spawn_candidate(actor_system& sys, role_setup setup) {
+  return spawn_at<candidate_state>(sys, setup.env->role_place, setup);
 }
 
 } // namespace caf::raft

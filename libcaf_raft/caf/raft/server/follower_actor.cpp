@@ -65,7 +65,7 @@ public:
     if (!outcome.wanted)
       return;
     offered_ = std::make_shared<const snapshot_head>(msg.head);
-    post(self_, setup_.snapshotter,
+    post(self_, env_.snapshotter,
          receive_chunk{follower_.state.group, offered_, msg.number, msg.chunk,
                        msg.question});
   }
@@ -158,7 +158,7 @@ private:
   }
 
   void describe(status& result) const override {
-    auto learns = core::is_learner(follower_.state.members(), result.id);
+    auto learns = core::is_learner(follower_.state.members(), env_.me.id);
     result.role = learns ? role_name::learner : role_name::follower;
   }
 
@@ -200,9 +200,8 @@ private:
 
 } // namespace
 
-role_actor spawn_follower(actor_system& sys, placement where,
-                          role_setup setup) {
-  return spawn_at<follower_state>(sys, where, std::move(setup));
+role_actor spawn_follower(actor_system& sys, role_setup setup) {
+  return spawn_at<follower_state>(sys, setup.env->role_place, setup);
 }
 
 } // namespace caf::raft

@@ -3,7 +3,6 @@
 #include "caf/raft/core/follower.hpp"
 #include "caf/raft/core/leader_membership.hpp"
 #include "caf/raft/core/membership.hpp"
-#include "caf/raft/server/server_setup.hpp"
 #include "caf/raft/wire/codec.hpp"
 
 #include <algorithm>
@@ -21,8 +20,8 @@ constexpr timespan notice_delay = std::chrono::milliseconds(10);
 
 } // namespace
 
-role_actor spawn_leader(actor_system& sys, placement where, role_setup setup) {
-  return spawn_at<leader_state>(sys, where, std::move(setup));
+role_actor spawn_leader(actor_system& sys, role_setup setup) {
+  return spawn_at<leader_state>(sys, setup.env->role_place, setup);
 }
 
 leader_state::leader_state(scheduled_actor* self, role_setup setup)
@@ -153,7 +152,7 @@ void leader_state::replicate(core::peer_record& peer, time_point time) {
     peer.progress.delay_send();
     peer.reading = {++last_read_, *range};
     log_read_receiver me = actor_cast<role_actor>(self_);
-    post(self_, setup_.reader,
+    post(self_, env_.reader,
          read_log{last_read_, leader_.state.group, range->first, range->last,
                   cfg().max_append_bytes, me});
   }
@@ -239,7 +238,7 @@ void leader_state::commit() {
   auto is_first = !core::has_committed(leader_);
   auto has_advanced = core::update_commit(leader_);
   if (setup_.lease)
-    setup_.lease->commit_is(leader_.state.commit_index);
+    setup_.lease->commit = leader_.state.commit_index;
   if (has_advanced && is_first) {
     publish_lease();
     changed_.reads = true;
@@ -291,7 +290,7 @@ void leader_state::on(const read_index& msg) {
 
 void leader_state::publish_lease() {
   if (setup_.lease)
-    setup_.lease->ends_at(core::lease_end(leader_));
+    setup_.lease->until = core::lease_end(leader_);
 }
 
 /// Starts a heartbeat round for the waiting reads, or sets a timer for it.
@@ -483,7 +482,7 @@ void leader_state::resign() {
   stay_awake();
   // The next role may vote.
   if (setup_.lease)
-    setup_.lease->ends_at(time_point::min());
+    setup_.lease->until = time_point::min();
   // Entries that wait in a batch belong to the log of the next role.
   store_batch();
   tell({index_t{}, leader_.reads.take_all()}, errc::no_leader);

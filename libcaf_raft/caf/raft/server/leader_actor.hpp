@@ -123,7 +123,6 @@ private:
   // -- leader_snapshots.cpp ---------------------------------------------------
 
   void send_snapshot(core::peer_record& peer);
-  core::snapshot_sender& sender_for(core::peer_record& peer);
   void send_chunk(server_id peer, const snapshot_head& head, uint64_t number,
                   const chunk_ptr& chunk, uint64_t question = 0);
   void forget_sender_if_done(core::peer_record& peer);

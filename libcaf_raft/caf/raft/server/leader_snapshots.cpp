@@ -17,33 +17,30 @@ constexpr int max_stalled_timeouts = 10;
 } // namespace
 
 void leader_state::send_snapshot(core::peer_record& peer) {
-  if (!leader_.state.snapshot)
+  auto& newest = leader_.state.snapshot;
+  if (!newest)
     return;
-  if (leader_.state.snapshot->ledger_size > 0 && setup_.older.contains(peer.id))
+  if (newest->ledger_size > 0 && setup_.older.contains(peer.id))
     return leave_behind(peer);
   auto time = now();
-  auto& to = sender_for(peer);
+  // A snapshot that was begun goes on as long as the entries after it are in the
+  // log.
+  if (!peer.snapshot
+      || peer.snapshot->head()->last.index < leader_.state.log.base().index) {
+    setup_.say.info("member " + to_string(peer.id)
+                    + " needs entries that were compacted: sending snapshot "
+                    + to_string(newest->last));
+    peer.snapshot.emplace(newest, time);
+  }
+  auto& to = *peer.snapshot;
   auto head = to.head();
   if (auto question = to.next_question(time, cfg()))
     send_chunk(peer.id, *head, head->chunks(), nullptr, *question);
   chunk_receiver me = actor_cast<role_actor>(self_);
   while (auto number = to.next_chunk(time, cfg()))
-    post(self_, setup_.snapshotter,
+    post(self_, env_.snapshotter,
          read_chunk{leader_.state.group, head, *number, me, peer.id});
   wake_by(to.due(cfg()), time);
-}
-
-/// Continues with the snapshot that was begun as long as the entries after it
-/// are in the log.
-core::snapshot_sender& leader_state::sender_for(core::peer_record& peer) {
-  if (peer.snapshot
-      && peer.snapshot->head()->last.index >= leader_.state.log.base().index)
-    return *peer.snapshot;
-  auto head = leader_.state.snapshot;
-  setup_.say.info("member " + to_string(peer.id)
-                  + " needs entries that were compacted: sending snapshot "
-                  + to_string(head->last));
-  return peer.snapshot.emplace(std::move(head), now());
 }
 
 void leader_state::send_chunk(server_id peer, const snapshot_head& head,

@@ -16,19 +16,17 @@ constexpr size_t max_untold_bytes = 64 << 10;
 
 } // namespace
 
-role_actor spawn_role(actor_system& sys, placement where, role_setup setup) {
+role_actor spawn_role(actor_system& sys, role_setup setup) {
   if (setup.kind == core::role_kind::follower)
-    return spawn_follower(sys, where, std::move(setup));
+    return spawn_follower(sys, std::move(setup));
   if (setup.kind == core::role_kind::leader)
-    return spawn_leader(sys, where, std::move(setup));
-  return spawn_candidate(sys, where, std::move(setup));
+    return spawn_leader(sys, std::move(setup));
+  return spawn_candidate(sys, std::move(setup));
 }
 
 role_context::role_context(scheduled_actor* self, role_setup setup)
   : self_(self),
     setup_(std::move(setup)),
-    group_(setup_.handoff->state.group),
-    me_(setup_.handoff->state.me),
     term_(setup_.handoff->state.term) {
   // A snapshot may have been adopted between two roles.
   note_members(setup_.handoff->state);
@@ -79,9 +77,6 @@ void role_context::on(const new_peers& msg) {
 void role_context::on(const report_role& msg) {
   auto& own = state();
   status result;
-  result.group = own.group;
-  result.id = own.me.id;
-  result.incarnation = own.me.incarnation;
   result.term = own.term;
   result.leader = own.leader;
   result.commit_index = own.commit_index;
@@ -116,7 +111,7 @@ void role_context::send(server_id to, const message& msg, lane by) const {
   auto* chunk = std::get_if<install_snapshot>(&msg);
   if (auto i = setup_.peers.find(to); i != setup_.peers.end())
     post(self_, i->second,
-         send_frame{.frame = wire::encode(group_, msg),
+         send_frame{.frame = wire::encode(env_.group, msg),
                     .by = by,
                     .has_ledger = chunk != nullptr
                                   && chunk->head.ledger_size > 0});
@@ -129,14 +124,15 @@ void role_context::send(server_id to, const wire::frame_ptr& frame,
 }
 
 void role_context::reply(server_id to, message answer) const {
-  if (to == me_.id)
+  if (to == env_.me.id)
     notify_server(role_answer{std::move(answer)});
   else
     send(to, answer);
 }
 
 void role_context::refuse(const message& request) const {
-  reply(core::sender_of(request).id, *core::answer_stale(me_, term_, request));
+  reply(core::sender_of(request).id,
+        *core::answer_stale(env_.me, term_, request));
 }
 
 bool role_context::vote(const request_vote& msg, bool leader_is_alive) {
@@ -162,7 +158,7 @@ bool role_context::vote(const request_vote& msg, bool leader_is_alive) {
 void role_context::store(log_write write) {
   auto time = now();
   writes().sent(write.number, size_in_bytes(write.append), time);
-  post(self_, setup_.disk, raft::store{std::move(write), time});
+  post(self_, env_.disk, raft::store{std::move(write), time});
 }
 
 void role_context::note_appended(const appended_command& command,

@@ -3,9 +3,7 @@
 #include "caf/raft/core/messages.hpp"
 #include "caf/raft/core/read_lease.hpp"
 #include "caf/raft/core/requests/stages.hpp"
-#include "caf/raft/interfaces/actors.hpp"
-#include "caf/raft/log.hpp"
-#include "caf/raft/settings.hpp"
+#include "caf/raft/server/server_setup.hpp"
 
 #include <atomic>
 #include <concepts>
@@ -20,34 +18,21 @@ namespace caf::raft {
 /// The lease of a leader's role, as its server sees it. It is shared, since
 /// messages would cost one for each read or each commit. The role changes it
 /// before it tells any other member of a commit, a configuration or a transfer.
-class shared_lease {
-public:
-  void commit_is(index_t x) {
-    commit_ = x;
-  }
-
-  void ends_at(time_point x) {
-    until_ = x;
-  }
+struct shared_lease {
+  std::atomic<time_point> until{time_point::min()};
+  std::atomic<index_t> commit{index_t{}};
 
   /// Read the clock first: then the result is no older than that time.
   core::read_lease get() const {
-    return {until_, commit_};
+    return {until, commit};
   }
-
-private:
-  std::atomic<time_point> until_{time_point::min()};
-  std::atomic<index_t> commit_{index_t{}};
 };
 
 /// The arguments of a new role.
 struct role_setup {
-  settings cfg;
+  server_setup_ptr env;
   server_actor server;
   applier_actor applier;
-  log_actor disk;
-  log_reader_actor reader;
-  snapshotter_actor snapshotter;
   peer_table peers;
   /// The members whose release has no operations.
   std::set<server_id> older;
@@ -72,12 +57,11 @@ struct role_setup {
 };
 
 /// Spawns the role of `setup.kind`.
-role_actor spawn_role(actor_system& sys, placement where, role_setup setup);
+role_actor spawn_role(actor_system& sys, role_setup setup);
 
-role_actor spawn_follower(actor_system& sys, placement where, role_setup setup);
-role_actor spawn_candidate(actor_system& sys, placement where,
-                           role_setup setup);
-role_actor spawn_leader(actor_system& sys, placement where, role_setup setup);
+role_actor spawn_follower(actor_system& sys, role_setup setup);
+role_actor spawn_candidate(actor_system& sys, role_setup setup);
+role_actor spawn_leader(actor_system& sys, role_setup setup);
 
 /// The messages that show that their sender leads our term.
 template <class T>
@@ -140,7 +124,7 @@ protected:
   }
 
   const settings& cfg() const {
-    return setup_.cfg;
+    return env_.cfg;
   }
 
   time_point now() const {
@@ -231,6 +215,7 @@ protected:
 
   scheduled_actor* self_;
   role_setup setup_;
+  const server_setup& env_ = *setup_.env;
   /// Set by events that may let the log become shorter.
   bool may_compact_ = false;
 
@@ -242,9 +227,7 @@ private:
     server_id to;
   };
 
-  // These are needed after the state has gone to the next role.
-  group_id group_;
-  member_identity me_;
+  /// Needed after the state has gone to the next role.
   term_t term_;
   /// The server may not know of these yet. The applier has been told of those
   /// before `next_appended_`, and passes them on.

@@ -24,13 +24,13 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
   auto begun = core::start_tenure(std::move(from.state), next.role, next.term,
                                   ++tenure_, snapshot);
   if (begun.is_log_replaced) {
-    env_.say.info("the log is replaced by snapshot "
-                  + to_string(snapshot->last));
+    env_->say.info("the log is replaced by snapshot "
+                   + to_string(snapshot->last));
     from.released = std::max(from.released, snapshot->last.index);
   }
   for (auto& write : begun.writes) {
     from.writes.sent(write.number, size_in_bytes(write.append), now(self_));
-    post(self_, env_.disk, store{std::move(write), now(self_)});
+    post(self_, env_->disk, store{std::move(write), now(self_)});
   }
   from.state = std::move(begun.state);
   kind_ = begun.role;
@@ -38,25 +38,22 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
   leader_.forget();
   is_ending_ = false;
   role_setup setup;
-  setup.cfg = env_.cfg;
+  setup.env = env_;
   setup.server = actor_cast<server_actor>(self_);
   setup.applier = applier_;
-  setup.disk = env_.disk;
-  setup.reader = env_.reader;
-  setup.snapshotter = env_.snapshotter;
   setup.peers = others.peers();
   setup.older = others.older();
   setup.connected = others.connected();
-  setup.may_sleep = others.sends_pulses(env_.me.id);
-  setup.say = env_.say;
+  setup.may_sleep = others.sends_pulses(env_->me.id);
+  setup.say = env_->say;
   setup.kind = kind_;
   setup.draw = draw;
   setup.handoff = std::move(next.from);
   setup.term_write = begun.term_write;
   setup.transfer = next.transfer;
   setup.lease = lease_;
-  role_ = spawn_role(self_->system(), env_.role_place, std::move(setup));
-  post(self_, env_.disk, report_stored{env_.group, role_});
+  role_ = spawn_role(self_->system(), std::move(setup));
+  post(self_, env_->disk, report_stored{env_->group, role_});
 }
 
 next_tenure role_host::ended(const role_ended& msg) {
@@ -101,7 +98,7 @@ core::term_verdict role_host::check_term(message& msg) {
     return core::term_verdict::refuse;
   auto is_alive = leads()
                   || leader_.is_alive(core::sender_of(msg).id, time,
-                                      env_.cfg.election_timeout);
+                                      env_->cfg.election_timeout);
   auto result = core::check_term(term_, tenure_, msg, is_alive);
   if (result == core::term_verdict::newer_term) {
     wanted_term_ = std::max(wanted_term_, core::term_of(msg));

@@ -132,15 +132,14 @@ struct next_tenure {
 /// that arrive between the two wait for the next role.
 class role_host {
 public:
-  /// @param env  Must outlive this object.
   /// @param last The number before that of the first tenure.
-  role_host(scheduled_actor* self, const server_setup& env,
-            applier_actor applier, tenure_id last)
+  role_host(scheduled_actor* self, server_setup_ptr env, applier_actor applier,
+            tenure_id last)
     : self_(self),
-      env_(env),
+      env_(std::move(env)),
       applier_(std::move(applier)),
       tenure_(last) {
-    if (env.cfg.lease_duration > timespan::zero())
+    if (env_->cfg.lease_duration > timespan::zero())
       lease_ = std::make_shared<shared_lease>();
     // Before a restart, this member may have pledged.
     pledge(now(self));
@@ -183,10 +182,6 @@ public:
     return number == tenure_;
   }
 
-  const role_actor& role() const {
-    return role_;
-  }
-
   /// The lease of this member, if it leads.
   core::read_lease lease() const {
     return lease_ ? lease_->get() : core::read_lease{};
@@ -194,7 +189,7 @@ public:
 
   /// Call this before the role answers a heartbeat (core/read_lease.hpp).
   void pledge(time_point time) {
-    pledged_until_ = time + env_.cfg.lease_duration;
+    pledged_until_ = time + env_->cfg.lease_duration;
   }
 
   /// Sends a message to the role, if there is one.
@@ -241,7 +236,7 @@ public:
 
 private:
   scheduled_actor* self_;
-  const server_setup& env_;
+  server_setup_ptr env_;
   applier_actor applier_;
   role_actor role_;
   core::role_kind kind_ = core::role_kind::follower;

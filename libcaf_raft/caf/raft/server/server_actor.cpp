@@ -2,38 +2,25 @@
 
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/messages.hpp"
+#include "caf/raft/server/applier_actor.hpp"
 
 #include <utility>
 
 namespace caf::raft {
 
-namespace {
-
-applier_actor spawn_applier(scheduled_actor* self, const server_setup& env) {
-  applier_state::setup setup{env.group,        env.me,
-                             env.make_machine, env.reader,
-                             env.snapshotter,  actor_cast<server_actor>(self),
-                             env.say,          env.fatal,
-                             env.machine_use,  env.skipped};
-  return spawn_at<applier_state>(self->system(), env.applier_place,
-                                 std::move(setup));
-}
-
-} // namespace
-
-server_state::server_state(scheduled_actor* self,
-                           const std::shared_ptr<server_setup>& setup)
+server_state::server_state(scheduled_actor* self, server_setup_ptr setup)
   : self_(self),
-    env_(*setup),
+    setup_(std::move(setup)),
     rng_(env_.seed),
     others_(self, env_.group),
-    applier_(spawn_applier(self, env_)),
-    roles_(self, env_, applier_, tenure_id{rng_()}),
+    applier_(spawn_at<applier_state>(self->system(), env_.applier_place, setup_,
+                                     actor_cast<server_actor>(self))),
+    roles_(self, setup_, applier_, tenure_id{rng_()}),
     open_(env_.me.id, env_.cfg, rng_()),
     clients_(self),
     forwarded_(env_, roles_, others_),
     subscribers_(self),
-    subscriptions_(self, env_.group, env_.reader),
+    subscriptions_(self, env_),
     snapshots_(self),
     retention_(rng_(), env_.cfg) {
   auto me = actor_cast<server_actor>(self_);

@@ -36,8 +36,7 @@ public:
   using handle = server_actor;
   static constexpr const char* name = "raft.server";
 
-  server_state(scheduled_actor* self,
-               const std::shared_ptr<server_setup>& setup);
+  server_state(scheduled_actor* self, server_setup_ptr setup);
 
   /// All messages enter here. Handlers only note what has changed: `turn_ends`
   /// does what follows for requests, the timer and a shutdown.
@@ -217,7 +216,6 @@ private:
   void read_page(const get_log& msg, const status& bounds);
   void read_more(open_page x, index_t first);
   status status_without_role() const;
-  bool lacks_group_state(const status& value) const;
   std::string type_conflict_with(server_id id) const;
   void add_own_part(status& to) const;
   void add_symptoms(symptoms& to) const;
@@ -242,7 +240,8 @@ private:
   void end_last_role();
 
   scheduled_actor* self_;
-  server_setup env_;
+  server_setup_ptr setup_;
+  const server_setup& env_ = *setup_;
   std::mt19937_64 rng_;
   member_connections others_;
   applier_actor applier_;

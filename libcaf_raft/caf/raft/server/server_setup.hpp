@@ -3,8 +3,8 @@
 #include "caf/raft/data/member_identity.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
-#include "caf/raft/server/applier_actor.hpp"
 #include "caf/raft/settings.hpp"
+#include "caf/raft/state_machine.hpp"
 
 #include <functional>
 #include <memory>
@@ -13,7 +13,10 @@
 
 namespace caf::raft {
 
-/// The settings of a group's member and the actors that it works with.
+using machine_factory = std::function<std::unique_ptr<state_machine>()>;
+
+/// The settings of a group's member and the actors that it works with. Its server,
+/// its roles and its applier share one, which never changes.
 struct server_setup {
   group_id group;
   settings cfg;
@@ -25,7 +28,7 @@ struct server_setup {
   log_reader_actor reader;
   snapshotter_actor snapshotter;
   node_actor node;
-  applier_state::machine_factory make_machine;
+  machine_factory make_machine;
   /// What that machine has returned as its `applied_index`.
   index_t applied_by_machine;
   /// The description of its types; empty if they are not checked.
@@ -51,6 +54,8 @@ struct server_setup {
   /// Returns `symptoms::list_problem` for these members; may be null.
   std::function<std::string(const configuration&)> list_problem;
 };
+
+using server_setup_ptr = std::shared_ptr<const server_setup>;
 
 /// The time that a leader puts into the log.
 inline wall_time wall_now(const settings& cfg) {

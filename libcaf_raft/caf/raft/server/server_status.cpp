@@ -72,11 +72,14 @@ void server_state::on(const role_report& msg) {
     value.peers.clear();
     value.leader_uptime.reset();
   }
-  if (value.leader && value.leader != env_.me.id)
+  // Without a leader, other problems matter more.
+  if (value.leader && value.leader != env_.me.id) {
     value.symptoms.is_leader_unreachable
       = roles_.leader().is_unreachable(now_, env_.cfg.election_timeout);
-  if (value.waiting_for.empty() && lacks_group_state(value))
-    value.waiting_for = "the state of the group has not arrived yet";
+    auto is_admitted = admitted_at_ && applied_index_ >= *admitted_at_;
+    if (value.waiting_for.empty() && (!value.last_index || !is_admitted))
+      value.waiting_for = "the state of the group has not arrived yet";
+  }
   for (auto id : others_.connected())
     if (!value.leader && value.waiting_for.empty())
       value.waiting_for = type_conflict_with(id);
@@ -91,19 +94,8 @@ std::string server_state::type_conflict_with(server_id id) const {
   return {};
 }
 
-/// Returns whether only the entries or the snapshot of the leader are missing.
-/// Without a leader, other problems matter more.
-bool server_state::lacks_group_state(const status& value) const {
-  auto is_admitted = admitted_at_ && applied_index_ >= *admitted_at_;
-  return value.leader && value.leader != env_.me.id
-         && (!value.last_index || !is_admitted);
-}
-
 status server_state::status_without_role() const {
   status result;
-  result.group = env_.group;
-  result.id = env_.me.id;
-  result.incarnation = env_.me.incarnation;
   add_own_part(result);
   if (log_) {
     result.term = log_->state.term;
@@ -121,6 +113,9 @@ status server_state::status_without_role() const {
 
 /// Adds what only the server knows, and no role.
 void server_state::add_own_part(status& to) const {
+  to.group = env_.group;
+  to.id = env_.me.id;
+  to.incarnation = env_.me.incarnation;
   to.cluster = cluster_;
   to.types = env_.types;
   to.version = to_string(this_release);

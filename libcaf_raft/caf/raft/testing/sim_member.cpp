@@ -2,6 +2,7 @@
 
 #include "caf/raft/assert.hpp"
 #include "caf/raft/node/node_runtime.hpp"
+#include "caf/raft/server/applier_actor.hpp"
 #include "caf/raft/testing/machine_clock.hpp"
 #include "caf/raft/testing/sim_transport.hpp"
 
