@@ -92,7 +92,7 @@ TEST_CASE("a member that may have moved again is not reported at once") {
   it.announce("new:3");
   it.asked_within(0s);
   it.commit_address("newer:3", 5);
-  CHECK(it.asked_within(moved_members::doubt - 1s).empty());
+  CHECK(it.asked_within(9s).empty());
   SUBCASE("it is still connected") {
     CHECK(it.asked_within(2s).at(0) == to("new:3", 5));
   }

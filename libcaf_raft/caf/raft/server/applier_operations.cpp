@@ -67,7 +67,7 @@ void applier_state::apply(const op::renew_session& x, operation_call& call) {
     call.result.code = errc::session_ended;
 }
 
-void applier_state::apply(const op::close_session& x, operation_call& call) {
+void applier_state::apply(const op::close_session& x, operation_call&) {
   if (ledger_.sessions.close(x.session))
     session_ended(x.session);
 }

@@ -108,7 +108,7 @@ private:
 
 } // namespace
 
-role_actor spawn_candidate(actor_system& sys, role_setup setup) {
+role_actor spawn_candidate(actor_system& sys, const role_setup& setup) {
   return spawn_at<candidate_state>(sys, setup.env->role_place, setup);
 }
 

@@ -200,7 +200,7 @@ private:
 
 } // namespace
 
-role_actor spawn_follower(actor_system& sys, role_setup setup) {
+role_actor spawn_follower(actor_system& sys, const role_setup& setup) {
   return spawn_at<follower_state>(sys, setup.env->role_place, setup);
 }
 

@@ -20,7 +20,7 @@ constexpr timespan notice_delay = std::chrono::milliseconds(10);
 
 } // namespace
 
-role_actor spawn_leader(actor_system& sys, role_setup setup) {
+role_actor spawn_leader(actor_system& sys, const role_setup& setup) {
   return spawn_at<leader_state>(sys, setup.env->role_place, setup);
 }
 

@@ -16,12 +16,12 @@ constexpr size_t max_untold_bytes = 64 << 10;
 
 } // namespace
 
-role_actor spawn_role(actor_system& sys, role_setup setup) {
+role_actor spawn_role(actor_system& sys, const role_setup& setup) {
   if (setup.kind == core::role_kind::follower)
-    return spawn_follower(sys, std::move(setup));
+    return spawn_follower(sys, setup);
   if (setup.kind == core::role_kind::leader)
-    return spawn_leader(sys, std::move(setup));
-  return spawn_candidate(sys, std::move(setup));
+    return spawn_leader(sys, setup);
+  return spawn_candidate(sys, setup);
 }
 
 role_context::role_context(scheduled_actor* self, role_setup setup)

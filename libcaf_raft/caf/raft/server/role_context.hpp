@@ -57,11 +57,11 @@ struct role_setup {
 };
 
 /// Spawns the role of `setup.kind`.
-role_actor spawn_role(actor_system& sys, role_setup setup);
+role_actor spawn_role(actor_system& sys, const role_setup& setup);
 
-role_actor spawn_follower(actor_system& sys, role_setup setup);
-role_actor spawn_candidate(actor_system& sys, role_setup setup);
-role_actor spawn_leader(actor_system& sys, role_setup setup);
+role_actor spawn_follower(actor_system& sys, const role_setup& setup);
+role_actor spawn_candidate(actor_system& sys, const role_setup& setup);
+role_actor spawn_leader(actor_system& sys, const role_setup& setup);
 
 /// The messages that show that their sender leads our term.
 template <class T>

@@ -21,7 +21,6 @@ server_state::server_state(scheduled_actor* self, server_setup_ptr setup)
     forwarded_(env_, roles_, others_),
     subscribers_(self),
     subscriptions_(self, env_),
-    snapshots_(self),
     retention_(rng_(), env_.cfg) {
   auto me = actor_cast<server_actor>(self_);
   waiting_for_ = "the log is being read";
@@ -70,7 +69,7 @@ void server_state::set_timer() {
     // They are refused when the role has ended.
     roles_.is_ending() ? never : forwarded_.next_deadline(),
     shutdown_ ? shutdown_->deadline() : never,
-    moved_.empty() ? never : moved_.next_deadline(now_),
+    moved_.empty() ? never : next_move_report_at(),
     next_proposal_at(),
   });
   if (nearest >= wake_at_)

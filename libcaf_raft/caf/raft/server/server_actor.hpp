@@ -11,10 +11,8 @@
 #include "caf/raft/server/event_subscribers.hpp"
 #include "caf/raft/server/forwarded_commands.hpp"
 #include "caf/raft/server/member_connections.hpp"
-#include "caf/raft/server/moved_members.hpp"
 #include "caf/raft/server/role_host.hpp"
 #include "caf/raft/server/server_setup.hpp"
-#include "caf/raft/server/snapshot_scheduler.hpp"
 #include "caf/raft/server/waiting_clients.hpp"
 
 #include <algorithm>
@@ -138,6 +136,33 @@ private:
     }
   };
 
+  /// The newest snapshot on this member's disk, and the attempts to take one.
+  struct own_snapshots {
+    /// The snapshotter has said what the disk had at the start.
+    bool is_recovered = false;
+    /// Null if there is none.
+    snapshot_head_ptr newest;
+    std::optional<time_point> stored_at;
+    /// Set while a snapshot is being taken.
+    std::optional<time_point> begun_at;
+    /// Why the last attempt has failed, and when it is repeated.
+    std::string problem;
+    std::optional<time_point> retry_at;
+    /// Without the size and the age.
+    snapshot_status history;
+    /// The clients that wait for a snapshot, with their deadlines.
+    std::vector<std::pair<request_snapshot, time_point>> waiting;
+  };
+
+  /// A member has announced another address than the configuration has.
+  struct moved_member {
+    member_seen seen;
+    /// The address in the configuration. Empty if it does not name the member.
+    std::string replaces{};
+    /// Not to be reported before this time.
+    time_point next{};
+  };
+
   // -- turns, and messages of other members -----------------------------------
 
   void turn_ends();
@@ -197,6 +222,10 @@ private:
   bool begin_with_snapshot(role_handoff& first);
   void refuse_machine(index_t log_end) const;
   void take_snapshot_if_due();
+  void have_snapshot(const snapshot_head& head);
+  bool note_stored(const snapshot_head& head);
+  void answer_snapshot_requests(outcome result,
+                                time_point up_to = time_point::max());
   void tell_role_of_snapshot();
 
   // -- tenures and leaders (server_roles.cpp) ---------------------------------
@@ -222,7 +251,9 @@ private:
 
   // -- members (server_membership.cpp) ----------------------------------------
 
+  void compare_addresses();
   void report_moved_members();
+  time_point next_move_report_at() const;
   void tell_removed(server_id id);
   void tell_all_removed();
   void on_removed(index_t at);
@@ -306,7 +337,7 @@ private:
   bool forward_pending_ = false;
   event_subscribers subscribers_;
   applied_subscriptions subscriptions_;
-  snapshot_scheduler snapshots_;
+  own_snapshots snapshots_;
   core::retention retention_;
   /// Questions that no role has answered.
   std::map<ticket, question> questions_;
@@ -331,7 +362,7 @@ private:
   /// The index of the first known committed configuration that names this
   /// incarnation; empty until there is one.
   std::optional<index_t> admitted_at_;
-  moved_members moved_;
+  std::map<server_id, moved_member> moved_;
   /// Why members are ignored until they connect again, for people.
   std::map<member_identity, std::string> type_conflicts_;
   /// The index of the configuration that has removed this member.

@@ -9,42 +9,80 @@ namespace caf::raft {
 
 // -- new addresses ------------------------------------------------------------
 
+// The leader is told of a member that has moved until it has changed the
+// configuration: the member may not know the leader, which does not find it.
+
+/// If the configuration gets yet another address, the member may have moved again,
+/// and its connection may belong to a process that has ended. That is noticed
+/// within this time.
+constexpr timespan doubt_of_address = std::chrono::seconds(10);
+
 void server_state::on(const member_seen& msg) {
-  if (!msg.unformed) {
-    moved_.announced(msg);
-    if (msg.address.empty()) {
-      // It may come back with another program.
-      std::erase_if(announced_, [&](auto& x) {
-        return x.first.id == msg.member.id && x.first != env_.me;
-      });
-      return;
-    }
-    if (committed_.value)
-      moved_.compare(*committed_.value, now_);
-    // The member may have learned of its cluster after its connection was made.
-    tell_removed(msg.member.id);
+  if (msg.unformed)
+    return roles_.tell(msg);
+  if (msg.address.empty()) {
+    // It may come back at another address, or with another program.
+    moved_.erase(msg.member.id);
+    std::erase_if(announced_, [&](auto& x) {
+      return x.first.id == msg.member.id && x.first != env_.me;
+    });
+    return;
   }
+  moved_[msg.member.id] = {msg};
+  compare_addresses();
+  // The member may have learned of its cluster after its connection was made.
+  tell_removed(msg.member.id);
   roles_.tell(msg);
+}
+
+/// Forgets the members whose addresses are in the committed configuration.
+void server_state::compare_addresses() {
+  if (!committed_.value)
+    return;
+  std::erase_if(moved_, [this](auto& x) {
+    auto* known = core::find_member(*committed_.value, x.first);
+    return known != nullptr ? known->address == x.second.seen.address
+                            : core::is_removed(*committed_.value, x.first);
+  });
+  for (auto& [id, x] : moved_) {
+    auto* known = core::find_member(*committed_.value, id);
+    if (known == nullptr || known->address == x.replaces)
+      continue;
+    if (!x.replaces.empty())
+      x.next = now_ + doubt_of_address;
+    x.replaces = known->address;
+  }
 }
 
 void server_state::report_moved_members() {
   auto leader = reachable_leader();
   if (!leader || !committed_.value)
     return;
-  for (auto& x :
-       moved_.take_due(*committed_.value, now_, env_.cfg.election_timeout)) {
+  for (auto& [id, x] : moved_) {
+    if (now_ < x.next || !core::names(*committed_.value, x.seen.member))
+      continue;
+    // The leader may refuse: it changes one thing at a time.
+    x.next = now_ + env_.cfg.election_timeout;
     if (leader == env_.me.id) {
-      roles_.tell(x);
+      roles_.tell(x.seen);
       continue;
     }
     // Refused if the leader knows a newer configuration: that may have a newer
     // address. No client waits for the answer, so it needs no number.
     change wanted{.kind = change_kind::address,
-                  .members = {{x.member.id, x.address}},
+                  .members = {{id, x.seen.address}},
                   .only_at = committed_.index};
     others_.send(leader, request_change{env_.me, roles_.term(), request_id{},
                                         std::move(wanted)});
   }
+}
+
+time_point server_state::next_move_report_at() const {
+  auto result = time_point::max();
+  for (auto& [id, x] : moved_)
+    if (x.next > now_)
+      result = std::min(result, x.next);
+  return result;
 }
 
 // -- from the log -------------------------------------------------------------
@@ -58,8 +96,7 @@ void server_state::on(const members_known& msg) {
     admitted_at_ = committed_.index;
   post(self_, env_.node,
        configuration_known{env_.group, msg.newest, msg.committed});
-  if (committed_.value)
-    moved_.compare(*committed_.value, now_);
+  compare_addresses();
   // The leader that removed them may have ended before it told them.
   if (is_new)
     tell_all_removed();

@@ -22,7 +22,7 @@ bool is_alone(const core::raft_state& state) {
 // -- tenures ------------------------------------------------------------------
 
 void server_state::begin() {
-  if (roles_.is_running() || !log_ || !initial_ || !snapshots_.is_recovered())
+  if (roles_.is_running() || !log_ || !initial_ || !snapshots_.is_recovered)
     return;
   waiting_for_.clear();
   auto first = std::make_shared<role_handoff>();
@@ -76,7 +76,7 @@ void server_state::start_role(next_tenure next) {
   if (shutdown_)
     shutdown_->has_no_successor = false;
   own_ = {};
-  roles_.start(std::move(next), snapshots_.newest(), others_, rng_());
+  roles_.start(std::move(next), snapshots_.newest, others_, rng_());
   // Repeat what earlier roles were told, then deliver what has arrived between
   // two roles.
   tell_role_of_snapshot();

@@ -91,7 +91,8 @@ void server_state::finish() {
   open_.close();
   clients_.answer(open_.take_ended(), committed_);
   forwarded_.refuse_all();
-  snapshots_.close();
+  answer_snapshot_requests(
+    {.id = {}, .code = errc::rejected, .text = "this member is stopping"});
   subscriptions_.close();
   end_last_role();
   auto listeners = std::move(shutdown_->listeners);

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
 #include <utility>
 
 // The snapshots of a member: when one is taken, and what follows when one has
@@ -11,18 +12,26 @@
 
 namespace caf::raft {
 
+/// How soon a failed snapshot is tried again. Retries continue while nothing
+/// can be written, since a snapshot frees space in the log.
+constexpr auto snapshot_retry_interval = std::chrono::seconds(10);
+
 // -- at the start -------------------------------------------------------------
 
 void server_state::on(const snapshot_recovered& msg) {
   if (!msg.newest)
     return fail(msg.newest.error());
-  snapshots_.recovered(*msg.newest, msg.age);
+  snapshots_.is_recovered = true;
+  if (auto& head = *msg.newest)
+    snapshots_.newest = std::make_shared<const snapshot_head>(*head);
+  if (msg.age)
+    snapshots_.stored_at = now_ - *msg.age;
   begin();
 }
 
 bool server_state::begin_with_snapshot(role_handoff& first) {
   auto& state = first.state;
-  auto& head = snapshots_.newest();
+  auto& head = snapshots_.newest;
   auto base = state.log.base();
   if (base.index && (!head || head->last.index < base.index)) {
     fail({errc::storage_failed,
@@ -56,7 +65,7 @@ bool server_state::begin_with_snapshot(role_handoff& first) {
       subscriptions_.distrust_log(head->last.index);
     }
     state.installing = write_id{};
-    snapshots_.have(*head);
+    have_snapshot(*head);
   }
   first.released = std::max(first.released, state.commit_index);
   post(self_, applier_, std::move(order));
@@ -78,40 +87,92 @@ void server_state::refuse_machine(index_t log_end) const {
 // -- taking a snapshot --------------------------------------------------------
 
 void server_state::on(const request_snapshot& msg) {
-  snapshots_.add(msg, deadline_of(msg.time_left));
-  auto& newest = snapshots_.newest();
-  if (newest && !snapshots_.is_under_way()
-      && newest->last.index == applied_index_)
-    snapshots_.have(*newest);
+  auto deadline = deadline_of(msg.time_left);
+  snapshots_.waiting.emplace_back(msg, deadline);
+  wake_at(self_, deadline, snapshot_wake{});
+  auto& newest = snapshots_.newest;
+  if (newest && !snapshots_.begun_at && newest->last.index == applied_index_)
+    have_snapshot(*newest);
   take_snapshot_if_due();
 }
 
 void server_state::on(snapshot_wake) {
-  snapshots_.expire();
+  auto* text = "the snapshot was not durable in time; it may still complete";
+  answer_snapshot_requests(
+    {.id = {}, .code = errc::outcome_unknown, .text = text}, now_);
   take_snapshot_if_due();
 }
 
+/// All clients that wait are answered when this snapshot ends.
 void server_state::take_snapshot_if_due() {
   auto is_urgent = disk_space_.is_short && retention_.would_free_space();
-  if (!snapshots_.begin_if_due(is_urgent || retention_.is_due()))
+  auto is_due = snapshots_.retry_at ? now_ >= *snapshots_.retry_at
+                                    : is_urgent || retention_.is_due();
+  if (snapshots_.begun_at || (snapshots_.waiting.empty() && !is_due))
     return;
+  snapshots_.begun_at = now_;
+  snapshots_.retry_at.reset();
   retention_.begun();
   post(self_, applier_, take_snapshot{});
 }
 
 void server_state::on(const snapshot_taken& msg) {
-  snapshots_.ended(msg.head);
-  if (msg.head)
+  auto begun_at = std::exchange(snapshots_.begun_at, std::nullopt);
+  if (msg.head) {
+    ++snapshots_.history.taken;
+    snapshots_.history.last_duration = now_ - begun_at.value_or(now_);
+    have_snapshot(*msg.head);
     retention_.taken(msg.head->size);
-  if (msg.head && snapshots_.stored(*msg.head))
-    tell_role_of_snapshot();
+    if (note_stored(*msg.head))
+      tell_role_of_snapshot();
+    return take_snapshot_if_due();
+  }
+  auto& reason = msg.head.error();
+  if (reason.code != errc::rejected) {
+    ++snapshots_.history.failed;
+    snapshots_.problem = reason.text;
+    snapshots_.retry_at = now_ + snapshot_retry_interval;
+    wake_at(self_, *snapshots_.retry_at, snapshot_wake{});
+  }
+  answer_snapshot_requests(
+    {.id = {}, .code = reason.code, .text = reason.text});
   take_snapshot_if_due();
+}
+
+/// There is a snapshot of the present state: answers all waiting clients, unless
+/// the first release has taken it. It is then taken again for them, since it lacks
+/// the bounds of nested types.
+void server_state::have_snapshot(const snapshot_head& head) {
+  snapshots_.problem.clear();
+  if (!head.is_of_first_release)
+    answer_snapshot_requests({.id = {}, .entry = head.last});
+}
+
+/// A snapshot is on disk, our own or that of another member.
+/// @returns False if there is a newer one.
+bool server_state::note_stored(const snapshot_head& head) {
+  if (snapshots_.newest && head.last.index < snapshots_.newest->last.index)
+    return false;
+  snapshots_.newest = std::make_shared<const snapshot_head>(head);
+  snapshots_.stored_at = now_;
+  return true;
+}
+
+/// Answers the clients whose deadline is at or before `up_to`.
+void server_state::answer_snapshot_requests(outcome result, time_point up_to) {
+  std::erase_if(snapshots_.waiting, [&](const auto& x) {
+    auto& [request, deadline] = x;
+    result.id = request.id;
+    if (deadline <= up_to)
+      post(self_, request.reply_to, result);
+    return deadline <= up_to;
+  });
 }
 
 /// Tells the role of a snapshot only after the state machine has applied all
 /// entries that it covers: the role may then remove these entries from the log.
 void server_state::tell_role_of_snapshot() {
-  auto& newest = snapshots_.newest();
+  auto& newest = snapshots_.newest;
   is_snapshot_untold_ = newest && newest->last.index > applied_index_;
   if (roles_.is_running() && newest && !is_snapshot_untold_)
     roles_.tell(snapshot_stored{newest});
@@ -122,7 +183,7 @@ void server_state::tell_role_of_snapshot() {
 void server_state::on(const chunk_received& msg) {
   // Note a newer snapshot even if it is never installed: it has replaced the
   // older one on disk.
-  if (msg.complete && snapshots_.stored(*msg.head))
+  if (msg.complete && note_stored(*msg.head))
     is_snapshot_untold_ = true;
   roles_.tell(msg);
 }
@@ -142,7 +203,7 @@ void server_state::on(const snapshot_loaded& msg) {
   applied_index_ = std::max(applied_index_, msg.head->last.index);
   subscriptions_.applied(applied_index_, msg.voids);
   open_.applied(msg.head->last.index, {});
-  snapshots_.have(*msg.head);
+  have_snapshot(*msg.head);
   retention_.begun_after(msg.head->size);
   tell_role_of_snapshot();
 }

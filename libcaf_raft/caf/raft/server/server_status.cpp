@@ -126,7 +126,11 @@ void server_state::add_own_part(status& to) const {
   to.leader_changes = leader_changes_;
   to.open_requests = open_.size();
   to.open_bytes = open_.size_in_bytes();
-  to.snapshot = snapshots_.describe(now_);
+  to.snapshot = snapshots_.history;
+  if (snapshots_.newest)
+    to.snapshot.size = snapshots_.newest->size;
+  if (snapshots_.newest && snapshots_.stored_at)
+    to.snapshot.age = now_ - *snapshots_.stored_at;
   if (env_.certificate)
     to.certificate = env_.certificate();
   if (env_.list_problem && to.role == role_name::leader)
@@ -143,8 +147,8 @@ void server_state::add_symptoms(symptoms& to) const {
   if (auto oldest = open_.oldest())
     to.oldest_request = now_ - *oldest;
   to.query_runs = open_.busy_for(now_);
-  to.takes_snapshot = snapshots_.is_under_way();
-  to.snapshot_problem = snapshots_.problem();
+  to.takes_snapshot = snapshots_.begun_at.has_value();
+  to.snapshot_problem = snapshots_.problem;
 }
 
 void server_state::report(ticket id, const status& value) {
