@@ -355,3 +355,29 @@ TEST_CASE("a log actor that stops stores all queued writes") {
   CHECK(f.stored() == 2);
   CHECK(owner.take<stopped>().size() == 1);
 }
+
+TEST_CASE("a group is dropped after its writes, and hears nothing afterwards") {
+  fixture f;
+  collector<stopped> listener{f.sys.system()};
+  f.begin();
+  f.enqueue(100);
+  post_from_outside(f.log, drop_group{group, listener.as<stop_listener>()});
+  f.disk->meanwhile = [&] { CHECK(listener.take<stopped>().empty()); };
+  f.run();
+  CHECK(f.notes() == "cs");
+  CHECK(listener.take<stopped>().size() == 1);
+  f.server.take<disk_space>();
+  f.disk->wanted *= 2;
+  f.tell(f.log, wake{});
+  CHECK(f.server.take<disk_space>().empty());
+}
+
+TEST_CASE("only a new group is told of the space when it starts") {
+  fixture f;
+  f.begin();
+  f.server.take<disk_space>();
+  collector<recovered, term_stored, disk_space> other{f.sys.system()};
+  f.tell(f.log, recover_group{group_id{2}, 0, other.as<log_client>()});
+  CHECK(f.server.take<disk_space>().empty());
+  CHECK(other.take<disk_space>().at(0).free_space == f.disk->wanted);
+}

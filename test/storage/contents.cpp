@@ -33,6 +33,8 @@ log_base random_base(const contents::log& log, hard_state& state,
 log_write random_write(group_id to, contents::log log, generator& numbers) {
   // Keeps the files small, since some tests copy them again and again.
   constexpr size_t long_log = 120;
+  if (numbers.one_in(60))
+    return dropping(to);
   log_write result;
   result.group = to;
   auto state = log.state;
@@ -84,6 +86,10 @@ void contents::log::begin_after(const log_base& new_base) {
 
 void contents::apply(std::span<const log_write> batch) {
   for (auto& x : batch) {
+    if (x.drops) {
+      groups.erase(x.group);
+      continue;
+    }
     auto& log = groups[x.group];
     if (x.state)
       log.state = *x.state;
@@ -109,30 +115,29 @@ bool same(const contents& x, const contents& y) {
 result_of<contents> contents_of(storage::log_store& store) {
   contents result;
   result.cluster = store.owner().cluster;
-  for (uint64_t i = 1; i <= max_group; ++i) {
-    auto log = store.recover(group_id{i}, all);
+  for (auto id : store.groups()) {
+    auto log = store.recover(id, all);
     if (!log)
       return log.error();
-    if (log->state == hard_state{} && log->last_index == index_t{})
-      continue;
     contents::log found{log->state,
                         {log->base, log->base_configuration,
                          log->base_configuration_index},
                         std::move(log->recent)};
     if (found.last() != log->last_index)
       return failure{errc::storage_failed, "some entries are missing"};
-    result.groups.emplace(group_id{i}, std::move(found));
+    result.groups.emplace(id, std::move(found));
   }
   return result;
 }
 
-std::vector<log_write> random_batch(const contents& now, generator& numbers) {
+std::vector<log_write> random_batch(const contents& now, generator& numbers,
+                                    uint64_t groups) {
   std::vector<log_write> result;
   auto next = now;
   auto count = numbers.one_in(3) ? numbers.below(max_group) + 2 : 1;
   for (uint64_t i = 0; i < count; ++i) {
     // Some groups have several writes.
-    auto to = group_id{numbers.below(max_group) + 1};
+    auto to = group_id{numbers.below(groups) + 1};
     result.push_back(random_write(to, next.groups[to], numbers));
     next.apply(std::span{&result.back(), 1});
   }

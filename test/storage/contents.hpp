@@ -40,7 +40,8 @@ result_of<contents> contents_of(storage::log_store& store);
 
 /// Returns a random batch that servers might write next: new entries for
 /// several groups, new terms and votes, other entries in place of conflicting
-/// ones, and new bases, which the log has or does not have.
-std::vector<log_write> random_batch(const contents& now, generator& numbers);
+/// ones, new bases, which the log has or does not have, and ends of groups.
+std::vector<log_write> random_batch(const contents& now, generator& numbers,
+                                    uint64_t groups = max_group);
 
 } // namespace caf::raft::test

@@ -264,7 +264,7 @@ TEST_CASE_FIXTURE(examined_directory, "a newer format is no damage") {
     txn.put(txn.main_table(), format_key, seal(format_key, format_version + 1));
     txn.commit();
   }
-  CHECK_THROWS_WITH(look(), doctest::Contains("it has format 3"));
+  CHECK_THROWS_WITH(look(), doctest::Contains("it has format 4"));
 }
 
 TEST_CASE_FIXTURE(examined_directory,

@@ -61,6 +61,7 @@ storage::store_settings settings_for(const std::string& directory) {
   result.codec = plain_codec();
   result.map_size = size_t{1} << 30;
   result.reserve_bytes = 0;
+  result.own_tables = 1;
   auto* on = std::getenv("CAF_RAFT_TEST_JOURNAL");
   return on != nullptr && std::strcmp(on, "1") == 0 ? with_journal(result)
                                                     : result;
@@ -135,6 +136,12 @@ log_write truncating(uint64_t from, entries xs) {
 log_write with_state(uint64_t term, uint64_t vote, group_id to) {
   auto result = appending({}, to);
   result.state = hard_state{term_t{term}, server_id{vote}};
+  return result;
+}
+
+log_write dropping(group_id which) {
+  auto result = appending({}, which);
+  result.drops = true;
   return result;
 }
 

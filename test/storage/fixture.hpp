@@ -50,7 +50,7 @@ configuration_ptr voters(std::initializer_list<uint64_t> ids);
 
 /// Settings of server 1: a small store without reserved space. It has no
 /// journal, unless CAF_RAFT_TEST_JOURNAL=1 asks for one: some test files run
-/// both ways.
+/// both ways. Only its first group has a table of its own.
 storage::store_settings settings_for(const std::string& directory);
 
 /// So small that it wraps around often.
@@ -93,6 +93,8 @@ log_write appending(entries xs, group_id to = group);
 log_write truncating(uint64_t from, entries xs = {});
 
 log_write with_state(uint64_t term, uint64_t vote, group_id to = group);
+
+log_write dropping(group_id which);
 
 entry_id id_of(uint64_t term, uint64_t index);
 

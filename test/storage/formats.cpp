@@ -62,3 +62,19 @@ TEST_CASE("small records and the journal have the layout of format 2") {
   auto checksum = read_as<uint32_t>(xs.front().record());
   CHECK(record("state.1") == numbers{8, 2, 5, 21, checksum});
 }
+
+TEST_CASE("the shared table has the layout of format 3") {
+  temp_dir dir;
+  auto settings = settings_for(dir.path());
+  settings.own_tables = 0;
+  auto xs = make_entries(1, 5, 1, 8);
+  put(*open_store(settings), appending(xs, group_id{7}));
+  auto env = open_as_tool(dir, MDB_RDONLY);
+  lmdb::transaction txn{env, lmdb::transaction::access::read};
+  auto format = txn.get(txn.main_table(), "format")->subspan(checksum_size);
+  CHECK(numbers_in(format) == numbers{3});
+  lmdb::cursor at{txn, *txn.open_table("logs", false)};
+  REQUIRE(at.move(MDB_FIRST));
+  CHECK(numbers_in(at.key()) == numbers{1, 7});
+  CHECK(as_text(at.value()) == as_text(xs.front().record()));
+}

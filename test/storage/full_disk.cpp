@@ -103,7 +103,7 @@ TEST_CASE_FIXTURE(fixture, "a thousand groups leave space for commands") {
   settings.reserve_bytes = 8 * MiB;
   auto store = open_store(settings);
   std::vector<log_write> first;
-  for (uint64_t id = 1; id <= settings.max_groups; ++id)
+  for (uint64_t id = 1; id <= 1024; ++id)
     first.push_back(appending(make_entries(1, 1, 1), group_id{id}));
   REQUIRE(store->commit(first));
   CHECK(store->groups().size() == 1024);

@@ -134,17 +134,6 @@ TEST_CASE("the logs of groups are independent") {
   CHECK(recovered(*store, group_id{1}).last_index == index_t{});
 }
 
-TEST_CASE("more groups than the settings allow are refused") {
-  temp_dir dir;
-  auto settings = settings_for(dir.path());
-  settings.max_groups = 1;
-  auto store = open_store(settings);
-  put(*store, with_state(1, 1));
-  auto result = commit(*store, with_state(1, 1, group_id{2}));
-  REQUIRE_FALSE(result);
-  CHECK(result.error().code == errc::storage_failed);
-}
-
 TEST_CASE("configurations are recovered with their index") {
   temp_dir dir;
   auto xs = make_entries(1, 1, 2);

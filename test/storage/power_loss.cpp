@@ -53,11 +53,12 @@ const std::map<char, std::string> names{
   {'k', "good"},  {'l', "that lost something"}, {'r', "refused"},
   {'w', "wrong"}, {'x', "that crashed"},        {'h', "that hung"}};
 
-/// The same with another journal and reserve, which may change at each start.
+/// The same with another journal, reserve and number of tables, which may change at each start.
 store_settings with_other_options(store_settings xs, generator& numbers) {
   constexpr std::array<size_t, 3> journals{0, small_journal, 2 * small_journal};
   xs.journal_bytes = journals[numbers.below(journals.size())];
   xs.reserve_bytes = numbers.below(3) << 20;
+  xs.own_tables = static_cast<unsigned>(numbers.below(max_group + 1));
   return xs;
 }
 

@@ -1,5 +1,6 @@
 #include "caf/raft/storage/directory.hpp"
 
+#include "counting_io.hpp"
 #include "fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -79,4 +80,26 @@ TEST_CASE_FIXTURE(typed_directory, "a version stays as it is, and the next one "
   // The way back, before the group has switched.
   CHECK(start(first).empty());
   CHECK(start(first + second + " state\n  double\n").empty());
+}
+
+TEST_CASE_FIXTURE(typed_directory, "groups with the same types share a file") {
+  auto keep = [&](uint64_t id, const std::string& commands) {
+    return storage::keep_types(dir.path(), group_id{id},
+                               "machine m\n commands\n" + commands, true,
+                               group_id{7});
+  };
+  CHECK(start("  integer a\n").empty());
+  {
+    test::flush_recorder flushes;
+    test::hooked hook{flushes};
+    CHECK(keep(8, "  integer a\n"));
+    CHECK(flushes.paths.empty());
+  }
+  CHECK(std::filesystem::equivalent(dir / "7.types", dir / "8.types"));
+  CHECK(keep(9, "  double a\n"));
+  CHECK_FALSE(keep(9, "  integer a\n"));
+  // A change for one group leaves the other alone.
+  CHECK(start("  integer a\n  string b\n").empty());
+  CHECK(keep(8, "  integer a\n  double b\n"));
+  CHECK_FALSE(start("  integer a\n  double b\n").empty());
 }

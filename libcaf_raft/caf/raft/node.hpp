@@ -58,10 +58,8 @@ struct node_settings {
   /// The largest size of the log, in bytes of address space.
   size_t map_bytes = size_t{64} << 30;
   /// How many groups the directory can hold, including those that are not
-  /// running. Can be raised at the next start. Each group costs memory, disk
-  /// space and time even when it is idle: run a test first if you need more
-  /// than a few hundred.
-  unsigned max_groups = 1024;
+  /// running. Only a guard against mistakes: a higher limit costs nothing.
+  unsigned max_groups = 1'000'000;
   /// The seed of all random choices. Zero means a random seed.
   uint64_t seed = 0;
   log_sink log{};

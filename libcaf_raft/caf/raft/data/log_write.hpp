@@ -43,6 +43,9 @@ struct log_write {
   /// removed (installation of a snapshot, §5.2). Never lower than the present
   /// base.
   std::optional<log_base> base{};
+  /// Removes the group with its term, vote and entries. Such a write contains
+  /// nothing else.
+  bool drops = false;
 };
 
 namespace detail {

@@ -129,6 +129,15 @@ struct bootstrap_cluster {
   bootstrap_client reply_to;
 };
 
+/// Removes a stopped group for good: the log actor its term, vote and entries, the
+/// snapshotter its snapshots and types. Each answers when that is durable, also if
+/// it does not know the group. Ask the snapshotter only after the log actor has
+/// answered: a log without its snapshot counts as damage after a crash.
+struct drop_group {
+  group_id group;
+  stop_listener reply_to;
+};
+
 /// Stops the log actor once all writes that it has received are durable.
 struct stop_log {
   stop_listener reply_to;
@@ -142,7 +151,7 @@ struct sync_if_idle {};
 
 using log_actor
   = receiver_of<recover_group, report_stored, store, bootstrap_cluster, drain,
-                sync_if_idle, wake, stop_log>;
+                sync_if_idle, wake, drop_group, stop_log>;
 
 /// The answer to `read_log`.
 struct log_read {
@@ -170,7 +179,7 @@ using log_reader_actor = receiver_of<read_log, stop>;
 
 using snapshotter_actor
   = receiver_of<recover_snapshot, begin_snapshot, write_chunk, abandon_snapshot,
-                receive_chunk, read_chunk, dispose, wake, stop>;
+                receive_chunk, read_chunk, drop_group, dispose, wake, stop>;
 
 // -- peers and connections ----------------------------------------------------
 

@@ -37,6 +37,10 @@ constexpr size_t free_space_step = 1 << 20;
 /// used up, for the entries of elections.
 constexpr size_t small_space_step = 64 << 10;
 
+/// News of the disk cost a message to each group. With many groups, they must
+/// concern so many bytes for each, so that a commit costs only what it writes.
+constexpr size_t bytes_for_a_message = 256;
+
 /// The disk counts as full if less than this is reserved and no more can be, in
 /// bytes.
 constexpr size_t full_below = 3 << 20;
@@ -82,8 +86,8 @@ public:
     post(self_, msg.server, recovered{std::move(content)});
     // Reserve space first, so that the first writes are not refused.
     reclaim_up_to(enough_space);
-    reported_space_ = 0;
-    report_free_space();
+    if (!report_free_space())
+      post(self_, msg.server, space_report(store_->free_space()));
     post_self(self_, sync_if_idle{});
   }
 
@@ -99,6 +103,12 @@ public:
     auto term = x.state ? x.state->term : term_t{};
     receipts_.push_back({x.group, x.number, msg.since, term});
     queue_.push_back(std::move(x));
+    drain_soon();
+  }
+
+  void on(const drop_group& msg) {
+    receipts_.push_back({msg.group, {}, {}, {}, msg.reply_to});
+    queue_.push_back({msg.group, {}, {}, {}, {}, {}, /* drops */ true});
     drain_soon();
   }
 
@@ -165,6 +175,8 @@ private:
     time_point since;
     /// None if it contains neither a term nor a vote.
     term_t term;
+    /// Set if the write drops the group.
+    std::optional<stop_listener> dropped{};
     /// Its commit, as `log_store::durable_commits` counts; zero while it is
     /// queued.
     uint64_t commit = 0;
@@ -199,7 +211,8 @@ private:
       sync();
     if (failed_)
       return false;
-    if (auto size = storage::appended_bytes(batch); size >= large_batch)
+    if (auto size = storage::appended_bytes(batch);
+        size >= worth_telling(large_batch))
       tell_space(space, size);
     if (!is_stored(store_->commit(batch)))
       return false;
@@ -248,6 +261,11 @@ private:
       auto& sum = sums.try_emplace(x.group, x).first->second;
       sum.number = x.number;
       sum.term = std::max(sum.term, x.term);
+      if (x.dropped) {
+        sums.erase(x.group);
+        groups_.erase(x.group);
+        post(self_, *x.dropped, stopped{});
+      }
       receipts_.pop_front();
     }
     for (auto& [group, sum] : sums) {
@@ -259,7 +277,6 @@ private:
              term_stored{durability_witness::make(sum.term)});
       post(self_, client.role, log_stored{*client.stored, sum.since});
     }
-    report_free_space();
   }
 
   /// Like `succeeded`, but after `no_space` the caller's work is tried again.
@@ -315,7 +332,12 @@ private:
       succeeded(store_->sync());
   }
 
-  void report_free_space() {
+  size_t worth_telling(size_t bytes) const {
+    return std::max(bytes, groups_.size() * bytes_for_a_message);
+  }
+
+  /// @returns Whether there was a change, and all groups were told.
+  bool report_free_space() {
     auto space = store_->free_space();
     auto was_full = is_full_;
     if (space < full_below && space_is_all_ && !was_full) {
@@ -328,21 +350,25 @@ private:
       say_.info("the disk has free space again");
     }
     auto [less, more] = std::minmax(space, reported_space_);
-    auto step = is_short_ ? small_space_step : free_space_step;
+    auto step = is_short_ ? small_space_step : worth_telling(free_space_step);
     auto was_short = std::exchange(is_short_,
                                    space < enough_space && space_is_all_);
     if (more - less < step && was_full == is_full_ && was_short == is_short_)
-      return;
+      return false;
     reported_space_ = space;
     tell_space(space);
+    return true;
+  }
+
+  disk_space space_report(size_t space, size_t about_to_write = 0) const {
+    auto last = is_blocked_ ? 0 : space - std::min(space, small_space_step);
+    return {space, is_full_ ? disk_is_full : "", about_to_write, is_short_,
+            last};
   }
 
   void tell_space(size_t space, size_t about_to_write = 0) {
-    auto problem = is_full_ ? disk_is_full : "";
-    auto last = is_blocked_ ? 0 : space - std::min(space, small_space_step);
     for (auto& [group, client] : groups_)
-      post(self_, client.server,
-           disk_space{space, problem, about_to_write, is_short_, last});
+      post(self_, client.server, space_report(space, about_to_write));
   }
 
   scheduled_actor* self_;

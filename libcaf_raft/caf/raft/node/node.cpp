@@ -153,7 +153,6 @@ storage::store_settings disk_of(const node_settings& cfg,
           .codec = {&wire::encode_configuration, &wire::decode_configuration},
           .map_size = cfg.map_bytes,
           .reserve_bytes = cfg.reserve_bytes,
-          .max_groups = cfg.max_groups,
           .journal_bytes = cfg.journal_bytes,
           .max_log_bytes = cfg.max_log_bytes};
 }
@@ -256,6 +255,8 @@ struct node::impl {
   std::map<group_id, std::shared_ptr<detail::handle_id>> handles{};
   /// Groups that the data directory contains, or will contain.
   std::set<group_id> stored_groups{};
+  /// For each description of types, the group that was last started with it.
+  std::map<std::string, group_id> newest_with_types{};
   /// Reads the certificate again when it changes.
   std::optional<repeated_task> certificate_task{};
   /// Counts down when all state machines are destroyed, and when the ports and
@@ -293,6 +294,9 @@ struct node::impl {
       return snapshots.error();
     auto stored = (*store)->groups();
     stored_groups.insert(stored.begin(), stored.end());
+    // A crash may have left only the snapshot of a group that was being dropped.
+    for (auto& x : storage::list_snapshots(cfg.data_dir))
+      stored_groups.insert(x.first);
     warn_of_wildcards(cfg, say);
     auto runtime = runtime_settings_of(cfg, say, rng());
     address = cfg.listen.empty() ? runtime.node.address : cfg.listen;
@@ -436,8 +440,10 @@ result_of<group_actor> node::spawn_group(const machine_factory& make,
     .group = group, .cfg = std::move(cfg), .machine = make()};
   if (auto ok = check_versions(setup); !ok)
     return ok.error();
-  if (auto ok = storage::keep_types(impl_->cfg.data_dir, group, setup.types(),
-                                    stored.contains(group));
+  auto types = setup.types();
+  auto like = std::exchange(impl_->newest_with_types[types], group);
+  if (auto ok = storage::keep_types(impl_->cfg.data_dir, group, types,
+                                    stored.contains(group), like);
       !ok)
     return ok.error();
   if (!setup.machine->quick())

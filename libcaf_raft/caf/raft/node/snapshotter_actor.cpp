@@ -156,6 +156,14 @@ public:
 
   // -- freeing memory and space -----------------------------------------------
 
+  void on(const drop_group& msg) {
+    groups_.erase(msg.group);
+    if (auto ok = store_->drop(msg.group); !ok)
+      return fatal_(ok.error());
+    free_soon();
+    post(self_, msg.reply_to, stopped{});
+  }
+
   void on(const dispose&) {
     // Destroys its content on this thread.
   }

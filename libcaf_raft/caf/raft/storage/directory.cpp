@@ -161,9 +161,7 @@ std::optional<std::string> read_distrust(const std::string& directory) {
   auto path = fs::path{directory} / distrust_file;
   if (!fs::exists(path))
     return std::nullopt;
-  bytes text(4096);
-  text.resize(file::open(path, O_RDONLY).read_at(0, text));
-  return path.string() + " says: " + std::string{as_text(text)};
+  return path.string() + " says: " + read_whole(path).substr(0, 4096);
 }
 
 void begin_setting_aside(const std::string& directory) {
@@ -202,7 +200,8 @@ uint64_t finish_setting_aside(const std::string& directory) {
 }
 
 result_of<done> keep_types(const std::string& directory, group_id group,
-                           const std::string& types, bool has_data) {
+                           const std::string& types, bool has_data,
+                           group_id like) {
   auto result = guarded([&]() -> result_of<done> {
     auto path = fmt::format("{}/{}.types", directory, group.value);
     auto found = read_whole(path);
@@ -220,6 +219,10 @@ result_of<done> keep_types(const std::string& directory, group_id group,
                     group.value, path, conflict)};
     auto wanted = detail::merge_types(stored, types);
     if (wanted == found)
+      return done{};
+    auto twin = fmt::format("{}/{}.types", directory, like.value);
+    if (found.empty() && read_whole(twin) == wanted
+        && link(twin.c_str(), path.c_str()) == 0)
       return done{};
     if (wanted.empty())
       fs::remove(path);

@@ -79,9 +79,14 @@ uint64_t finish_setting_aside(const std::string& directory);
 /// @param types     See `state_machine::describe_types`. If empty, the stored
 ///                  description is removed: it could become wrong.
 /// @param has_data  Whether the group has ever stored anything.
+/// @param like      A group that is likely to have the same description. If it
+///                  does, a new group only gets a link to that file, which costs
+///                  no block and no flush. A link that a power failure takes is
+///                  made again at the next start.
 /// @returns `invalid_argument` if the machine would misread the data. Nothing
 ///          was changed then.
 result_of<done> keep_types(const std::string& directory, group_id group,
-                           const std::string& types, bool has_data);
+                           const std::string& types, bool has_data,
+                           group_id like = {});
 
 } // namespace caf::raft::storage

@@ -60,12 +60,25 @@ public:
     attempt(log_path_, [&] {
       log_.emplace(open(log_path_, nullptr));
       log_->read_main([&](bytes_view key, bytes_view value) {
-        read_record(as_text(key), value);
+        records_.add(as_text(key), value, codec_);
       });
-      auto expected = (has_journal_record_ ? 4 : 3) + 3 * groups.size();
-      if (records_ != expected && damage.empty())
-        throw storage::damage("records are missing");
+      if (damage.empty())
+        records_.check(log_->commit());
     });
+    owner = records_.owner;
+    for (auto& [id, log] : records_.groups) {
+      auto& group = group_for(id);
+      auto name = records_.table_of(id);
+      if (records_.tables.contains(name))
+        group.table = records_.tables[name];
+      group.section = name == shared_key ? id.value : 0;
+      group.summary.base = group.summary.last = log.base.id;
+      if (log.base.members)
+        group.summary.configurations
+          = {{log.base.members_index, log.base.members}};
+      group.summary.term = log.state.promise.term;
+      group.summary.written = log.state.last.index;
+    }
   }
 
   void read_snapshots() {
@@ -81,11 +94,12 @@ public:
   }
 
   void read_journal() {
-    if (mark_.ring == 0)
+    auto mark = records_.mark.value_or(journal_mark{});
+    if (mark.ring == 0)
       return;
     attempt(directory_ + "/journal", [&] {
-      tail_journal journal{directory_, mark_.ring, tail_journal::access::read};
-      auto found = journal.examine(mark_.taken);
+      tail_journal journal{directory_, mark.ring, tail_journal::access::read};
+      auto found = journal.examine(mark.taken);
       remarks = std::move(found.remarks);
       std::vector<log_write> writes;
       for (auto& x : found.batches)
@@ -172,33 +186,6 @@ private:
     return {std::move(data), report};
   }
 
-  void read_record(std::string_view key, bytes_view value) {
-    if (auto id = group_of(base_prefix, key)) {
-      auto base = decode_base(key, value, codec_);
-      auto& group = group_for(*id).summary;
-      group.base = group.last = base.id;
-      if (base.members)
-        group.configurations = {{base.members_index, base.members}};
-    } else if (auto id = group_of(log_prefix, key)) {
-      group_for(*id).table.assign(value.begin(), value.end());
-    } else if (auto id = group_of(state_prefix, key)) {
-      auto& state = states_[*id] = unseal<group_state>(key, value).body;
-      group_for(*id).summary.term = state.promise.term;
-      group_for(*id).summary.written = state.last.index;
-    } else if (key == format_key) {
-      decode_format(value);
-    } else if (key == identity_key) {
-      owner = decode_identity(value, codec_);
-    } else if (key == journal_key) {
-      mark_ = unseal<journal_mark>(key, value).body;
-      has_journal_record_ = true;
-    } else if (key != commit_key
-               || unseal<uint64_t>(key, value).body != log_->commit()) {
-      throw storage::damage("it has an unknown or outdated record");
-    }
-    ++records_;
-  }
-
   void read_snapshot(examined_group& group) {
     auto before = findings_;
     auto pages = open(group.snapshot_path, &group);
@@ -245,7 +232,7 @@ private:
 
   /// @param covered The entries up to this one are known to be committed.
   void read_log(examined_group& group, index_t covered, index_t& done) {
-    auto& state = states_[group.summary.group];
+    auto& state = records_.groups[group.summary.group].state;
     auto name = [&](index_t first, index_t last, const char* problem) {
       auto which = first == last
                      ? "entry " + to_string(first)
@@ -284,7 +271,8 @@ private:
     };
     reading_ = &group;
     if (!group.table.empty())
-      log_->read_table(group.table, visit, is_all ? 0 : next.value);
+      log_->read_table(group.table, visit,
+                       {is_all ? 0 : next.value, group.section});
     reading_ = nullptr;
     if (next <= state.last.index)
       name(next, state.last.index, "cannot be read");
@@ -318,12 +306,9 @@ private:
   configuration_codec codec_;
   const std::function<bool(size_t)>* go_on_;
   std::optional<lmdb_pages> log_;
-  journal_mark mark_;
-  bool has_journal_record_ = false;
-  std::map<group_id, group_state> states_;
+  main_records records_;
   /// The group whose entries are being read.
   examined_group* reading_ = nullptr;
-  size_t records_ = 0;
   size_t findings_ = 0;
 };
 
@@ -389,13 +374,13 @@ void read_examined(const std::string& directory, const examined_group& group,
     // The examination has reported the damage outside of this range.
     lmdb_pages log{file::open(directory + "/log/data.mdb", O_RDONLY),
                    [](auto&) {}};
-    log.read_table(
-      group.table,
-      [&](bytes_view key, bytes_view record) {
-        if (index_t index{read_as<uint64_t>(key)}; index < group.journal_from)
-          give(index, record);
-      },
-      first.value);
+    log.read_table(group.table,
+                   [&](bytes_view key, bytes_view record) {
+                     if (index_t index{read_as<uint64_t>(key)};
+                         index < group.journal_from)
+                       give(index, record);
+                   },
+                   {first.value, group.section});
     for (auto& x : group.journal)
       give(x.index(), x.record());
   } catch (const read_enough&) {

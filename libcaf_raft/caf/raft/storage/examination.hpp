@@ -15,8 +15,9 @@ namespace caf::raft::storage {
 
 struct examined_group {
   offline::stored_group summary;
-  /// The record of its table in LMDB.
+  /// The record of its table in LMDB, and its section there.
   bytes table;
+  uint64_t section = 0;
   /// From this index on, the entries are those of `journal`.
   index_t journal_from{~uint64_t{0}};
   entries journal;

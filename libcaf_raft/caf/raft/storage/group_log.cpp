@@ -127,7 +127,8 @@ recovered_log check_log(const lmdb::transaction& txn, const group_log& log,
     last = x.id();
   }
   auto count = last.index - log.base.id.index;
-  if (last != log.state.last || count != txn.size(log.entries))
+  if (last != log.state.last
+      || (log.entries.number == 0 && count != txn.size(log.entries.handle)))
     throw bad_log(log.id, "it ends with " + to_string(last) + " instead of "
                             + to_string(log.state.last));
   if (sum != log.state.sum)
@@ -207,10 +208,19 @@ void append(lmdb::transaction& txn, group_log& log, const entries& xs) {
   }
 }
 
-entries copy_entries(lmdb::transaction& txn, group_id group, lmdb::table table,
+void move_log(lmdb::transaction& txn, const group_log& log, lmdb::table shared,
+              const configuration_codec& codec) {
+  check_log(txn, log, codec);
+  lmdb::cursor to{txn, {shared, log.id.value}};
+  for (lmdb::cursor from{txn, log.entries}; from.move(MDB_NEXT);)
+    to.append(from.number(), from.value());
+  txn.remove(log.entries.handle);
+}
+
+entries copy_entries(lmdb::transaction& txn, group_id group, lmdb::section from,
                      index_t first, index_t last, size_t max_bytes,
                      const configuration_codec& codec) {
-  auto records = find_records({txn, table}, group, first, last, max_bytes);
+  auto records = find_records({txn, from}, group, first, last, max_bytes);
   size_t total = 0;
   for (auto& record : records)
     total += padded(record.size());

@@ -11,17 +11,6 @@
 /// `storage_error`.
 namespace caf::raft::storage {
 
-/// The writer's view of one group.
-struct group_log {
-  group_id id;
-  /// Zero before the first write.
-  lmdb::table entries = 0;
-  group_state state;
-  log_base base;
-  /// How many pages the entries occupy, as of the newest commit.
-  size_t pages = 0;
-};
-
 /// Makes the log begin after `base`. If the log has exactly this entry, the
 /// entries up to it are removed, otherwise all entries. Does nothing if `base`
 /// is the current base.
@@ -37,13 +26,18 @@ void truncate(lmdb::transaction& txn, group_log& log, index_t from);
 /// @pre They follow `log.state.last` without a gap.
 void append(lmdb::transaction& txn, group_log& log, const entries& xs);
 
+/// Verifies a log that has a table of its own, copies it to its section of `shared`,
+/// and removes that table.
+void move_log(lmdb::transaction& txn, const group_log& log, lmdb::table shared,
+              const configuration_codec& codec);
+
 /// Copies entries into one block of memory, which they share, and verifies
 /// them.
 /// @param txn       Reset before the entries are verified: that may take a
 ///                  while, and LMDB cannot reuse pages that a reader holds.
 /// @param last      Exclusive.
 /// @param max_bytes As for `log_reader::read`, which also lists the errors.
-entries copy_entries(lmdb::transaction& txn, group_id group, lmdb::table table,
+entries copy_entries(lmdb::transaction& txn, group_id group, lmdb::section from,
                      index_t first, index_t last, size_t max_bytes,
                      const configuration_codec& codec);
 

@@ -12,6 +12,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -23,6 +24,10 @@ namespace {
 /// Copy the journal to LMDB when it has so many entries: enough to cost little,
 /// few enough not to delay the next commit for long.
 constexpr size_t entries_at_a_time = 2048;
+
+/// Each group changes a page of its own then. So with many groups, wait for so
+/// many entries of each.
+constexpr size_t entries_for_a_group = 32;
 
 /// Copy it earlier if one block in four is in use.
 constexpr uint64_t share_in_use = 4;
@@ -122,6 +127,7 @@ public:
   explicit journaled_store(const store_settings& xs) : lmdb_(xs) {
     if (has_journal())
       take_over_what_was_left();
+    lmdb_.share_tables();
     if (xs.journal_bytes > 0) {
       open_journal(xs.incarnation.value, xs.journal_bytes);
       return;
@@ -162,7 +168,12 @@ public:
 
   result_of<recovered_log> recover(group_id group,
                                    size_t max_recent_bytes) override {
-    auto ok = attempt([&] { journal_ ? empty_journal() : sync_lmdb(); });
+    auto ok = attempt([&] {
+      if (!journal_)
+        sync_lmdb();
+      else if (pending_groups_.contains(group))
+        empty_journal();
+    });
     if (!ok)
       return ok.error();
     return guarded([&]() -> result_of<recovered_log> {
@@ -347,8 +358,10 @@ private:
       journal_is_broken_ = true;
       return false;
     }
-    for (auto& x : batch)
+    for (auto& x : batch) {
       pending_entries_ += x.append.size();
+      pending_groups_.insert(x.group);
+    }
     pending_bytes_ += bytes;
     pending_.insert(pending_.end(), batch.begin(), batch.end());
     overlay_.add(batch);
@@ -359,15 +372,15 @@ private:
   /// journal must not accept anything else, since its content counts as
   /// durable.
   bool can_be_taken_over(std::span<const log_write> batch, size_t bytes) const {
+    auto count = pending_entries_;
     for (auto& x : batch) {
-      // A new group needs a table, and their number is limited.
-      if (!lmdb_.groups().contains(x.group))
+      // Rare. And so only LMDB has to know which logs exist and where they begin.
+      if (x.base || x.drops || !lmdb_.groups().contains(x.group))
         return false;
-      // Rare. And so only LMDB has to know where a log begins.
-      if (x.base)
-        return false;
+      count += x.append.size();
     }
-    return lmdb_.contiguous_space() > pending_bytes_ + bytes;
+    return lmdb_.contiguous_space()
+           > pending_bytes_ + bytes + lmdb_.slack_for(count);
   }
 
   /// Stores a batch in LMDB directly, after everything in the journal. Durable
@@ -385,7 +398,8 @@ private:
   /// Checks whether there is enough in the journal to copy it to LMDB.
   bool is_due() const {
     auto blocks = journal_->newest() - lmdb_.mark().taken;
-    return pending_entries_ >= entries_at_a_time
+    auto for_groups = pending_groups_.size() * entries_for_a_group;
+    return pending_entries_ >= std::max(entries_at_a_time, for_groups)
            || blocks >= journal_->blocks() / share_in_use;
   }
 
@@ -414,6 +428,7 @@ private:
   void forget_pending() {
     overlay_.clear();
     pending_.clear();
+    pending_groups_.clear();
     pending_entries_ = 0;
     pending_bytes_ = 0;
   }
@@ -423,6 +438,7 @@ private:
   std::optional<tail_journal> journal_;
   /// The writes that are in the journal, but not in LMDB.
   std::vector<log_write> pending_;
+  std::set<group_id> pending_groups_;
   size_t pending_entries_ = 0;
   size_t pending_bytes_ = 0;
   log_overlay overlay_;

@@ -122,14 +122,12 @@ table transaction::main_table() {
 }
 
 std::optional<table> transaction::open_table(const std::string& name,
-                                             bool create) {
+                                             bool create, unsigned order) {
   table result = 0;
-  auto flags = MDB_INTEGERKEY | (create ? MDB_CREATE : 0u);
+  auto flags = order | (create ? MDB_CREATE : 0u);
   auto code = mdb_dbi_open(txn_.get(), name.c_str(), flags, &result);
   if (code == MDB_NOTFOUND)
     return std::nullopt;
-  if (code == MDB_DBS_FULL)
-    throw damage("the directory already has the maximum number of groups");
   check(code, "open the table " + name);
   return result;
 }
@@ -161,24 +159,46 @@ void transaction::put(table handle, std::string_view key, bytes_view value) {
   check(mdb_put(txn_.get(), handle, &k, &v, 0), "store a record");
 }
 
-void transaction::clear(table handle) {
-  check(mdb_drop(txn_.get(), handle, 0), "clear a table");
+void transaction::erase(table handle, std::string_view key) {
+  auto k = to_val(as_bytes(key));
+  check_found(mdb_del(txn_.get(), handle, &k, nullptr), "remove a record");
 }
 
-cursor::cursor(const transaction& txn, table handle) {
+void transaction::clear(section which) {
+  if (which.number == 0)
+    return check(mdb_drop(txn_.get(), which.handle, 0), "clear a table");
+  for (cursor at{*this, which}; at.move(MDB_FIRST);)
+    at.erase();
+}
+
+void transaction::remove(table handle) {
+  check(mdb_drop(txn_.get(), handle, 1), "remove a table");
+}
+
+cursor::cursor(const transaction& txn, section in) : section_(in.number) {
   MDB_cursor* ptr = nullptr;
-  check(mdb_cursor_open(txn.native(), handle, &ptr), "open a cursor");
+  check(mdb_cursor_open(txn.native(), in.handle, &ptr), "open a cursor");
   cursor_.reset(ptr);
 }
 
-bool cursor::move(MDB_cursor_op operation) {
+bool cursor::get(MDB_cursor_op operation, uint64_t key) {
+  numbered_key wanted{key, section_};
+  key_ = to_val(wanted.view());
   return check_found(mdb_cursor_get(cursor_.get(), &key_, &value_, operation),
                      "read the log");
 }
 
+bool cursor::move(MDB_cursor_op operation) {
+  if (section_ == 0)
+    return get(operation);
+  if (operation == MDB_LAST)
+    operation = get(MDB_SET_RANGE, UINT64_MAX) ? MDB_PREV : MDB_LAST;
+  return get(operation == MDB_FIRST ? MDB_SET_RANGE : operation)
+         && as_text(key()).ends_with(as_text(view_of(section_)));
+}
+
 bool cursor::find(uint64_t key) {
-  key_ = {sizeof(key), &key};
-  return move(MDB_SET_KEY);
+  return get(MDB_SET_KEY, key);
 }
 
 bytes_view cursor::key() const {
@@ -186,7 +206,7 @@ bytes_view cursor::key() const {
 }
 
 uint64_t cursor::number() const {
-  if (key_.mv_size != sizeof(uint64_t))
+  if (key_.mv_size != numbered_key{0, section_}.view().size())
     throw damage("a key of the log has the wrong size");
   return read_as<uint64_t>(key());
 }
@@ -200,9 +220,12 @@ void cursor::erase() {
 }
 
 void cursor::append(uint64_t key, bytes_view value) {
-  MDB_val k{sizeof(key), &key};
+  numbered_key whole{key, section_};
+  auto k = to_val(whole.view());
   auto v = to_val(value);
-  check(mdb_cursor_put(cursor_.get(), &k, &v, MDB_APPEND), "store an entry");
+  // MDB_APPEND works only at the end of a table.
+  unsigned flags = section_ == 0 ? MDB_APPEND : MDB_NOOVERWRITE;
+  check(mdb_cursor_put(cursor_.get(), &k, &v, flags), "store an entry");
 }
 
 } // namespace caf::raft::storage::lmdb

@@ -18,6 +18,30 @@ namespace caf::raft::storage::lmdb {
 /// The handle of one tree of keys and values.
 using table = MDB_dbi;
 
+/// The records of a table, or of one of the sections of a table. Within a section
+/// the keys are numbers.
+struct section {
+  section(table in = 0, uint64_t which = 0) : handle(in), number(which) {
+    // nop
+  }
+
+  table handle;
+  /// Zero if the table has no sections.
+  uint64_t number;
+};
+
+/// A key of a table with numbers. LMDB orders these by their last byte first, so
+/// by section and then by number.
+struct numbered_key {
+  uint64_t number = 0;
+  /// Not stored if it is zero.
+  uint64_t section = 0;
+
+  bytes_view view() const {
+    return std::as_bytes(std::span{this, 1}).first(section != 0 ? 16 : 8);
+  }
+};
+
 /// Owns an object of LMDB, together with the function that ends it.
 template <class T>
 using owned = std::unique_ptr<T, void (*)(T*)>;
@@ -82,12 +106,14 @@ public:
   /// The unnamed table, which also holds the names of all others.
   table main_table();
 
-  /// Opens a table with integer keys.
+  /// Opens a table with numbered keys.
   /// @param create Creates the table if it is missing. Only for write
   ///               transactions.
+  /// @param order  `MDB_REVERSEKEY` if it has sections.
   /// @returns `nullopt` if there is no such table. The handle is valid for all
   ///          later transactions once this one is committed.
-  std::optional<table> open_table(const std::string& name, bool create);
+  std::optional<table> open_table(const std::string& name, bool create,
+                                  unsigned order = MDB_INTEGERKEY);
 
   size_t size(table handle) const;
 
@@ -100,8 +126,15 @@ public:
 
   void put(table handle, std::string_view key, bytes_view value);
 
-  /// Removes all records of a table. The table stays.
-  void clear(table handle);
+  /// Removes a record if it exists.
+  void erase(table handle, std::string_view key);
+
+  /// Removes all records of a section. The table stays.
+  void clear(section which);
+
+  /// Removes a table. Its handle is invalid at once, even if the transaction
+  /// fails, so no other thread may have it.
+  void remove(table handle);
 
   MDB_txn* native() const {
     return txn_.get();
@@ -111,10 +144,10 @@ private:
   owned<MDB_txn> txn_{nullptr, mdb_txn_abort};
 };
 
-/// A position in a table. Must not outlive its transaction.
+/// A position in a table, which never leaves its section. Must not outlive its transaction.
 class cursor {
 public:
-  cursor(const transaction& txn, table handle);
+  cursor(const transaction& txn, section in);
 
   // These functions return whether there is such a record.
 
@@ -135,10 +168,13 @@ public:
   void erase();
 
   /// Appends a record.
-  /// @pre `key` is higher than all others.
+  /// @pre `key` is higher than all others of the section.
   void append(uint64_t key, bytes_view value);
 
 private:
+  bool get(MDB_cursor_op operation, uint64_t key = 0);
+
+  uint64_t section_;
   owned<MDB_cursor> cursor_{nullptr, mdb_cursor_close};
   MDB_val key_{};
   MDB_val value_{};

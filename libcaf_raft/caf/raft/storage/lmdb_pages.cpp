@@ -101,7 +101,7 @@ meta_page read_page(const file& data, uint64_t offset) {
 struct lmdb_pages::walk {
   const visitor& each;
   bool is_main = false;
-  uint64_t from = 0;
+  lmdb::numbered_key from{};
   uint64_t records = 0;
 
   /// An empty key stands for no bound.
@@ -110,8 +110,22 @@ struct lmdb_pages::walk {
       return true;
     if (is_main)
       return as_text(x) < as_text(y);
-    return x.size() == sizeof(from) && y.size() == sizeof(from)
-           && read_as<uint64_t>(x) < read_as<uint64_t>(y);
+    return x.size() == y.size()
+           && std::lexicographical_compare(x.rbegin(), x.rend(), y.rbegin(),
+                                           y.rend());
+  }
+
+  /// Whether a part of the table that ends before `next` has nothing to visit.
+  bool skips(bytes_view key, bytes_view next, bool is_leaf) const {
+    lmdb::numbered_key end{UINT64_MAX, from.section};
+    return !is_whole()
+           && ((is_leaf ? is_before(key, from.view())
+                        : !is_before(from.view(), next))
+               || !is_before(key, end.view()));
+  }
+
+  bool is_whole() const {
+    return from.number == 0 && from.section == 0;
   }
 };
 
@@ -173,8 +187,13 @@ void lmdb_pages::read_main(const visitor& each) {
   read_tree(meta_.trees[1], {.each = each, .is_main = true});
 }
 
+unsigned lmdb_pages::count_tables() {
+  read_main([](bytes_view, bytes_view) {});
+  return static_cast<unsigned>(tables_.size());
+}
+
 void lmdb_pages::read_table(bytes_view table, const visitor& each,
-                            uint64_t from) {
+                            lmdb::numbered_key from) {
   if (table.size() != sizeof(page_tree))
     return report_(damage("the record of a table has the wrong size"));
   read_tree(read_as<page_tree>(table), {.each = each, .from = from});
@@ -196,10 +215,9 @@ void lmdb_pages::check_free_pages() {
 }
 
 void lmdb_pages::check_all() {
-  visitor ignore = [](bytes_view, bytes_view) {};
-  read_main(ignore);
+  count_tables();
   for (auto& x : tables_)
-    read_table(x, ignore);
+    read_table(x, [](bytes_view, bytes_view) {});
   check_free_pages();
 }
 
@@ -208,9 +226,9 @@ void lmdb_pages::read_tree(const page_tree& tree, walk how) {
   auto is_empty = tree.root == ~uint64_t{0};
   if (!is_empty && tree.depth > 0 && tree.depth <= deepest_tree)
     attempt([&] { read_page(how, tree.root, tree.depth, {}, {}); });
-  auto is_all = errors_ == errors_before && how.from == 0;
-  if (tree.flags != (how.is_main ? 0 : MDB_INTEGERKEY)
-      || is_empty != (tree.depth == 0)
+  auto is_all = errors_ == errors_before && how.is_whole();
+  auto order = how.from.section != 0 ? MDB_REVERSEKEY : MDB_INTEGERKEY;
+  if (tree.flags != (how.is_main ? 0 : order) || is_empty != (tree.depth == 0)
       || std::ranges::max(tree.pages) > claimed_.size()
       || (is_all && how.records != tree.records))
     report_(damage("the description of a table does not match its pages"));
@@ -219,6 +237,9 @@ void lmdb_pages::read_tree(const page_tree& tree, walk how) {
 void lmdb_pages::read_page(walk& how, uint64_t number, unsigned depth,
                            bytes_view low, bytes_view high) {
   auto is_leaf = depth == 1;
+  // Sections share pages. The order of the keys shows one in a wrong place.
+  if (how.from.section != 0 && number < claimed_.size())
+    claimed_[number] = false;
   auto page = load(number, is_leaf ? leaf_page : inner_page, page_size_);
   auto nodes = nodes_of(page);
   for (size_t i = 0; i < nodes.size(); ++i)
@@ -228,12 +249,13 @@ void lmdb_pages::read_page(walk& how, uint64_t number, unsigned depth,
       auto is_implied = !is_leaf && i == 0;
       auto key = is_implied ? low : x.key;
       auto next = i + 1 < nodes.size() ? nodes[i + 1].key : high;
-      auto has_size = how.is_main ? !key.empty() : key.size() == sizeof(number);
+      auto has_size = how.is_main ? !key.empty()
+                                  : key.size() == how.from.view().size();
       require_of_page((is_implied || has_size) && how.is_before(key, next)
                         && (std::ranges::equal(low, key)
                             || how.is_before(low, key)),
                       number, "has keys that are out of order");
-      if (how.from > 0 && !how.is_before(view_of(how.from), next))
+      if (how.skips(key, next, is_leaf))
         return;
       if (!is_leaf)
         return read_page(how, x.size | uint64_t{x.flags} << 32, depth - 1, key,

@@ -2,6 +2,7 @@
 
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/storage/file.hpp"
+#include "caf/raft/storage/lmdb.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
 #include <array>
@@ -78,11 +79,15 @@ public:
   /// Visits the main table, which includes the records of all other tables.
   void read_main(const visitor& each);
 
-  /// Visits a table in the order of its keys, which are numbers. Each table may
-  /// be read once.
+  /// Reads the main table, and returns how many other tables there are.
+  unsigned count_tables();
+
+  /// Visits a table, or one of its sections, in the order of its keys, which are
+  /// numbers. Each may be read once.
   /// @param table Its record in the main table.
-  /// @param from  Pages with only lower keys are skipped.
-  void read_table(bytes_view table, const visitor& each, uint64_t from = 0);
+  /// @param from  Names the section. Lower keys are skipped.
+  void read_table(bytes_view table, const visitor& each,
+                  lmdb::numbered_key from = {});
 
   /// Checks that no page is listed as free twice, or was read as a page in use.
   void check_free_pages();

@@ -20,7 +20,12 @@ namespace {
 /// How much space a commit may need besides its records: for copies of the
 /// pages that lead to its changes, until no reader holds the old ones.
 constexpr size_t least_overhead = 1 << 20;
-constexpr size_t overhead_per_group = 64 << 10;
+constexpr size_t overhead_per_table = 48 << 10;
+constexpr size_t overhead_per_group = 16 << 10;
+
+/// In the shared table, LMDB splits a page that has entries of two groups in the
+/// middle. In the worst case that leaves four entries in each page.
+constexpr size_t slack_per_entry = 512;
 
 /// What LMDB's list of free pages takes for each page.
 constexpr size_t bytes_per_free_page = sizeof(uint64_t);
@@ -41,12 +46,26 @@ constexpr uint64_t without(uint64_t space, uint64_t part) {
   return space - std::min(space, part);
 }
 
-lmdb::environment open_lmdb(const std::string& path, const store_settings& xs) {
+/// @param tables How many it has, besides the main table.
+lmdb::environment open_lmdb(const std::string& path, const store_settings& xs,
+                            unsigned tables = 0) {
   prepare_lock_file(path);
-  // The limit does not include the main table.
+  // The shared table needs a handle, too, and a search for a table a free one.
+  auto handles = std::max(tables, xs.own_tables) + 2;
   return lmdb::environment::open(path, {.flags = MDB_NOTLS | MDB_NOMETASYNC,
                                         .map_size = xs.map_size,
-                                        .max_tables = xs.max_groups});
+                                        .max_tables = handles});
+}
+
+lmdb::table open_shared(transaction& txn) {
+  return *txn.open_table(std::string{shared_key}, true, MDB_REVERSEKEY);
+}
+
+size_t pages_of(const transaction& txn, const std::set<lmdb::table>& tables) {
+  size_t result = 0;
+  for (auto x : tables)
+    result += txn.pages(x);
+  return result;
 }
 
 /// Creates a log under another name first, so that a directory with the final
@@ -93,73 +112,45 @@ lmdb_store::lmdb_store(const store_settings& settings)
   // The page cache may still show data that the kernel failed to write back.
   data_.drop_cache();
   check_meta_pages(data_);
-  env_ = open_lmdb(path, settings_);
-  env_.check_readers();
-  transaction txn{env_, transaction::access::read};
-  main_ = txn.main_table();
-  load_identity(txn);
-  load_groups(txn);
-  txn.commit();
-  env_.sync();
+  load();
   // A crash may have left a hole where zeros should be. Blocks that were never
   // written count as one, too: reserving them again costs nothing.
   reserved_end_ = data_.first_hole(used());
   file_size_ = data_.size();
 }
 
-void lmdb_store::load_identity(const transaction& txn) {
-  auto required = [&](std::string_view key) {
-    if (auto result = txn.get(main_, key))
-      return *result;
-    throw damage(fmt::format("the record {} is missing", key));
-  };
-  auto version = decode_format(required(format_key));
-  if (auto mark = txn.get(main_, journal_key))
-    mark_ = unseal<journal_mark>(journal_key, *mark).body;
-  if (mark_.has_value() != (version > format_without_journal))
-    throw damage(
-      "it is damaged: its format and its journal record contradict each other");
-  owner_ = decode_identity(required(identity_key), settings_.codec);
-  if (owner_.id != settings_.id)
+void lmdb_store::load() {
+  env_ = {};
+  lmdb_pages pages{file::open(data_.path(), O_RDONLY), [](auto&) {}};
+  env_ = open_lmdb(path() + "/log", settings_, pages.count_tables());
+  env_.check_readers();
+  transaction txn{env_, transaction::access::read};
+  main_ = txn.main_table();
+  // A newer format may have any other records.
+  decode_format(txn.get(main_, format_key).value_or(bytes_view{}));
+  records_ = {};
+  size_t count = 0;
+  for (lmdb::cursor at{txn, main_}; at.move(MDB_NEXT); ++count)
+    records_.add(as_text(at.key()), at.value(), settings_.codec);
+  records_.check(txn.id());
+  if (count != txn.size(main_))
+    throw damage("it is damaged: records are missing");
+  if (owner().id != settings_.id)
     throw damage(fmt::format("it belongs to server {}, not to {}. Correct the "
                              "id, or, if that data is not needed, empty the "
                              "directory",
-                             owner_.id.value, settings_.id.value));
-  auto writer = unseal<uint64_t>(commit_key, required(commit_key)).body;
-  if (writer != txn.id())
-    throw damage(fmt::format("it is damaged: LMDB opened commit {}, but its "
-                             "records are those of commit {}",
-                             txn.id(), writer));
-}
-
-void lmdb_store::load_groups(transaction& txn) {
-  constexpr size_t parts_of_a_group = 3;
-  size_t records = 0;
-  size_t parts = 0;
-  lmdb::cursor at{txn, main_};
-  for (auto more = at.move(MDB_FIRST); more;
-       more = at.move(MDB_NEXT), ++records) {
-    auto key = as_text(at.key());
-    if (auto group = group_of(base_prefix, key)) {
-      groups_[*group].base = decode_base(key, at.value(), settings_.codec);
-    } else if (auto group = group_of(log_prefix, key)) {
-      auto table = *txn.open_table(std::string{key}, false);
-      groups_[*group].entries = table;
-      groups_[*group].pages = txn.pages(table);
-    } else if (auto group = group_of(state_prefix, key)) {
-      groups_[*group].id = *group;
-      groups_[*group].state = unseal<group_state>(key, at.value()).body;
-    } else if (key == format_key || key == identity_key || key == commit_key
-               || key == journal_key) {
-      continue;
-    } else {
-      throw damage("it has an unknown record");
-    }
-    ++parts;
+                             owner().id.value, settings_.id.value));
+  tables_ = {main_};
+  for (auto& [name, record] : records_.tables)
+    tables_.insert(txn.open_table(name, false).value());
+  for (auto& [id, log] : records_.groups) {
+    auto name = records_.table_of(id);
+    log.entries = {*txn.open_table(name, false),
+                   name == shared_key ? id.value : 0};
   }
-  // Keys are unique, so these counts show that each group has all its records.
-  if (records != txn.size(main_) || parts != parts_of_a_group * groups_.size())
-    throw damage("it is damaged: records are missing");
+  pages_ = pages_of(txn, tables_);
+  txn.commit();
+  env_.sync();
 }
 
 // -- writing ------------------------------------------------------------------
@@ -199,63 +190,125 @@ bool lmdb_store::is_merely_full(const storage_error& why) {
   }
 }
 
+void lmdb_store::share_tables() {
+  size_t own = 0;
+  for (auto& x : records_.groups) {
+    auto& log = x.second;
+    if (log.entries.number != 0 || ++own <= settings_.own_tables)
+      continue;
+    auto pages
+      = transaction{env_, transaction::access::read}.pages(log.entries.handle);
+    auto bytes = pages * env_.info().page_size;
+    while (!reclaim_space())
+      ; // nop
+    if (bytes >= contiguous_space())
+      continue;
+    try {
+      auto slack = slack_for(log.state.last.index - log.base.id.index);
+      write(bytes + slack, [&](transaction& txn) {
+        move_log(txn, log, open_shared(txn), settings_.codec);
+        store_format(txn, format_version, mark());
+      });
+    } catch (const storage_error& why) {
+      // Damage has no code. It is reported when the group starts.
+      if (why.why().code != errc::no_space && why.code() != 0)
+        throw;
+    }
+  }
+  sync();
+  if (own > settings_.own_tables)
+    load();
+}
+
 void lmdb_store::bootstrap(cluster_id cluster, configuration_ptr initial) {
-  identity next{owner_.id, owner_.incarnation, cluster, std::move(initial)};
+  identity next{owner().id, owner().incarnation, cluster, std::move(initial)};
   auto record = encode_identity(next, settings_.codec);
   write(record.size(),
         [&](transaction& txn) { txn.put(main_, identity_key, record); });
-  owner_ = std::move(next);
+  records_.owner = std::move(next);
 }
 
 void lmdb_store::commit(std::span<const log_write> batch,
                         const std::optional<journal_mark>& mark) {
   // Copies, since the transaction may fail.
   std::map<group_id, group_log> changed;
+  auto tables = tables_;
+  auto format = std::max(records_.format, mark ? format_with_journal : 0);
+  size_t pages = 0;
   auto bytes = appended_bytes(batch);
+  size_t freed = 0;
   for (auto& x : batch) {
-    auto i = groups_.find(x.group);
-    if (i == groups_.end()) {
-      changed[x.group].id = x.group;
-      continue;
-    }
-    changed.try_emplace(x.group, i->second);
-    if (x.base)
-      bytes += i->second.pages * bytes_per_free_page;
+    auto i = groups().find(x.group);
+    changed.try_emplace(x.group,
+                        i == groups().end() ? group_log{x.group} : i->second);
+    bytes += slack_for(x.append.size());
+    if (x.base || x.drops)
+      freed = pages_ * bytes_per_free_page;
   }
-  write(bytes + changed.size() * overhead_per_group, [&](transaction& txn) {
-    for (auto& x : batch)
-      store(txn, changed[x.group], x);
-    for (auto& [group, log] : changed) {
-      auto key = key_of(state_prefix, group);
-      txn.put(main_, key, seal(key, log.state));
-      log.pages = txn.pages(log.entries);
-    }
-    if (mark && !mark_)
-      txn.put(main_, format_key, seal(format_key, format_version));
-    if (mark)
-      txn.put(main_, journal_key, seal(journal_key, *mark));
-  });
-  if (mark)
-    mark_ = mark;
+  write(bytes + freed + changed.size() * overhead_per_group,
+        [&](transaction& txn) {
+          for (auto& x : batch) {
+            auto& log = changed[x.group];
+            if (log.entries.handle == 0 && x.drops)
+              continue;
+            if (log.entries.handle == 0)
+              place(txn, log, tables);
+            if (x.drops || log.entries.number != 0)
+              format = format_version;
+            store(txn, log, x);
+          }
+          for (auto& [group, log] : changed)
+            if (auto key = key_of(state_prefix, group); log.entries.handle != 0)
+              txn.put(main_, key, seal(key, log.state));
+          if (mark || format > records_.format)
+            store_format(txn, format, mark.value_or(this->mark()));
+          pages = pages_of(txn, tables);
+        });
+  records_.format = format;
+  records_.mark = mark.value_or(this->mark());
+  tables_ = std::move(tables);
+  pages_ = pages;
   std::lock_guard guard{groups_mutex_};
   for (auto& [group, log] : changed)
-    groups_.insert_or_assign(group, std::move(log));
+    if (log.entries.handle == 0)
+      records_.groups.erase(group);
+    else
+      records_.groups.insert_or_assign(group, std::move(log));
+}
+
+void lmdb_store::store_format(transaction& txn, uint64_t format,
+                              journal_mark mark) {
+  txn.put(main_, format_key, seal(format_key, format));
+  txn.put(main_, journal_key, seal(journal_key, mark));
+}
+
+void lmdb_store::place(transaction& txn, group_log& log, table_set& tables) {
+  // A group that was dropped finds its table again.
+  auto own = txn.open_table(key_of(log_prefix, log.id),
+                            tables.size() <= settings_.own_tables);
+  log.entries = own ? *own : lmdb::section{open_shared(txn), log.id.value};
+  tables.insert(log.entries.handle);
+  store_base(txn, log);
+}
+
+void lmdb_store::store_base(transaction& txn, const group_log& log) {
+  auto key = key_of(base_prefix, log.id);
+  txn.put(main_, key, encode_base(key, log.base, settings_.codec));
 }
 
 void lmdb_store::store(transaction& txn, group_log& log, const log_write& x) {
-  auto store_base = [&] {
-    auto key = key_of(base_prefix, log.id);
-    txn.put(main_, key, encode_base(key, log.base, settings_.codec));
-  };
-  if (log.entries == 0) {
-    log.entries = *txn.open_table(key_of(log_prefix, log.id), true);
-    store_base();
+  if (x.drops) {
+    txn.clear(log.entries);
+    txn.erase(main_, key_of(base_prefix, log.id));
+    txn.erase(main_, key_of(state_prefix, log.id));
+    log = {log.id};
+    return;
   }
   if (x.state)
     log.state.promise = *x.state;
   if (x.base) {
     begin_after(txn, log, *x.base);
-    store_base();
+    store_base(txn, log);
   }
   if (x.truncate_from)
     truncate(txn, log, x.truncate_from);
@@ -277,8 +330,8 @@ void lmdb_store::sync() {
 
 recovered_log lmdb_store::recover(group_id group,
                                   size_t max_recent_bytes) const {
-  auto i = groups_.find(group);
-  if (i == groups_.end())
+  auto i = groups().find(group);
+  if (i == groups().end())
     return {};
   transaction txn{env_, transaction::access::read};
   return recover_log(txn, i->second, max_recent_bytes, settings_.codec);
@@ -287,18 +340,18 @@ recovered_log lmdb_store::recover(group_id group,
 entries lmdb_store::read(std::optional<transaction>& txn, group_id group,
                          index_t first, index_t last, size_t max_bytes) const {
   // First the table: a transaction knows only those that are older.
-  auto table = table_of(group);
+  auto section = section_of(group);
   if (txn)
     txn->renew();
   else
     txn.emplace(env_, transaction::access::read);
-  return copy_entries(*txn, group, table, first, last, max_bytes,
+  return copy_entries(*txn, group, section, first, last, max_bytes,
                       settings_.codec);
 }
 
-lmdb::table lmdb_store::table_of(group_id group) const {
+lmdb::section lmdb_store::section_of(group_id group) const {
   std::lock_guard guard{groups_mutex_};
-  if (auto i = groups_.find(group); i != groups_.end())
+  if (auto i = groups().find(group); i != groups().end())
     return i->second.entries;
   throw storage_error{
     {errc::compacted, "group " + to_string(group) + " has no log here"}};
@@ -317,23 +370,27 @@ size_t space_for_records(size_t reserved) {
   return without(reserved, least_overhead) / 32 * usable_of_reserved;
 }
 
+size_t lmdb_store::for_groups() const {
+  return (tables_.size() - 1) * overhead_per_table
+         + groups().size() * overhead_per_group;
+}
+
+size_t lmdb_store::slack_for(size_t entries) const {
+  return records_.format == format_version ? entries * slack_per_entry : 0;
+}
+
 size_t lmdb_store::free_space() const {
-  auto info = env_.info();
-  auto free_pages = info.last_page + 1;
-  for (auto& [id, log] : groups_)
-    free_pages -= log.pages;
-  auto overhead = least_overhead + groups_.size() * overhead_per_group;
-  auto freed = without(free_pages * info.page_size, overhead);
+  auto needed = pages_ * env_.info().page_size + least_overhead + for_groups();
+  auto freed = without(used(), needed);
   return contiguous_space() + freed / 32 * usable_of_freed;
 }
 
 size_t lmdb_store::contiguous_space() const {
-  auto for_groups = groups_.size() * overhead_per_group;
-  return space_for_records(without(reserved(), for_groups));
+  return space_for_records(without(reserved(), for_groups()));
 }
 
 bool lmdb_store::reclaim_space() {
-  auto wanted = settings_.reserve_bytes + groups_.size() * overhead_per_group;
+  auto wanted = settings_.reserve_bytes + for_groups();
   if (settings_.reserve_bytes == 0 || reserved() >= wanted)
     return true;
   // Before the file grows: a reader whose process died may be all that keeps

@@ -12,6 +12,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace caf::raft::storage {
@@ -34,9 +35,10 @@ struct store_settings {
   /// How much free space to reserve ahead of need, in bytes.
   size_t reserve_bytes = 64 << 20;
 
-  /// How many groups the directory can hold. Each costs a little memory,
-  /// whether it is used or not.
-  unsigned max_groups = 1024;
+  /// So many groups get a table of their own, which is the fastest and which
+  /// earlier releases can read. All others share one: each table adds to the cost
+  /// of every transaction.
+  unsigned own_tables = 8;
 
   /// The size of the journal in bytes; zero for none. A journal of another size
   /// is replaced.
@@ -70,17 +72,23 @@ public:
   }
 
   const identity& owner() const {
-    return owner_;
+    return records_.owner;
   }
 
-  /// All groups that were ever written to.
+  /// All groups that were written to and not dropped.
   const std::map<group_id, group_log>& groups() const {
-    return groups_;
+    return records_.groups;
   }
 
   journal_mark mark() const {
-    return mark_.value_or(journal_mark{});
+    return records_.mark.value_or(journal_mark{});
   }
+
+  /// Moves the logs of all but `own_tables` groups to the shared table, each in
+  /// one commit. A log that is damaged or does not fit into the reserved space
+  /// stays in its table. Durable when this returns.
+  /// @pre There is no reader yet.
+  void share_tables();
 
   /// Stores the cluster and its initial configuration, as one commit.
   void bootstrap(cluster_id cluster, configuration_ptr initial);
@@ -107,14 +115,25 @@ public:
   /// scattered for entries that need several adjacent pages.
   size_t contiguous_space() const;
 
+  /// How much of that space so many entries may need besides their records.
+  size_t slack_for(size_t entries) const;
+
   bool reclaim_space();
 
 private:
-  void load_identity(const lmdb::transaction& txn);
+  using table_set = std::set<lmdb::table>;
 
-  void load_groups(lmdb::transaction& txn);
+  /// Opens LMDB, also for a second time, and reads the small records.
+  void load();
+
+  /// Gives a new group its place, and adds that to `tables`.
+  void place(lmdb::transaction& txn, group_log& log, table_set& tables);
 
   void store(lmdb::transaction& txn, group_log& log, const log_write& x);
+
+  void store_base(lmdb::transaction& txn, const group_log& log);
+
+  void store_format(lmdb::transaction& txn, uint64_t format, journal_mark mark);
 
   /// Runs `f` in a write transaction and commits it.
   /// @param bytes How much it adds.
@@ -124,8 +143,11 @@ private:
   /// Decides whether a transaction has failed only for lack of space.
   bool is_merely_full(const storage_error& why);
 
-  /// The table of a group's entries. Thread-safe.
-  lmdb::table table_of(group_id group) const;
+  /// Where the entries of a group are. Thread-safe.
+  lmdb::section section_of(group_id group) const;
+
+  /// How many bytes are set aside for copies of the pages of groups.
+  size_t for_groups() const;
 
   /// The end of LMDB's last page, in bytes.
   uint64_t used() const;
@@ -150,12 +172,13 @@ private:
   file data_;
   lmdb::environment env_;
   lmdb::table main_ = 0;
-  identity owner_;
-  /// `nullopt` if there never was a journal.
-  std::optional<journal_mark> mark_;
-  /// The writer locks this to change `groups_`, other threads to read it.
+  /// The writer locks this to change the groups, other threads to read them.
   mutable std::mutex groups_mutex_;
-  std::map<group_id, group_log> groups_;
+  /// As of the newest commit, except for `tables`, `commit` and `parts`.
+  main_records records_;
+  /// All tables, with the main one, and how many pages they have.
+  table_set tables_;
+  size_t pages_ = 0;
   /// The end of the reserved space in `data_`.
   uint64_t reserved_end_ = 0;
   /// The size that `data_` has at least.

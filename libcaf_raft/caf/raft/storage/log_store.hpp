@@ -73,7 +73,7 @@ public:
   virtual result_of<done>
   bootstrap(cluster_id cluster, configuration_ptr initial) = 0;
 
-  /// All groups that were ever written to.
+  /// All groups that were written to and not dropped.
   virtual std::vector<group_id> groups() const = 0;
 
   /// Reads and verifies the log of a group. Everything it returns is durable.

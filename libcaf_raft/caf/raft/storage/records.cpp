@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 #include <cstddef>
 
@@ -31,12 +32,8 @@ configuration_ptr decode_members(std::string_view key, bytes_view from,
   return std::move(*result);
 }
 
-} // namespace
-
-std::string key_of(std::string_view prefix, group_id group) {
-  return std::string{prefix} + to_string(group);
-}
-
+/// Parses a key that `key_of` returned.
+/// @returns `nullopt` if the key is of another kind.
 std::optional<group_id> group_of(std::string_view prefix,
                                  std::string_view key) {
   if (!key.starts_with(prefix))
@@ -48,6 +45,23 @@ std::optional<group_id> group_of(std::string_view prefix,
   if (key_of(prefix, result) != key)
     return std::nullopt;
   return result;
+}
+
+log_base decode_base(std::string_view key, bytes_view record,
+                     const configuration_codec& codec) {
+  auto [id, tail] = unseal<entry_id>(key, record);
+  if (tail.empty())
+    return {id, nullptr, index_t{}};
+  if (tail.size() < sizeof(index_t))
+    throw damage("the record " + std::string{key} + " is too short");
+  return {id, decode_members(key, tail.subspan(sizeof(index_t)), codec),
+          read_as<index_t>(tail)};
+}
+
+} // namespace
+
+std::string key_of(std::string_view prefix, group_id group) {
+  return std::string{prefix} + to_string(group);
 }
 
 uint64_t decode_format(bytes_view record) {
@@ -64,12 +78,6 @@ bytes encode_identity(const identity& x, const configuration_codec& codec) {
               x.initial ? codec.encode(*x.initial) : bytes{});
 }
 
-identity decode_identity(bytes_view record, const configuration_codec& codec) {
-  auto [body, tail] = unseal<identity_body>(identity_key, record);
-  return {body.id, body.incarnation, body.cluster,
-          decode_members(identity_key, tail, codec)};
-}
-
 bytes encode_base(std::string_view key, const log_base& x,
                   const configuration_codec& codec) {
   bytes tail;
@@ -80,15 +88,52 @@ bytes encode_base(std::string_view key, const log_base& x,
   return seal(key, x.id, tail);
 }
 
-log_base decode_base(std::string_view key, bytes_view record,
-                     const configuration_codec& codec) {
-  auto [id, tail] = unseal<entry_id>(key, record);
-  if (tail.empty())
-    return {id, nullptr, index_t{}};
-  if (tail.size() < sizeof(index_t))
-    throw damage("the record " + std::string{key} + " is too short");
-  return {id, decode_members(key, tail.subspan(sizeof(index_t)), codec),
-          read_as<index_t>(tail)};
+void main_records::add(std::string_view key, bytes_view value,
+                       const configuration_codec& codec) {
+  auto part_of = [&](group_id id) -> group_log& {
+    ++parts;
+    return groups.try_emplace(id, group_log{id}).first->second;
+  };
+  if (auto id = group_of(base_prefix, key)) {
+    auto& log = part_of(*id);
+    log.base = decode_base(key, value, codec);
+  } else if (auto id = group_of(state_prefix, key)) {
+    auto& log = part_of(*id);
+    log.state = unseal<group_state>(key, value).body;
+  } else if (key == shared_key || group_of(log_prefix, key)) {
+    tables[std::string{key}].assign(value.begin(), value.end());
+  } else if (key == format_key) {
+    format = decode_format(value);
+  } else if (key == identity_key) {
+    auto [body, tail] = unseal<identity_body>(key, value);
+    owner = {body.id, body.incarnation, body.cluster,
+             decode_members(key, tail, codec)};
+  } else if (key == journal_key) {
+    mark = unseal<journal_mark>(key, value).body;
+  } else if (key == commit_key) {
+    commit = unseal<uint64_t>(key, value).body;
+  } else {
+    throw damage("it has an unknown record");
+  }
+}
+
+void main_records::check(uint64_t opened_commit) const {
+  auto has_table = [&](auto& x) { return tables.contains(table_of(x.first)); };
+  // Keys are unique, so the count shows that each group has both records.
+  if (format == 0 || !owner.id || parts != 2 * groups.size()
+      || !std::ranges::all_of(groups, has_table))
+    throw damage("records are missing");
+  if (mark.has_value() != (format > format_without_journal))
+    throw damage("its format and its journal record contradict each other");
+  if (commit != opened_commit)
+    throw damage(fmt::format("it is damaged: LMDB opened commit {}, but its "
+                             "records are those of commit {}",
+                             opened_commit, commit));
+}
+
+std::string main_records::table_of(group_id group) const {
+  auto own = key_of(log_prefix, group);
+  return tables.contains(own) ? own : std::string{shared_key};
 }
 
 } // namespace caf::raft::storage

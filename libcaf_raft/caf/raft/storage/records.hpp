@@ -5,12 +5,14 @@
 #include "caf/raft/data/log_write.hpp"
 #include "caf/raft/detail/crc32c.hpp"
 #include "caf/raft/error.hpp"
+#include "caf/raft/storage/lmdb.hpp"
 #include "caf/raft/storage/log_store.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 #include "caf/raft/types.hpp"
 
 #include <cstdint>
 #include <cstring>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -25,19 +27,24 @@
 ///     identity     server id, incarnation, cluster, initial configuration
 ///     commit       the number of the LMDB transaction that wrote last
 ///     journal      id of the journal, and its last block that is in LMDB;
-///                  absent if there never was a journal
+///                  absent in format 1
 ///     state.GROUP  term, vote, term and index of the last entry, checksum of
 ///                  the log
 ///     base.GROUP   the entry before the first one, the configuration as of it
 ///                  and the index of that; at first 0@0 without a configuration
-///     log.GROUP    LMDB's own: the table with the entries, by index
+///     log.GROUP    LMDB's own: a table with the entries of this group, by index
+///     logs         LMDB's own: the table with the entries of all groups that have
+///                  no table, by group and index
 ///
-/// Every group has all three of its records from its first write on.
+/// Every group has its state and its base from its first write on. The table of a
+/// dropped group stays, and is empty.
 namespace caf::raft::storage {
 
-/// The newest version that this code reads and writes: with a journal. A
-/// directory that never had a journal has version 1.
-constexpr uint64_t format_version = 2;
+/// The newest version that this code reads and writes. A directory has the oldest
+/// version that can describe it, so that earlier releases can open it: 1 until it
+/// has a journal, and 2 until it has the table `logs` or a group is dropped.
+constexpr uint64_t format_version = 3;
+constexpr uint64_t format_with_journal = 2;
 constexpr uint64_t format_without_journal = 1;
 
 /// Encodes configurations. The store defines no encoding of its own; nodes use
@@ -57,6 +64,15 @@ struct group_state {
   uint64_t sum = 0;
 };
 
+/// One group, as the writer knows it.
+struct group_log {
+  group_id id;
+  /// Without a handle before the first write.
+  lmdb::section entries{};
+  group_state state{};
+  log_base base{};
+};
+
 /// The record `journal`. Ring 0 means that there is none.
 struct journal_mark {
   uint64_t ring = 0;
@@ -69,6 +85,7 @@ constexpr std::string_view format_key = "format";
 constexpr std::string_view identity_key = "identity";
 constexpr std::string_view commit_key = "commit";
 constexpr std::string_view journal_key = "journal";
+constexpr std::string_view shared_key = "logs";
 
 /// The prefixes of a group's records. The group id follows.
 constexpr std::string_view state_prefix = "state.";
@@ -77,25 +94,38 @@ constexpr std::string_view log_prefix = "log.";
 
 std::string key_of(std::string_view prefix, group_id group);
 
-/// Parses a key that `key_of` returned.
-/// @returns `nullopt` if the key is of another kind.
-std::optional<group_id> group_of(std::string_view prefix, std::string_view key);
-
-// The decoders throw `storage_error` if the bytes are damaged.
-
-/// Also throws if this version does not support the format.
+/// Throws `storage_error` if the record is damaged, or if this version does not
+/// support the format.
 uint64_t decode_format(bytes_view record);
 
 bytes encode_identity(const identity& x, const configuration_codec& codec);
-
-identity decode_identity(bytes_view record, const configuration_codec& codec);
 
 /// @param x Without `members` if the group has no configuration of its own.
 bytes encode_base(std::string_view key, const log_base& x,
                   const configuration_codec& codec);
 
-log_base decode_base(std::string_view key, bytes_view record,
-                     const configuration_codec& codec);
+/// The content of the main table. The functions throw `storage_error` for damage.
+struct main_records {
+  uint64_t format = 0;
+  identity owner;
+  uint64_t commit = 0;
+  std::optional<journal_mark> mark;
+  /// Without the handles of their tables.
+  std::map<group_id, group_log> groups;
+  /// LMDB's records of the tables, by name.
+  std::map<std::string, bytes> tables;
+  /// How many states and bases the groups have.
+  size_t parts = 0;
+
+  void add(std::string_view key, bytes_view value,
+           const configuration_codec& codec);
+
+  /// Checks that all records were added, and that they are those of this commit.
+  void check(uint64_t opened_commit) const;
+
+  /// The name of the table that has the entries of a group.
+  std::string table_of(group_id group) const;
+};
 
 // Small records: a checksum that is seeded with the record's key, a body of
 // little-endian numbers, and a tail of any size.

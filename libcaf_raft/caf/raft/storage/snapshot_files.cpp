@@ -1,5 +1,6 @@
 #include "caf/raft/storage/snapshot_files.hpp"
 
+#include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/snapshot_file.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
@@ -84,6 +85,14 @@ bool is_older(const entry_id& x, const entry_id& y) {
   return std::pair{x.index, x.term} < std::pair{y.index, y.term};
 }
 
+std::vector<snapshot_name> names_in(const std::string& path) {
+  std::vector<snapshot_name> result;
+  for (auto& x : fs::directory_iterator{path})
+    if (auto name = parse_file_name(x.path().filename().string()))
+      result.push_back(*name);
+  return result;
+}
+
 // -- the store ----------------------------------------------------------------
 
 class snapshot_files : public snapshot_store {
@@ -97,18 +106,18 @@ public:
     // An earlier process may have died after it renamed a file and before that
     // was durable.
     sync_directory(path_);
-    auto names = list();
+    auto names = names_in(path_);
     std::sort(names.begin(), names.end(), [](const auto& x, const auto& y) {
-      return is_older(y.last, x.last);
+      return x.last == y.last ? x.state < y.state : is_older(y.last, x.last);
     });
-    for (auto& x : names)
+    for (auto& x : names) {
+      auto& known = groups_[x.group];
       if (x.state == snapshot_state::complete)
         load(x);
-    for (auto& x : names) {
-      auto& newest = groups_[x.group].newest;
-      auto is_of_use = can_resume(x)
-                       && (!newest || is_older(newest->head().last, x.last));
-      if (x.state != snapshot_state::complete && !is_of_use)
+      // A complete snapshot that is newer has come before this one.
+      else if (can_resume(x) && !known.newest && known.part.empty())
+        known.part = path_of(x);
+      else
         removals_->remove(path_of(x));
     }
   }
@@ -184,6 +193,23 @@ public:
       give_up(group);
   }
 
+  result_of<done> drop(group_id group) override {
+    return guarded([&] {
+      remove_unfinished(group, {});
+      auto known = groups_.extract(group);
+      auto& newest = known.mapped().newest;
+      if (newest)
+        newest->leave_to(removals_, removals::hold(newest->path()));
+      if (newest || known.mapped().damage) {
+        for (auto& x : names_in(path_))
+          if (x.group == group)
+            fs::remove(path_of(x));
+        sync_directory(path_);
+      }
+      return keep_types(fs::path{path_}.parent_path(), group, {}, false);
+    });
+  }
+
   bool free_some() override {
     return removals_->free_some();
   }
@@ -197,6 +223,8 @@ private:
     std::optional<unfinished_snapshot> unfinished;
     /// The head of `unfinished` if that is being received.
     std::optional<snapshot_head> announced;
+    /// The path of an unfinished file, which may be of an earlier process.
+    std::string part;
 
     void close_unfinished() {
       unfinished.reset();
@@ -206,16 +234,6 @@ private:
 
   std::string path_of(const snapshot_name& name) const {
     return path_ + "/" + file_name(name);
-  }
-
-  std::vector<snapshot_name> list() const {
-    std::vector<snapshot_name> result;
-    std::error_code code;
-    for (auto& x : fs::directory_iterator{path_, code})
-      if (auto name = parse_file_name(x.path().filename().string()))
-        result.push_back(*name);
-    check_code(code, "cannot list " + path_);
-    return result;
   }
 
   bool can_resume(const snapshot_name& name) const {
@@ -252,6 +270,7 @@ private:
                                    + to_string(known.newest->head().last)}};
     auto path = path_of(name);
     remove_unfinished(name.group, can_resume(name) ? path : std::string{});
+    known.part = path;
     snapshot_record record{name.group, head};
     try {
       known.unfinished.emplace(path, record, limit, codec_);
@@ -275,13 +294,12 @@ private:
     return result;
   }
 
-  /// Removes all unfinished snapshots of a group, except the file `kept`.
+  /// Removes the unfinished snapshot of a group, unless it is the file `kept`.
   void remove_unfinished(group_id group, const std::string& kept) {
-    groups_[group].close_unfinished();
-    for (auto& x : list())
-      if (x.group == group && x.state != snapshot_state::complete
-          && path_of(x) != kept)
-        removals_->remove(path_of(x));
+    auto& known = groups_[group];
+    known.close_unfinished();
+    if (!known.part.empty() && known.part != kept)
+      removals_->remove(known.part);
   }
 
   void give_up(group_id group) {
@@ -329,11 +347,10 @@ std::map<group_id, listed_snapshot>
 list_snapshots(const std::string& data_directory) {
   std::map<group_id, listed_snapshot> result;
   if (auto path = data_directory + "/snapshots"; fs::exists(path))
-    for (auto& x : fs::directory_iterator{path})
-      if (auto name = parse_file_name(x.path().filename().string());
-          name && name->state == snapshot_state::complete
-          && !is_older(name->last, result[name->group].last))
-        result[name->group] = {name->last, x.path().string()};
+    for (auto& x : names_in(path))
+      if (x.state == snapshot_state::complete
+          && !is_older(x.last, result[x.group].last))
+        result[x.group] = {x.last, path + "/" + file_name(x)};
   return result;
 }
 

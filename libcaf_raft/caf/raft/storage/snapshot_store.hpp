@@ -74,6 +74,9 @@ public:
   /// received stays, so that the transfer can continue.
   virtual void abandon(group_id group) = 0;
 
+  /// Durably removes all snapshots of a group and the description of its types.
+  virtual result_of<done> drop(group_id group) = 0;
+
   /// Frees some of the space of removed snapshots and waits for the disk, for a
   /// few milliseconds. Freeing all of it at once would block the disk for
   /// others.

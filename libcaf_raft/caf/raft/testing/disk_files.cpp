@@ -55,7 +55,8 @@ result_of<done> disk_files::open(const storage::identity& identity,
   cfg.map_size = size_t{16} << 30;
   // The journal accepts only as much as fits into LMDB.
   cfg.reserve_bytes = journal_bytes == 0 ? 0 : 2 << 20;
-  cfg.max_groups = 16;
+  // Half of the members keep even their first group in the shared table.
+  cfg.own_tables = identity.id.value % 2;
   cfg.journal_bytes = journal_bytes;
   auto store = storage::open_log_store(cfg);
   if (!store)

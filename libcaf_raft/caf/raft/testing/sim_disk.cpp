@@ -62,6 +62,15 @@ log_change apply_to(sim_disk::group_log& to, const log_write& write) {
   return result;
 }
 
+log_change apply_to(std::map<group_id, sim_disk::group_log>& groups,
+                    const log_write& write) {
+  if (!write.drops)
+    return apply_to(groups[write.group], write);
+  auto freed = size_in_bytes(groups[write.group].log);
+  groups.erase(write.group);
+  return {index_t{}, freed};
+}
+
 storage::recovered_log as_recovered(const sim_disk::group_log& from,
                                     size_t max_recent_bytes) {
   storage::recovered_log result;
@@ -221,7 +230,7 @@ public:
     for (auto& x : batch) {
       if (disk->observer_ != nullptr)
         disk->observer_->on_store(*disk, x);
-      auto change = apply_to(disk->groups_[x.group], x);
+      auto change = apply_to(disk->groups_, x);
       disk->free_space_ = std::min(usual_space,
                                    disk->free_space_ + change.freed);
       auto& kept = newest.kept.try_emplace(x.group, change.kept).first->second;
@@ -420,7 +429,7 @@ index_t sim_disk::durable_index(group_id group) const {
 void sim_disk::make_durable() {
   if (unsafe_)
     for (auto& x : unsafe_->writes)
-      apply_to(durable_[x.group], x);
+      apply_to(durable_, x);
   unsafe_ = std::nullopt;
 }
 

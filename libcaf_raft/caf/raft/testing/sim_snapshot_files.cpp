@@ -87,6 +87,12 @@ public:
     store_->abandon(group);
   }
 
+  result_of<done> drop(group_id group) override {
+    received_.erase(group);
+    disk_.groups_.erase(group);
+    return store_->drop(group);
+  }
+
   bool free_some() override {
     return store_->free_some();
   }

@@ -132,6 +132,14 @@ public:
     taken_.erase(group);
   }
 
+  result_of<done> drop(group_id group) override {
+    if (mount_->disk == nullptr)
+      return gone();
+    taken_.erase(group);
+    mount_->disk->groups_.erase(group);
+    return done{};
+  }
+
   bool free_some() override {
     if (mount_->disk == nullptr || mount_->disk->to_free_ == 0)
       return false;
