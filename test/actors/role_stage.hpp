@@ -89,13 +89,13 @@ struct stage {
     setup.applier = applier.as<applier_actor>();
     setup.peers.emplace(server_id{2}, remote.as<peer_actor>());
     setup.handoff = std::make_shared<role_handoff>();
-    setup.handoff->state = make_tenure(first_in_memory);
+    *setup.handoff->state = make_tenure(first_in_memory);
     setup.handoff->writes.reported(1 << 20);
     setup.handoff->released = index_t{1};
     if (kind == role_t::candidate || kind == role_t::leader)
-      setup.handoff->state.voted_for = self.id;
+      setup.handoff->state->voted_for = self.id;
     if (kind == role_t::candidate)
-      newest_write = setup.term_write = setup.handoff->state.log.next_write();
+      newest_write = setup.term_write = setup.handoff->state->log.next_write();
     role = spawn_role(process.sys.system(), setup);
     process.run();
     report();

@@ -48,11 +48,13 @@ inline endings endings_of(const std::vector<ended_request>& xs) {
 
 /// The open requests of one member, and the events that change them.
 struct requests_fixture {
-  explicit requests_fixture(const settings& cfg = {}, uint64_t first = 1000)
-    : open{this_member, cfg, first} {
+  explicit requests_fixture(settings cfg = {}, uint64_t first = 1000)
+    : kept_settings(std::move(cfg)),
+      open{this_member, kept_settings, first} {
     open.time_is(t0);
   }
 
+  settings kept_settings;
   open_requests open;
   time_point deadline = t0 + 5s;
   /// The queries that could be answered after the last call of `apply`.

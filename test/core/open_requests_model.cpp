@@ -25,7 +25,7 @@ class world {
 public:
   explicit world(unsigned seed)
     : rng_(seed),
-      open_(this_member, limits(), rng_()) {
+      open_(this_member, limits_, rng_()) {
     new_term();
   }
 
@@ -281,6 +281,7 @@ private:
   }
 
   std::mt19937 rng_;
+  settings limits_ = limits();
   open_requests open_;
   time_point now_ = t0;
 

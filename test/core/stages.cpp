@@ -172,7 +172,8 @@ TEST_CASE("a percentile is at most an eighth above the true one") {
     for (uint64_t i = 1; i <= 1000; ++i)
       x.add(std::chrono::microseconds(i * scale));
     CHECK(x.count() == 1000);
-    CHECK(x.largest() == std::chrono::microseconds(1000 * scale));
+    CHECK(x.describe("", "").largest
+          == std::chrono::microseconds(1000 * scale));
     for (auto part : {1, 10, 500, 990, 1000}) {
       auto exact = std::chrono::microseconds(part * scale);
       auto found = x.percentile(part / 1000.0);
@@ -190,14 +191,23 @@ TEST_CASE("durations of any size are counted") {
   CHECK(x.count() == 3);
   CHECK(x.percentile(0.1) <= 1us);
   CHECK(x.percentile(1) > std::chrono::hours(24));
-  CHECK(x.sum() == std::chrono::hours(10'000));
+  CHECK(x.describe("", "").sum == std::chrono::hours(10'000));
+}
+
+TEST_CASE("the order of the durations does not matter") {
+  latencies x;
+  for (auto span : std::vector<timespan>{1ms, 1s, 20us, 1ms})
+    x.add(span);
+  CHECK(x.percentile(0.25) == 22us);
+  CHECK(x.percentile(0.75) == 1024us);
+  CHECK(x.percentile(1) == 1s);
 }
 
 TEST_CASE("durations are counted below each bound") {
   latencies x;
   for (auto span : std::vector<timespan>{3us, 15999ns, 16us, 31us, 32us, 1h})
     x.add(span);
-  auto below = x.below();
+  auto below = x.describe("", "").below;
   CHECK(latency_bound(0) == 16us);
   CHECK(below[0] == 2);
   CHECK(below[1] == 4);
@@ -208,8 +218,9 @@ TEST_CASE("durations are counted below each bound") {
   for (size_t i = 0; i < latency_bounds; ++i) {
     latencies one;
     one.add(latency_bound(i) - 1us);
-    CHECK(one.below()[i] == 1);
-    CHECK((i == 0 || one.below()[i - 1] == 0));
+    below = one.describe("", "").below;
+    CHECK(below[i] == 1);
+    CHECK((i == 0 || below[i - 1] == 0));
   }
 }
 

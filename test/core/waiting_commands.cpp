@@ -10,7 +10,8 @@ constexpr size_t large = 32 << 10;
 
 /// A member that leads, and commands whose first byte names their client.
 struct line {
-  open_requests open{this_member, {}, 1};
+  settings cfg;
+  open_requests open{this_member, cfg, 1};
   uint64_t last = 0;
   time_point now = t0;
 

@@ -6,7 +6,7 @@
 #include "caf/raft/types.hpp"
 
 #include <cstddef>
-#include <deque>
+#include <list>
 #include <optional>
 
 namespace caf::raft::core {
@@ -64,7 +64,7 @@ private:
   };
 
   size_t free_ = 0;
-  std::deque<write> underway_;
+  std::list<write> underway_;
   size_t underway_bytes_ = 0;
   write_id newest_;
   /// When the disk last stored one of these writes.

@@ -11,7 +11,6 @@
 #include "caf/raft/error.hpp"
 #include "caf/raft/settings.hpp"
 
-#include <array>
 #include <functional>
 #include <map>
 #include <optional>
@@ -99,8 +98,8 @@ struct leader {
   read_queue reads;
   /// The newest round of heartbeats.
   round_t round;
-  /// When the last rounds began. Round N is at N modulo the size.
-  std::array<time_point, 256> round_began{};
+  /// When the last rounds began, the newest one first.
+  std::vector<time_point> round_began;
   /// Measures rounds until a quorum has answered.
   rtt_estimator quorum_rtt;
   /// When to ask all members, since the few of `ask_quorum` have not answered;

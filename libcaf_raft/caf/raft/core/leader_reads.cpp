@@ -13,6 +13,9 @@ namespace caf::raft::core {
 
 namespace {
 
+/// Answers to older rounds say nothing about times.
+constexpr size_t max_timed_rounds = 256;
+
 /// How long to wait for a nearby quorum. A member that takes longer is stuck.
 constexpr timespan patience_with_few = std::chrono::milliseconds(5);
 
@@ -25,7 +28,9 @@ bool is_answered(const leader& self, round_t round) {
 
 void note_round(leader& self, time_point now) {
   ++self.round;
-  self.round_began[self.round.value % self.round_began.size()] = now;
+  if (self.round_began.size() == max_timed_rounds)
+    self.round_began.pop_back();
+  self.round_began.insert(self.round_began.begin(), now);
   if (wants_round(self, now))
     self.reads.start(self.round, self.state.commit_index, now);
 }
@@ -136,7 +141,7 @@ on_heartbeat_result(leader& self, const heartbeat_result& msg, time_point now) {
   // Later answers to the same round say nothing about the round-trip time.
   auto& began = self.round_began;
   if (msg.round > before && self.round - msg.round < began.size()) {
-    auto sent = began[msg.round.value % began.size()];
+    auto sent = began[self.round - msg.round];
     auto took = now - sent;
     from->pledged_until = sent + least_with_drift(msg.pledge);
     from->timing.rtt.answered(took, now);

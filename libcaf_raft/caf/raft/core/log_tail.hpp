@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <list>
 #include <optional>
 #include <vector>
 
@@ -183,7 +184,7 @@ private:
   size_t max_recent_bytes_ = 8 << 20;
   /// The end of the log that is not durable, in segments: both indexes and
   /// writes ascend.
-  std::deque<unstored> unstored_;
+  std::list<unstored> unstored_;
   write_id newest_write_;
   write_id stored_;
 };

@@ -5,7 +5,7 @@
 #include "caf/raft/types.hpp"
 
 #include <cstddef>
-#include <deque>
+#include <list>
 #include <optional>
 
 namespace caf::raft::core {
@@ -182,7 +182,7 @@ private:
   bool stores_nothing_ = false;
   index_t match_;
   index_t next_;
-  std::deque<sent_message> inflight_;
+  std::list<sent_message> inflight_;
   size_t inflight_bytes_ = 0;
   time_point last_heard_;
   answer_wait wait_;

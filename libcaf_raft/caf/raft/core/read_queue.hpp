@@ -3,8 +3,8 @@
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
-#include <deque>
 #include <functional>
+#include <list>
 #include <optional>
 #include <vector>
 
@@ -69,7 +69,7 @@ private:
   };
 
   std::vector<requester> waiting_;
-  std::deque<batch> underway_;
+  std::list<batch> underway_;
   /// The newest round that was started.
   round_t newest_;
 };

@@ -21,6 +21,7 @@ class retention {
 public:
   /// @param draw A random number: the members of a group should not all take
   ///             their snapshots after the same entry.
+  /// @param cfg  Must outlive this object.
   retention(uint64_t draw, const settings& cfg);
 
   /// Entries were applied.
@@ -57,7 +58,7 @@ public:
 private:
   void set_limits();
 
-  settings cfg_;
+  const settings& cfg_;
   log_growth growth_;
   /// By how many entries the first snapshot after a common one comes earlier.
   uint64_t offset_ = 0;

@@ -122,7 +122,9 @@ struct received {
 
 /// The state that one role passes to the next.
 struct role_handoff {
-  core::raft_state state;
+  /// Null while a role has it.
+  std::unique_ptr<core::raft_state> state
+    = std::make_unique<core::raft_state>();
   core::disk_writes writes;
   /// The last entry that was released to the applier.
   index_t released;

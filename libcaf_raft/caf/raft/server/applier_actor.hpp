@@ -5,8 +5,8 @@
 #include "caf/raft/server/server_setup.hpp"
 #include "caf/raft/stopped_member.hpp"
 
-#include <deque>
 #include <exception>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -154,7 +154,7 @@ private:
   index_t target_;
   /// Released entries that are in memory and not applied yet. There may be a
   /// gap between `applied_` and the first one.
-  std::deque<entry> backlog_;
+  std::list<entry> backlog_;
   size_t backlog_bytes_ = 0;
   /// The releases that the server has not been told of yet.
   std::vector<released_entries> released_;

@@ -8,8 +8,8 @@ namespace caf::raft {
 
 namespace {
 
-core::candidate begin_candidacy(const role_setup& setup, time_point now) {
-  auto& state = setup.handoff->state;
+core::candidate begin_candidacy(core::raft_state state, const role_setup& setup,
+                                time_point now) {
   if (setup.kind == core::role_kind::pre_candidate)
     return core::become_pre_candidate(std::move(state), now, setup.env->cfg,
                                       setup.draw);
@@ -25,7 +25,7 @@ public:
 
   candidate_state(scheduled_actor* self, role_setup setup)
     : role(self, std::move(setup)),
-      candidate_(begin_candidacy(setup_, now())) {
+      candidate_(begin_candidacy(take_state(), setup_, now())) {
     post_self(self, role_wake{role_timer::start});
   }
 

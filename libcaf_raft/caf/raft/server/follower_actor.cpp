@@ -18,8 +18,8 @@ public:
 
   follower_state(scheduled_actor* self, role_setup setup)
     : role(self, std::move(setup)),
-      follower_(core::become_follower(std::move(setup_.handoff->state), now(),
-                                      cfg(), setup_.draw)) {
+      follower_(
+        core::become_follower(take_state(), now(), cfg(), setup_.draw)) {
     set_timer();
   }
 

@@ -4,7 +4,7 @@
 #include "caf/raft/server/member_connections.hpp"
 #include "caf/raft/server/role_host.hpp"
 
-#include <deque>
+#include <list>
 
 namespace caf::raft {
 
@@ -61,7 +61,7 @@ private:
   const server_setup& env_;
   const role_host& roles_;
   const member_connections& others_;
-  std::deque<command> waiting_;
+  std::list<command> waiting_;
   core::command_window window_;
   /// Counts the commands for the window: their own ids are those of others.
   request_id last_;

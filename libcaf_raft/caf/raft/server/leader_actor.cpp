@@ -26,7 +26,7 @@ role_actor spawn_leader(actor_system& sys, const role_setup& setup) {
 
 leader_state::leader_state(scheduled_actor* self, role_setup setup)
   : role(self, std::move(setup)),
-    leader_(core::become_leader(std::move(setup_.handoff->state), now())) {
+    leader_(core::become_leader(take_state(), now())) {
   post_self(self, role_wake{role_timer::start});
 }
 

@@ -27,9 +27,9 @@ role_actor spawn_role(actor_system& sys, const role_setup& setup) {
 role_context::role_context(scheduled_actor* self, role_setup setup)
   : self_(self),
     setup_(std::move(setup)),
-    term_(setup_.handoff->state.term) {
+    term_(setup_.handoff->state->term) {
   // A snapshot may have been adopted between two roles.
-  note_members(setup_.handoff->state);
+  note_members(*setup_.handoff->state);
 }
 
 // -- handlers -----------------------------------------------------------------
@@ -90,7 +90,7 @@ void role_context::on(const report_role& msg) {
       found && !found->empty())
     result.last_entry = found->back();
   if (auto& times = setup_.handoff->log_times; times.count() > 0)
-    result.stages.push_back(core::describe("log", "store", times));
+    result.stages.push_back(times.describe("log", "store"));
   result.symptoms.log_waits = writes().waits(now());
   describe(result);
   notify_server(role_report{msg.id, std::move(result)});
@@ -236,7 +236,8 @@ void role_context::hand_off(role_ended ending) {
   note_members(state());
   ending.tenure = state().tenure;
   ending.handoff = std::exchange(setup_.handoff, nullptr);
-  ending.handoff->state = std::move(state());
+  ending.handoff->state
+    = std::make_unique<core::raft_state>(std::move(state()));
   ending.appended = std::move(appended_);
   notify_server(std::move(ending));
 }

@@ -7,7 +7,7 @@
 
 #include <atomic>
 #include <concepts>
-#include <deque>
+#include <list>
 #include <memory>
 #include <set>
 #include <utility>
@@ -121,6 +121,11 @@ protected:
   /// Returns the index after which entries must stay in the log.
   virtual index_t needed_by_followers() {
     return state().log.last_index();
+  }
+
+  /// Takes the state of the previous role. Call it once.
+  core::raft_state take_state() const {
+    return std::move(*std::exchange(setup_.handoff->state, nullptr));
   }
 
   const settings& cfg() const {
@@ -238,7 +243,7 @@ private:
   bool is_short_of_space_ = false;
   /// When entries became durable here that are not released yet.
   core::releases durable_;
-  std::deque<pending_vote> votes_;
+  std::list<pending_vote> votes_;
 };
 
 /// The one way into a role: `Role::on` handles the message, and

@@ -21,7 +21,7 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
                       const member_connections& others, uint64_t draw) {
   CAF_RAFT_ASSERT(!is_running());
   auto& from = *next.from;
-  auto begun = core::start_tenure(std::move(from.state), next.role, next.term,
+  auto begun = core::start_tenure(std::move(*from.state), next.role, next.term,
                                   ++tenure_, snapshot);
   if (begun.is_log_replaced) {
     env_->say.info("the log is replaced by snapshot "
@@ -32,7 +32,7 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
     from.writes.sent(write.number, size_in_bytes(write.append), now(self_));
     post(self_, env_->disk, store{std::move(write), now(self_)});
   }
-  from.state = std::move(begun.state);
+  *from.state = std::move(begun.state);
   kind_ = begun.role;
   term_ = next.term;
   leader_.forget();
@@ -64,7 +64,7 @@ next_tenure role_host::ended(const role_ended& msg) {
   role_ = nullptr;
   if (msg.unread)
     held_.push_front(std::move(*msg.unread));
-  auto own = msg.handoff->state.term;
+  auto own = msg.handoff->state->term;
   auto newer = std::exchange(wanted_term_, term_t{});
   if (newer > own)
     return {msg.handoff, core::role_kind::follower, newer, msg.transfer};

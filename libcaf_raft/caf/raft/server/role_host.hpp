@@ -9,7 +9,7 @@
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
-#include <deque>
+#include <list>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -249,7 +249,7 @@ private:
   bool is_ending_ = false;
   /// The newest term that was seen since the tenure was ended.
   term_t wanted_term_;
-  std::deque<message> held_;
+  std::list<message> held_;
 };
 
 } // namespace caf::raft

@@ -4,6 +4,7 @@
 #include "caf/raft/core/messages.hpp"
 #include "caf/raft/server/applier_actor.hpp"
 
+#include <random>
 #include <utility>
 
 namespace caf::raft {
@@ -11,22 +12,29 @@ namespace caf::raft {
 server_state::server_state(scheduled_actor* self, server_setup_ptr setup)
   : self_(self),
     setup_(std::move(setup)),
-    rng_(env_.seed),
     others_(self, env_.group),
     applier_(spawn_at<applier_state>(self->system(), env_.applier_place, setup_,
                                      actor_cast<server_actor>(self))),
-    roles_(self, setup_, applier_, tenure_id{rng_()}),
-    open_(env_.me.id, env_.cfg, rng_()),
+    roles_(self, setup_, applier_, tenure_id{draw()}),
+    open_(env_.me.id, env_.cfg, draw()),
     clients_(self),
     forwarded_(env_, roles_, others_),
     subscribers_(self),
     subscriptions_(self, env_),
-    retention_(rng_(), env_.cfg) {
+    retention_(draw(), env_.cfg) {
   auto me = actor_cast<server_actor>(self_);
   waiting_for_ = "the log is being read";
   post(self_, env_.disk,
        recover_group{env_.group, env_.cfg.recent_log_bytes, me});
   post(self_, env_.snapshotter, recover_snapshot{env_.group, me});
+}
+
+/// Returns a random number. These are rarely needed, and a generator would take
+/// 2.5 KB in each group.
+uint64_t server_state::draw() {
+  std::mt19937_64 rng{env_.seed + draws_ / std::mt19937_64::state_size};
+  rng.discard(draws_++ % std::mt19937_64::state_size);
+  return rng();
 }
 
 // -- the end of each turn -----------------------------------------------------

@@ -19,7 +19,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <random>
 #include <set>
 #include <string>
 #include <variant>
@@ -167,6 +166,7 @@ private:
 
   void turn_ends();
   void set_timer();
+  uint64_t draw();
 
   /// Logs an error with which this member cannot go on, and reports it.
   void fail(const failure& reason) const;
@@ -273,7 +273,8 @@ private:
   scheduled_actor* self_;
   server_setup_ptr setup_;
   const server_setup& env_ = *setup_;
-  std::mt19937_64 rng_;
+  /// How many random numbers were drawn.
+  uint64_t draws_ = 0;
   member_connections others_;
   applier_actor applier_;
   role_host roles_;

@@ -26,7 +26,7 @@ void server_state::begin() {
     return;
   waiting_for_.clear();
   auto first = std::make_shared<role_handoff>();
-  auto& state = first->state;
+  auto& state = *first->state;
   state.group = env_.group;
   state.me = env_.me;
   state.term = log_->state.term;
@@ -76,7 +76,7 @@ void server_state::start_role(next_tenure next) {
   if (shutdown_)
     shutdown_->has_no_successor = false;
   own_ = {};
-  roles_.start(std::move(next), snapshots_.newest, others_, rng_());
+  roles_.start(std::move(next), snapshots_.newest, others_, draw());
   // Repeat what earlier roles were told, then deliver what has arrived between
   // two roles.
   tell_role_of_snapshot();

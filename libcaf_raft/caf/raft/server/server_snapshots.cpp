@@ -30,7 +30,7 @@ void server_state::on(const snapshot_recovered& msg) {
 }
 
 bool server_state::begin_with_snapshot(role_handoff& first) {
-  auto& state = first.state;
+  auto& state = *first.state;
   auto& head = snapshots_.newest;
   auto base = state.log.base();
   if (base.index && (!head || head->last.index < base.index)) {

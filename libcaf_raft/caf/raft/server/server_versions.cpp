@@ -135,7 +135,7 @@ void server_state::hand_over() {
   if (successors.empty())
     return;
   roles_.tell(request_transfer{env_.me, roles_.term(), no_client,
-                               successors[rng_() % successors.size()]});
+                               successors[draw() % successors.size()]});
   next_handover_ = now_ + 2 * env_.cfg.election_timeout;
 }
 

@@ -66,14 +66,15 @@ void command_window::sent(request_id id, const command& x, timespan time_left,
 
 void command_window::answered(request_id id, index_t entry) {
   if (!entry) {
-    auto i = std::ranges::lower_bound(unanswered_, id, {}, &batch::last);
+    auto is_reached = [id](const batch& x) { return x.last >= id; };
+    auto i = std::ranges::find_if(unanswered_, is_reached);
     if (i != unanswered_.end() && i->last == id)
       release(unanswered_, i);
     return;
   }
   while (!unanswered_.empty() && unanswered_.front().last <= id) {
-    appended_.emplace_back(unanswered_.front()).entry = entry;
-    unanswered_.pop_front();
+    unanswered_.front().entry = entry;
+    appended_.splice(appended_.end(), unanswered_, unanswered_.begin());
   }
 }
 

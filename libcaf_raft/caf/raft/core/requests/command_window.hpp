@@ -5,7 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
+#include <list>
 
 namespace caf::raft::core {
 
@@ -102,7 +102,7 @@ private:
     size_t bytes_with_earlier = 0;
   };
 
-  using batches = std::deque<batch>;
+  using batches = std::list<batch>;
 
   /// When a small command was sent, and its source.
   struct sighting {

@@ -138,6 +138,7 @@ struct ended_request {
 /// (`read_confirmed` says which).
 class open_requests {
 public:
+  /// @param cfg   Must outlive this object.
   /// @param first A random number.
   open_requests(server_id me, const settings& cfg, uint64_t first);
 
@@ -404,7 +405,7 @@ private:
   ended_request& give_up(iterator i);
 
   server_id me_;
-  settings cfg_;
+  const settings& cfg_;
   time_point now_{};
   request_id last_id_;
   /// All requests. Those that arrive are nearly always the last.

@@ -1,8 +1,10 @@
 #include "caf/raft/core/requests/stages.hpp"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cmath>
+#include <utility>
 
 namespace caf::raft::core {
 
@@ -28,7 +30,7 @@ void releases::add(const release& x) {
   if (!all_.empty() && x.last <= all_.back().last)
     return;
   if (all_.size() == max_releases)
-    all_.pop_front();
+    forget_up_to(all_.front().last);
   all_.push_back(x);
 }
 
@@ -43,8 +45,8 @@ void releases::forget_behind(index_t index) {
 }
 
 void releases::forget_up_to(index_t index) {
-  while (!all_.empty() && all_.front().last <= index)
-    all_.pop_front();
+  all_.erase(all_.begin(),
+             std::ranges::upper_bound(all_, index, {}, &release::last));
 }
 
 stage_times command_stages(const stamps& from, const std::optional<release>& by,
@@ -69,38 +71,28 @@ stage_times query_stages(const stamps& from, time_point now) {
   return result;
 }
 
-stage_status describe(std::string_view request, std::string_view stage,
-                      const latencies& all) {
-  return {request,
-          stage,
-          all.count(),
-          all.percentile(0.5),
-          all.percentile(0.99),
-          all.largest(),
-          all.sum(),
-          all.below()};
-}
-
 void stage_account::add(const stage_times& x) {
-  const std::array<timespan, stages> spans{x.queue,  x.forward, x.append,
-                                           x.quorum, x.apply,   x.total()};
-  for (size_t i = 0; i < stages; ++i)
+  const std::array spans{x.queue,  x.forward, x.append,
+                         x.quorum, x.apply,   x.total()};
+  all_.resize(spans.size());
+  for (size_t i = 0; i < spans.size(); ++i)
     if (spans[i].count() > 0)
       all_[i].add(spans[i]);
 }
 
 void stage_account::describe(std::string_view request,
                              std::vector<stage_status>& to) const {
-  for (size_t i = 0; i < stages; ++i)
+  for (size_t i = 0; i < all_.size(); ++i)
     if (all_[i].count() > 0)
-      to.push_back(core::describe(request, stage_names[i], all_[i]));
+      to.push_back(all_[i].describe(request, stage_names[i]));
 }
 
 using std::chrono::microseconds;
 
 /// Below `steps` each microsecond has its own bucket. Above, the three bits
 /// after the highest one select the bucket.
-size_t latencies::bucket_of(uint64_t us) {
+size_t latencies::bucket_of(timespan x) {
+  auto us = static_cast<uint64_t>(std::max(x, timespan{}) / microseconds(1));
   if (us < steps)
     return us;
   auto octave = static_cast<size_t>(std::bit_width(us)) - 4;
@@ -117,24 +109,31 @@ uint64_t latencies::upper_bound(size_t bucket) {
 }
 
 void latencies::add(timespan x) {
-  auto us = std::chrono::duration_cast<microseconds>(x).count();
-  ++buckets_[bucket_of(static_cast<uint64_t>(std::max<int64_t>(us, 0)))];
+  auto bucket = bucket_of(x);
+  if (buckets_.empty())
+    first_ = bucket;
+  if (bucket < first_)
+    buckets_.insert(buckets_.begin(), std::exchange(first_, bucket) - bucket,
+                    0);
+  else if (bucket - first_ >= buckets_.size())
+    buckets_.resize(bucket - first_ + 1);
+  ++buckets_[bucket - first_];
   ++count_;
   largest_ = std::max(largest_, x);
   sum_ += std::max(x, timespan{});
 }
 
-std::array<uint64_t, latency_bounds> latencies::below() const {
-  std::array<uint64_t, latency_bounds> result{};
-  uint64_t seen = 0;
-  size_t bucket = 0;
+stage_status latencies::describe(std::string_view request,
+                                 std::string_view stage) const {
+  stage_status result{request, stage, count_, percentile(0.5),
+                      percentile(0.99)};
+  result.largest = largest_;
+  result.sum = sum_;
+  // Each bound is a power of two of microseconds, where a bucket begins.
   for (size_t i = 0; i < latency_bounds; ++i) {
-    // Each bound is a power of two of microseconds, where a bucket begins.
-    auto us = std::chrono::duration_cast<microseconds>(latency_bound(i));
-    for (auto end = bucket_of(static_cast<uint64_t>(us.count())); bucket < end;
-         ++bucket)
-      seen += buckets_[bucket];
-    result[i] = seen;
+    auto end = bucket_of(latency_bound(i));
+    for (size_t j = 0; j < buckets_.size() && first_ + j < end; ++j)
+      result.below[i] += buckets_[j];
   }
   return result;
 }
@@ -146,7 +145,8 @@ timespan latencies::percentile(double fraction) const {
   for (size_t i = 0; i < buckets_.size(); ++i) {
     seen += buckets_[i];
     if (seen > 0 && seen >= wanted)
-      return std::min<timespan>(microseconds(upper_bound(i) + 1), largest_);
+      return std::min<timespan>(microseconds(upper_bound(first_ + i) + 1),
+                                largest_);
   }
   return {};
 }

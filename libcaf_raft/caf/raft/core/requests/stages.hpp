@@ -5,20 +5,19 @@
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string_view>
 #include <vector>
 
 namespace caf::raft::core {
 
-/// A histogram of durations up to a day, of fixed size. Each power of two of
-/// microseconds has eight buckets, so a percentile is at most an eighth, or one
-/// microsecond, above the true one. (The idea of HdrHistogram; its library is
-/// not in Debian 12.)
+/// A histogram of durations up to a day. Each power of two of microseconds has
+/// eight buckets, so a percentile is at most an eighth, or one microsecond, above
+/// the true one. (The idea of HdrHistogram; its library is not in Debian 12.) Only
+/// the buckets from the shortest duration to the longest take memory, since each
+/// group has thirteen histograms.
 class latencies {
 public:
   void add(timespan x);
@@ -27,16 +26,8 @@ public:
     return count_;
   }
 
-  timespan largest() const {
-    return largest_;
-  }
-
-  std::chrono::duration<double> sum() const {
-    return sum_;
-  }
-
-  /// Returns how many durations are shorter than each `latency_bound`.
-  std::array<uint64_t, latency_bounds> below() const;
+  /// Returns the status of the histogram, with these names.
+  stage_status describe(std::string_view request, std::string_view stage) const;
 
   /// Returns a duration that at least this fraction of all durations does not
   /// exceed; zero if there are none.
@@ -46,10 +37,12 @@ private:
   static constexpr size_t steps = 8;
   static constexpr size_t octaves = 37;
 
-  static size_t bucket_of(uint64_t us);
+  static size_t bucket_of(timespan x);
   static uint64_t upper_bound(size_t bucket);
 
-  std::array<uint64_t, steps * octaves> buckets_{};
+  /// The buckets from number `first_` on.
+  std::vector<uint64_t> buckets_;
+  size_t first_ = 0;
   uint64_t count_ = 0;
   timespan largest_{};
   std::chrono::duration<double> sum_{};
@@ -89,7 +82,7 @@ public:
   void forget_up_to(index_t index);
 
 private:
-  std::deque<release> all_;
+  std::vector<release> all_;
 };
 
 /// Returns the stage times of a command that is answered now.
@@ -99,10 +92,6 @@ stage_times command_stages(const stamps& from, const std::optional<release>& by,
 
 /// Returns the stage times of a query that is answered now.
 stage_times query_stages(const stamps& from, time_point now);
-
-/// Returns the status of one histogram.
-stage_status describe(std::string_view request, std::string_view stage,
-                      const latencies& all);
 
 /// Histograms of how long requests spend in each stage. A stage that a request
 /// did not go through is not counted.
@@ -115,9 +104,8 @@ public:
   void describe(std::string_view request, std::vector<stage_status>& to) const;
 
 private:
-  static constexpr size_t stages = 6;
-
-  std::array<latencies, stages> all_;
+  /// One for each stage; none before the first request.
+  std::vector<latencies> all_;
 };
 
 } // namespace caf::raft::core
