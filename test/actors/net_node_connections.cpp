@@ -35,15 +35,13 @@ TEST_CASE("members are admitted and get the routes to the groups") {
   REQUIRE(admission[0].routes);
   CHECK(admission[0].routes->servers.at(group_id{1})
         == group.as<server_actor>());
-  // They get new routes when these change.
+  // Their routes change with the groups, and no message is needed for that.
+  auto& servers = admission[0].routes->servers;
   server_actor other = f.add_group(2).as<server_actor>();
-  auto routes = two.take<route_table_ptr>();
-  REQUIRE(routes.size() == 1);
-  CHECK(routes[0]->servers.at(group_id{2}) == other);
+  CHECK(servers.at(group_id{2}) == other);
   f.tell(f.node, remove_group{group_id{1}});
-  routes = two.take<route_table_ptr>();
-  REQUIRE(routes.size() == 1);
-  CHECK(routes[0]->servers.count(group_id{1}) == 0);
+  CHECK_FALSE(servers.contains(group_id{1}));
+  CHECK(two.take<route_table_ptr>().empty());
 }
 
 TEST_CASE("members without a cluster are admitted, but get no routes") {
@@ -128,10 +126,7 @@ TEST_CASE("a member may have a connection for each lane") {
   auto second = f.knock(greeting);
   CHECK(first.take<stop>().size() == 1);
   CHECK(messages.take<stop>().empty());
-  // It gets new routes, ends with the one for messages, and is refused for the
-  // same reasons.
-  f.add_group(2);
-  CHECK(second.take<route_table_ptr>().size() == 1);
+  // It ends with the one for messages, and is refused for the same reasons.
   f.knock(f.hello_of(2, ours));
   CHECK(second.take<stop>().size() == 1);
   greeting.cluster = cluster_id{78};
@@ -182,8 +177,7 @@ TEST_CASE("a second connection of the same member replaces the first") {
   CHECK(first.take<stop>().size() == 1);
   CHECK(second.take<admitted>().size() == 1);
   f.closed(member_of(2), first);
-  f.add_group();
-  CHECK(second.take<route_table_ptr>().size() == 1);
+  CHECK(f.add_group().take<member_seen>().size() == 1);
   // A connection from another incarnation does not replace it.
   auto third = f.knock(f.hello_of(2, ours, 2));
   CHECK(third.take<admitted>().size() == 1);

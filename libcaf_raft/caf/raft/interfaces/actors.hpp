@@ -335,7 +335,9 @@ using server_actor = receiver_of<
 /// The actor that `while_leading` has started has ended.
 struct work_ended {};
 
-/// Which server receives the messages of each group.
+/// Which server receives the messages of each group. The node changes the table
+/// while its connections use it, since copies would cost time for each group. They
+/// all run on the I/O thread.
 struct route_table {
   std::map<group_id, server_actor> servers;
 };

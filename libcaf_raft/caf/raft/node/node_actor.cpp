@@ -102,8 +102,7 @@ void node_state::admit(const hello_received& msg) {
       if (x.is_main_of({sender.id, sender.incarnation}))
         number = x.number;
   inbound_.push_back({sender, msg.connection, number});
-  auto routes = is_ours(sender) ? std::make_shared<route_table>(routes_)
-                                : nullptr;
+  auto routes = is_ours(sender) ? routes_ : nullptr;
   welcome answer{wire::protocol_version, env_.cluster, env_.id,
                  env_.incarnation};
   post(self_, msg.connection, admitted{routes, answer, number});
@@ -252,9 +251,8 @@ void node_state::judge_release(const peer_link_changed& msg) {
 // -- groups -------------------------------------------------------------------
 
 void node_state::on(const raft::add_group& msg) {
-  routes_.servers[msg.group] = msg.server;
-  known_.erase(msg.group);
-  send_routes();
+  routes_->servers[msg.group] = msg.server;
+  forget_members(msg.group);
   // Before the server knows a peer, and can send anything.
   if (!msg.types.empty())
     peers_.announce({msg.group, msg.types});
@@ -275,22 +273,22 @@ void node_state::on(const raft::add_group& msg) {
   for (auto& [id, x] : told_pulses_)
     post(self_, msg.server, x);
   // For a single group, pulses would cost as much as its heartbeats.
-  if (told_pulses_.empty() && routes_.servers.size() > 1) {
+  if (told_pulses_.empty() && routes_->servers.size() > 1) {
     tell_servers(told_pulses_[env_.id] = {env_.id});
     post_self(self_, pulse_due{});
   }
 }
 
 void node_state::on(const remove_group& msg) {
-  known_.erase(msg.group);
-  if (routes_.servers.erase(msg.group) > 0)
-    send_routes();
+  forget_members(msg.group);
+  routes_->servers.erase(msg.group);
 }
 
 void node_state::on(const configuration_known& msg) {
-  if (!routes_.servers.contains(msg.group) || !msg.newest.value)
+  if (!routes_->servers.contains(msg.group) || !msg.newest.value)
     return;
-  known_[msg.group] = {msg.newest, msg.committed};
+  forget_members(msg.group);
+  count_members(known_[msg.group] = {msg.newest, msg.committed}, 1);
   keep_peers();
   peers_.set_hello(me());
 }
@@ -308,12 +306,20 @@ void node_state::on(stop) {
   self_->quit();
 }
 
-/// Sends the present routes to all connections from our cluster.
-void node_state::send_routes() {
-  auto routes = std::make_shared<const route_table>(routes_);
-  for (auto& x : inbound_)
-    if (is_ours(x.sender))
-      post(self_, x.connection, routes);
+void node_state::forget_members(group_id group) {
+  if (auto old = known_.extract(group))
+    count_members(old.mapped(), -1);
+}
+
+/// Keeps sums over `known_`, so that `keep_peers` need not visit every group.
+/// @param step 1 if the configurations are added, -1 if they are removed.
+void node_state::count_members(const known_members& known, int step) {
+  changed_groups_ += known.newest.index ? step : 0;
+  for (auto& conf : {known.newest.value, known.committed.value})
+    if (conf)
+      for (auto& x : conf->members)
+        if ((listed_[{x.id, x.address}] += step) == 0)
+          listed_.erase({x.id, x.address});
 }
 
 /// Keeps peers for the members of every group's newest configuration and of its
@@ -337,15 +343,13 @@ void node_state::keep_peers() {
       for (auto& x : conf->members)
         add(x.id, x.address);
   };
-  if (std::none_of(known_.begin(), known_.end(),
-                   [](auto& x) { return x.second.newest.index > index_t{}; }))
+  if (changed_groups_ == 0)
     add_members(taken_in_by_);
-  for (auto& [id, x] : known_) {
-    add_members(x.newest.value);
-    add_members(x.committed.value);
-  }
-  if (known_.empty())
-    add_members(env_.initial);
+  // The newest address of a member that has moved is tried first.
+  add_members(known_.empty() ? env_.initial
+                             : known_.begin()->second.newest.value);
+  for (auto& [member, count] : listed_)
+    add(member.first, member.second);
   auto known = is_known();
   for (size_t i = 0; i < env_.initial_members.size(); ++i)
     if (!known || wanted.count(server_id{i + 1}) > 0)

@@ -134,7 +134,8 @@ private:
   void refuse(const hello_received& msg, const refusal& error);
   void say_link(const peer_link_changed& msg, bool lost);
   void judge_release(const peer_link_changed& msg);
-  void send_routes();
+  void forget_members(group_id group);
+  void count_members(const known_members& known, int step);
   void keep_peers();
   void tell_peers();
   void tell_links();
@@ -142,7 +143,7 @@ private:
 
   template <class T>
   void tell_servers(const T& msg) {
-    for (auto& [group, server] : routes_.servers)
+    for (auto& [group, server] : routes_->servers)
       post(self_, server, msg);
   }
 
@@ -218,8 +219,12 @@ private:
   std::vector<inbound> inbound_;
   uint64_t last_inbound_number_ = 0;
   /// The servers of the groups.
-  route_table routes_;
+  std::shared_ptr<route_table> routes_ = std::make_shared<route_table>();
   members_by_group known_;
+  /// How often `known_` has each member with each address.
+  std::map<std::pair<server_id, std::string>, int> listed_;
+  /// How many groups have a newer configuration than their initial one.
+  int changed_groups_ = 0;
   /// The members that came with an initial configuration that does not name
   /// this node. Their addresses are used until a group has a newer
   /// configuration.

@@ -85,7 +85,8 @@ void node_state::on(const cluster_bootstrapped& msg) {
   for (auto& x : inbound_)
     if (auto error = check_hello(me(), placed_configuration{}, x.sender))
       post(self_, x.connection, not_admitted{*error});
-  send_routes();
+    else if (is_ours(x.sender))
+      post(self_, x.connection, route_table_ptr{routes_});
   keep_peers();
   tell_servers(formed{env_.cluster, env_.initial});
 }
