@@ -15,6 +15,7 @@
 #include <ctime>
 #include <filesystem>
 #include <iostream>
+#include <malloc.h>
 #include <optional>
 #include <unistd.h>
 
@@ -26,6 +27,9 @@ namespace raft = caf::raft;
 
 /// How many commands are under way, over all groups.
 constexpr size_t under_way = 2048;
+
+/// `node_settings::group_threads` of the nodes in this process.
+unsigned group_threads = 0;
 
 class tally final : public raft::state_machine {
 public:
@@ -72,6 +76,7 @@ public:
       me.data_dir = fmt::format("{}/{}", dir, id);
       me.bootstrap_wait = {};
       me.max_groups = static_cast<unsigned>(groups);
+      me.group_threads = group_threads;
       nodes_.push_back(std::move(*raft::node::start(sys_, me)));
     }
     for (uint64_t group = 1; group <= groups; ++group)
@@ -176,6 +181,8 @@ std::string name_of(size_t groups, const char* figure) {
 
 void measure_running(const options& opts, size_t groups, figures& got) {
   harness::temporary_directory dir{opts.dir};
+  // Memory that earlier rows have freed must not count.
+  malloc_trim(0);
   stopwatch start;
   hosts all{{1, 2, 3}, groups, dir.path(), three_addresses()};
   all.ask_each(raft::request_kind::command);
@@ -185,9 +192,8 @@ void measure_running(const options& opts, size_t groups, figures& got) {
   std::this_thread::sleep_for(opts.span);
   got.add(name_of(groups, "idle_percent"),
           100 * idle.cpu_seconds() / idle.seconds());
-  // Later runs find memory that the allocator has kept from the load.
-  if (auto name = name_of(groups, "memory_mb"); !got.has(name))
-    got.add(name, static_cast<double>(harness::private_bytes(getpid())) / 1e6);
+  got.add(name_of(groups, "memory_mb"),
+          static_cast<double>(harness::private_bytes(getpid())) / 1e6);
   got.add(name_of(groups, "commits"), all.commit_for(opts.span));
 }
 
@@ -212,6 +218,35 @@ void measure_failure(const options& opts, size_t groups, figures& got) {
   got.add(name_of(groups, "failure_cpu_s"), outage.cpu_seconds());
 }
 
+/// Prints the targets whose rows were measured.
+void print_targets(const figures& got) {
+  struct target {
+    const char* text;
+    size_t groups;
+    const char* figure;
+    double limit;
+    bool is_least = false;
+  };
+  constexpr target targets[]{{"idle, % of a core", 1000, "idle_percent", 1},
+                             {"idle, MB", 1000, "memory_mb", 100},
+                             {"commits, % of one group's", 1000,
+                              "commits_percent", 80, true},
+                             {"a node dies, s", 1000, "failure_s", 4},
+                             {"idle, % of a core", 10'000, "idle_percent", 3},
+                             {"idle, MB", 10'000, "memory_mb", 500},
+                             {"start, s", 10'000, "start_s", 10}};
+  for (auto& x : targets) {
+    auto name = name_of(x.groups, x.figure);
+    if (!got.has(name))
+      continue;
+    auto value = got.median_of(name);
+    auto is_met = x.is_least ? value >= x.limit : value <= x.limit;
+    fmt::print("{:>6} | {:25} | {:6.1f} | at {:5} {:3} | {}\n", x.groups,
+               x.text, value, x.is_least ? "least" : "most", x.limit,
+               is_met ? "reached" : "missed");
+  }
+}
+
 void run(const options& opts, const std::vector<size_t>& counts) {
   constexpr auto row = "{:>6} | {:21} | {:21} | {:>6} | {:26} | {:21} | {}\n";
   fmt::print(row, "groups", "start, s", "idle, % of a core", "MB", "commits/s",
@@ -222,6 +257,10 @@ void run(const options& opts, const std::vector<size_t>& counts) {
       measure_running(opts, groups, got);
       measure_failure(opts, groups, got);
     }
+    if (auto one = name_of(1, "commits"); got.has(one))
+      got.add(name_of(groups, "commits_percent"),
+              100 * got.median_of(name_of(groups, "commits"))
+                / got.median_of(one));
     auto show = [&](const char* figure, int digits) {
       return got.show(name_of(groups, figure), digits);
     };
@@ -233,12 +272,10 @@ void run(const options& opts, const std::vector<size_t>& counts) {
   }
   fmt::print(
     "start: until each group has committed a write\n"
-    "MB: private memory of the idle process, with what smaller rows have left\n"
+    "MB: private memory of the idle process\n"
     "a node dies: from kill -9 until each group has answered a linearizable "
-    "read\n"
-    "targets for 1,000 groups: 1 %, 100 MB, 80 % of the commits of one group, "
-    "4 s after a node dies\n"
-    "targets for 10,000 groups: 3 %, 500 MB, a start within 10 s\n");
+    "read\n\n");
+  print_targets(got);
   got.print_json(opts, "groups");
 }
 
@@ -256,11 +293,13 @@ int main(int argc, char** argv) {
     [&](const options& opts) {
       if (counts.empty())
         counts = opts.smoke ? std::vector<size_t>{10}
-                            : std::vector<size_t>{1, 10, 100, 1000};
+                            : std::vector<size_t>{1, 10, 100, 1000, 10'000};
       run(opts, counts);
     },
     [&](CLI::App& app) {
       app.add_option("--groups", counts, "Numbers of groups: one row for each")
         ->check(CLI::PositiveNumber);
+      app.add_option("--threads", group_threads,
+                     "Threads for the groups of each node; 0: the I/O thread");
     });
 }
