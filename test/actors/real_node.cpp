@@ -8,9 +8,12 @@
 #include <doctest/doctest.h>
 
 #include <atomic>
+#include <dlfcn.h>
 #include <filesystem>
 #include <future>
+#include <malloc.h>
 #include <memory>
+#include <set>
 #include <stdlib.h>
 #include <thread>
 
@@ -91,6 +94,51 @@ public:
 private:
   std::atomic<bool>& is_there_;
 };
+
+/// Notes the thread that applies its commands, and whether it may wait there.
+class placed_machine final : public state_machine {
+public:
+  struct finding {
+    std::thread::id thread;
+    bool may_wait = false;
+  };
+
+  placed_machine(bool is_quick, caf::actor_system& sys, finding& to)
+    : is_quick_(is_quick),
+      sys_(sys),
+      to_(to) {
+    // nop
+  }
+
+  bytes apply(index_t, bytes_view) override {
+    to_ = {std::this_thread::get_id(), bool{detail::may_wait(sys_, "apply")}};
+    return {};
+  }
+
+  bytes query(bytes_view) override {
+    return {};
+  }
+
+  bool quick() const override {
+    return is_quick_;
+  }
+
+private:
+  bool is_quick_;
+  caf::actor_system& sys_;
+  finding& to_;
+};
+
+/// Returns the bytes that are allocated; zero if the allocator does not tell, as
+/// those of sanitizers.
+size_t heap_bytes() {
+  auto* of_tcmalloc = reinterpret_cast<int (*)(const char*, size_t*)>(
+    dlsym(RTLD_DEFAULT, "MallocExtension_GetNumericProperty"));
+  size_t result = mallinfo2().uordblks;
+  if (of_tcmalloc != nullptr)
+    of_tcmalloc("generic.current_allocated_bytes", &result);
+  return result;
+}
 
 /// Forwards one outcome to the test.
 class outcome_promise {
@@ -310,4 +358,58 @@ TEST_CASE_FIXTURE(
   settings.members = {"127.0.0.1:0", "0.0.0.0:0"};
   CHECK(start()->stop(std::chrono::seconds(10)));
   CHECK(warnings == 1);
+}
+
+TEST_CASE_FIXTURE(node_fixture, "groups run on as many threads as are set") {
+  constexpr size_t groups = 6;
+  struct row {
+    bool is_quick;
+    unsigned group_threads;
+    unsigned machine_threads;
+    /// The threads of the state machines.
+    size_t threads;
+    bool is_io_thread = false;
+    bool may_wait = false;
+  };
+  settings.bootstrap_wait = timespan{};
+  for (auto x : {row{true, 0, 2, 1, true}, row{true, 3, 2, 3},
+                 row{true, 1'000'000, 0, groups}, row{false, 0, 2, 2},
+                 row{false, 3, 1, 1}, row{false, 3, 0, groups, false, true}}) {
+    CAPTURE(x.is_quick);
+    CAPTURE(x.group_threads);
+    CAPTURE(x.machine_threads);
+    settings.group_threads = x.group_threads;
+    settings.machine_threads = x.machine_threads;
+    std::vector<placed_machine::finding> found(groups);
+    auto self = start();
+    for (size_t i = 0; i < groups; ++i) {
+      auto make = [&] {
+        return std::make_unique<placed_machine>(x.is_quick, *sys, found[i]);
+      };
+      auto group = self->spawn_group(make, {}, group_id{i + 1});
+      REQUIRE(write(*group) == errc::none);
+    }
+    CHECK(self->stop(std::chrono::seconds(30)));
+    std::set<std::thread::id> threads;
+    for (auto& one : found) {
+      threads.insert(one.thread);
+      CHECK(one.may_wait == x.may_wait);
+    }
+    CHECK(threads.size() == x.threads);
+    CHECK(threads.contains(sys->middleman().backend().thread_id())
+          == x.is_io_thread);
+  }
+  // The end of the actor system waits for all of these threads.
+}
+
+TEST_CASE_FIXTURE(node_fixture, "a leader of a group takes at most 18 KB") {
+  constexpr uint64_t groups = 50;
+  settings.bootstrap_wait = timespan{};
+  auto self = start();
+  // The first group pays for what all groups share.
+  REQUIRE(write(*spawn(*self, groups + 1)) == errc::none);
+  auto before = heap_bytes();
+  for (uint64_t id = 1; id <= groups; ++id)
+    REQUIRE(write(*spawn(*self, id)) == errc::none);
+  CHECK(heap_bytes() <= before + groups * 18'000);
 }

@@ -134,9 +134,23 @@ enum class placement : uint8_t {
 
 namespace detail {
 
+/// A placement, or a thread that several actors share.
+struct site {
+  site(placement x) : place(x) {
+    // nop
+  }
+
+  placement place;
+  /// If set, an actor of the I/O thread runs in this event loop instead. It must
+  /// have no sockets. The loop runs as long as there is a copy of this pointer.
+  std::shared_ptr<io::network::multiplexer> loop;
+};
+
 /// Passes a message to the state of an actor.
 template <class State, class T>
 struct handler {
+  using message = T;
+
   // CAF copies a shared message for a handler that may change it.
   static constexpr bool only_reads = requires(State & state, const T& msg) {
     state.on(msg);
@@ -154,12 +168,12 @@ struct handler {
 
 /// Has a handler for each message of the interface of `State`.
 template <class State, template <class...> class List, class... Signatures>
-auto behavior_of(State& state, List<Signatures...>) ->
-  typename State::handle::behavior_type {
+behavior behavior_of(State& state, List<Signatures...>) {
   if constexpr (requires { state.make_behavior(); })
-    return state.make_behavior();
+    return std::move(state.make_behavior().unbox());
   else
-    return {handler<State, typename message_of<Signatures>::type>{&state}...};
+    return behavior_with<
+      handler<State, typename message_of<Signatures>::type>...>(&state);
 }
 
 } // namespace detail
@@ -192,9 +206,8 @@ public:
   auto make_behavior() -> typename Base::behavior_type override {
     state_ = make_(this);
     make_ = nullptr;
-    auto handlers = detail::behavior_of(*state_,
-                                        typename State::handle::signatures{});
-    return detail::behavior_for<Base>(std::move(handlers.unbox()));
+    return detail::behavior_for<Base>(
+      detail::behavior_of(*state_, typename State::handle::signatures{}));
   }
 
   void on_exit() override {
@@ -219,15 +232,21 @@ inline placement io_thread_if_any(const actor_system& sys) {
 /// Spawns an actor. Arguments are copied: use shared pointers for those that
 /// must not be.
 template <class State, class... Ts>
-typename State::handle spawn_at(actor_system& sys, placement where, Ts... xs) {
+typename State::handle
+spawn_at(actor_system& sys, const detail::site& where, Ts... xs) {
   using handle_type = typename State::handle;
   using scheduled = hosted<State, detail::scheduled_base<handle_type>>;
-  switch (where) {
+  switch (where.place) {
     case placement::io_thread: {
-      actor_config cfg{&sys.middleman().backend()};
+      actor_config cfg{where.loop ? where.loop.get()
+                                  : &sys.middleman().backend()};
       using impl = hosted<State, detail::io_thread_base<handle_type>>;
-      return actor_cast<handle_type>(
-        sys.spawn_class<impl, no_spawn_options>(cfg, std::move(xs)...));
+      auto result = sys.spawn_class<impl, no_spawn_options>(cfg,
+                                                            std::move(xs)...);
+      // The loop runs until the actor has ended.
+      if (where.loop)
+        result->attach_functor([loop = where.loop] {});
+      return actor_cast<handle_type>(result);
     }
     case placement::detached:
       return actor_cast<handle_type>(

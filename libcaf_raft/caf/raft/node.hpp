@@ -86,6 +86,12 @@ struct node_settings {
   std::function<uint64_t()> max_log_bytes{};
   /// The largest size of a snapshot, in bytes of address space.
   size_t snapshot_map_bytes = size_t{64} << 30;
+  /// How many threads run the consensus of the groups, and their quick state
+  /// machines. Zero means that the I/O thread does.
+  unsigned group_threads = 0;
+  /// How many threads the state machines share that are not quick. They must not
+  /// wait for a group there. Zero means a thread for each of them.
+  unsigned machine_threads = 0;
 };
 
 /// Adds options such as `raft.data-dir` to the configuration of an actor system:

@@ -116,6 +116,17 @@ auto request_from(scoped_actor& self, const Handle& to, const Ts&... xs) {
 #endif
 }
 
+/// Returns a behavior with these handlers, which each consist of `state`.
+template <class... Handlers, class State>
+behavior behavior_with(State* state) {
+#if CAF_MAJOR_VERSION >= 1
+  return {Handlers{state}...};
+#else
+  return behavior::impl_ptr{new shared_handlers<State, Handlers...>(state),
+                            false};
+#endif
+}
+
 /// Returns the behavior of an actor with the base class `Base`. For an interface
 /// with one message, its type differs from that of the handle.
 template <class Base>

@@ -6,66 +6,39 @@
 #include <caf/intrusive_ptr.hpp>
 #include <caf/io/broker.hpp>
 #include <caf/io/network/multiplexer.hpp>
-#include <caf/ref_counted.hpp>
 #include <caf/resumable.hpp>
+#include <caf/scheduler/abstract_coordinator.hpp>
 
+#include <atomic>
 #include <deque>
-#include <thread>
+#include <map>
+#include <mutex>
 #include <utility>
 
 namespace caf::raft::detail {
 
-/// Runs the actors of the I/O thread that have messages, until none has any
-/// left or `max_actors` have had their turn.
+/// Runs the actors of an event loop that have messages, until none has any left
+/// or `max_actors` have had their turn.
 ///
 /// CAF itself polls its sockets after each round of these actors. That is a
-/// system call for every message between two of them.
-class io_turn final : public ref_counted,
-                      public resumable,
-                      public execution_unit {
+/// system call for every message between two of them. And for each actor that
+/// another thread wakes, it makes three.
+class io_turn final : public execution_unit {
 public:
-  /// Returns where to schedule an actor of the I/O thread that has received a
-  /// message.
-  static execution_unit& of(io::network::multiplexer& backend) {
-    // A caller on another thread has to wake the I/O thread.
-    if (std::this_thread::get_id() != backend.thread_id())
-      return backend;
-    thread_local intrusive_ptr<io_turn> turn;
-    if (turn == nullptr || &turn->backend_ != &backend)
-      turn.reset(new io_turn{backend}, false);
-    return *turn;
+  explicit io_turn(io::network::multiplexer& backend)
+    : execution_unit(&backend.system()),
+      backend_(backend) {
+    // nop
   }
 
+  /// Any thread may call this function.
   void exec_later(resumable* ready) override {
+    std::unique_lock guard{mutex_};
     ready_.emplace_back(ready, false);
-    if (waits_)
-      return;
-    waits_ = true;
-    ref();
-    backend_.exec_later(this);
-  }
-
-  subtype_t subtype() const override {
-    return function_object;
-  }
-
-  resume_result resume(execution_unit* context, size_t max_messages) override {
-    for (size_t i = 0; i < max_actors && !ready_.empty(); ++i) {
-      auto next = std::move(ready_.front());
-      ready_.pop_front();
-      if (next->resume(context, max_messages) == resume_later)
-        ready_.push_back(std::move(next));
-    }
-    waits_ = !ready_.empty();
-    return waits_ ? resume_later : done;
-  }
-
-  void intrusive_ptr_add_ref_impl() override {
-    ref();
-  }
-
-  void intrusive_ptr_release_impl() override {
-    deref();
+    auto waited = std::exchange(waits_, true);
+    guard.unlock();
+    if (!waited)
+      backend_.post([this] { run(); });
   }
 
 private:
@@ -73,29 +46,52 @@ private:
   /// waiting.
   static constexpr size_t max_actors = 256;
 
-  explicit io_turn(io::network::multiplexer& backend)
-    : execution_unit(&backend.system()),
-      backend_(backend) {
-    // nop
+  void run() {
+    auto max_messages = backend_.system().scheduler().max_throughput();
+    std::unique_lock guard{mutex_};
+    for (size_t i = 0; i < max_actors && !ready_.empty(); ++i) {
+      auto* next = ready_.front().release();
+      ready_.pop_front();
+      guard.unlock();
+      if (next->resume(&backend_, max_messages) == resumable::resume_later)
+        exec_later(next);
+      else
+        intrusive_ptr_release(next);
+      guard.lock();
+    }
+    waits_ = !ready_.empty();
+    if (waits_)
+      backend_.post([this] { run(); });
   }
 
   io::network::multiplexer& backend_;
+  std::mutex mutex_;
   std::deque<intrusive_ptr<resumable>> ready_;
-  /// CAF is running this object or has it in its queue.
+  /// The event loop calls `run`, or is about to.
   bool waits_ = false;
 };
 
-/// An actor of the I/O thread that runs without waiting until the sockets are
+/// An actor of an event loop that runs without waiting until the sockets are
 /// polled.
 class io_actor : public io::broker {
 public:
-  using io::broker::broker;
+  explicit io_actor(actor_config& cfg) : io::broker(cfg), runs_in_(cfg.host) {
+    // nop
+  }
+
   using io::broker::enqueue;
 
   void enqueue(mailbox_element_ptr msg, execution_unit*) override {
     // Not the function of the broker, which would let the multiplexer run the
     // actor.
-    scheduled_actor::enqueue(std::move(msg), &io_turn::of(backend()));
+    scheduled_actor::enqueue(std::move(msg), runs_in_);
+  }
+
+  void initialize() override {
+    auto& loop = static_cast<io::network::multiplexer&>(*runs_in_);
+    thread_local std::map<execution_unit*, io_turn> turns;
+    runs_in_ = &turns.try_emplace(&loop, loop).first->second;
+    io::broker::initialize();
   }
 
   /// A broker of CAF keeps its mailbox open when it ends, and requests wait
@@ -105,6 +101,10 @@ public:
     close_all();
     return scheduled_actor::cleanup(std::move(reason), host);
   }
+
+private:
+  /// The event loop; its turn as soon as the actor has started there.
+  std::atomic<execution_unit*> runs_in_;
 };
 
 } // namespace caf::raft::detail

@@ -2,6 +2,7 @@
 
 // Only actor_api.hpp includes this file, and only with CAF 0.17.
 
+#include <caf/behavior.hpp>
 #include <caf/detail/type_erased_value_impl.hpp>
 #include <caf/mailbox_element.hpp>
 #include <caf/message.hpp>
@@ -9,6 +10,8 @@
 #include <caf/type_erased_value.hpp>
 #include <caf/type_nr.hpp>
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -106,5 +109,39 @@ local_parcel(strong_actor_ptr from, message_id id, T&& msg) {
   return mailbox_element_ptr{
     new impl(std::move(from), id, std::forward<T>(msg))};
 }
+
+/// The behavior of an actor whose messages have one value each. CAF's own takes
+/// 40 bytes of each actor for each handler, and compares the name of a message's
+/// type with that of one handler after the other.
+template <class State, class... Handlers>
+class shared_handlers final : public caf::detail::behavior_impl {
+public:
+  explicit shared_handlers(State* state) : state_(state) {
+    // nop
+  }
+
+  match_case::result invoke(caf::detail::invoke_result_visitor& visit,
+                            type_erased_tuple& xs) override {
+    static constexpr std::array types{&typeid(typename Handlers::message)...};
+    static constexpr std::array calls{&call<Handlers>...};
+    auto* type = xs.size() == 1 ? xs.type(0).second : nullptr;
+    auto found = std::ranges::find(types, type) - types.begin();
+    // CAF's own types, and those from another shared library, are not found.
+    auto result = match_case::no_match;
+    for (size_t i = 0; i < calls.size() && result == match_case::no_match; ++i)
+      result = calls[(found + i) % calls.size()](state_, visit, xs);
+    return result;
+  }
+
+private:
+  template <class Handler>
+  static match_case::result call(State* state,
+                                 caf::detail::invoke_result_visitor& visit,
+                                 type_erased_tuple& xs) {
+    return trivial_match_case<Handler>{Handler{state}}.invoke(visit, xs);
+  }
+
+  State* state_;
+};
 
 } // namespace caf::raft::detail

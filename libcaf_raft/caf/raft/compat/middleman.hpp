@@ -5,10 +5,12 @@
 
 #include <caf/actor.hpp>
 #include <caf/io/middleman_actor.hpp>
+#include <caf/io/network/default_multiplexer.hpp>
 #include <caf/node_id.hpp>
 #include <caf/scoped_actor.hpp>
 
 #include <cstdint>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -70,6 +72,15 @@ void find_published(scheduled_actor* self, const io::middleman_actor& middleman,
   middleman->enqueue(detail::parcel_from(actor_cast<strong_actor_ptr>(self), id,
                                          connect_atom_v, std::move(host), port),
                      self->context());
+}
+
+/// Returns an event loop like that of the I/O thread. No thread runs it yet.
+inline auto make_event_loop(actor_system& sys) {
+#if CAF_MAJOR_VERSION >= 1
+  return std::make_shared<io::network::default_multiplexer>(sys);
+#else
+  return std::make_shared<io::network::default_multiplexer>(&sys);
+#endif
 }
 
 } // namespace caf::raft

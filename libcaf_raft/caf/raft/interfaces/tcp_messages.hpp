@@ -7,6 +7,7 @@
 
 #include <caf/actor.hpp>
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -59,7 +60,10 @@ struct name_looked_up {
 struct listening {};
 
 /// Stops accepting connections.
-struct stop_accepting {};
+struct stop_accepting {
+  /// If set, called on the I/O thread when the ports are closed.
+  std::function<void()> then{};
+};
 
 /// This node connects to a node on another machine.
 struct node_is_elsewhere {};

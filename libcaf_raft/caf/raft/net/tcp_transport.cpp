@@ -63,8 +63,10 @@ public:
     find_address();
   }
 
-  void on(stop_accepting) {
+  void on(const stop_accepting& msg) {
     close();
+    if (msg.then)
+      self_->system().middleman().backend().post(msg.then);
     wanted_ = {};
     own_ = {};
   }
@@ -271,7 +273,7 @@ public:
   }
 
   void stop_listening() override {
-    post_from_outside(acceptor_, stop_accepting{});
+    post_from_outside(acceptor_, stop_accepting{cfg_.on_closed});
   }
 
 private:

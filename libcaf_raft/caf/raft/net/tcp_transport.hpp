@@ -7,6 +7,7 @@
 #include "caf/raft/net/transport.hpp"
 
 #include <chrono>
+#include <functional>
 #include <memory>
 
 namespace caf::raft {
@@ -33,6 +34,8 @@ struct tcp_settings {
   logger say{};
   lookup_function look_up = &look_up_address;
   tls_policy_ptr tls{};
+  /// Called after `stop_listening`, when the ports are closed.
+  std::function<void()> on_closed{};
 };
 
 /// Returns a transport over TCP, which works on the thread of the middleman.

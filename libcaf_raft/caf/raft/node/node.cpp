@@ -191,6 +191,8 @@ node_runtime_settings runtime_settings_of(const node_settings& cfg,
   result.node.say = say;
   result.node.place = placement::io_thread;
   result.blocking_place = placement::detached;
+  result.group_threads = cfg.group_threads;
+  result.machine_threads = cfg.machine_threads;
   result.server.list_problem
     = [list = cfg.members, otherwise = wildcard_problem(result.node.address)](
         const configuration& members) {
@@ -304,11 +306,12 @@ struct node::impl {
       watch(*certificate, runtime.server);
     auto tls
       = std::make_shared<tls_policy>(tls_policy{cfg.tls.peers, *certificate});
-    auto net = make_tcp_transport(sys,
-                                  {.is_listen_address = !cfg.listen.empty(),
-                                   .is_alone = cfg.members.size() == 1,
-                                   .say = say,
-                                   .tls = tls});
+    auto net = make_tcp_transport(
+      sys, {.is_listen_address = !cfg.listen.empty(),
+            .is_alone = cfg.members.size() == 1,
+            .say = say,
+            .tls = tls,
+            .on_closed = [left = closed] { left->report(); }});
     runtime.node.net = net;
     parts.emplace(sys, watch_closing(std::move(*store), closed),
                   std::move(*snapshots), std::move(runtime));
@@ -362,11 +365,10 @@ struct node::impl {
     }
     auto in_order = groups_ended->wait_until(deadline);
     if (parts) {
-      // The log keeps the directory open until all writes are durable.
-      parts->stop(stop_listener{});
-      // The I/O thread gets here after it has closed the ports.
+      // For the ports. The log keeps the directory open until all writes are
+      // durable.
       closed->expect_another();
-      sys.middleman().backend().post([left = closed] { left->report(); });
+      parts->stop(stop_listener{});
     }
     groups.clear();
     parts.reset();

@@ -1,12 +1,48 @@
 #include "caf/raft/node/node_runtime.hpp"
 
+#include "caf/raft/compat/middleman.hpp"
 #include "caf/raft/data/announcement.hpp"
+#include "caf/raft/group.hpp"
 #include "caf/raft/node/disk_actors.hpp"
 #include "caf/raft/server/server_actor.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/wire/codec.hpp"
 
+#include <algorithm>
+#include <latch>
+#include <thread>
+
 namespace caf::raft {
+
+namespace {
+
+/// Returns the threads of a pool in turn, and starts each at its first use. The
+/// actor system waits for their ends.
+/// @param otherwise The result if `size` is zero.
+detail::site next_thread(actor_system& sys, std::vector<detail::site>& pool,
+                         size_t size, placement otherwise) {
+  if (size == 0)
+    return otherwise;
+  if (pool.size() == size) {
+    std::rotate(pool.begin(), pool.begin() + 1, pool.end());
+    return pool.back();
+  }
+  auto loop = make_event_loop(sys);
+  // The loop ends when its supervisor is destroyed.
+  pool.emplace_back(placement::io_thread).loop
+    = {std::shared_ptr{loop->make_supervisor()}, loop.get()};
+  auto started = std::make_shared<std::latch>(1);
+  sys.spawn<detached>([loop, started] {
+    detail::is_node_thread = true;
+    loop->thread_id(std::this_thread::get_id());
+    started->count_down();
+    loop->run();
+  });
+  started->wait();
+  return pool.back();
+}
+
+} // namespace
 
 node_runtime::node_runtime(actor_system& sys,
                            const std::shared_ptr<storage::log_store>& store,
@@ -14,7 +50,9 @@ node_runtime::node_runtime(actor_system& sys,
                            node_runtime_settings cfg)
   : sys_(sys),
     cfg_(std::move(cfg)) {
-  auto& [node, server, where] = cfg_;
+  auto& node = cfg_.node;
+  auto& server = cfg_.server;
+  auto where = cfg_.blocking_place;
   // Each actor keeps the directory open until it ends.
   auto handles = storage::share_directory(store, std::move(snapshots));
   node.disk = spawn_log_actor(sys_, where, store, node.say, server.fatal);
@@ -33,7 +71,6 @@ node_runtime::node_runtime(actor_system& sys,
   server.me = {node.id, node.incarnation};
   server.address = node.address;
   server.disk = node.disk;
-  server.role_place = node.place;
   server.node = spawn_at<node_state>(sys_, node.place, node);
 }
 
@@ -52,8 +89,12 @@ server_actor node_runtime::add_group(group_settings cfg) {
   auto types
     = to_string(announcement{setup->versions, setup->skipped, setup->types});
   setup->applied_by_machine = cfg.machine->applied_index();
-  setup->applier_place = cfg.machine->quick() ? cfg_.node.place
-                                              : cfg_.blocking_place;
+  auto where = next_thread(sys_, group_threads_, cfg_.group_threads,
+                           cfg_.node.place);
+  setup->role_place = setup->applier_place = where;
+  if (!cfg.machine->quick())
+    setup->applier_place = next_thread(
+      sys_, machine_threads_, cfg_.machine_threads, cfg_.blocking_place);
   // The factory must be copyable, a unique_ptr is not.
   auto machine
     = std::make_shared<decltype(cfg.machine)>(std::move(cfg.machine));
@@ -65,7 +106,7 @@ server_actor node_runtime::add_group(group_settings cfg) {
   setup->machine_use = cfg.machine_use;
   setup->seed = rng_();
   setup->say = cfg_.node.say.of_group(cfg.group);
-  auto result = spawn_at<server_state>(sys_, cfg_.node.place, std::move(setup));
+  auto result = spawn_at<server_state>(sys_, where, std::move(setup));
   post_from_outside(actors().node, raft::add_group{cfg.group, result, types,
                                                    cfg.cfg.heartbeat_interval,
                                                    cfg.cfg.election_timeout});

@@ -11,6 +11,7 @@
 #include <memory>
 #include <random>
 #include <string>
+#include <vector>
 
 namespace caf::raft {
 
@@ -27,6 +28,9 @@ struct node_runtime_settings {
   /// Where actors run that may block: the log, its reader, the snapshotter, and
   /// all other appliers.
   placement blocking_place = placement::scheduled;
+  /// As in `node_settings`.
+  unsigned group_threads = 0;
+  unsigned machine_threads = 0;
 };
 
 /// Settings of this node's member of one group.
@@ -78,6 +82,9 @@ private:
   actor_system& sys_;
   node_runtime_settings cfg_;
   std::mt19937_64 rng_{cfg_.node.seed};
+  /// The threads that have started, the one that was used last at the end.
+  std::vector<detail::site> group_threads_;
+  std::vector<detail::site> machine_threads_;
 };
 
 } // namespace caf::raft

@@ -39,8 +39,8 @@ struct server_setup {
   /// Released when the state machine was destroyed; may be null.
   std::shared_ptr<void> machine_use;
   /// Where the state machine runs, and where the server and its roles run.
-  placement applier_place = placement::scheduled;
-  placement role_place = placement::scheduled;
+  detail::site applier_place = placement::scheduled;
+  detail::site role_place = placement::scheduled;
   uint64_t seed = 0;
   /// The address that this member announces to the leader; empty if it
   /// announces none.
