@@ -217,8 +217,6 @@ TEST_CASE("a voter that lost its directory becomes a learner to be promoted") {
   CHECK(text_of(after) == "1 2 3?");
   // The configuration names the old incarnation until it may name the new one.
   CHECK(names(after, member_sender(3)));
-  auto later = with_incarnation(after, server_id{3}, incarnation_t{77});
-  CHECK(names(later, {server_id{3}, incarnation_t{77}}));
 }
 
 TEST_CASE("no voter leaves for one that returns, unless the plan says so") {

@@ -184,14 +184,3 @@ TEST_CASE("validate refuses configurations that break an invariant") {
     }
   }
 }
-
-TEST_CASE("a change is refused until the previous one is committed, §4.1") {
-  auto verdict = may_change(index_t{7}, index_t{6}, true);
-  REQUIRE_FALSE(verdict);
-  CHECK(verdict.error().code == errc::rejected);
-  CHECK(may_change(index_t{7}, index_t{7}, true));
-  // A new leader first has to commit an entry of its own term.
-  for (auto committed : {index_t{7}, index_t{6}})
-    CHECK(may_change(index_t{7}, committed, false).error().code
-          == errc::no_leader);
-}

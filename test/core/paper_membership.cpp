@@ -146,13 +146,6 @@ TEST_CASE("a learner gets the log but does not count for a quorum, §4.2.1") {
   }));
 }
 
-TEST_CASE("a change needs the previous one and an entry of the leader's own "
-          "term to be committed, §4.1") {
-  CHECK_FALSE(may_change(index_t{5}, index_t{4}, true));
-  CHECK_FALSE(may_change(index_t{5}, index_t{5}, false));
-  CHECK(may_change(index_t{5}, index_t{5}, true));
-}
-
 TEST_CASE("a new leader adopts a joint configuration that it finds in its log, "
           "§4.3") {
   auto both = joint(conf({1, 2, 3}), conf({3, 4, 5}));

@@ -15,17 +15,14 @@ namespace caf::raft::core {
 
 namespace {
 
-failure rejected(std::string text) {
-  return {errc::rejected, std::move(text)};
+template <class... Ts>
+failure rejected(fmt::format_string<Ts...> text, Ts&&... xs) {
+  return {errc::rejected, fmt::format(text, std::forward<Ts>(xs)...)};
 }
 
-failure no_member(server_id id) {
-  return rejected(fmt::format("there is no member {}", id.value));
-}
-
-member* find(configuration& conf, server_id id) {
-  auto i = std::ranges::find(conf.members, id, &member::id);
-  return i == conf.members.end() ? nullptr : &*i;
+template <class... Ts>
+failure invalid(fmt::format_string<Ts...> text, Ts&&... xs) {
+  return {errc::invalid_argument, fmt::format(text, std::forward<Ts>(xs)...)};
 }
 
 const member* find_address(const configuration& conf,
@@ -62,11 +59,11 @@ server_id id_of(const configuration& conf, const wanted_member& x) {
 result_of<done> check_address(const configuration& conf, server_id id,
                               const std::string& address) {
   if (address.empty())
-    return failure{errc::invalid_argument, "the address is missing"};
+    return invalid("the address is missing");
   auto* other = find_address(conf, address);
   if (other != nullptr && other->id != id)
-    return rejected(fmt::format("member {} already has the address {}",
-                                other->id.value, address));
+    return rejected("member {} already has the address {}", other->id.value,
+                    address);
   return done{};
 }
 
@@ -96,23 +93,21 @@ result_of<done> put(configuration& conf, wanted_member x) {
   if (!x.id)
     x.id = next_free_id(conf);
   if (!x.id)
-    return rejected(fmt::format("all ids up to {} have been used, and ids are "
-                                "never reused",
-                                max_member_id));
+    return rejected("all ids up to {} have been used, and ids are never reused",
+                    max_member_id);
   if (is_removed(conf, x.id))
-    return rejected(fmt::format("member {} was removed, and ids are never "
-                                "reused: give the new member another id",
-                                x.id.value));
-  auto* known = find(conf, x.id);
+    return rejected("member {} was removed, and ids are never "
+                    "reused: give the new member another id",
+                    x.id.value);
+  auto* known = find_member(conf, x.id);
   if (known != nullptr && !x.address.empty() && known->address != x.address)
-    return rejected(fmt::format(
+    return rejected(
       "member {} is at {}: change its address with a separate request",
-      x.id.value, known->address));
+      x.id.value, known->address);
   if (known == nullptr) {
     if (x.id.value > max_member_id)
-      return failure{errc::invalid_argument,
-                     fmt::format("the id {} is too large: ids go up to {}",
-                                 x.id.value, max_member_id)};
+      return invalid("the id {} is too large: ids go up to {}", x.id.value,
+                     max_member_id);
     if (auto ok = check_address(conf, x.id, x.address); !ok)
       return ok;
     auto place = std::ranges::lower_bound(conf.members, x.id, {}, &member::id);
@@ -132,39 +127,32 @@ void make_learner(configuration& conf, member& x) {
   x.returns = false;
 }
 
-/// Removes, promotes or demotes a member.
+/// Removes, promotes, demotes or moves a member.
 result_of<done> alter(configuration& conf, change_kind kind,
                       const wanted_member& x) {
   // The client repeats a request whose answer was lost.
   if (kind == change_kind::remove && is_removed(conf, x.id))
     return done{};
+  if (kind >= change_kind::address && !x.id)
+    return invalid("the id of the member to change is missing");
   auto id = id_of(conf, x);
   if (!id)
-    return rejected(fmt::format("there is no member at {}", x.address));
-  auto* known = find(conf, id);
+    return rejected("there is no member at {}", x.address);
+  auto* known = find_member(conf, id);
   if (known == nullptr)
-    return no_member(id);
+    return rejected("there is no member {}", id.value);
   if (kind == change_kind::remove) {
     erase(conf, id);
   } else if (kind == change_kind::demote) {
     make_learner(conf, *known);
+  } else if (kind >= change_kind::address) {
+    if (auto ok = check_address(conf, id, x.address); !ok)
+      return ok;
+    known->address = x.address;
   } else if (!is_voter(conf, id)) {
     keep(conf, *known);
     known->promote = true;
   }
-  return done{};
-}
-
-result_of<done> move(configuration& conf, const wanted_member& x) {
-  if (!x.id)
-    return failure{errc::invalid_argument,
-                   "the id of the member to change is missing"};
-  auto* known = find(conf, x.id);
-  if (known == nullptr)
-    return no_member(x.id);
-  if (auto ok = check_address(conf, x.id, x.address); !ok)
-    return ok;
-  known->address = x.address;
   return done{};
 }
 
@@ -176,10 +164,9 @@ result_of<done> replace(configuration& conf,
       return ok;
     auto id = x.id ? x.id : find_address(conf, x.address)->id;
     if (!listed.insert(id).second)
-      return failure{errc::invalid_argument,
-                     fmt::format("member {} is named twice", id.value)};
+      return invalid("member {} is named twice", id.value);
     if (!x.voter)
-      make_learner(conf, *find(conf, id));
+      make_learner(conf, *find_member(conf, id));
   }
   auto is_listed = [&](server_id id) { return listed.contains(id); };
   auto has_unlisted_voter = !std::ranges::all_of(conf.voters, is_listed);
@@ -196,7 +183,7 @@ result_of<done> replace(configuration& conf,
     if (is_listed(x.id))
       continue;
     if (waits && is_voter(conf, x.id))
-      find(conf, x.id)->leave = true;
+      find_member(conf, x.id)->leave = true;
     else
       erase(conf, x.id);
   }
@@ -208,32 +195,21 @@ result_of<done> apply(configuration& conf, const change& request) {
   if (request.kind == change_kind::set)
     return replace(conf, xs);
   if (xs.size() != 1)
-    return failure{errc::invalid_argument,
-                   fmt::format("expected one member, got {}", xs.size())};
-  switch (request.kind) {
-    case change_kind::add:
-      return put(conf, xs.front());
-    case change_kind::remove:
-    case change_kind::promote:
-    case change_kind::demote:
-      return alter(conf, request.kind, xs.front());
-    default:
-      return move(conf, xs.front());
-  }
+    return invalid("expected one member, got {}", xs.size());
+  return request.kind == change_kind::add
+           ? put(conf, xs.front())
+           : alter(conf, request.kind, xs.front());
 }
 
 } // namespace
 
 result_of<done> check_request(const change& request) {
   if (request.members.size() > max_members)
-    return failure{errc::invalid_argument,
-                   fmt::format("a group can have at most {} members",
-                               max_members)};
+    return invalid("a group can have at most {} members", max_members);
   for (auto& x : request.members)
     if (x.address.size() > max_address_length)
-      return failure{errc::invalid_argument,
-                     fmt::format("an address can have at most {} characters",
-                                 max_address_length)};
+      return invalid("an address can have at most {} characters",
+                     max_address_length);
   return done{};
 }
 
@@ -246,27 +222,17 @@ result_of<configuration> target_of(const configuration& from,
   if (result.voters.empty())
     return rejected("there would be no voter left");
   if (result.members.size() > max_members)
-    return rejected(
-      fmt::format("a group can have at most {} members", max_members));
+    return rejected("a group can have at most {} members", max_members);
   // No new member is to be promoted any more, so none has to leave for it.
-  if (std::none_of(result.members.begin(), result.members.end(), &is_new_voter))
+  if (std::ranges::none_of(result.members, &is_new_voter))
     for (auto& x : result.members)
       keep(result, x);
   return result;
 }
 
 configuration step_towards(const configuration& from, const configuration& to) {
-  if (from.voters != to.voters)
-    return joint(from, to);
-  auto result = to;
-  for (auto& x : from.members)
-    if (find_member(to, x.id) == nullptr)
-      result.removed.push_back(x.id);
-  std::ranges::sort(result.removed);
-  result.removed.erase(std::unique(result.removed.begin(),
-                                   result.removed.end()),
-                       result.removed.end());
-  return result;
+  auto both = joint(from, to);
+  return from.voters != to.voters ? both : leave_joint(both);
 }
 
 result_of<done> keeps_quorum(const configuration& conf,
@@ -277,10 +243,9 @@ result_of<done> keeps_quorum(const configuration& conf,
   for (auto& x : conf.members)
     if (is_voter(conf, x.id) && !is_alive(x.id))
       missing.push_back(x.id.value);
-  return rejected(
-    fmt::format("the voters that are alive would not be a majority: no "
-                "response from member {} for an election timeout",
-                fmt::join(missing, ", ")));
+  return rejected("the voters that are alive would not be a majority: no "
+                  "response from member {} for an election timeout",
+                  fmt::join(missing, ", "));
 }
 
 size_t losses_survived(const configuration& conf) {
@@ -293,58 +258,28 @@ configuration promoted(const configuration& conf,
                        const std::function<bool(server_id)>& ready) {
   auto leaves = [](const member& x) { return x.leave; };
   auto waits = [&](const member& x) { return x.promote && !ready(x.id); };
-  auto& xs = conf.members;
-  auto result = conf;
-  for (auto& x : result.members)
-    if (x.returns && ready(x.id))
-      make_voter(result, x);
   // Members leave in one joint change with all other promotions.
-  if (std::ranges::any_of(xs, leaves) && std::ranges::any_of(xs, waits))
-    return result;
+  auto is_early = std::ranges::any_of(conf.members, leaves)
+                  && std::ranges::any_of(conf.members, waits);
+  auto result = conf;
   auto anybody_comes = false;
   for (auto& x : result.members)
-    if (x.promote && ready(x.id)) {
+    if ((x.returns || (x.promote && !is_early)) && ready(x.id)) {
+      anybody_comes = anybody_comes || !x.returns;
       make_voter(result, x);
-      anybody_comes = true;
     }
-  if (!anybody_comes)
-    return result;
-  std::erase_if(result.members, leaves);
-  std::erase_if(result.voters, [&](server_id id) {
-    return find_member(result, id) == nullptr;
-  });
+  for (auto& x : conf.members)
+    if (x.leave && anybody_comes)
+      erase(result, x.id);
   return result;
 }
 
-std::optional<configuration>
-with_addresses(configuration conf,
-               const std::map<server_id, std::string>& addresses) {
-  for (auto& x : conf.members)
-    if (auto i = addresses.find(x.id); i != addresses.end())
-      x.address = i->second;
-  for (auto& [id, address] : addresses)
-    for (auto& x : conf.members)
-      if (x.address == address && x.id != id)
-        return std::nullopt;
-  return conf;
-}
-
-configuration with_incarnation(configuration conf, server_id id,
-                               incarnation_t incarnation) {
-  auto* x = find(conf, id);
-  CAF_RAFT_ASSERT(x != nullptr && !is_voter(conf, id));
-  x->incarnation = incarnation;
-  return conf;
-}
-
 configuration demoted_for_loss(configuration conf, server_id id) {
-  auto* x = find(conf, id);
+  auto* x = find_member(conf, id);
   CAF_RAFT_ASSERT(x != nullptr);
-  auto leaves = x->leave;
-  make_learner(conf, *x);
-  x->promote = !leaves;
-  x->leave = leaves;
-  x->returns = !leaves;
+  std::erase(conf.voters, id);
+  x->promote = !x->leave;
+  x->returns = !x->leave;
   return conf;
 }
 

@@ -7,9 +7,6 @@
 
 #include <cstddef>
 #include <functional>
-#include <map>
-#include <optional>
-#include <string>
 
 // The way from a client's request to the configurations that fulfil it (§4.1 to
 // §4.3).
@@ -55,17 +52,6 @@ size_t losses_survived(const configuration& conf);
 /// @returns Equal to `conf` if no learner is promoted. Then no member leaves, either.
 configuration promoted(const configuration& conf,
                        const std::function<bool(server_id)>& ready);
-
-/// Returns `conf` with new addresses for these members.
-/// @returns Empty if two members would have the same address.
-std::optional<configuration>
-with_addresses(configuration conf,
-               const std::map<server_id, std::string>& addresses);
-
-/// Returns `conf` with another incarnation for this learner.
-/// @pre `id` is a learner.
-configuration with_incarnation(configuration conf, server_id id,
-                               incarnation_t incarnation);
 
 /// Returns `conf` with a voter that lost its directory as a learner. It is to
 /// be promoted again, unless it is about to leave: then only if that plan is

@@ -13,19 +13,27 @@ namespace caf::raft::core {
 
 namespace {
 
-/// Whether a change may be proposed now.
-result_of<done> may_propose(const leader& self) {
+failure under_way(index_t index, const char* state) {
+  return {errc::rejected,
+          fmt::format(
+            "another change is under way: the configuration at index {} is {}",
+            index.value, state)};
+}
+
+/// Whether a configuration may be appended now: the newest one must be committed, and
+/// so must an entry of the leader's own term (§4.1 and its correction).
+/// @returns `no_leader` if clients should wait.
+result_of<done> may_change(const leader& self) {
   if (self.transfer_in_progress)
     return failure{errc::no_leader, "leadership is being transferred"};
-  auto& newest = self.state.log.newest_configuration();
-  auto commit = self.state.commit_index;
-  auto ok = may_change(newest.index, commit, commit >= self.first_own);
-  if (ok && is_joint(*newest.value))
-    return failure{errc::rejected,
-                   fmt::format("another change is under way: the configuration "
-                               "at index {} is a joint one",
-                               newest.index.value)};
-  return ok;
+  if (!has_committed(self))
+    return failure{errc::no_leader,
+                   "the leader is new and has not committed an entry of its "
+                   "own term yet"};
+  auto newest = self.state.log.newest_configuration().index;
+  if (newest > self.state.commit_index)
+    return under_way(newest, "not committed yet");
+  return done{};
 }
 
 /// Checks that the members that are alive can commit the change and the entries
@@ -43,9 +51,11 @@ result_of<done> check_quorum(const leader& self, const configuration& next,
 
 result_of<change_begun> begin_change(const leader& self, const change& request,
                                      time_point now, const settings& cfg) {
-  if (auto ok = may_propose(self); !ok)
+  if (auto ok = may_change(self); !ok)
     return ok.error();
   auto& newest = self.state.log.newest_configuration();
+  if (is_joint(*newest.value))
+    return under_way(newest.index, "a joint one");
   if (request.only_at && *request.only_at != newest.index)
     return failure{errc::rejected,
                    fmt::format("the members have changed: their newest "
@@ -74,7 +84,7 @@ namespace {
 /// incarnation is heard from: another process may be using its id.
 std::optional<configuration> take_in(const leader& self, time_point now,
                                      const settings& cfg) {
-  auto& conf = self.state.members();
+  auto conf = self.state.members();
   for (auto& [id, peer] : self.peers) {
     auto* known = find_member(conf, id);
     if (!peer.unformed || known == nullptr)
@@ -84,11 +94,24 @@ std::optional<configuration> take_in(const leader& self, time_point now,
                     && now - self.since < cfg.election_timeout;
     if (is_early || is_alive(self, id, now, cfg))
       continue;
-    if (is_learner(conf, id))
-      return with_incarnation(conf, id, peer.unformed);
-    return demoted_for_loss(conf, id);
+    if (is_voter(conf, id))
+      return demoted_for_loss(conf, id);
+    known->incarnation = peer.unformed;
+    return conf;
   }
   return std::nullopt;
+}
+
+/// @returns Empty if two members would have the same address.
+std::optional<configuration>
+with_addresses(configuration conf,
+               const std::map<server_id, std::string>& addresses) {
+  for (auto& [id, address] : addresses)
+    find_member(conf, id)->address = address;
+  for (auto& [id, address] : addresses)
+    if (std::ranges::count(conf.members, address, &member::address) > 1)
+      return std::nullopt;
+  return conf;
 }
 
 /// Records new addresses one after the other, or all together if members have
@@ -122,48 +145,38 @@ void follow_learners(leader& self, time_point now, const settings& cfg) {
   }
 }
 
-configuration promote_ready(const leader& self, time_point now,
-                            const settings& cfg) {
-  return promoted(self.state.members(), [&](server_id id) {
-    auto* peer = find_peer(self, id);
-    return peer != nullptr && peer->learns && peer->learns->ready()
-           && is_alive(self, id, now, cfg);
-  });
-}
-
 } // namespace
 
 bool is_settled(const leader& self) {
+  auto is_unformed = [](auto& x) { return bool{x.second.unformed}; };
+  auto changes = [](const member& x) { return x.promote || x.leave; };
   auto& conf = self.state.members();
   return !is_joint(conf) && is_voter(conf, self.state.me.id)
          && self.announced.empty()
-         && std::none_of(self.peers.begin(), self.peers.end(),
-                         [](auto& x) { return bool{x.second.unformed}; })
-         && std::none_of(conf.members.begin(), conf.members.end(),
-                         [](auto& x) { return x.promote || x.leave; });
+         && std::ranges::none_of(self.peers, is_unformed)
+         && std::ranges::none_of(conf.members, changes);
 }
 
 std::optional<configuration> next_configuration(leader& self, time_point now,
                                                 const settings& cfg) {
   if (is_settled(self))
     return std::nullopt;
-  auto& newest = self.state.log.newest_configuration();
-  if (is_joint(*newest.value)) {
-    auto commit = self.state.commit_index;
-    if (newest.index <= commit && commit >= self.first_own
-        && !self.transfer_in_progress)
-      return leave_joint(*newest.value);
+  auto& conf = self.state.members();
+  if (!is_joint(conf))
+    follow_learners(self, now, cfg);
+  if (!may_change(self))
     return std::nullopt;
-  }
-  follow_learners(self, now, cfg);
-  if (!may_propose(self))
-    return std::nullopt;
-  auto& conf = *newest.value;
+  if (is_joint(conf))
+    return leave_joint(conf);
   auto target = take_in(self, now, cfg);
   if (!target)
     target = note_addresses(self);
   if (!target)
-    target = promote_ready(self, now, cfg);
+    target = promoted(conf, [&](server_id id) {
+      auto* peer = find_peer(self, id);
+      return peer != nullptr && peer->learns && peer->learns->ready()
+             && is_alive(self, id, now, cfg);
+    });
   auto next = step_towards(conf, *target);
   if (next == conf || !check_quorum(self, next, now, cfg))
     return std::nullopt;
@@ -171,32 +184,6 @@ std::optional<configuration> next_configuration(leader& self, time_point now,
 }
 
 // -- the log ------------------------------------------------------------------
-
-namespace {
-
-/// Adds and removes followers according to the newest configuration.
-void follow(leader& self, const configuration& before, time_point now) {
-  auto& newest = self.state.log.newest_configuration();
-  for (auto& x : newest.value->members) {
-    if (x.id == self.state.me.id)
-      continue;
-    auto* was = find_member(before, x.id);
-    // Acknowledgements of another incarnation do not count.
-    if (was == nullptr || was->incarnation != x.incarnation)
-      self.peers.insert_or_assign(
-        x.id, peer_record{x.id, progress{newest.index, now}});
-  }
-  for (auto& [id, peer] : self.peers) {
-    auto* known = find_member(*newest.value, id);
-    // A member that becomes a learner again has to catch up again.
-    if (known == nullptr || !known->promote)
-      peer.learns.reset();
-    if (known == nullptr && !peer.leaves)
-      peer.leaves = {find_member(before, id)->incarnation, newest.index, now};
-  }
-}
-
-} // namespace
 
 entry_id append_configuration(leader& self, configuration_ptr conf,
                               bytes_view encoded, time_point now) {
@@ -208,7 +195,25 @@ entry_id append_configuration(leader& self, configuration_ptr conf,
                           std::move(conf), encoded);
   auto id = next.id();
   append(self, std::move(next));
-  follow(self, *before, now);
+  // Add and remove followers.
+  auto& newest = self.state.log.newest_configuration();
+  for (auto& x : newest.value->members) {
+    if (x.id == self.state.me.id)
+      continue;
+    auto* was = find_member(*before, x.id);
+    // Acknowledgements of another incarnation do not count.
+    if (was == nullptr || was->incarnation != x.incarnation)
+      self.peers.insert_or_assign(
+        x.id, peer_record{x.id, progress{newest.index, now}});
+  }
+  for (auto& [id, peer] : self.peers) {
+    auto* known = find_member(*newest.value, id);
+    // A member that becomes a learner again has to catch up again.
+    if (known == nullptr || !known->promote)
+      peer.learns.reset();
+    if (known == nullptr && !peer.leaves)
+      peer.leaves = {find_member(*before, id)->incarnation, newest.index, now};
+  }
   return id;
 }
 

@@ -8,6 +8,7 @@
 #include <functional>
 #include <iterator>
 #include <string>
+#include <utility>
 
 namespace caf::raft::core {
 
@@ -43,21 +44,16 @@ failure bad(std::string text) {
   return {errc::invalid_argument, std::move(text)};
 }
 
-/// Returns what is wrong with these voters; empty if nothing is.
-std::string check_voters(const configuration& conf, const id_list& voters,
-                         const char* list_name) {
+result_of<done> check_voters(const configuration& conf, const id_list& voters,
+                             const char* list_name) {
   if (!in_order(voters))
-    return fmt::format("the {} are not in order", list_name);
-  for (auto id : voters) {
-    auto* ptr = find_member(conf, id);
-    if (ptr == nullptr)
-      return fmt::format("member {} is among the {}, but not among the members",
-                         id.value, list_name);
-    if (!ptr->incarnation)
-      return fmt::format("member {} is among the {}, but was never started",
-                         id.value, list_name);
-  }
-  return {};
+    return bad(fmt::format("the {} are not in order", list_name));
+  for (auto id : voters)
+    if (auto* x = find_member(conf, id); x == nullptr || !x->incarnation)
+      return bad(fmt::format(
+        "member {} is among the {}, but {}", id.value, list_name,
+        x == nullptr ? "not among the members" : "was never started"));
+  return done{};
 }
 
 } // namespace
@@ -65,6 +61,10 @@ std::string check_voters(const configuration& conf, const id_list& voters,
 const member* find_member(const configuration& conf, server_id id) {
   auto i = std::ranges::lower_bound(conf.members, id, {}, &member::id);
   return i != conf.members.end() && i->id == id ? &*i : nullptr;
+}
+
+member* find_member(configuration& conf, server_id id) {
+  return const_cast<member*>(find_member(std::as_const(conf), id));
 }
 
 bool is_voter(const configuration& conf, server_id id) {
@@ -102,31 +102,24 @@ std::vector<server_id> others(const configuration& conf, server_id self) {
 
 configuration bootstrap_configuration(std::vector<member> members) {
   std::ranges::sort(members, {}, &member::id);
-  configuration result;
-  result.members = std::move(members);
-  result.voters = ids_of(result.members);
-  return result;
+  return {.members = members, .voters = ids_of(members)};
 }
 
 configuration joint(const configuration& from, const configuration& to) {
   CAF_RAFT_ASSERT(!is_joint(from));
   CAF_RAFT_ASSERT(!is_joint(to));
-  configuration result;
-  auto less = [](const member& x, const member& y) { return x.id < y.id; };
-  // Of members that are in both, set_union takes those of the first range.
-  std::set_union(to.members.begin(), to.members.end(), from.members.begin(),
-                 from.members.end(), std::back_inserter(result.members), less);
-  result.voters = to.voters;
+  auto result = to;
   result.outgoing = from.voters;
   result.removed = union_of(from.removed, to.removed);
-  id_list leaving;
-  for (auto& x : result.members) {
-    if (contains(from.voters, x.id))
-      x.incarnation = find_member(from, x.id)->incarnation;
-    if (find_member(to, x.id) == nullptr)
-      leaving.push_back(x.id);
+  for (auto& x : from.members) {
+    auto i = std::ranges::lower_bound(result.members, x.id, {}, &member::id);
+    if (find_member(to, x.id) == nullptr) {
+      result.members.insert(i, x);
+      result.removed = union_of(result.removed, {x.id});
+    } else if (contains(from.voters, x.id)) {
+      i->incarnation = x.incarnation;
+    }
   }
-  result.removed = union_of(result.removed, leaving);
   return result;
 }
 
@@ -146,10 +139,10 @@ result_of<done> validate(const configuration& conf) {
     return bad("the removed members are not in order");
   if (conf.voters.empty())
     return bad("there is no voter");
-  for (auto text : {check_voters(conf, conf.voters, "voters"),
-                    check_voters(conf, conf.outgoing, "outgoing voters")})
-    if (!text.empty())
-      return bad(std::move(text));
+  if (auto ok = check_voters(conf, conf.voters, "voters"); !ok)
+    return ok;
+  if (auto ok = check_voters(conf, conf.outgoing, "outgoing voters"); !ok)
+    return ok;
   for (auto id : conf.removed) {
     auto leaving = is_joint(conf) && !contains(conf.voters, id);
     if (find_member(conf, id) != nullptr && !leaving)
@@ -157,20 +150,6 @@ result_of<done> validate(const configuration& conf) {
                              "give the new member another id",
                              id.value));
   }
-  return done{};
-}
-
-result_of<done> may_change(index_t newest_configuration, index_t commit_index,
-                           bool own_term_committed) {
-  if (!own_term_committed)
-    return failure{errc::no_leader,
-                   "the leader is new and has not committed an entry of its "
-                   "own term yet"};
-  if (newest_configuration > commit_index)
-    return failure{errc::rejected,
-                   fmt::format("another change is under way: the configuration "
-                               "at index {} is not committed yet",
-                               newest_configuration.value)};
   return done{};
 }
 

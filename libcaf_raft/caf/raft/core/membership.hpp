@@ -11,6 +11,7 @@ namespace caf::raft::core {
 
 /// Returns the member with this id; null if there is none.
 const member* find_member(const configuration& conf, server_id id);
+member* find_member(configuration& conf, server_id id);
 
 /// Whether `id` votes, in either set of voters of a joint configuration (§4.3).
 bool is_voter(const configuration& conf, server_id id);
@@ -61,13 +62,5 @@ configuration leave_joint(const configuration& conf);
 /// removed member is back. In a joint configuration, members that leave are in
 /// both lists, but not among the incoming voters.
 result_of<done> validate(const configuration& conf);
-
-/// Whether a change may be proposed now: the newest configuration must be
-/// committed, and so must an entry of the leader's own term (§4.1 and its
-/// correction).
-/// @returns `no_leader` while the leader is new, so that clients wait;
-///          `rejected` if another change is in progress.
-result_of<done> may_change(index_t newest_configuration, index_t commit_index,
-                           bool own_term_committed);
 
 } // namespace caf::raft::core
