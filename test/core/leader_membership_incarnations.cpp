@@ -150,9 +150,8 @@ TEST_CASE(
   auto limit = seconds(1);
   catch_up x{index_t{100}, t0};
   x.progressed(index_t{99}, index_t{150}, t0 + seconds(3), limit);
-  CHECK(x.round() == 1);
+  CHECK_FALSE(x.ready());
   x.progressed(index_t{100}, index_t{150}, t0 + seconds(4), limit);
-  CHECK(x.round() == 2);
   CHECK_FALSE(x.ready());
   x.progressed(index_t{150}, index_t{200}, t0 + 4500ms, limit);
   CHECK(x.ready());
@@ -171,7 +170,6 @@ TEST_CASE("a learner is too slow after ten slow rounds in a row") {
     x.progressed(index_t{i}, index_t{i + 1}, now, std::chrono::seconds(1));
   }
   CHECK(x.too_slow());
-  CHECK(x.round() == 1);
 }
 
 TEST_CASE(

@@ -79,11 +79,10 @@ TEST_CASE("compaction keeps the configuration at the base, and its index") {
   append(x, {1});
   x.append({configuration_entry(5, 1, conf_ptr(conf({1, 2})))}, x.next_write());
   x.stored(stored(x.newest_write()));
-  auto base = x.base_at(index_t{4});
+  auto base = x.compact(index_t{4});
   CHECK(base.id == at(4, 1));
   CHECK(base.members_index == index_t{3});
   CHECK(base.members->voters == ids({1, 2, 3, 4}));
-  x.compact(index_t{4});
   CHECK(x.configuration_at(index_t{4}).index == index_t{3});
   CHECK(x.newest_configuration().index == index_t{5});
   x.truncate(index_t{5});

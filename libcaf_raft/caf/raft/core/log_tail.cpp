@@ -42,17 +42,12 @@ void check(const log_tail::contents& xs) {
 
 } // namespace
 
-log_tail::log_tail() {
-  configurations_.push_back({index_t{}, std::make_shared<configuration>()});
-}
-
 log_tail::log_tail(contents xs) {
   check(xs);
   base_ = xs.base;
   term_starts_ = std::move(xs.term_starts);
   last_index_ = xs.last_index;
-  configurations_.push_back(
-    {xs.base_configuration_index, std::move(xs.base_configuration)});
+  configurations_ = {{xs.base_configuration_index, xs.base_configuration}};
   for (auto& x : xs.configurations)
     configurations_.push_back(std::move(x));
   recent_bytes_ = size_in_bytes(xs.recent);
@@ -142,7 +137,7 @@ void log_tail::truncate(index_t from) {
   last_index_ = from - 1;
 }
 
-void log_tail::compact(index_t last) {
+log_base log_tail::compact(index_t last) {
   auto term = term_at(last);
   CAF_RAFT_ASSERT(term.has_value());
   CAF_RAFT_ASSERT(last <= durable_index());
@@ -157,11 +152,9 @@ void log_tail::compact(index_t last) {
   auto conf = first_after(configurations_, last);
   if (conf != configurations_.begin())
     configurations_.erase(configurations_.begin(), std::prev(conf));
-  while (!recent_.empty() && recent_.front().index() <= last) {
-    recent_bytes_ -= recent_.front().record().size();
-    recent_.pop_front();
-  }
   base_ = {*term, last};
+  forget_old_entries();
+  return {base_, configurations_.front().value, configurations_.front().index};
 }
 
 void log_tail::reset(const log_base& base, write_id with) {
@@ -176,13 +169,6 @@ void log_tail::reset(const log_base& base, write_id with) {
   recent_bytes_ = 0;
   // Nothing is durable before the write is stored.
   unstored_.assign(1, {index_t{1}, with});
-}
-
-log_base log_tail::base_at(index_t last) const {
-  auto term = term_at(last);
-  CAF_RAFT_ASSERT(term.has_value());
-  auto& conf = configuration_at(last);
-  return {{*term, last}, conf.value, conf.index};
 }
 
 void log_tail::stored(const durable<write_id>& up_to) {
@@ -231,9 +217,11 @@ std::optional<batch_size> log_tail::extent_of(index_t first, index_t last,
 }
 
 void log_tail::forget_old_entries() {
-  auto durable = durable_index();
-  while (recent_bytes_ > max_recent_bytes_
-         && recent_.front().index() <= durable) {
+  auto is_old = [this](index_t x) {
+    return x <= base_.index
+           || (recent_bytes_ > max_recent_bytes_ && x <= durable_index());
+  };
+  while (!recent_.empty() && is_old(recent_.front().index())) {
     recent_bytes_ -= recent_.front().record().size();
     recent_.pop_front();
   }

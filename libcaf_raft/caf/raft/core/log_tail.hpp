@@ -40,7 +40,7 @@ public:
   };
 
   /// An empty log with a base of 0@0 and a configuration without members.
-  log_tail();
+  log_tail() = default;
 
   /// @pre `xs.recent` is empty or ends at `xs.last_index`; the first term
   ///      starts right after the base; `base_configuration` is not null.
@@ -119,18 +119,14 @@ public:
 
   /// Removes all entries up to `last`, which becomes the base (§5.1).
   /// @pre `last` is in the log, the base included, and durable.
-  void compact(index_t last);
+  /// @returns The new base, for the write that stores it.
+  log_base compact(index_t last);
 
   /// Replaces the whole log by an empty one that starts after a snapshot
   /// (§5.2). The base counts as an entry: it is durable when the write is
   /// stored.
   /// @param with As for `append`.
   void reset(const log_base& base, write_id with);
-
-  /// Returns the base that the log would have if it were compacted up to
-  /// `last`.
-  /// @pre `last` is in the log, the base included.
-  log_base base_at(index_t last) const;
 
   /// The log actor has stored all writes up to this one, including those
   /// without entries. Ignored if a later write is known to be stored.
@@ -170,6 +166,7 @@ private:
     write_id write;
   };
 
+  /// Drops compacted entries from memory, and durable ones beyond the limit.
   void forget_old_entries();
 
   entry_id base_;
@@ -177,7 +174,8 @@ private:
   std::vector<entry_id> term_starts_;
   index_t last_index_;
   /// Starts with the one as of the base, so it is never empty.
-  std::vector<placed_configuration> configurations_;
+  std::vector<placed_configuration> configurations_{
+    {index_t{}, std::make_shared<configuration>()}};
   /// The end of the log: contiguous, up to `last_index_`.
   std::deque<entry> recent_;
   size_t recent_bytes_ = 0;

@@ -27,17 +27,11 @@ void progress::answered(round_t round, time_point now) {
 }
 
 bool progress::has_window(const settings& cfg) const {
-  switch (state_) {
-    case state_t::probe:
-      return inflight_.empty();
-    case state_t::replicate:
-      return inflight_.empty()
-             || (!stores_nothing_
-                 && inflight_.size() < cfg.max_inflight_messages
-                 && inflight_bytes_ < cfg.max_inflight_bytes);
-    default:
-      return false;
-  }
+  if (inflight_.empty())
+    return state_ != state_t::snapshot;
+  return state_ == state_t::replicate && !stores_nothing_
+         && inflight_.size() < cfg.max_inflight_messages
+         && inflight_bytes_ < cfg.max_inflight_bytes;
 }
 
 bool progress::may_send(size_t bytes, const settings& cfg) const {
@@ -150,14 +144,9 @@ void progress::refused(index_t rejected, index_t next) {
 }
 
 void progress::reset() {
-  forget_inflight();
   silent_since_.reset();
   stores_nothing_ = false;
-  if (state_ == state_t::snapshot)
-    return;
-  if (meets())
-    next_ = match_ + 1;
-  state_ = state_t::probe;
+  send_again(meets() ? match_ : next_ - 1);
 }
 
 void progress::send_again(index_t index) {

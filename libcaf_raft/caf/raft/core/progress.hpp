@@ -222,10 +222,6 @@ public:
     return too_slow_;
   }
 
-  unsigned round() const {
-    return round_;
-  }
-
 private:
   index_t target_;
   time_point begun_;

@@ -29,20 +29,15 @@ read_queue::confirm(const std::function<bool(round_t)>& is_answered) {
   while (!underway_.empty() && is_answered(underway_.front().round)) {
     auto& next = underway_.front();
     result.index = next.index;
-    if (result.readers.empty())
-      result.readers.swap(next.readers);
-    else
-      result.readers.insert(result.readers.end(), next.readers.begin(),
-                            next.readers.end());
+    result.readers.insert(result.readers.end(), next.readers.begin(),
+                          next.readers.end());
     underway_.pop_front();
   }
   return result;
 }
 
 std::vector<requester> read_queue::take_all() {
-  std::vector<requester> result;
-  for (auto& x : std::exchange(underway_, {}))
-    result.insert(result.end(), x.readers.begin(), x.readers.end());
+  auto result = confirm([](round_t) { return true; }).readers;
   result.insert(result.end(), waiting_.begin(), waiting_.end());
   waiting_.clear();
   return result;

@@ -7,19 +7,6 @@
 
 namespace caf::raft::core {
 
-namespace {
-
-/// Returns how long a chunk takes at the allowed rate.
-timespan cost(const snapshot_head& head, uint64_t number, size_t rate) {
-  if (rate == 0)
-    return timespan::zero();
-  auto nanoseconds = static_cast<double>(head.size_of_chunk(number)) * 1e9
-                     / static_cast<double>(rate);
-  return timespan{static_cast<timespan::rep>(nanoseconds)};
-}
-
-} // namespace
-
 snapshot_sender::snapshot_sender(snapshot_head_ptr snapshot, time_point now)
   : head_(std::move(snapshot)),
     last_sign_(now),
@@ -37,9 +24,7 @@ std::optional<uint64_t> snapshot_sender::next_question(time_point now,
       || (asked_ && now - *asked_ < cfg.election_timeout))
     return std::nullopt;
   asked_ = now;
-  ++last_question_;
-  if (questions_.empty() || questions_.back().sent != next_to_send_)
-    questions_.push_back({last_question_, next_to_send_});
+  questions_.try_emplace(next_to_send_, ++last_question_);
   return last_question_;
 }
 
@@ -47,8 +32,12 @@ std::optional<uint64_t> snapshot_sender::next_chunk(time_point now,
                                                     const settings& cfg) {
   if (!due(cfg) || now < allowed_)
     return std::nullopt;
-  allowed_ = std::max(allowed_, now)
-             + cost(*head_, next_, cfg.snapshot_bytes_per_second);
+  allowed_ = now;
+  if (auto rate = static_cast<double>(cfg.snapshot_bytes_per_second);
+      rate > 0) {
+    auto size = static_cast<double>(head_->size_of_chunk(next_));
+    allowed_ += timespan{static_cast<timespan::rep>(size * 1e9 / rate)};
+  }
   return next_++;
 }
 
@@ -73,7 +62,13 @@ bool snapshot_sender::on_result(uint64_t next, uint64_t question,
   last_sign_ = now;
   if (next > stored_)
     last_progress_ = now;
-  if (shows_loss(next, question))
+  // The answer may show that we were wrong about the chunks on their way, or did
+  // not know.
+  auto shows_loss = [&](auto& x) {
+    auto [sent, first_question] = x;
+    return first_question <= question && (!known_ || next < sent);
+  };
+  if (std::ranges::any_of(questions_, shows_loss))
     continue_at(next);
   // The answer to something that was sent before a disk was full, or on an
   // earlier connection.
@@ -84,18 +79,8 @@ bool snapshot_sender::on_result(uint64_t next, uint64_t question,
   stored_ = std::max(stored_, next);
   next_ = std::max(next_, stored_);
   next_to_send_ = std::max(next_to_send_, stored_);
-  std::erase_if(questions_, [&](auto& x) { return x.sent <= stored_; });
+  questions_.erase(questions_.begin(), questions_.upper_bound(stored_));
   return true;
-}
-
-/// Returns whether an answer is to a question that still counts, and shows that
-/// we were wrong about the chunks on their way, or did not know.
-bool snapshot_sender::shows_loss(uint64_t next, uint64_t question) const {
-  std::optional<uint64_t> sent;
-  for (auto& x : questions_)
-    if (x.first <= question)
-      sent = x.sent;
-  return sent && (!known_ || next < *sent);
 }
 
 /// The follower has the chunks before `next`, and no other one is on its way.
@@ -109,8 +94,7 @@ void snapshot_sender::continue_at(uint64_t next) {
 
 void snapshot_sender::on_disk_full(time_point now) {
   last_sign_ = now;
-  continue_at(stored_);
-  known_ = false;
+  on_reset();
   // Ask again after the usual time.
   asked_ = now;
 }

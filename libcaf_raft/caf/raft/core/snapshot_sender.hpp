@@ -5,8 +5,8 @@
 #include "caf/raft/time.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
-#include <vector>
 
 namespace caf::raft::core {
 
@@ -66,14 +66,6 @@ public:
   }
 
 private:
-  /// The questions since one number, until another chunk was sent.
-  struct questions {
-    uint64_t first = 0;
-    /// All chunks before this one were sent before these questions.
-    uint64_t sent = 0;
-  };
-
-  bool shows_loss(uint64_t next, uint64_t question) const;
   void continue_at(uint64_t next);
 
   snapshot_head_ptr head_;
@@ -85,8 +77,9 @@ private:
   uint64_t next_ = 0;
   uint64_t next_to_send_ = 0;
   uint64_t last_question_ = 0;
-  /// Those whose answer can show that chunks are lost.
-  std::vector<questions> questions_;
+  /// The questions whose answer can show that chunks are lost: for a number of
+  /// chunks, the first question after these were sent.
+  std::map<uint64_t, uint64_t> questions_;
   /// When the follower was last asked, unless it has answered since, and when it
   /// was last heard from.
   std::optional<time_point> asked_;

@@ -18,13 +18,6 @@ bool covers(const raft_state& self, const entry_id& last) {
   return last.index <= self.commit_index || self.log.has(last);
 }
 
-uint64_t kept_entries(const log_tail& log, const settings& cfg) {
-  auto usual = cfg.snapshot_entries / 10;
-  if (auto size = log.usual_record_size(); size > 0 && cfg.snapshot_bytes > 0)
-    usual = std::min(usual, cfg.snapshot_bytes / 4 / size);
-  return cfg.snapshot_keep_entries.value_or(usual);
-}
-
 log_write replace_log(raft_state& self, const snapshot_head_ptr& head) {
   auto result = self.next_write();
   result.base = log_base{head->last, head->members, head->members_index};
@@ -66,7 +59,12 @@ std::optional<log_write> next_compaction(raft_state& self, index_t needed,
   if (!self.snapshot)
     return std::nullopt;
   auto covered = self.snapshot->last.index;
-  auto kept = std::min(kept_entries(self.log, cfg), covered.value);
+  auto usual = cfg.snapshot_entries / 10;
+  if (auto size = self.log.usual_record_size();
+      size > 0 && cfg.snapshot_bytes > 0)
+    usual = std::min(usual, cfg.snapshot_bytes / 4 / size);
+  auto kept = std::min(cfg.snapshot_keep_entries.value_or(usual),
+                       covered.value);
   return compact_up_to(self, std::min(covered - kept, needed));
 }
 
@@ -79,8 +77,7 @@ std::optional<log_write> compact_up_to(raft_state& self, index_t last) {
   if (last <= base)
     return std::nullopt;
   auto result = self.next_write();
-  result.base = log.base_at(last);
-  log.compact(last);
+  result.base = log.compact(last);
   self.compacting = result.number;
   return result;
 }
