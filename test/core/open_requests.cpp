@@ -49,8 +49,8 @@ TEST_CASE("a command whose entry was replaced fails as not done, §3.5") {
   auto ended = x.apply({at(3, 2), at(4, 3), at(5, 3)});
   CHECK(ended
         == endings{{1, errc::no_leader, at(4, 2), ""},
-                   {2, errc::no_leader, at(5, 2), ""},
-                   {3, errc::none, at(4, 3), "4@3"}});
+                   {3, errc::none, at(4, 3), "4@3"},
+                   {2, errc::no_leader, at(5, 2), ""}});
 }
 
 TEST_CASE("an appended command stays open when the role ends") {

@@ -12,7 +12,7 @@ TEST_CASE("a leader's next round waits until the last one is applied") {
   const proposal_result appended{{}, errc::none, {term_t{1}, index_t{5}}};
   core::own_proposals rounds;
   CHECK(rounds.may_begin(now, index_t{}));
-  rounds.begin();
+  rounds.is_open = true;
   CHECK_FALSE(rounds.may_begin(retry, index_t{9}));
   SUBCASE("and no longer") {
     rounds.answered({appended}, retry);

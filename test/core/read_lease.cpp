@@ -227,7 +227,7 @@ TEST_CASE("a read of an entry that the leader has not committed is refused") {
   auto later = x.open.request_read_index();
   // Entry 5 may have been committed since the earlier answer was made.
   x.confirm(earlier, index_t{4});
-  CHECK_FALSE(x.open.has_ended());
+  CHECK(x.open.take_ended().empty());
   x.confirm(later, index_t{4});
   CHECK(x.only_end().value().code == errc::invalid_argument);
   CHECK(x.open.size() == 1);

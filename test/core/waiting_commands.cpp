@@ -33,7 +33,7 @@ struct line {
     auto text = std::string(size, client);
     open.add({open_kind::command, static_cast<size_t>(client), t0 + 1h,
               to_bytes(text), source});
-    REQUIRE(!open.has_ended());
+    REQUIRE(open.take_ended().empty());
   }
 
   void add(char client, size_t size) {
@@ -224,5 +224,5 @@ TEST_CASE("a large command that waits for small ones keeps all of its time") {
   CHECK(x.take().size() == 1);
   x.at(t0 + 59min + 45s);
   x.open.expire(true);
-  CHECK(!x.open.has_ended());
+  CHECK(x.open.take_ended().empty());
 }

@@ -18,18 +18,14 @@ void forwarded_commands::add(propose& msg, time_point now) {
 
 void forwarded_commands::pass_on(time_point now) {
   append_commands next;
-  auto send_next = [&] {
-    if (!next.commands.empty())
-      roles_.tell(std::exchange(next, {}));
-  };
   while (!waiting_.empty()) {
     auto& x = waiting_.front();
     // No source: each member has paced its large commands already.
     core::command_window::command wanted{.size = x.content.command.size()};
     auto time_left = x.since + x.content.time_left - now;
     if (time_left > timespan{} && window_.has_room(wanted.size, now)) {
-      if (next.origin != x.origin)
-        send_next();
+      if (next.origin != x.origin && !next.commands.empty())
+        roles_.tell(std::exchange(next, {}));
       next.origin = x.origin;
       next.batch = ++last_;
       next.since = now;
@@ -43,7 +39,8 @@ void forwarded_commands::pass_on(time_point now) {
       break;
     }
   }
-  send_next();
+  if (!next.commands.empty())
+    roles_.tell(std::move(next));
   if (auto entry = window_.awaited();
       has_waiting() && entry && std::exchange(awaited_, entry) != entry)
     roles_.tell(await_commit{entry});

@@ -53,8 +53,7 @@ void server_state::turn_ends() {
     forwarded_.pass_on(now_);
   if (auto queries = open_.take_ready_queries(); !queries.empty())
     post(self_, applier_, run_queries{std::move(queries)});
-  if (open_.has_ended())
-    clients_.answer(open_.take_ended(), committed_);
+  clients_.answer(open_.take_ended(), committed_);
   propose_if_needed();
   if (!moved_.empty())
     report_moved_members();

@@ -201,7 +201,6 @@ private:
   void propose_own(std::vector<bytes> operations);
   time_point next_proposal_at() const;
   void note_due(std::optional<wall_time> next);
-  void collect_if_due();
 
   // -- versions and releases (server_versions.cpp) ----------------------------
 

@@ -21,11 +21,18 @@ void server_state::propose_if_needed() {
   if (version_.running < env_.versions.newest
       && own_.may_begin(now_, applied_index_))
     propose_switch();
-  if (version_.running < env_.versions.oldest
+  if (!next_due_ || now_ < look_at_clock_
+      || version_.running < env_.versions.oldest
       || !own_.may_begin(now_, applied_index_))
     return;
-  if (next_due_ && now_ >= look_at_clock_)
-    collect_if_due();
+  if (auto wall = wall_now(env_.cfg); *next_due_ > wall) {
+    // The wall clock may be set meanwhile.
+    look_at_clock_
+      = now_ + std::min(*next_due_ - wall, env_.cfg.election_timeout / 2);
+  } else {
+    own_.is_open = true;
+    post(self_, applier_, collect_due{wall, env_.cfg.max_command_bytes});
+  }
 }
 
 /// The rule of each operation must check again that it is needed: another leader
@@ -37,12 +44,12 @@ void server_state::propose_own(std::vector<bytes> operations) {
   for (auto& x : operations)
     round.commands.push_back(
       {.id = {}, .command = std::move(x), .is_operation = true});
-  own_.begin();
+  own_.is_open = true;
   roles_.tell(std::move(round));
 }
 
 time_point server_state::next_proposal_at() const {
-  auto result = std::max(own_.pause_end(),
+  auto result = std::max(own_.pause_end,
                          next_due_ ? look_at_clock_ : time_point{});
   return result > now_ && may_propose() ? result : time_point::max();
 }
@@ -53,18 +60,6 @@ void server_state::note_due(std::optional<wall_time> next) {
   if (next && (!next_due_ || *next < *next_due_))
     look_at_clock_ = now_;
   next_due_ = next;
-}
-
-void server_state::collect_if_due() {
-  auto wall = wall_now(env_.cfg);
-  if (*next_due_ > wall) {
-    // The wall clock may be set meanwhile.
-    look_at_clock_
-      = now_ + std::min(*next_due_ - wall, env_.cfg.election_timeout / 2);
-    return;
-  }
-  own_.begin();
-  post(self_, applier_, collect_due{wall, env_.cfg.max_command_bytes});
 }
 
 void server_state::on(due_operations& msg) {

@@ -26,7 +26,6 @@ public:
   }
 
   void command(request_id id, std::optional<once> how, bytes encoded) override {
-    now_ = now(env_.host);
     auto [session, number] = how.value_or(once{}).id;
     auto is_full = calls_.size() >= limits::max_open
                    || (bytes_ > 0
@@ -50,21 +49,18 @@ public:
   }
 
   void request(request_id id, const open_session& msg) override {
-    now_ = now(env_.host);
-    auto& x = add(id, op::open_session{msg.time_to_live}, timespan{});
+    auto& x = add(id, op::open_session{msg.time_to_live});
     x.owner = msg.owner;
     send(x);
   }
 
   void request(request_id id, const close_session& msg) override {
-    now_ = now(env_.host);
     sessions_.erase(msg.session);
-    insist(add(id, op::close_session{msg.session}, timespan{}));
+    insist(add(id, op::close_session{msg.session}));
   }
 
   void request(request_id id, const fate_of& msg) override {
-    now_ = now(env_.host);
-    send(add(id, op::settle{msg.id.session, msg.id.number}, timespan{}));
+    send(add(id, op::settle{msg.id.session, msg.id.number}));
   }
 
   bool take(outcome& msg) override {
@@ -108,7 +104,6 @@ public:
   }
 
   void leave() override {
-    now_ = now(env_.host);
     retire(own_, time_to_close);
   }
 
@@ -174,7 +169,9 @@ private:
 
   // -- attempts ---------------------------------------------------------------
 
-  call& add(request_id id, operation::type what, timespan within) {
+  /// Begins a call at the present time.
+  call& add(request_id id, operation::type what, timespan within = {}) {
+    now_ = now(env_.host);
     auto end = deadline_of(now_, within, env_.options.request_timeout);
     auto patience = std::clamp((end - now_) / 4, pause, first_patience);
     if (spare_.empty())

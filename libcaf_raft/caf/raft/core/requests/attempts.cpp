@@ -17,6 +17,10 @@ next_attempt note_outcome(attempts& x, errc code, bool has_entry,
     return next_attempt::open;
   if (!has_time)
     return next_attempt::none;
+  // A command that is too large may fit without its id.
+  if (x.is_plain && !x.is_doubtful
+      && (x.code == errc::too_large || x.code == errc::update_pending))
+    return next_attempt::without_session;
   switch (x.code) {
     case errc::no_leader:
     case errc::outcome_unknown:
@@ -24,14 +28,7 @@ next_attempt note_outcome(attempts& x, errc code, bool has_entry,
     case errc::session_ended:
       return x.has_any_session && !x.is_doubtful ? next_attempt::in_new_session
                                                  : next_attempt::none;
-    case errc::too_large:
-      // It may fit without its id.
-      return x.is_plain && !x.is_doubtful ? next_attempt::without_session
-                                          : next_attempt::none;
     case errc::update_pending:
-      if (x.is_plain && !x.is_doubtful)
-        return next_attempt::without_session;
-      [[fallthrough]];
     case errc::overloaded:
     case errc::no_space:
       // Without a doubt, it is for the application to back off.

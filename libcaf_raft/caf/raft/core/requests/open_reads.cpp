@@ -1,7 +1,6 @@
 #include "caf/raft/core/requests/open_requests.hpp"
 
 #include <algorithm>
-#include <iterator>
 
 // The queries and barriers among the open requests (§6.4).
 
@@ -58,7 +57,7 @@ bool open_requests::is_proven(const read_as::mode& mode,
 // -- with the leader ----------------------------------------------------------
 
 request_id open_requests::request_read_index() {
-  if (retry_reads_at_ || !has_waiting_queries())
+  if (now_ < retry_reads_at_ || !has_waiting_queries())
     return {};
   newest_attempt_ = ++last_id_;
   must_ask_again_ = false;
@@ -81,7 +80,7 @@ void open_requests::read_confirmed(request_id attempt, errc code, index_t index,
   if (code == errc::none) {
     confirm(attempt, index, by_lease);
   } else if (attempt == newest_attempt_ && !must_ask_again_) {
-    if (code == errc::no_leader && !retry_reads_at_)
+    if (code == errc::no_leader && retry_reads_at_ <= now_)
       retry_reads_at_ = now_ + cfg_.heartbeat_interval / 2;
     ask_again();
   }
@@ -104,18 +103,14 @@ void open_requests::confirm(request_id attempt, index_t index, bool by_lease) {
                             : read_as::kind::linearizable;
     await_index(i, index);
   }
-  refuse_beyond(attempt, index);
-  run_reads();
-}
-
-/// Ends the reads from before an attempt that name an entry after its read index.
-/// They cannot have that index from an answer, and it may never come.
-void open_requests::refuse_beyond(request_id attempt, index_t index) {
+  // End the reads from before that attempt that name a later entry. They cannot have
+  // its index from an answer, and it may never come.
   auto& xs = confirmed_queries_;
-  for (auto i = xs.end(); i != xs.begin() && (--i)->read_index > index;)
+  for (auto i = xs.end(); i != xs.begin() && (--i)->awaited > index;)
     if (i->mode.kind == read_as::kind::at_least && i->id <= attempt)
       finish(i++, errc::invalid_argument).text
         = "the entry is after the last committed one, " + to_string(index);
+  run_reads();
 }
 
 void open_requests::ask_again() {
@@ -125,21 +120,9 @@ void open_requests::ask_again() {
 
 // -- with the state machine ---------------------------------------------------
 
-/// Lets `run_reads` run a read as soon as this index is applied.
-void open_requests::await_index(iterator i, index_t index) {
-  i->read_index = index;
-  i->at.accepted = now_;
-  auto& to = confirmed_queries_;
-  auto place = to.end();
-  while (place != to.begin() && std::prev(place)->read_index > index)
-    --place;
-  move(i, request_stage::confirmed, to);
-  to.splice(place, to, i);
-}
-
 void open_requests::run_reads() {
   while (!confirmed_queries_.empty()
-         && confirmed_queries_.front().read_index <= applied_)
+         && confirmed_queries_.front().awaited <= applied_)
     run(confirmed_queries_.begin());
 }
 

@@ -24,8 +24,14 @@ open_requests::open_requests(server_id me, const settings& cfg, uint64_t first)
 // -- new requests -------------------------------------------------------------
 
 void open_requests::add(new_request&& x) {
-  if (auto code = admit(x); code != errc::none)
-    return refuse(x, code);
+  // The state machine gets the payload of a local query at once.
+  auto kept = x.kind == open_kind::local_query ? 0 : x.payload.size();
+  if (kept > cfg_.max_command_bytes)
+    return refuse(x, errc::too_large);
+  auto max_bytes = std::max(cfg_.max_open_bytes, cfg_.max_command_bytes);
+  auto is_full = size() >= cfg_.max_open_requests || bytes_ + kept > max_bytes;
+  if (is_full && !is_wish(x.kind))
+    return refuse(x, errc::overloaded);
   auto& queue = queue_for(x);
   auto i = queue.insert(queue.end(), request{std::move(x)});
   i->list = &queue;
@@ -41,19 +47,6 @@ void open_requests::add(new_request&& x) {
              && i->mode.kind != read_as::kind::linearizable) {
     begin_read(i);
   }
-}
-
-errc open_requests::admit(const new_request& x) const {
-  if (is_wish(x.kind))
-    return errc::none;
-  // The state machine gets the payload of a local query at once.
-  auto kept = x.kind == open_kind::local_query ? 0 : x.payload.size();
-  if (kept > cfg_.max_command_bytes)
-    return errc::too_large;
-  auto full = size() >= cfg_.max_open_requests
-              || bytes_ + kept
-                   > std::max(cfg_.max_open_bytes, cfg_.max_command_bytes);
-  return full ? errc::overloaded : errc::none;
 }
 
 /// Returns the list at whose end a new request waits.
@@ -74,7 +67,7 @@ std::vector<proposal> open_requests::take_commands(leader_of_term to,
                                                    size_t max_count,
                                                    size_t max_bytes) {
   std::vector<proposal> result;
-  if (retry_commands_at_ || !has_waiting_commands())
+  if (now_ < retry_commands_at_ || !has_waiting_commands())
     return result;
   // Commands at earlier leaders do not delay anything at this one.
   if (std::exchange(window_to_, to) != to) {
@@ -111,7 +104,7 @@ std::vector<proposal> open_requests::take_commands(leader_of_term to,
 std::vector<std::pair<request_id, const new_request*>>
 open_requests::take_wishes(leader_of_term to) {
   std::vector<std::pair<request_id, const new_request*>> result;
-  while (!retry_wishes_at_ && !waiting_wishes_.empty()) {
+  while (now_ >= retry_wishes_at_ && !waiting_wishes_.empty()) {
     auto i = waiting_wishes_.begin();
     send(i, sent_[to]);
     result.emplace_back(i->id, &*i);
@@ -136,15 +129,15 @@ void open_requests::place_returned() {
 }
 
 void open_requests::refuse_writes(errc code, bool has_reserve) {
-  for (auto* queue : {&returned_, &small_, &large_})
+  auto needs_space = [&](const request& x) {
+    if (is_wish(x.kind))
+      return x.kind == open_kind::change && !x.details->what.dry_run;
+    return !has_reserve || x.is_operation || !cfg_.frees_space(x.payload);
+  };
+  for (auto* queue : {&returned_, &small_, &large_, &waiting_wishes_})
     for (auto next = queue->begin(); next != queue->end();)
-      if (auto i = next++;
-          !has_reserve || i->is_operation || !cfg_.frees_space(i->payload))
+      if (auto i = next++; needs_space(*i))
         finish(i, code);
-  for (auto next = waiting_wishes_.begin(); next != waiting_wishes_.end();)
-    if (auto i = next++;
-        i->kind == open_kind::change && !i->details->what.dry_run)
-      finish(i, code);
 }
 
 /// Each attempt has a new number, so that answers to earlier ones match nothing.
@@ -159,26 +152,18 @@ void open_requests::send(iterator i, request_list& sent) {
 void open_requests::appended(request_id id, errc code, entry_id entry) {
   window_.answered(id, code == errc::none ? entry.index : index_t{});
   window_.done(applied_, now_);
-  auto found = take_answer(open_kind::command, id, code);
-  if (!found)
-    return;
-  auto i = *found;
-  if (code == errc::none)
-    i->entry = entry;
-  // If the entry was applied here before we knew that it is ours, the state
-  // machine's answer is lost.
-  if (code != errc::none || entry.index <= applied_) {
-    finish(i, code != errc::none ? code : errc::outcome_unknown);
-    return;
+  auto i = take_answer(open_kind::command, id, code);
+  if (i && code != errc::none) {
+    finish(*i, code);
+  } else if (i && entry.index <= applied_) {
+    // The entry was applied here before we knew that it is ours, so the state
+    // machine's answer is lost.
+    finish(*i, errc::outcome_unknown).entry = entry;
+  } else if (i) {
+    (*i)->entry = entry;
+    take_payload(**i);
+    await_index(*i, entry.index);
   }
-  i->at.accepted = now_;
-  take_payload(*i);
-  auto& others = appended_[entry.term];
-  auto place = others.end();
-  while (place != others.begin() && std::prev(place)->entry > entry)
-    --place;
-  move(i, request_stage::accepted, others);
-  others.splice(place, others, i);
 }
 
 /// Returns the request that the leader has answered; empty if it is not open
@@ -192,7 +177,8 @@ open_requests::take_answer(open_kind kind, request_id id, errc code) {
     if (code != errc::no_leader)
       return i;
     auto& retry_at = is_wish(kind) ? retry_wishes_at_ : retry_commands_at_;
-    retry_at = retry_at.value_or(now_ + cfg_.heartbeat_interval / 2);
+    if (retry_at <= now_)
+      retry_at = now_ + cfg_.heartbeat_interval / 2;
     take_back(*i);
   }
   return std::nullopt;
@@ -201,12 +187,11 @@ open_requests::take_answer(open_kind kind, request_id id, errc code) {
 /// The request had no effect, and waits again.
 void open_requests::take_back(iterator i) {
   // It was meant for that leader. The next one might hand back to it.
-  if (i->kind == open_kind::transfer && !i->details->successor) {
+  if (i->kind == open_kind::transfer && !i->details->successor)
     finish(i, errc::no_leader);
-    return;
-  }
-  move(i, request_stage::waiting,
-       is_wish(i->kind) ? waiting_wishes_ : returned_);
+  else
+    move(i, request_stage::waiting,
+         is_wish(i->kind) ? waiting_wishes_ : returned_);
 }
 
 // -- changes of leadership ----------------------------------------------------
@@ -214,9 +199,7 @@ void open_requests::take_back(iterator i) {
 void open_requests::leader_is(leader_of_term x) {
   leader_ = x;
   lacks_room_ = false;
-  retry_commands_at_.reset();
-  retry_wishes_at_.reset();
-  retry_reads_at_.reset();
+  retry_commands_at_ = retry_wishes_at_ = retry_reads_at_ = {};
   for (auto i : all_wishes())
     settle(i);
 }
@@ -230,30 +213,27 @@ void open_requests::role_ended() {
 }
 
 void open_requests::refused_up_to(leader_of_term last) {
-  for (auto i : abandon(last))
-    take_back(i);
+  abandon(last, errc::no_leader);
 }
 
 void open_requests::connection_lost(server_id member) {
-  for (auto i : abandon({member, any_term}))
-    give_up(i);
+  abandon({member, any_term}, errc::outcome_unknown);
 }
 
 /// Expects no more answers from a member for the terms up to this one.
-/// @returns The commands and wishes that it has not answered.
-std::vector<open_requests::iterator>
-open_requests::abandon(leader_of_term last) {
-  std::vector<iterator> result;
+/// @param fate `no_leader` if the requests that it has not answered had no effect.
+void open_requests::abandon(leader_of_term last, errc fate) {
   for (auto& [to, xs] : sent_)
-    if (to.leader == last.leader && to.term <= last.term)
-      for (auto i = xs.begin(); i != xs.end(); ++i)
-        result.push_back(i);
+    while (to.leader == last.leader && to.term <= last.term && !xs.empty())
+      if (fate == errc::no_leader)
+        take_back(xs.begin());
+      else
+        give_up(xs.begin());
   if (window_to_.leader == last.leader && window_to_.term <= last.term) {
     window_to_ = {};
     lacks_room_ = false;
   }
   ask_again();
-  return result;
 }
 
 // -- applied entries ----------------------------------------------------------
@@ -264,39 +244,30 @@ void open_requests::applied(index_t last, std::vector<applied_answer> answers) {
     skipped_ = last - answers.size();
   applied_ = last;
   window_.done(last, now_);
-  for (auto i = appended_.begin(); i != appended_.end();) {
-    finish_applied(i->second, answers);
-    i = i->second.empty() ? appended_.erase(i) : std::next(i);
-  }
+  finish_applied(answers);
   releases_.forget_up_to(last);
   run_reads();
-  if (!pending_wishes_.empty())
-    settle_wishes();
+  settle_wishes();
 }
 
 /// Ends the commands whose index was applied.
-/// @param xs Commands that were appended in one term, in order.
-void open_requests::finish_applied(request_list& xs,
-                                   std::vector<applied_answer>& answers) {
+void open_requests::finish_applied(std::vector<applied_answer>& answers) {
   auto there = answers.begin();
-  while (!xs.empty() && xs.front().entry.index <= applied_) {
-    auto entry = xs.front().entry;
+  while (!appended_.empty() && appended_.front().awaited <= applied_) {
+    auto i = appended_.begin();
+    auto entry = i->entry;
     while (there != answers.end() && there->entry.index < entry.index)
       ++there;
-    if (there == answers.end() || there->entry.index != entry.index)
-      finish(xs.begin(), errc::outcome_unknown);
-    else if (there->entry.term != entry.term)
-      finish(xs.begin(), errc::no_leader);
-    else
-      finish_with(xs.begin(), *there);
+    if (there == answers.end() || there->entry.index != entry.index) {
+      finish(i, errc::outcome_unknown);
+    } else if (there->entry.term != entry.term) {
+      finish(i, errc::no_leader);
+    } else {
+      auto& end = finish(i, there->code);
+      end.answer = std::move(there->answer);
+      end.entry = there->original.index ? there->original : entry;
+    }
   }
-}
-
-void open_requests::finish_with(iterator i, applied_answer& x) {
-  auto& end = finish(i, x.code);
-  end.answer = std::move(x.answer);
-  if (x.original.index)
-    end.entry = x.original;
 }
 
 // -- deadlines ----------------------------------------------------------------
@@ -305,12 +276,12 @@ time_point open_requests::next_deadline() const {
   auto result = std::min(refuse_at(small_), refuse_at(large_));
   if (!deadlines_.empty())
     result = std::min(result, deadlines_.begin()->first);
-  if (!large_.empty() && window_.pause_end() > now_)
-    result = std::min(result, window_.pause_end());
-  for (auto& x :
-       {retry_commands_at_, retry_wishes_at_, retry_reads_at_, ask_again_at_})
-    result = std::min(result, x.value_or(result));
-  return result;
+  auto retry_large_at = large_.empty() ? now_ : window_.pause_end();
+  for (auto x :
+       {retry_large_at, retry_commands_at_, retry_wishes_at_, retry_reads_at_})
+    if (x > now_)
+      result = std::min(result, x);
+  return std::min(result, ask_again_at_.value_or(result));
 }
 
 /// Returns when to refuse the first command of a queue if there is still no room.
@@ -330,14 +301,12 @@ void open_requests::expire(bool gets_entries) {
                    || (i->list == &confirmed_queries_ && gets_entries);
     auto& end = is_late ? finish(i, errc::overloaded) : give_up(i);
     end.is_late_read = is_late;
-    end.found_machine_busy = is_busy;
+    end.found_machine_busy = is_busy && !is_wish(end.kind)
+                             && (is_late || end.code == errc::outcome_unknown);
   }
   for (auto* queue : {&small_, &large_})
     while (refuse_at(*queue) <= now_)
       finish(queue->begin(), errc::overloaded);
-  for (auto* hold : {&retry_commands_at_, &retry_wishes_at_, &retry_reads_at_})
-    if (*hold && **hold <= now_)
-      hold->reset();
   if (ask_again_at_ && *ask_again_at_ <= now_)
     ask_again();
 }
@@ -352,18 +321,9 @@ void open_requests::close() {
 
 std::optional<time_point> open_requests::oldest() const {
   std::optional<time_point> result;
-  auto look_at = [&](const request_list& xs) {
-    auto i = std::ranges::find_if_not(xs, is_wish, &request::kind);
-    if (i != xs.end() && (!result || i->at.arrived < *result))
+  for (auto& [deadline, i] : deadlines_)
+    if (!is_wish(i->kind) && (!result || i->at.arrived < *result))
       result = i->at.arrived;
-  };
-  for (auto* xs : {&returned_, &small_, &large_, &waiting_queries_,
-                   &asked_queries_, &confirmed_queries_, &running_queries_})
-    look_at(*xs);
-  for (auto& [leader, xs] : sent_)
-    look_at(xs);
-  for (auto& [term, xs] : appended_)
-    look_at(xs);
   return result;
 }
 
@@ -383,6 +343,20 @@ void open_requests::move(iterator i, request_stage stage, request_list& to) {
   to.splice(to.end(), *i->list, i);
   i->list = &to;
   i->stage = stage;
+}
+
+/// The leader has accepted a command or confirmed a read, which goes on as soon as
+/// this index is applied. Its place is nearly always the last.
+void open_requests::await_index(iterator i, index_t index) {
+  auto is_command = i->kind == open_kind::command;
+  auto& to = is_command ? appended_ : confirmed_queries_;
+  auto place = to.end();
+  while (place != to.begin() && std::prev(place)->awaited > index)
+    --place;
+  i->awaited = index;
+  i->at.accepted = now_;
+  move(i, is_command ? request_stage::accepted : request_stage::confirmed, to);
+  to.splice(place, to, i);
 }
 
 bytes open_requests::take_payload(request& x) {

@@ -77,7 +77,7 @@ struct ended_request {
   open_kind kind = open_kind::command;
   /// A query or barrier whose time was up while it waited for this member.
   bool is_late_read = false;
-  /// Its time was up while the state machine was busy with a long query.
+  /// A long query kept the state machine from it until its time was up.
   bool found_machine_busy = false;
   bool is_ended_by_stop = false;
   errc code = errc::none;
@@ -164,10 +164,6 @@ public:
   /// Ends a request instead of adding it.
   void refuse(const new_request& x, errc code) {
     ended_.push_back({.kind = x.kind, .code = code, .client = x.client});
-  }
-
-  bool has_ended() const {
-    return !ended_.empty();
   }
 
   std::vector<ended_request> take_ended() {
@@ -345,13 +341,13 @@ private:
     /// The list that contains it.
     request_list* list = nullptr;
     deadline_table::iterator deadline_place{};
-    /// The number with which it was sent last. While a query is asked or waits for the index that it names, the first
-    /// attempt that was made for it.
+    /// The number with which it was sent last. While a query is asked or waits for
+    /// the index that it names, the first attempt that was made for it.
     request_id id{};
     /// The entry of a command or a change that was appended.
     entry_id entry{};
-    /// The index that must be applied before a query.
-    index_t read_index{};
+    /// The index that must be applied before a command ends, or a query runs.
+    index_t awaited{};
     /// A running query sees every command that was acknowledged before this time.
     time_point current_at{};
     /// A read that rests on this member's lease or on the age of its state.
@@ -364,8 +360,7 @@ private:
 
   request_list& queue_for(const new_request& x);
   void place_returned();
-  void finish_applied(request_list& xs, std::vector<applied_answer>& answers);
-  void finish_with(iterator i, applied_answer& x);
+  void finish_applied(std::vector<applied_answer>& answers);
   time_point refuse_at(const request_list& queue) const;
 
   // -- all that is sent once --------------------------------------------------
@@ -373,14 +368,12 @@ private:
   void send(iterator i, request_list& sent);
   std::optional<iterator> take_answer(open_kind kind, request_id id, errc code);
   void take_back(iterator i);
-  std::vector<iterator> abandon(leader_of_term last);
+  void abandon(leader_of_term last, errc fate);
 
   // -- queries (open_reads.cpp) -----------------------------------------------
 
   void begin_read(iterator i);
   void confirm(request_id attempt, index_t index, bool by_lease);
-  void refuse_beyond(request_id attempt, index_t index);
-  void await_index(iterator i, index_t index);
   void ask_again();
   void run_reads();
   void run(iterator i);
@@ -397,9 +390,9 @@ private:
 
   // -- all requests -----------------------------------------------------------
 
-  errc admit(const new_request& x) const;
   static std::optional<iterator> find(request_list& xs, request_id id);
   static void move(iterator i, request_stage stage, request_list& to);
+  void await_index(iterator i, index_t index);
   bytes take_payload(request& x);
   ended_request& finish(iterator i, errc code);
   ended_request& give_up(iterator i);
@@ -432,8 +425,8 @@ private:
   leader_of_term window_to_;
   time_point window_since_{};
   bool lacks_room_ = false;
-  /// Accepted commands by term, in order of their index.
-  std::map<term_t, request_list> appended_;
+  /// Accepted commands, in order of their index.
+  request_list appended_;
   /// The releases of entries that are not applied yet.
   releases releases_;
 
@@ -475,9 +468,9 @@ private:
   /// The leader has refused commands: it is transferring leadership, or does
   /// not lead any more. Do not send commands before this time. The same for
   /// wishes and reads.
-  std::optional<time_point> retry_commands_at_;
-  std::optional<time_point> retry_wishes_at_;
-  std::optional<time_point> retry_reads_at_;
+  time_point retry_commands_at_{};
+  time_point retry_wishes_at_{};
+  time_point retry_reads_at_{};
   /// When to ask for a read index again, since the answer may be lost.
   std::optional<time_point> ask_again_at_;
 };

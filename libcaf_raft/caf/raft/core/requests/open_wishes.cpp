@@ -43,17 +43,15 @@ void open_requests::decided(const change_result& msg) {
 }
 
 void open_requests::decided(const transfer_result& msg) {
-  auto found = take_answer(open_kind::transfer, msg.id, msg.code);
-  if (!found)
-    return;
-  if (msg.code != errc::none) {
-    finish(*found, msg.code).text = msg.text;
-    return;
+  auto i = take_answer(open_kind::transfer, msg.id, msg.code);
+  if (i && msg.code != errc::none) {
+    finish(*i, msg.code).text = msg.text;
+  } else if (i) {
+    (*i)->details->successor = msg.to;
+    move(*i, request_stage::accepted, pending_wishes_);
+    // The election may have been noticed before this answer.
+    settle(*i);
   }
-  (*found)->details->successor = msg.to;
-  move(*found, request_stage::accepted, pending_wishes_);
-  // The election may have been noticed before this answer.
-  settle(*found);
 }
 
 void open_requests::committed(configuration_ptr newest,

@@ -14,44 +14,35 @@ namespace caf::raft::core {
 /// They go in rounds, and each round is derived from a state that includes the
 /// one before. So nothing is kept or sent again: an operation that was lost or
 /// refused is still needed, and is in the next round of this leader or another.
-class own_proposals {
-public:
+struct own_proposals {
   /// Returns whether the last round is applied, and a pause after it is over.
   bool may_begin(time_point now, index_t applied) const {
-    return !is_open_ && applied >= last_ && now >= pause_end_;
-  }
-
-  void begin() {
-    is_open_ = true;
+    return !is_open && applied >= last && now >= pause_end;
   }
 
   /// The leader has appended or refused the operations of the round.
   /// @param retry_at When the next round may begin if it has refused one.
   void answered(const std::vector<proposal_result>& results,
                 time_point retry_at) {
-    is_open_ = false;
+    is_open = false;
     for (auto& x : results)
       if (x.code == errc::none)
-        last_ = std::max(last_, x.entry.index);
+        last = std::max(last, x.entry.index);
       else
-        pause_end_ = retry_at;
+        pause_end = retry_at;
   }
 
   /// Ends the round with nothing proposed.
   void give_up(time_point retry_at) {
-    is_open_ = false;
-    pause_end_ = retry_at;
+    is_open = false;
+    pause_end = retry_at;
   }
 
-  time_point pause_end() const {
-    return pause_end_;
-  }
-
-private:
-  bool is_open_ = false;
+  /// A round has begun, and has no answer yet.
+  bool is_open = false;
   /// The last entry of all rounds.
-  index_t last_;
-  time_point pause_end_{};
+  index_t last;
+  time_point pause_end{};
 };
 
 } // namespace caf::raft::core

@@ -63,12 +63,10 @@ stage_times command_stages(const stamps& from, const std::optional<release>& by,
 }
 
 stage_times query_stages(const stamps& from, time_point now) {
-  stage_times result;
   // A local query has been with the state machine from the beginning.
-  result.queue = between(from.arrived, from.sent);
-  result.quorum = between(from.sent, from.accepted);
-  result.apply = between(std::max(from.arrived, from.accepted), now);
-  return result;
+  return {.queue = between(from.arrived, from.sent),
+          .quorum = between(from.sent, from.accepted),
+          .apply = between(std::max(from.arrived, from.accepted), now)};
 }
 
 void stage_account::add(const stage_times& x) {
