@@ -12,7 +12,7 @@ TEST_CASE("a countdown ends with the last report") {
   left.report();
   CHECK_FALSE(left.wait_for(0ms));
   std::thread other{[&] { left.report(); }};
-  left.wait();
+  CHECK(left.wait_until(std::chrono::steady_clock::time_point::max()));
   other.join();
   CHECK(left.wait_for(0ms));
 }
@@ -20,7 +20,7 @@ TEST_CASE("a countdown ends with the last report") {
 TEST_CASE("a repeated task runs again and again until it is destroyed") {
   countdown calls{3};
   repeated_task often{1us, [&] { calls.report(); }};
-  calls.wait();
+  CHECK(calls.wait_for(1h));
   // The destructor does not wait for the end of the pause.
   repeated_task never{1h, [] { FAIL_CHECK("was called"); }};
 }

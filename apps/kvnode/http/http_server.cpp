@@ -61,7 +61,7 @@ http_server::~http_server() {
     x.join();
   for (auto& x : replies_)
     raft::post_from_outside(x, end_replies{});
-  released_->wait();
+  released_->wait_until(std::chrono::steady_clock::time_point::max());
 }
 
 void http_server::finish() {

@@ -42,11 +42,6 @@ public:
     return wait_until(std::chrono::steady_clock::now() + limit);
   }
 
-  void wait() const {
-    std::unique_lock guard{mutex_};
-    done_.wait(guard, [this] { return left_ == 0; });
-  }
-
 private:
   mutable std::mutex mutex_;
   mutable std::condition_variable done_;

@@ -15,7 +15,6 @@
 #include <poll.h>
 #include <sys/socket.h>
 #include <system_error>
-#include <unistd.h>
 
 namespace caf::raft {
 
@@ -140,31 +139,16 @@ bool is_ipv6(std::string_view host) {
 
 } // namespace
 
-tcp_socket::~tcp_socket() {
-  if (fd_ >= 0)
-    close(fd_);
-}
-
 // -- addresses ----------------------------------------------------------------
 
 result_of<host_and_port> split_address(const std::string& address) {
-  auto bad = failure{errc::invalid_argument,
-                     fmt::format("'{}' is not a valid address. Expected "
-                                 "HOST:PORT",
-                                 address)};
-  auto colon = address.rfind(':');
-  if (colon == std::string::npos || colon == 0 || colon + 1 == address.size())
-    return bad;
-  auto host = address.substr(0, colon);
-  auto port = address.substr(colon + 1);
-  if (port.find_first_not_of("0123456789") != std::string::npos
-      || port.size() > 5 || std::stoul(port) > 65535)
-    return bad;
-  if (host.front() == '[' && host.back() == ']')
-    host = host.substr(1, host.size() - 2);
-  else if (host.find(':') != std::string::npos)
-    return bad;
-  return host_and_port{std::move(host), std::move(port)};
+  auto valid = parse_address(address);
+  if (!valid)
+    return valid.error();
+  auto colon = valid->rfind(':');
+  auto host = valid->starts_with('[') ? valid->substr(1, colon - 2)
+                                      : valid->substr(0, colon);
+  return host_and_port{std::move(host), valid->substr(colon + 1)};
 }
 
 std::string numeric_address(const std::string& address) {
@@ -231,9 +215,8 @@ std::string tcp_listener::port() const {
 
 std::vector<int> tcp_listener::release() {
   std::vector<int> result;
-  for (auto& x : sockets_)
+  for (auto& x : std::exchange(sockets_, {}))
     result.push_back(x.release());
-  sockets_.clear();
   return result;
 }
 
@@ -281,9 +264,9 @@ void watch_liveness(int fd) {
 result_of<std::string> parse_address(std::string_view text) {
   auto rest = text;
   constexpr std::string_view scheme = "http://";
-  if (rest.substr(0, scheme.size()) == scheme)
+  if (rest.starts_with(scheme))
     rest.remove_prefix(scheme.size());
-  if (!rest.empty() && rest.back() == '/')
+  if (rest.ends_with('/'))
     rest.remove_suffix(1);
   if (rest.size() > wire::max_address_size)
     return bad_address(text, "it is too long");
@@ -311,8 +294,7 @@ bool is_wildcard(std::string_view address) {
   // There are many ways to write it: 0, 0.0, ::0.
   auto text = numeric_address(std::string{address});
   auto host = text.substr(0, text.rfind(':'));
-  return host == "0.0.0.0" || host == "[::]" || host == "[::ffff:0.0.0.0]"
-         || address.starts_with("*:");
+  return host == "0.0.0.0" || host == "[::]" || host == "[::ffff:0.0.0.0]";
 }
 
 } // namespace caf::raft

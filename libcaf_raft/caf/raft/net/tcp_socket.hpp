@@ -1,44 +1,16 @@
 #pragma once
 
+#include "caf/raft/detail/owned_descriptor.hpp"
 #include "caf/raft/error.hpp"
 
 #include <string>
-#include <utility>
 #include <vector>
 
 // The socket functions for connections and listeners. Independent of CAF.
 
 namespace caf::raft {
 
-/// Owns a file descriptor, and closes it unless it was released.
-class tcp_socket {
-public:
-  explicit tcp_socket(int fd = -1) : fd_(fd) {
-    // nop
-  }
-
-  tcp_socket(tcp_socket&& other) noexcept : fd_(other.release()) {
-    // nop
-  }
-
-  tcp_socket& operator=(tcp_socket&& other) noexcept {
-    std::swap(fd_, other.fd_);
-    return *this;
-  }
-
-  ~tcp_socket();
-
-  int fd() const {
-    return fd_;
-  }
-
-  int release() {
-    return std::exchange(fd_, -1);
-  }
-
-private:
-  int fd_;
-};
+using tcp_socket = detail::owned_descriptor;
 
 /// The parts of `HOST:PORT`, without the brackets of IPv6.
 struct host_and_port {
@@ -46,7 +18,7 @@ struct host_and_port {
   std::string port;
 };
 
-/// @returns `invalid_argument` if this is not `HOST:PORT`.
+/// @returns `invalid_argument` if `parse_address` refuses it.
 result_of<host_and_port> split_address(const std::string& address);
 
 /// Returns the usual form of a numeric `HOST:PORT`, IPv6 in brackets; empty for

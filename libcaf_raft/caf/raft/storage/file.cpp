@@ -16,7 +16,6 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
-#include <utility>
 #include <vector>
 
 namespace caf::raft::storage {
@@ -86,10 +85,11 @@ bool has_lock_file(const std::string& path) {
 } // namespace
 
 file file::open(const std::string& path, int flags) {
-  file result;
-  result.descriptor_
+  auto fd
     = retried([&] { return ::open(path.c_str(), flags | O_CLOEXEC, 0600); });
-  check_call(result.descriptor_, "cannot open ", path);
+  check_call(fd, "cannot open ", path);
+  file result;
+  result.owned_ = detail::owned_descriptor{fd};
   result.path_ = path;
   return result;
 }
@@ -106,28 +106,9 @@ file file::open_direct(const std::string& path, int flags) {
   }
 }
 
-file::file(file&& other) noexcept
-  : descriptor_(std::exchange(other.descriptor_, -1)),
-    is_direct_(other.is_direct_),
-    path_(std::move(other.path_)) {
-  // nop
-}
-
-file& file::operator=(file&& other) noexcept {
-  std::swap(descriptor_, other.descriptor_);
-  std::swap(is_direct_, other.is_direct_);
-  std::swap(path_, other.path_);
-  return *this;
-}
-
-file::~file() {
-  if (descriptor_ != -1)
-    close(descriptor_);
-}
-
 uint64_t file::size() const {
   struct stat info;
-  check_call(fstat(descriptor_, &info), "cannot stat ", path_);
+  check_call(fstat(descriptor(), &info), "cannot stat ", path_);
   return static_cast<uint64_t>(info.st_size);
 }
 
@@ -148,7 +129,7 @@ size_t file::read_plainly(uint64_t offset, std::span<std::byte> to) const {
   size_t done = 0;
   while (done < to.size()) {
     auto n = retried([&] {
-      return pread(descriptor_, to.data() + done, to.size() - done,
+      return pread(descriptor(), to.data() + done, to.size() - done,
                    static_cast<off_t>(offset + done));
     });
     check_call(n, "cannot read ", path_);
@@ -162,7 +143,7 @@ size_t file::read_plainly(uint64_t offset, std::span<std::byte> to) const {
 void file::write_at(uint64_t offset, std::span<const std::byte> from) {
   while (!from.empty()) {
     auto n = retried([&] {
-      return pwrite(descriptor_, from.data(), from.size(),
+      return pwrite(descriptor(), from.data(), from.size(),
                     static_cast<off_t>(offset));
     });
     // After a short write, the next attempt reports the reason.
@@ -179,7 +160,7 @@ size_t file::write_zeros(uint64_t offset, size_t count) {
   size_t done = 0;
   while (done < count) {
     auto n = retried([&] {
-      return pwrite(descriptor_, zeros.data(),
+      return pwrite(descriptor(), zeros.data(),
                     std::min(zeros.size(), count - done),
                     static_cast<off_t>(offset + done));
     });
@@ -193,7 +174,7 @@ size_t file::write_zeros(uint64_t offset, size_t count) {
 }
 
 size_t file::reserve(uint64_t offset, size_t count) {
-  auto code = posix_fallocate(descriptor_, static_cast<off_t>(offset),
+  auto code = posix_fallocate(descriptor(), static_cast<off_t>(offset),
                               static_cast<off_t>(count));
   if (code == 0)
     return count;
@@ -206,25 +187,25 @@ size_t file::reserve(uint64_t offset, size_t count) {
 
 void file::extend_to(uint64_t size) {
   if (this->size() < size)
-    check_call(resize(descriptor_, size), "cannot extend ", path_);
+    check_call(resize(descriptor(), size), "cannot extend ", path_);
 }
 
 void file::shrink_to(uint64_t size) {
-  check_call(resize(descriptor_, size), "cannot truncate ", path_);
+  check_call(resize(descriptor(), size), "cannot truncate ", path_);
 }
 
 uint64_t file::first_hole(uint64_t offset) const {
-  auto place = lseek(descriptor_, static_cast<off_t>(offset), SEEK_HOLE);
+  auto place = lseek(descriptor(), static_cast<off_t>(offset), SEEK_HOLE);
   return place < 0 ? offset : static_cast<uint64_t>(place);
 }
 
 void file::flush() {
-  check_call(fdatasync(descriptor_), "cannot flush ", path_);
+  check_call(fdatasync(descriptor()), "cannot flush ", path_);
 }
 
 void file::drop_cache() {
   // Only a hint: a file system without a page cache may refuse it.
-  posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED);
+  posix_fadvise(descriptor(), 0, 0, POSIX_FADV_DONTNEED);
 }
 
 void sync_directory(const std::string& path) {

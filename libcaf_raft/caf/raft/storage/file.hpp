@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/detail/owned_descriptor.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -13,8 +14,6 @@ namespace caf::raft::storage {
 /// `storage_error`.
 class file {
 public:
-  file() = default;
-
   /// @param flags As for open(2). O_CLOEXEC is always added.
   static file open(const std::string& path, int flags);
 
@@ -22,14 +21,8 @@ public:
   /// Writes must be aligned to 4 KiB then; reads need not be.
   static file open_direct(const std::string& path, int flags);
 
-  file(file&& other) noexcept;
-
-  file& operator=(file&& other) noexcept;
-
-  ~file();
-
   int descriptor() const {
-    return descriptor_;
+    return owned_.fd();
   }
 
   const std::string& path() const {
@@ -79,7 +72,7 @@ public:
 private:
   size_t read_plainly(uint64_t offset, std::span<std::byte> to) const;
 
-  int descriptor_ = -1;
+  detail::owned_descriptor owned_;
   bool is_direct_ = false;
   std::string path_;
 };
