@@ -140,18 +140,15 @@ public:
   // -- reading a snapshot -----------------------------------------------------
 
   void on(const read_chunk& msg) {
-    auto send = [&](result_of<chunk_ptr> chunk) {
-      if (!chunk && chunk.error().code != errc::compacted)
-        fatal_(chunk.error());
-      post(self_, msg.reply_to,
-           chunk_read{msg.head, msg.number, std::move(chunk), msg.asked_for});
-    };
     auto from = reader(msg.group, *msg.head);
     auto content = from ? (*from)->read(msg.number) : from.error();
-    if (content)
-      send(std::make_shared<const bytes>(std::move(*content)));
-    else
-      send(content.error());
+    if (!content && content.error().code != errc::compacted)
+      fatal_(content.error());
+    using result = result_of<chunk_ptr>;
+    auto chunk = content ? result{std::make_shared<bytes>(std::move(*content))}
+                         : content.error();
+    post(self_, msg.reply_to,
+         chunk_read{msg.head, msg.number, std::move(chunk), msg.asked_for});
   }
 
   // -- freeing memory and space -----------------------------------------------
@@ -283,16 +280,14 @@ private:
       return newest;
     if (!is_newest(id, head))
       return failure{errc::compacted, describe(head) + " was deleted"};
+    forget_old_readers(groups_[id]);
     xs.push_front({*newest, now(self_)});
-    if (xs.size() > max_readers)
-      xs.pop_back();
     forget_later();
-    free_soon();
     return newest;
   }
 
   /// Closes unused readers: a deleted file takes up disk space as long as it is
-  /// open.
+  /// open. Leaves room for one more.
   void forget_old_readers(group& state) {
     auto& xs = state.readers;
     while (!xs.empty()

@@ -41,10 +41,6 @@ void applied_subscriptions::go_on(log_read_id id) {
   auto& x = open_.at(id);
   if (x.is_busy || x.next > applied_)
     return;
-  if (actor_cast<strong_actor_ptr>(x.subscriber) == nullptr) {
-    open_.erase(id);
-    return;
-  }
   x.is_busy = true;
   read(id, x.next, max_unhandled_bytes);
 }
@@ -91,14 +87,13 @@ void applied_subscriptions::take(const log_read& msg) {
 }
 
 void applied_subscriptions::on_handled(log_read_id id, bool is_handled) {
-  auto i = open_.find(id);
-  if (i == open_.end())
-    return;
-  i->second.is_busy = false;
-  if (is_handled)
+  if (!is_handled)
+    open_.erase(id);
+  // The member may have stopped meanwhile.
+  if (auto i = open_.find(id); i != open_.end()) {
+    i->second.is_busy = false;
     go_on(id);
-  else
-    open_.erase(i);
+  }
 }
 
 // How a member answers the polls of feeds (data/feed_protocol.hpp).

@@ -39,9 +39,8 @@ public:
   void applied(index_t last, const core::void_entries& voids) {
     applied_ = std::max(applied_, last);
     voids_.merge(voids);
-    // A subscription may end here.
-    for (auto i = open_.begin(); i != open_.end();)
-      go_on((i++)->first);
+    for (auto& [id, unused] : open_)
+      go_on(id);
     if (!waiting_.empty())
       serve_polls();
   }

@@ -108,12 +108,4 @@ core::term_verdict role_host::check_term(message& msg) {
   return result;
 }
 
-std::optional<message> role_host::take_held() {
-  if (is_ending_ || held_.empty())
-    return std::nullopt;
-  auto result = std::move(held_.front());
-  held_.pop_front();
-  return result;
-}
-
 } // namespace caf::raft

@@ -11,7 +11,6 @@
 
 #include <list>
 #include <memory>
-#include <optional>
 #include <utility>
 
 namespace caf::raft {
@@ -230,9 +229,10 @@ public:
   /// @pre There is a role, and it is not ending.
   core::term_verdict check_term(message& msg);
 
-  /// Takes the first message that was kept. Empty if the role is ending, or if
-  /// there is none.
-  std::optional<message> take_held();
+  /// Takes the messages that were kept, in their order.
+  auto take_held() {
+    return std::exchange(held_, {});
+  }
 
 private:
   scheduled_actor* self_;

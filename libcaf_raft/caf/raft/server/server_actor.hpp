@@ -267,7 +267,6 @@ private:
   void stop_without(server_id id);
   void on_shutdown_notice(const shutdown_notice& msg);
   void finish();
-  void end_last_role();
 
   scheduled_actor* self_;
   server_setup_ptr setup_;

@@ -99,8 +99,9 @@ void server_state::on(const role_ended& msg) {
   start_role(std::move(next));
   subscribers_.publish(event(group_event::kind_t::role));
   subscribers_.publish(event(group_event::kind_t::leader));
-  while (auto held = roles_.take_held())
-    on_peer_message(*held);
+  for (auto& x : roles_.take_held())
+    if (!roles_.hold(x))
+      on_peer_message(x);
 }
 
 // -- the leader ---------------------------------------------------------------

@@ -94,7 +94,15 @@ void server_state::finish() {
   answer_snapshot_requests(
     {.id = {}, .code = errc::rejected, .text = "this member is stopping"});
   subscriptions_.close();
-  end_last_role();
+  // The last events say that this member is a follower and knows no leader.
+  auto was_follower = roles_.kind() == core::role_kind::follower;
+  auto had_leader = static_cast<bool>(roles_.leader().id());
+  roles_.close();
+  open_.leader_is({});
+  if (!was_follower)
+    subscribers_.publish(event(group_event::kind_t::role));
+  if (had_leader)
+    subscribers_.publish(event(group_event::kind_t::leader));
   auto listeners = std::move(shutdown_->listeners);
   shutdown_.reset();
   if (listeners.empty())
@@ -104,18 +112,6 @@ void server_state::finish() {
   for (auto& x : listeners)
     post(self_, x, stopped{});
   self_->quit();
-}
-
-/// The last events say that this member is a follower and knows no leader.
-void server_state::end_last_role() {
-  auto was_follower = roles_.kind() == core::role_kind::follower;
-  auto had_leader = static_cast<bool>(roles_.leader().id());
-  roles_.close();
-  open_.leader_is({});
-  if (!was_follower)
-    subscribers_.publish(event(group_event::kind_t::role));
-  if (had_leader)
-    subscribers_.publish(event(group_event::kind_t::leader));
 }
 
 } // namespace caf::raft

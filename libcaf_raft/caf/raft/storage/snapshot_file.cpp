@@ -234,20 +234,17 @@ std::optional<timespan> snapshot_file::age() const {
 
 result_of<bytes> snapshot_file::read(uint64_t number) const {
   CAF_RAFT_ASSERT(number < head().chunks());
-  auto result = guarded([&]() -> result_of<bytes> {
+  try {
     transaction txn{env_, transaction::access::read};
     bytes content;
-    for (auto table : tables_) {
-      auto piece = find_chunk(txn, table, number);
-      content.insert(content.end(), piece.begin(), piece.end());
-    }
+    for (auto table : tables_)
+      append_bytes(content, find_chunk(txn, table, number));
     if (content.size() != head().size_of_chunk(number))
       throw damage(fmt::format("chunk {} is missing", number));
     return content;
-  });
-  if (!result)
-    return bad_snapshot(path_, result.error().text);
-  return result;
+  } catch (const std::exception& x) {
+    return bad_snapshot(path_, x.what());
+  }
 }
 
 // -- unfinished_snapshot ------------------------------------------------------
@@ -336,13 +333,9 @@ void unfinished_snapshot::recount(const transaction& txn) {
   record_.head.size = 0;
   record_.head.checksum = 0;
   try {
-    // An empty chunk adds nothing, so the same one would be found again.
-    while (true) {
-      auto next = stored().chunks();
-      count(find_chunk(txn, chunks_, next));
-      if (stored().chunks() != next + 1)
-        break;
-    }
+    // A missing chunk is empty, and adds nothing.
+    for (uint64_t number = 0; number == stored().chunks(); ++number)
+      count(find_chunk(txn, chunks_, number));
   } catch (const storage_error&) {
     // The valid part ends before this chunk.
   }
