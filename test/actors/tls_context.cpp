@@ -86,11 +86,8 @@ tls_texts chain_with(const std::string& own_key,
                      const std::string& authority_usage) {
   auto root = altered(test_authority{}.certificate(1).authority, authority_key,
                       authority_usage, nullptr);
-  auto certificates = certificates_in(root.certificate, "authority");
-  auto key = key_in(root.key);
-  certificate_authority authority{std::move(certificates->front()),
-                                  std::move(*key)};
-  auto usual = authority.issue({"test", {}, server_id{1}, years(2020, 2100)});
+  auto usual = issue_certificate(root,
+                                 {"test", {}, server_id{1}, years(2020, 2100)});
   REQUIRE(usual);
   auto signer = key_in(root.key);
   REQUIRE(signer);
@@ -176,10 +173,10 @@ TEST_CASE("a certificate is valid as long as its authority is") {
   test_authority authority;
   auto context
     = authority.context(authority.certificate(1, {}, years(2010, 2050)));
-  CHECK(context->period() == years(2020, 2050));
+  CHECK(context->present().period == years(2020, 2050));
   // An expired one can be loaded: the member must start, and others decide.
   context = authority.context(authority.certificate(1, {}, years(2020, 2021)));
-  CHECK(context->period() == years(2020, 2021));
+  CHECK(context->present().period == years(2020, 2021));
 }
 
 TEST_CASE("a certificate may be saved by any editor") {
@@ -213,7 +210,7 @@ TEST_CASE("a certificate follows its files") {
   stored.write(stored.files.certificate, next.certificate);
   CHECK(refreshed());
   CHECK(context.current() != first);
-  CHECK(context.names().members == std::vector{server_id{2}});
+  CHECK(context.present().names.members == std::vector{server_id{2}});
   CHECK(!refreshed());
 }
 
@@ -278,25 +275,24 @@ TEST_CASE("the log warns once a day before a certificate expires") {
              {}};
   auto context
     = authority.context(authority.certificate(1, {}, years(2030, 2031)));
-  certificate_watch watch{context, log};
   auto end = year(2031);
   auto days = [](int count) { return std::chrono::hours(24) * count; };
-  watch.check(end - days(31));
+  context->watch(log, end - days(31));
   CHECK(lines.empty());
-  watch.check(end - days(29));
-  watch.check(end - days(29) + std::chrono::hours(23));
+  context->watch(log, end - days(29));
+  context->watch(log, end - days(29) + std::chrono::hours(23));
   REQUIRE(lines.size() == 1);
   CHECK(lines[0]
         == "warning: the certificate expires in 29 days, at 2031-01-01 00:00 "
            "UTC: replace its file before");
-  watch.check(end - days(28));
+  context->watch(log, end - days(28));
   CHECK(lines.size() == 2);
   // The end is not overlooked since there was a warning shortly before.
-  watch.check(end - std::chrono::hours(1));
-  watch.check(end);
+  context->watch(log, end - std::chrono::hours(1));
+  context->watch(log, end);
   REQUIRE(lines.size() == 4);
   CHECK(lines[3].starts_with("error: the certificate has expired"));
-  watch.check(end + std::chrono::hours(23));
+  context->watch(log, end + std::chrono::hours(23));
   CHECK(lines.size() == 4);
 }
 
@@ -309,11 +305,11 @@ TEST_CASE(
                  errors.emplace_back(line);
              },
              {}};
-  certificate_watch watch{
-    authority.context(authority.certificate(1, {}, years(2030, 2031))), log};
-  watch.check(year(2040));
-  watch.check(year(2001));
-  watch.check(year(2030));
+  auto context
+    = authority.context(authority.certificate(1, {}, years(2030, 2031)));
+  context->watch(log, year(2040));
+  context->watch(log, year(2001));
+  context->watch(log, year(2030));
   REQUIRE(errors.size() == 2);
   CHECK(errors[0].find("clock of this machine says 2040") != std::string::npos);
   CHECK(errors[1].find("not valid before 2030") != std::string::npos);

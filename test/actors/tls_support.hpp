@@ -31,8 +31,8 @@ public:
   /// @param named Zero: a certificate for a client.
   tls_texts certificate(uint64_t named, std::vector<std::string> hosts = {},
                         certificate_period period = years(2020, 2100)) const {
-    auto made
-      = authority_.issue({"test", std::move(hosts), server_id{named}, period});
+    auto made = issue_certificate(authority_, {"test", std::move(hosts),
+                                               server_id{named}, period});
     REQUIRE(made);
     return *made;
   }
@@ -52,8 +52,8 @@ public:
   }
 
 private:
-  certificate_authority authority_ = certificate_authority::create(
-    certificate_authority::key_kind::ed25519, years(2020, 2100));
+  tls_texts authority_ = make_authority(key_algorithm::ed25519,
+                                        years(2020, 2100));
 };
 
 } // namespace net

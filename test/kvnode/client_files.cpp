@@ -103,7 +103,8 @@ TEST_CASE_FIXTURE(certificates_fixture,
   auto files = open("off");
   install("strange/member-2");
   CHECK(problem_after_refresh(*files.certificate).empty());
-  CHECK(files.certificate->names().members == std::vector{raft::server_id{2}});
+  CHECK(files.certificate->present().names.members
+        == std::vector{raft::server_id{2}});
 }
 
 TEST_CASE_FIXTURE(certificates_fixture,

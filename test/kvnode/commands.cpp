@@ -61,7 +61,7 @@ TEST_CASE("certs makes certificates that members accept, and renews them") {
                                                home.path + "/ca.crt"},
                                               caf::raft::tls_purpose::members);
     REQUIRE_MESSAGE(found, (found ? "" : found.error().text));
-    return (*found)->names();
+    return (*found)->present().names;
   };
   auto text = run(args);
   CHECK(text.find("member-2.crt") != text.npos);

@@ -29,12 +29,12 @@ using state = transfer::state_t;
 namespace {
 
 std::shared_ptr<raft::tls_context> some_certificate() {
-  using authority = raft::certificate_authority;
   raft::wall_time now{std::chrono::system_clock::now()};
   raft::certificate_period period{now - std::chrono::hours(1),
                                   now + std::chrono::hours(1)};
-  auto issuer = authority::create(authority::key_kind::ed25519, period);
-  auto made = issuer.issue({"test", {"localhost"}, raft::server_id{1}, period});
+  auto issuer = raft::make_authority(raft::key_algorithm::ed25519, period);
+  auto made = raft::issue_certificate(
+    issuer, {"test", {"localhost"}, raft::server_id{1}, period});
   REQUIRE(made);
   auto result = raft::tls_context::make({made->certificate, made->key},
                                         raft::tls_purpose::clients);

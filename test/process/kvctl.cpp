@@ -289,16 +289,16 @@ TEST_CASE("kvctl names a wrong scheme, and a missing authority or token") {
 }
 
 TEST_CASE("kvctl names the clock if a certificate is not valid at this time") {
-  using caf::raft::certificate_authority;
   const caf::raft::wall_time now{std::chrono::system_clock::now()};
   const std::chrono::hours day{24};
   temporary_directory home;
   auto file = [&](const std::string& name) { return home.path() + "/" + name; };
-  auto authority = certificate_authority::create(
-    certificate_authority::key_kind::p256, {now - day, now + day});
-  std::ofstream{file("ca.crt")} << authority.own().certificate;
+  auto authority = caf::raft::make_authority(caf::raft::key_algorithm::p256,
+                                             {now - day, now + day});
+  std::ofstream{file("ca.crt")} << authority.certificate;
   auto issue = [&](const std::string& name, caf::raft::wall_time from) {
-    auto made = authority.issue(
+    auto made = caf::raft::issue_certificate(
+      authority,
       {name, {"127.0.0.1"}, caf::raft::server_id{1}, {from, from + 2 * day}});
     REQUIRE(made);
     std::ofstream{file(name + ".crt")} << made->certificate;

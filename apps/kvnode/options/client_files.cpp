@@ -56,7 +56,7 @@ certificate_check check_of_member(const raft::tls_context& certificate,
     return raft::identity_problem(names, id, address);
   };
   // With `optional`, a member starts with a certificate that does not name it.
-  auto is_named = problem_of(certificate.names()).empty();
+  auto is_named = problem_of(certificate.present().names).empty();
   return [=, authority = tls.files.authority](
            const raft::tls_texts& texts, const raft::certificate_names& names) {
     auto trusted = raft::read_file(authority);
@@ -82,8 +82,8 @@ open_for_clients(const options& opts) {
                                            : raft::read_file(files.authority);
   if (!authority)
     return authority.error();
-  if (auto problem = problem_for_clients(certificate.names(), *authority,
-                                         level);
+  if (auto problem = problem_for_clients(certificate.present().names,
+                                         *authority, level);
       !problem.empty())
     return raft::failure{raft::errc::invalid_argument,
                          "cannot use " + files.certificate + ": " + problem};

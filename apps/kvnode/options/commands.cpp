@@ -147,8 +147,7 @@ raft::certificate_period period_of(std::chrono::hours lasts) {
   return {now - std::chrono::hours(1), now + lasts};
 }
 
-raft::result_of<raft::certificate_authority>
-authority_in(const raft::tls_texts& texts) {
+raft::result_of<raft::tls_texts> authority_in(const raft::tls_texts& texts) {
   auto certificates = raft::certificates_in(texts.certificate, "authority");
   if (!certificates)
     return certificates.error();
@@ -160,12 +159,11 @@ authority_in(const raft::tls_texts& texts) {
     ERR_clear_error();
     return refused("the key is not that of the authority");
   }
-  return raft::certificate_authority{std::move(own), std::move(*key)};
+  return texts;
 }
 
 /// Opens the authority in a directory, or makes one.
-raft::result_of<raft::certificate_authority>
-open_authority(const std::string& directory) {
+raft::result_of<raft::tls_texts> open_authority(const std::string& directory) {
   auto certificate = directory + "/ca.crt";
   auto key = directory + "/ca.key";
   if (std::filesystem::exists(certificate)) {
@@ -178,23 +176,21 @@ open_authority(const std::string& directory) {
                      + certificate + " to begin with another authority");
     return authority_in({*known, *secret});
   }
-  using authority = raft::certificate_authority;
-  auto made = authority::create(authority::key_kind::p256,
-                                period_of(std::chrono::hours(24 * max_days)));
-  if (auto ok = replace_file(key, made.own().key, for_owner_only); !ok)
+  auto made = raft::make_authority(
+    raft::key_algorithm::p256, period_of(std::chrono::hours(24 * max_days)));
+  if (auto ok = replace_file(key, made.key, for_owner_only); !ok)
     return ok.error();
-  if (auto ok = replace_file(certificate, made.own().certificate,
-                             for_all_to_read);
+  if (auto ok = replace_file(certificate, made.certificate, for_all_to_read);
       !ok)
     return ok.error();
-  return {std::move(made)};
+  return made;
 }
 
 raft::result_of<raft::done>
-write_certificate(const raft::certificate_authority& by,
+write_certificate(const raft::tls_texts& by,
                   const raft::certificate_request& wanted,
                   const std::string& name) {
-  auto made = by.issue(wanted);
+  auto made = raft::issue_certificate(by, wanted);
   if (!made)
     return made.error();
   if (auto ok = replace_file(name + ".key", made->key, for_owner_only); !ok)

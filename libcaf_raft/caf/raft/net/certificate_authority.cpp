@@ -8,21 +8,17 @@
 #include <fmt/format.h>
 
 #include <cstdint>
-#include <utility>
 
 namespace caf::raft {
 
 namespace {
 
-using key_kind = certificate_authority::key_kind;
-
-openssl_ptr<EVP_PKEY> make_key(key_kind type) {
-  openssl_ptr<EVP_PKEY> result{
-    type == key_kind::ed25519
-      ? EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519")
-      : EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256")};
+openssl_ptr<EVP_PKEY> make_key(bool is_ed25519) {
+  auto* result = is_ed25519
+                   ? EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519")
+                   : EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256");
   CAF_RAFT_ASSERT(result != nullptr);
-  return result;
+  return openssl_ptr<EVP_PKEY>{result};
 }
 
 /// Returns a random number whose encoding always has the same size.
@@ -36,14 +32,13 @@ uint64_t draw_serial() {
 openssl_ptr<X509> make_certificate(const std::string& name, EVP_PKEY* key,
                                    const certificate_period& period) {
   openssl_ptr<X509> result{X509_new()};
-  auto* text = reinterpret_cast<const unsigned char*>(name.data());
+  auto* serial = X509_get_serialNumber(result.get());
+  auto* subject = X509_get_subject_name(result.get());
+  auto* text = reinterpret_cast<const unsigned char*>(name.c_str());
   auto ok = X509_set_version(result.get(), X509_VERSION_3) == 1
-            && ASN1_INTEGER_set_uint64(X509_get_serialNumber(result.get()),
-                                       draw_serial())
-                 == 1
-            && X509_NAME_add_entry_by_txt(X509_get_subject_name(result.get()),
-                                          "CN", MBSTRING_UTF8, text,
-                                          static_cast<int>(name.size()), -1, 0)
+            && ASN1_INTEGER_set_uint64(serial, draw_serial()) == 1
+            && X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, text,
+                                          -1, -1, 0)
                  == 1
             && X509_set_pubkey(result.get(), key) == 1;
   CAF_RAFT_ASSERT(ok);
@@ -85,35 +80,26 @@ std::string alternative_names(const certificate_request& wanted) {
 
 } // namespace
 
-certificate_authority
-certificate_authority::create(key_kind keys, const certificate_period& period) {
-  auto key = make_key(keys);
-  auto certificate = make_certificate("kvnode test authority", key.get(),
-                                      period);
-  auto* own = certificate.get();
+tls_texts make_authority(key_algorithm keys, const certificate_period& period) {
+  auto key = make_key(keys == key_algorithm::ed25519);
+  auto made = make_certificate("kvnode test authority", key.get(), period);
+  auto* own = made.get();
   auto ok = extend(own, own, NID_basic_constraints, "critical,CA:TRUE")
             && extend(own, own, NID_key_usage, "critical,keyCertSign,cRLSign")
             && extend(own, own, NID_subject_key_identifier, "hash");
   CAF_RAFT_ASSERT(ok);
   sign(own, own, key.get());
-  return {std::move(certificate), std::move(key)};
+  return {pem_of(own), pem_of(key.get())};
 }
 
-certificate_authority::certificate_authority(openssl_ptr<X509> certificate,
-                                             openssl_ptr<EVP_PKEY> key)
-  : own_{pem_of(certificate.get()), pem_of(key.get())},
-    certificate_(std::move(certificate)),
-    key_(std::move(key)) {
-  // nop
-}
-
-result_of<tls_texts>
-certificate_authority::issue(const certificate_request& wanted) const {
-  auto is_ed25519 = EVP_PKEY_is_a(key_.get(), "ED25519") == 1;
-  auto key = make_key(is_ed25519 ? key_kind::ed25519 : key_kind::p256);
+result_of<tls_texts> issue_certificate(const tls_texts& by,
+                                       const certificate_request& wanted) {
+  auto chain = certificates_in(by.certificate, "authority").value();
+  auto signer = key_in(by.key).value();
+  auto key = make_key(EVP_PKEY_is_a(signer.get(), "ED25519") == 1);
   auto result = make_certificate(wanted.name, key.get(), wanted.period);
   auto* own = result.get();
-  auto* issuer = certificate_.get();
+  auto* issuer = chain.front().get();
   auto names = alternative_names(wanted);
   auto ok = extend(own, issuer, NID_basic_constraints, "critical,CA:FALSE")
             && extend(own, issuer, NID_key_usage, "critical,digitalSignature")
@@ -125,11 +111,10 @@ certificate_authority::issue(const certificate_request& wanted) const {
   CAF_RAFT_ASSERT(ok);
   if (!names.empty() && !extend(own, issuer, NID_subject_alt_name, names)) {
     ERR_clear_error();
-    return failure{errc::invalid_argument,
-                   fmt::format("'{}' cannot be in a certificate", names)};
+    return cannot_use(fmt::format("'{}' cannot be in a certificate", names));
   }
-  sign(own, issuer, key_.get());
-  return tls_texts{pem_of(own), pem_of(key.get()), own_.certificate};
+  sign(own, issuer, signer.get());
+  return tls_texts{pem_of(own), pem_of(key.get()), pem_of(issuer)};
 }
 
 } // namespace caf::raft

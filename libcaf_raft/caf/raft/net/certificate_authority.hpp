@@ -1,12 +1,14 @@
 #pragma once
 
 #include "caf/raft/error.hpp"
-#include "caf/raft/net/openssl_ptr.hpp"
 #include "caf/raft/net/tls_context.hpp"
 #include "caf/raft/types.hpp"
 
 #include <string>
 #include <vector>
+
+// Issues certificates for the members of a cluster and its clients: for test
+// clusters, tests and the simulation.
 
 namespace caf::raft {
 
@@ -21,40 +23,21 @@ struct certificate_request {
   certificate_period period{};
 };
 
-/// Issues certificates for the members of a cluster and its clients: for test
-/// clusters, tests and the simulation.
-class certificate_authority {
-public:
-  enum class key_kind : uint8_t {
-    /// Browsers accept it.
-    p256,
-    /// All signatures have the same size, so that simulations repeat.
-    ed25519,
-  };
-
-  /// Makes a new authority.
-  static certificate_authority create(key_kind keys,
-                                      const certificate_period& period);
-
-  /// Continues with an existing one.
-  /// @pre The key is that of the certificate.
-  certificate_authority(openssl_ptr<X509> certificate,
-                        openssl_ptr<EVP_PKEY> key);
-
-  /// Returns a new certificate and its key, with our own one as `authority`.
-  /// @returns `invalid_argument` if a host is not valid.
-  result_of<tls_texts> issue(const certificate_request& wanted) const;
-
-  /// Its own certificate, `tls_files::authority` of all members, and the key,
-  /// with which it can issue others.
-  const tls_texts& own() const {
-    return own_;
-  }
-
-private:
-  tls_texts own_;
-  openssl_ptr<X509> certificate_;
-  openssl_ptr<EVP_PKEY> key_;
+enum class key_algorithm : uint8_t {
+  /// Browsers accept it.
+  p256,
+  /// All signatures have the same size, so that simulations repeat.
+  ed25519,
 };
+
+/// Returns the certificate of a new authority, which is `tls_files::authority` of
+/// all members, and the key with which it issues others.
+tls_texts make_authority(key_algorithm keys, const certificate_period& period);
+
+/// Returns a new certificate and its key, with that of `by` as `authority`.
+/// @param by An authority: a certificate and its key.
+/// @returns `invalid_argument` if a host is not valid.
+result_of<tls_texts> issue_certificate(const tls_texts& by,
+                                       const certificate_request& wanted);
 
 } // namespace caf::raft

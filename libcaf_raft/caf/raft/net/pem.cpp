@@ -4,24 +4,22 @@
 
 #include <fmt/format.h>
 
-#include <utility>
-
 namespace caf::raft {
 
 namespace {
-
-failure bad_pem(std::string text) {
-  return {errc::invalid_argument, std::move(text)};
-}
 
 openssl_ptr<BIO> pem_reader(const std::string& text) {
   return openssl_ptr<BIO>{
     BIO_new_mem_buf(text.data(), static_cast<int>(text.size()))};
 }
 
-std::string written_to(BIO* memory) {
+/// Returns the text that `write` gives to a `BIO`.
+template <class F>
+std::string written_by(F write) {
+  openssl_ptr<BIO> memory{BIO_new(BIO_s_mem())};
+  write(memory.get());
   char* data = nullptr;
-  auto size = BIO_get_mem_data(memory, &data);
+  auto size = BIO_get_mem_data(memory.get(), &data);
   return {data, static_cast<size_t>(size)};
 }
 
@@ -37,35 +35,30 @@ result_of<certificate_list> certificates_in(const std::string& text,
   auto at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   auto reason = openssl_error();
   if (!at_end)
-    return bad_pem(fmt::format("the {} is damaged: {}", origin, reason));
+    return cannot_use(fmt::format("the {} is damaged: {}", origin, reason));
   if (result->empty())
-    return bad_pem(fmt::format("the {} is not in PEM format", origin));
+    return cannot_use(fmt::format("the {} is not in PEM format", origin));
   return result;
 }
 
 result_of<openssl_ptr<EVP_PKEY>> key_in(const std::string& text) {
   // OpenSSL would ask for the passphrase on the terminal.
   if (text.find("ENCRYPTED") != text.npos)
-    return bad_pem("the key has a passphrase. Expected one without");
+    return cannot_use("the key has a passphrase. Expected one without");
   auto from = pem_reader(text);
-  result_of<openssl_ptr<EVP_PKEY>> result{openssl_ptr<EVP_PKEY>{
-    PEM_read_bio_PrivateKey(from.get(), nullptr, nullptr, nullptr)}};
-  if (*result == nullptr)
-    return bad_pem("the key is not in PEM format: " + openssl_error());
-  return result;
+  if (auto* x = PEM_read_bio_PrivateKey(from.get(), nullptr, nullptr, nullptr))
+    return openssl_ptr<EVP_PKEY>{x};
+  return cannot_use("the key is not in PEM format: " + openssl_error());
 }
 
 std::string pem_of(X509* certificate) {
-  openssl_ptr<BIO> to{BIO_new(BIO_s_mem())};
-  PEM_write_bio_X509(to.get(), certificate);
-  return written_to(to.get());
+  return written_by([&](BIO* to) { PEM_write_bio_X509(to, certificate); });
 }
 
 std::string pem_of(EVP_PKEY* key) {
-  openssl_ptr<BIO> to{BIO_new(BIO_s_mem())};
-  PEM_write_bio_PrivateKey(to.get(), key, nullptr, nullptr, 0, nullptr,
-                           nullptr);
-  return written_to(to.get());
+  return written_by([&](BIO* to) {
+    PEM_write_bio_PrivateKey(to, key, nullptr, nullptr, 0, nullptr, nullptr);
+  });
 }
 
 } // namespace caf::raft

@@ -11,6 +11,10 @@
 
 namespace caf::raft {
 
+inline failure cannot_use(std::string reason) {
+  return {errc::invalid_argument, std::move(reason)};
+}
+
 using certificate_list = std::vector<openssl_ptr<X509>>;
 
 /// @param origin What the text should be, for errors: "certificate".

@@ -15,10 +15,6 @@ namespace caf::raft {
 
 namespace {
 
-failure unusable(std::string text) {
-  return {errc::invalid_argument, std::move(text)};
-}
-
 /// The steps that load a certificate throw the reason of a failure, as
 /// dereferencing one does. This runs them, and returns the reason.
 template <class F>
@@ -26,7 +22,7 @@ auto or_unusable(F steps) -> result_of<decltype(steps())> {
   try {
     return steps();
   } catch (const std::runtime_error& x) {
-    return unusable(x.what());
+    return cannot_use(x.what());
   }
 }
 
@@ -89,20 +85,14 @@ std::string time_problem(const certificate_period& present,
 // -- the context --------------------------------------------------------------
 
 std::shared_ptr<SSL_CTX> new_context() {
-  auto* result = SSL_CTX_new(TLS_method());
-  require_of_openssl(result != nullptr, "cannot use TLS");
-  return {result, &SSL_CTX_free};
-}
-
-void set_protocol(SSL_CTX* to, bool others_have_certificates) {
+  auto* to = SSL_CTX_new(TLS_method());
+  require_of_openssl(to != nullptr, "cannot use TLS");
   SSL_CTX_set_min_proto_version(to, TLS1_3_VERSION);
   SSL_CTX_set1_groups_list(to, "X25519:P-256:P-384");
   // Idle connections then need little memory.
   SSL_CTX_set_mode(to, SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_session_cache_mode(to, SSL_SESS_CACHE_OFF);
-  // A resumed session would not show the certificate of the other side.
-  if (others_have_certificates)
-    SSL_CTX_set_num_tickets(to, 0);
+  return {to, &SSL_CTX_free};
 }
 
 /// @param own The certificate, then its chain.
@@ -129,6 +119,8 @@ void set_authority(SSL_CTX* to, const std::string& text) {
   require_of_openssl(ok, "cannot use the authority");
   SSL_CTX_set_verify(to, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
                      nullptr);
+  // A resumed session would not show the certificate of the other side.
+  SSL_CTX_set_num_tickets(to, 0);
 }
 
 /// Checks our certificate as other members do, except for the time.
@@ -175,14 +167,6 @@ void try_handshake(SSL_CTX* of_client, SSL_CTX* of_server) {
   }
 }
 
-/// Connects as a client that trusts whoever has issued our certificate.
-/// @pre The context asks clients for no certificate.
-void try_as_client(SSL_CTX* context, const std::string& own) {
-  auto client = new_context();
-  set_authority(client.get(), own);
-  try_handshake(client.get(), context);
-}
-
 constexpr timespan warning_interval = std::chrono::hours(24);
 
 /// Returns "2026-01-31 12:00 UTC".
@@ -196,23 +180,34 @@ time_t seconds_of(wall_time x) {
   return x.time_since_epoch() / std::chrono::seconds(1);
 }
 
-tls_context::loaded tls_context::load(const tls_texts& texts,
-                                      tls_purpose purpose) {
+tls_context::tls_context(tls_purpose purpose, const tls_files& files)
+  : purpose_(purpose),
+    names_{detail::absolute_name(files.certificate),
+           detail::absolute_name(files.key),
+           detail::absolute_name(files.authority)} {
+  // nop
+}
+
+tls_context::loaded tls_context::load(const tls_texts& texts) const {
   // Errors that the application has left would be reported as ours.
   ERR_clear_error();
   auto own = certificates_in(texts.certificate, "certificate").value();
   auto key = key_in(texts.key).value();
   loaded result{new_context(), all_times, names_in(own.front().get())};
   auto* context = result.context.get();
-  set_protocol(context, !texts.authority.empty());
   set_certificate(context, own, key.get());
-  if (purpose == tls_purpose::clients && result.names.is_for_servers)
-    try_as_client(context, texts.certificate);
+  if (purpose_ == tls_purpose::clients && result.names.is_for_servers) {
+    // This client trusts whoever has issued our certificate. It has none itself,
+    // so it connects before the authority is set.
+    auto client = new_context();
+    set_authority(client.get(), texts.certificate);
+    try_handshake(client.get(), context);
+  }
   if (!texts.authority.empty())
     set_authority(context, texts.authority);
   for (auto& x : own)
     limit_period(result.period, x.get());
-  if (purpose == tls_purpose::members) {
+  if (purpose_ == tls_purpose::members) {
     result.period = check_as_member(context, own.front().get());
     if (result.names.is_for_servers && result.names.is_for_clients)
       try_handshake(context, context);
@@ -222,7 +217,7 @@ tls_context::loaded tls_context::load(const tls_texts& texts,
 
 result_of<std::shared_ptr<tls_context>>
 tls_context::make(const tls_texts& texts, tls_purpose purpose) {
-  std::shared_ptr<tls_context> result{new tls_context{purpose}};
+  std::shared_ptr<tls_context> result{new tls_context{purpose, {}}};
   if (auto ok = result->replace(texts); !ok)
     return ok.error();
   return result;
@@ -230,21 +225,14 @@ tls_context::make(const tls_texts& texts, tls_purpose purpose) {
 
 result_of<std::shared_ptr<tls_context>>
 tls_context::open(const tls_files& files, tls_purpose purpose) {
-  tls_files absolute{detail::absolute_name(files.certificate),
-                     detail::absolute_name(files.key),
-                     detail::absolute_name(files.authority)};
-  // Before they are read, so that no later change is missed.
-  watched_files watched{
-    {absolute.certificate, absolute.key, absolute.authority}};
+  // The files are watched before they are read, so that no change is missed.
+  std::shared_ptr<tls_context> result{new tls_context{purpose, files}};
   auto texts = read_texts(files);
   if (!texts)
     return texts.error();
-  auto result = make(*texts, purpose);
-  if (!result)
-    return unusable(
-      fmt::format("cannot use {}: {}", files.certificate, result.error().text));
-  (*result)->names_ = std::move(absolute);
-  (*result)->files_ = std::move(watched);
+  if (auto ok = result->replace(*texts); !ok)
+    return cannot_use(
+      fmt::format("cannot use {}: {}", files.certificate, ok.error().text));
   return result;
 }
 
@@ -253,14 +241,14 @@ std::shared_ptr<SSL_CTX> tls_context::current() const {
   return present_.context;
 }
 
-certificate_period tls_context::period() const {
+tls_context::loaded tls_context::present() const {
   std::lock_guard guard{mutex_};
-  return present_.period;
+  return present_;
 }
 
-certificate_names tls_context::names() const {
-  std::lock_guard guard{mutex_};
-  return present_.names;
+certificate_status tls_context::status(wall_time now) const {
+  auto [from, until] = present().period;
+  return {until, until - now, until - from};
 }
 
 void tls_context::check_next(certificate_check problem_of) {
@@ -268,14 +256,14 @@ void tls_context::check_next(certificate_check problem_of) {
 }
 
 result_of<done> tls_context::replace(const tls_texts& texts) {
-  auto next = or_unusable([&] { return load(texts, purpose_); });
+  auto next = or_unusable([&] { return load(texts); });
   if (!next)
     return next.error();
-  auto problem = time_problem(period(), next->period);
+  auto problem = time_problem(present().period, next->period);
   if (problem.empty() && problem_of_)
     problem = problem_of_(texts, next->names);
   if (!problem.empty())
-    return unusable(std::move(problem));
+    return cannot_use(std::move(problem));
   std::lock_guard guard{mutex_};
   std::swap(present_, *next);
   return done{};
@@ -287,31 +275,30 @@ result_of<bool> tls_context::refresh() {
     return texts ? replace(*texts) : texts.error();
   });
   if (!result)
-    return unusable(fmt::format("cannot use {}: {}. The former certificate "
-                                "stays in use",
-                                names_.certificate, result.error().text));
+    return cannot_use(fmt::format("cannot use {}: {}. The former certificate "
+                                  "stays in use",
+                                  names_.certificate, result.error().text));
   return result;
 }
 
-void certificate_watch::check(wall_time now) {
-  auto is_new = certificate_->refresh();
+void tls_context::watch(const logger& say, wall_time now) {
+  auto is_new = refresh();
   if (!is_new) {
-    say_.error(is_new.error().text);
+    say.error(is_new.error().text);
   } else if (*is_new) {
     next_warning_ = {};
-    say_.info(fmt::format("new connections use a new certificate, which is "
-                          "valid until {}",
-                          date_text(certificate_->period().until)));
+    say.info(fmt::format("new connections use a new certificate, which is "
+                         "valid until {}",
+                         date_text(present().period.until)));
   }
   // The clock may have been set back.
   if (now >= next_warning_ || now + warning_interval < next_warning_)
-    warn(now);
+    warn(say, now);
 }
 
-void certificate_watch::warn(wall_time now) {
-  auto period = certificate_->period();
-  auto x = status_of(period, now);
-  auto is_early = now < period.from;
+void tls_context::warn(const logger& say, wall_time now) {
+  auto x = status(now);
+  auto is_early = now < present().period.from;
   if (!is_early && !should_renew(x.lifetime, x.left))
     return;
   next_warning_ = now + warning_interval;
@@ -319,23 +306,19 @@ void certificate_watch::warn(wall_time now) {
   if (now < x.expires)
     next_warning_ = std::min(next_warning_, x.expires);
   if (is_early)
-    say_.error(fmt::format("the certificate is not valid before {}, and the "
-                           "clock of this machine says {}: new connections are "
-                           "refused. Check this clock and that of the issuer",
-                           date_text(period.from), date_text(now)));
+    say.error(fmt::format("the certificate is not valid before {}, and the "
+                          "clock of this machine says {}: new connections are "
+                          "refused. Check this clock and that of the issuer",
+                          date_text(present().period.from), date_text(now)));
   else if (x.left <= timespan{})
-    say_.error(fmt::format("the certificate has expired at {}, and the clock "
-                           "of this machine says {}: new connections are "
-                           "refused. If the clock is right, replace the file",
-                           date_text(x.expires), date_text(now)));
+    say.error(fmt::format("the certificate has expired at {}, and the clock "
+                          "of this machine says {}: new connections are "
+                          "refused. If the clock is right, replace the file",
+                          date_text(x.expires), date_text(now)));
   else
-    say_.warning(fmt::format("the certificate expires in {}, at {}: replace "
-                             "its file before",
-                             text_of_time(x.left), date_text(x.expires)));
-}
-
-certificate_status status_of(const certificate_period& period, wall_time now) {
-  return {period.until, period.until - now, period.until - period.from};
+    say.warning(fmt::format("the certificate expires in {}, at {}: replace "
+                            "its file before",
+                            text_of_time(x.left), date_text(x.expires)));
 }
 
 } // namespace caf::raft

@@ -17,8 +17,6 @@
 #include <memory>
 #include <mutex>
 #include <string>
-#include <utility>
-#include <vector>
 
 namespace caf::raft {
 
@@ -57,12 +55,19 @@ time_t seconds_of(wall_time x);
 /// can be called from any thread.
 class tls_context {
 public:
+  /// A certificate that is ready for use, and what it says.
+  struct loaded {
+    std::shared_ptr<SSL_CTX> context;
+    certificate_period period;
+    certificate_names names;
+  };
+
   /// Reads the files. Their names may be relative to the present working
   /// directory.
   /// @returns `invalid_argument` with the reason if they do not exist, do not
   ///          fit together, members would not trust this certificate, or a
   ///          handshake with it fails. One that has expired is no error, nor is
-  ///          one for servers or clients alone: see `names`.
+  ///          one for servers or clients alone: see `present`.
   static result_of<std::shared_ptr<tls_context>> open(const tls_files& files,
                                                       tls_purpose purpose);
 
@@ -74,9 +79,9 @@ public:
   /// what they have.
   std::shared_ptr<SSL_CTX> current() const;
 
-  certificate_period period() const;
+  loaded present() const;
 
-  certificate_names names() const;
+  certificate_status status(wall_time now) const;
 
   /// Says what is wrong with a certificate, for people; empty if nothing is.
   /// @param names Those in the certificate.
@@ -93,60 +98,37 @@ public:
   ///          If the files cannot be used, the former certificate stays.
   result_of<bool> refresh();
 
+  /// Calls `refresh`, and says when the certificate has changed and when it
+  /// expires. Call it once in each `file_check_interval`, always from the same
+  /// thread.
+  void watch(const logger& say, wall_time now);
+
   /// Replaces the certificate, unless the new one cannot be used, or is not
   /// valid at this time while the present one is.
   result_of<done> replace(const tls_texts& texts);
 
 private:
-  struct loaded {
-    std::shared_ptr<SSL_CTX> context;
-    certificate_period period;
-    certificate_names names;
-  };
-
-  explicit tls_context(tls_purpose purpose) : purpose_(purpose) {
-    // nop
-  }
+  tls_context(tls_purpose purpose, const tls_files& files);
 
   /// @throws std::runtime_error with the reason if the texts cannot be used.
-  static loaded load(const tls_texts& texts, tls_purpose purpose);
+  loaded load(const tls_texts& texts) const;
+
+  void warn(const logger& say, wall_time now);
 
   const tls_purpose purpose_;
   certificate_check problem_of_;
   mutable std::mutex mutex_;
   loaded present_;
 
-  // Only for `refresh`:
+  // Only for `refresh` and `watch`:
 
   tls_files names_;
-  watched_files files_{std::vector<std::string>{}};
-};
-
-/// How often the files of certificates are checked.
-inline constexpr timespan file_check_interval = std::chrono::seconds(1);
-
-/// Keeps a certificate up to date with its files, and says when it
-/// has changed and when it expires.
-class certificate_watch {
-public:
-  certificate_watch(std::shared_ptr<tls_context> certificate, logger say)
-    : certificate_(std::move(certificate)),
-      say_(std::move(say)) {
-    // nop
-  }
-
-  /// Call it once in each `file_check_interval`, always from the same thread.
-  void check(wall_time now);
-
-private:
-  void warn(wall_time now);
-
-  std::shared_ptr<tls_context> certificate_;
-  logger say_;
+  watched_files files_{{names_.certificate, names_.key, names_.authority}};
   /// No warning is repeated before.
   wall_time next_warning_{};
 };
 
-certificate_status status_of(const certificate_period& period, wall_time now);
+/// How often the files of certificates are checked.
+inline constexpr timespan file_check_interval = std::chrono::seconds(1);
 
 } // namespace caf::raft

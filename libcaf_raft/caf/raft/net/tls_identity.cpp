@@ -34,11 +34,10 @@ std::string string_in(const ASN1_STRING* from) {
 /// size.
 std::string ip_text(std::string_view raw) {
   std::array<char, INET6_ADDRSTRLEN> text{};
-  auto family = raw.size() == 4 ? AF_INET : AF_INET6;
-  if (raw.size() != 4 && raw.size() != 16)
-    return {};
-  auto* result = inet_ntop(family, raw.data(), text.data(), text.size());
-  return result == nullptr ? std::string{} : std::string{result};
+  if (raw.size() == 4 || raw.size() == 16)
+    inet_ntop(raw.size() == 4 ? AF_INET : AF_INET6, raw.data(), text.data(),
+              text.size());
+  return text.data();
 }
 
 server_id member_in(std::string_view uri) {

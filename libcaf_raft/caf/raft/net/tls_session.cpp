@@ -15,11 +15,8 @@ constexpr size_t max_piece = 16 << 10;
 } // namespace
 
 tls_session::tls_session(SSL_CTX* context, end_t end)
-  : session_(SSL_new(context)),
-    input_(BIO_new(BIO_s_mem())),
-    output_(BIO_new(BIO_s_mem())) {
-  CAF_RAFT_ASSERT(session_ != nullptr && input_ != nullptr
-                  && output_ != nullptr);
+  : session_(SSL_new(context)) {
+  CAF_RAFT_ASSERT(session_ && input_ != nullptr && output_ != nullptr);
   SSL_set_bio(session_.get(), input_, output_);
   if (end == end_t::server) {
     SSL_set_accept_state(session_.get());

@@ -75,8 +75,8 @@ private:
 
   openssl_ptr<SSL> session_;
   /// Owned by `session_`.
-  BIO* input_;
-  BIO* output_;
+  BIO* input_ = BIO_new(BIO_s_mem());
+  BIO* output_ = BIO_new(BIO_s_mem());
   /// What `next` has returned.
   std::unique_ptr<std::byte[]> plain_;
   /// How much was encrypted with the present key.

@@ -13,12 +13,6 @@
 
 namespace caf::raft {
 
-watched_files::watched_files(std::vector<std::string> names)
-  : names_(std::move(names)),
-    used_(version()) {
-  // nop
-}
-
 /// Returns a text that changes whenever somebody writes, replaces or renames a
 /// file, or changes who may read it.
 std::string watched_files::version() const {

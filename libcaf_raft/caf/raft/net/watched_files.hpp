@@ -13,7 +13,10 @@ namespace caf::raft {
 class watched_files {
 public:
   /// @param names Empty ones stand for no file.
-  explicit watched_files(std::vector<std::string> names);
+  explicit watched_files(std::vector<std::string> names)
+    : names_(std::move(names)) {
+    // nop
+  }
 
   /// Calls `use` if a file has changed since the last successful call, or since
   /// this object was made.
@@ -27,7 +30,7 @@ private:
 
   std::vector<std::string> names_;
   /// The versions of the files in use, and of those that could not be used.
-  std::string used_;
+  std::string used_ = version();
   std::string refused_;
   /// How often `refused_` was tried.
   uint64_t refusals_ = 0;

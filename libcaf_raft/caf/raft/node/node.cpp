@@ -107,7 +107,7 @@ open_certificate(const node_settings& cfg, const logger& say) {
   if (!found || !is_used)
     return found;
   auto& address = cfg.members[cfg.id.value - 1];
-  auto problem = identity_problem((*found)->names(), cfg.id, address);
+  auto problem = identity_problem((*found)->present().names, cfg.id, address);
   if (problem.empty()) {
     (*found)->check_next([id = cfg.id, address](auto&, auto& names) {
       return identity_problem(names, id, address);
@@ -331,12 +331,11 @@ struct node::impl {
              server_setup& server) {
     using std::chrono::system_clock;
     server.certificate = [certificate] {
-      return status_of(certificate->period(), system_clock::now());
+      return certificate->status(system_clock::now());
     };
-    auto check = [files = certificate_watch{certificate, say}]() mutable {
-      files.check(system_clock::now());
-    };
-    certificate_task.emplace(file_check_interval, check);
+    certificate_task.emplace(file_check_interval, [certificate, log = say] {
+      certificate->watch(log, system_clock::now());
+    });
   }
 
   /// Says that commands that a group accepts may never fit on the disk. This is

@@ -16,8 +16,7 @@ constexpr certificate_period always{
 } // namespace
 
 sim_certificates::sim_certificates()
-  : authority_(certificate_authority::create(
-    certificate_authority::key_kind::ed25519, always)) {
+  : authority_(make_authority(key_algorithm::ed25519, always)) {
   // nop
 }
 
@@ -37,8 +36,8 @@ void sim_certificates::replace(server_id member, server_id named) {
 }
 
 tls_texts sim_certificates::issue(server_id member) const {
-  auto made
-    = authority_.issue({"member " + to_string(member), {}, member, always});
+  auto made = issue_certificate(
+    authority_, {"member " + to_string(member), {}, member, always});
   CAF_RAFT_ASSERT(made);
   return *made;
 }

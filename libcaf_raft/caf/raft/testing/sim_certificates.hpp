@@ -26,7 +26,7 @@ public:
 private:
   tls_texts issue(server_id member) const;
 
-  certificate_authority authority_;
+  tls_texts authority_;
   std::map<server_id, std::shared_ptr<tls_context>> certificates_;
 };
 
