@@ -26,6 +26,7 @@ public:
   }
 
   void command(request_id id, std::optional<once> how, bytes encoded) override {
+    now_ = now(env_.host);
     auto [session, number] = how.value_or(once{}).id;
     auto is_full = calls_.size() >= limits::max_open
                    || (bytes_ > 0
@@ -49,18 +50,21 @@ public:
   }
 
   void request(request_id id, const open_session& msg) override {
-    auto& x = add(id, op::open_session{msg.time_to_live});
+    now_ = now(env_.host);
+    auto& x = add(id, op::open_session{msg.time_to_live}, timespan{});
     x.owner = msg.owner;
     send(x);
   }
 
   void request(request_id id, const close_session& msg) override {
+    now_ = now(env_.host);
     sessions_.erase(msg.session);
-    insist(add(id, op::close_session{msg.session}));
+    insist(add(id, op::close_session{msg.session}, timespan{}));
   }
 
   void request(request_id id, const fate_of& msg) override {
-    send(add(id, op::settle{msg.id.session, msg.id.number}));
+    now_ = now(env_.host);
+    send(add(id, op::settle{msg.id.session, msg.id.number}, timespan{}));
   }
 
   bool take(outcome& msg) override {
@@ -104,6 +108,7 @@ public:
   }
 
   void leave() override {
+    now_ = now(env_.host);
     retire(own_, time_to_close);
   }
 
@@ -169,9 +174,7 @@ private:
 
   // -- attempts ---------------------------------------------------------------
 
-  /// Begins a call at the present time.
-  call& add(request_id id, operation::type what, timespan within = {}) {
-    now_ = now(env_.host);
+  call& add(request_id id, operation::type what, timespan within) {
     auto end = deadline_of(now_, within, env_.options.request_timeout);
     auto patience = std::clamp((end - now_) / 4, pause, first_patience);
     if (spare_.empty())
