@@ -22,6 +22,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(application::earlier)
 #include "caf/raft/net/tcp_socket.hpp"
 #include "caf/raft/remote_group.hpp"
 #include "caf/raft/testing/sim_cluster.hpp"
+#include "net_sockets.hpp"
 #ifdef TEST_CAF_OPENSSL
 #  include "caf/raft/remote_tls.hpp"
 
@@ -638,6 +639,24 @@ TEST_CASE("one port serves several groups, and never the wrong one") {
   CHECK(*ask(it.group, total{}) == 2);
   port.reset();
   CHECK(is_told(three, "no connection was accepted"));
+}
+
+TEST_CASE("a client can end while a member does not answer its handshake") {
+  auto listener = ::net::free_port();
+  REQUIRE(listener.listen(2));
+  auto addresses = listener.addresses();
+  tcp_socket port{listener.release().at(0)};
+  // These outlive the actor system, whose end waits for all actors.
+  std::vector<tcp_socket> accepted;
+  caf::actor_system_config cfg;
+  configure(cfg);
+  caf::actor_system sys{cfg};
+  remote_group<counter> group{sys, addresses};
+  // The first connection only shows that the address accepts them.
+  while (accepted.size() < 2) {
+    ::net::await(port, POLLIN);
+    accepted.emplace_back(accept(port.fd(), nullptr, nullptr));
+  }
 }
 
 TEST_CASE("a client with another state machine is refused") {

@@ -18,15 +18,16 @@ namespace {
 /// A remote client that is connected to two members. The test stands in for
 /// these.
 struct remote_client_fixture : virtual_process {
-  collector<dial_remote> dialer{sys.system()};
+  size_t dials = 0;
   collector<std::string> first{sys.system()};
   collector<std::string> second{sys.system()};
   collector<group_event> subscriber{sys.system()};
   remote_client_actor client;
 
   remote_client_fixture() {
-    client = spawn_remote_client(dialer.as<remote_dialer_actor>(),
-                                 placement::scheduled, {"a:1", "b:1"});
+    auto dial = [this](const dial_remote&) { ++dials; };
+    client = spawn_remote_client(sys.system(), placement::scheduled, dial,
+                                 {"a:1", "b:1"});
     run();
     tell(client, remote_found{"a:1", first.as<caf::actor>(), {}});
     tell(client, remote_found{"b:1", second.as<caf::actor>(), {}});
@@ -111,9 +112,9 @@ TEST_CASE("a remote client without a leader connects again within a second") {
   remote_client_fixture it;
   it.tell(it.client, remote_lost{"a:1"});
   for (auto i = 0; i < 6; ++i) {
-    it.dialer.take<dial_remote>();
+    it.dials = 0;
     it.tell(it.client, remote_found{"a:1", {}, "refused"});
     it.run_for(900ms);
-    CHECK(it.dialer.all<dial_remote>().size() == 1);
+    CHECK(it.dials == 1);
   }
 }

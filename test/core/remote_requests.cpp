@@ -8,8 +8,6 @@ using namespace caf::raft::core::test;
 
 namespace {
 
-using ended = remote_requests::ended;
-
 /// What a member tells of its group.
 remote_answer view(uint64_t term, uint64_t leader, bool leads) {
   remote_answer result;
@@ -30,8 +28,19 @@ struct two_members {
     all.seen("b", view(2, 1, false), now);
   }
 
-  request_id add(remote_kind kind) {
-    return all.add(kind, to_bytes("x"), t0 + 5s);
+  /// @returns Its client.
+  size_t add(remote_kind kind) {
+    all.add(++clients, {.kind = kind, .payload = to_bytes("x")}, t0 + 5s);
+    return clients;
+  }
+
+  /// @returns The client whose request this answer ends; zero if there is none.
+  size_t answer(const remote_requests::order& to, errc code, time_point now) {
+    all.answered({.id = to.content.id, .code = code}, now);
+    auto found = all.take_ended();
+    REQUIRE(found.size() <= 1);
+    CHECK((found.empty() || found[0].code == code));
+    return found.empty() ? 0 : found[0].client;
   }
 
   /// Takes the only request that can be sent.
@@ -42,23 +51,27 @@ struct two_members {
   }
 
   remote_requests all;
+  size_t clients = 0;
 };
 
-attempt_id attempt_of(const remote_requests::order& x) {
-  return attempt_id{x.content.id};
+void check_end(remote_requests& all, size_t client, errc code) {
+  auto found = all.take_ended();
+  REQUIRE(found.size() == 1);
+  CHECK(found[0].client == client);
+  CHECK(found[0].code == code);
 }
 
-void check_end(const std::vector<ended>& found, request_id id, errc code) {
-  REQUIRE(found.size() == 1);
-  CHECK(found[0].request == id);
-  CHECK(found[0].code == code);
+/// Returns how many requests end at that time.
+size_t expire(remote_requests& all, time_point now) {
+  all.expire(now);
+  return all.take_ended().size();
 }
 
 } // namespace
 
 TEST_CASE("a request goes to the leader, or to a member that follows one") {
   remote_requests all;
-  all.add(remote_kind::command, {}, t0 + 5s);
+  all.add(1, {.kind = remote_kind::command}, t0 + 5s);
   CHECK(all.take(t0).empty());
   all.seen("a", view(2, 0, false), t0);
   CHECK(all.take(t0).empty());
@@ -85,17 +98,19 @@ TEST_CASE("a request that was certainly not done is sent again") {
       two_members it;
       auto id = it.add(kind);
       auto first = it.take();
-      CHECK_FALSE(it.all.answered(attempt_of(first), code, t0));
+      CHECK_FALSE(it.answer(first, code, t0));
       // After a pause.
       CHECK(it.all.take(t0).empty());
-      CHECK(it.all.next_deadline(t0) == t0 + 100ms);
+      CHECK(it.all.next_deadline() == t0 + 100ms);
+      CHECK(expire(it.all, t0 + 50ms) == 0);
+      CHECK(it.all.next_deadline() == t0 + 100ms);
       auto second = it.take(t0 + 100ms);
-      CHECK(attempt_of(second) != attempt_of(first));
+      CHECK(second.content.id != first.content.id);
       // A member that has no leader is not asked again before it is seen again.
       CHECK(second.to == (code == errc::overloaded ? "a" : "b"));
       // A late answer to the first attempt says nothing.
-      CHECK_FALSE(it.all.answered(attempt_of(first), errc::none, t0 + 100ms));
-      CHECK(it.all.answered(attempt_of(second), errc::none, t0 + 100ms) == id);
+      CHECK_FALSE(it.answer(first, errc::none, t0 + 100ms));
+      CHECK(it.answer(second, errc::none, t0 + 100ms) == id);
     }
 }
 
@@ -104,8 +119,8 @@ TEST_CASE("any other answer ends a request") {
                     errc::no_space, errc::too_large}) {
     two_members it;
     auto id = it.add(remote_kind::command);
-    CHECK(it.all.answered(attempt_of(it.take()), code, t0) == id);
-    CHECK(it.all.close().empty());
+    CHECK(it.answer(it.take(), code, t0) == id);
+    CHECK(expire(it.all, time_point::max()) == 0);
   }
 }
 
@@ -116,9 +131,9 @@ TEST_CASE("if a connection breaks, a command has an unknown outcome, and a "
   auto sent = it.take();
   it.add(remote_kind::query);
   it.take();
-  auto waiting = it.all.lost("a");
-  check_end(waiting, command, errc::outcome_unknown);
-  CHECK_FALSE(it.all.answered(attempt_of(sent), errc::none, t0));
+  it.all.lost("a");
+  check_end(it.all, command, errc::outcome_unknown);
+  CHECK_FALSE(it.answer(sent, errc::none, t0));
   auto again = it.take();
   CHECK(again.to == "b");
   CHECK(again.content.kind == remote_kind::query);
@@ -126,11 +141,13 @@ TEST_CASE("if a connection breaks, a command has an unknown outcome, and a "
 
 TEST_CASE("a command that was not sent is not done when its time is up") {
   remote_requests all;
-  auto id = all.add(remote_kind::command, {}, t0 + 1s);
-  CHECK(all.next_deadline(t0) == t0 + 1s);
-  CHECK(all.expire(t0 + 999ms).empty());
-  check_end(all.expire(t0 + 1s), id, errc::no_leader);
-  CHECK_FALSE(all.next_deadline(t0 + 1s));
+  all.add(1, {.kind = remote_kind::command}, t0 + 1s);
+  CHECK(all.next_deadline() == t0 + 1s);
+  CHECK(expire(all, t0 + 999ms) == 0);
+  CHECK(all.next_deadline() == t0 + 1s);
+  all.expire(t0 + 1s);
+  check_end(all, 1, errc::no_leader);
+  CHECK(all.next_deadline() == time_point::max());
 }
 
 TEST_CASE("a command that was sent has an unknown outcome when its time is "
@@ -141,7 +158,8 @@ TEST_CASE("a command that was sent has an unknown outcome when its time is "
   // The member answers first, if it can.
   CHECK(timespan{sent.content.time_left} < 5s);
   CHECK(timespan{sent.content.time_left} > 4s);
-  check_end(it.all.expire(t0 + 5s), id, errc::outcome_unknown);
+  it.all.expire(t0 + 5s);
+  check_end(it.all, id, errc::outcome_unknown);
 }
 
 TEST_CASE("the queries of a silent member go to another one") {
@@ -151,7 +169,7 @@ TEST_CASE("the queries of a silent member go to another one") {
   REQUIRE(it.all.take(t0).size() == 2);
   auto later = t0 + remote_requests::max_silence;
   it.all.seen("b", view(2, 1, false), later);
-  CHECK(it.all.expire(later).empty());
+  CHECK(expire(it.all, later) == 0);
   auto again = it.take(later);
   CHECK(again.to == "b");
   CHECK(again.content.kind == remote_kind::query);
@@ -163,9 +181,9 @@ TEST_CASE(
   two_members x;
   auto id = x.add(remote_kind::query);
   auto first = x.take();
-  CHECK(x.all.expire(t0 + 2s).empty());
+  CHECK(expire(x.all, t0 + 2s) == 0);
   SUBCASE("before") {
-    CHECK(x.all.answered(attempt_of(first), errc::none, t0 + 3s) == id);
+    CHECK(x.answer(first, errc::none, t0 + 3s) == id);
     x.look(t0 + 3s);
     CHECK(x.all.take(t0 + 3s).empty());
   }
@@ -173,32 +191,33 @@ TEST_CASE(
     x.look(t0 + 2s);
     auto second = x.take(t0 + 2s);
     // An old refusal says nothing about the present attempt.
-    CHECK(!x.all.answered(attempt_of(first), errc::no_leader, t0 + 3s));
+    CHECK(!x.answer(first, errc::no_leader, t0 + 3s));
     CHECK(x.all.take(t0 + 3s).empty());
-    CHECK(x.all.answered(attempt_of(first), errc::none, t0 + 3s) == id);
-    CHECK(!x.all.answered(attempt_of(second), errc::none, t0 + 3s));
+    CHECK(x.answer(first, errc::none, t0 + 3s) == id);
+    CHECK(!x.answer(second, errc::none, t0 + 3s));
   }
-  CHECK(x.all.expire(t0 + 10s).empty());
+  CHECK(expire(x.all, t0 + 10s) == 0);
 }
 
 TEST_CASE("too many open requests are refused") {
-  remote_requests all;
+  two_members x;
   for (size_t i = 0; i < remote_requests::max_open; ++i)
-    REQUIRE(all.add(remote_kind::query, {}, t0 + 5s));
-  CHECK_FALSE(all.add(remote_kind::query, {}, t0 + 5s));
-  CHECK(all.close().size() == remote_requests::max_open);
-  CHECK(all.add(remote_kind::query, {}, t0 + 5s));
+    x.add(remote_kind::query);
+  check_end(x.all, x.add(remote_kind::query), errc::overloaded);
+  CHECK(expire(x.all, time_point::max()) == remote_requests::max_open);
+  x.add(remote_kind::query);
+  CHECK(x.all.take_ended().empty());
 }
 
 TEST_CASE("a query that was too slow at a member is not sent again") {
   two_members x;
   auto id = x.add(remote_kind::query);
-  auto attempt = attempt_of(x.take());
+  auto attempt = x.take();
   SUBCASE("refused at once") {
-    CHECK(!x.all.answered(attempt, errc::overloaded, t0 + 10ms));
+    CHECK(!x.answer(attempt, errc::overloaded, t0 + 10ms));
   }
   SUBCASE("after most of its time") {
-    CHECK(x.all.answered(attempt, errc::overloaded, t0 + 4s) == id);
+    CHECK(x.answer(attempt, errc::overloaded, t0 + 4s) == id);
   }
 }
 
@@ -215,14 +234,14 @@ TEST_CASE("a feed goes past members with 0.1.0, or waits for another one") {
 TEST_CASE_FIXTURE(two_members, "only members that know operations get them") {
   auto id = add(remote_kind::operation);
   add(remote_kind::command);
-  check_end(all.refuse_operations(t0), id, errc::update_pending);
   auto command = take();
-  all.answered(attempt_of(command), errc::none, t0);
+  check_end(all, id, errc::update_pending);
+  answer(command, errc::none, t0);
   auto updated = view(2, 1, true);
   updated.takes_operations = true;
   all.seen("a", updated, t0);
   id = add(remote_kind::operation);
-  CHECK(all.refuse_operations(t0).empty());
   CHECK(take().to == "a");
-  check_end(all.lost("a"), id, errc::outcome_unknown);
+  all.lost("a");
+  check_end(all, id, errc::outcome_unknown);
 }

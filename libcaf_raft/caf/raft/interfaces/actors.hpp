@@ -468,7 +468,7 @@ struct listen_at {
 using remote_gateway_actor
   = receiver_of<std::string, outcome, status_report, stopped>;
 
-using remote_dialer_actor = receiver_of<dial_remote, name_resolved, stop>;
+using group_router_actor = receiver_of<std::string, gateway_changed>;
 
 /// Stands in for a server. So it has the interface of `group_actor`, too.
 using remote_client_actor = receiver_of<
@@ -499,7 +499,7 @@ struct actor_messages
       messages_to<server_actor, role_actor, applier_actor, log_actor,
                   log_reader_actor, snapshotter_actor, node_actor, peer_actor,
                   resolver_actor, incoming_connection_actor,
-                  remote_client_actor, remote_dialer_actor, other_actors>> {};
+                  remote_client_actor, group_router_actor, other_actors>> {};
 
 static_assert(actor_messages::end <= first_machine_type_id);
 

@@ -98,4 +98,12 @@ struct remote_lost {
   std::string address;
 };
 
+/// To the actor at a `port_for_groups`: a gateway replaces the previous one of its
+/// group, or has ended.
+struct gateway_changed {
+  group_id group;
+  actor gateway;
+  bool has_ended = false;
+};
+
 } // namespace caf::raft

@@ -6,7 +6,7 @@
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/feed.hpp"
 #include "caf/raft/node_address.hpp"
-#include "caf/raft/remote_group.hpp"
+#include "caf/raft/remote/remote_gateway.hpp"
 #include "caf/raft/server/event_subscribers.hpp"
 #include "caf/raft/server/waiting_clients.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
@@ -14,7 +14,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <set>
 #include <utility>
@@ -28,11 +27,11 @@ public:
   using handle = remote_client_actor;
   static constexpr const char* name = "raft.remote_client";
 
-  remote_client_state(scheduled_actor* self, remote_dialer_actor dialer,
+  remote_client_state(scheduled_actor* self, remote_dialer dial,
                       const std::vector<std::string>& addresses,
                       std::string types)
     : self_(self),
-      dialer_(std::move(dialer)),
+      dial_(std::move(dial)),
       types_(std::move(types)) {
     for (auto& x : addresses)
       endpoint_at(x).is_given = true;
@@ -42,13 +41,13 @@ public:
   // -- from clients -----------------------------------------------------------
 
   void on(submit& msg) {
-    add(msg, {.alone = msg.reply_to, .batch = {}});
+    add(msg, {.id = msg.id, .alone = msg.reply_to});
     send_requests();
   }
 
   void on(submit_batch& msg) {
     for (auto& x : msg.requests)
-      add(x, {.alone = {}, .batch = msg.reply_to});
+      add(x, {.id = x.id, .batch = msg.reply_to});
     send_requests();
   }
 
@@ -78,9 +77,9 @@ public:
   }
 
   void on(const stop_group& msg) {
-    end(requests_.close());
+    requests_.expire(time_point::max());
+    answer_clients();
     know_leader(server_id{});
-    post(self_, dialer_, stop{});
     post(self_, msg.reply_to, stopped{});
     self_->quit();
   }
@@ -92,23 +91,23 @@ public:
   }
 
   void on(const confirm_leadership& msg) {
-    post(self_, msg.reply_to, failed(msg.id, errc::no_leader, no_member_text));
+    refuse<outcome>(msg, errc::no_leader);
   }
 
   void on(const transfer_leadership& msg) {
-    post(self_, msg.reply_to, needs_member<outcome>(msg.id));
+    refuse<outcome>(msg);
   }
 
   void on(const request_snapshot& msg) {
-    post(self_, msg.reply_to, needs_member<outcome>(msg.id));
+    refuse<outcome>(msg);
   }
 
   void on(const get_log& msg) {
-    post(self_, msg.reply_to, needs_member<log_page>(msg.id));
+    refuse<log_page>(msg);
   }
 
   void on(const change_members& msg) {
-    post(self_, msg.reply_to, needs_member<members_changed>(msg.id));
+    refuse<members_changed>(msg);
   }
 
   // -- from members, the dialer and the timer ---------------------------------
@@ -117,16 +116,10 @@ public:
     remote_answer x;
     if (!from_remote_text(text, x))
       return;
-    core::attempt_id attempt{x.id};
     if (x.kind == remote_kind::look)
       on_look(x);
-    else if (auto id = requests_.answered(attempt, x.code, now(self_)))
-      answer({.id = id,
-              .code = x.code,
-              .answer = std::move(x.content),
-              .entry = {term_t{x.term}, index_t{x.index}},
-              .text = std::move(x.text),
-              .stamp = stamp_of(x)});
+    else
+      requests_.answered(std::move(x), now(self_));
     send_requests();
   }
 
@@ -160,7 +153,7 @@ public:
       i->second.gateway = nullptr;
       i->second.problem = "the connection was lost";
     }
-    end(requests_.lost(msg.address));
+    requests_.lost(msg.address);
     send_requests();
   }
 
@@ -169,7 +162,7 @@ public:
       return;
     armed_for_ = time_point::max();
     auto time = now(self_);
-    end(requests_.expire(time));
+    requests_.expire(time);
     if (time - leader_named_at_ >= core::remote_requests::max_silence)
       know_leader(server_id{});
     if (time >= next_look_)
@@ -207,23 +200,14 @@ private:
     bool is_given = false;
   };
 
-  struct client {
-    request_id id;
-    reply_address to;
-  };
-
-  template <class Answer = outcome>
-  static Answer failed(request_id id, errc code, const std::string& text) {
+  /// Answers a request that needs a member.
+  template <class Answer, class Request>
+  void refuse(const Request& msg, errc code = errc::rejected) {
     Answer result;
-    result.id = id;
+    result.id = msg.id;
     result.code = code;
-    result.text = text;
-    return result;
-  }
-
-  template <class Answer>
-  static Answer needs_member(request_id id) {
-    return failed<Answer>(id, errc::rejected, no_member_text);
+    result.text = no_member_text;
+    post(self_, msg.reply_to, std::move(result));
   }
 
   // -- members ----------------------------------------------------------------
@@ -242,7 +226,7 @@ private:
       if (x.gateway)
         look_at(x);
       else if (time >= x.next_dial && !std::exchange(x.is_dialed, true))
-        post(self_, dialer_, dial_remote{address, actor_cast<handle>(self_)});
+        dial_({address, actor_cast<handle>(self_)});
     }
   }
 
@@ -316,47 +300,30 @@ private:
 
   // -- requests ---------------------------------------------------------------
 
-  static read_as::stamp stamp_of(const remote_answer& x) {
-    auto is_local = x.kind == remote_kind::local_query;
-    return x.stamp.value_or(read_as::stamp{
-      .kind = is_local ? read_as::kind::local : read_as::kind::linearizable});
-  }
-
-  /// @pre Not for a barrier.
-  static remote_kind remote_kind_of(request_kind kind) {
-    using enum remote_kind;
-    // In the order of `request_kind`.
-    constexpr std::array all{command, query,     local_query,
-                             look,    operation, feed};
-    return all.at(static_cast<size_t>(kind));
-  }
-
   /// @tparam Request `submit` or `batched_request`.
   template <class Request>
-  void add(Request& x, const reply_address& to) {
+  void add(Request& x, waiting_clients::client from) {
+    auto client = clients_.add(std::move(from));
     if (x.kind == request_kind::barrier)
-      return send_outcome(self_, to, needs_member<outcome>(x.id));
-    auto end = deadline_of(now(self_), x.time_left, remote_request_timeout);
-    auto id = requests_.add(remote_kind_of(x.kind), std::move(x.payload), end,
-                            x.mode);
-    if (id)
-      clients_[id] = {x.id, to};
-    else
-      send_outcome(self_, to,
-                   failed(x.id, errc::overloaded,
-                          "too many requests are waiting in this process"));
+      return clients_.answer(
+        {{.code = errc::rejected, .client = client, .text = no_member_text}},
+        {});
+    remote_request content{.kind = remote_kinds.at(static_cast<size_t>(x.kind)),
+                           .payload = std::move(x.payload)};
+    if (x.mode.kind != read_as::kind::linearizable)
+      content.mode = x.mode;
+    requests_.add(client, std::move(content),
+                  deadline_of(now(self_), x.time_left, remote_request_timeout));
   }
 
-  /// Sends what can be sent, and sets the timer.
+  /// Sends what can be sent, answers what has ended, and sets the timer.
   void send_requests() {
     refuse_if_no_member_fits();
-    auto time = now(self_);
-    end(requests_.refuse_operations(time));
-    for (auto& x : requests_.take(time))
+    for (auto& x : requests_.take(now(self_)))
       post_as_sender(self_, endpoints_.at(x.to).gateway,
                      to_remote_text(x.content));
-    auto next = std::min(next_look_,
-                         requests_.next_deadline(time).value_or(next_look_));
+    answer_clients();
+    auto next = std::min(next_look_, requests_.next_deadline());
     if (armed_for_ <= next)
       return;
     armed_for_ = next;
@@ -373,21 +340,18 @@ private:
                + " has other types: " + x.problem;
     }
     if (!text.empty())
-      for (auto& x : requests_.close())
-        answer(failed(x.request, errc::invalid_argument, text));
+      requests_.refuse_all(errc::invalid_argument, text);
   }
 
-  void end(const std::vector<core::remote_requests::ended>& requests) {
-    for (auto& x : requests)
-      answer(failed(x.request, x.code, why_unanswered(x.code)));
+  void answer_clients() {
+    auto ended = requests_.take_ended();
+    for (auto& x : ended)
+      if (x.code == errc::no_leader)
+        x.text = why_no_leader();
+    clients_.answer(std::move(ended), {});
   }
 
-  std::string why_unanswered(errc code) const {
-    if (code == errc::outcome_unknown)
-      return "the member that had the request did not answer; it may or may "
-             "not have been executed";
-    if (code == errc::update_pending)
-      return "a member of the group is not updated yet; nothing was done";
+  std::string why_no_leader() const {
     std::string text
       = "no member with a leader was reached in time; nothing was done";
     for (auto& [address, x] : endpoints_)
@@ -396,21 +360,13 @@ private:
     return text;
   }
 
-  /// @param result Has the id that `requests_` has given to the request.
-  void answer(outcome result) {
-    auto asker = std::move(clients_.at(result.id));
-    clients_.erase(result.id);
-    result.id = asker.id;
-    send_outcome(self_, asker.to, std::move(result));
-  }
-
   scheduled_actor* self_;
-  remote_dialer_actor dialer_;
+  remote_dialer dial_;
   std::string types_;
   std::map<std::string, endpoint> endpoints_;
   uint64_t last_look_id_ = 0;
   core::remote_requests requests_;
-  std::map<request_id, client> clients_;
+  waiting_clients clients_{self_};
   time_point next_look_ = now(self_);
   time_point armed_for_ = time_point::max();
   uint64_t wake_generation_ = 0;
@@ -428,9 +384,9 @@ private:
 } // namespace
 
 remote_client_actor
-spawn_remote_client(const remote_dialer_actor& dialer, placement where,
+spawn_remote_client(actor_system& sys, placement where, remote_dialer dial,
                     std::vector<std::string> addresses, std::string types) {
-  return spawn_at<remote_client_state>(dialer.home_system(), where, dialer,
+  return spawn_at<remote_client_state>(sys, where, std::move(dial),
                                        std::move(addresses), std::move(types));
 }
 

@@ -2,10 +2,14 @@
 
 #include "caf/raft/interfaces/actors.hpp"
 
+#include <functional>
 #include <string>
 #include <vector>
 
 namespace caf::raft {
+
+/// Begins an attempt to connect, which ends with one `remote_found`.
+using remote_dialer = std::function<void(const dial_remote&)>;
 
 /// Spawns an actor that stands in for the member of a group in a process that is
 /// none: keeps the connections to the members, and sends them the requests of
@@ -16,7 +20,7 @@ namespace caf::raft {
 /// one.
 /// @param types The description of the state machine that this process has.
 remote_client_actor
-spawn_remote_client(const remote_dialer_actor& dialer, placement where,
+spawn_remote_client(actor_system& sys, placement where, remote_dialer dial,
                     std::vector<std::string> addresses, std::string types = {});
 
 } // namespace caf::raft

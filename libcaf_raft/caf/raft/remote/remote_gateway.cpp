@@ -1,26 +1,19 @@
 #include "caf/raft/remote/remote_gateway.hpp"
 
 #include "caf/raft/compat/middleman.hpp"
-#include "caf/raft/data/remote_protocol.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
 #include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
 
-#include <array>
+#include <algorithm>
 #include <map>
-#include <mutex>
 #include <string>
 #include <utility>
 
 namespace caf::raft {
 
 namespace {
-
-/// The question for a group is a `look` with this id, which no other one has, and
-/// with the group as its payload. The answer has that group as its `index`. A
-/// gateway that is published alone, also by 0.1.0, answers with an index of zero.
-constexpr uint64_t group_question = 0;
 
 /// The group of clients that name none.
 constexpr group_id unnamed_group{1};
@@ -43,14 +36,15 @@ public:
     if (!from_remote_text(text, x) || x.kind > remote_kind::operation)
       return;
     auto id = ++last_;
-    open_[id] = {self_->current_sender(), x.id, x.kind, x.wants_types};
+    auto payload = std::exchange(x.payload, {});
+    open_[id] = {x, self_->current_sender()};
     auto me = actor_cast<handle>(self_);
     if (x.kind == remote_kind::look)
-      post(self_, group_, get_status{id, me});
-    else
-      post(self_, group_,
-           submit{id, request_kind_of(x.kind), std::move(x.payload),
-                  timespan{x.time_left}, me, x.mode.value_or(read_as::mode{})});
+      return post(self_, group_, get_status{id, me});
+    auto kind = std::ranges::find(remote_kinds, x.kind) - remote_kinds.begin();
+    post(self_, group_,
+         submit{id, static_cast<request_kind>(kind), std::move(payload),
+                timespan{x.time_left}, me, x.mode.value_or(read_as::mode{})});
   }
 
   void on(outcome& msg) {
@@ -88,95 +82,51 @@ public:
   }
 
 private:
-  /// A request of another process.
-  struct question {
-    strong_actor_ptr from;
-    uint64_t id = 0;
-    remote_kind kind = remote_kind::look;
-    bool wants_types = false;
-  };
-
-  static request_kind request_kind_of(remote_kind kind) {
-    using enum request_kind;
-    // In the order of `remote_kind`, after `look`.
-    constexpr std::array all{command, query, local_query, feed, operation};
-    return all.at(static_cast<size_t>(kind) - 1);
-  }
-
   void answer(request_id id, remote_answer x) {
     auto asked = open_.extract(id);
     if (!asked)
       return;
-    x.id = asked.mapped().id;
-    x.kind = asked.mapped().kind;
-    if (!asked.mapped().wants_types)
+    auto& [request, sender] = asked.mapped();
+    x.id = request.id;
+    x.kind = request.kind;
+    if (!request.wants_types)
       x.types.clear();
     if (x.kind != remote_kind::query && x.kind != remote_kind::local_query)
       x.stamp.reset();
-    post_as_sender(self_, asked.mapped().from, to_remote_text(x));
+    post_as_sender(self_, sender, to_remote_text(x));
   }
 
   scheduled_actor* self_;
   published_group group_;
-  std::map<request_id, question> open_;
+  /// The requests of other processes without their payloads, and their senders.
+  std::map<request_id, std::pair<remote_request, strong_actor_ptr>> open_;
   request_id last_;
 };
 
-} // namespace
-
-/// The gateways behind a port. Any thread may use it.
-class gateway_table {
+/// The actor that is published at a `port_for_groups`. For the clients of a gateway,
+/// its end is a lost connection.
+class group_router_state {
 public:
-  strong_actor_ptr find(group_id group) {
-    std::lock_guard guard{mutex_};
-    auto i = gateways_.find(group);
-    return i == gateways_.end() ? nullptr
-                                : actor_cast<strong_actor_ptr>(i->second);
+  using handle = group_router_actor;
+  static constexpr const char* name = "raft.group_router";
+
+  explicit group_router_state(scheduled_actor* self) : self_(self) {
+    // nop
   }
 
-  void put(group_id group, actor gateway) {
-    std::lock_guard guard{mutex_};
-    end(std::exchange(gateways_[group], std::move(gateway)));
-  }
-
-  /// Does nothing if another gateway has replaced this one.
-  void forget(group_id group, actor_id gateway) {
-    std::lock_guard guard{mutex_};
-    if (auto i = gateways_.find(group);
-        i != gateways_.end() && i->second.id() == gateway)
-      gateways_.erase(i);
-  }
-
-  void clear() {
-    std::lock_guard guard{mutex_};
-    for (auto& [unused, x] : std::exchange(gateways_, {}))
-      end(x);
-  }
-
-private:
-  /// For its clients, this is a lost connection.
-  static void end(const actor& gateway) {
-    if (gateway)
+  ~group_router_state() {
+    for (auto& [group, gateway] : gateways_)
       anon_send_exit(gateway, exit_reason::user_shutdown);
   }
 
-  std::mutex mutex_;
-  std::map<group_id, actor> gateways_;
-};
-
-namespace {
-
-/// The actor that is published at a `port_for_groups`.
-class group_router_state {
-public:
-  using handle = receiver_of<std::string>;
-  static constexpr const char* name = "raft.group_router";
-
-  group_router_state(scheduled_actor* self,
-                     std::shared_ptr<gateway_table> table)
-    : self_(self),
-      table_(std::move(table)) {
-    // nop
+  void on(const gateway_changed& msg) {
+    auto before = gateway_of(msg.group);
+    if (!msg.has_ended) {
+      anon_send_exit(before, exit_reason::user_shutdown);
+      gateways_[msg.group] = msg.gateway;
+    } else if (before == msg.gateway) {
+      gateways_.erase(msg.group);
+    }
   }
 
   void on(const std::string& text) {
@@ -189,7 +139,7 @@ public:
     auto group = unnamed_group;
     if (is_question && !from_fields(x.payload, group.value))
       return;
-    auto gateway = table_->find(group);
+    auto gateway = actor_cast<strong_actor_ptr>(gateway_of(group));
     remote_answer answer{.id = x.id, .kind = x.kind};
     if (gateway && is_question) {
       answer.index = group.value;
@@ -206,6 +156,11 @@ public:
   }
 
 private:
+  actor gateway_of(group_id group) const {
+    auto i = gateways_.find(group);
+    return i == gateways_.end() ? actor{} : i->second;
+  }
+
   void send_as(const strong_actor_ptr& from, const strong_actor_ptr& to,
                std::string text) {
     to->enqueue(detail::parcel_from(from, make_message_id(), std::move(text)),
@@ -213,58 +168,7 @@ private:
   }
 
   scheduled_actor* self_;
-  std::shared_ptr<gateway_table> table_;
-};
-
-/// Asks one question at a port, and ends.
-class gateway_finder_state {
-public:
-  using handle = receiver_of<std::string, wake>;
-  static constexpr const char* name = "raft.gateway_finder";
-
-  gateway_finder_state(scheduled_actor* self, const actor& port, group_id group,
-                       dial_remote request)
-    : self_(self),
-      group_(group),
-      request_(std::move(request)) {
-    remote_request question{.id = group_question,
-                            .payload = to_fields(group.value)};
-    post_as_sender(self, actor_cast<strong_actor_ptr>(port),
-                   to_remote_text(question));
-    wake_at(self, now(self) + patience, wake{});
-  }
-
-  void on(const std::string& text) {
-    remote_answer x;
-    if (!from_remote_text(text, x))
-      return;
-    if (x.code != errc::none)
-      finish({}, x.text);
-    else if (x.index == 0 || x.index != group_.value)
-      finish({},
-             "this port has one group without an id, so it may not be group "
-               + to_string(group_)
-               + "; members need a port_for_groups for that");
-    else
-      finish(actor_cast<actor>(self_->current_sender()), {});
-  }
-
-  void on(wake) {
-    finish({}, "no answer to the question for group " + to_string(group_));
-  }
-
-private:
-  static constexpr timespan patience = std::chrono::seconds(2);
-
-  void finish(const actor& gateway, const std::string& reason) {
-    post(self_, request_.reply_to,
-         remote_found{request_.address, gateway, reason});
-    self_->quit();
-  }
-
-  scheduled_actor* self_;
-  group_id group_;
-  dial_remote request_;
+  std::map<group_id, actor> gateways_;
 };
 
 /// Blocks until the member has read its log.
@@ -282,23 +186,15 @@ group_id id_of_group(const published_group& group) {
 
 } // namespace
 
-void find_gateway(actor_system& sys, const actor& port, group_id group,
-                  const dial_remote& request) {
-  spawn_at<gateway_finder_state>(sys, placement::io_thread, port, group,
-                                 request);
-}
-
 struct port_for_groups::impl {
   ~impl() {
     if (number != 0)
       close_port(middleman, number);
     anon_send_exit(router, exit_reason::user_shutdown);
-    table->clear();
   }
 
   io::middleman_actor middleman;
-  std::shared_ptr<gateway_table> table = std::make_shared<gateway_table>();
-  actor router;
+  group_router_actor router;
   uint16_t number = 0;
 };
 
@@ -310,9 +206,9 @@ result_of<port_for_groups> port_for_groups::open(actor_system& sys,
     return ok.error();
   auto x = std::make_shared<impl>();
   x->middleman = by(sys);
-  x->router = actor_cast<actor>(
-    spawn_at<group_router_state>(sys, placement::io_thread, x->table));
-  auto opened = publish_actor(sys, x->middleman, x->router, port, interface);
+  x->router = spawn_at<group_router_state>(sys, placement::io_thread);
+  auto opened = publish_actor(sys, x->middleman, actor_cast<actor>(x->router),
+                              port, interface);
   if (!opened)
     return opened.error();
   x->number = *opened;
@@ -333,9 +229,11 @@ port_for_groups::publish(const published_group& group) const {
     return failure{errc::rejected, "the group does not run in this process"};
   auto gateway
     = actor_cast<actor>(spawn_remote_gateway(group, placement::io_thread));
-  impl_->table->put(id, gateway);
-  gateway->attach_functor([table = impl_->table, id, which = gateway.id()] {
-    table->forget(id, which);
+  post_from_outside(impl_->router, gateway_changed{id, gateway});
+  gateway->attach_functor([router = impl_->router, id, gateway] {
+    post_from_outside(router, gateway_changed{.group = id,
+                                              .gateway = gateway,
+                                              .has_ended = true});
   });
   return id;
 }

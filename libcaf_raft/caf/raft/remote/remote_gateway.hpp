@@ -1,9 +1,10 @@
 #pragma once
 
+#include "caf/raft/data/remote_protocol.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/remote_group.hpp"
 
-#include <caf/actor.hpp>
+#include <array>
 
 // How a client finds its group at a port that serves several (`port_for_groups`).
 //
@@ -13,15 +14,20 @@
 
 namespace caf::raft {
 
+/// The question for a group is a `look` with this id, which no other one has, and
+/// with the group as its payload. The answer has that group as its `index`. A
+/// gateway that is published alone, also by 0.1.0, answers with an index of zero.
+inline constexpr uint64_t group_question = 0;
+
+/// The kinds in the order of `request_kind`. A barrier is never sent.
+inline constexpr std::array remote_kinds{
+  remote_kind::command, remote_kind::query,     remote_kind::local_query,
+  remote_kind::look,    remote_kind::operation, remote_kind::feed};
+
 /// Spawns an actor that publishes the group of this member to processes that
 /// are no members: forwards their requests, and returns the outcomes. It ends
 /// with the group.
 remote_gateway_actor spawn_remote_gateway(const published_group& group,
                                           placement where);
-
-/// Asks the actor at a port for the gateway of a group, and answers `request`.
-/// There is no gateway if that actor cannot say which group it serves.
-void find_gateway(actor_system& sys, const actor& port, group_id group,
-                  const dial_remote& request);
 
 } // namespace caf::raft

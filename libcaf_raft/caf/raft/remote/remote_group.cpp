@@ -10,6 +10,8 @@
 #include <caf/send.hpp>
 
 #include <functional>
+#include <map>
+#include <memory>
 #include <optional>
 
 namespace caf::raft {
@@ -19,70 +21,80 @@ namespace {
 /// How long a machine may take to accept a connection.
 constexpr int patience_ms = 1000;
 
-/// Connects one remote client to published groups with CAF's middleman.
+/// Makes one attempt to connect to a published group with CAF's middleman, and ends.
 ///
 /// The middleman makes one connection after the other, and a machine that is
 /// gone blocks it for minutes. So it is only given addresses that accept
 /// connections.
 class remote_dialer_state {
 public:
-  using handle = remote_dialer_actor;
+  using handle = receiver_of<name_resolved, std::string, wake>;
   static constexpr const char* name = "raft.remote_dialer";
 
-  /// @param middleman None: every attempt fails.
-  /// @param group     None: the one that the port has.
+  /// @param group None: the one that the port has.
   remote_dialer_state(scheduled_actor* self, io::middleman_actor middleman,
-                      group_id group)
+                      group_id group, dial_remote request)
     : self_(self),
-      group_(group),
       middleman_(std::move(middleman)),
-      resolver_(spawn_resolver(
-        self->system(), std::bind_front(&find_open_address, patience_ms))) {
+      group_(group),
+      request_(std::move(request)) {
     // nop
-  }
-
-  void on(const dial_remote& msg) {
-    client_ = msg.reply_to;
-    if (!middleman_)
-      return fail(msg.address, "TLS needs a certificate");
-    post(self_, resolver_,
-         resolve_name{.address = msg.address,
-                      .patience = std::nullopt,
-                      .reply_to = actor_cast<name_receiver>(self_)});
   }
 
   void on(const name_resolved& msg) {
     if (!msg.problem.empty())
-      return fail(msg.name, msg.problem);
+      return finish({}, msg.problem);
     auto parts = split_address(msg.addresses.addresses().front());
     if (!parts)
-      return fail(msg.name, parts.error().text);
-    auto answer = [this, address = msg.name](const actor& gateway,
-                                             const std::string& reason) {
-      if (gateway && group_)
-        find_gateway(self_->system(), gateway, group_, {address, client_});
-      else
-        post(self_, client_, remote_found{address, gateway, reason});
-    };
+      return finish({}, parts.error().text);
     find_published(self_, middleman_, parts->host,
-                   static_cast<uint16_t>(std::stoul(parts->port)), answer);
+                   static_cast<uint16_t>(std::stoul(parts->port)),
+                   std::bind_front(&remote_dialer_state::ask_for_group, this));
   }
 
-  void on(stop msg) {
-    post(self_, resolver_, msg);
-    self_->quit();
+  /// There is no gateway if the actor at the port cannot say which group it serves.
+  void on(const std::string& text) {
+    remote_answer x;
+    if (!from_remote_text(text, x))
+      return;
+    if (x.code != errc::none)
+      finish({}, x.text);
+    else if (x.index != group_.value)
+      finish({},
+             "this port has one group without an id, so it may not be group "
+               + to_string(group_)
+               + "; members need a port_for_groups for that");
+    else
+      finish(actor_cast<actor>(self_->current_sender()), {});
+  }
+
+  void on(wake) {
+    finish({}, "no answer to the question for group " + to_string(group_));
   }
 
 private:
-  void fail(const std::string& address, const std::string& reason) {
-    post(self_, client_, remote_found{address, actor{}, reason});
+  static constexpr timespan time_to_answer = std::chrono::seconds(2);
+
+  void ask_for_group(const actor& port, const std::string& reason) {
+    if (!port || !group_)
+      return finish(port, reason);
+    remote_request question{.id = group_question,
+                            .payload = to_fields(group_.value)};
+    post_as_sender(self_, actor_cast<strong_actor_ptr>(port),
+                   to_remote_text(question));
+    wake_at(self_, now(self_) + time_to_answer, wake{});
+  }
+
+  void finish(const actor& gateway, const std::string& reason) {
+    post(self_, request_.reply_to,
+         remote_found{request_.address, gateway, reason});
+    self_->quit();
   }
 
   scheduled_actor* self_;
-  group_id group_;
   io::middleman_actor middleman_;
-  resolver_actor resolver_;
-  remote_listener client_;
+  group_id group_;
+  dial_remote request_;
 };
 
 } // namespace
@@ -117,10 +129,29 @@ group_actor detail::spawn_remote_client(actor_system& sys,
     throw_failure({errc::invalid_argument,
                    "a remote_group needs CAF's middleman: call "
                    "caf::raft::configure, or use sim_remote in a simulation"});
-  auto dialer = spawn_at<remote_dialer_state>(sys, placement::io_thread,
-                                              by(sys), group);
-  return raft::spawn_remote_client(dialer, placement::io_thread,
-                                   std::move(addresses), std::move(types));
+  auto middleman = by(sys);
+  auto resolver
+    = spawn_resolver(sys, std::bind_front(&find_open_address, patience_ms));
+  // The last one for each address. Only the client's thread uses this table.
+  auto dialers = std::make_shared<std::map<std::string, name_receiver>>();
+  auto dial = [=, &sys](const dial_remote& x) {
+    if (!middleman)
+      return post_from_outside(
+        x.reply_to, remote_found{x.address, {}, "TLS needs a certificate"});
+    auto& dialer = (*dialers)[x.address];
+    dialer = spawn_at<remote_dialer_state>(sys, placement::io_thread, middleman,
+                                           group, x);
+    post_from_outside(resolver, resolve_name{x.address, std::nullopt, dialer});
+  };
+  auto result = raft::spawn_remote_client(
+    sys, placement::io_thread, dial, std::move(addresses), std::move(types));
+  // A lookup or a handshake that hangs must not delay the end of the process.
+  result->attach_functor([resolver, dialers] {
+    post_from_outside(resolver, stop{});
+    for (auto& [address, x] : *dialers)
+      anon_send_exit(x, exit_reason::user_shutdown);
+  });
+  return result;
 }
 
 } // namespace caf::raft

@@ -14,18 +14,17 @@ using core::open_kind;
 
 namespace {
 
-open_kind kind_of(request_kind x) {
-  switch (x) {
-    case request_kind::command:
-    case request_kind::operation:
-      return open_kind::command;
-    case request_kind::local_query:
-      return open_kind::local_query;
-    case request_kind::barrier:
-      return open_kind::barrier;
-    default:
-      return open_kind::query;
-  }
+/// @tparam Request `submit` or `batched_request`.
+template <class Request>
+core::new_request work_of(Request& x, uint64_t source) {
+  auto is_operation = x.kind == request_kind::operation;
+  auto kind = x.kind <= request_kind::barrier ? static_cast<open_kind>(x.kind)
+                                              : open_kind::query;
+  return {.kind = is_operation ? open_kind::command : kind,
+          .payload = std::move(x.payload),
+          .source = source,
+          .is_operation = is_operation,
+          .mode = x.mode};
 }
 
 } // namespace
@@ -37,25 +36,16 @@ void server_state::on(submit& msg) {
     auto query = subscriptions_.add(msg, ++last_read_, now_);
     if (!query)
       return;
-    msg.kind = request_kind::query;
     msg.payload = std::move(*query);
   }
-  accept({msg.id, {.alone = msg.reply_to}}, msg.time_left,
-         {.kind = kind_of(msg.kind),
-          .payload = std::move(msg.payload),
-          .source = msg.reply_to ? msg.reply_to.id() : 0,
-          .is_operation = msg.kind == request_kind::operation,
-          .mode = msg.mode});
+  accept({msg.id, msg.reply_to}, msg.time_left,
+         work_of(msg, msg.reply_to ? msg.reply_to.id() : 0));
 }
 
 void server_state::on(submit_batch& msg) {
   for (auto& x : msg.requests)
-    accept({x.id, {.batch = msg.reply_to}}, x.time_left,
-           {.kind = kind_of(x.kind),
-            .payload = std::move(x.payload),
-            .source = x.source,
-            .is_operation = x.kind == request_kind::operation,
-            .mode = x.mode});
+    accept({.id = x.id, .batch = msg.reply_to}, x.time_left,
+           work_of(x, x.source));
 }
 
 void server_state::on(const change_members& msg) {
@@ -71,18 +61,17 @@ void server_state::on(const change_members& msg) {
 
 void server_state::on(const transfer_leadership& msg) {
   core::wish details{.successor = msg.to};
-  accept({msg.id, {.alone = msg.reply_to}}, msg.time_left,
+  accept({msg.id, msg.reply_to}, msg.time_left,
          {.kind = open_kind::transfer,
           .details = std::make_unique<core::wish>(std::move(details))});
 }
 
 void server_state::on(const ask_is_leader& msg) {
-  accept({msg.id, {.alone = msg.reply_to}}, msg.time_left,
-         {.kind = open_kind::who_leads});
+  accept({msg.id, msg.reply_to}, msg.time_left, {.kind = open_kind::who_leads});
 }
 
 void server_state::on(const confirm_leadership& msg) {
-  accept({msg.id, {.alone = msg.reply_to}}, longest_wait,
+  accept({msg.id, msg.reply_to}, longest_wait,
          {.kind = open_kind::still_leads});
 }
 
@@ -134,8 +123,7 @@ void server_state::forward_requests() {
   if (to.leader != env_.me.id && !disk_space_.problem.empty())
     open_.refuse_writes(errc::no_space,
                         usable_space(disk_space_, env_.cfg) > 0);
-  if (open_.has_waiting_commands())
-    forward_commands(to);
+  forward_commands(to);
   if (auto attempt = open_.request_read_index())
     ask(to.leader,
         read_index{env_.me, to.term, attempt, open_.accepts_lease()});

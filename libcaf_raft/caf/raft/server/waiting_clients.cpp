@@ -3,91 +3,79 @@
 #include "caf/raft/core/change_plan.hpp"
 
 #include <algorithm>
+#include <map>
+#include <span>
 #include <string>
 
 namespace caf::raft {
 
 namespace {
 
-std::string text_of_change(errc code) {
-  switch (code) {
-    case errc::no_leader:
-      return "no leader accepted the change in time; it was not made and never "
-             "will be";
-    case errc::no_space:
-      return "the disk of this member is full; nothing was done. Ask another "
-             "member";
-    case errc::outcome_unknown:
-      return "the outcome was not known in time; the change may or may not "
-             "have been made";
-    default:
-      return {};
-  }
-}
+using reason = std::pair<errc, const char*>;
+
+constexpr reason reasons_of_changes[]{
+  {errc::no_leader,
+   "no leader accepted the change in time; it was not made and "
+   "never will be"},
+  {errc::no_space, "the disk of this member is full; nothing was done. Ask "
+                   "another member"},
+  {errc::outcome_unknown, "the outcome was not known in time; the change may "
+                          "or may not have been made"}};
 
 /// For a transfer, or a question about the leader.
-std::string text_of_leadership(const core::ended_request& x) {
-  if (x.kind == core::open_kind::still_leads)
-    return "this member does not lead";
-  if (x.is_ended_by_stop)
-    return "this member is stopping";
-  switch (x.code) {
-    case errc::no_leader:
-      return "no leader was found in time";
-    case errc::outcome_unknown:
-      return "no new leader was seen in time";
-    default:
-      return "the leader refused: the member is no voter or cannot be reached, "
-             "or another transfer is in progress";
-  }
+constexpr reason reasons_of_leadership[]{
+  {errc::no_leader, "no leader was found in time"},
+  {errc::outcome_unknown, "no new leader was seen in time"}};
+
+constexpr reason reasons_of_work[]{
+  {errc::no_leader, "the request was not executed and never will be: no leader "
+                    "committed it"},
+  {errc::overloaded, "too many requests are waiting at this member or at the "
+                     "leader; nothing was done"},
+  {errc::no_space, "the disk of this member or of the leader has no space for "
+                   "the command; nothing was done"},
+  {errc::outcome_unknown, "the outcome was not known in time; the request may "
+                          "or may not have been executed"},
+  {errc::too_large, "the command is larger than this member, the leader or "
+                    "another member accepts; nothing was done"},
+  {errc::session_ended, "the session has ended, or has forgotten this number; "
+                        "this attempt was not executed"},
+  {errc::update_pending, "this or another member of the group is not updated "
+                         "yet; nothing was done"}};
+
+const char* find_reason(std::span<const reason> all, errc code,
+                        const char* otherwise = "") {
+  auto i = std::ranges::find(all, code, &reason::first);
+  return i == all.end() ? otherwise : i->second;
 }
 
-std::string text_of_work(const core::ended_request& x) {
+const char* reason_of(const core::ended_request& x) {
+  if (x.code == errc::removed)
+    return removed_text;
   if (x.is_late_read)
     return "this member has not answered the query in time: its state machine "
            "is slow, or waits for commands that are not stored or applied yet";
-  switch (x.code) {
-    case errc::no_leader:
-      return x.kind == core::open_kind::command
-               ? "the request was not executed and never will be: no leader "
-                 "committed it"
-               : "this member has no leader that could confirm the read";
-    case errc::overloaded:
-      return "too many requests are waiting at this member or at the leader; "
-             "nothing was done";
-    case errc::no_space:
-      return "the disk of this member or of the leader has no space for the "
-             "command; nothing was done";
-    case errc::outcome_unknown:
-      return "the outcome was not known in time; the request may or may not "
-             "have been executed";
-    case errc::too_large:
-      return "the command is larger than this member, the leader or another "
-             "member accepts; nothing was done";
-    case errc::session_ended:
-      return "the session has ended, or has forgotten this number; this "
-             "attempt was not executed";
-    case errc::update_pending:
-      return "this or another member of the group is not updated yet; nothing "
-             "was done";
-    default:
-      return {};
-  }
+  if (x.kind == core::open_kind::change)
+    return find_reason(reasons_of_changes, x.code);
+  if (x.kind == core::open_kind::still_leads)
+    return "this member does not lead";
+  if (is_wish(x.kind) && x.is_ended_by_stop)
+    return "this member is stopping";
+  if (is_wish(x.kind))
+    return find_reason(reasons_of_leadership, x.code,
+                       "the leader refused: the member is no voter or cannot "
+                       "be reached, or another transfer is in progress");
+  if (x.kind != core::open_kind::command && x.code == errc::no_leader)
+    return "this member has no leader that could confirm the read";
+  return find_reason(reasons_of_work, x.code);
 }
 
 /// Returns why a request has failed, for people.
 std::string text_of(const core::ended_request& x) {
   if (x.code == errc::none || !x.text.empty())
     return x.text;
-  if (x.code == errc::removed)
-    return removed_text;
-  if (x.kind == core::open_kind::change)
-    return text_of_change(x.code);
-  if (is_wish(x.kind))
-    return text_of_leadership(x);
-  auto result = text_of_work(x);
-  if (x.found_machine_busy
-      && (x.is_late_read || x.code == errc::outcome_unknown))
+  std::string result = reason_of(x);
+  if (x.found_machine_busy)
     result += ". A query takes long, and the state machine does nothing else "
               "meanwhile";
   return result;
@@ -108,38 +96,33 @@ size_t waiting_clients::add(client x) {
 
 void waiting_clients::answer(std::vector<core::ended_request> requests,
                              const placed_configuration& committed) {
+  std::map<actor_id, std::pair<batch_client_actor, outcome_batch>> batches;
   for (auto& x : requests) {
-    auto [id, to, listener] = std::move(clients_[x.client]);
+    auto to = std::move(clients_[x.client]);
     free_positions_.push_back(x.client);
-    if (listener) {
+    if (to.listener) {
       auto& known = x.members.value || x.code == errc::removed ? x.members
                                                                : committed;
       auto members = known.value ? *known.value : configuration{};
-      post(self_, listener,
-           members_changed{id, x.code, text_of(x), known.index, members,
+      post(self_, to.listener,
+           members_changed{to.id, x.code, text_of(x), known.index, members,
                            core::losses_survived(members)});
       continue;
     }
     if (x.code == errc::none && !is_wish(x.kind))
       (x.kind == core::open_kind::command ? writes_ : reads_).add(x.times);
-    outcome result{id,      x.code, std::move(x.answer), x.entry, text_of(x),
+    outcome result{to.id,   x.code, std::move(x.answer), x.entry, text_of(x),
                    x.times, x.stamp};
-    if (to.alone)
+    if (to.alone) {
       post(self_, to.alone, std::move(result));
-    else if (to.batch)
-      batch_for(to.batch).outcomes.push_back(std::move(result));
+    } else if (to.batch) {
+      auto& [receiver, batch] = batches[to.batch.id()];
+      receiver = std::move(to.batch);
+      batch.outcomes.push_back(std::move(result));
+    }
   }
-  for (auto& [to, batch] : batches_)
-    post(self_, to, std::move(batch));
-  batches_.clear();
-}
-
-outcome_batch& waiting_clients::batch_for(const batch_client_actor& to) {
-  auto i = std::find_if(batches_.begin(), batches_.end(),
-                        [&](auto& x) { return x.first.id() == to.id(); });
-  return i != batches_.end()
-           ? i->second
-           : batches_.emplace_back(to, outcome_batch{}).second;
+  for (auto& [id, x] : batches)
+    post(self_, x.first, std::move(x.second));
 }
 
 std::vector<stage_status> waiting_clients::stages() const {

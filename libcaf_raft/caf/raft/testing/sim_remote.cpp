@@ -22,35 +22,6 @@ std::string host_of(const std::string& address) {
   return address.substr(0, address.rfind(':'));
 }
 
-/// Tells the owner of the simulation of each attempt to connect.
-class sim_dialer {
-public:
-  using handle = remote_dialer_actor;
-  static constexpr const char* name = "sim.remote_dialer";
-
-  sim_dialer(scheduled_actor* self, std::function<void(const dial_remote&)> f)
-    : self_(self),
-      dial_(std::move(f)) {
-    // nop
-  }
-
-  void on(const dial_remote& msg) {
-    dial_(msg);
-  }
-
-  void on(const name_resolved&) {
-    // There are no names.
-  }
-
-  void on(stop) {
-    self_->quit();
-  }
-
-private:
-  scheduled_actor* self_;
-  std::function<void(const dial_remote&)> dial_;
-};
-
 class outcome_receiver {
 public:
   using handle = client_actor;
@@ -134,8 +105,7 @@ void sim_remote::start(sim_cluster& sim, const std::vector<server_id>& members,
   addresses.reserve(members.size());
   for (auto id : members)
     addresses.push_back(host_of(sim.address(id)) + published_port);
-  std::function<void(const dial_remote&)> on_dial
-    = [this](const dial_remote& msg) { dial(msg); };
+  auto on_dial = [this](const dial_remote& msg) { dial(msg); };
   std::function<void(const outcome&)> on_outcome = [this](const outcome& x) {
     // Requests may end with the process.
     auto found = open_.extract(x.id);
@@ -145,9 +115,7 @@ void sim_remote::start(sim_cluster& sim, const std::vector<server_id>& members,
   auto& sys = sys_->system();
   receiver_ = spawn_at<outcome_receiver>(sys, placement::scheduled,
                                          std::move(on_outcome));
-  auto dialer = spawn_at<sim_dialer>(sys, placement::scheduled,
-                                     std::move(on_dial));
-  auto client = spawn_remote_client(dialer, placement::scheduled,
+  auto client = spawn_remote_client(sys, placement::scheduled, on_dial,
                                     std::move(addresses));
   client_ = client;
   answers_to_ = client;

@@ -16,8 +16,8 @@ bool is_repeated(errc code) {
          || code == errc::removed;
 }
 
-bool is_write(remote_kind kind) {
-  return kind == remote_kind::command || kind == remote_kind::operation;
+bool is_write(const remote_request& x) {
+  return x.kind == remote_kind::command || x.kind == remote_kind::operation;
 }
 
 } // namespace
@@ -26,23 +26,19 @@ bool is_write(remote_kind kind) {
 
 void remote_requests::seen(const std::string& member, const remote_answer& view,
                            time_point now) {
-  members_[member] = {term_t{view.term}, view.leads, view.leader != 0, now,
-                      view.takes_operations};
+  members_[member] = {view, now};
 }
 
-std::vector<remote_requests::ended>
-remote_requests::lost(const std::string& member) {
+void remote_requests::lost(const std::string& member) {
   members_.erase(member);
-  std::vector<ended> result;
   // `give_up` erases the request.
   for (auto i = open_.begin(); i != open_.end();) {
     auto& [id, x] = *i++;
-    if (x.sent_to == member && is_write(x.kind))
-      result.push_back(give_up(id));
+    if (x.sent_to == member && is_write(x.content))
+      give_up(id);
     else if (x.sent_to == member)
-      wait_again(id, time_point{});
+      wait_again(id);
   }
-  return result;
 }
 
 /// Returns the leader of the newest term that is known, or else a member that
@@ -50,13 +46,13 @@ remote_requests::lost(const std::string& member) {
 const std::string* remote_requests::best_member(time_point now,
                                                 remote_kind kind) const {
   const std::string* result = nullptr;
-  std::pair<term_t, bool> best;
+  std::pair<uint64_t, bool> best;
   for (auto& [address, x] : members_) {
     // Feeds came with operations: members with 0.1.0 answer neither.
-    if (!x.has_leader || is_silent(address, now)
-        || (kind == remote_kind::feed && !x.takes_operations))
+    if (x.told.leader == 0 || is_silent(address, now)
+        || (kind == remote_kind::feed && !x.told.takes_operations))
       continue;
-    std::pair rank{x.term, x.leads};
+    std::pair rank{x.told.term, x.told.leads};
     if (result == nullptr || rank > best) {
       result = &address;
       best = rank;
@@ -73,96 +69,78 @@ bool remote_requests::is_silent(const std::string& member,
 
 // -- requests -----------------------------------------------------------------
 
-request_id remote_requests::add(remote_kind kind, bytes payload,
-                                time_point deadline,
-                                const read_as::mode& mode) {
-  auto size = payload.size();
-  auto is_full = open_.size() >= max_open
-                 || (!open_.empty() && bytes_ + size > max_open_bytes);
-  if (is_full)
-    return {};
+void remote_requests::add(size_t client, remote_request content,
+                          time_point deadline) {
   auto id = ++last_;
-  open_[id] = {kind, std::move(payload), deadline};
-  if (mode.kind != read_as::kind::linearizable)
-    open_[id].mode = mode;
-  deadlines_.emplace(deadline, id);
-  bytes_ += size;
+  bytes_ += content.payload.size();
+  open_[id] = {client, std::move(content), deadline};
   waiting_.insert(id);
-  return id;
-}
-
-std::vector<remote_requests::ended>
-remote_requests::refuse_operations(time_point now) {
-  std::vector<ended> result;
-  auto* member = waiting_.empty() ? nullptr : best_member(now);
-  if (member == nullptr || members_.at(*member).takes_operations)
-    return result;
-  for (auto id : waiting_)
-    if (open_.at(id).kind == remote_kind::operation)
-      result.push_back({id, errc::update_pending});
-  for (auto& x : result)
-    erase(x.request);
-  return result;
+  next_deadline_ = std::min(next_deadline_, deadline);
+  if (open_.size() > max_open || (open_.size() > 1 && bytes_ > max_open_bytes))
+    finish(id, errc::overloaded,
+           "too many requests are waiting in this process");
 }
 
 std::vector<remote_requests::order> remote_requests::take(time_point now) {
   std::vector<order> result;
   auto* best = best_member(now);
-  if (best == nullptr)
-    return result;
-  for (auto i = waiting_.begin(); i != waiting_.end();) {
-    auto& x = open_.at(*i);
-    auto* member = x.kind == remote_kind::feed ? best_member(now, x.kind)
-                                               : best;
-    if (member == nullptr || x.not_before > now || x.deadline <= now) {
-      ++i;
-      continue;
+  for (auto i = waiting_.begin(); best != nullptr && i != waiting_.end();) {
+    auto id = *i++;
+    auto& x = open_.at(id);
+    auto kind = x.content.kind;
+    auto* member = kind == remote_kind::feed ? best_member(now, kind) : best;
+    if (kind == remote_kind::operation
+        && !members_.at(*best).told.takes_operations) {
+      finish(id, errc::update_pending,
+             "a member of the group is not updated yet; nothing was done");
+    } else if (member != nullptr && x.not_before <= now && now < x.deadline) {
+      waiting_.erase(id);
+      x.sent_to = *member;
+      x.sent_at = now;
+      x.attempts.push_back(++last_attempt_);
+      attempts_[last_attempt_] = id;
+      x.content.id = last_attempt_.value;
+      // The member should answer first, since it knows more.
+      auto time_left = (x.deadline - now) * 7 / 8;
+      x.content.time_left = std::max(time_left, timespan{1}).count();
+      result.push_back({*member, x.content});
     }
-    x.sent_to = *member;
-    x.sent_at = now;
-    x.attempts.push_back(++last_attempt_);
-    attempts_[last_attempt_] = *i;
-    // The member should answer first, since it knows more.
-    auto time_left = (x.deadline - now) * 7 / 8;
-    result.push_back({*member,
-                      {last_attempt_.value, x.kind, x.payload,
-                       std::max(time_left, timespan{1}).count()}});
-    result.back().content.mode = x.mode;
-    i = waiting_.erase(i);
   }
   return result;
 }
 
-request_id remote_requests::answered(attempt_id attempt, errc code,
-                                     time_point now) {
+void remote_requests::answered(remote_answer answer, time_point now) {
+  attempt_id attempt{answer.id};
   auto i = attempts_.find(attempt);
   if (i == attempts_.end())
-    return {};
+    return;
   auto id = i->second;
   auto& x = open_.at(id);
   // Another attempt would have less time than this one, and keep the state
   // machine busy once more.
-  auto is_too_slow = !is_write(x.kind) && code == errc::overloaded
+  auto is_too_slow = !is_write(x.content) && answer.code == errc::overloaded
                      && now - x.sent_at > x.deadline - now;
-  if (!is_repeated(code) || is_too_slow) {
-    erase(id);
-    return id;
+  if (!is_repeated(answer.code) || is_too_slow) {
+    auto& end = finish(id, answer.code, std::move(answer.text));
+    end.entry = {term_t{answer.term}, index_t{answer.index}};
+    end.answer = std::move(answer.content);
+    if (answer.kind == remote_kind::local_query)
+      end.stamp.kind = read_as::kind::local;
+    end.stamp = answer.stamp.value_or(end.stamp);
+  } else if (!x.sent_to.empty() && x.attempts.back() == attempt) {
+    // Ask another member, or wait until this one is looked at again.
+    if (auto member = members_.find(x.sent_to);
+        member != members_.end() && answer.code != errc::overloaded)
+      member->second.told.leader = 0;
+    forget_attempts(x);
+    x.not_before = now + pause_after_refusal;
+    next_deadline_ = std::min(next_deadline_, x.not_before);
+    wait_again(id);
   }
-  if (x.sent_to.empty() || x.attempts.back() != attempt)
-    return {};
-  // Ask another member, or wait until this one is looked at again.
-  if (auto member = members_.find(x.sent_to);
-      member != members_.end() && code != errc::overloaded)
-    member->second.has_leader = false;
-  forget_attempts(x);
-  wait_again(id, now + pause_after_refusal);
-  return {};
 }
 
-void remote_requests::wait_again(request_id id, time_point not_before) {
-  auto& x = open_.at(id);
-  x.sent_to.clear();
-  x.not_before = not_before;
+void remote_requests::wait_again(request_id id) {
+  open_.at(id).sent_to.clear();
   waiting_.insert(id);
 }
 
@@ -174,48 +152,46 @@ void remote_requests::forget_attempts(request& x) {
 
 // -- the end of requests ------------------------------------------------------
 
-std::vector<remote_requests::ended> remote_requests::expire(time_point now) {
-  std::vector<ended> result;
-  while (!deadlines_.empty() && deadlines_.begin()->first <= now)
-    result.push_back(give_up(deadlines_.begin()->second));
-  for (auto& [id, x] : open_)
-    if (!x.sent_to.empty() && !is_write(x.kind) && is_silent(x.sent_to, now))
-      wait_again(id, time_point{});
-  return result;
+void remote_requests::expire(time_point now) {
+  next_deadline_ = time_point::max();
+  // `give_up` erases the request.
+  for (auto i = open_.begin(); i != open_.end();) {
+    auto& [id, x] = *i++;
+    if (x.deadline <= now) {
+      give_up(id);
+      continue;
+    }
+    if (!x.sent_to.empty() && !is_write(x.content) && is_silent(x.sent_to, now))
+      wait_again(id);
+    auto pause_end = x.not_before > now ? x.not_before : x.deadline;
+    next_deadline_ = std::min({next_deadline_, x.deadline, pause_end});
+  }
 }
 
-std::vector<remote_requests::ended> remote_requests::close() {
-  std::vector<ended> result;
+void remote_requests::refuse_all(errc code, const std::string& text) {
   while (!open_.empty())
-    result.push_back(give_up(open_.begin()->first));
-  return result;
+    finish(open_.begin()->first, code, text);
 }
 
-remote_requests::ended remote_requests::give_up(request_id id) {
-  auto& x = open_.at(id);
-  auto may_be_done = is_write(x.kind) && !x.sent_to.empty();
-  erase(id);
-  return {id, may_be_done ? errc::outcome_unknown : errc::no_leader};
+/// Ends a request for which there is no answer.
+void remote_requests::give_up(request_id id) {
+  if (auto& x = open_.at(id); is_write(x.content) && !x.sent_to.empty())
+    finish(id, errc::outcome_unknown,
+           "the member that had the request did not answer; it may or may not "
+           "have been executed");
+  else
+    finish(id, errc::no_leader, {});
 }
 
-void remote_requests::erase(request_id id) {
-  auto i = open_.find(id);
-  auto& x = i->second;
+/// @returns The result, until the next request ends.
+ended_request& remote_requests::finish(request_id id, errc code,
+                                       std::string text) {
+  auto x = std::move(open_.extract(id).mapped());
   forget_attempts(x);
   waiting_.erase(id);
-  deadlines_.erase({x.deadline, id});
-  bytes_ -= x.payload.size();
-  open_.erase(i);
-}
-
-std::optional<time_point> remote_requests::next_deadline(time_point now) const {
-  if (deadlines_.empty())
-    return std::nullopt;
-  auto result = deadlines_.begin()->first;
-  for (auto id : waiting_)
-    if (auto& x = open_.at(id); x.not_before > now)
-      result = std::min(result, x.not_before);
-  return result;
+  bytes_ -= x.content.payload.size();
+  return ended_.emplace_back(
+    ended_request{.code = code, .client = x.client, .text = std::move(text)});
 }
 
 } // namespace caf::raft::core

@@ -1,13 +1,10 @@
 #pragma once
 
+#include "caf/raft/core/requests/open_requests.hpp"
 #include "caf/raft/data/remote_protocol.hpp"
-#include "caf/raft/error.hpp"
-#include "caf/raft/time.hpp"
-#include "caf/raft/types.hpp"
 
 #include <cstddef>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -20,7 +17,8 @@ namespace caf::raft::core {
 using attempt_id = number<struct attempt_tag>;
 
 /// The open requests of a process that is no member of the group. Decides which
-/// member gets each one, and what is sent again. Each request ends once.
+/// member gets each one, and what is sent again. Each request ends once, and then is
+/// in `take_ended`.
 ///
 /// A request waits until a member is known that leads, or that has a leader:
 /// until then it was certainly not done.
@@ -41,12 +39,6 @@ public:
   static constexpr size_t max_open = 16384;
   static constexpr size_t max_open_bytes = 64 << 20;
 
-  /// A request that has ended without an answer.
-  struct ended {
-    request_id request;
-    errc code = errc::none;
-  };
-
   /// A request to send to the member at this address. `content.id` is the
   /// value of an `attempt_id`; the answer repeats it.
   struct order {
@@ -66,51 +58,51 @@ public:
   }
 
   /// The connection to a member is lost.
-  std::vector<ended> lost(const std::string& member);
+  void lost(const std::string& member);
 
   // -- requests ---------------------------------------------------------------
 
-  /// @returns Its number; none if too many are open.
-  request_id add(remote_kind kind, bytes payload, time_point deadline,
-                 const read_as::mode& mode = {});
+  /// The request ends at once as `overloaded` if too many are open.
+  /// @param client Identifies the client in the result.
+  void add(size_t client, remote_request content, time_point deadline);
 
-  /// Ends the operations that would go to a member with 0.1.0. Call it before
-  /// `take`.
-  std::vector<ended> refuse_operations(time_point now);
-
-  /// Takes the requests that can be sent now.
+  /// Takes the requests that can be sent now. Ends the operations that would go to
+  /// a member with 0.1.0.
   std::vector<order> take(time_point now);
 
   /// A member has answered. An answer to any attempt ends a request, since that
   /// to an earlier one may have been long on its way; a refusal only counts if
   /// the request was not sent again since.
-  /// @returns The request that this answer ends; none if it is sent again.
-  request_id answered(attempt_id attempt, errc code, time_point now);
+  void answered(remote_answer answer, time_point now);
 
   /// Ends requests whose time is up, and takes queries back from silent
   /// members.
-  std::vector<ended> expire(time_point now);
+  void expire(time_point now);
 
-  /// Ends all requests.
-  std::vector<ended> close();
+  /// Ends all requests for this reason.
+  void refuse_all(errc code, const std::string& text);
 
-  /// When to call `expire` and `take` although nothing has happened; empty if
-  /// no request is open. Members must be looked at more often than once in
-  /// `max_silence`.
-  std::optional<time_point> next_deadline(time_point now) const;
+  /// When to call `expire` and `take` at the latest; `time_point::max()` if there is
+  /// no need. Members must be looked at more often than once in `max_silence`.
+  time_point next_deadline() const {
+    return next_deadline_;
+  }
+
+  /// Those that end as `no_leader` have no text: the caller knows the reason.
+  std::vector<ended_request> take_ended() {
+    return std::exchange(ended_, {});
+  }
 
 private:
   struct member_view {
-    term_t term;
-    bool leads = false;
-    bool has_leader = false;
+    /// Its newest answer to a `look`, and when that came.
+    remote_answer told;
     time_point heard;
-    bool takes_operations = false;
   };
 
   struct request {
-    remote_kind kind = remote_kind::query;
-    bytes payload;
+    size_t client = 0;
+    remote_request content;
     time_point deadline;
     /// The member that has it. Empty: none.
     std::string sent_to{};
@@ -120,18 +112,15 @@ private:
     time_point not_before{};
     /// When it was sent last.
     time_point sent_at{};
-    /// Empty unless this is a query that need not be linearizable.
-    std::optional<read_as::mode> mode{};
   };
 
   const std::string* best_member(time_point now,
                                  remote_kind kind = remote_kind::query) const;
   bool is_silent(const std::string& member, time_point now) const;
-  void wait_again(request_id id, time_point not_before);
+  void wait_again(request_id id);
   void forget_attempts(request& x);
-  /// Ends a request for which there is no answer.
-  ended give_up(request_id id);
-  void erase(request_id id);
+  void give_up(request_id id);
+  ended_request& finish(request_id id, errc code, std::string text);
 
   std::map<std::string, member_view> members_;
   /// In the order of their arrival.
@@ -139,7 +128,9 @@ private:
   std::set<request_id> waiting_;
   /// The requests that were sent, by the ids of their attempts.
   std::map<attempt_id, request_id> attempts_;
-  std::set<std::pair<time_point, request_id>> deadlines_;
+  /// Only `expire` moves it forward.
+  time_point next_deadline_ = time_point::max();
+  std::vector<ended_request> ended_;
   size_t bytes_ = 0;
   request_id last_;
   attempt_id last_attempt_;
