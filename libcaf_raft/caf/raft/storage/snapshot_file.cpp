@@ -211,18 +211,6 @@ snapshot_file::snapshot_file(const std::string& path,
   txn.commit();
 }
 
-snapshot_file::~snapshot_file() {
-  // The file must not be mapped when it is truncated.
-  env_ = {};
-  if (left_to_)
-    left_to_->take_over(std::move(open_));
-}
-
-void snapshot_file::leave_to(std::shared_ptr<removals> to, file open) {
-  left_to_ = std::move(to);
-  open_ = std::move(open);
-}
-
 std::optional<timespan> snapshot_file::age() const {
   std::error_code code;
   auto written = std::filesystem::last_write_time(path_, code);
@@ -360,15 +348,17 @@ void removals::remove(const std::string& path) {
   take_over(std::move(open));
 }
 
-void removals::take_over(file removed) {
+void removals::take_over(file removed, std::weak_ptr<const void> reader) {
   if (removed.descriptor() >= 0)
-    files_.push_back(std::move(removed));
+    files_.emplace_back(std::move(removed), std::move(reader));
 }
 
 bool removals::free_some() {
-  if (files_.empty())
+  auto is_unused = [](auto& x) { return x.second.expired(); };
+  auto next = std::ranges::find_if(files_, is_unused);
+  if (next == files_.end())
     return false;
-  auto& x = files_.back();
+  auto& x = next->first;
   try {
     auto size = x.size();
     auto rest = size - std::min(size, slice);
@@ -380,8 +370,8 @@ bool removals::free_some() {
   } catch (const storage_error&) {
     // Closing the file frees the rest at once.
   }
-  files_.pop_back();
-  return !files_.empty();
+  files_.erase(next);
+  return std::ranges::any_of(files_, is_unused);
 }
 
 } // namespace caf::raft::storage

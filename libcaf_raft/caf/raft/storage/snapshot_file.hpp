@@ -47,16 +47,17 @@ public:
   /// @throws storage_error if the file cannot be removed.
   void remove(const std::string& path);
 
-  /// Frees the space of a file whose name is removed and that nobody else has
-  /// open.
-  void take_over(file removed);
+  /// Frees the space of a file whose name is removed.
+  /// @param reader The only other user of the file, if there is one. The file stays
+  ///               whole until that is destroyed.
+  void take_over(file removed, std::weak_ptr<const void> reader = {});
 
   /// Frees one slice and waits for the disk.
-  /// @returns Whether there is more to free.
+  /// @returns Whether there is more that can be freed now.
   bool free_some();
 
 private:
-  std::vector<file> files_;
+  std::vector<std::pair<file, std::weak_ptr<const void>>> files_;
 };
 
 struct snapshot_record {
@@ -78,8 +79,6 @@ public:
   /// Verifies everything but the chunks.
   snapshot_file(const std::string& path, const configuration_codec& codec);
 
-  ~snapshot_file() override;
-
   group_id group() const {
     return record_.group;
   }
@@ -96,20 +95,12 @@ public:
 
   result_of<bytes> read(uint64_t number) const override;
 
-  /// Frees the space of the file through `to` when this object is destroyed.
-  /// Call this after the file was removed.
-  /// @param open The same file.
-  void leave_to(std::shared_ptr<removals> to, file open);
-
 private:
   std::string path_;
   lmdb::environment env_;
   snapshot_record record_;
   /// `chunks`, and in some old files `rest` (snapshot_file.cpp).
   std::vector<lmdb::table> tables_;
-  /// Frees the space of the file; null if the file was not removed.
-  std::shared_ptr<removals> left_to_;
-  file open_;
 };
 
 /// An incomplete snapshot, for writing. Nothing is flushed before `complete`:

@@ -118,7 +118,7 @@ public:
       else if (can_resume(x) && !known.newest && known.part.empty())
         known.part = path_of(x);
       else
-        removals_->remove(path_of(x));
+        removals_.remove(path_of(x));
     }
   }
 
@@ -199,7 +199,7 @@ public:
       auto known = groups_.extract(group);
       auto& newest = known.mapped().newest;
       if (newest)
-        newest->leave_to(removals_, removals::hold(newest->path()));
+        removals_.take_over(removals::hold(newest->path()), newest);
       if (newest || known.mapped().damage) {
         for (auto& x : names_in(path_))
           if (x.group == group)
@@ -211,7 +211,7 @@ public:
   }
 
   bool free_some() override {
-    return removals_->free_some();
+    return removals_.free_some();
   }
 
 private:
@@ -246,7 +246,7 @@ private:
     auto& known = groups_[name.group];
     auto path = path_of(name);
     if (known.newest)
-      return removals_->remove(path);
+      return removals_.remove(path);
     // If the newest snapshot is damaged, older ones are left alone.
     if (known.damage)
       return;
@@ -276,7 +276,7 @@ private:
       known.unfinished.emplace(path, record, limit, codec_);
     } catch (const storage_error&) {
       // No part of the file can be used.
-      removals_->remove(path);
+      removals_.remove(path);
       known.unfinished.emplace(path, record, limit, codec_);
     }
   }
@@ -299,7 +299,7 @@ private:
     auto& known = groups_[group];
     known.close_unfinished();
     if (!known.part.empty() && known.part != kept)
-      removals_->remove(known.part);
+      removals_.remove(known.part);
   }
 
   void give_up(group_id group) {
@@ -329,15 +329,14 @@ private:
     // Readers of the old file can continue. If it cannot be removed, the next
     // start removes it.
     if (old && !code)
-      old->leave_to(removals_, std::move(replaced));
+      removals_.take_over(std::move(replaced), old);
   }
 
   std::string path_;
   configuration_codec codec_;
   size_t limit_;
   uint64_t boot_ = this_boot();
-  /// Shared with readers, which may be the last users of a file.
-  std::shared_ptr<removals> removals_ = std::make_shared<removals>();
+  removals removals_;
   std::map<group_id, snapshots> groups_;
 };
 
