@@ -173,4 +173,7 @@ struct Pulse {
 
   hears @0 :Bool;
   # Whether the pulses of the receiver arrive at the sender.
+
+  leads @1 :UInt64;
+  # How many groups the sender leads.
 }

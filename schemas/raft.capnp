@@ -73,8 +73,11 @@ struct Envelope {
   # is not fit to. The byte is free here, too.
 
   sleeps @26 :Bool;
-  # With a heartbeat: the group is idle, and the follower may fall asleep. With the
-  # answer: it has.
+  # With a heartbeat: pulses speak for the leader, so the follower may sleep. With
+  # the answer: it does.
+
+  drains @27 :Bool;
+  # With the answer to a heartbeat: the follower's node takes no leadership.
 }
 
 struct RequestVote {

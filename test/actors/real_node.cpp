@@ -2,6 +2,7 @@
 
 #include "caf/raft/all.hpp"
 #include "caf/raft/detail/whole_state.hpp"
+#include "caf/raft/net/tcp_socket.hpp"
 
 #include <caf/all.hpp>
 
@@ -278,6 +279,43 @@ TEST_CASE_FIXTURE(
   CHECK(write(*group) == errc::none);
   CHECK(one->stop(std::chrono::seconds(60)));
   CHECK_FALSE(is_there);
+}
+
+TEST_CASE_FIXTURE(node_fixture, "drain returns when the node leads no group") {
+  settings.members.clear();
+  settings.bootstrap_wait = {};
+  {
+    auto first = tcp_listener::bind({"127.0.0.1:0"});
+    auto second = tcp_listener::bind({"127.0.0.1:0"});
+    settings.members = {first->addresses().front(),
+                        second->addresses().front()};
+  }
+  std::vector<std::unique_ptr<node>> nodes;
+  std::vector<group_actor> groups;
+  for (uint64_t id : {1, 2}) {
+    settings.id = server_id{id};
+    settings.data_dir = path + "/" + std::to_string(id);
+    auto& self = *nodes.emplace_back(start());
+    CHECK(self.drain(true, std::chrono::minutes(1)));
+    self.drain(false);
+    for (uint64_t group = 1; group <= 3; ++group)
+      groups.push_back(*spawn(self, group));
+  }
+  auto write_to_all = [&] {
+    for (auto& x : groups)
+      while (write(x) != errc::none)
+        continue;
+  };
+  for (auto& self : nodes) {
+    write_to_all();
+    CHECK(self->drain(true, std::chrono::minutes(1)));
+    write_to_all();
+    // The other node leads all groups now, and cannot give them away.
+    auto& other = self == nodes[0] ? nodes[1] : nodes[0];
+    CHECK_FALSE(other->drain(true, std::chrono::milliseconds(200)));
+    other->drain(false);
+    self->drain(false);
+  }
 }
 
 TEST_CASE_FIXTURE(node_fixture, "a group with other types does not start") {

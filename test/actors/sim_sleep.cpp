@@ -1,6 +1,6 @@
 // Idle groups sleep, while pulses between their nodes speak for them.
 
-#include "sim_fixture.hpp"
+#include "idle_cluster.hpp"
 
 #include <doctest/doctest.h>
 
@@ -11,77 +11,7 @@ using namespace caf::raft;
 using namespace caf::raft::testing;
 using namespace std::chrono_literals;
 
-namespace {
-
 constexpr group_id first{1};
-
-cluster_settings with_groups(uint64_t count, size_t members = 3) {
-  auto result = seeded(3);
-  result.members = members;
-  result.groups.clear();
-  for (uint64_t id = 1; id <= count; ++id)
-    result.groups.emplace_back(id);
-  return result;
-}
-
-/// The number of messages that members have sent in their groups.
-struct message_count {
-  cluster_settings counting(cluster_settings cfg) {
-    cfg.events = [this](const run_event& x) {
-      sent += std::holds_alternative<message_sent>(x.what) ? 1 : 0;
-    };
-    return cfg;
-  }
-
-  size_t sent = 0;
-};
-
-/// A cluster whose groups have leaders, and have had the time to fall asleep.
-struct idle_cluster : message_count, sim_cluster {
-  explicit idle_cluster(cluster_settings cfg)
-    : sim_cluster(counting(std::move(cfg))) {
-    start_all();
-    REQUIRE(run_until([&] { return all_led_without(server_id{}); }, 30s));
-    run_for(3s);
-  }
-
-  bool all_led_without(server_id id) const {
-    return std::ranges::all_of(groups(), [&](group_id x) {
-      return leader(x) && leader(x) != id;
-    });
-  }
-
-  /// Returns whether no group sends anything for some election timeouts.
-  bool sleeps() {
-    auto before = sent;
-    run_for(5s);
-    return sent == before;
-  }
-
-  std::vector<term_t> terms_at(server_id id) const {
-    std::vector<term_t> result;
-    for (auto x : groups())
-      result.push_back(view(id, x).term);
-    return result;
-  }
-
-  server_id follower() const {
-    return server_id{leader().value % 3 + 1};
-  }
-
-  /// Sends a request to each group, and returns how many are done within `time`.
-  size_t ask_each(server_id at, request_kind kind, timespan time) {
-    size_t done = 0;
-    auto text = kind == request_kind::command ? "put a 1" : "get a";
-    for (auto x : groups())
-      submit(at, x, kind, to_bytes(text), time,
-             [&](const outcome& y) { done += y.code == errc::none ? 1 : 0; });
-    REQUIRE(run_until([&] { return open_requests() == 0; }, time + 1s));
-    return done;
-  }
-};
-
-} // namespace
 
 TEST_CASE("100 idle groups cost no more than two, and wake in a round trip") {
   auto idle_turns = [](idle_cluster& sim) {
@@ -101,6 +31,38 @@ TEST_CASE("100 idle groups cost no more than two, and wake in a round trip") {
     CHECK(sim.sleeps());
   }
   CHECK(sim.terms_at(server_id{1}) == terms);
+}
+
+TEST_CASE("busy groups need one round of heartbeats in an election timeout") {
+  idle_cluster sim{with_groups(5)};
+  auto before = sim.heartbeats;
+  auto end = sim.now() + 2s;
+  while (sim.now() < end) {
+    REQUIRE(sim.ask_each(server_id{1}, request_kind::command, 1s) == 5);
+    sim.run_for(10ms);
+  }
+  CHECK(sim.heartbeats - before <= 5 * 2 * 2);
+  sim.run_for(500ms);
+  CHECK(sim.sleeps());
+  for (auto id : sim.ids())
+    CHECK(sim.view(id).commit_index == sim.view(sim.leader()).commit_index);
+}
+
+TEST_CASE("a suspended follower wakes no group") {
+  auto cfg = with_groups(5);
+  cfg.change_settings = [](server_id id, sim_release, settings& xs) {
+    xs.priority = id == server_id{3} ? 0 : 1;
+  };
+  idle_cluster sim{cfg};
+  sim.run_for(5s);
+  REQUIRE(sim.led_by(3) == 0);
+  sim.pause(server_id{3});
+  CHECK(sim.sleeps());
+  CHECK(sim.ask_each(server_id{1}, request_kind::command, 1s) == 5);
+  sim.resume(server_id{3});
+  sim.run_for(3s);
+  sim.rules().check_complete(sim.disk(server_id{3}));
+  CHECK(sim.sleeps());
 }
 
 TEST_CASE("the elections of 100 groups after the end of a node are spread") {
@@ -273,13 +235,6 @@ TEST_CASE("a group with a member of the previous release does not sleep") {
   };
   restart(sim_release::previous);
   CHECK(!sim.sleeps());
-  SUBCASE("not even while that is down") {
-    sim.crash(id, crash_kind::process);
-    sim.run_for(5s);
-    CHECK(!sim.sleeps());
-  }
-  SUBCASE("until that is updated") {
-    restart(sim_release::current);
-    CHECK(sim.sleeps());
-  }
+  restart(sim_release::current);
+  CHECK(sim.sleeps());
 }

@@ -99,7 +99,12 @@ using alarm_machine = typed_machine<alarms>;
 
 struct alarm_fixture {
   explicit alarm_fixture(uint64_t seed = 1)
-    : sim(settings_for(seed)),
+    : alarm_fixture(settings_for(seed)) {
+    // nop
+  }
+
+  explicit alarm_fixture(cluster_settings cfg)
+    : sim(std::move(cfg)),
       leader(start_and_elect(sim)) {
     sim.rules().timer_model = [this](group_id, auto& entry, auto command) {
       if (command[0] == std::byte{alarms::commands::place<ring>()}
@@ -152,6 +157,26 @@ TEST_CASE_FIXTURE(alarm_fixture, "a timer fires on time, with two entries") {
   sim.run_for(5s);
   CHECK(rings.size() == 1);
   CHECK(sim.view(leader).commit_index == set + 2);
+}
+
+TEST_CASE("a sleeping group does not watch the clock, but notices a new date") {
+  auto cfg = alarm_fixture::settings_for(1);
+  cfg.groups = {group_id{1}, group_id{2}};
+  cfg.network.split_percent = 0;
+  alarm_fixture x{cfg};
+  auto turns = [&] {
+    x.sim.run_for(10s);
+    auto before = x.sim.messages_handled();
+    x.sim.run_for(30s);
+    return x.sim.messages_handled() - before;
+  };
+  auto without_timer = turns();
+  x.leader = x.sim.leader();
+  x.apply(wind{100s});
+  // Looking twice a second would take 60 turns.
+  CHECK(turns() < without_timer + 30);
+  x.sim.move_date(x.leader, 70s);
+  CHECK(x.have_rung(1, 150ms));
 }
 
 TEST_CASE("a new leader fires at once what the old one has not") {

@@ -84,3 +84,13 @@ TEST_CASE_FIXTURE(watched_node, "time in which we were held up is no silence") {
   auto found = tick();
   CHECK(found == changes{{other, 0, now - 600ms}});
 }
+
+TEST_CASE_FIXTURE(watched_node,
+                  "the load of a node counts when its pulses have lasted") {
+  watch.on_pulse(other, 7, pulse{true, 12}, now);
+  CHECK(watch.loads(begin + 4999ms).empty());
+  CHECK(watch.loads(begin + 5s).at(other) == 12);
+  now += 5s;
+  arrives(8, true);
+  CHECK(watch.loads(now).empty());
+}

@@ -11,20 +11,19 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Member 1 leads three members that have its whole log.
+/// Member 1 leads three members that have its whole log, and sleep.
 struct idle_leader {
   idle_leader() {
     commit_first(self, 2);
     acknowledge_at(self, 3, self.first_own.value);
-  }
-
-  bool idle() const {
-    return is_idle(self, connected, settings{});
-  }
-
-  void doze() {
-    self.drowsy_since = self.round + 1;
+    self.has_pulses = true;
     ask_all(self, t0);
+    answers(2, self.round, true);
+    answers(3, self.round, true);
+  }
+
+  bool is_quiet() const {
+    return pulses_suffice(self, connected, cfg);
   }
 
   read_queue::confirmed_reads answers(uint64_t id, round_t round, bool sleeps) {
@@ -33,9 +32,21 @@ struct idle_leader {
     return on_heartbeat_result(self, msg, t0);
   }
 
+  /// Returns the ids of the voters to which the node may hand over.
+  std::vector<uint64_t> successors(bool drains) const {
+    std::vector<uint64_t> result;
+    for (auto id :
+         succession_of(self, connected, false, drains, t0, cfg).voters)
+      result.push_back(id.value);
+    return result;
+  }
+
+  settings cfg;
   leader self = lead(1, log_of({}));
   std::set<server_id> connected{server_id{2}, server_id{3}};
 };
+
+using ids = std::vector<uint64_t>;
 
 follower follower_of_1(uint64_t id, uint64_t group, uint64_t draw) {
   auto result = become_follower(state_of(id, 1, log_of({})), t0, {}, draw);
@@ -47,15 +58,18 @@ follower follower_of_1(uint64_t id, uint64_t group, uint64_t draw) {
 } // namespace
 
 TEST_CASE_FIXTURE(idle_leader,
-                  "a leader is idle only if it has nothing to do") {
-  CHECK(idle());
-  SUBCASE("an entry is not committed") {
-    propose_many(self, 1);
-    store_all(self);
-    connected.clear();
+                  "pulses do not suffice while a leader waits for answers") {
+  CHECK(is_quiet());
+  SUBCASE("its node sends none") {
+    self.has_pulses = false;
   }
-  SUBCASE("a read waits") {
-    self.reads.add({server_id{1}, request_id{1}});
+  SUBCASE("a follower has woken") {
+    answers(3, round_t{}, false);
+  }
+  SUBCASE("the sleepers are no quorum") {
+    on_peer_reset(record_of(self, 2));
+    on_peer_reset(record_of(self, 3));
+    connected.clear();
   }
   SUBCASE("leadership is being transferred") {
     REQUIRE(begin_transfer(self, server_id{2}, t0, {}));
@@ -66,61 +80,102 @@ TEST_CASE_FIXTURE(idle_leader,
   SUBCASE("a member has a new address") {
     self.announced[server_id{2}] = "new:1";
   }
-  CHECK(!idle());
+  CHECK(!is_quiet());
 }
 
 TEST_CASE_FIXTURE(idle_leader,
-                  "only a connected member that lags keeps it busy") {
+                  "a follower that cannot be reached needs no heartbeats") {
+  end_sleep(record_of(self, 3), t0);
+  CHECK(!is_quiet());
+  CHECK(pulses_suffice(self, {server_id{2}}, cfg));
+  record_of(self, 3).is_silent = true;
+  CHECK(is_quiet());
+  answers(3, round_t{}, false);
+  CHECK(!is_quiet());
+}
+
+TEST_CASE_FIXTURE(
+  idle_leader, "entries and reads keep a leader busy, but need no heartbeats") {
+  CHECK(is_idle(self));
   propose_many(self, 1);
   store_all(self);
+  CHECK(!is_idle(self));
+  CHECK(is_quiet());
   acknowledge_at(self, 2, self.first_own.value + 1);
   REQUIRE(update_commit(self));
-  CHECK(!idle());
-  connected.erase(server_id{3});
-  CHECK(idle());
-  doze();
-  CHECK(heartbeat_for(self, record_of(self, 2)).sleeps);
-  CHECK(!heartbeat_for(self, record_of(self, 3)).sleeps);
+  CHECK(!is_idle(self));
+  end_sleep(record_of(self, 3), t0);
+  CHECK(is_idle(self));
+  self.reads.add({server_id{1}, request_id{1}});
+  CHECK(!is_idle(self));
 }
 
 TEST_CASE_FIXTURE(idle_leader,
-                  "a leader sleeps after its followers, in a quorum") {
-  doze();
-  answers(2, self.round, true);
-  CHECK(!followers_sleep(self, connected));
-  CHECK(followers_sleep(self, {server_id{2}}));
-  answers(3, self.round, true);
-  CHECK(followers_sleep(self, connected));
-  answers(3, round_t{}, false);
-  CHECK(!followers_sleep(self, connected));
-  on_peer_reset(record_of(self, 2));
-  CHECK(!followers_sleep(self, {}));
-}
-
-TEST_CASE_FIXTURE(idle_leader,
-                  "an answer from an earlier sleep does not count") {
-  doze();
-  auto earlier = self.round;
-  end_sleep(self);
-  doze();
-  answers(2, earlier, true);
-  CHECK(!record_of(self, 2).sleeps);
+                  "a sleeper counts as heard until its last pulse") {
+  CHECK(has_quorum(self, t0 + 2h, cfg));
+  end_sleep(record_of(self, 2), t0 + 1h);
+  end_sleep(record_of(self, 3), t0 + 1h);
+  CHECK(has_quorum(self, t0 + 1h + 999ms, cfg));
+  CHECK(!has_quorum(self, t0 + 1h + 1s, cfg));
 }
 
 TEST_CASE_FIXTURE(idle_leader, "sleepers confirm no read and give no lease") {
-  doze();
-  answers(2, self.round, true);
-  answers(3, self.round, true);
   auto later = t0 + 1h;
-  hear_sleepers(self, later);
-  CHECK(has_quorum(self, later, {}));
   CHECK(lease_end(self) < later);
   self.reads.add({server_id{1}, request_id{1}});
   ask_all(self, later);
-  hear_sleepers(self, later);
   CHECK(take_confirmed_reads(self).readers.empty());
   CHECK(answers(2, round_t{}, false).readers.empty());
   CHECK(answers(2, self.round, false).readers.size() == 1);
+}
+
+TEST_CASE_FIXTURE(idle_leader,
+                  "only a voter that could take over is a successor") {
+  CHECK(successors(false) == ids{2, 3});
+  SUBCASE("it is not connected") {
+    connected.erase(server_id{3});
+  }
+  SUBCASE("it is silent") {
+    end_sleep(record_of(self, 3), t0);
+    record_of(self, 3).is_silent = true;
+  }
+  SUBCASE("it lacks many entries") {
+    cfg.max_append_entries = 2;
+    propose_many(self, 3);
+    store_all(self);
+    acknowledge_at(self, 2, self.first_own.value + 3);
+    REQUIRE(update_commit(self));
+  }
+  SUBCASE("it drains") {
+    record_of(self, 3).drains = true;
+    CHECK(!begin_transfer(self, server_id{3}, t0, cfg));
+  }
+  CHECK(successors(false) == ids{2});
+  CHECK(successors(true) == ids{2});
+}
+
+TEST_CASE_FIXTURE(idle_leader,
+                  "balance yields to priorities, and a drain follows them") {
+  cfg.priority = 2;
+  record_of(self, 3).offer.priority = 1;
+  CHECK(successors(false).empty());
+  CHECK(successors(true) == ids{3});
+  record_of(self, 3).offer.priority = 2;
+  CHECK(successors(false) == ids{3});
+  record_of(self, 2).offer.priority = 3;
+  CHECK(successors(false).empty());
+  CHECK(successors(true) == ids{2});
+}
+
+TEST_CASE_FIXTURE(idle_leader,
+                  "a transfer holds against balance, but not against a drain") {
+  auto not_before = [&](bool is_chosen, bool drains) {
+    return succession_of(self, connected, is_chosen, drains, t0, cfg)
+      .not_before;
+  };
+  CHECK(not_before(true, false) == t0 + cfg.transfer_hold);
+  CHECK(not_before(false, false) <= t0);
+  CHECK(not_before(true, true) <= t0);
 }
 
 TEST_CASE("a follower that wakes counts its timeout from the last pulse") {

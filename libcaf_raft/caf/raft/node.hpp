@@ -92,6 +92,9 @@ struct node_settings {
   /// How many threads the state machines share that are not quick. They must not
   /// wait for a group there. Zero means a thread for each of them.
   unsigned machine_threads = 0;
+  /// How many leaderships this node transfers in a second, at most, to nodes that
+  /// lead fewer groups. Zero turns that off.
+  unsigned balance_rate = 50;
 };
 
 /// Adds options such as `raft.data-dir` to the configuration of an actor system:
@@ -167,6 +170,15 @@ public:
     };
     return spawn_typed<machine>(make_typed, std::move(cfg), group);
   }
+
+  /// Begins to transfer all leaderships to other nodes, also later ones, and to take
+  /// none; with `false`, ends that. The node remains a member, and still leads groups
+  /// that no other member can lead.
+  /// @param limit How long to wait until this node leads no group. Not on the I/O
+  ///              thread or in a state machine.
+  /// @returns Whether the node drains and has reached that in time. The drain goes on
+  ///          either way.
+  bool drain(bool on, timespan limit = timespan{});
 
   /// Transfers leadership of all groups, answers accepted requests, stores
   /// queued writes, and closes all connections and the data directory, which

@@ -146,7 +146,7 @@ struct settings {
   unsigned priority = 0;
 
   /// For how long a member that leads by a transfer, such as an operator's, does
-  /// not give way to a higher priority.
+  /// not give way to a higher priority, or to a node that leads fewer groups.
   timespan transfer_hold = std::chrono::seconds(60);
 
   /// Entries whose commands the state machine does not get, for example "17@3" or

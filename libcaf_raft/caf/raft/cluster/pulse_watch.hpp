@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/data/deadline.hpp"
 #include "caf/raft/data/message.hpp"
 
 #include <algorithm>
@@ -14,7 +15,6 @@ namespace caf::raft {
 /// by another connection. In each case messages may have been lost, so groups that
 /// sleep stop relying on that node.
 struct pulse_changed {
-  /// This node itself if it has begun to send pulses.
   server_id id;
   /// The number of the connection on which they arrive, as in `admitted`; zero if
   /// they have stopped in either direction.
@@ -36,9 +36,25 @@ public:
     timeout_ = std::min(timeout_, election_timeout);
   }
 
-  /// The time between two calls of `tick`: the shortest heartbeat interval.
+  /// The time between two calls of `tick`: the shortest heartbeat interval, and
+  /// 100 ms at most, since other nodes may have quicker groups.
   timespan interval() const {
     return interval_;
+  }
+
+  /// The shortest election timeout.
+  timespan timeout() const {
+    return timeout_;
+  }
+
+  /// Returns how many groups the other nodes lead. A node is left out until pulses
+  /// have passed for five election timeouts, since it may fail again.
+  std::map<server_id, size_t> loads(time_point now) const {
+    std::map<server_id, size_t> result;
+    for (auto& [id, x] : nodes_)
+      if (x.steady_on != 0 && (now - x.since) / 5 >= timeout_)
+        result[id] = x.leads;
+    return result;
   }
 
   /// Returns whether the pulses of a node arrive.
@@ -57,10 +73,14 @@ public:
     pulse_changed result{id, is_steady ? connection : 0, x.last};
     x.connection = connection;
     x.silent = 0;
-    if (msg.hears)
-      x = {.connection = connection, .steady_on = x.steady_on, .last = now};
+    x.leads = msg.leads;
+    if (msg.hears) {
+      x.deaf = 0;
+      x.last = now;
+    }
     if (std::exchange(x.steady_on, result.connection) == result.connection)
       return std::nullopt;
+    x.since = now;
     return result;
   }
 
@@ -89,10 +109,13 @@ private:
     int64_t deaf = 0;
     /// When that one arrived.
     time_point last{};
+    /// When `steady_on` last changed.
+    time_point since{};
+    size_t leads = 0;
   };
 
-  timespan interval_ = timespan::max();
-  timespan timeout_ = timespan::max();
+  timespan interval_ = std::chrono::milliseconds(100);
+  timespan timeout_ = longest_wait;
   std::map<server_id, contact> nodes_;
 };
 

@@ -258,7 +258,8 @@ heartbeat_result on_heartbeat(follower& self, const heartbeat& msg,
           .tenure = msg.tenure,
           .round = msg.round,
           .priority = msg.own_priority,
-          .sleeps = msg.sleeps};
+          .sleeps = msg.sleeps,
+          .drains = self.drains};
 }
 
 bool lacks_acknowledged(const follower& self, const heartbeat& msg) {

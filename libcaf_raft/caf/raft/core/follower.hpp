@@ -47,6 +47,8 @@ struct follower {
   std::optional<untaken_entries> untaken;
   /// Pulses speak for the leader, and `election_deadline` is void (sleep.hpp).
   bool sleeps = false;
+  /// This node takes no leadership that another member can take.
+  bool drains = false;
 };
 
 /// Starts a followership. It begins without a leader, even if the previous role

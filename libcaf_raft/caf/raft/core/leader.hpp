@@ -75,6 +75,10 @@ struct peer_record {
   priority_offer offer{};
   /// It has answered that it is asleep, and pulses speak for it.
   bool sleeps = false;
+  /// It was asleep when the pulses of its node stopped, and has not answered since.
+  bool is_silent = false;
+  /// Its last answer said that it takes no leadership.
+  bool drains = false;
 };
 
 /// The state of one leadership.
@@ -117,9 +121,8 @@ struct leader {
   /// A `timeout_now` was sent. It may arrive at any later time, even if the
   /// transfer is abandoned, and the election that it starts ignores all pledges.
   bool has_released_pledges = false;
-  /// The first of the rounds that let followers fall asleep (sleep.hpp); none while
-  /// the group is awake.
-  round_t drowsy_since;
+  /// This node sends pulses, so heartbeats let followers sleep (sleep.hpp).
+  bool has_pulses = false;
 };
 
 /// Starts a leadership: probes all members after our last entry, and appends a
@@ -143,7 +146,7 @@ bool is_quorum_with_self(const leader& self,
                          const std::function<bool(server_id)>& has);
 
 /// Whether another member was heard from within the election timeout. A member
-/// counts as heard when the leader begins to send to it.
+/// counts as heard when the leader begins to send to it, and while it sleeps.
 bool was_heard(const leader& self, server_id id, time_point now,
                const settings& cfg);
 
@@ -284,7 +287,7 @@ bool others_are_quorum(const leader& self, time_point now, const settings& cfg);
 /// @param to The next leader. None: the voter with the most entries, and then the
 ///           highest priority, of those heard from within the election timeout.
 /// @returns `rejected` if a transfer is in progress, if `to` is this member, a
-///          learner or not reachable, or if there is no candidate;
+///          learner, not reachable or draining, or if there is no candidate;
 ///          `invalid_argument` if `to` is unknown.
 result_of<server_id> begin_transfer(leader& self, server_id to, time_point now,
                                     const settings& cfg);

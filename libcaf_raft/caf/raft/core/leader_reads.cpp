@@ -101,8 +101,7 @@ heartbeat heartbeat_for(const leader& self, const peer_record& to) {
     result.acknowledged = to.progress.match_index();
     result.incarnation = known->incarnation;
   }
-  result.sleeps = self.drowsy_since
-                  && result.commit == self.state.log.last_index();
+  result.sleeps = self.has_pulses && !to.leaves;
   return result;
 }
 
@@ -133,9 +132,10 @@ on_heartbeat_result(leader& self, const heartbeat_result& msg, time_point now) {
     return {};
   from->progress.heard(now);
   from->progress.answered(msg.round, now);
-  from->offer.priority = msg.priority;
-  from->sleeps = msg.sleeps && self.drowsy_since
-                 && msg.round >= self.drowsy_since;
+  from->offer.priority = msg.drains ? 0 : msg.priority;
+  from->sleeps = msg.sleeps;
+  from->is_silent = false;
+  from->drains = msg.drains;
   auto before = from->answered.value_or(round_t{});
   from->answered = std::max(before, msg.round);
   // Later answers to the same round say nothing about the round-trip time.
@@ -185,7 +185,8 @@ bool was_heard(const leader& self, server_id id, time_point now,
                const settings& cfg) {
   auto* peer = find_peer(self, id);
   return peer != nullptr
-         && now - peer->progress.last_heard() < cfg.election_timeout;
+         && (peer->sleeps
+             || now - peer->progress.last_heard() < cfg.election_timeout);
 }
 
 bool is_alive(const leader& self, server_id id, time_point now,

@@ -11,13 +11,14 @@ namespace {
 
 /// Returns the voter with the most entries among those that were heard from
 /// lately; of equal ones, that with the highest priority, and then the one that
-/// was heard from last. Voters that a joint configuration removes do not qualify.
+/// was heard from last. Voters that drain, or that a joint configuration removes,
+/// do not qualify.
 server_id best_successor(const leader& self, time_point now,
                          const settings& cfg) {
   server_id result;
   std::tuple<index_t, uint8_t, time_point> best;
   for (auto id : self.state.members().voters) {
-    if (!was_heard(self, id, now, cfg))
+    if (!was_heard(self, id, now, cfg) || self.peers.at(id).drains)
       continue;
     auto& x = self.peers.at(id);
     std::tuple rank{x.progress.match_index(), x.offer.priority,
@@ -43,6 +44,8 @@ result_of<server_id> check_successor(const leader& self, server_id to,
   if (!was_heard(self, to, now, cfg))
     return failure{errc::rejected,
                    name + " has not responded within the election timeout"};
+  if (self.peers.at(to).drains)
+    return failure{errc::rejected, name + " is drained of its leaderships"};
   return to;
 }
 
@@ -70,7 +73,7 @@ std::optional<timeout_now> ready_to_transfer(leader& self) {
   if (!self.transfer_in_progress || self.transfer_in_progress->told)
     return std::nullopt;
   auto* to = find_peer(self, self.transfer_in_progress->to);
-  if (to == nullptr
+  if (to == nullptr || to->drains
       || to->progress.match_index() != self.state.log.last_index())
     return std::nullopt;
   self.transfer_in_progress->told = true;

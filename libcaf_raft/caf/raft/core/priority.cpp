@@ -2,8 +2,10 @@
 
 #include "caf/raft/core/leader_membership.hpp"
 #include "caf/raft/core/membership.hpp"
+#include "caf/raft/data/deadline.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace caf::raft::core {
 
@@ -76,6 +78,31 @@ server_id preferred_successor(leader& self, priority_backoff& backoff,
   best->offer.steady_since.reset();
   backoff.transferred(best->id, now, cfg);
   return best->id;
+}
+
+succession succession_of(const leader& self,
+                         const std::set<server_id>& connected, bool is_chosen,
+                         bool drains, time_point now, const settings& cfg) {
+  if (self.transfer_in_progress || !is_settled(self))
+    return {};
+  succession result;
+  auto highest = drains ? 0 : cfg.priority;
+  for (auto& [id, x] : self.peers) {
+    auto answers = x.sleeps
+                   || (drains && x.answered && !x.is_silent
+                       && was_heard(self, id, now, cfg));
+    auto is_near = x.progress.match_index() + cfg.max_append_entries
+                   >= self.state.commit_index;
+    if (!answers || !is_near || x.drains || x.offer.priority < highest
+        || !connected.contains(id) || !is_voter(self.state.members(), id))
+      continue;
+    if (std::exchange(highest, x.offer.priority) < x.offer.priority)
+      result.voters.clear();
+    result.voters.push_back(id);
+  }
+  if (is_chosen && !drains)
+    result.not_before = self.since + std::min(cfg.transfer_hold, longest_wait);
+  return drains || highest == cfg.priority ? result : succession{};
 }
 
 } // namespace caf::raft::core

@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
+#include <vector>
 
 // Which member should lead (`settings::priority`). Elections know nothing of it.
 // A follower that is fit to lead offers its priority in its answers to heartbeats,
@@ -65,5 +67,21 @@ private:
 server_id preferred_successor(leader& self, priority_backoff& backoff,
                               bool is_chosen, time_point now,
                               const settings& cfg);
+
+/// To whom a node may transfer one of its leaderships (cluster/balance.hpp).
+struct succession {
+  std::vector<server_id> voters;
+  time_point not_before{};
+
+  bool operator==(const succession&) const = default;
+};
+
+/// Returns the voters with the highest priority among those that could take over at
+/// once. Unless this node drains, they must sleep, so their disks have room, and
+/// their priority must be the leader's own.
+/// @param is_chosen As for `preferred_successor`. It does not hold up a drain.
+succession succession_of(const leader& self,
+                         const std::set<server_id>& connected, bool is_chosen,
+                         bool drains, time_point now, const settings& cfg);
 
 } // namespace caf::raft::core

@@ -4,49 +4,49 @@
 #include "caf/raft/core/membership.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace caf::raft::core {
 
-bool is_idle(const leader& self, const std::set<server_id>& connected,
-             const settings& cfg) {
-  auto last = self.state.log.last_index();
+bool pulses_suffice(const leader& self, const std::set<server_id>& connected,
+                    const settings& cfg) {
+  if (!self.has_pulses || self.transfer_in_progress || !is_settled(self))
+    return false;
   for (auto& [id, x] : self.peers) {
-    if (x.leaves
-        || (connected.contains(id) && x.progress.match_index() != last))
+    if (x.leaves || (connected.contains(id) && !x.sleeps && !x.is_silent))
       return false;
-    if (x.offer.priority > cfg.priority && is_voter(self.state.members(), id))
+    if (x.sleeps && x.offer.priority > cfg.priority
+        && is_voter(self.state.members(), id))
       return false;
   }
-  return applicable_index(self.state) == last && is_settled(self)
-         && !self.transfer_in_progress && !self.reads.is_waiting()
-         && !self.reads.is_underway();
-}
-
-bool followers_sleep(const leader& self, const std::set<server_id>& connected) {
   auto sleeps = [&](server_id id) { return self.peers.at(id).sleeps; };
-  for (auto& [id, peer] : self.peers)
-    if (connected.contains(id) && !peer.sleeps)
-      return false;
   return is_quorum_with_self(self, sleeps);
 }
 
-void hear_sleepers(leader& self, time_point now) {
-  for (auto& [id, peer] : self.peers)
-    if (peer.sleeps)
-      peer.progress.heard(now);
+bool is_idle(const leader& self) {
+  auto last = self.state.log.last_index();
+  for (auto& [id, x] : self.peers)
+    if (x.sleeps && x.progress.match_index() != last)
+      return false;
+  return applicable_index(self.state) == last && !self.reads.is_waiting()
+         && !self.reads.is_underway();
 }
 
-void end_sleep(leader& self) {
-  self.drowsy_since = {};
-  for (auto& [id, peer] : self.peers)
-    peer.sleeps = false;
+void end_sleep(peer_record& peer, time_point heard) {
+  if (std::exchange(peer.sleeps, false))
+    peer.progress.heard(heard);
+  peer.is_silent = false;
 }
 
 heartbeat_result end_sleep(follower& self, time_point heard, timespan timeout) {
   self.sleeps = false;
   self.leader_heard = std::max(self.leader_heard, heard);
   self.election_deadline = self.leader_heard + timeout;
-  return {self.state.me, self.state.term, self.leader_tenure, round_t{}};
+  return {.from = self.state.me,
+          .term = self.state.term,
+          .tenure = self.leader_tenure,
+          .round = {},
+          .drains = self.drains};
 }
 
 timespan timeout_in_turn(const follower& self, const settings& cfg) {

@@ -3,34 +3,33 @@
 #include "caf/raft/core/follower.hpp"
 #include "caf/raft/core/leader.hpp"
 
-// An idle group sleeps: it has no timer and sends no message, and the pulses between
-// its nodes stand in for heartbeats and their answers (docs/roles.md).
+// On nodes with several groups, the pulses between the nodes stand in for heartbeats
+// and their answers (docs/roles.md).
 //
-// An idle leader becomes drowsy: its heartbeats let the followers fall asleep. It
-// falls asleep itself when all that it is connected to have answered that they are.
-// A member that wakes tells the other side, the leader with a heartbeat and a
-// follower with an answer to none.
+// The heartbeats of such a leader let the followers sleep: they keep no election
+// timer, also while they get entries. When all have answered that they do, the leader
+// needs hardly any heartbeats, and while it has nothing to do, no timer either. A
+// leader wakes its followers before it resigns, and a follower that wakes tells its
+// leader.
 //
 // Sleep only decides when members campaign and step down. No read, lease or commit
 // relies on it, so a wrong pulse costs time, but never safety.
 
 namespace caf::raft::core {
 
-/// Returns whether a leader has nothing to do: all connected members have its whole
-/// log, which is committed, and no read, change of the members or transfer is under
-/// way or to be expected.
-bool is_idle(const leader& self, const std::set<server_id>& connected,
-             const settings& cfg);
+/// Returns whether a leader can do without regular heartbeats: all members that they
+/// would reach sleep, and are a quorum with it, and no change of the members or
+/// transfer is under way or to be expected.
+bool pulses_suffice(const leader& self, const std::set<server_id>& connected,
+                    const settings& cfg);
 
-/// Returns whether all connected members are asleep, and are a quorum with the
-/// leader. The others would get no heartbeat anyway.
-bool followers_sleep(const leader& self, const std::set<server_id>& connected);
+/// Returns whether a leader has nothing to do: its log is committed, all followers
+/// that sleep have it, and no read is open.
+bool is_idle(const leader& self);
 
-/// Counts the members that are asleep as heard.
-void hear_sleepers(leader& self, time_point now);
-
-/// Ends the drowsiness of a leader: its next heartbeats wake the followers.
-void end_sleep(leader& self);
+/// Notes that pulses no longer speak for a follower.
+/// @param heard When they last did.
+void end_sleep(peer_record& peer, time_point heard);
 
 /// Wakes a follower.
 /// @param heard When pulses last spoke for its leader.

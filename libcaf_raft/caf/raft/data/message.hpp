@@ -108,7 +108,7 @@ struct heartbeat {
   bool unheard = false;
   /// The priority for the answer. Not sent: the follower's server sets it.
   uint8_t own_priority = 0;
-  /// The group is idle, and the follower may fall asleep (core/sleep.hpp).
+  /// Pulses speak for the leader, so the follower may sleep (core/sleep.hpp).
   bool sleeps = false;
 
   bool operator==(const heartbeat&) const = default;
@@ -126,6 +126,8 @@ struct heartbeat_result {
   uint8_t priority = 0;
   /// The follower is asleep. Otherwise it needs heartbeats.
   bool sleeps = false;
+  /// Its node takes no leadership (`node::drain`).
+  bool drains = false;
 
   bool operator==(const heartbeat_result&) const = default;
 };
@@ -419,6 +421,8 @@ struct machine_types {
 struct pulse {
   /// The pulses of the receiver arrive at the sender.
   bool hears = false;
+  /// How many groups the sender leads.
+  uint64_t leads = 0;
 
   bool operator==(const pulse&) const = default;
 };

@@ -280,7 +280,7 @@ using role_actor = receiver_of<
   // from the server
   append_commands, await_commit, read_index, request_transfer, request_change,
   commit_known, member_seen, report_role, disk_space, peer_changed, new_peers,
-  pulse_changed, snapshot_stored, chunk_received, end_role,
+  pulse_changed, node_pulses, snapshot_stored, chunk_received, end_role,
   // from the log (or an earlier role), its reader, the snapshotter and itself
   log_stored, log_read, chunk_read, role_wake>;
 
@@ -317,7 +317,7 @@ using server_actor = receiver_of<
   subscribe_applied, submit_batch,
   // from the node and the connections
   formed, not_formed, received, peer_changed, new_peers, member_seen,
-  pulse_changed, connections_reported,
+  pulse_changed, node_pulses, connections_reported,
   // from the log and its reader
   recovered, term_stored, disk_space, log_read,
   // from the snapshotter
@@ -445,11 +445,25 @@ struct configuration_known {
   placed_configuration committed;
 };
 
+/// From the role of a leader, whenever the content changes.
+struct leadership_known {
+  role_actor leader;
+  /// Empty if the leadership has ended.
+  std::optional<core::succession> next{};
+};
+
+/// Begins or ends `node::drain`.
+struct drain_node {
+  bool on = false;
+  /// Called once when the node leads no group, unless another request comes first.
+  std::function<void()> done{};
+};
+
 using node_actor
   = receiver_of<hello_received, node_message_received, incoming_closed,
                 peer_link_changed, add_group, remove_group, configuration_known,
                 report_connections, cluster_bootstrapped, listening, pulse_due,
-                wake, stop>;
+                leadership_known, drain_node, wake, stop>;
 
 /// To the acceptor: accepts connections for a node at this address instead of
 /// the previous one.

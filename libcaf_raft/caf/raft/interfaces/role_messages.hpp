@@ -77,6 +77,12 @@ struct snapshot_stored {
   snapshot_head_ptr head;
 };
 
+/// This node sends pulses. It says so again when it begins or ceases to drain, and
+/// when its date was set.
+struct node_pulses {
+  bool drains = false;
+};
+
 /// Ends the tenure. The role answers with `role_ended`. For a role that has
 /// already ended, this is the last message.
 struct end_role {};

@@ -188,6 +188,7 @@ node_runtime_settings runtime_settings_of(const node_settings& cfg,
   result.node.is_listening = false;
   result.node.expected_cluster = cfg.cluster;
   result.node.seed = seed;
+  result.node.balance_rate = cfg.balance_rate;
   result.node.say = say;
   result.node.place = placement::io_thread;
   result.blocking_place = placement::detached;
@@ -459,6 +460,16 @@ result_of<group_actor> node::spawn_group(const machine_factory& make,
   impl_->groups.emplace(group, result);
   stored.insert(group);
   return group_actor{result};
+}
+
+bool node::drain(bool on, timespan limit) {
+  if (!impl_->parts)
+    return true;
+  auto done = std::make_shared<countdown>(1);
+  post_from_outside(impl_->parts->actors().node,
+                    drain_node{on, [done] { done->report(); }});
+  return on && detail::may_wait(impl_->sys, "node::drain", detail::all_groups)
+         && done->wait_for(std::min(limit, longest_wait));
 }
 
 bool node::stop(timespan limit) {

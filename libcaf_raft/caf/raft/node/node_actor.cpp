@@ -1,7 +1,7 @@
 #include "caf/raft/node/node_actor.hpp"
 
 #include "caf/raft/core/membership.hpp"
-#include "caf/raft/wire/codec.hpp"
+#include "caf/raft/wire/frame.hpp"
 
 #include <fmt/format.h>
 
@@ -273,10 +273,10 @@ void node_state::on(const raft::add_group& msg) {
   for (auto& [id, x] : told_pulses_)
     post(self_, msg.server, x);
   // For a single group, pulses would cost as much as its heartbeats.
-  if (told_pulses_.empty() && routes_->servers.size() > 1) {
-    tell_servers(told_pulses_[env_.id] = {env_.id});
-    post_self(self_, pulse_due{});
-  }
+  if (sends_pulses_)
+    post(self_, msg.server, node_pulses{drain_.on});
+  else if (routes_->servers.size() > 1)
+    announce_pulses();
 }
 
 void node_state::on(const remove_group& msg) {
@@ -375,26 +375,6 @@ void node_state::tell_links() {
       tell_servers(peer_changed{
         .id = id, .connected = true, .release = peers_.release_of(id)});
   connected_ = std::move(connected);
-}
-
-// -- pulses, which let groups sleep (core/sleep.hpp) --------------------------
-
-void node_state::on(pulse_due) {
-  for (auto& x : pulses_.tick(now(self_)))
-    tell_servers(told_pulses_[x.id] = x);
-  for (auto& [id, peer] : peers_.table())
-    if (peers_.release_of(id) >= first_release_with_pulses)
-      post(self_, peer,
-           send_frame{wire::encode(pulse{pulses_.hears(id)}), lane::urgent});
-  wake_at(self_, now(self_) + pulses_.interval(), pulse_due{});
-}
-
-void node_state::on_pulse(const node_message_received& msg) {
-  if (told_pulses_.empty() || msg.cluster != env_.cluster || !msg.connection)
-    return;
-  if (auto x = pulses_.on_pulse(msg.from.id, msg.connection,
-                                std::get<pulse>(msg.body), now(self_)))
-    tell_servers(told_pulses_[x->id] = *x);
 }
 
 // -- identity -----------------------------------------------------------------

@@ -100,6 +100,8 @@ struct node_setup {
   uint64_t seed = 0;
   /// Where the peer actors run.
   placement place = placement::io_thread;
+  /// As in `node_settings`.
+  unsigned balance_rate = 0;
 };
 
 /// One per node: keeps its identity and its peers, decides which connections to
@@ -124,6 +126,8 @@ public:
   void on(const cluster_bootstrapped& msg);
   void on(listening);
   void on(pulse_due);
+  void on(const leadership_known& msg);
+  void on(const drain_node& msg);
   void on(wake msg);
 
 private:
@@ -139,13 +143,18 @@ private:
   void keep_peers();
   void tell_peers();
   void tell_links();
-  void on_pulse(const node_message_received& msg);
 
   template <class T>
   void tell_servers(const T& msg) {
     for (auto& [group, server] : routes_->servers)
       post(self_, server, msg);
   }
+
+  // -- pulses and balance (node_pulses.cpp) -----------------------------------
+
+  void announce_pulses();
+  void on_pulse(const node_message_received& msg);
+  void give_away_leaderships(time_point time);
 
   // -- bootstrap (node_bootstrap.cpp) -----------------------------------------
 
@@ -233,9 +242,16 @@ private:
   /// The connected peers, as last reported to the servers.
   std::set<server_id> connected_;
   pulse_watch pulses_;
-  /// The newest change for each node, for groups that start later. Empty until
-  /// the second group starts.
+  /// The newest change for each node, for groups that start later.
   std::map<server_id, pulse_changed> told_pulses_;
+  /// Set when the second group starts, or a drain.
+  bool sends_pulses_ = false;
+  /// The date at which the steady clock was zero. It changes if the date is set.
+  wall_time clock_origin_{};
+  /// The groups that this node leads, by their roles.
+  std::map<role_actor, core::succession> led_;
+  time_point next_balance_{};
+  drain_node drain_;
   std::string told_waiting_for_;
   /// Set while this node is an initial member without a cluster.
   std::optional<cluster_bootstrap> bootstrap_;

@@ -49,6 +49,7 @@ void add_options(actor_system_config& cfg, node_settings& to) {
     .add(to.reserve_bytes, "reserve-bytes", "disk space reserved ahead of need")
     .add(to.repair, "repair", "get damaged data from the other members")
     .add(to.journal_bytes, "journal-bytes", "the size of the journal")
+    .add(to.balance_rate, "balance-rate", "leaderships given away in a second")
     .add(to.map_bytes, "map-bytes", "the largest size of the log")
     .add(to.group_threads, "group-threads", "threads for the groups")
     .add(to.machine_threads, "machine-threads", "threads for state machines")

@@ -98,6 +98,8 @@ public:
 
   void on(const request_vote& msg) {
     auto time = now();
+    // The sender may know better than pulses that the leader has gone.
+    wake_up(time, follower_.timeout);
     core::on_candidacy(follower_, msg, time);
     // A member that has voted waits for the outcome of the election (§3.4).
     if (vote(msg, core::leader_is_alive(follower_, time, cfg(), msg.from.id)))
@@ -111,29 +113,28 @@ public:
 
   void on(role_wake) {
     has_timer_ = false;
-    if (core::election_due(follower_, now()))
+    // A member that drains lets all others try first.
+    auto delay = follower_.drains ? 2 * follower_.timeout : timespan{};
+    if (core::election_due(follower_, now() - delay))
       campaign();
   }
 
   void on(end_role msg) {
+    wake_up(now(), follower_.timeout);
     follower_.state.election_due = follower_.election_deadline;
     role::on(msg);
   }
 
   // -- sleep ------------------------------------------------------------------
 
-  /// A heartbeat says itself whether the sleep goes on.
-  template <class T>
-  void notice(const T&) {
-    if constexpr (core::one_of<T, append_entries, install_snapshot,
-                               request_vote, timeout_now, end_role>)
-      if (follower_.sleeps)
-        wake_up(now(), follower_.timeout);
+  void on(const pulse_changed& msg) {
+    if (msg.id == follower_.state.leader)
+      wake_up(msg.last, core::timeout_in_turn(follower_, cfg()));
   }
 
-  void on(const pulse_changed& msg) {
-    if (follower_.sleeps && msg.id == follower_.state.leader)
-      wake_up(msg.last, core::timeout_in_turn(follower_, cfg()));
+  void on(node_pulses msg) {
+    if (std::exchange(follower_.drains, msg.drains) != msg.drains)
+      wake_up(now(), follower_.timeout);
   }
 
   // -- after each message -----------------------------------------------------
@@ -178,7 +179,8 @@ private:
   }
 
   void wake_up(time_point heard, timespan timeout) {
-    send(follower_.state.leader, core::end_sleep(follower_, heard, timeout));
+    if (follower_.sleeps)
+      send(follower_.state.leader, core::end_sleep(follower_, heard, timeout));
   }
 
   /// One timer is pending unless the role sleeps. When it fires, the role checks

@@ -32,8 +32,10 @@ leader_state::leader_state(scheduled_actor* self, role_setup setup)
 
 /// A step may cause changes for later steps, never for earlier ones.
 void leader_state::turn_ends() {
-  if (is_asleep_ && !core::followers_sleep(leader_, setup_.connected))
-    stay_awake();
+  // Every message ends the sleep. The timer finds out whether there is work.
+  if (!std::exchange(falls_asleep_, false) && !std::exchange(has_timer_, true))
+    wake_at(self_, now() + cfg().heartbeat_interval,
+            role_wake{role_timer::heartbeat});
   if (changed_.commit)
     commit();
   if (changed_.members)
@@ -309,7 +311,8 @@ void leader_state::ask_for_reads() {
 }
 
 void leader_state::heartbeat_round() {
-  core::ask_all(leader_, now());
+  asked_all_at_ = now();
+  core::ask_all(leader_, asked_all_at_);
   for (auto& [id, peer] : leader_.peers)
     send_heartbeat(peer);
   tell(core::take_confirmed_reads(leader_));
@@ -405,13 +408,17 @@ void leader_state::on_heartbeat_due() {
   changed_.members = true;
   turn_ends();
   CAF_RAFT_ASSERT(!over());
-  if (falls_asleep())
-    return;
-  heartbeat_round();
+  tell_node();
+  auto is_quiet = !stops_ && !disk_is_full_
+                  && core::pulses_suffice(leader_, setup_.connected, cfg());
+  falls_asleep_ = is_quiet && core::is_idle(leader_);
+  // A busy group needs few rounds, to measure distances and find stalled followers.
+  if (!is_quiet
+      || (!falls_asleep_ && time - asked_all_at_ >= cfg().election_timeout))
+    heartbeat_round();
   changed_ = {.commit = true, .reads = true, .log = true};
   may_compact_ = true;
-  wake_at(self_, time + cfg().heartbeat_interval,
-          role_wake{role_timer::heartbeat});
+  has_timer_ = false;
 }
 
 // -- other events -------------------------------------------------------------
@@ -419,6 +426,8 @@ void leader_state::on_heartbeat_due() {
 /// Refuses all votes: a leader has voted for itself, and refuses pre-votes as
 /// long as it leads.
 void leader_state::on(const request_vote& msg) {
+  if (auto* peer = core::find_peer(leader_, msg.from.id))
+    core::end_sleep(*peer, now());
   auto answer = core::vote_answer(leader_.state, msg, false);
   answer.reason = vote_refusal::has_leader;
   send(msg.from.id, answer);
@@ -426,12 +435,13 @@ void leader_state::on(const request_vote& msg) {
 
 void leader_state::on(const peer_changed& msg) {
   auto* peer = core::find_peer(leader_, msg.id);
-  if (peer != nullptr)
+  if (peer != nullptr) {
+    core::end_sleep(*peer, now());
     core::on_peer_reset(*peer);
+  }
   setup_.connected.erase(msg.id);
   if (!msg.connected)
     return;
-  stay_awake();
   setup_.connected.insert(msg.id);
   left_behind_.erase(msg.id);
   if (msg.release < first_release_with_operations)
@@ -463,8 +473,9 @@ void leader_state::describe(status& result) const {
                  : x.state() == state_t::replicate ? "replicate"
                                                    : "snapshot";
     result.peers.push_back({id, x.match_index(), x.next_index(), stage,
-                            time - x.last_heard(), peer.timing.rtt.shortest(),
-                            peer.timing.usual, peer.offer.priority});
+                            peer.sleeps ? timespan{} : time - x.last_heard(),
+                            peer.timing.rtt.shortest(), peer.timing.usual,
+                            peer.offer.priority});
     if (peer.snapshot)
       result.symptoms.snapshots_sent.push_back(
         {id, peer.snapshot->stored_chunks(), peer.snapshot->head()->chunks()});
@@ -479,7 +490,10 @@ void leader_state::on(end_role) {
 }
 
 void leader_state::resign() {
-  stay_awake();
+  // Otherwise pulses would go on speaking for this leader.
+  if (std::exchange(leader_.has_pulses, false))
+    heartbeat_round();
+  post(self_, env_.node, leadership_known{actor_cast<role_actor>(self_)});
   // The next role may vote.
   if (setup_.lease)
     setup_.lease->until = time_point::min();

@@ -39,6 +39,7 @@ public:
   void on(const request_transfer& msg);
   void on(const disk_space& msg);
   void on(const pulse_changed& msg);
+  void on(node_pulses msg);
 
   void on(const timeout_now&) {
     // A leader need not campaign.
@@ -48,18 +49,6 @@ public:
   template <from_leader T>
   void on(const T&) {
     CAF_RAFT_ASSERT(!"another leader in the same term");
-  }
-
-  /// Every message wakes the group, except for those that are listed here. Their
-  /// handlers decide that.
-  template <class T>
-  void notice(const T&) {
-    if constexpr (!core::one_of<T, role_wake, heartbeat_result, report_role,
-                                disk_space, new_peers, peer_changed,
-                                pulse_changed>)
-      stay_awake();
-    else if (is_asleep_ && !std::same_as<T, pulse_changed>)
-      core::hear_sleepers(leader_, now());
   }
 
   void turn_ends();
@@ -141,8 +130,7 @@ private:
   void step_aside_if_needed();
   void give_way_to_priority();
   void step_down();
-  bool falls_asleep();
-  void stay_awake();
+  void tell_node();
 
   core::leader leader_;
   /// A tenure begins with its no-op, and with members that it has not looked at.
@@ -171,10 +159,17 @@ private:
   std::optional<time_point> batch_due_;
   bool notice_pending_ = false;
   bool disk_is_full_ = false;
-  /// There was something to do since the last heartbeats were due.
-  bool was_busy_ = true;
-  /// No timer for heartbeats is pending.
-  bool is_asleep_ = false;
+  /// Whether the timer for heartbeats is pending, or its first message.
+  bool has_timer_ = true;
+  /// This turn does not set that timer.
+  bool falls_asleep_ = false;
+  /// When heartbeats were last sent to all members.
+  time_point asked_all_at_{};
+  bool drains_ = false;
+  /// The node was told this; empty before the first heartbeats.
+  std::optional<core::succession> succession_;
+  /// After a transfer has failed, the node begins none before this time.
+  time_point next_succession_{};
   /// The member is stopping, and was asked to transfer leadership for that.
   bool stops_ = false;
   /// If the disk is full or stuck, do not try to transfer leadership again

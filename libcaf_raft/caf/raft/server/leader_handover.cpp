@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <string>
 
-// When a leader stops working: it hands over to another member (§3.10), or its
-// group sleeps (core/sleep.hpp).
+// When a leader hands over to another member (§3.10), and what it learns from its node.
 
 namespace caf::raft {
 
@@ -49,6 +48,7 @@ void leader_state::give_up_transfer_if_late() {
   if (!core::abandon_transfer(leader_, now()))
     return;
   setup_.say.warning("the transfer of leadership has timed out");
+  next_succession_ = now() + 5 * cfg().election_timeout;
   if (stops_)
     transfer_before_stop();
 }
@@ -56,8 +56,6 @@ void leader_state::give_up_transfer_if_late() {
 void leader_state::on(const disk_space& msg) {
   role::on(msg);
   disk_is_full_ = !msg.problem.empty();
-  if (disk_is_full_)
-    stay_awake();
   step_aside_if_needed();
 }
 
@@ -105,45 +103,30 @@ void leader_state::step_down() {
                   + to_string(*to));
 }
 
-// -- sleep --------------------------------------------------------------------
+// -- the node -----------------------------------------------------------------
 
-/// Called when heartbeats are due.
-/// @returns Whether none are needed any more.
-bool leader_state::falls_asleep() {
-  auto belongs = [this](server_id id) { return is_member(id); };
-  if (std::exchange(was_busy_, false) || !setup_.may_sleep || stops_
-      || disk_is_full_ || std::ranges::any_of(setup_.older, belongs)
-      || !core::is_idle(leader_, setup_.connected, cfg())) {
-    core::end_sleep(leader_);
-    return false;
-  }
-  if (!leader_.drowsy_since)
-    leader_.drowsy_since = leader_.round + 1;
-  is_asleep_ = core::followers_sleep(leader_, setup_.connected);
-  return is_asleep_;
+void leader_state::tell_node() {
+  auto next = core::succession_of(leader_, setup_.connected, setup_.transfer,
+                                  drains_, now(), cfg());
+  next.not_before = std::max(next.not_before, next_succession_);
+  if (std::exchange(succession_, next) != next)
+    post(self_, env_.node,
+         leadership_known{actor_cast<role_actor>(self_), next});
 }
 
-/// Wakes the followers at once: the tenure may end before the next heartbeats, and
-/// then pulses would go on speaking for it.
-void leader_state::stay_awake() {
-  was_busy_ = true;
-  if (!leader_.drowsy_since)
-    return;
-  if (std::exchange(is_asleep_, false)) {
-    core::hear_sleepers(leader_, now());
-    wake_at(self_, now() + cfg().heartbeat_interval,
-            role_wake{role_timer::heartbeat});
-  }
-  core::end_sleep(leader_);
-  heartbeat_round();
+void leader_state::on(node_pulses msg) {
+  leader_.has_pulses = true;
+  drains_ = msg.drains;
 }
 
+/// A follower whose node has fallen silent gets no heartbeats. Otherwise one dead
+/// node would wake all groups of the others.
 void leader_state::on(const pulse_changed& msg) {
-  if (msg.id == leader_.state.me.id)
-    setup_.may_sleep = true;
-  auto* peer = core::find_peer(leader_, msg.id);
-  if (peer != nullptr && std::exchange(peer->sleeps, false))
-    peer->progress.heard(msg.last);
+  if (auto* peer = core::find_peer(leader_, msg.id)) {
+    auto is_silent = peer->sleeps && msg.connection == 0;
+    core::end_sleep(*peer, msg.last);
+    peer->is_silent = is_silent;
+  }
 }
 
 } // namespace caf::raft

@@ -94,7 +94,7 @@ index_t leader_state::needed_by_followers() {
   auto time = now();
   auto limit = cfg().election_timeout;
   for (auto& [id, peer] : leader_.peers) {
-    auto is_there = time - peer.progress.last_heard() < limit;
+    auto is_there = core::was_heard(leader_, id, time, cfg());
     auto& sender = peer.snapshot;
     if (sender
         && (is_there

@@ -70,11 +70,6 @@ public:
     return connection <=> std::exchange(newest, std::max(newest, connection));
   }
 
-  /// Returns whether this member's own node sends pulses.
-  bool sends_pulses(server_id me) const {
-    return pulses_on_.contains(me);
-  }
-
   /// Returns whether pulses speak for another member: they arrive on the same
   /// connection as its messages, so none of these is lost unnoticed.
   bool has_pulses(const member_identity& x) const;

@@ -38,8 +38,6 @@ struct role_setup {
   std::set<server_id> older;
   /// The nodes to which there is a connection. Only a leader keeps it up to date.
   std::set<server_id> connected;
-  /// Whether this node sends pulses.
-  bool may_sleep = false;
   logger say;
   core::role_kind kind = core::role_kind::follower;
   /// A random number for the election timeout.
@@ -98,17 +96,12 @@ public:
   }
 
   /// Ignores answers to an earlier tenure, and news for another kind of role.
-  template <
-    core::one_of<vote_result, append_result, heartbeat_result, install_result,
-                 log_read, chunk_read, chunk_received, commit_known,
-                 await_commit, member_seen, peer_changed, pulse_changed>
-      T>
+  template <core::one_of<vote_result, append_result, heartbeat_result,
+                         install_result, log_read, chunk_read, chunk_received,
+                         commit_known, await_commit, member_seen, peer_changed,
+                         pulse_changed, node_pulses>
+              T>
   void on(const T&) const {
-    // nop
-  }
-
-  /// Is called before the handler of each message. Roles that sleep wake here.
-  void notice(const auto&) const {
     // nop
   }
 
@@ -258,7 +251,6 @@ public:
     if (over())
       return after_end(msg);
     auto& self = static_cast<Role&>(*this);
-    self.notice(msg);
     self.on(msg);
     if (!over())
       self.turn_ends();

@@ -44,7 +44,6 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
   setup.peers = others.peers();
   setup.older = others.older();
   setup.connected = others.connected();
-  setup.may_sleep = others.sends_pulses(env_->me.id);
   setup.say = env_->say;
   setup.kind = kind_;
   setup.draw = draw;

@@ -237,9 +237,7 @@ void server_state::dispatch(message& msg) {
       from_leader(x);
     },
     [&](heartbeat_result& x) {
-      // `hand_over` tries again only when a message arrives.
-      x.sleeps = x.sleeps && others_.has_pulses(x.from)
-                 && version_.problem.empty();
+      x.sleeps = x.sleeps && others_.has_pulses(x.from);
       roles_.tell(x);
     },
     [&](install_snapshot& x) { from_leader(x); },
@@ -382,6 +380,12 @@ void server_state::on(const new_peers& msg) {
 void server_state::on(const pulse_changed& msg) {
   others_.changed(msg);
   roles_.leader().wake(msg.id, msg.last);
+  roles_.tell(msg);
+}
+
+void server_state::on(node_pulses msg) {
+  pulses_ = msg;
+  look_at_clock_ = now_;
   roles_.tell(msg);
 }
 

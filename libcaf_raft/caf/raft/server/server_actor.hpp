@@ -69,6 +69,7 @@ public:
   void on(const peer_changed& msg);
   void on(const new_peers& msg);
   void on(const pulse_changed& msg);
+  void on(node_pulses msg);
   void on(const member_seen& msg);
   void on(connections_reported& msg);
   void on(recovered& msg);
@@ -282,6 +283,8 @@ private:
   time_point wake_at_ = time_point::max();
   uint64_t wake_generation_ = 0;
   std::optional<shutdown> shutdown_;
+  /// Empty if the node sends no pulses.
+  std::optional<node_pulses> pulses_;
 
   // -- known before the first role --------------------------------------------
 

@@ -26,9 +26,10 @@ void server_state::propose_if_needed() {
       || !own_.may_begin(now_, applied_index_))
     return;
   if (auto wall = wall_now(env_.cfg); *next_due_ > wall) {
-    // The wall clock may be set meanwhile.
-    look_at_clock_
-      = now_ + std::min(*next_due_ - wall, env_.cfg.election_timeout / 2);
+    // The wall clock may be set meanwhile. A node that sends pulses reports that.
+    timespan pause = pulses_ ? std::chrono::minutes(1)
+                             : env_.cfg.election_timeout / 2;
+    look_at_clock_ = now_ + std::min(*next_due_ - wall, pause);
   } else {
     own_.is_open = true;
     post(self_, applier_, collect_due{wall, env_.cfg.max_command_bytes});
@@ -51,6 +52,8 @@ void server_state::propose_own(std::vector<bytes> operations) {
 time_point server_state::next_proposal_at() const {
   auto result = std::max(own_.pause_end,
                          next_due_ ? look_at_clock_ : time_point{});
+  if (!version_.problem.empty())
+    result = next_handover_;
   return result > now_ && may_propose() ? result : time_point::max();
 }
 

@@ -66,10 +66,12 @@ uint8_t server_state::offered_priority(index_t commit) {
 }
 
 /// A member that has a priority and cannot offer it yet stays awake, since it offers
-/// that in the answers to heartbeats.
+/// that in the answers to heartbeats. So does one whose disk is full, which keeps
+/// leaderships away from it (`core::succession_of`).
 bool server_state::may_sleep(const heartbeat& msg) const {
   return msg.sleeps && others_.has_pulses(msg.from)
-         && msg.own_priority == env_.cfg.priority;
+         && msg.own_priority == env_.cfg.priority
+         && disk_space_.problem.empty();
 }
 
 void server_state::start_role(next_tenure next) {
@@ -81,6 +83,8 @@ void server_state::start_role(next_tenure next) {
   // two roles.
   tell_role_of_snapshot();
   roles_.tell(disk_space_);
+  if (pulses_)
+    roles_.tell(*pulses_);
   for (auto& [id, unused] : questions_)
     roles_.tell(report_role{id});
   if (!env_.address.empty())

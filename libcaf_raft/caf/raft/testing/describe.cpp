@@ -69,7 +69,8 @@ std::string details(const heartbeat& x) {
 }
 
 std::string details(const heartbeat_result& x) {
-  return fmt::format(" round={}{}", x.round.value, x.sleeps ? " sleeps" : "");
+  return fmt::format(" round={}{}{}", x.round.value, x.sleeps ? " sleeps" : "",
+                     x.drains ? " drains" : "");
 }
 
 std::string details(const commit_notice& x) {

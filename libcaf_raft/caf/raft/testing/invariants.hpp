@@ -56,8 +56,8 @@ namespace caf::raft::testing {
 ///   earlier than that of the commands before it;
 /// - a query does not change the state of an application's state machine;
 /// - the status of a member keeps its promises, and its counters never decrease;
-/// - a leader lets a member sleep only if all entries that it has sent there are
-///   acknowledged and committed, and wakes it before it gives up its leadership;
+/// - a leader wakes the members that it has let sleep before it gives up its leadership;
+/// - a leader does not hand over to a member of which it must know that it drains;
 /// - the work of two leaders (`while_leading`) does not overlap;
 /// - subscribers (`subscribe_applied`) get every applied command, in order and
 ///   once, and miss only commands that are gone from the log.
@@ -117,6 +117,9 @@ public:
 
   /// Checks who sleeps, by the order of the messages on one connection.
   void check_sleep(uint64_t connection, server_id to, const envelope& msg);
+
+  /// Checks to whom leaders hand over, in the same way.
+  void check_drain(uint64_t connection, server_id to, const envelope& msg);
 
   /// The state machine of a member is about to apply a command.
   void on_applied(group_id id, server_id member, index_t index,
@@ -299,15 +302,24 @@ private:
     size_t committed = 0;
   };
 
-  /// The messages of a leader on one connection.
+  /// The messages of a member on one connection.
   struct connection_view {
-    /// The newest entry, by the term of its message.
-    entry_id sent;
+    /// Its last heartbeat lets the receiver sleep.
     bool sleeps = false;
+    /// The term of its last answer to a heartbeat, if that says `drains`.
+    term_t drains_in;
+  };
+
+  /// The newest entry that a follower has acknowledged, by the term of the message.
+  struct acknowledgement {
+    entry_id newest;
+    /// It said `drains` before each such message, and nothing else since.
+    bool drains = false;
   };
 
   struct group_view {
     std::map<uint64_t, connection_view> connections;
+    std::map<server_id, acknowledgement> acknowledged_by;
     std::map<term_t, server_id> leaders;
     std::map<entry_id, fingerprint> entries;
     std::map<index_t, committed> log;

@@ -159,6 +159,7 @@ void sim_cluster::start(server_id id) {
   cfg.make_machine_of = cfg_.make_machine_of;
   cfg.seed = rng_();
   cfg.log = cfg_.log;
+  cfg.balance_rate = cfg_.balance_rate;
   cfg.application = cfg_.application;
   if (auto mode = x.own_tls.value_or(cfg_.tls); mode != tls_mode::off) {
     if (!certificates_)
@@ -337,6 +338,10 @@ void sim_cluster::stop(server_id at, group_id group, timespan time_left,
   members_.at(at).stopped.insert(group);
   stopping_[{at, group}] = std::move(f);
   process(at).stop(group, time_left);
+}
+
+void sim_cluster::drain(server_id id, bool on, action then) {
+  process(id).drain(on, std::move(then));
 }
 
 size_t sim_cluster::open_requests() const {

@@ -133,6 +133,8 @@ struct cluster_settings {
   std::function<void(server_id, sim_release, settings&)> change_settings{};
   /// Those of `groups` that have members of their own. The others run on all nodes.
   std::map<group_id, group_nodes> nodes_of{};
+  /// As in `node_settings`.
+  unsigned balance_rate = node_settings{}.balance_rate;
 };
 
 /// A cluster of real members, each in its own actor system, on a simulated
@@ -229,6 +231,10 @@ public:
   /// Whether `shut_down` was called since its last start, or `stop` for one of
   /// its groups.
   bool is_shutting_down(server_id id) const;
+
+  /// As `node::drain`, until the member is started again.
+  /// @param then Called when it leads no group; may be null.
+  void drain(server_id id, bool on, action then = {});
 
   /// Stops a member from running until `resume`. Messages to it wait.
   void pause(server_id id);

@@ -16,6 +16,7 @@ void sim_cluster::on_sent(uint64_t number, uint64_t connection, server_id to,
   mix(core::term_of(msg.body).value);
   rules_.on_sent(to, msg);
   rules_.check_sleep(connection, to, msg);
+  rules_.check_drain(connection, to, msg);
   // If the network repeats messages, a refusal may arrive twice, and what was
   // sent in between is sent again. Scenarios hold messages back until they
   // count as lost.

@@ -275,6 +275,7 @@ sim_process::sim_process(sim_network& net, sim_disk& disk,
   parts.node.address = cfg.addresses[cfg.member.value - 1];
   parts.node.join = cfg.join;
   parts.node.seed = cfg.seed;
+  parts.node.balance_rate = cfg.balance_rate;
   parts.node.bootstrap_wait = usual_bootstrap_wait;
   parts.node.net = transport_;
   parts.node.place = placement::scheduled;
@@ -366,6 +367,10 @@ void sim_process::change(group_id of, request_id id, raft::change requested,
 
 void sim_process::stop(group_id of, timespan time_left) {
   post_from_outside(group(of), stop_group{time_left, clients_[of]});
+}
+
+void sim_process::drain(bool on, std::function<void()> done) {
+  post_from_outside(runtime_->actors().node, drain_node{on, std::move(done)});
 }
 
 void sim_process::stop_node() {

@@ -110,6 +110,7 @@ struct process_settings {
   /// Whether the listener gets the states of the state machine.
   bool shows_states = false;
   sim_release release = sim_release::current;
+  unsigned balance_rate = 0;
 };
 
 /// The process of a member between a start and its end: all its real actors in
@@ -157,6 +158,8 @@ public:
               bool wait_for_voters, timespan time_left);
 
   void stop(group_id of, timespan time_left);
+
+  void drain(bool on, std::function<void()> done);
 
   /// Stops everything but the groups, which come first. The snapshotter is busy
   /// until `run_out`, as with a large snapshot.

@@ -434,6 +434,8 @@ frame_ptr encode(group_id group, const message& msg) {
         root.setByLease(x.by_lease);
       if constexpr (requires { x.sleeps; })
         root.setSleeps(x.sleeps);
+      if constexpr (requires { x.drains; })
+        root.setDrains(x.drains);
       copy_fields(to, x);
       if constexpr (requires { write(to, x); })
         write(to, x);
@@ -455,6 +457,8 @@ result_of<envelope> decode_group(member_identity sender, bytes_view body,
         x.by_lease = root.getByLease();
       if constexpr (requires { x.sleeps; })
         x.sleeps = root.getSleeps();
+      if constexpr (requires { x.drains; })
+        x.drains = root.getDrains();
       copy_fields(from, x);
       if constexpr (requires { read(from, x); })
         read(from, x);

@@ -172,10 +172,11 @@ void read(schema::MachineTypes::Reader from, machine_types& msg) {
 
 void write(schema::Pulse::Builder to, const pulse& msg) {
   to.setHears(msg.hears);
+  to.setLeads(msg.leads);
 }
 
 void read(schema::Pulse::Reader from, pulse& msg) {
-  msg.hears = from.getHears();
+  msg = {from.getHears(), from.getLeads()};
 }
 
 /// Returns the most words that the body of a frame takes.
