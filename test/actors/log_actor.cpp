@@ -86,8 +86,8 @@ public:
     return full || broken || ahead_ >= wanted;
   }
 
-  std::unique_ptr<storage::log_reader> reader() override {
-    return nullptr;
+  result_of<entries> read(group_id, index_t, index_t, size_t) const override {
+    return entries{};
   }
 
   /// Called during each commit.

@@ -170,10 +170,10 @@ TEST_CASE("a log is recovered with its terms and its newest entries") {
     == std::vector<entry_id>{{term_t{1}, index_t{1}}, {term_t{4}, index_t{3}}});
   REQUIRE(found->recent.size() == 2);
   CHECK(found->recent.front().index() == index_t{2});
-  auto read = store->reader()->read(one, index_t{1}, index_t{9}, 1);
+  auto read = store->read(one, index_t{1}, index_t{9}, 1);
   REQUIRE(read);
   CHECK(read->size() == 1);
-  CHECK(!store->reader()->read(one, index_t{4}, index_t{9}, 1));
+  CHECK(!store->read(one, index_t{4}, index_t{9}, 1));
 }
 
 TEST_CASE(
@@ -207,10 +207,10 @@ TEST_CASE("the new base of a log may be an entry that the log lacks") {
   CHECK(found->base_configuration_index == index_t{1});
   CHECK(found->term_starts == std::vector<entry_id>{{term_t{2}, index_t{3}}});
   CHECK(found->recent.size() == 1);
-  auto read = store->reader()->read(one, index_t{2}, index_t{4}, 1000);
+  auto read = store->read(one, index_t{2}, index_t{4}, 1000);
   REQUIRE(!read);
   CHECK(read.error().code == errc::compacted);
-  CHECK(store->reader()->read(one, index_t{3}, index_t{4}, 1000));
+  CHECK(store->read(one, index_t{3}, index_t{4}, 1000));
   commit(*store, begin_after(one, 3, 2));
   CHECK(disk.durable_index(one) == index_t{3});
   CHECK(disk.find(one)->log.empty());
@@ -284,8 +284,8 @@ TEST_CASE("damaged entries are reported, not returned") {
   disk.put(one, {}, {command(1, 1), command(2, 1)});
   auto store = disk.open();
   disk.damage(one, index_t{2});
-  CHECK(store->reader()->read(one, index_t{1}, index_t{2}, 1000));
-  CHECK(!store->reader()->read(one, index_t{1}, index_t{3}, 1000));
+  CHECK(store->read(one, index_t{1}, index_t{2}, 1000));
+  CHECK(!store->read(one, index_t{1}, index_t{3}, 1000));
   CHECK(!store->recover(one, 1000));
 }
 

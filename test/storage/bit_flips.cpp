@@ -94,12 +94,11 @@ struct sample {
   }
 
   static bool readers_agree(log_store& store, const contents& expected) {
-    auto reader = store.reader();
     for (auto& [id, log] : expected.groups) {
       if (log.xs.empty())
         continue;
       auto first = log.base.id.index + 1;
-      auto xs = reader->read(id, first, log.last() + 1, all);
+      auto xs = store.read(id, first, log.last() + 1, all);
       if (!xs || !same(*xs, log.xs))
         return false;
     }

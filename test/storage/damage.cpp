@@ -63,7 +63,7 @@ struct damaged_log {
 
   errc reading(uint64_t first, uint64_t last) const {
     auto store = open_store(settings);
-    auto xs = store->reader()->read(group, index_t{first}, index_t{last}, all);
+    auto xs = store->read(group, index_t{first}, index_t{last}, all);
     return xs ? errc::none : xs.error().code;
   }
 };

@@ -89,7 +89,7 @@ private:
   std::set<int> told_;
 };
 
-void check_refuses_everything(log_store& store, log_reader& reader) {
+void check_refuses_everything(log_store& store) {
   auto refused = [](const auto& x) {
     return !x && x.error().code == errc::storage_failed;
   };
@@ -99,7 +99,7 @@ void check_refuses_everything(log_store& store, log_reader& reader) {
   CHECK(refused(store.sync()));
   CHECK(refused(store.recover(group, all)));
   CHECK(refused(store.bootstrap(cluster_id{9}, voters({1}))));
-  CHECK(refused(reader.read(group, index_t{1}, index_t{2}, all)));
+  CHECK(refused(store.read(group, index_t{1}, index_t{2}, all)));
   CHECK(store.reclaim_space());
 }
 
@@ -112,7 +112,6 @@ TEST_CASE("a failed store refuses everything until it is opened again") {
   auto settings = settings_for(dir.path());
   {
     auto store = open_store(settings);
-    auto reader = store->reader();
     put(*store, appending(make_entries(1, 1, 5)));
     REQUIRE(store->sync());
     put(*store, appending(make_entries(6, 1, 5)));
@@ -158,7 +157,7 @@ TEST_CASE("a failed store refuses everything until it is opened again") {
       failed(commit(*store, next));
     }
     io.heal();
-    check_refuses_everything(*store, *reader);
+    check_refuses_everything(*store);
     CHECK(store->durable_commits() == 1);
   }
   // Durable entries are there. The last batch is there as a whole or not at

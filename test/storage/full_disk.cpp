@@ -129,7 +129,6 @@ TEST_CASE(
       // The worst size needs the most space.
       f.settings.reserve_bytes = (record_size == 4088 ? 32 : 6) * MiB;
       auto store = open_store(f.settings);
-      auto reader = store->reader();
       reclaim_space(*store);
       f.disk.is_full = true;
       uint64_t index = 1;
@@ -143,7 +142,7 @@ TEST_CASE(
           xs.push_back(of_size(record_size, index++));
         put(*store, appending(std::move(xs)));
         if (i % 16 == 0)
-          CHECK(reader->read(group, index_t{1}, index_t{index}, 1000));
+          CHECK(store->read(group, index_t{1}, index_t{index}, 1000));
       }
       CHECK(recovered(*store).last_index == index_t{index - 1});
     }
@@ -194,7 +193,7 @@ TEST_CASE_FIXTURE(fixture,
   CHECK(store->reclaim_space());
   REQUIRE(store->sync());
   CHECK(recovered(*store).last_index == index_t{index - 1});
-  CHECK(store->reader()->read(group, index_t{1}, index_t{2}, 1));
+  CHECK(store->read(group, index_t{1}, index_t{2}, 1));
   SUBCASE("when there is free space again") {
     disk.is_full = false;
     put(*store, next());

@@ -174,7 +174,6 @@ TEST_CASE_FIXTURE(fixture, "a large batch is not written twice") {
 
 TEST_CASE_FIXTURE(fixture, "a new base goes to LMDB with all earlier writes") {
   write(20);
-  auto reader = store->reader();
   io.forget();
   log_write write;
   write.group = group;
@@ -191,8 +190,8 @@ TEST_CASE_FIXTURE(fixture, "a new base goes to LMDB with all earlier writes") {
   CHECK(io.flushes >= 2);
   auto base = write.base->id.index;
   for (index_t i{1}; i <= base; ++i)
-    CHECK(reader->read(group, i, i + 1, all).error().code == errc::compacted);
-  CHECK(reader->read(group, base + 1, index_t{99}, all));
+    CHECK(store->read(group, i, i + 1, all).error().code == errc::compacted);
+  CHECK(store->read(group, base + 1, index_t{99}, all));
   reopen();
   CHECK(recovered(*store).base == write.base->id);
   CHECK(recovered(*store).last_index == write.append.back().index());
@@ -285,9 +284,8 @@ TEST_CASE_FIXTURE(fixture, "a directory is not opened without its journal") {
 
 TEST_CASE_FIXTURE(fixture, "readers see entries that are only in the journal") {
   put(*store, appending(make_entries(1, 1, 10)));
-  auto reader = store->reader();
   auto read = [&](uint64_t first, uint64_t last, size_t most = all) {
-    return reader->read(group, index_t{first}, index_t{last}, most);
+    return store->read(group, index_t{first}, index_t{last}, most);
   };
   auto is = [](const result_of<entries>& x, const entries& wanted) {
     return x && same(*x, wanted);
@@ -345,7 +343,6 @@ TEST_CASE_FIXTURE(fixture,
 TEST_CASE_FIXTURE(fixture,
                   "a failed write to the journal makes the store fail") {
   write(10);
-  auto reader = store->reader();
   io.fail_with = EIO;
   auto result = commit(*store, appending(make_entries(next, 1, 3)));
   REQUIRE_FALSE(result);
@@ -355,8 +352,8 @@ TEST_CASE_FIXTURE(fixture,
   CHECK_FALSE(store->recover(group, all));
   CHECK_FALSE(store->bootstrap(cluster_id{3}, voters({1})));
   CHECK(store->reclaim_space());
-  CHECK_FALSE(reader->read(group, index_t{1}, index_t{2}, all));
-  CHECK_FALSE(reader->read(group, index_t{10}, index_t{11}, all));
+  CHECK_FALSE(store->read(group, index_t{1}, index_t{2}, all));
+  CHECK_FALSE(store->read(group, index_t{10}, index_t{11}, all));
   reopen();
   CHECK(is_whole());
 }

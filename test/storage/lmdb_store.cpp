@@ -181,7 +181,7 @@ TEST_CASE("a truncated file is refused") {
   uint64_t used = 0;
   {
     auto env = open_as_tool(dir, 0);
-    used = (env.info().last_page + 1) * env.info().page_size;
+    used = env.used();
   }
   fs::resize_file(data_path(dir), used);
   open_store(settings);

@@ -151,7 +151,7 @@ TEST_CASE("configurations are recovered with their index") {
   REQUIRE(log.recent.size() == 5);
   CHECK(*log.recent[2].configuration() == *voters({1, 2}));
   CHECK(log.recent[3].configuration() == nullptr);
-  auto read = store->reader()->read(group, index_t{5}, index_t{6}, 1);
+  auto read = store->read(group, index_t{5}, index_t{6}, 1);
   REQUIRE(read);
   CHECK(*read->front().configuration() == *voters({1, 2, 3}));
 }
@@ -193,12 +193,11 @@ TEST_CASE(
 TEST_CASE("a reader returns those of the requested entries that exist") {
   temp_dir dir;
   auto store = open_store(settings_for(dir.path()));
-  auto reader = store->reader();
   auto xs = make_entries(1, 1, 100);
   put(*store, appending(xs));
   auto size = xs.front().record().size();
   auto read = [&](uint64_t first, uint64_t last, size_t max_bytes = all) {
-    auto result = reader->read(group, index_t{first}, index_t{last}, max_bytes);
+    auto result = store->read(group, index_t{first}, index_t{last}, max_bytes);
     REQUIRE(result);
     return *result;
   };
@@ -218,9 +217,8 @@ TEST_CASE("a reader returns those of the requested entries that exist") {
 TEST_CASE("a read of entries that do not exist is an error") {
   temp_dir dir;
   auto store = open_store(settings_for(dir.path()));
-  auto reader = store->reader();
   auto code = [&](uint64_t first, uint64_t last, group_id from = group) {
-    auto result = reader->read(from, index_t{first}, index_t{last}, all);
+    auto result = store->read(from, index_t{first}, index_t{last}, all);
     REQUIRE_FALSE(result);
     return result.error().code;
   };
@@ -232,20 +230,19 @@ TEST_CASE("a read of entries that do not exist is an error") {
   CHECK(code(0, 2) == errc::compacted);
   CHECK(code(2, 2) == errc::invalid_argument);
   CHECK(code(1, 2, group_id{9}) == errc::compacted);
-  CHECK(reader->read(group, index_t{3}, index_t{4}, all));
+  CHECK(store->read(group, index_t{3}, index_t{4}, all));
 }
 
 TEST_CASE("readers run concurrently with the writer and see whole commits") {
   temp_dir dir;
   auto store = open_store(settings_for(dir.path()));
   put(*store, appending(make_entries(1, 1, 10)));
-  auto reader = store->reader();
   std::atomic<bool> stop = false;
   std::atomic<size_t> wrong = 0;
   std::atomic<size_t> reads = 0;
   std::thread other{[&] {
     while (!stop || reads < 10) {
-      auto xs = reader->read(group, index_t{1}, index_t{10'000}, all);
+      auto xs = store->read(group, index_t{1}, index_t{10'000}, all);
       if (!xs || xs->size() % 10 != 0 || xs->front().index() != index_t{1})
         ++wrong;
       ++reads;

@@ -51,8 +51,7 @@ struct fixture {
   }
 
   errc reading(uint64_t index) {
-    auto read = store->reader()->read(group, index_t{index}, index_t{index + 1},
-                                      all);
+    auto read = store->read(group, index_t{index}, index_t{index + 1}, all);
     return read ? errc::none : read.error().code;
   }
 
@@ -298,19 +297,18 @@ TEST_CASE_FIXTURE(fixture, "pages that compaction freed are reused") {
   store.reset();
   auto env = open_as_tool(dir, MDB_NOTLS);
   // A hundred entries take 34 pages, so all of them would take 1360.
-  CHECK(env.info().last_page < 400);
+  CHECK(env.used() < 400 * 4096);
 }
 
 TEST_CASE_FIXTURE(fixture,
                   "a read during a compaction returns all entries or none") {
   put(*store, appending(make_entries(101, 2, 900, 100)));
-  auto reader = store->reader();
   std::atomic<bool> stop = false;
   std::atomic<size_t> wrong = 0;
   std::atomic<size_t> reads = 0;
   std::thread other{[&] {
     while (!stop || reads < 10) {
-      auto found = reader->read(group, index_t{500}, index_t{1001}, all);
+      auto found = store->read(group, index_t{500}, index_t{1001}, all);
       if (found ? found->size() != 501 : found.error().code != errc::compacted)
         ++wrong;
       ++reads;

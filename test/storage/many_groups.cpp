@@ -120,7 +120,6 @@ TEST_CASE_FIXTURE(grouped_directory,
   for (size_t life = 0; life < repeats(20); ++life) {
     {
       auto store = open_store(settings);
-      auto reader = store->reader();
       for (auto i = 0; i < 200; ++i) {
         auto batch = random_batch(expected, numbers, 20);
         write(*store, batch);
@@ -129,7 +128,7 @@ TEST_CASE_FIXTURE(grouped_directory,
         auto first = log == expected.groups.end()
                        ? index_t{1}
                        : log->second.base.id.index + 1;
-        auto read = reader->read(id, first, first + 1000, all);
+        auto read = store->read(id, first, first + 1000, all);
         if (log == expected.groups.end() || log->second.xs.empty())
           REQUIRE(read.error().code == errc::compacted);
         else
@@ -284,13 +283,10 @@ TEST_CASE_FIXTURE(grouped_directory, "old groups move to the shared table") {
   }
   write_old_format(12, 300);
   CHECK(records().format == format);
-  {
-    auto store = open_store(settings);
-    CHECK(is_complete(*store));
-    extend(*store, 13, 1);
-  }
+  CHECK(is_complete(*open_store(settings)));
   CHECK(records().format == 3);
   CHECK(records().tables.size() == 2);
+  extend(*open_store(settings), 13, 1);
   CHECK(examine(dir.path(), plain_codec()).damage.empty());
   CHECK(is_complete(*open_store(settings)));
 }
@@ -320,9 +316,8 @@ TEST_CASE("a migration on a full disk loses nothing, and goes on later") {
         old.own_tables = 6;
         reclaim_space(*open_store(old));
       }
-      auto used = open_as_tool(f.dir, MDB_RDONLY).info();
-      f.disk.size = room
-                    + static_cast<off_t>((used.last_page + 1) * used.page_size);
+      auto used = open_as_tool(f.dir, MDB_RDONLY).used();
+      f.disk.size = room + static_cast<off_t>(used);
       CHECK(f.is_complete(*open_store(f.settings)));
       tables.insert(f.records().tables.size());
       f.disk.size = INT64_MAX;

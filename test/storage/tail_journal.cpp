@@ -67,7 +67,7 @@ struct fixture {
   std::vector<bytes> found(uint64_t taken = 0) const {
     std::vector<bytes> result;
     for (auto& x : open().recover(taken).batches)
-      result.push_back(x.content);
+      result.push_back(x);
     return result;
   }
 
@@ -131,7 +131,6 @@ TEST_CASE_FIXTURE(fixture, "a journal returns the batches that were written") {
   CHECK(found(2) == std::vector<bytes>{written.begin() + 2, written.end()});
   CHECK(found(used).empty());
   CHECK(open().recover(0).newest == used);
-  CHECK(open().recover(0).batches.back().last == used);
   CHECK(open().size() == small_journal);
 }
 
@@ -161,8 +160,7 @@ TEST_CASE_FIXTURE(fixture, "a journal wraps around at its end") {
       CHECK(there.newest == journal.newest());
       REQUIRE(there.batches.size() == wanted.size());
       for (size_t i = 0; i < wanted.size(); ++i) {
-        CHECK(there.batches[i].last == wanted[i].last);
-        CHECK(there.batches[i].content == wanted[i].written);
+        CHECK(there.batches[i] == wanted[i].written);
       }
     }
   }

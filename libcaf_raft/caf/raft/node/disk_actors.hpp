@@ -32,16 +32,16 @@ public:
   static constexpr const char* name = "raft.log_reader";
 
   log_reader_state(scheduled_actor* self,
-                   std::shared_ptr<storage::log_reader> reader,
+                   std::shared_ptr<const storage::log_store> store,
                    fatal_handler fatal)
     : self_(self),
-      reader_(std::move(reader)),
+      store_(std::move(store)),
       fatal_(std::move(fatal)) {
     // nop
   }
 
   void on(const read_log& msg) {
-    auto content = reader_->read(msg.group, msg.first, msg.last, msg.max_bytes);
+    auto content = store_->read(msg.group, msg.first, msg.last, msg.max_bytes);
     if (!content && content.error().code == errc::storage_failed)
       fatal_(content.error());
     post(self_, msg.reply_to, log_read{msg.id, msg.first, std::move(content)});
@@ -53,7 +53,7 @@ public:
 
 private:
   scheduled_actor* self_;
-  std::shared_ptr<storage::log_reader> reader_;
+  std::shared_ptr<const storage::log_store> store_;
   fatal_handler fatal_;
 };
 

@@ -282,13 +282,12 @@ private:
   /// Like `succeeded`, but after `no_space` the caller's work is tried again.
   bool is_stored(const result_of<done>& result) {
     auto lacks_space = !result && result.error().code == errc::no_space;
-    if (std::exchange(is_blocked_, lacks_space))
+    if (std::exchange(is_blocked_, lacks_space) || lacks_space)
       reported_space_ = 0;
     if (!lacks_space)
       return succeeded(result);
     if (!std::exchange(is_full_, true))
       say_.error(result.error().text);
-    reported_space_ = 0;
     tell_space(0);
     retry_after(full_disk_retry_interval);
     return false;

@@ -5,7 +5,6 @@
 #include "caf/raft/group.hpp"
 #include "caf/raft/node/disk_actors.hpp"
 #include "caf/raft/server/server_actor.hpp"
-#include "caf/raft/storage/directory.hpp"
 #include "caf/raft/wire/codec.hpp"
 
 #include <algorithm>
@@ -53,12 +52,13 @@ node_runtime::node_runtime(actor_system& sys,
   auto& node = cfg_.node;
   auto& server = cfg_.server;
   auto where = cfg_.blocking_place;
-  // Each actor keeps the directory open until it ends.
-  auto handles = storage::share_directory(store, std::move(snapshots));
+  // Each actor keeps the directory locked until it ends, also the snapshotter.
+  auto both
+    = std::make_shared<std::pair<std::shared_ptr<void>, decltype(snapshots)>>(
+      store, snapshots);
   node.disk = spawn_log_actor(sys_, where, store, node.say, server.fatal);
-  server.reader = spawn_at<log_reader_state>(sys_, where, handles.reader,
-                                             server.fatal);
-  server.snapshotter = spawn_snapshotter(sys_, where, handles.snapshots,
+  server.reader = spawn_at<log_reader_state>(sys_, where, store, server.fatal);
+  server.snapshotter = spawn_snapshotter(sys_, where, {both, snapshots.get()},
                                          node.say, server.fatal);
   auto& me = store->owner();
   node.id = me.id;

@@ -74,7 +74,7 @@ result_of<std::vector<first_state>> replay_all(examination& from,
                                                const group_programs& groups) {
   if (!from.found.refusal.empty())
     return failure{errc::rejected, from.found.refusal};
-  return storage::guarded([&]() -> result_of<std::vector<first_state>> {
+  return storage::guarded([&] {
     std::vector<first_state> result;
     for (auto& x : from.found.groups)
       result.push_back(replay_group(from, x, groups));
@@ -154,15 +154,10 @@ void write_directory(const path& where, const first_member& cfg,
   *log->sync();
 }
 
-/// The log goes last: a member that has lost other parts does not take part.
 std::string move_aside(const path& directory) {
-  std::vector<path> parts;
-  for (auto& x : directory_iterator{directory})
-    if (x.path().extension() == ".types")
-      parts.push_back(x.path().filename());
-  for (auto* name : {"DAMAGED", "damaged.new", "snapshots", "journal", "log"})
-    if (exists(directory / name))
-      parts.emplace_back(name);
+  auto parts = storage::data_files(directory);
+  if (exists(directory / "damaged.new"))
+    parts.insert(parts.begin(), "damaged.new");
   if (parts.empty())
     return {};
   path to;
@@ -170,10 +165,7 @@ std::string move_aside(const path& directory) {
   do
     to = directory / fmt::format("{}{}", aside_prefix, ++number);
   while (!create_directory(to));
-  for (auto& x : parts)
-    storage::give_name(directory / x, to / x);
-  storage::sync_directory(to);
-  storage::sync_directory(directory);
+  storage::move_files(parts, directory, to);
   return to;
 }
 
@@ -297,8 +289,7 @@ found_cluster(const first_member& cfg, const std::vector<first_state>& groups) {
     give_to_owner_of(directory, unfinished);
     result.set_aside = move_aside(directory);
     // No member starts with a log whose snapshot is missing.
-    for (auto* name : {"log", "snapshots"})
-      storage::give_name(unfinished / name, directory / name);
+    storage::move_files({"log", "snapshots"}, unfinished, directory);
     remove_all(unfinished);
     locked.make_durable();
     return result;
@@ -306,9 +297,8 @@ found_cluster(const first_member& cfg, const std::vector<first_state>& groups) {
 }
 
 result_of<std::string> set_aside(const std::string& data_dir) {
-  return storage::guarded([&]() -> result_of<std::string> {
-    return move_aside(storage::directory::open(data_dir).path());
-  });
+  return storage::guarded(
+    [&] { return move_aside(storage::directory::open(data_dir).path()); });
 }
 
 } // namespace caf::raft::offline

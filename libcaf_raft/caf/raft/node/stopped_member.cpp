@@ -159,10 +159,9 @@ bool needs_repair(const node_settings& cfg, const logger& say) {
 
 result_of<std::unique_ptr<stopped_member>>
 stopped_member::open(const std::string& directory) {
-  auto result
-    = storage::guarded([&]() -> result_of<std::unique_ptr<stopped_member>> {
-        return {std::make_unique<examined_member>(directory)};
-      });
+  auto result = storage::guarded([&]() -> std::unique_ptr<stopped_member> {
+    return std::make_unique<examined_member>(directory);
+  });
   if (!result)
     return failure{errc::rejected,
                    "cannot read " + directory + ": " + result.error().text};
@@ -174,17 +173,13 @@ stopped_member::open(const std::string& directory) {
 
 result_of<std::string> find_damage(const std::string& directory,
                                    const std::function<bool(size_t)>& go_on) {
-  return storage::guarded([&]() -> result_of<std::string> {
-    return storage::scrub(directory, stored_codec, go_on);
-  });
+  return storage::guarded(
+    [&] { return storage::scrub(directory, stored_codec, go_on); });
 }
 
 result_of<done> distrust(const std::string& directory,
                          const std::string& reason) {
-  return storage::guarded([&]() -> result_of<done> {
-    storage::write_distrust(directory, reason);
-    return done{};
-  });
+  return storage::guarded([&] { storage::write_distrust(directory, reason); });
 }
 
 result_of<uint64_t> repair_directory(const node_settings& cfg,

@@ -25,25 +25,10 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// Notes which process holds a directory. LMDB must not be opened twice in one
-/// process, and the lock on a file does not tell which process holds it. A
-/// forked process sees the notes of its parent, but holds none of the
-/// directories.
-/// @param holder Zero for none.
-/// @returns The previous holder.
-pid_t set_holder(const file& lock, pid_t holder) {
-  static std::mutex mutex;
-  static std::map<std::pair<dev_t, ino_t>, pid_t> holders;
-  struct stat info;
-  if (fstat(lock.descriptor(), &info) != 0)
-    throw storage_error::from_errno(errno, "cannot stat " + lock.path());
-  std::pair key{info.st_dev, info.st_ino};
-  std::lock_guard guard{mutex};
-  auto previous = std::exchange(holders[key], holder);
-  if (holder == 0)
-    holders.erase(key);
-  return previous;
-}
+/// The directories that a process has locked, since the lock on a file does not tell
+/// that. A forked process sees the notes of its parent, but holds none of them.
+std::map<std::string, pid_t> holders;
+std::mutex holders_mutex;
 
 fs::path create(const std::string& path) {
   std::error_code code;
@@ -61,19 +46,6 @@ dev_t device_of(const fs::path& path) {
   return stat(path.c_str(), &info) == 0 ? info.st_dev : dev_t{};
 }
 
-/// Returns a pointer to `part` that also keeps the directory open.
-template <class T>
-std::shared_ptr<T>
-keep_open(std::shared_ptr<log_store> directory, std::shared_ptr<T> part) {
-  auto* target = part.get();
-  auto release = [directory = std::move(directory),
-                  part = std::move(part)](T*) mutable {
-    part = nullptr;
-    directory = nullptr;
-  };
-  return {target, std::move(release)};
-}
-
 /// @returns Empty if there is no such file.
 std::string read_whole(const std::string& path) {
   if (!fs::exists(path))
@@ -82,13 +54,6 @@ std::string read_whole(const std::string& path) {
   bytes content(from.size());
   content.resize(from.read_at(0, content));
   return std::string{as_text(content)};
-}
-
-void replace_whole(const std::string& path, const std::string& text) {
-  auto to = file::open(path + ".new", O_WRONLY | O_CREAT | O_TRUNC);
-  to.write_at(0, as_bytes(text));
-  to.flush();
-  fs::rename(to.path(), path);
 }
 
 constexpr auto distrust_file = "DAMAGED";
@@ -104,15 +69,15 @@ directory directory::open(const std::string& path) {
   directory result;
   result.path_ = create(path).string();
   auto lock = file::open(result.path_ + "/LOCK", O_RDWR | O_CREAT);
-  if (set_holder(lock, getpid()) == getpid())
-    throw damage("it is already in use by this process");
+  std::lock_guard guard{holders_mutex};
   if (flock(lock.descriptor(), LOCK_EX | LOCK_NB) != 0) {
-    auto code = errno;
-    set_holder(lock, 0);
-    if (code == EWOULDBLOCK)
-      throw damage("it is in use by another process");
-    throw storage_error::from_errno(code, "cannot lock " + lock.path());
+    if (auto code = errno; code != EWOULDBLOCK)
+      throw storage_error::from_errno(code, "cannot lock " + lock.path());
+    throw damage(holders[result.path_] == getpid()
+                   ? "it is already in use by this process"
+                   : "it is in use by another process");
   }
+  holders[result.path_] = getpid();
   result.lock_ = std::move(lock);
   return result;
 }
@@ -120,7 +85,8 @@ directory directory::open(const std::string& path) {
 directory::~directory() {
   if (lock_.descriptor() == -1)
     return;
-  set_holder(lock_, 0);
+  std::lock_guard guard{holders_mutex};
+  holders.erase(path_);
   // Closing the file is not enough: a forked process may have the descriptor,
   // too.
   flock(lock_.descriptor(), LOCK_UN);
@@ -140,15 +106,6 @@ void directory::make_durable() const {
   }
 }
 
-directory_handles share_directory(std::shared_ptr<log_store> log,
-                                  std::shared_ptr<snapshot_store> snapshots) {
-  directory_handles result;
-  result.reader = keep_open(log, std::shared_ptr<log_reader>{log->reader()});
-  result.snapshots = keep_open(log, std::move(snapshots));
-  result.log = std::move(log);
-  return result;
-}
-
 void write_distrust(const std::string& directory, const std::string& reason) {
   auto to = file::open(fs::path{directory} / distrust_file,
                        O_WRONLY | O_CREAT | O_TRUNC);
@@ -164,6 +121,25 @@ std::optional<std::string> read_distrust(const std::string& directory) {
   return path.string() + " says: " + read_whole(path).substr(0, 4096);
 }
 
+std::vector<std::string> data_files(const std::string& directory) {
+  std::vector<std::string> result;
+  for (auto& x : fs::directory_iterator{directory})
+    if (x.path().extension() == ".types")
+      result.push_back(x.path().filename());
+  for (auto* name : {distrust_file, "snapshots", "journal", "log"})
+    if (fs::exists(fs::path{directory} / name))
+      result.emplace_back(name);
+  return result;
+}
+
+void move_files(const std::vector<std::string>& names, const std::string& from,
+                const std::string& to) {
+  for (auto& x : names)
+    give_name(fs::path{from} / x, fs::path{to} / x);
+  sync_directory(to);
+  sync_directory(from);
+}
+
 void begin_setting_aside(const std::string& directory) {
   fs::create_directory(directory + unfinished_folder);
   sync_directory(directory);
@@ -171,16 +147,10 @@ void begin_setting_aside(const std::string& directory) {
 
 uint64_t finish_setting_aside(const std::string& directory) {
   uint64_t newest = 0;
-  std::vector<std::string> files;
-  for (auto& x : fs::directory_iterator{directory}) {
-    auto name = x.path().filename().string();
-    if (name.starts_with(folder_prefix))
+  for (auto& x : fs::directory_iterator{directory})
+    if (std::string name = x.path().filename(); name.starts_with(folder_prefix))
       newest = std::max<uint64_t>(
         newest, std::strtoull(&name[folder_prefix.size()], nullptr, 10));
-    else if (name == "log" || name == "journal" || name == "snapshots"
-             || name == distrust_file || name.ends_with(".types"))
-      files.push_back("/" + name);
-  }
   auto aside = directory + unfinished_folder;
   if (!fs::exists(aside))
     return newest;
@@ -188,10 +158,7 @@ uint64_t finish_setting_aside(const std::string& directory) {
     return directory + "/" + std::string{folder_prefix}
            + std::to_string(number);
   };
-  for (auto& x : files)
-    give_name(directory + x, aside + x);
-  sync_directory(aside);
-  sync_directory(directory);
+  move_files(data_files(directory), directory, aside);
   if (++newest > kept_folders)
     fs::remove_all(folder(newest - kept_folders));
   give_name(aside, folder(newest));
@@ -224,10 +191,14 @@ result_of<done> keep_types(const std::string& directory, group_id group,
     if (found.empty() && read_whole(twin) == wanted
         && link(twin.c_str(), path.c_str()) == 0)
       return done{};
-    if (wanted.empty())
+    if (wanted.empty()) {
       fs::remove(path);
-    else
-      replace_whole(path, wanted);
+    } else {
+      auto to = file::open(path + ".new", O_WRONLY | O_CREAT | O_TRUNC);
+      to.write_at(0, as_bytes(wanted));
+      to.flush();
+      give_name(to.path(), path);
+    }
     sync_directory(directory);
     return done{};
   });

@@ -2,14 +2,12 @@
 
 #include "caf/raft/error.hpp"
 #include "caf/raft/storage/file.hpp"
-#include "caf/raft/storage/log_store.hpp"
-#include "caf/raft/storage/snapshot_store.hpp"
 #include "caf/raft/types.hpp"
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace caf::raft::storage {
 
@@ -43,17 +41,13 @@ private:
   file lock_;
 };
 
-/// The parts of a data directory that the actors of a node use, each on its own thread.
-/// Every handle keeps the directory open and locked, so the actors may end in
-/// any order: the last one closes it.
-struct directory_handles {
-  std::shared_ptr<log_store> log;
-  std::shared_ptr<log_reader> reader;
-  std::shared_ptr<snapshot_store> snapshots;
-};
+/// The names of the files that hold the data of a member. The log is the last one: a
+/// member that has lost other parts does not take part. Throws.
+std::vector<std::string> data_files(const std::string& directory);
 
-directory_handles share_directory(std::shared_ptr<log_store> log,
-                                  std::shared_ptr<snapshot_store> snapshots);
+/// Moves files to another directory, in this order. Durable when this returns. Throws.
+void move_files(const std::vector<std::string>& names, const std::string& from,
+                const std::string& to);
 
 // The next four functions move the files of a damaged data directory into a folder
 // `damaged-N` inside of it (docs/damage.md). They throw.

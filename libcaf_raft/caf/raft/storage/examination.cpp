@@ -1,6 +1,7 @@
 #include "caf/raft/storage/examination.hpp"
 
 #include "caf/raft/storage/directory.hpp"
+#include "caf/raft/storage/group_log.hpp"
 #include "caf/raft/storage/lmdb_pages.hpp"
 #include "caf/raft/storage/snapshot_file.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
@@ -30,18 +31,6 @@ constexpr uint64_t harmless_commits = 1;
 /// Thrown to end the reading.
 struct read_enough {};
 
-/// Copies and verifies a record.
-entry entry_of(index_t index, bytes_view record,
-               const configuration_codec& codec) {
-  auto memory = std::make_shared<const bytes>(record.begin(), record.end());
-  auto x = entry::parse(index, *memory, memory);
-  if (!x)
-    throw damage(x.error().text);
-  if (x->kind() == entry_kind::configuration)
-    x->attach(*codec.decode(x->payload()));
-  return *x;
-}
-
 /// Reads the parts of a directory. If a member is running in it, the first damage
 /// ends the reading.
 class examiner : public examination {
@@ -58,7 +47,7 @@ public:
   /// Comes before `read_journal` and `read_logs`.
   void read_records() {
     attempt(log_path_, [&] {
-      log_.emplace(open(log_path_, nullptr));
+      log_.emplace(open(log_path_));
       log_->read_main([&](bytes_view key, bytes_view value) {
         records_.add(as_text(key), value, codec_);
       });
@@ -87,10 +76,11 @@ public:
       auto before = findings_;
       group.summary.snapshot = found.last;
       group.snapshot_path = found.path;
-      attempt(
-        found.path, [&] { read_snapshot(group); }, &group);
+      reading_ = &group;
+      attempt(found.path, [&] { read_snapshot(group); });
       group.has_intact_snapshot = findings_ == before;
     }
+    reading_ = nullptr;
   }
 
   void read_journal() {
@@ -99,13 +89,20 @@ public:
       return;
     attempt(directory_ + "/journal", [&] {
       tail_journal journal{directory_, mark.ring, tail_journal::access::read};
-      auto found = journal.examine(mark.taken);
+      auto found = journal.recover(mark.taken);
       remarks = std::move(found.remarks);
       std::vector<log_write> writes;
       for (auto& x : found.batches)
-        decode_batch(x.content, writes);
-      for (auto& x : writes)
-        add_to_tail(group_for(x.group), x);
+        decode_batch(x, writes);
+      for (auto& x : writes) {
+        auto& group = group_for(x.group);
+        add_write(group.journal, x);
+        if (x.state)
+          group.summary.term = x.state->term;
+        if (auto first = group.journal.truncate_from)
+          group.summary.written = std::min(group.summary.written, first - 1)
+                                  + group.journal.append.size();
+      }
       if (!found.damage.empty())
         throw storage::damage(found.damage);
     });
@@ -114,21 +111,17 @@ public:
   /// @param done The last entry of each group that needs no reading; updated.
   void read_logs(std::map<group_id, index_t>& done) {
     auto snapshots = list_snapshots(directory_);
-    for (auto& x : groups)
-      attempt(
-        log_path_,
-        [&] {
-          auto base = x.second.summary.base.index;
-          auto covered = snapshots[x.first].last.index;
-          if (covered < base)
-            note(
-              directory_ + "/snapshots",
-              fmt::format("the snapshot of group {} up to entry {} is missing",
-                          x.first.value, base.value),
-              &x.second);
-          read_log(x.second, covered, done[x.first]);
-        },
-        &x.second);
+    for (auto& [id, group] : groups) {
+      reading_ = &group;
+      auto base = group.summary.base.index;
+      auto covered = snapshots[id].last.index;
+      if (covered < base)
+        note(directory_ + "/snapshots",
+             fmt::format("the snapshot of group {} up to entry {} is missing",
+                         id.value, base.value));
+      attempt(log_path_, [&] { read_log(*reading_, covered, done); });
+    }
+    reading_ = nullptr;
     if (log_)
       log_->check_free_pages();
   }
@@ -142,13 +135,12 @@ private:
     return groups[id];
   }
 
-  /// @param group Null if the damage is to a part that all groups share.
-  void note(const std::string& path, std::string text, examined_group* group) {
+  void note(const std::string& path, std::string text) {
     if (!text.starts_with(path))
       text = path + " is damaged: " + text;
     ++findings_;
     for (auto* xs :
-         {&damage, group != nullptr ? &group->summary.damage : &shared})
+         {&damage, reading_ != nullptr ? &reading_->summary.damage : &shared})
       if (xs->size() < most_findings && std::ranges::count(*xs, text) == 0)
         xs->push_back(text);
     if (go_on_ != nullptr)
@@ -156,26 +148,23 @@ private:
   }
 
   /// Notes an error if it is damage, and throws it otherwise.
-  void note(const std::string& path, const storage_error& why,
-            examined_group* group) {
+  void note(const std::string& path, const storage_error& why) {
     if (why.code() != 0 && why.code() != ENOENT)
       throw storage_error{why};
-    note(path, why.code() == 0 ? why.what() : path + " is missing", group);
+    note(path, why.code() == 0 ? why.what() : path + " is missing");
   }
 
   template <class F>
-  void attempt(const std::string& path, F f, examined_group* group = nullptr) {
+  void attempt(const std::string& path, F f) {
     try {
       f();
     } catch (const storage_error& x) {
-      note(path, x, group);
+      note(path, x);
     }
   }
 
-  lmdb_pages open(const std::string& path, examined_group* group) {
-    auto report = [this, path, group](auto& why) {
-      note(path, why, group != nullptr ? group : reading_);
-    };
+  lmdb_pages open(const std::string& path) {
+    auto report = [this, path](const storage_error& why) { note(path, why); };
     if (go_on_ != nullptr)
       return {file::open_direct(path, O_RDONLY), report, [this](size_t n) {
                 if (!(*go_on_)(n))
@@ -188,7 +177,7 @@ private:
 
   void read_snapshot(examined_group& group) {
     auto before = findings_;
-    auto pages = open(group.snapshot_path, &group);
+    auto pages = open(group.snapshot_path);
     std::vector<bytes> tables;
     pages.read_main([&](bytes_view key, bytes_view value) {
       if (as_text(key) == "chunks" || as_text(key) == "rest")
@@ -215,33 +204,18 @@ private:
       });
   }
 
-  static void add_to_tail(examined_group& group, const log_write& x) {
-    if (x.state)
-      group.summary.term = x.state->term;
-    auto first = x.append.empty() ? x.truncate_from : x.append.front().index();
-    if (!first)
-      return;
-    auto& xs = group.journal;
-    while (!xs.empty() && xs.back().index() >= first)
-      xs.pop_back();
-    xs.insert(xs.end(), x.append.begin(), x.append.end());
-    group.journal_from = std::min(group.journal_from, first);
-    group.summary.written = std::min(group.summary.written, first - 1)
-                            + x.append.size();
-  }
-
   /// @param covered The entries up to this one are known to be committed.
-  void read_log(examined_group& group, index_t covered, index_t& done) {
+  void read_log(examined_group& group, index_t covered,
+                std::map<group_id, index_t>& all_done) {
+    auto& done = all_done[group.summary.group];
     auto& state = records_.groups[group.summary.group].state;
     auto name = [&](index_t first, index_t last, const char* problem) {
       auto which = first == last
                      ? "entry " + to_string(first)
                      : fmt::format("entries {} to {}", first.value, last.value);
-      note(log_path_,
-           fmt::format("{} of group {} {} ({}known to be committed)", which,
-                       group.summary.group.value, problem,
-                       last <= covered ? "" : "not "),
-           &group);
+      note(log_path_, fmt::format("{} of group {} {} ({}known to be committed)",
+                                  which, group.summary.group.value, problem,
+                                  last <= covered ? "" : "not "));
     };
     auto before = findings_;
     auto is_all = !done;
@@ -266,17 +240,15 @@ private:
       sum ^= read_as<uint32_t>(record);
       next = index + 1;
       done = index;
-      if (index < group.journal_from)
+      if (!group.is_replaced(index))
         add_entry(group.summary, *x);
     };
-    reading_ = &group;
     if (!group.table.empty())
       log_->read_table(group.table, visit,
                        {is_all ? 0 : next.value, group.section});
-    reading_ = nullptr;
     if (next <= state.last.index)
       name(next, state.last.index, "cannot be read");
-    for (auto& x : group.journal)
+    for (auto& x : group.journal.append)
       add_entry(group.summary, x);
     if (is_all && findings_ == before && damage.empty() && sum != state.sum)
       throw storage::damage("it contains an entry that was replaced before");
@@ -291,8 +263,7 @@ private:
     if (group.written && x.index() > group.written)
       return;
     if (x.kind() == entry_kind::configuration)
-      group.configurations.push_back(
-        {x.index(), entry_of(x.index(), x.record(), codec_).configuration()});
+      group.configurations.push_back({x.index(), *codec_.decode(x.payload())});
     if (x.index() != group.last.index + 1) {
       if (x.index() > snapshot.index + 1)
         return;
@@ -307,7 +278,7 @@ private:
   const std::function<bool(size_t)>* go_on_;
   std::optional<lmdb_pages> log_;
   main_records records_;
-  /// The group whose entries are being read.
+  /// The group that is blamed for damage; null for the parts that all groups share.
   examined_group* reading_ = nullptr;
   size_t findings_ = 0;
 };
@@ -365,10 +336,14 @@ void read_examined(const std::string& directory, const examined_group& group,
                    const std::function<bool(const entry&)>& each) {
   auto next = first;
   auto give = [&](index_t index, bytes_view record) {
-    if (next > group.summary.last.index
-        || (index == next && !each(entry_of(index, record, codec))))
+    if (next > group.summary.last.index)
       throw read_enough{};
-    next = index == next ? next + 1 : next;
+    if (index != next)
+      return;
+    auto memory = std::make_shared<const bytes>(record.begin(), record.end());
+    if (!each(parse_entry(group.summary.group, index, *memory, codec, memory)))
+      throw read_enough{};
+    ++next;
   };
   try {
     // The examination has reported the damage outside of this range.
@@ -377,11 +352,11 @@ void read_examined(const std::string& directory, const examined_group& group,
     log.read_table(group.table,
                    [&](bytes_view key, bytes_view record) {
                      if (index_t index{read_as<uint64_t>(key)};
-                         index < group.journal_from)
+                         !group.is_replaced(index))
                        give(index, record);
                    },
                    {first.value, group.section});
-    for (auto& x : group.journal)
+    for (auto& x : group.journal.append)
       give(x.index(), x.record());
   } catch (const read_enough&) {
     return;

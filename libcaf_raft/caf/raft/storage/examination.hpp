@@ -18,12 +18,16 @@ struct examined_group {
   /// The record of its table in LMDB, and its section there.
   bytes table;
   uint64_t section = 0;
-  /// From this index on, the entries are those of `journal`.
-  index_t journal_from{~uint64_t{0}};
-  entries journal;
+  /// The sum of its writes in the journal.
+  log_write journal;
   /// Empty if there is no snapshot.
   std::string snapshot_path;
   bool has_intact_snapshot = false;
+
+  /// Whether the journal has replaced the entry that LMDB has at this index.
+  bool is_replaced(index_t index) const {
+    return journal.truncate_from && index >= journal.truncate_from;
+  }
 };
 
 struct examination {

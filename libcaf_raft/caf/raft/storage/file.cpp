@@ -60,10 +60,6 @@ int attributes_of(const file& target) {
   return ioctl(target.descriptor(), FS_IOC_GETFLAGS, &result) == 0 ? result : 0;
 }
 
-bool is_copied_on_write(const file& target) {
-  return is_on_btrfs(target) && (attributes_of(target) & FS_NOCOW_FL) == 0;
-}
-
 /// Whether another process has the LMDB environment open.
 bool is_in_use(const file& lock) {
   struct flock everyone {};
@@ -72,14 +68,6 @@ bool is_in_use(const file& lock) {
   everyone.l_len = 1;
   return fcntl(lock.descriptor(), F_GETLK, &everyone) != 0
          || everyone.l_type != F_UNLCK;
-}
-
-/// Whether there is a lock file that LMDB can use.
-bool has_lock_file(const std::string& path) {
-  if (!fs::exists(path))
-    return false;
-  auto lock = file::open(path, O_RDWR);
-  return !is_copied_on_write(lock) || is_in_use(lock);
 }
 
 } // namespace
@@ -245,8 +233,13 @@ void create_in_place(const std::string& path, size_t size, bytes_view header) {
 
 void prepare_lock_file(const std::string& directory) {
   auto path = directory + "/lock.mdb";
-  if (!has_lock_file(path))
-    create_in_place(path, lock_file_size);
+  if (fs::exists(path)) {
+    auto lock = file::open(path, O_RDWR);
+    if (!is_on_btrfs(lock) || (attributes_of(lock) & FS_NOCOW_FL) != 0
+        || is_in_use(lock))
+      return;
+  }
+  create_in_place(path, lock_file_size);
 }
 
 } // namespace caf::raft::storage

@@ -40,9 +40,7 @@ storage_error not_there(group_id group, lmdb::cursor& log, index_t first) {
       return missing(group, first);
     where = fmt::format("the log has entries {} to {}", begin, log.number());
   }
-  return {
-    {errc::compacted, fmt::format("entry {} of group {} is not available: {}",
-                                  first.value, group.value, where)}};
+  return not_available(group, first, where);
 }
 
 uint32_t checksum_of(bytes_view record) {
@@ -63,16 +61,6 @@ entry parse(group_id group, index_t index, bytes_view record,
   return std::move(*result);
 }
 
-void attach(group_id group, entry& to, const configuration_codec& codec) {
-  if (to.kind() != entry_kind::configuration)
-    return;
-  auto value = codec.decode(to.payload());
-  if (!value)
-    throw bad_log(group, "the configuration at index " + to_string(to.index())
-                           + " cannot be read: " + value.error().text);
-  to.attach(std::move(*value));
-}
-
 /// Checks whether the log has exactly this entry.
 /// @pre `id` is between the base and the last entry.
 bool has_entry(const lmdb::transaction& txn, const group_log& log,
@@ -83,78 +71,28 @@ bool has_entry(const lmdb::transaction& txn, const group_log& log,
   return parse(log.id, id.index, at.value()).id() == id;
 }
 
-/// Finds the records that `copy_entries` copies. They point into LMDB's pages.
-std::vector<bytes_view> find_records(lmdb::cursor at, group_id group,
-                                     index_t first, index_t last,
-                                     size_t max_bytes) {
-  if (!at.find(first.value))
-    throw not_there(group, at, first);
-  std::vector<bytes_view> result;
-  size_t total = 0;
-  auto index = first;
-  do {
-    if (at.number() != index.value)
-      throw missing(group, index);
-    if (index != first && total + at.value().size() > max_bytes)
-      break;
-    result.push_back(at.value());
-    total += padded(at.value().size());
-  } while (++index < last && at.move(MDB_NEXT));
-  return result;
-}
-
-/// Does what `recover_log` does, but does not fill in `recent`.
-recovered_log check_log(const lmdb::transaction& txn, const group_log& log,
-                        const configuration_codec& codec) {
-  recovered_log result;
-  result.state = log.state.promise;
-  result.base = log.base.id;
-  result.base_configuration = log.base.members;
-  result.base_configuration_index = log.base.members_index;
-  auto last = log.base.id;
-  uint32_t sum = 0;
-  lmdb::cursor at{txn, log.entries};
-  for (auto more = at.move(MDB_FIRST); more; more = at.move(MDB_NEXT)) {
-    if (at.number() != last.index.value + 1)
-      throw missing(log.id, last.index + 1);
-    auto x = parse(log.id, last.index + 1, at.value());
-    if (x.term() < last.term || x.term() == term_t{})
-      throw bad_log(log.id, "entry " + to_string(x.index())
-                              + " has an older term than the entry before it");
-    attach(log.id, x, codec);
-    result.add(x);
-    sum ^= checksum_of(x.record());
-    last = x.id();
-  }
-  auto count = last.index - log.base.id.index;
-  if (last != log.state.last
-      || (log.entries.number == 0 && count != txn.size(log.entries.handle)))
-    throw bad_log(log.id, "it ends with " + to_string(last) + " instead of "
-                            + to_string(log.state.last));
-  if (sum != log.state.sum)
-    throw bad_log(log.id, "its checksum is wrong: it contains an entry that"
-                          " was replaced before");
-  result.last_index = last.index;
-  return result;
-}
-
-/// Returns the first index of the newest entries that take at most `max_bytes`
-/// together. Returns the index after the last entry if that alone takes more.
-index_t first_recent(const lmdb::transaction& txn, const group_log& log,
-                     size_t max_bytes) {
-  auto result = log.state.last.index + 1;
-  lmdb::cursor at{txn, log.entries};
-  size_t total = 0;
-  for (auto more = at.move(MDB_LAST); more; more = at.move(MDB_PREV)) {
-    total += at.value().size();
-    if (total > max_bytes)
-      break;
-    result = index_t{at.number()};
-  }
-  return result;
-}
-
 } // namespace
+
+entry parse_entry(group_id group, index_t index, bytes_view record,
+                  const configuration_codec& codec,
+                  std::shared_ptr<const void> owner) {
+  auto result = parse(group, index, record, std::move(owner));
+  if (result.kind() != entry_kind::configuration)
+    return result;
+  auto value = codec.decode(result.payload());
+  if (!value)
+    throw bad_log(group, "the configuration at index " + to_string(index)
+                           + " cannot be read: " + value.error().text);
+  result.attach(std::move(*value));
+  return result;
+}
+
+failure not_available(group_id group, index_t index,
+                      const std::string& reason) {
+  return {errc::compacted,
+          fmt::format("entry {} of group {} is not available: {}", index.value,
+                      group.value, reason)};
+}
 
 void begin_after(lmdb::transaction& txn, group_log& log, const log_base& base) {
   if (base.id == log.base.id)
@@ -208,22 +146,24 @@ void append(lmdb::transaction& txn, group_log& log, const entries& xs) {
   }
 }
 
-void move_log(lmdb::transaction& txn, const group_log& log, lmdb::table shared,
-              const configuration_codec& codec) {
-  check_log(txn, log, codec);
-  lmdb::cursor to{txn, {shared, log.id.value}};
-  for (lmdb::cursor from{txn, log.entries}; from.move(MDB_NEXT);)
-    to.append(from.number(), from.value());
-  txn.remove(log.entries.handle);
-}
-
-entries copy_entries(lmdb::transaction& txn, group_id group, lmdb::section from,
-                     index_t first, index_t last, size_t max_bytes,
-                     const configuration_codec& codec) {
-  auto records = find_records({txn, from}, group, first, last, max_bytes);
+entries copy_entries(const lmdb::environment& env, group_id group,
+                     lmdb::section from, index_t first, index_t last,
+                     size_t max_bytes, const configuration_codec& codec) {
+  lmdb::transaction txn{env, lmdb::transaction::access::read};
+  lmdb::cursor at{txn, from};
+  if (!at.find(first.value))
+    throw not_there(group, at, first);
+  std::vector<bytes_view> records;
   size_t total = 0;
-  for (auto& record : records)
-    total += padded(record.size());
+  auto index = first;
+  do {
+    if (at.number() != index.value)
+      throw missing(group, index);
+    if (index != first && total + at.value().size() > max_bytes)
+      break;
+    records.push_back(at.value());
+    total += padded(at.value().size());
+  } while (++index < last && at.move(MDB_NEXT));
   auto memory = std::make_shared_for_overwrite<std::byte[]>(total);
   auto* to = memory.get();
   for (auto& record : records) {
@@ -231,27 +171,62 @@ entries copy_entries(lmdb::transaction& txn, group_id group, lmdb::section from,
     record = {to, record.size()};
     to += padded(record.size());
   }
-  txn.reset();
+  // LMDB cannot reuse pages that a reader holds, and verifying takes a while.
+  txn.commit();
   entries result;
   result.reserve(records.size());
-  for (auto& record : records) {
-    result.push_back(parse(group, first + result.size(), record, memory));
-    attach(group, result.back(), codec);
-  }
+  for (auto& record : records)
+    result.push_back(
+      parse_entry(group, first + result.size(), record, codec, memory));
   return result;
 }
 
-recovered_log recover_log(lmdb::transaction& txn, const group_log& log,
+recovered_log recover_log(const lmdb::environment& env, const group_log& log,
                           size_t max_recent_bytes,
                           const configuration_codec& codec) {
-  auto result = check_log(txn, log, codec);
-  auto end = result.last_index + 1;
-  for (auto next = first_recent(txn, log, max_recent_bytes); next < end;) {
-    auto some = copy_entries(txn, log.id, log.entries, next, end, recent_chunk,
+  lmdb::transaction txn{env, lmdb::transaction::access::read};
+  recovered_log result;
+  result.state = log.state.promise;
+  result.base = log.base.id;
+  result.base_configuration = log.base.members;
+  result.base_configuration_index = log.base.members_index;
+  auto last = log.base.id;
+  uint32_t sum = 0;
+  lmdb::cursor at{txn, log.entries};
+  for (auto more = at.move(MDB_FIRST); more; more = at.move(MDB_NEXT)) {
+    if (at.number() != last.index.value + 1)
+      throw missing(log.id, last.index + 1);
+    auto x = parse_entry(log.id, last.index + 1, at.value(), codec);
+    if (x.term() < last.term || x.term() == term_t{})
+      throw bad_log(log.id, "entry " + to_string(x.index())
+                              + " has an older term than the entry before it");
+    result.add(x);
+    sum ^= checksum_of(x.record());
+    last = x.id();
+  }
+  auto count = last.index - log.base.id.index;
+  if (last != log.state.last
+      || (log.entries.number == 0 && count != txn.size(log.entries.handle)))
+    throw bad_log(log.id, "it ends with " + to_string(last) + " instead of "
+                            + to_string(log.state.last));
+  if (sum != log.state.sum)
+    throw bad_log(log.id, "its checksum is wrong: it contains an entry that"
+                          " was replaced before");
+  result.last_index = last.index;
+  auto end = last.index + 1;
+  auto next = end;
+  size_t total = 0;
+  for (auto more = at.move(MDB_LAST); more;
+       more = at.move(MDB_PREV), next = next - 1) {
+    total += at.value().size();
+    if (total > max_recent_bytes)
+      break;
+  }
+  while (next < end) {
+    auto some = copy_entries(env, log.id, log.entries, next, end, recent_chunk,
                              codec);
     next = some.back().index() + 1;
     std::move(some.begin(), some.end(), std::back_inserter(result.recent));
-    txn.renew();
   }
   return result;
 }

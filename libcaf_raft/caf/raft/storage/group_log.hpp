@@ -26,24 +26,26 @@ void truncate(lmdb::transaction& txn, group_log& log, index_t from);
 /// @pre They follow `log.state.last` without a gap.
 void append(lmdb::transaction& txn, group_log& log, const entries& xs);
 
-/// Verifies a log that has a table of its own, copies it to its section of `shared`,
-/// and removes that table.
-void move_log(lmdb::transaction& txn, const group_log& log, lmdb::table shared,
-              const configuration_codec& codec);
+/// Verifies a record, and attaches its configuration if it has one.
+/// @param owner Keeps the record in memory; null if the entry is only looked at.
+entry parse_entry(group_id group, index_t index, bytes_view record,
+                  const configuration_codec& codec,
+                  std::shared_ptr<const void> owner = nullptr);
 
-/// Copies entries into one block of memory, which they share, and verifies
-/// them.
-/// @param txn       Reset before the entries are verified: that may take a
-///                  while, and LMDB cannot reuse pages that a reader holds.
+/// The error for an entry that the log does not have.
+failure not_available(group_id group, index_t index, const std::string& reason);
+
+/// Copies entries of the newest commit into one block of memory, which they share,
+/// and verifies them.
 /// @param last      Exclusive.
-/// @param max_bytes As for `log_reader::read`, which also lists the errors.
-entries copy_entries(lmdb::transaction& txn, group_id group, lmdb::section from,
-                     index_t first, index_t last, size_t max_bytes,
-                     const configuration_codec& codec);
+/// @param max_bytes As for `log_store::read`, which also lists the errors.
+entries copy_entries(const lmdb::environment& env, group_id group,
+                     lmdb::section from, index_t first, index_t last,
+                     size_t max_bytes, const configuration_codec& codec);
 
-/// Reads the whole log and verifies everything that can be verified.
-/// @param txn A read transaction. There must be no commit meanwhile.
-recovered_log recover_log(lmdb::transaction& txn, const group_log& log,
+/// Reads the whole log and verifies everything that can be verified. There must be
+/// no commit meanwhile.
+recovered_log recover_log(const lmdb::environment& env, const group_log& log,
                           size_t max_recent_bytes,
                           const configuration_codec& codec);
 

@@ -12,7 +12,6 @@
 #include <map>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -34,91 +33,6 @@ constexpr uint64_t share_in_use = 4;
 
 /// Writing a batch of this size twice costs more than the second flush of LMDB.
 constexpr size_t large_batch = 256 << 10;
-
-/// How many bytes of writes go to LMDB in one transaction when a store is
-/// opened.
-constexpr size_t bytes_at_the_start = 4 << 20;
-
-/// The newest entries of all groups, for readers: those that are in the journal,
-/// but not yet in LMDB. All functions are thread-safe.
-class log_overlay {
-public:
-  /// Adds writes that were stored, in order. None may have a base: only LMDB
-  /// knows where a log begins.
-  void add(std::span<const log_write> batch) {
-    std::lock_guard guard{mutex_};
-    for (auto& x : batch) {
-      CAF_RAFT_ASSERT(!x.base);
-      auto first = x.truncate_from;
-      if (!first && !x.append.empty())
-        first = x.append.front().index();
-      if (!first)
-        continue;
-      auto& part = parts_[x.group];
-      // A truncation may begin before the entries here, or after their end.
-      part.begin = part.begin ? std::min(part.begin, first) : first;
-      if (x.truncate_from && x.truncate_from < part.end())
-        part.xs.resize(x.truncate_from - part.begin);
-      if (x.append.empty())
-        continue;
-      if (part.xs.empty())
-        part.begin = std::min(part.begin, x.append.front().index());
-      CAF_RAFT_ASSERT(x.append.front().index() == part.end());
-      part.xs.insert(part.xs.end(), x.append.begin(), x.append.end());
-    }
-  }
-
-  /// Forgets all entries. LMDB must have them.
-  void clear() {
-    std::lock_guard guard{mutex_};
-    parts_.clear();
-  }
-
-  /// Reads as `log_reader::read` does.
-  /// @returns `nullopt` if `first` must be read from LMDB. Then `last` is lowered
-  ///          to exclude entries that are only valid here.
-  std::optional<result_of<entries>>
-  read(group_id group, index_t first, index_t& last, size_t max_bytes) const {
-    std::lock_guard guard{mutex_};
-    auto i = parts_.find(group);
-    if (i == parts_.end())
-      return std::nullopt;
-    auto& part = i->second;
-    if (first < part.begin) {
-      last = std::min(last, part.begin);
-      return std::nullopt;
-    }
-    if (first >= part.end())
-      return failure{
-        errc::compacted,
-        fmt::format(
-          "entry {} of group {} is not available: the log ends with {}",
-          first.value, group.value, part.end().value - 1)};
-    entries result;
-    size_t total = 0;
-    for (auto index = first; index < std::min(last, part.end()); ++index) {
-      auto& x = part.xs[index - part.begin];
-      total += x.record().size();
-      if (!result.empty() && total > max_bytes)
-        break;
-      result.push_back(x);
-    }
-    return result;
-  }
-
-private:
-  struct group_part {
-    index_t begin;
-    entries xs;
-
-    index_t end() const {
-      return begin + xs.size();
-    }
-  };
-
-  mutable std::mutex mutex_;
-  std::map<group_id, group_part> parts_;
-};
 
 /// Decides which writes go where. The classes below it throw; this one turns
 /// their errors into values, and refuses everything after a failure.
@@ -171,14 +85,12 @@ public:
     auto ok = attempt([&] {
       if (!journal_)
         sync_lmdb();
-      else if (pending_groups_.contains(group))
-        empty_journal();
+      else if (pending_.contains(group))
+        write_through({});
     });
     if (!ok)
       return ok.error();
-    return guarded([&]() -> result_of<recovered_log> {
-      return lmdb_.recover(group, max_recent_bytes);
-    });
+    return guarded([&] { return lmdb_.recover(group, max_recent_bytes); });
   }
 
   result_of<done> commit(std::span<const log_write> batch) override {
@@ -211,64 +123,56 @@ public:
 
   bool reclaim_space() override {
     // A full disk does no harm here. If the store fails, the next call says so.
-    if (journal_ && is_due())
-      (void) attempt([&] { take_over(); });
+    if (journal_)
+      (void) attempt([&] { take_over_if_due(); });
     auto is_all = true;
     (void) attempt([&] { is_all = lmdb_.reclaim_space(); });
     return is_all;
   }
 
-  std::unique_ptr<log_reader> reader() override {
-    return std::make_unique<journaled_reader>(*this);
+  /// Reads the newest entries from the pending writes, all others from LMDB. A write
+  /// is pending until LMDB has it, so an entry that is not found here is found there.
+  result_of<entries> read(group_id group, index_t first, index_t last,
+                          size_t max_bytes) const override {
+    if (has_failed_)
+      return failure{errc::storage_failed, "the log store has failed"};
+    if (first >= last)
+      return failure{errc::invalid_argument, "the range of entries is empty"};
+    std::unique_lock guard{pending_mutex_};
+    auto i = pending_.find(group);
+    auto begin = i == pending_.end() ? index_t{} : i->second.truncate_from;
+    if (!begin || first < begin) {
+      guard.unlock();
+      last = begin ? std::min(last, begin) : last;
+      return guarded([&] { return lmdb_.read(group, first, last, max_bytes); });
+    }
+    auto& xs = i->second.append;
+    auto end = begin + xs.size();
+    if (first >= end)
+      return not_available(group, first,
+                           "the log ends with " + to_string(end - 1));
+    entries result;
+    size_t total = 0;
+    for (auto index = first; index < std::min(last, end); ++index) {
+      total += xs[index - begin].record().size();
+      if (!result.empty() && total > max_bytes)
+        break;
+      result.push_back(xs[index - begin]);
+    }
+    return result;
   }
 
 private:
-  /// Reads the newest entries from the overlay, all others from LMDB.
-  class journaled_reader : public log_reader {
-  public:
-    explicit journaled_reader(const journaled_store& store) : store_(store) {
-      // nop
-    }
-
-    result_of<entries> read(group_id group, index_t first, index_t last,
-                            size_t max_bytes) override {
-      if (store_.has_failed_)
-        return failure{errc::storage_failed, "the log store has failed"};
-      if (first >= last)
-        return failure{errc::invalid_argument, "the range of entries is empty"};
-      // The overlay is cleared only when LMDB has all its entries, so an entry
-      // that is not found here is found there.
-      if (auto newest = store_.overlay_.read(group, first, last, max_bytes))
-        return std::move(*newest);
-      auto result = guarded([&]() -> result_of<entries> {
-        return store_.lmdb_.read(txn_, group, first, last, max_bytes);
-      });
-      if (!result)
-        txn_.reset();
-      return result;
-    }
-
-  private:
-    const journaled_store& store_;
-    std::optional<lmdb::transaction> txn_;
-  };
-
   /// Runs `f` unless the store has failed. Every error but `no_space` makes the
   /// store and its readers refuse everything from then on.
   template <class F>
   result_of<done> attempt(F f) {
     if (has_failed_)
       return failure_;
-    try {
-      f();
-      return done{};
-    } catch (const storage_error& x) {
-      if (x.why().code == errc::no_space)
-        return x.why();
-      failure_.text = x.what();
-    } catch (const std::exception& x) {
-      failure_.text = x.what();
-    }
+    auto result = guarded(f);
+    if (result || result.error().code == errc::no_space)
+      return result;
+    failure_.text = result.error().text;
     has_failed_ = true;
     return failure_;
   }
@@ -300,21 +204,11 @@ private:
     auto mark = lmdb_.mark();
     auto left = tail_journal{lmdb_.path(), mark.ring}.recover(mark.taken);
     std::vector<log_write> writes;
-    size_t bytes = 0;
-    for (auto& batch : left.batches) {
-      decode_batch(batch.content, writes);
-      bytes += batch.content.size();
-      mark.taken = batch.last;
-      if (bytes < bytes_at_the_start)
-        continue;
-      lmdb_.commit(writes, mark);
-      writes.clear();
-      bytes = 0;
-    }
+    for (auto& batch : left.batches)
+      decode_batch(batch, writes);
     // Numbers that may already be in the ring are not reused.
-    mark.taken = left.newest;
-    if (mark.taken != lmdb_.mark().taken || !writes.empty())
-      lmdb_.commit(writes, mark);
+    if (left.newest != mark.taken)
+      lmdb_.commit(writes, journal_mark{mark.ring, left.newest});
     lmdb_.sync();
   }
 
@@ -347,7 +241,7 @@ private:
     if (!journal_->can_hold(content.size()))
       return false;
     if (!journal_->has_space_for(content.size()))
-      empty_journal();
+      write_through({});
     try {
       journal_->write(content);
     } catch (const storage_error& x) {
@@ -358,13 +252,12 @@ private:
       journal_is_broken_ = true;
       return false;
     }
+    pending_bytes_ += bytes;
+    std::lock_guard guard{pending_mutex_};
     for (auto& x : batch) {
       pending_entries_ += x.append.size();
-      pending_groups_.insert(x.group);
+      add_write(pending_[x.group], x);
     }
-    pending_bytes_ += bytes;
-    pending_.insert(pending_.end(), batch.begin(), batch.end());
-    overlay_.add(batch);
     return true;
   }
 
@@ -384,64 +277,49 @@ private:
   }
 
   /// Stores a batch in LMDB directly, after everything in the journal. Durable
-  /// when it returns.
+  /// when it returns, and the whole ring is free.
   void write_through(std::span<const log_write> batch) {
-    auto all = pending_;
-    all.insert(all.end(), batch.begin(), batch.end());
-    lmdb_.commit(all, newest_mark());
+    store_pending(batch);
     lmdb_.sync();
-    forget_pending();
     journal_->restart(journal_->newest());
     journal_is_broken_ = false;
   }
 
-  /// Checks whether there is enough in the journal to copy it to LMDB.
-  bool is_due() const {
-    auto blocks = journal_->newest() - lmdb_.mark().taken;
-    auto for_groups = pending_groups_.size() * entries_for_a_group;
-    return pending_entries_ >= std::max(entries_at_a_time, for_groups)
-           || blocks >= journal_->blocks() / share_in_use;
-  }
-
-  /// Copies the journal to LMDB.
-  void take_over() {
+  /// Copies the journal to LMDB if there is enough in it.
+  void take_over_if_due() {
     auto taken_before = lmdb_.mark().taken;
-    if (taken_before == journal_->newest())
+    auto for_groups = pending_.size() * entries_for_a_group;
+    if (pending_entries_ < std::max(entries_at_a_time, for_groups)
+        && journal_->newest() - taken_before
+             < journal_->blocks() / share_in_use)
       return;
-    lmdb_.commit(pending_, newest_mark());
-    forget_pending();
+    store_pending({});
     // This commit made the previous one durable.
     journal_->release(taken_before);
   }
 
-  /// Does the same and syncs LMDB. Then the whole ring is free.
-  void empty_journal() {
-    take_over();
-    lmdb_.sync();
-    journal_->release(journal_->newest());
-  }
-
-  journal_mark newest_mark() const {
-    return {lmdb_.mark().ring, journal_->newest()};
-  }
-
-  void forget_pending() {
-    overlay_.clear();
-    pending_.clear();
-    pending_groups_.clear();
+  /// Commits the pending writes to LMDB, followed by `batch`.
+  void store_pending(std::span<const log_write> batch) {
+    std::vector<log_write> all;
+    for (auto& [group, sum] : pending_)
+      all.push_back(sum);
+    all.insert(all.end(), batch.begin(), batch.end());
+    lmdb_.commit(all, journal_mark{lmdb_.mark().ring, journal_->newest()});
     pending_entries_ = 0;
     pending_bytes_ = 0;
+    std::lock_guard guard{pending_mutex_};
+    pending_.clear();
   }
 
   lmdb_store lmdb_;
   /// `nullopt` if the settings ask for none.
   std::optional<tail_journal> journal_;
-  /// The writes that are in the journal, but not in LMDB.
-  std::vector<log_write> pending_;
-  std::set<group_id> pending_groups_;
+  /// For each group the sum of the writes that are in the journal, but not in LMDB.
+  std::map<group_id, log_write> pending_;
+  /// The writer locks this to change `pending_`, readers to read it.
+  mutable std::mutex pending_mutex_;
   size_t pending_entries_ = 0;
   size_t pending_bytes_ = 0;
-  log_overlay overlay_;
   /// Set if a write to the journal failed for lack of space. The next
   /// write-through makes the journal usable again.
   bool journal_is_broken_ = false;
@@ -457,10 +335,11 @@ private:
 result_of<std::unique_ptr<log_store>> open_log_store(const store_settings& xs) {
   CAF_RAFT_ASSERT(xs.id && xs.incarnation);
   CAF_RAFT_ASSERT(xs.codec.encode != nullptr && xs.codec.decode != nullptr);
-  auto open = [&]() -> result_of<std::unique_ptr<log_store>> {
-    return {std::make_unique<journaled_store>(xs)};
-  };
-  return guarded(open, "cannot use the data directory " + xs.directory + ": ");
+  return guarded(
+    [&]() -> std::unique_ptr<log_store> {
+      return std::make_unique<journaled_store>(xs);
+    },
+    "cannot use the data directory " + xs.directory + ": ");
 }
 
 } // namespace caf::raft::storage

@@ -67,12 +67,12 @@ environment environment::open(const std::string& path, const options& xs) {
   return result;
 }
 
-environment_info environment::info() const {
+uint64_t environment::used() const {
   MDB_envinfo info;
   MDB_stat stat;
   check(mdb_env_info(env_.get(), &info), "inspect the environment");
   check(mdb_env_stat(env_.get(), &stat), "inspect the environment");
-  return {stat.ms_psize, info.me_last_pgno};
+  return (info.me_last_pgno + 1) * stat.ms_psize;
 }
 
 void environment::sync() {
@@ -103,14 +103,6 @@ void transaction::commit() {
   check(mdb_txn_commit(txn_.release()), "commit a transaction");
 }
 
-void transaction::reset() {
-  mdb_txn_reset(txn_.get());
-}
-
-void transaction::renew() {
-  check(mdb_txn_renew(txn_.get()), "renew a read transaction");
-}
-
 uint64_t transaction::id() const {
   return mdb_txn_id(txn_.get());
 }
@@ -138,10 +130,11 @@ size_t transaction::size(table handle) const {
   return stat.ms_entries;
 }
 
-size_t transaction::pages(table handle) const {
+size_t transaction::bytes_of(table handle) const {
   MDB_stat stat;
   check(mdb_stat(txn_.get(), handle, &stat), "inspect a table");
-  return stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
+  return stat.ms_psize
+         * (stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages);
 }
 
 std::optional<bytes_view> transaction::get(table handle,

@@ -46,12 +46,6 @@ struct numbered_key {
 template <class T>
 using owned = std::unique_ptr<T, void (*)(T*)>;
 
-struct environment_info {
-  size_t page_size;
-  /// Only pages up to this one may be in use.
-  uint64_t last_page;
-};
-
 /// An LMDB environment: a directory with `data.mdb` and `lock.mdb`.
 class environment {
 public:
@@ -63,7 +57,8 @@ public:
 
   static environment open(const std::string& path, const options& xs);
 
-  environment_info info() const;
+  /// The end of the last page that may be in use, in bytes.
+  uint64_t used() const;
 
   /// Makes all commits durable.
   void sync();
@@ -93,12 +88,6 @@ public:
 
   void commit();
 
-  /// For read transactions: `reset` releases the state that the transaction
-  /// sees, `renew` takes the newest one. Cheaper than a new transaction.
-  void reset();
-
-  void renew();
-
   /// The number of this commit; for read transactions, of the commit that they
   /// see.
   uint64_t id() const;
@@ -117,8 +106,8 @@ public:
 
   size_t size(table handle) const;
 
-  /// How many pages the table has, including those of large values.
-  size_t pages(table handle) const;
+  /// The size of the pages of the table, including those of large values.
+  size_t bytes_of(table handle) const;
 
   /// @returns The value, valid until the next write or the end of the
   ///          transaction; `nullopt` if there is no such key.

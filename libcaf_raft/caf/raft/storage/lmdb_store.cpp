@@ -27,8 +27,8 @@ constexpr size_t overhead_per_group = 16 << 10;
 /// middle. In the worst case that leaves four entries in each page.
 constexpr size_t slack_per_entry = 512;
 
-/// What LMDB's list of free pages takes for each page.
-constexpr size_t bytes_per_free_page = sizeof(uint64_t);
+/// LMDB's list of free pages takes one byte for so many bytes of pages.
+constexpr size_t freed_per_list_byte = 4096 / sizeof(uint64_t);
 
 /// In the worst case, records just larger than half a page or than a page, LMDB
 /// uses little more than every second byte: so many of 32.
@@ -61,10 +61,10 @@ lmdb::table open_shared(transaction& txn) {
   return *txn.open_table(std::string{shared_key}, true, MDB_REVERSEKEY);
 }
 
-size_t pages_of(const transaction& txn, const std::set<lmdb::table>& tables) {
+size_t bytes_of(const transaction& txn, const std::set<lmdb::table>& tables) {
   size_t result = 0;
   for (auto x : tables)
-    result += txn.pages(x);
+    result += txn.bytes_of(x);
   return result;
 }
 
@@ -72,10 +72,9 @@ size_t pages_of(const transaction& txn, const std::set<lmdb::table>& tables) {
 /// name is always complete.
 void create_log(const std::string& path, const store_settings& settings) {
   auto aside = path + ".new";
+  fs::remove_all(aside);
   std::error_code code;
-  fs::remove_all(aside, code);
-  if (!code)
-    fs::create_directory(aside, code);
+  fs::create_directory(aside, code);
   check_code(code, "cannot create " + aside);
   overwrite_in_place(file::open(aside, O_RDONLY | O_DIRECTORY));
   {
@@ -115,8 +114,7 @@ lmdb_store::lmdb_store(const store_settings& settings)
   load();
   // A crash may have left a hole where zeros should be. Blocks that were never
   // written count as one, too: reserving them again costs nothing.
-  reserved_end_ = data_.first_hole(used());
-  file_size_ = data_.size();
+  reserved_end_ = data_.first_hole(env_.used());
 }
 
 void lmdb_store::load() {
@@ -148,7 +146,7 @@ void lmdb_store::load() {
     log.entries = {*txn.open_table(name, false),
                    name == shared_key ? id.value : 0};
   }
-  pages_ = pages_of(txn, tables_);
+  table_bytes_ = bytes_of(txn, tables_);
   txn.commit();
   env_.sync();
 }
@@ -160,11 +158,7 @@ void lmdb_store::write(size_t bytes, F f) {
   try {
     // LMDB counts pages as used that it never wrote, and a file that ends before
     // its last page looks truncated. So add a hole: twice what a worst case needs.
-    auto end = std::min(limit(), used() + least_overhead + 4 * uint64_t{bytes});
-    if (end > file_size_) {
-      data_.extend_to(end);
-      file_size_ = end;
-    }
+    data_.extend_to(std::min(limit_, env_.used() + least_overhead + 4 * bytes));
     transaction txn{env_, transaction::access::write};
     f(txn);
     txn.put(main_, commit_key, seal(commit_key, txn.id()));
@@ -196,22 +190,24 @@ void lmdb_store::share_tables() {
     auto& log = x.second;
     if (log.entries.number != 0 || ++own <= settings_.own_tables)
       continue;
-    auto pages
-      = transaction{env_, transaction::access::read}.pages(log.entries.handle);
-    auto bytes = pages * env_.info().page_size;
+    auto bytes = transaction{env_, transaction::access::read}.bytes_of(
+      log.entries.handle);
     while (!reclaim_space())
       ; // nop
-    if (bytes >= contiguous_space())
+    // Damage is reported when the group starts.
+    if (bytes >= contiguous_space() || !guarded([&] { recover(log.id, 0); }))
       continue;
     try {
-      auto slack = slack_for(log.state.last.index - log.base.id.index);
-      write(bytes + slack, [&](transaction& txn) {
-        move_log(txn, log, open_shared(txn), settings_.codec);
+      write(bytes, [&](transaction& txn) {
+        lmdb::section shared{open_shared(txn), log.id.value};
+        for (lmdb::cursor from{txn, log.entries}, to{txn, shared};
+             from.move(MDB_NEXT);)
+          to.append(from.number(), from.value());
+        txn.remove(log.entries.handle);
         store_format(txn, format_version, mark());
       });
     } catch (const storage_error& why) {
-      // Damage has no code. It is reported when the group starts.
-      if (why.why().code != errc::no_space && why.code() != 0)
+      if (why.why().code != errc::no_space)
         throw;
     }
   }
@@ -234,40 +230,32 @@ void lmdb_store::commit(std::span<const log_write> batch,
   std::map<group_id, group_log> changed;
   auto tables = tables_;
   auto format = std::max(records_.format, mark ? format_with_journal : 0);
-  size_t pages = 0;
-  auto bytes = appended_bytes(batch);
-  size_t freed = 0;
+  size_t table_bytes = 0;
+  auto bytes = appended_bytes(batch) + table_bytes_ / freed_per_list_byte;
   for (auto& x : batch) {
     auto i = groups().find(x.group);
     changed.try_emplace(x.group,
                         i == groups().end() ? group_log{x.group} : i->second);
     bytes += slack_for(x.append.size());
-    if (x.base || x.drops)
-      freed = pages_ * bytes_per_free_page;
   }
-  write(bytes + freed + changed.size() * overhead_per_group,
-        [&](transaction& txn) {
-          for (auto& x : batch) {
-            auto& log = changed[x.group];
-            if (log.entries.handle == 0 && x.drops)
-              continue;
-            if (log.entries.handle == 0)
-              place(txn, log, tables);
-            if (x.drops || log.entries.number != 0)
-              format = format_version;
-            store(txn, log, x);
-          }
-          for (auto& [group, log] : changed)
-            if (auto key = key_of(state_prefix, group); log.entries.handle != 0)
-              txn.put(main_, key, seal(key, log.state));
-          if (mark || format > records_.format)
-            store_format(txn, format, mark.value_or(this->mark()));
-          pages = pages_of(txn, tables);
-        });
+  write(bytes + changed.size() * overhead_per_group, [&](transaction& txn) {
+    for (auto& x : batch) {
+      auto& log = changed[x.group];
+      store(txn, log, x, tables);
+      if (x.drops || log.entries.number != 0)
+        format = format_version;
+    }
+    for (auto& [group, log] : changed)
+      if (auto key = key_of(state_prefix, group); log.entries.handle != 0)
+        txn.put(main_, key, seal(key, log.state));
+    if (mark || format > records_.format)
+      store_format(txn, format, mark.value_or(this->mark()));
+    table_bytes = bytes_of(txn, tables);
+  });
   records_.format = format;
   records_.mark = mark.value_or(this->mark());
   tables_ = std::move(tables);
-  pages_ = pages;
+  table_bytes_ = table_bytes;
   std::lock_guard guard{groups_mutex_};
   for (auto& [group, log] : changed)
     if (log.entries.handle == 0)
@@ -282,33 +270,31 @@ void lmdb_store::store_format(transaction& txn, uint64_t format,
   txn.put(main_, journal_key, seal(journal_key, mark));
 }
 
-void lmdb_store::place(transaction& txn, group_log& log, table_set& tables) {
-  // A group that was dropped finds its table again.
-  auto own = txn.open_table(key_of(log_prefix, log.id),
-                            tables.size() <= settings_.own_tables);
-  log.entries = own ? *own : lmdb::section{open_shared(txn), log.id.value};
-  tables.insert(log.entries.handle);
-  store_base(txn, log);
-}
-
-void lmdb_store::store_base(transaction& txn, const group_log& log) {
-  auto key = key_of(base_prefix, log.id);
-  txn.put(main_, key, encode_base(key, log.base, settings_.codec));
-}
-
-void lmdb_store::store(transaction& txn, group_log& log, const log_write& x) {
+void lmdb_store::store(transaction& txn, group_log& log, const log_write& x,
+                       table_set& tables) {
+  auto is_new = log.entries.handle == 0;
   if (x.drops) {
-    txn.clear(log.entries);
+    if (!is_new)
+      txn.clear(log.entries);
     txn.erase(main_, key_of(base_prefix, log.id));
     txn.erase(main_, key_of(state_prefix, log.id));
     log = {log.id};
     return;
   }
+  if (is_new) {
+    // A group that was dropped finds its table again.
+    auto own = txn.open_table(key_of(log_prefix, log.id),
+                              tables.size() <= settings_.own_tables);
+    log.entries = own ? *own : lmdb::section{open_shared(txn), log.id.value};
+    tables.insert(log.entries.handle);
+  }
   if (x.state)
     log.state.promise = *x.state;
-  if (x.base) {
+  if (x.base)
     begin_after(txn, log, *x.base);
-    store_base(txn, log);
+  if (x.base || is_new) {
+    auto key = key_of(base_prefix, log.id);
+    txn.put(main_, key, encode_base(key, log.base, settings_.codec));
   }
   if (x.truncate_from)
     truncate(txn, log, x.truncate_from);
@@ -333,28 +319,20 @@ recovered_log lmdb_store::recover(group_id group,
   auto i = groups().find(group);
   if (i == groups().end())
     return {};
-  transaction txn{env_, transaction::access::read};
-  return recover_log(txn, i->second, max_recent_bytes, settings_.codec);
+  return recover_log(env_, i->second, max_recent_bytes, settings_.codec);
 }
 
-entries lmdb_store::read(std::optional<transaction>& txn, group_id group,
-                         index_t first, index_t last, size_t max_bytes) const {
+entries lmdb_store::read(group_id group, index_t first, index_t last,
+                         size_t max_bytes) const {
   // First the table: a transaction knows only those that are older.
-  auto section = section_of(group);
-  if (txn)
-    txn->renew();
-  else
-    txn.emplace(env_, transaction::access::read);
-  return copy_entries(*txn, group, section, first, last, max_bytes,
+  std::unique_lock guard{groups_mutex_};
+  auto i = groups().find(group);
+  if (i == groups().end())
+    throw storage_error{not_available(group, first, "it has no log here")};
+  auto section = i->second.entries;
+  guard.unlock();
+  return copy_entries(env_, group, section, first, last, max_bytes,
                       settings_.codec);
-}
-
-lmdb::section lmdb_store::section_of(group_id group) const {
-  std::lock_guard guard{groups_mutex_};
-  if (auto i = groups().find(group); i != groups().end())
-    return i->second.entries;
-  throw storage_error{
-    {errc::compacted, "group " + to_string(group) + " has no log here"}};
 }
 
 // -- space --------------------------------------------------------------------
@@ -380,8 +358,8 @@ size_t lmdb_store::slack_for(size_t entries) const {
 }
 
 size_t lmdb_store::free_space() const {
-  auto needed = pages_ * env_.info().page_size + least_overhead + for_groups();
-  auto freed = without(used(), needed);
+  auto needed = table_bytes_ + least_overhead + for_groups();
+  auto freed = without(env_.used(), needed);
   return contiguous_space() + freed / 32 * usable_of_freed;
 }
 
@@ -397,34 +375,23 @@ bool lmdb_store::reclaim_space() {
   // free pages from being reused.
   env_.check_readers();
   auto most = settings_.max_log_bytes ? settings_.max_log_bytes() : UINT64_MAX;
-  auto left = without(std::min(limit(), most), used() + reserved());
+  auto left = without(std::min(limit_, most), env_.used() + reserved());
   return left == 0 || !reserve(std::min<uint64_t>(reserve_step, left))
          || reserved() >= wanted;
 }
 
-uint64_t lmdb_store::used() const {
-  auto info = env_.info();
-  return (info.last_page + 1) * info.page_size;
-}
-
 size_t lmdb_store::reserved() const {
-  return without(reserved_end_, used());
-}
-
-uint64_t lmdb_store::limit() const {
-  // The last tenth of the map is kept for transactions that free space.
-  return settings_.map_size / 10 * 9;
+  return without(reserved_end_, env_.used());
 }
 
 bool lmdb_store::reserve(size_t bytes) {
-  auto begin = std::max(reserved_end_, used());
+  auto begin = std::max(reserved_end_, env_.used());
   // With zeros each byte is written twice. Without them, a later flush has to
   // record that the blocks are in use. Behind a journal only new groups and
   // large or rare writes wait for flushes.
   auto added = settings_.journal_bytes > 0 ? data_.reserve(begin, bytes)
                                            : data_.write_zeros(begin, bytes);
   reserved_end_ = begin + added;
-  file_size_ = std::max(file_size_, reserved_end_);
   return added == bytes;
 }
 

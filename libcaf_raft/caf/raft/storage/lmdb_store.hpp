@@ -102,12 +102,10 @@ public:
   /// Does not sync.
   recovered_log recover(group_id group, size_t max_recent_bytes) const;
 
-  /// Reads the newest commit, as `log_reader::read` does. Any thread may call
+  /// Reads the newest commit, as `log_store::read` does. Any thread may call
   /// this, concurrently with the writer.
-  /// @param txn Belongs to the caller, who reuses it for every read, but resets
-  ///            it after an error. It holds no pages between two reads.
-  entries read(std::optional<lmdb::transaction>& txn, group_id group,
-               index_t first, index_t last, size_t max_bytes) const;
+  entries read(group_id group, index_t first, index_t last,
+               size_t max_bytes) const;
 
   size_t free_space() const;
 
@@ -126,12 +124,9 @@ private:
   /// Opens LMDB, also for a second time, and reads the small records.
   void load();
 
-  /// Gives a new group its place, and adds that to `tables`.
-  void place(lmdb::transaction& txn, group_log& log, table_set& tables);
-
-  void store(lmdb::transaction& txn, group_log& log, const log_write& x);
-
-  void store_base(lmdb::transaction& txn, const group_log& log);
+  /// @param tables Gets the table of a new group.
+  void store(lmdb::transaction& txn, group_log& log, const log_write& x,
+             table_set& tables);
 
   void store_format(lmdb::transaction& txn, uint64_t format, journal_mark mark);
 
@@ -143,21 +138,12 @@ private:
   /// Decides whether a transaction has failed only for lack of space.
   bool is_merely_full(const storage_error& why);
 
-  /// Where the entries of a group are. Thread-safe.
-  lmdb::section section_of(group_id group) const;
-
   /// How many bytes are set aside for copies of the pages of groups.
   size_t for_groups() const;
 
-  /// The end of LMDB's last page, in bytes.
-  uint64_t used() const;
-
-  /// How many bytes are reserved after that page. Writing there needs no free
+  /// How many bytes are reserved after the last page. Writing there needs no free
   /// blocks.
   size_t reserved() const;
-
-  /// The size beyond which nothing is reserved.
-  uint64_t limit() const;
 
   /// Reserves more space. Only between two transactions: zeros written during
   /// one could overwrite its pages.
@@ -165,6 +151,9 @@ private:
   bool reserve(size_t bytes);
 
   store_settings settings_;
+  /// The size beyond which nothing is reserved. The last tenth of the map is kept
+  /// for transactions that free space.
+  uint64_t limit_ = settings_.map_size / 10 * 9;
   // Members are destroyed in reverse order: LMDB must be closed before all
   // other descriptors of its files, and the directory must stay locked until
   // then.
@@ -176,13 +165,11 @@ private:
   mutable std::mutex groups_mutex_;
   /// As of the newest commit, except for `tables`, `commit` and `parts`.
   main_records records_;
-  /// All tables, with the main one, and how many pages they have.
+  /// All tables, with the main one, and the size of their pages.
   table_set tables_;
-  size_t pages_ = 0;
+  size_t table_bytes_ = 0;
   /// The end of the reserved space in `data_`.
   uint64_t reserved_end_ = 0;
-  /// The size that `data_` has at least.
-  uint64_t file_size_ = 0;
   /// False while the newest transaction is not durable.
   bool is_synced_ = true;
 };

@@ -35,29 +35,11 @@ struct recovered_log : detail::log_contents {
   }
 };
 
-/// Reads the log concurrently with the writer, on another thread.
-class log_reader {
-public:
-  virtual ~log_reader() = default;
-
-  /// Reads entries from `first` on.
-  /// @param last      The end of the range, exclusive.
-  /// @param max_bytes Limits the total size of the records. At least one entry
-  ///                  is returned.
-  /// @returns One or more entries, in order and without a gap; fewer than
-  ///          requested if the log ends before `last`. `compacted` if `first`
-  ///          is not in the log; `storage_failed` if an entry fails its
-  ///          checksum.
-  /// @note Configuration entries have their configuration attached.
-  virtual result_of<entries>
-  read(group_id group, index_t first, index_t last, size_t max_bytes) = 0;
-};
-
 /// Returns the size of the records that these writes append.
 size_t appended_bytes(std::span<const log_write> batch);
 
 /// The durable log of all groups of a node. There is an implementation with
-/// LMDB and a simulated one. Calls must not overlap, and `sync` must run on the
+/// LMDB and a simulated one. Calls other than `read` must not overlap, and `sync` must run on the
 /// thread of the commits before it.
 ///
 /// A commit is atomic, but it may become durable only with the next one: see
@@ -106,8 +88,17 @@ public:
   ///          again when there is time.
   virtual bool reclaim_space() = 0;
 
-  /// Creates a reader for another thread. It must not outlive the store.
-  virtual std::unique_ptr<log_reader> reader() = 0;
+  /// Reads entries from `first` on. Any thread may call this at any time.
+  /// @param last      The end of the range, exclusive.
+  /// @param max_bytes Limits the total size of the records. At least one entry
+  ///                  is returned.
+  /// @returns One or more entries, in order and without a gap; fewer than
+  ///          requested if the log ends before `last`. `compacted` if `first`
+  ///          is not in the log; `storage_failed` if an entry fails its
+  ///          checksum.
+  /// @note Configuration entries have their configuration attached.
+  virtual result_of<entries> read(group_id group, index_t first, index_t last,
+                                  size_t max_bytes) const = 0;
 };
 
 } // namespace caf::raft::storage

@@ -279,9 +279,8 @@ void unfinished_snapshot::add(bytes_view chunk) {
 std::string unfinished_snapshot::complete() {
   record_.is_complete = true;
   write([&](transaction& txn) { put_record(txn, record_, codec_); });
-  auto info = env_.info();
   // LMDB counts pages as used that it never wrote.
-  data_.extend_to((info.last_page + 1) * info.page_size);
+  data_.extend_to(env_.used());
   try {
     env_.sync();
     if (fsync(data_.descriptor()) != 0)

@@ -8,8 +8,8 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cstdio>
 #include <filesystem>
+#include <fstream>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -68,11 +68,8 @@ std::optional<snapshot_name> parse_file_name(std::string_view text) {
 /// The id of the current boot; zero if the kernel does not tell.
 uint64_t this_boot() {
   // A random UUID: hexadecimal digits and dashes. Half of it is enough.
-  std::string text(36, '\0');
-  if (auto* in = std::fopen("/proc/sys/kernel/random/boot_id", "re")) {
-    text.resize(std::fread(text.data(), 1, text.size(), in));
-    std::fclose(in);
-  }
+  std::string text;
+  std::ifstream{"/proc/sys/kernel/random/boot_id"} >> text;
   std::erase(text, '-');
   uint64_t result = 0;
   auto digits = std::string_view{text}.substr(0, 16);
@@ -135,9 +132,8 @@ public:
   }
 
   result_of<done> take(group_id group, const snapshot_head& head) override {
-    return guarded([&]() -> result_of<done> {
+    return guarded([&] {
       begin({group, snapshot_state::taken}, head, limit_);
-      return done{};
     });
   }
 
@@ -159,7 +155,7 @@ public:
   }
 
   result_of<done> write(group_id group, bytes_view chunk) override {
-    return go_on<done>(group, [&](snapshots& known) -> result_of<done> {
+    return go_on(group, [&](snapshots& known) -> result_of<done> {
       auto& stored = known.unfinished->stored();
       auto wanted = known.announced
                       ? known.announced->size_of_chunk(stored.chunks())
@@ -173,8 +169,7 @@ public:
   }
 
   result_of<snapshot_head> finish(group_id group) override {
-    using result = result_of<snapshot_head>;
-    return go_on<snapshot_head>(group, [&](snapshots& known) -> result {
+    return go_on(group, [&](snapshots& known) -> result_of<snapshot_head> {
       auto head = known.unfinished->stored();
       if (known.announced && !known.announced->is_same(head)) {
         give_up(group);
@@ -182,7 +177,7 @@ public:
                        "the snapshot does not match its head"};
       }
       auto path = known.unfinished->complete();
-      known.close_unfinished();
+      remove_unfinished(group, path);
       publish(path, {group, snapshot_state::complete, head.last});
       return head;
     });
@@ -225,11 +220,6 @@ private:
     std::optional<snapshot_head> announced;
     /// The path of an unfinished file, which may be of an earlier process.
     std::string part;
-
-    void close_unfinished() {
-      unfinished.reset();
-      announced.reset();
-    }
   };
 
   std::string path_of(const snapshot_name& name) const {
@@ -283,8 +273,8 @@ private:
 
   /// Calls `f` for a group that has an unfinished snapshot. After
   /// `storage_failed`, the content of its file is unknown, and it is removed.
-  template <class T, class F>
-  result_of<T> go_on(group_id group, F f) {
+  template <class F>
+  std::invoke_result_t<F, snapshots&> go_on(group_id group, F f) {
     auto& known = groups_[group];
     if (!known.unfinished)
       return failure{errc::invalid_argument, "the snapshot was discarded"};
@@ -294,10 +284,12 @@ private:
     return result;
   }
 
-  /// Removes the unfinished snapshot of a group, unless it is the file `kept`.
+  /// Closes the unfinished snapshot of a group, and removes it unless it is the file
+  /// `kept`.
   void remove_unfinished(group_id group, const std::string& kept) {
     auto& known = groups_[group];
-    known.close_unfinished();
+    known.unfinished.reset();
+    known.announced.reset();
     if (!known.part.empty() && known.part != kept)
       removals_.remove(known.part);
   }
@@ -356,17 +348,15 @@ list_snapshots(const std::string& data_directory) {
 result_of<std::unique_ptr<snapshot_store>>
 open_snapshot_files(const std::string& data_directory,
                     const configuration_codec& codec, size_t limit) {
-  using store_ptr = std::unique_ptr<snapshot_store>;
-  return guarded([&]() -> result_of<store_ptr> {
-    std::error_code code;
+  return guarded([&]() -> std::unique_ptr<snapshot_store> {
     // An absolute path, since the working directory of the process may change.
-    auto above = fs::canonical(data_directory, code).string();
-    check_code(code, "cannot find " + data_directory);
+    auto above = fs::canonical(data_directory).string();
+    std::error_code code;
     auto path = above + "/snapshots";
     fs::create_directory(path, code);
     check_code(code, "cannot create " + path);
     sync_directory(above);
-    return store_ptr{std::make_unique<snapshot_files>(path, codec, limit)};
+    return std::make_unique<snapshot_files>(path, codec, limit);
   });
 }
 

@@ -73,12 +73,26 @@ inline void check_code(const std::error_code& code,
     throw storage_error::from_errno(code.value(), attempt);
 }
 
-/// Runs `f`, which returns a `result_of`, and turns exceptions into its error.
+/// The result of a call of `f`: its value, or `done` if it has none.
+template <class F>
+auto result_of_call(F& f) {
+  if constexpr (std::is_void_v<decltype(f())>) {
+    f();
+    return result_of<done>{done{}};
+  } else if constexpr (requires { f().error(); }) {
+    return f();
+  } else {
+    return result_of<decltype(f())>{f()};
+  }
+}
+
+/// Runs `f`, and turns exceptions into the error of a `result_of`.
 /// @param prefix Begins the text of such an error.
 template <class F>
-auto guarded(F&& f, std::string_view prefix = {}) -> decltype(f()) {
+auto guarded(F&& f, std::string_view prefix = {})
+  -> decltype(result_of_call(f)) {
   try {
-    return std::forward<F>(f)();
+    return result_of_call(f);
   } catch (const storage_error& x) {
     return failure{x.why().code, std::string{prefix} + x.what()};
   } catch (const std::exception& x) {

@@ -118,12 +118,10 @@ bytes_view take_bytes(bytes_view& rest, uint64_t size) {
 } // namespace
 
 bytes encode_batch(std::span<const log_write> batch) {
-  size_t size = 0;
-  for (auto& x : batch)
-    size += sizeof(write_header) + size_in_bytes(x.append)
-            + x.append.size() * sizeof(uint64_t);
   bytes result;
-  result.reserve(size);
+  // A record is larger than the number that gives its size.
+  result.reserve(batch.size() * sizeof(write_header)
+                 + 2 * appended_bytes(batch));
   for (auto& x : batch) {
     CAF_RAFT_ASSERT(!x.base);
     auto flags = (x.state ? with_state : 0)
@@ -162,6 +160,20 @@ void decode_batch(bytes_view from, std::vector<log_write>& to) {
       write.append.push_back(std::move(*x));
     }
   }
+}
+
+void add_write(log_write& sum, const log_write& x) {
+  sum.group = x.group;
+  if (x.state)
+    sum.state = x.state;
+  auto first = x.append.empty() ? x.truncate_from : x.append.front().index();
+  if (!first)
+    return;
+  if (!sum.truncate_from || first < sum.truncate_from)
+    sum.truncate_from = first;
+  sum.append.resize(
+    std::min<size_t>(sum.append.size(), first - sum.truncate_from));
+  sum.append.insert(sum.append.end(), x.append.begin(), x.append.end());
 }
 
 void tail_journal::create(const std::string& directory, uint64_t ring,
@@ -207,13 +219,6 @@ tail_journal::tail_journal(const std::string& directory, uint64_t ring,
 }
 
 tail_journal::recovered tail_journal::recover(uint64_t taken) const {
-  auto result = examine(taken);
-  if (!result.damage.empty())
-    throw damage(result.damage);
-  return result;
-}
-
-tail_journal::recovered tail_journal::examine(uint64_t taken) const {
   recovered result;
   constexpr uint64_t blocks_at_a_time = 256;
   found_blocks found;
@@ -252,7 +257,7 @@ tail_journal::recovered tail_journal::examine(uint64_t taken) const {
     result.newest = next + count - 1;
     if (!content)
       break;
-    result.batches.push_back({result.newest, std::move(*content)});
+    result.batches.push_back(std::move(*content));
     next += count;
   }
   for (auto i = found.lower_bound(next); i != found.end(); ++i) {
@@ -263,6 +268,8 @@ tail_journal::recovered tail_journal::examine(uint64_t taken) const {
         file_.path(), next, number);
     result.newest = std::max(result.newest, next + block.count - 1);
   }
+  if (mode_ == access::write && !result.damage.empty())
+    throw damage(result.damage);
   return result;
 }
 

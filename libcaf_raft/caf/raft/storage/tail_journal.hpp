@@ -28,6 +28,12 @@ inline bool is_of_newer_release(const failure& why) {
 /// Throws `storage_error` if this is not a batch or an entry fails its checksum.
 void decode_batch(bytes_view from, std::vector<log_write>& to);
 
+/// Adds a write to the sum of the earlier ones of its group. Storing the sum has the
+/// effect of all of them. Its `truncate_from` is the first index that they change,
+/// and its entries begin there.
+/// @pre `x` has no base.
+void add_write(log_write& sum, const log_write& x);
+
 /// A block of the journal as it is on disk, little-endian.
 struct journal_block {
   /// The CRC-32C of everything after it, to the end of the block.
@@ -58,15 +64,9 @@ class tail_journal {
 public:
   static constexpr size_t block_size = 4096;
 
-  struct batch {
-    /// The number of its last block.
-    uint64_t last = 0;
-    bytes content;
-  };
-
   struct recovered {
-    /// In order.
-    std::vector<batch> batches;
+    /// The content of each, in order.
+    std::vector<bytes> batches;
     /// Numbers up to this one may have been used.
     uint64_t newest = 0;
     /// Why later batches cannot be read; empty if there are none.
@@ -97,11 +97,8 @@ public:
   /// @returns All complete batches up to the first incomplete one. Writing that
   ///          one was interrupted, so it was never acknowledged. But if there
   ///          are blocks of a later batch, the journal is damaged, and this
-  ///          throws.
+  ///          throws unless the journal was opened only to read it.
   recovered recover(uint64_t taken) const;
-
-  /// As `recover`, but reports missing blocks in the result.
-  recovered examine(uint64_t taken) const;
 
   /// Continues after block `newest`. All blocks of the ring are free then.
   void restart(uint64_t newest);

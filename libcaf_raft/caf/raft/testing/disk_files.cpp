@@ -67,12 +67,10 @@ result_of<done> disk_files::open(const storage::identity& identity,
     if (auto ok = (*store)->bootstrap(identity.cluster, identity.initial); !ok)
       return ok;
   store_ = std::move(*store);
-  reader_ = store_->reader();
   return done{};
 }
 
 void disk_files::close() {
-  reader_ = nullptr;
   store_ = nullptr;
 }
 

@@ -48,10 +48,6 @@ public:
     return *store_;
   }
 
-  storage::log_reader& reader() {
-    return *reader_;
-  }
-
   result_of<done> commit(std::span<const log_write> batch);
 
   /// Undoes the newest commit, as if power had failed before it was durable.
@@ -67,7 +63,6 @@ private:
 
   std::string path_;
   std::unique_ptr<storage::log_store> store_;
-  std::unique_ptr<storage::log_reader> reader_;
   /// LMDB's two meta pages before the newest commit.
   bytes meta_pages_;
 };

@@ -110,43 +110,6 @@ const entry* sim_disk::group_log::find(index_t index) const {
 // With real files, the model decides whether a call fails, and the real store
 // gives the answer.
 
-class sim_disk::reader : public storage::log_reader {
-public:
-  explicit reader(std::shared_ptr<mount> in) : mount_(std::move(in)) {
-    // nop
-  }
-
-  result_of<entries> read(group_id group, index_t first, index_t last,
-                          size_t max_bytes) override {
-    auto* disk = mount_->disk;
-    if (disk == nullptr)
-      return not_open();
-    if (mount_->is_closed) {
-      disk->complain("was closed while its log was being read");
-      return not_open();
-    }
-    auto* log = disk->find(group);
-    if (log == nullptr || log->find(first) == nullptr)
-      return failure{errc::compacted, "there is no such entry"};
-    entries result;
-    size_t bytes = 0;
-    for (auto i = first; i < last && i <= log->last_index(); ++i) {
-      if (disk->damaged_.contains({group, i}))
-        return bad_checksum();
-      bytes += log->find(i)->record().size();
-      if (!result.empty() && bytes > max_bytes)
-        break;
-      result.push_back(*log->find(i));
-    }
-    if (disk->files_)
-      return disk->files_->reader().read(group, first, last, max_bytes);
-    return result;
-  }
-
-private:
-  std::shared_ptr<mount> mount_;
-};
-
 class sim_disk::store : public storage::log_store {
 public:
   store(std::shared_ptr<mount> in, storage::identity owner)
@@ -156,7 +119,6 @@ public:
   }
 
   ~store() override {
-    mount_->is_closed = true;
     // From now on another process may open the directory.
     if (auto* disk = mount_->disk; disk && disk->snapshots_.is_open())
       disk->complain("was closed while somebody could write its snapshots");
@@ -285,8 +247,27 @@ public:
     return is_all && space == usual_space;
   }
 
-  std::unique_ptr<storage::log_reader> reader() override {
-    return std::make_unique<sim_disk::reader>(mount_);
+  result_of<entries> read(group_id group, index_t first, index_t last,
+                          size_t max_bytes) const override {
+    auto* disk = mount_->disk;
+    if (disk == nullptr)
+      return not_open();
+    auto* log = disk->find(group);
+    if (log == nullptr || log->find(first) == nullptr)
+      return failure{errc::compacted, "there is no such entry"};
+    entries result;
+    size_t bytes = 0;
+    for (auto i = first; i < last && i <= log->last_index(); ++i) {
+      if (disk->damaged_.contains({group, i}))
+        return bad_checksum();
+      bytes += log->find(i)->record().size();
+      if (!result.empty() && bytes > max_bytes)
+        break;
+      result.push_back(*log->find(i));
+    }
+    if (disk->files_)
+      return disk->files_->log().read(group, first, last, max_bytes);
+    return result;
   }
 
 private:

@@ -213,14 +213,10 @@ public:
 private:
   class store;
 
-  class reader;
-
   /// Shared by the stores of one `open`. `disk` is null after that process has
   /// ended.
   struct mount {
     sim_disk* disk = nullptr;
-    /// Whether the process has closed the directory.
-    bool is_closed = false;
   };
 
   /// The newest commit, while it is not durable.
