@@ -53,6 +53,7 @@ struct Hello {
   }
 
   lane @8 :Lane;
+  # Only 0.1.0 opens other connections than `messages`. Later releases refuse them.
 
   release @9 :UInt32;
   # The sender's release: 1002003 stands for 1.2.3. Zero before 0.2.0.
@@ -82,7 +83,8 @@ struct Welcome {
   # Only the first release sends zero.
 
   acceptsUrgent @5 :Bool;
-  # Whether the sender accepts connections whose `lane` is `urgent`.
+  # Whether the sender accepts connections whose `lane` is `urgent`. Only 0.1.0
+  # does.
 
   acceptsTypes @6 :Bool;
   # Whether the sender knows `MachineTypes`.
@@ -158,8 +160,7 @@ struct Bootstrapped {
 
 struct MachineTypes {
   # Describes the state machine of a group at the sender. Precedes the messages
-  # of that group on the connection for messages. Only if `Welcome` has
-  # `acceptsTypes`.
+  # of that group on the connection. Only if `Welcome` has `acceptsTypes`.
 
   group @0 :UInt64;
 

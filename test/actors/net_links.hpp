@@ -22,7 +22,7 @@ using namespace caf::raft;
 inline constexpr size_t big_enough = 1 << 20;
 
 /// Keeps the written bytes until the test carries them to the other side.
-struct memory_stream : byte_stream {
+struct memory_stream : testing::observed_stream {
   void out(const wire::frame_ptr& frame) override {
     write(frame->view());
   }
@@ -33,10 +33,6 @@ struct memory_stream : byte_stream {
 
   size_t outstanding() const override {
     return stuck;
-  }
-
-  size_t unsent() const override {
-    return waiting;
   }
 
   uint64_t taken() const override {
@@ -59,7 +55,6 @@ struct memory_stream : byte_stream {
   bytes written;
   uint64_t sent = 0;
   size_t stuck = 0;
-  size_t waiting = 0;
   bool closed = false;
 };
 
@@ -94,8 +89,8 @@ struct outgoing_end : connection_end<testing::sim_outgoing_state> {
     process.run();
   }
 
-  void send(const wire::frame_ptr& frame) {
-    tell(send_frame{frame});
+  void send(const wire::frame_ptr& frame, lane by = lane::small) {
+    tell(send_frame{frame, by});
   }
 
   const std::vector<link_up>& ups() const {
@@ -106,7 +101,7 @@ struct outgoing_end : connection_end<testing::sim_outgoing_state> {
     return owner.all<link_down>();
   }
 
-  collector<link_up, link_down, held_up> owner{process.sys.system()};
+  collector<link_up, link_down> owner{process.sys.system()};
 };
 
 struct incoming_end : connection_end<testing::sim_incoming_state> {
@@ -168,6 +163,11 @@ struct connection {
     carry(*accepter.stream, opener, piece);
   }
 
+  void exchange_until_quiet(size_t piece = big_enough) {
+    while (!opener.stream->written.empty())
+      exchange(piece);
+  }
+
   template <class End>
   static void carry(memory_stream& from, End& to, size_t piece) {
     auto content = from.take();
@@ -179,9 +179,9 @@ struct connection {
     }
   }
 
-  void shake_hands() {
+  void shake_hands(const welcome& answer = welcome_of_2()) {
     exchange();
-    accepter.admit(welcome_of_2());
+    accepter.admit(answer);
     exchange();
     REQUIRE(opener.ups().size() == 1);
   }

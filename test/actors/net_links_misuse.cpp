@@ -171,9 +171,12 @@ TEST_CASE("a handshake has a deadline on both sides") {
   CHECK(done.accepter.downs().empty());
 }
 
-TEST_CASE("a peer that reads nothing is disconnected, but not a slow one") {
+TEST_CASE(
+  "a peer with 0.1.0 that reads nothing is disconnected, but not a slow one") {
   connection both;
-  both.shake_hands();
+  auto answer = welcome_of_2();
+  answer.release = {};
+  both.shake_hands(answer);
   auto& opener = both.opener;
   bytes command(max_outstanding_bytes + 1);
   auto one = entry::make(index_t{1}, term_t{1}, entry_kind::command, command);

@@ -266,21 +266,20 @@ TEST_CASE_FIXTURE(two_members,
   }
 }
 
-TEST_CASE_FIXTURE(two_members, "a part of a TLS record is a sign of life") {
+TEST_CASE_FIXTURE(two_members, "a heartbeat overtakes a large frame with TLS") {
   connection both{one, two};
   establish(both);
-  both.opener.send(heartbeat_frame(1));
-  exchange_all(both);
-  REQUIRE(both.accepter.messages().size() == 1);
   both.opener.send(
-    wire::encode(group_id{1}, propose{{}, term_t{1}, {{{}, {}, bytes(9999)}}}));
-  auto record = both.opener.stream->take();
-  for (size_t i = 0; i < 3; ++i) {
-    both.accepter.hear(bytes_view{record}.subspan(100 * i, 100));
-    both.accepter.process.run_for(30ms);
-  }
+    wire::encode(group_id{1},
+                 propose{{}, term_t{1}, {{{}, {}, bytes(99'999)}}}),
+    lane::entries);
+  both.opener.send(heartbeat_frame(1), lane::urgent);
+  both.exchange();
   auto& heard = both.accepter.messages();
-  REQUIRE(heard.size() == 3);
-  CHECK(heard[1].repeated);
-  CHECK(heard[2].repeated);
+  REQUIRE(heard.size() == 1);
+  CHECK(std::holds_alternative<heartbeat>(heard[0].body));
+  both.exchange_until_quiet();
+  REQUIRE(heard.size() == 2);
+  CHECK(std::get<propose>(heard[1].body).proposals.at(0).command.size()
+        == 99'999);
 }

@@ -101,73 +101,13 @@ TEST_CASE("a member that moved is logged with both addresses") {
         == 1);
 }
 
-TEST_CASE("a member may have a connection for each lane") {
-  auto other = lane::messages;
-  SUBCASE("for chunks") {
-    other = lane::bulk;
-  }
-  SUBCASE("for urgent messages") {
-    other = lane::urgent;
-  }
-  formed_node f;
-  auto group = f.add_group();
-  auto messages = f.knock(f.hello_of(2, ours));
-  group.take<member_seen>();
-  auto greeting = f.hello_of(2, ours);
-  greeting.carries = other;
-  auto first = f.knock(greeting);
-  auto admission = first.take<admitted>();
-  REQUIRE(admission.size() == 1);
-  CHECK(admission[0].routes->servers.at(group_id{1})
-        == group.as<server_actor>());
-  // It does not announce a member, and replaces only another one for the same
-  // lane.
-  CHECK(group.take<member_seen>().empty());
-  auto second = f.knock(greeting);
-  CHECK(first.take<stop>().size() == 1);
-  CHECK(messages.take<stop>().empty());
-  // It ends with the one for messages, and is refused for the same reasons.
-  f.knock(f.hello_of(2, ours));
-  CHECK(second.take<stop>().size() == 1);
-  greeting.cluster = cluster_id{78};
-  CHECK(f.knock(greeting).take<not_admitted>().size() == 1);
-}
-
-TEST_CASE("a lost connection for chunks is logged and has no other effect") {
-  formed_node f;
-  f.link(2, ours);
-  auto& main = *f.attempt_to(2);
-  auto group = f.add_group();
-  group.take<peer_changed>();
-  f.tell(main.owner, send_frame{wire::encode(group_id{1}, message{heartbeat{}}),
-                                lane::bulk});
-  f.tell(main.owner, link_down{"no space", {}, lane::bulk});
-  CHECK(f.lines_with(
-          "lost the connection for snapshots to member 2 at b:2: no space")
-        == 1);
-  CHECK(group.take<peer_changed>().empty());
-  CHECK(main.wire.take<stop>().empty());
-}
-
-TEST_CASE("a later connection for messages has a larger number") {
+TEST_CASE("a later connection has a larger number") {
   formed_node f;
   f.add_group();
   auto first = f.knock(f.hello_of(2, ours)).take<admitted>();
-  auto other = f.knock(f.hello_of(3, ours)).take<admitted>();
-  auto greeting = f.hello_of(2, ours);
-  greeting.carries = lane::bulk;
-  auto bulk = f.knock(greeting).take<admitted>();
-  greeting.carries = lane::urgent;
-  auto urgent = f.knock(greeting).take<admitted>();
   auto second = f.knock(f.hello_of(2, ours)).take<admitted>();
-  REQUIRE(first.size() + other.size() + bulk.size() + second.size() == 4);
-  REQUIRE(urgent.size() == 1);
-  // Urgent messages are copies of those on the connection for messages.
-  CHECK(urgent[0].number == first[0].number);
-  CHECK(first[0].number > 0);
-  CHECK(other[0].number > 0);
-  CHECK(bulk[0].number == 0);
-  CHECK(second[0].number > first[0].number);
+  CHECK(first.at(0).number > 0);
+  CHECK(second.at(0).number > first.at(0).number);
 }
 
 TEST_CASE("a second connection of the same member replaces the first") {

@@ -102,7 +102,7 @@ struct process {
 
 // -- stand-ins for actors -----------------------------------------------------
 
-using link_events = event_queue<link_up, link_down, held_up>;
+using link_events = event_queue<link_up, link_down>;
 
 /// Stands in for a peer actor: owns an outgoing connection.
 class link_owner {

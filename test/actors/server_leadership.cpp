@@ -86,24 +86,23 @@ TEST_CASE("a quorum confirms a leadership by heartbeats that are newer than "
   }
 }
 
-TEST_CASE("large messages do not keep a demoted leader alive") {
+TEST_CASE(
+  "a heartbeat that overtakes the result of a command commits nothing") {
   server_fixture it;
-  it.begin();
-  it.follow(2, 1);
+  auto command = it.forward_to_2().proposals.at(0);
+  auto stored = entry::make(index_t{1}, term_t{1}, entry_kind::command,
+                            command.command);
+  it.arrive(
+    append_entries{member_of(2), term_t{1}, tenure_id{99}, {}, {}, {stored}});
   it.store_all();
-  heartbeat last{member_of(2), term_t{1}, tenure_id{99}, round_t{1}, {}};
-  // Its last heartbeat is delivered again and again.
-  auto campaigns = [&] {
-    for (int i = 0; i < 200; ++i) {
-      it.tell(it.server, received{last, 0, true});
-      it.run_for(20ms);
-    }
-    return !it.sent<request_vote>(3).empty();
-  };
-  CHECK_FALSE(campaigns());
-  auto demoted = std::make_shared<configuration>(*initial_of_three());
-  std::erase(demoted->voters, server_id{2});
-  placed_configuration known{index_t{5}, demoted};
-  it.tell(it.server, members_known{known, known, {}});
-  CHECK(campaigns());
+  heartbeat committed{member_of(2), term_t{1}, tenure_id{99}, round_t{2},
+                      index_t{1}};
+  it.arrive(committed);
+  it.arrive(propose_result{
+    member_of(2), term_t{1}, {{command.id, errc::none, stored.id()}}});
+  CHECK(it.client.all<outcome>().empty());
+  it.arrive(committed);
+  auto answers = it.client.take<outcome>();
+  REQUIRE(answers.size() == 1);
+  CHECK(answers[0].code == errc::none);
 }

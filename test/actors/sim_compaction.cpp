@@ -233,7 +233,7 @@ TEST_CASE("a transfer that breaks off ten times repeats hardly any chunk") {
         x.sim.resume(leader);
         break;
       default:
-        // All connections between them, or only the one for chunks.
+        // All connections between them, or only the newest one.
         if (breaks < 5)
           x.sim.network().break_connections(leader, away);
         else

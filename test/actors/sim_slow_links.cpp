@@ -1,10 +1,14 @@
 // Slow links: everything is still sent only once.
 
+#include "caf/raft/core/messages.hpp"
 #include "sim_fixture.hpp"
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+#include <map>
 #include <string>
+#include <vector>
 
 using namespace caf::raft;
 using namespace caf::raft::testing;
@@ -146,7 +150,7 @@ TEST_CASE("chunks that take longer than an election timeout are sent once") {
   CHECK(carried < count * size * 12 / 10);
 }
 
-TEST_CASE("a suspended leader is replaced when what it has sent has arrived") {
+TEST_CASE("a suspended leader is replaced after an election timeout") {
   slow_cluster sim;
   auto term = sim.view(sim.leader, group).term;
   sim.network().conditions().bytes_per_second = 256 << 10;
@@ -155,12 +159,72 @@ TEST_CASE("a suspended leader is replaced when what it has sent has arrived") {
     sim.put(sim.leader, "k", 256 << 10);
   sim.run_for(10s);
   sim.expect_the_same_leader(term);
-  auto on_its_way = sim.network().time_to_deliver();
-  CHECK(on_its_way > 2s);
+  CHECK(sim.network().time_to_deliver() > 4s);
   sim.pause(sim.leader);
   auto is_replaced = [&] {
     auto next = sim.sim_cluster::leader(group);
     return next && next != sim.leader;
   };
-  CHECK(sim.run_until(is_replaced, on_its_way + 3s));
+  CHECK(sim.run_until(is_replaced, 2 * settings{}.election_timeout + 200ms));
+}
+
+TEST_CASE("at 100 KB/s heartbeats and votes pass the endless data of a group") {
+  constexpr group_id other{2};
+  size_t size = 0;
+  SUBCASE("of commands with 16 KiB") {
+    size = 16 << 10;
+  }
+  SUBCASE("of commands with 1 MiB") {
+    size = 1 << 20;
+  }
+  auto cfg = seeded(size);
+  cfg.groups = {group, other};
+  cfg.network.min_latency = cfg.network.max_latency = 10ms;
+  cfg.network.bytes_per_second = 100'000;
+  // The times from sending to arrival, on the links of the busy leader.
+  std::map<uint64_t, std::pair<timespan, std::vector<timespan>*>> underway;
+  std::vector<timespan> heartbeats;
+  std::vector<timespan> votes;
+  server_id busy;
+  cfg.events = [&](const run_event& x) {
+    if (auto* sent = std::get_if<message_sent>(&x.what);
+        sent && sent->from == busy) {
+      if (core::is_one_of<heartbeat>(sent->body))
+        underway[sent->number] = {x.when, &heartbeats};
+      if (core::is_one_of<request_vote, vote_result>(sent->body))
+        underway[sent->number] = {x.when, &votes};
+    } else if (auto* last = std::get_if<message_arrived>(&x.what)) {
+      if (auto found = underway.extract(last->number))
+        found.mapped().second->push_back(x.when - found.mapped().first);
+    }
+  };
+  slow_cluster sim{cfg};
+  auto term = sim.view(sim.leader, group).term;
+  auto lead_other = [&](server_id to) {
+    sim.transfer(to, other, to, 5s, [](const outcome&) {});
+    return sim.run_until([&] { return sim.sim_cluster::leader(other) == to; },
+                         1s);
+  };
+  elected(sim, other);
+  REQUIRE(lead_other(sim.follower));
+  busy = sim.leader;
+  auto before = sim.network().bytes_carried(busy, sim.follower);
+  for (int i = 0; i < 6; ++i) {
+    for (size_t total = 0; total < 1 << 20; total += size)
+      sim.put(busy, "k", size);
+    sim.run_for(5s);
+  }
+  CHECK(sim.network().bytes_carried(busy, sim.follower) - before > 2'900'000);
+  std::ranges::sort(heartbeats);
+  REQUIRE(heartbeats.size() > 500);
+  auto nearly_all = heartbeats[heartbeats.size() * 99 / 100];
+  MESSAGE("a heartbeat takes ", heartbeats[heartbeats.size() / 2] / 1ms,
+          " ms (median), ", nearly_all / 1ms, " ms (99 %), way included");
+  CHECK(nearly_all <= 60ms);
+  CHECK(lead_other(busy));
+  sim.run_for(100ms);
+  REQUIRE(votes.size() >= 2);
+  CHECK(std::ranges::max(votes) <= 60ms);
+  CHECK(sim.network().time_to_deliver() > 1s);
+  sim.expect_the_same_leader(term);
 }

@@ -163,7 +163,9 @@ TEST_CASE("an invalid header or checksum is an error") {
   CHECK(complaint_with(8, 2) == "the peer sends frames of version 2");
   CHECK(complaint_with(4, 16) == "the header of a frame is damaged");
   CHECK(complaint_with(9, 1) == "the header of a frame is damaged");
-  CHECK(complaint_about(24, 3) == "a frame is of the unknown type 3");
+  CHECK(complaint_about(24, 5) == "a frame is of the unknown type 5");
+  CHECK(complaint_about(0, 3) == "a part or a mark is empty");
+  CHECK(complaint_about(0, 4) == "a part or a mark is empty");
   CHECK(complaint_about(24, 0) == "a frame is of the unknown type 0");
   CHECK(complaint_about(25, 1)
         == "a frame announces 25 bytes, not whole words");

@@ -32,6 +32,18 @@ TEST_CASE("the encoding of a heartbeat does not change") {
            "0700000000000000\n");
 }
 
+TEST_CASE("the encodings of a part and of a mark do not change") {
+  CHECK(hex(make_frame(frame_type::part, 2, as_bytes("12345678"))->view())
+        == "5241465410000000\n"
+           "010376e2c75bb354\n"
+           "0200000000000000\n"
+           "3132333435363738\n");
+  CHECK(hex(make_frame(frame_type::mark, 0x1008)->view())
+        == "5241465408000000\n"
+           "01047cdab95bdc4f\n"
+           "0810000000000000\n");
+}
+
 TEST_CASE("the encoding of a hello does not change") {
   hello msg{protocol_version, cluster_id{0x1122334455667788},
             server_id{2},     incarnation_t{0xaa},

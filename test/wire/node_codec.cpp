@@ -92,10 +92,6 @@ TEST_CASE("an invalid message between nodes is refused") {
     greeting.address = long_address;
     CHECK(complaint(greeting) == "an address is too long");
   }
-  SUBCASE("a hello for an unknown lane") {
-    greeting.carries = static_cast<lane>(3);
-    CHECK(complaint(greeting) == "an unknown lane");
-  }
   SUBCASE("a welcome without an id") {
     CHECK(complaint(welcome{.version = 1, .incarnation = incarnation_t{1}})
           == "a welcome without an id");

@@ -197,8 +197,8 @@ bool on_append_result(leader& self, const append_result& msg, time_point now) {
     return from.acknowledged(msg.index, now);
   }
   from.heard(now);
-  // The follower has acknowledged more since. On a slow link, a success can
-  // overtake refusals, and they must not be taken for answers to later messages.
+  // The follower has acknowledged more since. A refusal that arrives late must not
+  // be taken for the answer to a later message.
   if (msg.hint.index < from.match_index())
     return false;
   // The follower has the entry before the message, and has free space again for

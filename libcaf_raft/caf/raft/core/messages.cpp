@@ -41,25 +41,12 @@ const char* name_of(const message& msg) {
 }
 
 lane lane_of(const message& msg) {
-  if (std::holds_alternative<install_snapshot>(msg))
-    return lane::bulk;
-  // The leader would act on each copy of a refusal.
-  if (auto* x = std::get_if<append_result>(&msg))
-    return x->success ? lane::urgent : lane::messages;
-  auto is_urgent = is_one_of<request_vote, vote_result, heartbeat,
-                             heartbeat_result, timeout_now>(msg);
-  return is_urgent ? lane::urgent : lane::messages;
-}
-
-void mark_as_overtaking(message& msg) {
-  if (auto* x = std::get_if<heartbeat>(&msg)) {
-    x->round = {};
-    x->commit = {};
-    x->sleeps = false;
-  } else if (auto* y = std::get_if<heartbeat_result>(&msg)) {
-    y->round = {};
-    y->sleeps = false;
-  }
+  if (is_one_of<request_vote, vote_result, heartbeat, heartbeat_result>(msg))
+    return lane::urgent;
+  if (is_one_of<append_entries, raft::propose, shutdown_notice_result,
+                removal_notice>(msg))
+    return lane::entries;
+  return is_one_of<install_snapshot>(msg) ? lane::chunks : lane::small;
 }
 
 bool is_name_of_message(std::string_view name) {

@@ -25,19 +25,10 @@ const member_identity& sender_of(const message& msg);
 term_t term_of(const message& msg);
 const char* name_of(const message& msg);
 
-/// The lane of a message, unless its sender chooses another one.
+/// The lane of a message. docs/wire.md says what may overtake what, and why. Above
+/// all, a shutdown notice must follow the results of commands: those without a
+/// result are sent again.
 lane lane_of(const message& msg);
-
-/// Leaves of an urgent message only what may arrive before earlier ones. Votes
-/// and acknowledgements stay as they are: their rules expect messages that come
-/// early, late or twice. A heartbeat loses what concerns other messages:
-/// - It belongs to no round, since the answer to a round shows that everything
-///   sent before it has arrived (`progress::stalled`).
-/// - It has no commit index, since a member must know which entries hold its
-///   commands before it learns that they are committed.
-/// - It lets no member sleep, since it may also arrive after the heartbeat that
-///   has ended the sleep.
-void mark_as_overtaking(message& msg);
 
 /// Whether a message has this name.
 bool is_name_of_message(std::string_view name);

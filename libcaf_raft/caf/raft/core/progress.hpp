@@ -70,8 +70,8 @@ public:
   /// flight.
   void asked(round_t round);
 
-  /// The member answered a heartbeat of this round, so everything that was sent
-  /// before it has arrived.
+  /// The member answered a heartbeat of this round, so it was reachable after the
+  /// messages in flight were sent.
   void answered(round_t round, time_point now);
 
   /// Whether the logs are known to match right before `next_index`.
@@ -124,16 +124,16 @@ public:
   /// after it.
   void send_again(index_t index);
 
-  /// Whether the member does not answer the messages in flight although they
-  /// have arrived: it has lost them, or its disk is very slow. That is so if it
-  /// has answered none for longer than `limit`, and the oldest arrived more than
-  /// a quarter of `limit` ago. If answers have taken longer lately, it gets twice
-  /// the longest of these times, but at most eight times `limit`.
+  /// Whether the member does not answer the messages in flight although it is
+  /// reachable: it has lost them, or its disk or the link is very slow. That is so
+  /// if it has answered none for longer than `limit`, and a later heartbeat more
+  /// than a quarter of `limit` ago. If answers have taken longer lately, it gets
+  /// twice the longest of these times, but at most eight times `limit`.
   bool stalled(time_point now, timespan limit) const;
 
   /// The messages in flight were not answered: they are lost, or the member's
-  /// disk is slow. The next message has no entries and asks which ones the
-  /// member has, so that nothing is sent twice.
+  /// disk or the link is slow. The next message follows them without entries and
+  /// asks which ones the member has, so that nothing is sent twice.
   void ask();
 
   /// Whether the next message must have no entries.
@@ -167,7 +167,7 @@ private:
     /// message was sent.
     time_point since;
     /// The first heartbeat after the oldest message in flight, and when it was
-    /// answered. A connection delivers in order, so the message had arrived.
+    /// answered.
     round_t heartbeat{};
     std::optional<time_point> arrived{};
   };

@@ -279,17 +279,11 @@ struct envelope {
 
 // -- between nodes ------------------------------------------------------------
 
-/// Each lane has a connection of its own to another node: small urgent messages
-/// must not wait behind large ones.
-enum class lane : uint8_t {
-  messages = 0,
-  /// Chunks of snapshots.
-  bulk = 1,
-  /// Copies of votes, heartbeats, acknowledgements and `timeout_now`, sent only
-  /// while the connection for messages is busy. The originals take that one and
-  /// keep their order.
-  urgent = 2,
-};
+/// The lanes of a connection. Each keeps its order. Messages on the first two
+/// overtake those on later ones (docs/wire.md).
+enum class lane : uint8_t { urgent, small, entries, chunks };
+
+inline constexpr size_t lane_count = 4;
 
 /// The first frame on a connection, from the node that opened it. Only that
 /// node sends messages on the connection; the other one answers with `welcome`
@@ -307,8 +301,8 @@ struct hello {
   /// The index of the newest configuration that the sender has stored; empty if
   /// the sender must not be judged by it (`newest_stored`).
   std::optional<index_t> newest_configuration{};
-  /// What the connection carries.
-  lane carries = lane::messages;
+  /// A further connection, which members with 0.1.0 try to open. It is refused.
+  bool is_further = false;
   /// None before 0.2.0.
   library_release release = this_release;
 
@@ -329,8 +323,6 @@ struct welcome {
   /// The largest message body that the member accepts after the handshake.
   /// The same in all releases but the first, which sends zero.
   size_t max_body_size = accepted_body_size;
-  /// Members with 0.1.0 open a connection for urgent messages only if it is set.
-  bool accepts_urgent = true;
   /// Whether the member knows `machine_types`.
   bool accepts_types = true;
   /// None before 0.2.0.

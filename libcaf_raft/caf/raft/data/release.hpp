@@ -33,6 +33,9 @@ inline constexpr library_release first_release_with_operations{2'000};
 /// The first release that knows `pulse`, and whose groups sleep.
 inline constexpr library_release first_release_with_pulses{2'000};
 
+/// The first release that knows parts and marks (wire/frame.hpp).
+inline constexpr library_release first_release_with_lanes{2'000};
+
 /// Returns "1.2.3".
 std::string to_string(library_release x);
 

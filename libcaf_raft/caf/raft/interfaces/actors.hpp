@@ -186,18 +186,13 @@ using snapshotter_actor
 /// Sends a frame to the other node. It is dropped if there is no connection.
 struct send_frame {
   wire::frame_ptr frame;
-  lane by = lane::messages;
-  /// A `machine_types`: it is kept, and begins each later connection for
-  /// messages.
+  lane by = lane::small;
+  /// A `machine_types`: it is kept, and begins each later connection. It must
+  /// be urgent, so that no message of its group overtakes it.
   bool has_types = false;
   /// Part of a snapshot with a ledger, which 0.1.0 would give to the state machine:
   /// a connection to that release drops it.
   bool has_ledger = false;
-};
-
-/// A connection for messages has queued an urgent frame behind many bytes.
-struct held_up {
-  wire::frame_ptr frame;
 };
 
 /// An outgoing connection has completed its handshake.
@@ -205,7 +200,6 @@ struct link_up {
   member_identity remote;
   /// None if the other node does not belong to a cluster yet.
   cluster_id cluster;
-  lane carries = lane::messages;
   library_release release = this_release;
   /// See `connection_status`.
   std::string tls_problem{};
@@ -218,7 +212,6 @@ struct link_down {
   std::string reason;
   /// Set if the other node refused the handshake.
   std::optional<refusal> refused;
-  lane carries = lane::messages;
   /// TLS has failed, and the next attempt is made without it: at once, since
   /// nothing else is known to be wrong.
   bool next_is_plain = false;
@@ -234,8 +227,8 @@ struct new_hello {
 /// the peer tries again at once.
 struct peer_seen {};
 
-using peer_actor = receiver_of<send_frame, held_up, link_up, link_down,
-                               new_hello, peer_seen, wake, stop>;
+using peer_actor = receiver_of<send_frame, link_up, link_down, new_hello,
+                               peer_seen, wake, stop>;
 
 using peer_table = std::map<server_id, peer_actor>;
 
@@ -352,9 +345,7 @@ struct admitted {
   /// because one of the two nodes does not belong to a cluster yet.
   route_table_ptr routes;
   welcome answer;
-  /// Newer connections for messages have larger numbers. One for urgent messages
-  /// has the number of its sender's connection for messages (zero if there is
-  /// none), one for chunks has zero.
+  /// Newer connections have larger numbers.
   uint64_t number = 0;
 };
 
@@ -409,8 +400,6 @@ struct peer_link_changed {
   /// Why there is no connection.
   std::string reason{};
   std::optional<refusal> refused{};
-  /// Only failures are reported if this is not `messages`.
-  lane carries = lane::messages;
   /// None without a connection.
   library_release release{};
   /// The address that was tried.

@@ -116,11 +116,8 @@ struct role_wake {
 struct received {
   message body;
   /// The number of the connection that the message arrived on, as in `admitted`.
-  /// Zero for chunks, which may arrive at any time.
+  /// Zero if a role returns the message to its server.
   uint64_t connection = 0;
-  /// A heartbeat that has arrived before and is delivered again while a large
-  /// message arrives.
-  bool repeated = false;
   /// The description of the sender's state machine, if this is the first message
   /// of the group after it; otherwise null.
   std::shared_ptr<const std::string> types{};

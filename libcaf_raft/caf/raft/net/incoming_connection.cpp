@@ -1,6 +1,5 @@
 #include "caf/raft/net/incoming_connection.hpp"
 
-#include "caf/raft/core/messages.hpp"
 #include "caf/raft/wire/codec.hpp"
 
 #include <algorithm>
@@ -15,6 +14,9 @@ namespace {
 /// each of them counts.
 constexpr size_t max_type_bytes = 64 << 20;
 constexpr size_t least_type_bytes = 256;
+
+/// A sender that leaves more bytes of reports unread is disconnected.
+constexpr size_t max_unread_reports = 1 << 20;
 
 } // namespace
 
@@ -50,7 +52,10 @@ void incoming_connection::on_hello(const hello& msg) {
   state_ = state_t::asked;
   from_ = {msg.id, msg.incarnation};
   cluster_ = msg.cluster;
-  carries_ = msg.carries;
+  // Without it, 0.1.0 sends its chunks on the first connection.
+  if (msg.is_further)
+    return refuse(
+      {refusal_reason::busy, "this release needs only one connection"});
   post(self_, owner_, hello_received{msg, me(), origin_});
 }
 
@@ -61,6 +66,8 @@ void incoming_connection::on(const admitted& msg) {
   routes_ = msg.routes;
   number_ = msg.number;
   reader_.limit(msg.answer.max_body_size);
+  for (auto x : {lane::small, lane::entries, lane::chunks})
+    lanes_.try_emplace(static_cast<uint64_t>(x), msg.answer.max_body_size);
   stream_.out(wire::encode(node_message{msg.answer}));
 }
 
@@ -75,29 +82,23 @@ void incoming_connection::on(const route_table_ptr& msg) {
 }
 
 void incoming_connection::on_bytes(bytes_view arrived) {
-  heard_message_ = false;
-  if (!arrived.empty() && state_ != state_t::down)
-    read_frames(arrived);
-  if (heard_message_ || !routes_)
-    return;
-  for (auto& x : heartbeats_.on_partial_message(now(self_)))
-    if (auto i = routes_->servers.find(x.group); i != routes_->servers.end())
-      post(self_, i->second,
-           received{.body = std::move(x.body),
-                    .connection = number_,
-                    .repeated = true});
+  if (state_ == state_t::asked && !arrived.empty())
+    malformed("data before the answer to the hello");
+  else if (state_ != state_t::down)
+    read_frames(reader_, arrived);
 }
 
-void incoming_connection::read_frames(bytes_view arrived) {
-  if (state_ == state_t::asked)
-    return malformed("data before the answer to the hello");
-  reader_.feed(arrived);
+void incoming_connection::read_frames(wire::frame_reader& from,
+                                      bytes_view arrived) {
+  from.feed(arrived);
   while (state_ != state_t::down) {
-    auto next = reader_.next();
+    auto next = from.next();
     if (!next)
       return malformed(next.error().text);
     if (!*next)
       return;
+    if (&from != &reader_ && (**next).type == wire::frame_type::part)
+      return malformed("a part within a part");
     on_frame(**next);
   }
 }
@@ -111,20 +112,29 @@ void incoming_connection::on_frame(const wire::received_frame& frame) {
   }
   if (state_ == state_t::hello)
     return malformed("expected a hello");
+  if (frame.type == wire::frame_type::part)
+    return on_part(frame);
+  if (frame.type == wire::frame_type::mark)
+    return stream_.outstanding() > max_unread_reports
+             ? close("the peer is not reading")
+             : stream_.out(wire::make_frame(frame.type, frame.number()));
   auto msg = wire::decode_group(from_, frame.body, frame.owner);
   return msg ? on_message(*msg) : malformed(msg.error().text);
 }
 
+void incoming_connection::on_part(const wire::received_frame& part) {
+  auto i = lanes_.find(part.number());
+  if (i == lanes_.end())
+    return malformed("a part on an unknown lane");
+  read_frames(i->second, part.body.subspan(sizeof(uint64_t)));
+}
+
 void incoming_connection::on_message(envelope& msg) {
-  heard_message_ = true;
   if (!routes_)
     return;
   auto i = routes_->servers.find(msg.group);
   if (i == routes_->servers.end())
     return;
-  if (carries_ == lane::urgent)
-    core::mark_as_overtaking(msg.body);
-  heartbeats_.on_message(msg);
   received result{std::move(msg.body), number_};
   if (auto types = types_.extract(msg.group))
     result.types = std::move(types.mapped());
@@ -138,8 +148,6 @@ void incoming_connection::on_message(node_message& msg) {
   if (greeting || std::holds_alternative<welcome>(msg)
       || std::holds_alternative<refusal>(msg))
     return malformed("a second handshake");
-  heard_message_ = true;
-  heartbeats_.on_node_message();
   if (auto* types = std::get_if<machine_types>(&msg))
     return keep(*types);
   post(self_, owner_,

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "caf/raft/cluster/heartbeat_repeater.hpp"
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/net/secure_stream.hpp"
@@ -61,8 +60,9 @@ public:
 private:
   enum class state_t : uint8_t { hello, asked, up, down };
 
-  void read_frames(bytes_view arrived);
+  void read_frames(wire::frame_reader& from, bytes_view arrived);
   void on_frame(const wire::received_frame& frame);
+  void on_part(const wire::received_frame& part);
   void on_hello(const hello& msg);
   void on_message(envelope& msg);
   void on_message(node_message& msg);
@@ -80,20 +80,18 @@ private:
   node_actor owner_;
   std::string origin_;
   wire::frame_reader reader_;
+  /// These join the parts of frames, by the number of their lane.
+  std::map<uint64_t, wire::frame_reader> lanes_;
   state_t state_ = state_t::hello;
   /// The sender and its cluster as its hello names them; zero before that.
   member_identity from_;
   cluster_id cluster_;
-  lane carries_ = lane::messages;
   route_table_ptr routes_;
   uint64_t number_ = 0;
-  heartbeat_repeater heartbeats_;
   /// Descriptions that wait for the first message of their group that has a
   /// route, and the size of all that have arrived.
   std::map<group_id, std::shared_ptr<const std::string>> types_;
   size_t type_bytes_ = 0;
-  /// Whether the latest bytes completed a message.
-  bool heard_message_ = false;
 };
 
 } // namespace caf::raft

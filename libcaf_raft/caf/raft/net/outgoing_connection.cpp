@@ -12,7 +12,7 @@ namespace caf::raft {
 
 namespace {
 
-constexpr size_t mebibyte = 1 << 20;
+constexpr size_t kibibyte = 1 << 10;
 
 std::string refusal_text(const refusal& error) {
   // In the order of `refusal_reason`. The decoder accepts no other numbers.
@@ -85,12 +85,15 @@ void outgoing_connection::on_bytes(bytes_view arrived) {
     if (!next)
       return close("malformed message: " + next.error().text);
     if (!*next)
-      return;
+      return write_waiting();
     on_frame(**next);
   }
 }
 
 void outgoing_connection::on_frame(const wire::received_frame& frame) {
+  if (frame.type == wire::frame_type::mark
+      && lanes_.window().reported(frame.number(), now(self_)))
+    return;
   auto unexpected = "unexpected message: expected an answer to the hello";
   if (frame.type != wire::frame_type::node)
     return close(unexpected);
@@ -115,12 +118,11 @@ void outgoing_connection::on_welcome(const welcome& msg) {
     return close("cannot be reached with TLS: " + tls_problem.error().text,
                  refusal{refusal_reason::wrong_id, tls_problem.error().text});
   state_ = state_t::up;
-  takes_ledgers_ = release_of(msg) >= first_release_with_operations;
+  release_ = release_of(msg);
   post(self_, owner_,
        link_up{.remote = {msg.id, msg.incarnation},
                .cluster = msg.cluster,
-               .carries = me_.carries,
-               .release = release_of(msg),
+               .release = release_,
                .tls_problem = *tls_problem,
                .accepts_types = msg.accepts_types});
 }
@@ -128,42 +130,38 @@ void outgoing_connection::on_welcome(const welcome& msg) {
 // -- sending ------------------------------------------------------------------
 
 void outgoing_connection::on(const send_frame& msg) {
-  if (state_ != state_t::up || (msg.has_ledger && !takes_ledgers_))
+  if (!takes(msg))
     return;
-  if (msg.by == lane::urgent && stream_.unsent() > short_queue_bytes) {
-    // The frames on the connection for urgent messages are only copies.
-    if (me_.carries == lane::urgent)
-      return;
-    if (is_moving())
-      post(self_, owner_, held_up{msg.frame});
+  if (msg.by == lane::urgent || release_ < first_release_with_lanes)
+    stream_.out(msg.frame);
+  else
+    lanes_.push(msg.by, msg.frame);
+  write_waiting();
+}
+
+/// Writes as much as the window allows. Frames are encrypted only now, since
+/// nothing can overtake encrypted bytes.
+void outgoing_connection::write_waiting() {
+  if (lanes_.waiting() > 0) {
+    auto time = now(self_);
+    while (auto frame = lanes_.next(time))
+      stream_.out(frame);
   }
-  stream_.out(msg.frame);
-  if (!taken_ && is_full())
+  if (!taken_)
     watch_progress();
-}
-
-/// Returns whether the system has sent any bytes within `stuck_after`.
-bool outgoing_connection::is_moving() {
-  auto left = stream_.taken() + stream_.outstanding() - stream_.unsent();
-  auto time = now(self_);
-  if (left != std::exchange(left_, left))
-    moved_at_ = time;
-  return time - moved_at_ < stuck_after;
-}
-
-bool outgoing_connection::is_full() const {
-  return state_ == state_t::up && stream_.outstanding() > max_outstanding_bytes;
 }
 
 /// Closes the connection if it is full and the other side has read nothing
 /// since the last call. Calls itself again while the connection is full.
 void outgoing_connection::watch_progress() {
-  if (!is_full())
+  if (!is_up()
+      || (waiting() == 0 && stream_.outstanding() <= max_outstanding_bytes))
     return taken_.reset();
-  auto taken = stream_.taken();
+  auto taken = release_ < first_release_with_lanes ? stream_.taken()
+                                                   : lanes_.window().read();
   if (std::exchange(taken_, taken) == taken)
-    return close(fmt::format("peer is not reading: {} MiB queued",
-                             stream_.outstanding() / mebibyte));
+    return close(fmt::format("peer is not reading: {} KiB queued",
+                             (waiting() + stream_.outstanding()) / kibibyte));
   wake_at(self_, now(self_) + patience, wake{patience_timer});
 }
 
@@ -181,6 +179,8 @@ void outgoing_connection::on(wake msg) {
 // -- the end ------------------------------------------------------------------
 
 void outgoing_connection::on(stop) {
+  while (auto frame = is_up() ? lanes_.take(std::nullopt) : nullptr)
+    stream_.out(frame);
   close("closed by us");
 }
 
@@ -206,8 +206,7 @@ void outgoing_connection::report_end(const std::string& reason,
   if (state_ == state_t::down)
     return;
   state_ = state_t::down;
-  post(self_, owner_,
-       link_down{reason, refused, me_.carries, stream_.next_is_plain()});
+  post(self_, owner_, link_down{reason, refused, stream_.next_is_plain()});
   // The peer drops its handle to us; drop ours to break the cycle.
   owner_ = nullptr;
 }

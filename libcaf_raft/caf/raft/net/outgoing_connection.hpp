@@ -2,6 +2,7 @@
 
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/interfaces/actors.hpp"
+#include "caf/raft/net/lane_queue.hpp"
 #include "caf/raft/net/secure_stream.hpp"
 #include "caf/raft/net/transport.hpp"
 #include "caf/raft/time.hpp"
@@ -18,12 +19,8 @@ namespace caf::raft {
 /// Above this, the connection is closed if the other side stops reading.
 inline constexpr size_t max_outstanding_bytes = 64 << 20;
 
-/// An urgent frame may wait for so many bytes. 1 Mbit/s carries them in a quarter
-/// of a second.
-inline constexpr size_t short_queue_bytes = 32 << 10;
-
 /// A connection that we opened: we send a hello, the other side answers with
-/// `welcome` or `refusal`, then we send frames. Nothing else comes back.
+/// `welcome` or `refusal`, then we send frames. Only our marks come back.
 ///
 /// The host, a broker or an actor of the simulated network, owns one and
 /// forwards to it the messages of `outgoing_connection_actor` and the events of
@@ -50,18 +47,25 @@ public:
     return state_ == state_t::up;
   }
 
-  /// Drops the frame unless the connection is up. If an urgent frame has to wait
-  /// for many bytes, tells the owner (`held_up`).
+  /// Returns whether the connection is up, and the other side can read the frame.
+  bool takes(const send_frame& msg) const {
+    return is_up()
+           && (!msg.has_ledger || release_ >= first_release_with_operations);
+  }
+
+  /// Drops the frame unless the connection `takes` it. An urgent frame is written
+  /// at once, and so is any frame for a release without lanes.
   void on(const send_frame& msg);
 
-  /// How long urgent frames are reported while no byte leaves this machine.
-  /// Then something is broken, and a leader whose entries do not arrive must not
-  /// seem to be well.
-  static constexpr timespan stuck_after = std::chrono::seconds(1);
+  /// The number of bytes that wait for the window.
+  size_t waiting() const {
+    return lanes_.waiting();
+  }
 
-  /// How long the other side may read nothing while more than
-  /// `max_outstanding_bytes` are queued.
-  static constexpr timespan patience = std::chrono::seconds(2);
+  /// How long the other side may read nothing while frames wait for the window, or
+  /// more than `max_outstanding_bytes` are queued. Longer than any round trip with
+  /// which a handshake succeeds.
+  static constexpr timespan patience = std::chrono::seconds(3);
 
   /// Handles `handshake_timer`, `round_trip_timer` and `patience_timer`; others
   /// belong to the host.
@@ -84,8 +88,7 @@ public:
 private:
   enum class state_t : uint8_t { handshake, up, down };
 
-  bool is_full() const;
-  bool is_moving();
+  void write_waiting();
   void watch_progress();
   void on_frame(const wire::received_frame& frame);
   void on_welcome(const welcome& msg);
@@ -100,18 +103,15 @@ private:
   peer_actor owner_;
   wire::frame_reader reader_;
   state_t state_ = state_t::handshake;
-  bool takes_ledgers_ = false;
+  library_release release_;
+  lane_queue lanes_;
   /// The time for one round trip, and when the present one must be complete.
   timespan round_trip_limit_{};
   time_point answer_due_;
   bool has_answer_ = false;
-  /// `stream_.taken()` at the last check. Set while the timer for `patience`
-  /// runs.
+  /// How many bytes the other side had taken at the last check. Set while the timer
+  /// for `patience` runs.
   std::optional<uint64_t> taken_;
-  /// How many bytes had left this machine when that was last looked at, and when
-  /// the number last grew.
-  uint64_t left_ = 0;
-  time_point moved_at_;
 };
 
 } // namespace caf::raft

@@ -33,9 +33,7 @@ peer_state::peer_state(scheduled_actor* self, setup env)
   : self_(self),
     env_(std::move(env)),
     addresses_(addresses_of(env_), handshake_timeout),
-    rng_(env_.seed),
-    bulk_(self, env_.net, lane::bulk),
-    urgent_(self, env_.net, lane::urgent) {
+    rng_(env_.seed) {
   env_.me.to = env_.id;
   dial();
 }
@@ -43,23 +41,11 @@ peer_state::peer_state(scheduled_actor* self, setup env)
 void peer_state::on(const send_frame& msg) {
   if (msg.has_types)
     types_.push_back(msg);
-  if (!up_ || (msg.has_types && !accepts_types_))
-    return;
-  if (msg.by == lane::bulk && !outdated_ && bulk_.may_do(now(self_)))
-    bulk_.send(msg, addresses_.current(), env_.me);
-  else
+  if (up_ && (!msg.has_types || accepts_types_))
     post(self_, connection_, msg);
 }
 
-/// Lets a copy of an urgent frame overtake the others.
-void peer_state::on(const held_up& msg) {
-  if (up_ && !outdated_ && urgent_.may_do(now(self_)))
-    urgent_.send({msg.frame, lane::urgent}, addresses_.current(), env_.me);
-}
-
 void peer_state::on(const link_up& msg) {
-  if (msg.carries != lane::messages)
-    return beside(msg.carries).on(msg);
   if (outdated_)
     return;
   up_ = true;
@@ -82,17 +68,19 @@ void peer_state::on(const link_up& msg) {
 }
 
 void peer_state::on(const link_down& msg) {
-  if (msg.carries != lane::messages)
-    return side_failed(msg);
   if (msg.next_is_plain) {
     outdated_ = false;
     return dial();
   }
   connection_ = nullptr;
-  stop_others();
   auto lasted = up_ && now(self_) - up_since_ >= lasting;
   auto was_up = std::exchange(up_, false);
-  report(msg, addresses_.current());
+  post(self_, env_.owner,
+       peer_link_changed{.id = env_.id,
+                         .peer = me(),
+                         .reason = msg.reason,
+                         .refused = msg.refused,
+                         .address = addresses_.current()});
   if (!outdated_ && !was_up && addresses_.on_failure(now(self_)))
     return dial();
   addresses_.restart();
@@ -104,22 +92,12 @@ void peer_state::on(const link_down& msg) {
     dial_later(was_up ? now(self_) : dialled_at_);
 }
 
-/// Reports the failure, unless we closed the connection ourselves.
-void peer_state::side_failed(const link_down& msg) {
-  auto& from = beside(msg.carries);
-  auto unexpected = !from.stops() && !msg.next_is_plain;
-  from.on(msg, addresses_.current(), env_.me);
-  if (unexpected)
-    report(msg);
-}
-
 void peer_state::on(const new_hello& msg) {
   auto before = std::exchange(env_.me, msg.content);
   env_.me.to = env_.id;
   if (!connection_ || outdated_ || !must_be_told(before, env_.me))
     return;
   outdated_ = true;
-  stop_others();
   post(self_, connection_, stop{});
 }
 
@@ -145,19 +123,8 @@ void peer_state::on(wake msg) {
 }
 
 void peer_state::on(stop) {
-  stop_others();
   post(self_, connection_, stop{});
   self_->quit();
-}
-
-/// @pre `carries` is not `lane::messages`.
-side_connection& peer_state::beside(lane carries) {
-  return carries == lane::bulk ? bulk_ : urgent_;
-}
-
-void peer_state::stop_others() {
-  bulk_.stop();
-  urgent_.stop();
 }
 
 void peer_state::dial() {
@@ -173,16 +140,6 @@ void peer_state::dial() {
 void peer_state::dial_later(time_point since) {
   ++timer_;
   wake_at(self_, std::max(now(self_), since + next_delay()), wake{timer_});
-}
-
-void peer_state::report(const link_down& msg, const std::string& address) {
-  post(self_, env_.owner,
-       peer_link_changed{.id = env_.id,
-                         .peer = me(),
-                         .reason = msg.reason,
-                         .refused = msg.refused,
-                         .carries = msg.carries,
-                         .address = address});
 }
 
 peer_actor peer_state::me() const {

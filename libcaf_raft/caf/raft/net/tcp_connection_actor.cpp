@@ -9,8 +9,6 @@
 #include <caf/io/receive_policy.hpp>
 #include <caf/io/system_messages.hpp>
 
-#include <linux/sockios.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -45,13 +43,6 @@ public:
     return outstanding_;
   }
 
-  size_t unsent() const override {
-    auto in_kernel = 0;
-    if (is_open())
-      ::ioctl(fd(), SIOCOUTQNSD, &in_kernel);
-    return outstanding_ + static_cast<size_t>(std::max(in_kernel, 0));
-  }
-
   uint64_t taken() const override {
     return sent_ - outstanding_;
   }
@@ -68,12 +59,12 @@ public:
     finish_if_written();
   }
 
-  /// While this is on, small frames are gathered. They are written with one system
-  /// call when it is turned off, or when they fill `max_gathered`.
-  void gather(bool on) {
-    gathers_ = on;
-    if (!on)
-      write_gathered();
+  /// Writes the small frames of a turn with one system call. The host calls it at
+  /// the end of the turn.
+  void write_gathered() {
+    if (!gathered_.empty())
+      write_now(gathered_);
+    gathered_.clear();
   }
 
   /// Takes over a socket that is connecting. The first bytes must follow at once:
@@ -177,16 +168,10 @@ private:
   void write(bytes_view xs) {
     if (gathered_.size() + xs.size() > max_gathered)
       write_gathered();
-    if (gathers_ && xs.size() <= max_gathered)
+    if (xs.size() <= max_gathered)
       append_to(gathered_, xs);
     else
       write_now(xs);
-  }
-
-  void write_gathered() {
-    if (!gathered_.empty())
-      write_now(gathered_);
-    gathered_.clear();
   }
 
   void write_now(bytes_view xs) {
@@ -230,7 +215,6 @@ private:
   size_t outstanding_ = 0;
   /// Frames that wait for the end of the turn. They count as sent only then.
   bytes gathered_;
-  bool gathers_ = false;
   size_t read_size_ = small_read;
   size_t small_reads_ = 0;
   bool is_established_ = false;
@@ -284,12 +268,10 @@ public:
   /// Handles a message, and ends the actor when its connection has ended.
   template <class T>
   void take(const T& msg) {
-    // Events of the socket bypass the mailbox, which must not be asked then.
-    auto has_more = std::same_as<T, send_frame> && has_more_messages(self_);
-    if (has_more)
-      stream_.gather(true);
     on(msg);
-    stream_.gather(has_more);
+    // Events of the socket bypass the mailbox, which must not be asked then.
+    if (!std::same_as<T, send_frame> || !has_more_messages(self_))
+      stream_.write_gathered();
     if (connection_.is_up() || stream_.is_closing())
       tell_resolver(connection_.is_up());
     if (stream_.is_closing() && !stream_.is_open())
@@ -446,6 +428,7 @@ public:
   template <class T>
   void take(const T& msg) {
     on(msg);
+    stream_.write_gathered();
     // While the connection lingers, a new one may replace it.
     if (slot_ && stream_.is_closing())
       slot_->is_admitted = false;

@@ -51,10 +51,6 @@ public:
   /// A connection that stays above its limit is closed (docs/wire.md).
   virtual size_t outstanding() const = 0;
 
-  /// How many queued bytes have not left this machine: a new frame waits for
-  /// them.
-  virtual size_t unsent() const = 0;
-
   /// How many bytes they have taken since the start.
   virtual uint64_t taken() const = 0;
 

@@ -54,8 +54,6 @@ void node_state::on(const hello_received& msg) {
     old->second.waiting = msg;
     return;
   }
-  if (sender.carries != lane::messages)
-    return admit(msg);
   auto sought_at = peers_.has(sender.id) ? peers_.address_of(sender.id)
                                          : sender.address;
   if (peers_.meet(sender, me()))
@@ -76,44 +74,29 @@ void node_state::on(const hello_received& msg) {
                     sender.id.value, sender.address, sought_at));
 }
 
-/// The connection replaces an earlier one of the same incarnation for the same
-/// lane.
+/// The connection replaces an earlier one of the same incarnation.
 void node_state::admit(const hello_received& msg) {
   auto& sender = msg.content;
-  auto is_main = sender.carries == lane::messages;
   auto is_replaced = [&](const inbound& x) {
-    if (x.sender.id != sender.id)
-      return false;
-    if (x.sender.carries == sender.carries)
-      return x.sender.incarnation == sender.incarnation;
-    // Old chunks and urgent messages must not arrive after the messages of a
-    // new connection, so that ends their connections.
-    return is_main;
+    return x.sender.id == sender.id
+           && x.sender.incarnation == sender.incarnation;
   };
   for (auto& x : inbound_)
     if (is_replaced(x))
       post(self_, x.connection, stop{});
   std::erase_if(inbound_, is_replaced);
-  auto number = is_main ? ++last_inbound_number_ : 0;
-  // Urgent messages are copies of those on the connection for messages, so they
-  // count as if they had arrived there.
-  if (sender.carries == lane::urgent)
-    for (auto& x : inbound_)
-      if (x.is_main_of({sender.id, sender.incarnation}))
-        number = x.number;
-  inbound_.push_back({sender, msg.connection, number});
+  inbound_.push_back({sender, msg.connection});
   auto routes = is_ours(sender) ? routes_ : nullptr;
   welcome answer{wire::protocol_version, env_.cluster, env_.id,
                  env_.incarnation};
-  post(self_, msg.connection, admitted{routes, answer, number});
+  post(self_, msg.connection, admitted{routes, answer, ++last_inbound_number_});
 }
 
-/// Returns the nodes that have a connection for messages to us.
+/// Returns the nodes that have a connection to us.
 std::set<server_id> node_state::inbound_ids() const {
   std::set<server_id> result;
   for (auto& x : inbound_)
-    if (x.sender.carries == lane::messages)
-      result.insert(x.sender.id);
+    result.insert(x.sender.id);
   return result;
 }
 
@@ -150,10 +133,7 @@ void node_state::on(const incoming_closed& msg) {
   // It was never admitted, or was replaced by another one.
   if (i == inbound_.end())
     return;
-  auto carried = i->sender.carries;
   inbound_.erase(i);
-  if (carried != lane::messages)
-    return;
   auto is_gone = !inbound_ids().contains(msg.from.id);
   if (is_gone)
     tell_servers(member_seen{.member = msg.from});
@@ -172,8 +152,6 @@ void node_state::on(const peer_link_changed& msg) {
   if (!peers_.on(msg))
     return;
   say_link(msg, was_connected);
-  if (msg.carries != lane::messages)
-    return;
   judge_release(msg);
   tell_links();
   if (!msg.connected)
@@ -198,12 +176,6 @@ void node_state::say_link(const peer_link_changed& msg, bool lost) {
   if (elsewhere) {
     matter += " at " + msg.address;
     peer = fmt::format("member {} at {}", msg.id.value, msg.address);
-  }
-  if (msg.carries != lane::messages) {
-    auto carried = msg.carries == lane::bulk ? "snapshots" : "urgent messages";
-    return say(log_level::info, fmt::format("{} {}", carried, matter),
-               fmt::format("lost the connection for {} to {}: {}", carried,
-                           peer, msg.reason));
   }
   if (msg.connected && !msg.tls_problem.empty())
     say(log_level::warning, matter,
@@ -265,8 +237,8 @@ void node_state::on(const raft::add_group& msg) {
     post(self_, msg.server,
          peer_changed{
            .id = id, .connected = true, .release = peers_.release_of(id)});
-  for (auto& [x, connection, number] : inbound_)
-    if (x.carries == lane::messages && is_ours(x))
+  for (auto& [x, connection] : inbound_)
+    if (is_ours(x))
       post(self_, msg.server,
            member_seen{.member = {x.id, x.incarnation}, .address = x.address});
   pulses_.add_group(msg.heartbeat_interval, msg.election_timeout);

@@ -203,14 +203,6 @@ private:
   struct inbound {
     hello sender;
     incoming_connection_actor connection;
-    /// As in `admitted`.
-    uint64_t number = 0;
-
-    /// Returns whether this is the connection for messages of that process.
-    bool is_main_of(const member_identity& x) const {
-      return sender.carries == lane::messages && sender.id == x.id
-             && sender.incarnation == x.incarnation;
-    }
   };
 
   /// An address at which a release answered that is too old.

@@ -132,7 +132,8 @@ void node_state::introduce_ourselves(const member_identity& to) {
 void node_state::report_unformed(server_id id) {
   auto reached = peers_.remote(id);
   for (auto& x : inbound_)
-    if (reached && x.is_main_of(*reached) && !x.sender.cluster)
+    if (reached == member_identity{x.sender.id, x.sender.incarnation}
+        && !x.sender.cluster)
       tell_servers(member_seen{
         .member = *reached, .address = x.sender.address, .unformed = true});
 }

@@ -105,7 +105,8 @@ void node_peers::set_hello(const hello& me) {
 }
 
 void node_peers::announce(const machine_types& types) {
-  types_.push_back({.frame = wire::encode(types), .has_types = true});
+  types_.push_back(
+    {.frame = wire::encode(types), .by = lane::urgent, .has_types = true});
   for (auto& [id, x] : peers_)
     post(self_, x.handle, types_.back());
 }
@@ -144,8 +145,6 @@ bool node_peers::on(const peer_link_changed& msg) {
   auto i = peers_.find(msg.id);
   if (i == peers_.end() || i->second.handle != msg.peer)
     return false;
-  if (msg.carries != lane::messages)
-    return true;
   i->second.link = msg;
   // Try the address that worked first next time.
   auto& known = i->second.addresses;

@@ -101,7 +101,7 @@ private:
   struct peer {
     peer_actor handle;
     address_list addresses;
-    /// The newest report on the connection for messages.
+    /// The newest report on the connection.
     peer_link_changed link{};
     /// The node has said hello, and our attempt to reach it has not ended.
     bool dialled_back = false;

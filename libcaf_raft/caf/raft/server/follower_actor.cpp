@@ -46,7 +46,7 @@ public:
     auto answer = core::on_heartbeat(follower_, msg, now());
     // The server keeps this pledge.
     answer.pledge = cfg().lease_duration;
-    send(msg.from.id, answer, lane_of_answer());
+    send(msg.from.id, answer);
   }
 
   void on(const commit_notice& msg) {
@@ -168,16 +168,6 @@ private:
       send(follower_.state.leader, *answer);
   }
 
-  /// Few answers to heartbeats are urgent. Those in between are to rounds for
-  /// reads.
-  lane lane_of_answer() {
-    auto time = now();
-    if (time < urgent_again_)
-      return lane::messages;
-    urgent_again_ = time + cfg().heartbeat_interval / 2;
-    return lane::urgent;
-  }
-
   void wake_up(time_point heard, timespan timeout) {
     if (follower_.sleeps)
       send(follower_.state.leader, core::end_sleep(follower_, heard, timeout));
@@ -194,8 +184,6 @@ private:
   core::follower follower_;
   server_id reported_leader_;
   bool has_timer_ = false;
-  /// When the next answer to a heartbeat is urgent.
-  time_point urgent_again_;
   /// The snapshot that the present leader sends, as long as it is needed.
   snapshot_head_ptr offered_;
 };

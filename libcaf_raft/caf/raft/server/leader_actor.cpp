@@ -184,7 +184,7 @@ bool leader_state::send_entries(core::peer_record& peer,
     x = {range.prev, last, commit,
          wire::encode_append(own.group, head, content)};
   }
-  send(peer.id, x.frame);
+  send(peer.id, send_frame{x.frame, lane::entries});
   return true;
 }
 
@@ -301,10 +301,8 @@ void leader_state::ask_for_reads() {
   if (leader_.ask_all_at && time >= *leader_.ask_all_at) {
     heartbeat_round();
   } else if (core::wants_round(leader_, time)) {
-    // There may be a thousand such rounds a second, and no read is confirmed by
-    // a heartbeat that overtakes others.
     for (auto id : core::ask_quorum(leader_, time))
-      send_heartbeat(leader_.peers.at(id), lane::messages);
+      send_heartbeat(leader_.peers.at(id));
     tell(core::take_confirmed_reads(leader_));
   }
   wake_by(core::next_round_at(leader_), time);
@@ -318,10 +316,10 @@ void leader_state::heartbeat_round() {
   tell(core::take_confirmed_reads(leader_));
 }
 
-void leader_state::send_heartbeat(const core::peer_record& peer, lane by) {
+void leader_state::send_heartbeat(const core::peer_record& peer) {
   auto msg = core::heartbeat_for(leader_, peer);
   msg.unheard = !core::was_heard(leader_, peer.id, now(), cfg());
-  send(peer.id, msg, by);
+  send(peer.id, msg);
 }
 
 void leader_state::on(const heartbeat_result& msg) {

@@ -102,7 +102,7 @@ private:
   void on_heartbeat_due();
   void ask_for_reads();
   void heartbeat_round();
-  void send_heartbeat(const core::peer_record& peer, lane by = lane::urgent);
+  void send_heartbeat(const core::peer_record& peer);
   void tell(const core::read_queue::confirmed_reads& reads,
             errc code = errc::none, bool by_lease = false);
   /// Tells the server when the lease ends. Call it before sending anything that

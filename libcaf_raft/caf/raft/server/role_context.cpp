@@ -104,23 +104,16 @@ void role_context::on(end_role) {
 // -- messages -----------------------------------------------------------------
 
 void role_context::send(server_id to, const message& msg) const {
-  send(to, msg, core::lane_of(msg));
-}
-
-void role_context::send(server_id to, const message& msg, lane by) const {
   auto* chunk = std::get_if<install_snapshot>(&msg);
-  if (auto i = setup_.peers.find(to); i != setup_.peers.end())
-    post(self_, i->second,
-         send_frame{.frame = wire::encode(env_.group, msg),
-                    .by = by,
-                    .has_ledger = chunk != nullptr
-                                  && chunk->head.ledger_size > 0});
+  send(to, send_frame{.frame = wire::encode(env_.group, msg),
+                      .by = core::lane_of(msg),
+                      .has_ledger = chunk != nullptr
+                                    && chunk->head.ledger_size > 0});
 }
 
-void role_context::send(server_id to, const wire::frame_ptr& frame,
-                        lane by) const {
+void role_context::send(server_id to, send_frame msg) const {
   if (auto i = setup_.peers.find(to); i != setup_.peers.end())
-    post(self_, i->second, send_frame{frame, by});
+    post(self_, i->second, std::move(msg));
 }
 
 void role_context::reply(server_id to, message answer) const {

@@ -138,10 +138,7 @@ protected:
   /// Sends a message to another member, if it is a peer.
   void send(server_id to, const message& msg) const;
 
-  void send(server_id to, const message& msg, lane by) const;
-
-  void send(server_id to, const wire::frame_ptr& frame,
-            lane by = lane::messages) const;
+  void send(server_id to, send_frame msg) const;
 
   template <class T>
   void notify_server(T&& msg) const {

@@ -26,8 +26,8 @@ class sent_once {
 public:
   /// A message of a group is sent.
   /// @param number Identifies the message.
-  /// @param connection Identifies the direction of a connection. Its messages
-  ///                   arrive in order.
+  /// @param connection Identifies the direction of a connection. Its entries
+  ///                   arrive in order, and so do its chunks.
   /// @returns A description of the violation, if this is one.
   std::optional<std::string> on_sent(uint64_t number, uint64_t connection,
                                      server_id to, const envelope& msg);

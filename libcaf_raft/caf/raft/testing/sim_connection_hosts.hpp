@@ -16,6 +16,15 @@
 
 namespace caf::raft::testing {
 
+/// A stream that is also told of the frames that wait for the window.
+class observed_stream : public byte_stream {
+public:
+  /// The connection has accepted a frame. It is written later, perhaps in parts.
+  virtual void on_queued(const wire::frame_ptr&, lane) {
+    // nop
+  }
+};
+
 /// Hosts an outgoing connection.
 class sim_outgoing_state {
 public:
@@ -25,8 +34,9 @@ public:
   static constexpr const char* name = "sim.outgoing";
 
   /// @param address Where the connection leads; only needed with TLS.
-  sim_outgoing_state(scheduled_actor* self, std::shared_ptr<byte_stream> stream,
-                     const hello& me, peer_actor owner, tls_policy_ptr tls = {},
+  sim_outgoing_state(scheduled_actor* self,
+                     std::shared_ptr<observed_stream> stream, const hello& me,
+                     peer_actor owner, tls_policy_ptr tls = {},
                      std::string address = {})
     : self_(self),
       stream_(std::move(stream)),
@@ -35,6 +45,12 @@ public:
     secured_.begin();
     connection_.await_answer();
     connection_.say_hello();
+  }
+
+  void on(const send_frame& msg) {
+    if (connection_.takes(msg))
+      stream_->on_queued(msg.frame, msg.by);
+    connection_.on(msg);
   }
 
   void on(const auto& msg) {
@@ -52,7 +68,7 @@ public:
 
 private:
   scheduled_actor* self_;
-  std::shared_ptr<byte_stream> stream_;
+  std::shared_ptr<observed_stream> stream_;
   secure_stream secured_;
   outgoing_connection connection_;
 };
@@ -81,10 +97,8 @@ public:
       msg.answer.release = {};
       msg.answer.accepts_types = false;
     }
-    if (release_ == sim_release::first) {
+    if (release_ == sim_release::first)
       msg.answer.max_body_size = 0;
-      msg.answer.accepts_urgent = false;
-    }
     connection_.on(msg);
   }
 

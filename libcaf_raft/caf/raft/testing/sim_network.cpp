@@ -16,6 +16,10 @@ wire::frame_type type_of(const wire::frame& frame) {
   return static_cast<wire::frame_type>(frame.view()[offset]);
 }
 
+size_t lane_of_part(const wire::frame& part) {
+  return part.words[wire::frame_header_words];
+}
+
 /// Whether this is one of the messages of the Raft paper, which may arrive
 /// twice.
 bool may_be_repeated(const member_identity& from,
@@ -68,6 +72,7 @@ void sim_network::detach(server_id member, bool silent) {
     auto& x = directions_[id];
     x.closed = true;
     x.silent = silent;
+    lose_queued(x);
     if (!silent)
       add_end(id, "connection reset by peer");
   }
@@ -156,12 +161,25 @@ void sim_network::set_owner(direction_id towards, stream_owner owner) {
     x->owner = std::move(owner);
 }
 
+void sim_network::queue(direction_id towards, const frame_ptr& frame, lane by) {
+  auto* x = find(towards);
+  if (x != nullptr && !x->closed)
+    x->lanes[static_cast<size_t>(by)].push_back(
+      {frame, observe(towards, frame), frame->size});
+}
+
 void sim_network::send(direction_id towards, const wire::frame_ptr& frame) {
   auto* x = find(towards);
   if (x == nullptr || x->closed)
     return;
-  auto message = observe(towards, frame);
-  if (message == 0 || !holding_)
+  auto* whole = type_of(*frame) == wire::frame_type::part
+                  ? &x->lanes[lane_of_part(*frame)].front()
+                  : nullptr;
+  auto is_part_of_message = whole != nullptr && whole->message != 0;
+  auto message = message_ending_with(towards, frame);
+  // A message that is held travels as one frame when it is delivered.
+  auto is_held = holding_ && (is_part_of_message || message != 0);
+  if (!is_held)
     add_frame(towards, frame->view(), message);
   if (conditions_.repeat_permille > 0 && !holding_)
     repeat(towards, frame);
@@ -182,7 +200,8 @@ void sim_network::send_sealed(direction_id towards, bytes_view sealed,
   CAF_RAFT_ASSERT(!holding_);
   auto* x = find(towards);
   if (x != nullptr && !x->closed)
-    add_frame(towards, sealed, content ? observe(towards, content) : 0);
+    add_frame(towards, sealed,
+              content ? message_ending_with(towards, content) : 0);
 }
 
 void sim_network::send_bytes(direction_id towards, bytes_view content) {
@@ -201,6 +220,7 @@ void sim_network::close(direction_id towards) {
   if (x == nullptr || x->closed)
     return;
   x->closed = true;
+  lose_queued(*x);
   add_end(towards, "closed by the other side");
   lose_packets(other(towards), "closed");
 }
@@ -291,6 +311,29 @@ void sim_network::add_end(direction_id id, const std::string& reason) {
   last.kind = packet::kind_t::end;
   last.text = reason;
   add(id, std::move(last));
+}
+
+/// Takes a frame or a part out of its lane, since it is sent now. Observes a frame
+/// that was in no lane.
+/// @returns The number of the message that ends with it; zero if none does.
+uint64_t sim_network::message_ending_with(direction_id id,
+                                          const frame_ptr& frame) {
+  auto& lanes = directions_[id].lanes;
+  auto from = std::ranges::find_if(lanes, [&](auto& xs) {
+    return !xs.empty() && xs.front().content == frame;
+  });
+  if (type_of(*frame) == wire::frame_type::part) {
+    from = lanes.begin() + lane_of_part(*frame);
+    from->front().bytes_left -= frame->size - wire::frame_header_size
+                                - sizeof(uint64_t);
+    if (from->front().bytes_left > 0)
+      return 0;
+  }
+  if (from == lanes.end())
+    return observe(id, frame);
+  auto result = from->front().message;
+  from->pop_front();
+  return result;
 }
 
 /// Reports a message of a group to the observer, and holds it if messages are

@@ -5,6 +5,7 @@
 #include "caf/raft/testing/sim_messages.hpp"
 #include "caf/raft/testing/sim_system.hpp"
 
+#include <array>
 #include <deque>
 #include <functional>
 #include <map>
@@ -54,6 +55,7 @@ class network_observer {
 public:
   virtual ~network_observer();
 
+  /// A connection has accepted a message, which may have to wait in its lane.
   /// @param number Identifies the message.
   /// @param connection Identifies the direction of the connection that carries
   ///                   it.
@@ -134,8 +136,7 @@ public:
   /// Breaks only the connections that `maker` opened.
   void break_connections_from(server_id maker, server_id to);
 
-  /// Breaks only the newest connection: one for snapshot chunks or for urgent
-  /// messages, if there is any.
+  /// Breaks only the newest connection between two members.
   void break_newest(server_id x, server_id y);
 
   /// Breaks the connections, but only `from` notices. Everything that it sent
@@ -158,7 +159,8 @@ public:
   /// connections since the start.
   uint64_t bytes_carried(server_id from, server_id to) const;
 
-  /// How long the links need for everything that is on its way.
+  /// How long the links need for everything that is on its way, or waits in a
+  /// lane.
   timespan time_to_deliver() const;
 
   /// Damages each connection in this direction: flips a bit of the data in
@@ -213,6 +215,10 @@ public:
   /// Sets the actor that receives what arrives in this direction.
   void set_owner(direction_id towards, stream_owner owner);
 
+  /// A frame begins to wait in a lane of the sender. `send` or `send_sealed` follow,
+  /// with the frame or with its parts, unless the connection ends.
+  void queue(direction_id towards, const frame_ptr& frame, lane by);
+
   void send(direction_id towards, const frame_ptr& frame);
 
   /// Sends encrypted bytes. They can be neither held nor repeated.
@@ -248,10 +254,18 @@ private:
     uint64_t message = 0;
   };
 
+  struct queued_frame {
+    frame_ptr content;
+    /// As in `packet`.
+    uint64_t message = 0;
+    size_t bytes_left = 0;
+  };
+
   struct direction {
     member_identity from;
     server_id to;
     stream_owner owner;
+    std::array<std::deque<queued_frame>, lane_count> lanes;
     std::deque<packet> packets;
     size_t bytes_underway = 0;
     size_t messages_waiting = 0;
@@ -298,6 +312,7 @@ private:
   void add_end(direction_id id, const std::string& reason);
   timespan latency(const direction& of);
   void repeat(direction_id id, const frame_ptr& frame);
+  uint64_t message_ending_with(direction_id id, const frame_ptr& frame);
   uint64_t observe(direction_id id, const frame_ptr& frame);
 
   // -- arriving (sim_network_arrival.cpp) -------------------------------------
@@ -310,6 +325,7 @@ private:
   void lose_packets(direction_id id, const std::string& reason);
   void lose(uint64_t message);
   void lose_all(direction& of);
+  void lose_queued(direction& of);
   void drop_waiting(const std::function<bool(const waiting_message&)>& matches);
   void release(uint64_t number);
   void forget_if_over(direction_id id);

@@ -104,6 +104,8 @@ void sim_network::take_end(direction_id id, const std::string& reason) {
   lose_all(x);
   x.bytes_underway = 0;
   directions_[other(id)].closed = true;
+  lose_queued(x);
+  lose_queued(directions_[other(id)]);
   forget_if_over(id);
 }
 
@@ -116,6 +118,7 @@ void sim_network::lose_packets(direction_id id, const std::string& reason) {
   drop_waiting(
     [&](const waiting_message& m) { return held_[m.number].towards == id; });
   x.closed = true;
+  lose_queued(x);
   auto kept = is_cut(x.from.id, x.to) ? 0 : rng_() % (x.packets.size() + 1);
   while (x.packets.size() > kept) {
     x.bytes_underway -= x.packets.back().content.size();
@@ -137,6 +140,14 @@ void sim_network::lose_all(direction& of) {
   for (auto& x : of.packets)
     lose(x.message);
   of.packets.clear();
+}
+
+/// Messages that are held do not wait in a lane, so they can still be delivered.
+void sim_network::lose_queued(direction& of) {
+  for (auto& xs : std::exchange(of.lanes, {}))
+    for (auto& x : xs)
+      if (!holding_)
+        lose(x.message);
 }
 
 /// Forgets a connection once both directions have ended.

@@ -19,7 +19,7 @@ void sim_network::mend(server_id from, server_id to) {
   for (auto id : between(from, to)) {
     auto& x = directions_[id];
     if (!x.packets.empty())
-      delay(id, now_ + latency(x));
+      delay(id, now_ + (holding_ ? timespan{} : latency(x)));
   }
 }
 
@@ -58,11 +58,16 @@ uint64_t sim_network::bytes_carried(server_id from, server_id to) const {
 
 timespan sim_network::time_to_deliver() const {
   timespan result{};
-  for (auto& [unused, x] : directions_)
+  for (auto& [unused, x] : directions_) {
+    auto size = x.bytes_underway;
+    for (auto& queued : x.lanes)
+      for (auto& frame : queued)
+        size += frame.bytes_left;
     if (auto rate = rate_of(x); rate > 0 && !is_cut(x.from.id, x.to))
       result = std::max(result, timespan{std::chrono::seconds(1)}
-                                  * static_cast<int64_t>(x.bytes_underway)
+                                  * static_cast<int64_t>(size)
                                   / static_cast<int64_t>(rate));
+  }
   return result;
 }
 
@@ -125,6 +130,7 @@ void sim_network::abandon_connections(server_id from, server_id to,
     if (!x.packets.empty())
       delay(id, now_ + lag);
     x.closed = true;
+    lose_queued(x);
     add_end(id, "connection reset by peer");
     lose_packets(other(id), "the connection timed out");
   }

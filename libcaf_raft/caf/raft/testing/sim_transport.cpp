@@ -11,12 +11,16 @@ namespace caf::raft::testing {
 namespace {
 
 /// One end of a simulated connection.
-class sim_stream : public byte_stream {
+class sim_stream : public observed_stream {
 public:
   sim_stream(sim_network& net, sim_network::direction_id towards)
     : net_(net),
       towards_(towards) {
     // nop
+  }
+
+  void on_queued(const wire::frame_ptr& frame, lane by) override {
+    net_.queue(towards_, frame, by);
   }
 
   void out(const wire::frame_ptr& frame) override {
@@ -31,10 +35,6 @@ public:
 
   size_t outstanding() const override {
     return net_.underway(towards_);
-  }
-
-  size_t unsent() const override {
-    return outstanding();
   }
 
   uint64_t taken() const override {

@@ -155,9 +155,6 @@ void swarm_recovery::demand_leaders(server_id cut_off) {
     return bool{sim_.disk(id).cluster()};
   });
   auto limit = 20 * timeout + seconds(is_new ? 4 : 2);
-  // A suspended leader is replaced only when all that it had sent has arrived.
-  if (cut_off)
-    limit += sim_.network().time_to_deliver();
   for (auto group : sim_.groups()) {
     auto begin = sim_.now();
     auto is_done = commits_a_write(group, limit, cut_off);

@@ -69,9 +69,11 @@ std::string complaint(const frame_header& header, size_t max_body_size) {
     return fmt::format("the peer sends frames of version {}", header.version);
   if (header.check != check_of(header))
     return "the header of a frame is damaged";
-  if (header.type != static_cast<uint8_t>(frame_type::node)
-      && header.type != static_cast<uint8_t>(frame_type::group))
+  auto type = static_cast<frame_type>(header.type);
+  if (type < frame_type::node || type > frame_type::mark)
     return fmt::format("a frame is of the unknown type {}", header.type);
+  if (type >= frame_type::part && header.size == 0)
+    return "a part or a mark is empty";
   if (header.size % sizeof(uint64_t) != 0)
     return fmt::format("a frame announces {} bytes, not whole words",
                        header.size);
@@ -101,6 +103,16 @@ frame_ptr make_frame(frame_type type, std::unique_ptr<uint64_t[]> words,
   std::memcpy(first, &header, sizeof(header));
   return std::make_shared<frame>(
     frame{std::move(words), frame_header_size + body_size});
+}
+
+frame_ptr make_frame(frame_type type, uint64_t number, bytes_view rest) {
+  auto body_words = 1 + rest.size() / sizeof(uint64_t);
+  std::unique_ptr<uint64_t[]> words{
+    new uint64_t[frame_header_words + body_words]};
+  auto* body = words.get() + frame_header_words;
+  *body = number;
+  std::copy(rest.begin(), rest.end(), reinterpret_cast<std::byte*>(body + 1));
+  return make_frame(type, std::move(words), body_words);
 }
 
 void frame_reader::feed(bytes_view arrived) {

@@ -38,6 +38,10 @@ enum class frame_type : uint8_t {
   node = 1,
   /// An `envelope`.
   group = 2,
+  /// The number of a lane, then the next words of a frame on that lane.
+  part = 3,
+  /// A position among the bytes of a connection. The receiver sends it back.
+  mark = 4,
 };
 
 /// A frame with header and body, immutable and shared by all its senders.
@@ -79,6 +83,9 @@ uint16_t header_check(bytes_view header);
 frame_ptr make_frame(frame_type type, std::unique_ptr<uint64_t[]> words,
                      size_t body_words);
 
+/// Makes a frame whose body is a number of 8 bytes, followed by whole words.
+frame_ptr make_frame(frame_type type, uint64_t number, bytes_view rest = {});
+
 /// A received frame's body.
 struct received_frame {
   frame_type type = frame_type::node;
@@ -86,6 +93,11 @@ struct received_frame {
   bytes_view body;
   /// Keeps the body alive. Holds at most four times the size of the frame.
   std::shared_ptr<const void> owner;
+
+  /// The number at the start of a part or a mark.
+  uint64_t number() const {
+    return *reinterpret_cast<const uint64_t*>(body.data());
+  }
 };
 
 /// Splits a stream of bytes into frames. Allocates memory for a frame only

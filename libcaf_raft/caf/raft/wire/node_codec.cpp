@@ -64,7 +64,7 @@ void write(schema::Hello::Builder to, const hello& msg) {
   to.setAddress(text_of(msg.address));
   if (msg.newest_configuration)
     to.getNewestConfiguration().setIndex(msg.newest_configuration->value);
-  to.setLane(static_cast<schema::Hello::Lane>(msg.carries));
+  to.setLane(static_cast<schema::Hello::Lane>(msg.is_further));
 }
 
 void read(schema::Hello::Reader from, hello& msg) {
@@ -79,14 +79,12 @@ void read(schema::Hello::Reader from, hello& msg) {
           "a hello whose newest configuration is unknown");
   if (newest.isIndex())
     msg.newest_configuration = index_t{newest.getIndex()};
-  require(from.getLane() <= schema::Hello::Lane::URGENT, "an unknown lane");
-  msg.carries = static_cast<lane>(from.getLane());
+  msg.is_further = from.getLane() != schema::Hello::Lane::MESSAGES;
 }
 
 void write(schema::Welcome::Builder to, const welcome& msg) {
   copy_sender(to, msg);
   to.setMaxBodySize(static_cast<uint32_t>(msg.max_body_size));
-  to.setAcceptsUrgent(msg.accepts_urgent);
   to.setAcceptsTypes(msg.accepts_types);
 }
 
@@ -95,7 +93,6 @@ void read(schema::Welcome::Reader from, welcome& msg) {
   require(from.getIncarnation() != 0, "a welcome without an incarnation");
   copy_sender(from, msg);
   msg.max_body_size = from.getMaxBodySize();
-  msg.accepts_urgent = from.getAcceptsUrgent();
   msg.accepts_types = from.getAcceptsTypes();
 }
 

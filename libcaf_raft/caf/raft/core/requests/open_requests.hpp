@@ -276,6 +276,12 @@ public:
   /// answers, may be lost.
   void connection_lost(server_id member);
 
+  /// Returns whether that leader has yet to answer a command or a wish.
+  bool awaits_answer(leader_of_term from) const {
+    auto i = sent_.find(from);
+    return i != sent_.end() && !i->second.empty();
+  }
+
   // -- from the log and the state machine -------------------------------------
 
   /// Configurations were committed. They are reported before they are applied.
