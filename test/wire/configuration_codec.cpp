@@ -176,31 +176,3 @@ TEST_CASE("a truncated or extended configuration is refused") {
   encoded.resize(encoded.size() + 8);
   CHECK_FALSE(decode_configuration(encoded));
 }
-
-TEST_CASE("attach_configuration decodes the configuration of an entry") {
-  auto value = std::make_shared<configuration>(typical());
-  auto made = entry::make(index_t{3}, term_t{2}, value,
-                          encode_configuration(*value));
-  auto words
-    = std::make_shared<std::vector<uint64_t>>(made.record().size() / 8);
-  std::memcpy(words->data(), made.record().data(), made.record().size());
-  auto parsed = entry::parse(index_t{3}, std::as_bytes(std::span{*words}),
-                             words);
-  REQUIRE(parsed);
-  CHECK(parsed->configuration() == nullptr);
-  REQUIRE(attach_configuration(*parsed));
-  REQUIRE(parsed->configuration() != nullptr);
-  CHECK(*parsed->configuration() == typical());
-}
-
-TEST_CASE("attach_configuration ignores other entries") {
-  auto command = entry::make(index_t{1}, term_t{1}, entry_kind::command, {});
-  REQUIRE(attach_configuration(command));
-  CHECK(command.configuration() == nullptr);
-}
-
-TEST_CASE("attach_configuration refuses a damaged configuration") {
-  auto broken = entry::make(index_t{1}, term_t{1}, entry_kind::configuration,
-                            as_bytes("no configuration"));
-  CHECK_FALSE(attach_configuration(broken));
-}

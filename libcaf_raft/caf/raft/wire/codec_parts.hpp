@@ -1,17 +1,22 @@
 #pragma once
 
+#include "caf/raft/assert.hpp"
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/configuration.hpp"
+#include "caf/raft/data/member_identity.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/wire/frame.hpp"
 
 #include <capnp/any.h>
 #include <capnp/message.h>
+#include <code.capnp.h>
 #include <configuration.capnp.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <tuple>
 #include <type_traits>
@@ -34,10 +39,9 @@ inline constexpr size_t table_words = 1;
 /// texts and lists that they point to.
 inline constexpr size_t fixed_words = 24;
 
-/// Thrown by decoding functions; `read_message` turns it into an error.
-struct malformed {
-  std::string why;
-};
+/// Thrown by decoding functions, and by a `result_of` that has no value.
+/// `read_message` turns it into an error.
+using malformed = std::runtime_error;
 
 /// @throws malformed unless `ok`.
 inline void require(bool ok, const char* reason) {
@@ -95,7 +99,7 @@ auto read_message(bytes_view message, F decode)
       {.traversalLimitInWords = 2 * segment.size() + 1024, .nestingLimit = 8}};
     return decode(reader.getRoot<Root>());
   } catch (const malformed& x) {
-    return failure{errc::invalid_argument, x.why};
+    return failure{errc::invalid_argument, x.what()};
   } catch (const kj::Exception& x) {
     return failure{errc::invalid_argument, x.getDescription().cStr()};
   }
@@ -118,11 +122,25 @@ size_t build_message(uint64_t* at, size_t words, F fill) noexcept {
   return table_words + used;
 }
 
-/// Builds a message of at most so many words in a new frame.
+/// Returns enough words for a message, by building it on the heap first. For rare
+/// or small messages; the size of the others is computed.
 template <class Root, class F>
-frame_ptr build_frame(frame_type type, size_t words, F fill) {
-  auto all = std::make_unique<uint64_t[]>(frame_header_words + words);
+size_t measure(F fill) {
+  capnp::MallocMessageBuilder trial{fixed_words};
+  fill(trial.initRoot<Root>());
+  return table_words + trial.sizeInWords();
+}
+
+/// Builds a message of at most so many words in a new frame.
+/// @param overwritten How many of the last words need not be cleared, since `fill`
+///                    overwrites them. The message must then take all words.
+template <class Root, class F>
+frame_ptr
+build_frame(frame_type type, size_t words, F fill, size_t overwritten = 0) {
+  std::unique_ptr<uint64_t[]> all{new uint64_t[frame_header_words + words]};
+  std::fill_n(all.get(), frame_header_words + words - overwritten, 0);
   auto used = build_message<Root>(all.get() + frame_header_words, words, fill);
+  CAF_RAFT_ASSERT(overwritten == 0 || used == words);
   return make_frame(type, std::move(all), used);
 }
 
@@ -139,46 +157,111 @@ void copy_field(Struct io, T& x, Value (Reader::*get)() const,
     x = static_cast<T>((io.*get)());
 }
 
+/// Copies those of these fields that `msg` has; see `copy_field`. A name has
+/// the same meaning in all messages.
+/// @param msg A message, an element of one of its lists, or an `entry_id`.
+template <class Struct, class Message>
+void copy_fields(Struct io, Message& msg) {
+  using reader = typename capnp::FromAny<Struct>::Reader;
+  using builder = typename capnp::FromAny<Struct>::Builder;
+  if constexpr (requires { msg.term; })
+    copy_field(io, msg.term.value, &reader::getTerm, &builder::setTerm);
+  if constexpr (requires { msg.tenure; })
+    copy_field(io, msg.tenure.value, &reader::getTenure, &builder::setTenure);
+  if constexpr (requires { msg.id; })
+    copy_field(io, msg.id.value, &reader::getId, &builder::setId);
+  if constexpr (requires { msg.round; })
+    copy_field(io, msg.round.value, &reader::getRound, &builder::setRound);
+  if constexpr (requires { msg.commit; })
+    copy_field(io, msg.commit.value, &reader::getCommit, &builder::setCommit);
+  if constexpr (requires { msg.index; })
+    copy_field(io, msg.index.value, &reader::getIndex, &builder::setIndex);
+  if constexpr (requires { msg.to; })
+    copy_field(io, msg.to.value, &reader::getTo, &builder::setTo);
+  if constexpr (requires { msg.acknowledged; })
+    copy_field(io, msg.acknowledged.value, &reader::getAcknowledged,
+               &builder::setAcknowledged);
+  if constexpr (requires { msg.incarnation; })
+    copy_field(io, msg.incarnation.value, &reader::getIncarnation,
+               &builder::setIncarnation);
+  if constexpr (requires { msg.cluster; })
+    copy_field(io, msg.cluster.value, &reader::getCluster,
+               &builder::setCluster);
+  if constexpr (requires { msg.release; })
+    copy_field(io, msg.release.value, &reader::getRelease,
+               &builder::setRelease);
+  if constexpr (requires { msg.version; })
+    copy_field(io, msg.version, &reader::getVersion, &builder::setVersion);
+  if constexpr (requires { msg.pre_vote; })
+    copy_field(io, msg.pre_vote, &reader::getPreVote, &builder::setPreVote);
+  if constexpr (requires { msg.transfer; })
+    copy_field(io, msg.transfer, &reader::getTransfer, &builder::setTransfer);
+  if constexpr (requires { msg.granted; })
+    copy_field(io, msg.granted, &reader::getGranted, &builder::setGranted);
+  if constexpr (requires { msg.success; })
+    copy_field(io, msg.success, &reader::getSuccess, &builder::setSuccess);
+  if constexpr (requires { msg.next; })
+    copy_field(io, msg.next, &reader::getNext, &builder::setNext);
+  if constexpr (requires { msg.question; })
+    copy_field(io, msg.question, &reader::getQuestion, &builder::setQuestion);
+  if constexpr (requires { msg.last; })
+    copy_fields(io.getLast(), msg.last);
+  if constexpr (requires { msg.prev; })
+    copy_fields(io.getPrev(), msg.prev);
+  if constexpr (requires { msg.hint; })
+    copy_fields(io.getHint(), msg.hint);
+  if constexpr (requires { msg.entry; })
+    copy_fields(io.getEntry(), msg.entry);
+  if constexpr (requires { msg.code; }) {
+    // A builder still has zero here.
+    require(io.getCode() <= schema::Code::MACHINE_FAILED,
+            "an error code is unknown");
+    copy_field(io, msg.code, &reader::getCode, &builder::setCode);
+  }
+}
+
 // -- unions -------------------------------------------------------------------
 
 // The root of a frame is a union of structs, which share its only pointer. Our
 // variant has the same members in the same order. `Kinds` is a tuple with the
 // builder's function `initX` for each.
 
-/// Calls `write` with a builder for the content of `msg`, and that content.
+/// Writes the plain fields of `msg`, and calls `write` with the builder and the
+/// content for the others.
 template <auto& Kinds, size_t I = 0, class Builder, class Variant, class F>
 void write_union(Builder to, const Variant& msg, F write) {
   if constexpr (I < std::variant_size_v<Variant>) {
     if (msg.index() != I)
       return write_union<Kinds, I + 1>(to, msg, write);
-    write((to.*std::get<I>(Kinds))(), std::get<I>(msg));
+    auto content = (to.*std::get<I>(Kinds))();
+    copy_fields(content, std::get<I>(msg));
+    write(content, std::get<I>(msg));
   }
 }
 
-/// Gives `msg` the kind that the union has, and calls `read` with a reader and
-/// the content to fill.
+/// Gives `msg` the kind that the union has, its sender and its plain fields. Calls
+/// `read` with the reader and the content for the others.
 template <auto& Kinds, size_t I = 0, class Reader, class Variant, class F>
-void read_union(Reader from, Variant& msg, F read) {
+void read_union(Reader from, member_identity sender, Variant& msg, F read) {
   if constexpr (I < std::variant_size_v<Variant>) {
     if (static_cast<size_t>(from.which()) != I)
-      return read_union<Kinds, I + 1>(from, msg, read);
+      return read_union<Kinds, I + 1>(from, sender, msg, read);
     auto pointers = capnp::AnyStruct::Reader{from}.getPointerSection();
     require_part(pointers.size() > 0 && !pointers[0].isNull());
     using builder = typename capnp::FromReader<Reader>::Builder;
     using content = std::invoke_result_t<decltype(std::get<I>(Kinds)), builder>;
-    read(pointers[0].getAs<capnp::FromBuilder<content>>(),
-         msg.template emplace<I>());
+    auto fields = pointers[0].getAs<capnp::FromBuilder<content>>();
+    auto& x = msg.template emplace<I>();
+    if constexpr (requires { x.from; })
+      x.from = sender;
+    copy_fields(fields, x);
+    read(fields, x);
   } else {
     throw malformed{"a message is of a kind that this version does not know"};
   }
 }
 
 // -- texts --------------------------------------------------------------------
-
-/// The size of a text in words, with the zero byte that Cap'n Proto adds.
-inline size_t words_of_text(size_t size) {
-  return size / sizeof(uint64_t) + 1;
-}
 
 /// Unlike the implicit conversion, this does not stop at a zero byte.
 inline capnp::Text::Reader text_of(const std::string& text) {
@@ -213,9 +296,6 @@ inline std::string read_address(capnp::Text::Reader from) {
 }
 
 // -- configurations (configuration_codec.cpp) ---------------------------------
-
-/// The most words that the struct takes, without the pointer to it.
-size_t words_of_configuration(const configuration& conf);
 
 void write_configuration(schema::Configuration::Builder to,
                          const configuration& conf);

@@ -53,16 +53,6 @@ bool all_are_members(const std::vector<server_id>& ids,
 
 } // namespace
 
-size_t words_of_configuration(const configuration& conf) {
-  // Four pointers; the members with a tag before them.
-  size_t result = capnp::sizeInWords<schema::Configuration>() + 1;
-  for (auto& x : conf.members)
-    result += capnp::sizeInWords<schema::Member>()
-              + words_of_text(x.address.size());
-  return result + conf.voters.size() + conf.outgoing.size()
-         + conf.removed.size();
-}
-
 void write_configuration(schema::Configuration::Builder to,
                          const configuration& conf) {
   auto members = to.initMembers(conf.members.size());
@@ -103,12 +93,10 @@ configuration read_configuration(schema::Configuration::Reader from) {
 }
 
 bytes encode_configuration(const configuration& conf) {
-  std::vector<uint64_t> words(table_words + 1 + words_of_configuration(conf));
-  auto fill = [&](schema::Configuration::Builder to) {
-    write_configuration(to, conf);
-  };
-  auto used = build_message<schema::Configuration>(words.data(), words.size(),
-                                                   fill);
+  using root = schema::Configuration;
+  auto fill = [&](root::Builder to) { write_configuration(to, conf); };
+  std::vector<uint64_t> words(measure<root>(fill));
+  auto used = build_message<root>(words.data(), words.size(), fill);
   auto* first = reinterpret_cast<const std::byte*>(words.data());
   return {first, first + used * sizeof(uint64_t)};
 }
@@ -122,16 +110,6 @@ result_of<configuration_ptr> decode_configuration(bytes_view payload) {
     [](schema::Configuration::Reader from) -> configuration_ptr {
       return std::make_shared<configuration>(read_configuration(from));
     });
-}
-
-result_of<done> attach_configuration(entry& target) {
-  if (target.kind() != entry_kind::configuration)
-    return done{};
-  auto value = decode_configuration(target.payload());
-  if (!value)
-    return value.error();
-  target.attach(std::move(*value));
-  return done{};
 }
 
 } // namespace caf::raft::wire

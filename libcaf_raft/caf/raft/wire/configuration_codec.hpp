@@ -17,8 +17,4 @@ bytes encode_configuration(const configuration& conf);
 ///          not members).
 result_of<configuration_ptr> decode_configuration(bytes_view payload);
 
-/// Decodes the configuration of an entry and attaches it. Does nothing for
-/// entries of other kinds.
-result_of<done> attach_configuration(entry& target);
-
 } // namespace caf::raft::wire

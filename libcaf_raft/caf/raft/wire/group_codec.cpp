@@ -1,4 +1,3 @@
-#include "caf/raft/assert.hpp"
 #include "caf/raft/wire/codec.hpp"
 #include "caf/raft/wire/codec_parts.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
@@ -6,11 +5,10 @@
 #include <raft.capnp.h>
 
 #include <algorithm>
-#include <cstring>
 #include <limits>
 
-// The messages of a group. `copy_fields` writes and reads their plain fields. A
-// message with lists, texts or rules has its own `write` and `read` for these.
+// The messages of a group. One with lists, texts or rules has its own `write` and
+// `read` for these, besides `copy_fields`.
 
 namespace caf::raft::wire {
 
@@ -69,19 +67,14 @@ static_assert(same(change_kind::add, schema::ChangeKind::ADD)
               && same(change_kind::demote, schema::ChangeKind::DEMOTE)
               && same(change_kind::address, schema::ChangeKind::ADDRESS));
 
-/// The frame that is being decoded.
+/// The frame that is being decoded. No memory is allocated for a list that has more
+/// elements than fit into it.
 struct origin {
   size_t body_size;
   const std::shared_ptr<const void>& owner;
-
-  /// Returns whether a list of this many elements, each of at least this size,
-  /// fits into the frame. Must be checked before memory is allocated for it.
-  bool holds(size_t elements, size_t min_element_size) const {
-    return elements <= body_size / min_element_size;
-  }
 };
 
-// -- plain fields -------------------------------------------------------------
+// -- bytes --------------------------------------------------------------------
 
 constexpr size_t words_of_bytes(size_t n) {
   return (n + sizeof(uint64_t) - 1) / sizeof(uint64_t);
@@ -93,60 +86,6 @@ capnp::Data::Reader data_of(bytes_view x) {
 
 bytes_view view_of(capnp::Data::Reader x) {
   return {reinterpret_cast<const std::byte*>(x.begin()), x.size()};
-}
-
-/// Copies those of these fields that `msg` has; see `copy_field`. A name has
-/// the same meaning in all messages.
-/// @param msg A message, an element of one of its lists, or an `entry_id`.
-template <class Struct, class Message>
-void copy_fields(Struct io, Message& msg) {
-  using reader = typename capnp::FromAny<Struct>::Reader;
-  using builder = typename capnp::FromAny<Struct>::Builder;
-  if constexpr (requires { msg.term; })
-    copy_field(io, msg.term.value, &reader::getTerm, &builder::setTerm);
-  if constexpr (requires { msg.tenure; })
-    copy_field(io, msg.tenure.value, &reader::getTenure, &builder::setTenure);
-  if constexpr (requires { msg.id; })
-    copy_field(io, msg.id.value, &reader::getId, &builder::setId);
-  if constexpr (requires { msg.round; })
-    copy_field(io, msg.round.value, &reader::getRound, &builder::setRound);
-  if constexpr (requires { msg.commit; })
-    copy_field(io, msg.commit.value, &reader::getCommit, &builder::setCommit);
-  if constexpr (requires { msg.index; })
-    copy_field(io, msg.index.value, &reader::getIndex, &builder::setIndex);
-  if constexpr (requires { msg.to; })
-    copy_field(io, msg.to.value, &reader::getTo, &builder::setTo);
-  if constexpr (requires { msg.acknowledged; })
-    copy_field(io, msg.acknowledged.value, &reader::getAcknowledged,
-               &builder::setAcknowledged);
-  if constexpr (requires { msg.incarnation; })
-    copy_field(io, msg.incarnation.value, &reader::getIncarnation,
-               &builder::setIncarnation);
-  if constexpr (requires { msg.pre_vote; })
-    copy_field(io, msg.pre_vote, &reader::getPreVote, &builder::setPreVote);
-  if constexpr (requires { msg.transfer; })
-    copy_field(io, msg.transfer, &reader::getTransfer, &builder::setTransfer);
-  if constexpr (requires { msg.granted; })
-    copy_field(io, msg.granted, &reader::getGranted, &builder::setGranted);
-  if constexpr (requires { msg.success; })
-    copy_field(io, msg.success, &reader::getSuccess, &builder::setSuccess);
-  if constexpr (requires { msg.next; })
-    copy_field(io, msg.next, &reader::getNext, &builder::setNext);
-  if constexpr (requires { msg.question; })
-    copy_field(io, msg.question, &reader::getQuestion, &builder::setQuestion);
-  if constexpr (requires { msg.last; })
-    copy_fields(io.getLast(), msg.last);
-  if constexpr (requires { msg.prev; })
-    copy_fields(io.getPrev(), msg.prev);
-  if constexpr (requires { msg.hint; })
-    copy_fields(io.getHint(), msg.hint);
-  if constexpr (requires { msg.entry; })
-    copy_fields(io.getEntry(), msg.entry);
-  if constexpr (requires { msg.code; }) {
-    // A builder still has zero here.
-    require(io.getCode() <= Code::MACHINE_FAILED, "an error code is unknown");
-    copy_field(io, msg.code, &reader::getCode, &builder::setCode);
-  }
 }
 
 // -- elections ----------------------------------------------------------------
@@ -173,20 +112,20 @@ void read(schema::AppendEntries::Reader from, append_entries& msg,
   require_part(from.hasEntries());
   auto records = from.getEntries();
   // An empty record and the pointer to it.
-  require(in.holds(records.size(), entry::header_size + sizeof(uint64_t)),
+  constexpr size_t least_size = entry::header_size + sizeof(uint64_t);
+  require(records.size() <= in.body_size / least_size,
           "more entries than fit into the message");
   require(records.size() <= std::numeric_limits<uint64_t>::max() - index.value,
           "the indexes of the entries overflow");
   msg.entries.reserve(records.size());
   for (auto record : records) {
+    // Each access throws if the record is invalid.
     auto x = entry::parse(++index, view_of(record), in.owner);
-    if (!x)
-      throw malformed{x.error().text};
     require(x->term() >= term, "the terms of the entries decrease");
     term = x->term();
     require(term <= msg.term, "an entry is of a later term than the message");
-    if (auto attached = attach_configuration(*x); !attached)
-      throw malformed{attached.error().text};
+    if (x->kind() == entry_kind::configuration)
+      x->attach(*decode_configuration(x->payload()));
     msg.entries.push_back(std::move(*x));
   }
 }
@@ -208,7 +147,7 @@ void write(schema::Propose::Builder to, const propose& msg) {
 void read(schema::Propose::Reader from, propose& msg, const origin& in) {
   require_part(from.hasProposals());
   auto proposals = from.getProposals();
-  require(in.holds(proposals.size(), sizeof(uint64_t)),
+  require(proposals.size() <= in.body_size / sizeof(uint64_t),
           "more proposals than fit into the message");
   msg.proposals.reserve(proposals.size());
   for (auto x : proposals) {
@@ -232,7 +171,7 @@ void read(schema::ProposeResult::Reader from, propose_result& msg,
           const origin& in) {
   require_part(from.hasResults());
   auto results = from.getResults();
-  require(in.holds(results.size(), sizeof(uint64_t)),
+  require(results.size() <= in.body_size / sizeof(uint64_t),
           "more results than fit into the message");
   msg.results.reserve(results.size());
   for (auto x : results)
@@ -288,8 +227,7 @@ void read(schema::InstallSnapshot::Reader from, install_snapshot& msg) {
     return;
   require_part(from.hasChunk());
   auto chunk = view_of(from.getChunk());
-  auto left = head.size - msg.number * snapshot_chunk_bytes;
-  require(chunk.size() == std::min<uint64_t>(left, snapshot_chunk_bytes),
+  require(chunk.size() == head.size_of_chunk(msg.number),
           "a chunk has the wrong size");
   msg.chunk = std::make_shared<const bytes>(chunk.begin(), chunk.end());
 }
@@ -348,8 +286,13 @@ void read(schema::ChangeResult::Reader from, change_result& msg) {
 // -- sizes --------------------------------------------------------------------
 
 /// Returns the most words that the body of a frame takes.
+/// @param fill Builds the message.
 /// @pre `msg` is no `append_entries`.
-size_t words_of(const message& msg) {
+template <class F>
+size_t words_of(const message& msg, F fill) {
+  if (std::holds_alternative<request_change>(msg)
+      || std::holds_alternative<change_result>(msg))
+    return measure<Envelope>(fill);
   auto result = fixed_words;
   if (auto* forwarded = std::get_if<propose>(&msg))
     for (auto& x : forwarded->proposals)
@@ -358,14 +301,8 @@ size_t words_of(const message& msg) {
   if (auto* x = std::get_if<propose_result>(&msg))
     result += x->results.size() * capnp::sizeInWords<schema::ProposalResult>();
   if (auto* x = std::get_if<install_snapshot>(&msg))
-    result += words_of_configuration(*x->head.members)
+    result += words_of_bytes(encode_configuration(*x->head.members).size())
               + words_of_bytes(x->chunk ? x->chunk->size() : 0);
-  if (auto* request = std::get_if<request_change>(&msg))
-    for (auto& x : request->what.members)
-      result += capnp::sizeInWords<schema::WantedMember>()
-                + words_of_text(x.address.size());
-  if (auto* x = std::get_if<change_result>(&msg))
-    result += words_of_text(max_text_size) + words_of_configuration(x->members);
   return result;
 }
 
@@ -393,14 +330,10 @@ frame_ptr encode_append(group_id group, const append_entries& head,
   // The table, the pointer to the root, two structs, the pointers to records.
   auto front = table_words + 1 + capnp::sizeInWords<Envelope>()
                + capnp::sizeInWords<schema::AppendEntries>() + xs.size();
-  auto capacity = front;
-  for (auto& x : xs)
-    capacity += words_of_bytes(x.record().size());
   // Cap'n Proto allocates in the order of the calls, so the records come last.
-  // They overwrite all their words, so only the words before them are cleared.
-  std::unique_ptr<uint64_t[]> words{
-    new uint64_t[frame_header_words + capacity]};
-  std::memset(words.get(), 0, (frame_header_words + front) * sizeof(uint64_t));
+  size_t back = 0;
+  for (auto& x : xs)
+    back += words_of_bytes(x.record().size());
   auto fill = [&](envelope_builder root) {
     root.setGroup(group.value);
     auto to = root.initAppendEntries();
@@ -411,10 +344,7 @@ frame_ptr encode_append(group_id group, const append_entries& head,
       records.set(i, data_of(xs[i].record()));
     }
   };
-  auto* body = words.get() + frame_header_words;
-  auto used = build_message<Envelope>(body, capacity, fill);
-  CAF_RAFT_ASSERT(used == capacity);
-  return make_frame(frame_type::group, std::move(words), used);
+  return build_frame<Envelope>(frame_type::group, front + back, fill, back);
 }
 
 frame_ptr encode(group_id group, const message& msg) {
@@ -436,12 +366,11 @@ frame_ptr encode(group_id group, const message& msg) {
         root.setSleeps(x.sleeps);
       if constexpr (requires { x.drains; })
         root.setDrains(x.drains);
-      copy_fields(to, x);
       if constexpr (requires { write(to, x); })
         write(to, x);
     });
   };
-  return build_frame<Envelope>(frame_type::group, words_of(msg), fill);
+  return build_frame<Envelope>(frame_type::group, words_of(msg, fill), fill);
 }
 
 result_of<envelope> decode_group(member_identity sender, bytes_view body,
@@ -449,8 +378,7 @@ result_of<envelope> decode_group(member_identity sender, bytes_view body,
   origin in{body.size(), owner};
   return read_message<Envelope>(body, [&](envelope_reader root) {
     envelope result{.group = group_id{root.getGroup()}, .body = {}};
-    read_union<group_kinds>(root, result.body, [&](auto from, auto& x) {
-      x.from = sender;
+    read_union<group_kinds>(root, sender, result.body, [&](auto from, auto& x) {
       if constexpr (requires { x.pledge; })
         x.pledge = std::chrono::milliseconds(root.getPledgeMillis());
       if constexpr (requires { x.by_lease; })
@@ -459,7 +387,6 @@ result_of<envelope> decode_group(member_identity sender, bytes_view body,
         x.sleeps = root.getSleeps();
       if constexpr (requires { x.drains; })
         x.drains = root.getDrains();
-      copy_fields(from, x);
       if constexpr (requires { read(from, x); })
         read(from, x);
       else if constexpr (requires { read(from, x, in); })

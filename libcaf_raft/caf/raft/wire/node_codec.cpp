@@ -3,7 +3,7 @@
 
 #include <node.capnp.h>
 
-// The messages between nodes.
+// The messages between nodes: what `copy_fields` leaves to `write` and `read`.
 
 namespace caf::raft::wire {
 
@@ -44,23 +44,7 @@ static_assert(same(introduction_verdict::waiting, wire_verdict::WAITING)
 
 // -- the handshake ------------------------------------------------------------
 
-/// Copies the fields in which a hello or a welcome describes its sender; see
-/// `copy_field`.
-template <class Struct, class Message>
-void copy_sender(Struct io, Message& msg) {
-  using reader = typename capnp::FromAny<Struct>::Reader;
-  using builder = typename capnp::FromAny<Struct>::Builder;
-  copy_field(io, msg.version, &reader::getVersion, &builder::setVersion);
-  copy_field(io, msg.release.value, &reader::getRelease, &builder::setRelease);
-  copy_field(io, msg.cluster.value, &reader::getCluster, &builder::setCluster);
-  copy_field(io, msg.id.value, &reader::getId, &builder::setId);
-  copy_field(io, msg.incarnation.value, &reader::getIncarnation,
-             &builder::setIncarnation);
-}
-
 void write(schema::Hello::Builder to, const hello& msg) {
-  copy_sender(to, msg);
-  to.setTo(msg.to.value);
   to.setAddress(text_of(msg.address));
   if (msg.newest_configuration)
     to.getNewestConfiguration().setIndex(msg.newest_configuration->value);
@@ -71,8 +55,6 @@ void read(schema::Hello::Reader from, hello& msg) {
   require(from.getId() != 0, "a hello without an id");
   require(from.getIncarnation() != 0, "a hello without an incarnation");
   require(from.hasAddress(), "a hello without an address");
-  copy_sender(from, msg);
-  msg.to = server_id{from.getTo()};
   msg.address = read_address(from.getAddress());
   auto newest = from.getNewestConfiguration();
   require(newest.isNone() || newest.isIndex(),
@@ -83,7 +65,6 @@ void read(schema::Hello::Reader from, hello& msg) {
 }
 
 void write(schema::Welcome::Builder to, const welcome& msg) {
-  copy_sender(to, msg);
   to.setMaxBodySize(static_cast<uint32_t>(msg.max_body_size));
   to.setAcceptsTypes(msg.accepts_types);
 }
@@ -91,7 +72,6 @@ void write(schema::Welcome::Builder to, const welcome& msg) {
 void read(schema::Welcome::Reader from, welcome& msg) {
   require(from.getId() != 0, "a welcome without an id");
   require(from.getIncarnation() != 0, "a welcome without an incarnation");
-  copy_sender(from, msg);
   msg.max_body_size = from.getMaxBodySize();
   msg.accepts_types = from.getAcceptsTypes();
 }
@@ -111,7 +91,6 @@ void read(schema::Refusal::Reader from, refusal& msg) {
 
 void write(schema::Introduce::Builder to, const introduce& msg) {
   to.setAddress(text_of(msg.address));
-  to.setTo(msg.to.value);
   auto list = to.initInitialMembers(msg.initial_members.size());
   for (uint32_t i = 0; i < msg.initial_members.size(); ++i)
     list.set(i, text_of(msg.initial_members[i]));
@@ -121,7 +100,6 @@ void read(schema::Introduce::Reader from, introduce& msg) {
   require(from.hasAddress(), "an introduction without an address");
   require(from.hasInitialMembers(), "an introduction without a list");
   msg.address = read_address(from.getAddress());
-  msg.to = incarnation_t{from.getTo()};
   auto list = from.getInitialMembers();
   require(list.size() <= max_initial_members, "a list of too many members");
   for (auto x : list)
@@ -142,7 +120,6 @@ void read(schema::IntroductionAnswer::Reader from, introduction_answer& msg) {
 }
 
 void write(schema::Bootstrapped::Builder to, const bootstrapped& msg) {
-  to.setCluster(msg.cluster.value);
   write_configuration(to.initInitial(), msg.initial);
   if (msg.members)
     write_configuration(to.initMembers(), *msg.members);
@@ -150,7 +127,6 @@ void write(schema::Bootstrapped::Builder to, const bootstrapped& msg) {
 
 void read(schema::Bootstrapped::Reader from, bootstrapped& msg) {
   require(from.hasInitial(), "a bootstrap without an initial configuration");
-  msg.cluster = cluster_id{from.getCluster()};
   msg.initial = read_configuration(from.getInitial());
   if (from.hasMembers())
     msg.members = read_configuration(from.getMembers());
@@ -176,41 +152,21 @@ void read(schema::Pulse::Reader from, pulse& msg) {
   msg = {from.getHears(), from.getLeads()};
 }
 
-/// Returns the most words that the body of a frame takes.
-size_t words_of(const node_message& msg) {
-  auto result = fixed_words + words_of_text(max_text_size);
-  if (auto* x = std::get_if<hello>(&msg))
-    result += words_of_text(x->address.size());
-  if (auto* x = std::get_if<introduce>(&msg)) {
-    result += words_of_text(x->address.size());
-    for (auto& address : x->initial_members)
-      result += 1 + words_of_text(address.size());
-  }
-  if (auto* x = std::get_if<bootstrapped>(&msg))
-    result += words_of_configuration(x->initial)
-              + (x->members ? words_of_configuration(*x->members) : 0);
-  if (auto* x = std::get_if<machine_types>(&msg))
-    result += words_of_text(x->description.size());
-  return result;
-}
-
 } // namespace
 
 frame_ptr encode(const node_message& msg) {
   auto fill = [&](node_builder root) {
     write_union<node_kinds>(root, msg, [](auto to, auto& x) { write(to, x); });
   };
-  return build_frame<NodeMessage>(frame_type::node, words_of(msg), fill);
+  auto words = measure<NodeMessage>(fill);
+  return build_frame<NodeMessage>(frame_type::node, words, fill);
 }
 
 result_of<node_message> decode_node(member_identity sender, bytes_view body) {
   return read_message<NodeMessage>(body, [&](node_reader root) {
     node_message result;
-    read_union<node_kinds>(root, result, [&](auto from, auto& x) {
-      if constexpr (requires { x.from; })
-        x.from = sender;
-      read(from, x);
-    });
+    read_union<node_kinds>(root, sender, result,
+                           [](auto from, auto& x) { read(from, x); });
     return result;
   });
 }
