@@ -208,7 +208,7 @@ TEST_CASE("the description of a machine does not change") {
            "  bool encoded\n"
            " answers\n"
            "  float total\n");
-  CHECK(to_string(detail::parse_types(text).value()) == text);
+  CHECK(to_string(detail::parse_versions(text).at(1)) == text);
 }
 
 TEST_CASE("a `fields` runs only until it calls its archive") {
@@ -304,8 +304,9 @@ TEST_CASE("texts that are no description are not parsed") {
     deep += std::string(i, ' ') + "list\n";
   for (std::string text :
        {"", "\n", "machine m", "list m\n", "machine m\n  state\n",
-        "machine m\nmachine n\n", "machine \x1b[0m\n", deep.c_str()}) {
-    CHECK_FALSE(detail::parse_types(text));
+        "machine m\nmachine n\n", "machine m\nversion 2\n", "machine \x1b[0m\n",
+        deep.c_str()}) {
+    CHECK(detail::parse_versions(text).empty());
     CHECK(conflict(text, with<add>()).empty());
   }
 }

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <span>
 #include <string>
 #include <tuple>
@@ -50,6 +51,9 @@
 // holds for types within other types (record_bounds.hpp).
 
 namespace caf::raft {
+
+template <class T>
+bytes to_fields(const T& x);
 
 class field_writer {
 public:
@@ -96,7 +100,11 @@ private:
       out_.insert(out_.end(), raw.begin(), raw.end());
     } else if constexpr (kind == field_kind::container) {
       word(x.size());
-      put_elements(x);
+      if constexpr (detail::keyed<T> && requires { typename T::hasher; })
+        put_sorted(x);
+      else
+        for (auto& element : x)
+          put_element<T>(element);
     } else if constexpr (kind == field_kind::optional) {
       byte(x ? 1 : 0);
       if (x)
@@ -115,8 +123,9 @@ private:
 
   /// Takes constant numbers, too, for example the keys of a map whose elements
   /// an application writes itself: the first release accepted them.
-  template <detail::constant_number T>
-  void put(T& x) {
+  template <class T>
+  requires std::is_integral_v<T> || std::is_enum_v<T>
+  void put(const T& x) {
     auto copy = x;
     put(copy);
   }
@@ -130,59 +139,38 @@ private:
       out_.push_back(static_cast<std::byte>(x >> shift));
   }
 
-  template <class T>
-  void put_elements(T& xs) {
-    if constexpr (detail::keyed_table<T>) {
-      for (auto& [key, place] : sorted(xs))
-        put_element<T>(*place);
-    } else {
-      for (auto& x : xs)
-        put_element<T>(x);
-    }
-  }
-
-  /// Returns the elements of a hash table, each after its encoded key. Tables
+  /// Writes the elements of a hash table in the order of their encoded keys. Tables
   /// with the same elements may iterate over them in different orders.
   template <class T>
-  auto sorted(T& xs) {
+  void put_sorted(T& xs) {
     if constexpr (requires { xs.rehash(xs.bucket_count()); })
       if (reorders_) {
         auto is_sparse = xs.bucket_count() > 8 * (xs.size() + 1);
         xs.rehash(is_sparse ? 0 : 2 * xs.bucket_count() + 1);
       }
-    std::vector<std::pair<bytes, typename T::iterator>> result;
-    result.reserve(xs.size());
-    for (auto i = xs.begin(); i != xs.end(); ++i) {
-      field_writer key;
-      auto copy = key_of<T>(*i);
-      key(copy);
-      result.emplace_back(key.take(), i);
-    }
+    std::vector<std::pair<bytes, typename T::iterator>> all;
+    all.reserve(xs.size());
+    for (auto i = xs.begin(); i != xs.end(); ++i)
+      if constexpr (detail::keyed_map<T>)
+        all.emplace_back(raft::to_fields(i->first), i);
+      else
+        all.emplace_back(raft::to_fields(*i), i);
     // As text, since g++ 12 with -O3 warns wrongly of comparing the vectors.
-    std::sort(result.begin(), result.end(), [](auto& x, auto& y) {
-      return as_text(x.first) < as_text(y.first);
-    });
-    return result;
+    std::ranges::sort(all, {}, [](auto& x) { return as_text(x.first); });
+    for (auto& [key, place] : all)
+      put_element<T>(*place);
   }
 
-  /// Returns a copy, since keys are constant and `fields` takes its object as
-  /// a mutable reference.
-  template <class T, class Element>
-  static typename T::key_type key_of(const Element& x) {
-    if constexpr (detail::keyed_map<T>)
-      return x.first;
-    else
-      return x;
-  }
-
+  /// Copies a key, since it is constant and `fields` takes its object as a mutable
+  /// reference.
   template <class T, class Element>
   void put_element(Element& x) {
     if constexpr (detail::keyed_map<T>) {
-      auto key = key_of<T>(x);
+      auto key = x.first;
       auto entry = std::tie(key, x.second);
       put(entry);
     } else if constexpr (detail::keyed<T>) {
-      auto key = key_of<T>(x);
+      auto key = x;
       put(key);
     } else {
       put(x);
@@ -302,14 +290,12 @@ private:
     return result;
   }
 
+  /// The library runs only on little-endian processors (entry.cpp).
   bool word(uint64_t& x) {
     auto* from = take(8);
-    if (from == nullptr)
-      return false;
-    x = 0;
-    for (int i = 0; i < 8; ++i)
-      x |= std::to_integer<uint64_t>(from[i]) << (8 * i);
-    return true;
+    if (from != nullptr)
+      std::memcpy(&x, from, sizeof(x));
+    return from != nullptr;
   }
 
   /// Reads the number of elements. Fails before memory is allocated if the
@@ -319,9 +305,8 @@ private:
   bool length(const T& xs, uint64_t& n) {
     if (!word(n))
       return false;
-    auto most = is_bounded<typename detail::element_of<T>::type>()
-                  ? std::min(records_left_, bounds_.max_left())
-                  : left_.size();
+    using element = typename detail::element_of<T>::type;
+    auto most = is_bounded<element>() ? max_records() : left_.size();
     if (n > most || (detail::is_array<T> && n > xs.size()))
       fail();
     return ok_;
@@ -404,7 +389,7 @@ private:
   /// missing.
   template <class T>
   void get_element(T& x) {
-    if (is_bounded<T>() ? !has_record() : left_.empty())
+    if (is_bounded<T>() ? max_records() == 0 : left_.empty())
       fail();
     else
       get(x);
@@ -415,8 +400,9 @@ private:
     return detail::is_record<T>() && bounds_.present();
   }
 
-  bool has_record() const {
-    return records_left_ > 0 && !bounds_.empty();
+  /// Returns an upper limit for the number of records that can follow here.
+  size_t max_records() const {
+    return std::min(records_left_, bounds_.max_left());
   }
 
   /// Reads exactly one record, to its end: the writer may know fewer members,
@@ -425,7 +411,7 @@ private:
   void get_record(T& x) {
     if (!bounds_.present())
       return detail::list_members(*this, x);
-    if (!ok_ || !has_record())
+    if (!ok_ || max_records() == 0)
       return;
     record_bounds found;
     if (!bounds_.next(found) || found.size > left_.size()

@@ -92,7 +92,7 @@ type_tree describe_encoded() {
 /// @see state_machine for what `apply` must not do.
 /// @see machine_rules for what is checked at compile time.
 template <class Machine>
-class typed_machine final : public state_machine {
+class typed_machine : public state_machine {
   static_assert(alignof(machine_rules<Machine>) > 0);
 
 public:
@@ -155,13 +155,12 @@ public:
   /// @throws std::invalid_argument if this version does not know the command:
   ///         applying it differently than other members would be worse.
   bytes apply_entry(const entry_info& entry, bytes_view command) override {
-    if (auto* other = earlier())
-      return other->apply_entry(entry, command);
+    if (previous_)
+      return previous_->apply_entry(entry, command);
     bytes result;
-    auto known = dispatch<commands>(command, [&](const auto& x) {
-      using command_type = std::decay_t<decltype(x)>;
-      result = codec<applied_type<command_type>>::encode(
-        detail::apply_to(machine_, entry, x));
+    auto known = dispatch<commands>(command, [&]<class C>(const C& x) {
+      result
+        = codec<applied_type<C>>::encode(detail::apply_to(machine_, entry, x));
     });
     if (!known)
       throw std::invalid_argument("entry " + to_string(entry.index)
@@ -176,20 +175,18 @@ public:
   /// @throws std::invalid_argument if this version does not know the query: no
   ///         bytes would be decoded as a value with defaults.
   bytes query(bytes_view request) override {
-    if (auto* other = earlier())
-      return other->query(request);
+    if (previous_)
+      return previous_->query(request);
     bytes result;
-    auto known = dispatch<queries>(request, [&](const auto& x) {
-      result = answer(machine_, x);
-    });
-    if (!known)
+    auto run = [&](const auto& x) { result = answer(machine_, x); };
+    if (!dispatch<queries>(request, run))
       throw std::invalid_argument("this version does not know the query");
     return result;
   }
 
   std::unique_ptr<state_view> view() override {
-    if (auto* other = earlier())
-      return other->view();
+    if (previous_)
+      return previous_->view();
     if constexpr (has_view<Machine>)
       return machine_.view();
     else if constexpr (has_save<Machine>)
@@ -201,12 +198,12 @@ public:
   }
 
   std::unique_ptr<state_loader> loader() override {
-    return earlier() ? earlier()->loader() : loader_of_version(number);
+    return previous_ ? previous_->loader() : loader_of_version(number);
   }
 
   std::unique_ptr<state_loader> loader_of_version(uint64_t version) override {
-    if (version < number && earlier())
-      return earlier()->loader_of_version(version);
+    if (version < number && previous_)
+      return previous_->loader_of_version(version);
     if constexpr (has_loader<Machine>)
       return machine_.loader();
     else if constexpr (has_load<Machine>)
@@ -220,21 +217,17 @@ public:
   }
 
   index_t applied_index() const override {
+    auto result = previous_ ? previous_->applied_index() : index_t{};
     // If a function without `const` were overlooked, the machine would get its
     // commands twice.
-    auto& self = const_cast<typed_machine&>(*this);
-    auto result = self.earlier() ? self.earlier()->applied_index() : index_t{};
     if constexpr (detail::has_own_disk<Machine>)
-      result = std::max<index_t>(result, self.machine_.applied_index());
+      result = std::max<index_t>(
+        result, const_cast<Machine&>(machine_).applied_index());
     return result;
   }
 
   in_machine::versions runnable_versions() const override {
-    if constexpr (has_previous)
-      return {oldest(), number, &version_of_request<true>,
-              &version_of_request<false>};
-    else
-      return {number, number};
+    return runnable();
   }
 
   void upgrade_state([[maybe_unused]] const entry_info& entry) override {
@@ -253,13 +246,13 @@ public:
   void enter_version(uint64_t version) override {
     if (version >= number)
       previous_.reset();
-    else if (auto* other = earlier())
-      other->enter_version(version);
+    else if (previous_)
+      previous_->enter_version(version);
   }
 
   in_machine::timer_table* table_of_timers() override {
-    if (auto* other = earlier())
-      return other->table_of_timers();
+    if (previous_)
+      return previous_->table_of_timers();
     return detail::timers_of(machine_);
   }
 
@@ -271,10 +264,7 @@ public:
     auto result = describe_with(std::move(state), commands{}, queries{});
     if constexpr (number > 1)
       result = "version " + std::to_string(number) + "\n" + result;
-    if constexpr (has_previous)
-      if (previous_)
-        return previous_->describe_types() + result;
-    return result;
+    return previous_ ? previous_->describe_types() + result : result;
   }
 
   /// As `describe_types`, without the state: for clients.
@@ -283,11 +273,8 @@ public:
   }
 
   bool quick() const override {
-    if constexpr (has_previous)
-      if (previous_ && !previous_->quick())
-        return false;
     if constexpr (requires { Machine::quick; })
-      return Machine::quick;
+      return Machine::quick && (!previous_ || previous_->quick());
     else
       return false;
   }
@@ -313,23 +300,14 @@ private:
   static constexpr uint64_t number = detail::version_of<Machine>::number;
   static constexpr bool has_previous = detail::has_previous<Machine>;
 
-  using previous_type
-    = std::conditional_t<has_previous,
-                         typed_machine<detail::previous_of<Machine>>, bool>;
+  using previous_type = typed_machine<detail::previous_of<Machine>>;
 
-  /// Returns the machine that runs in place of this one; null if there is none.
-  state_machine* earlier() {
+  static in_machine::versions runnable() {
     if constexpr (has_previous)
-      return previous_ ? &*previous_ : nullptr;
+      return {previous_type::runnable().oldest, number,
+              &version_of_request<true>, &version_of_request<false>};
     else
-      return nullptr;
-  }
-
-  static constexpr uint64_t oldest() {
-    if constexpr (has_previous)
-      return previous_type::oldest();
-    else
-      return number;
+      return {number, number};
   }
 
   template <bool IsCommand>
@@ -387,26 +365,22 @@ private:
   /// Encodes the position of the type in its list as one byte, then the value.
   template <class T>
   static bytes encode(size_t place, const T& x) {
-    auto content = codec<T>::encode(x);
-    bytes result;
-    result.reserve(content.size() + 1);
-    result.push_back(static_cast<std::byte>(place));
-    result.insert(result.end(), content.begin(), content.end());
+    bytes result = codec<T>::encode(x);
+    result.insert(result.begin(), static_cast<std::byte>(place));
     return result;
   }
 
   template <class List, class F>
   static bool dispatch(bytes_view encoded, F fun) {
-    if (encoded.empty())
-      return false;
     auto whole = false;
-    auto place = std::to_integer<size_t>(encoded.front());
-    List::visit(place, [&]<class T>(std::type_identity<T>) {
+    auto decode = [&]<class T>(std::type_identity<T>) {
       T x;
       whole = codec<T>::decode(encoded.subspan(1), x);
       if (whole)
         fun(std::as_const(x));
-    });
+    };
+    if (!encoded.empty())
+      List::visit(std::to_integer<size_t>(encoded.front()), decode);
     return whole;
   }
 
@@ -416,15 +390,18 @@ private:
   /// constructor, keep these values.
   std::optional<Machine> initial_;
   std::optional<detail::query_guard> guard_;
-  /// Runs until the group switches to this version.
-  std::optional<previous_type> previous_;
+  /// Runs until the group switches to this version. Always null if there is no
+  /// previous version.
+  std::conditional_t<has_previous, std::optional<previous_type>,
+                     std::shared_ptr<state_machine>>
+    previous_;
 };
 
 /// Replaces a class that cannot be a state machine, so that the compiler
 /// reports the violated rule and nothing else.
 template <class Machine>
 requires(!detail::fit<Machine>::compiles) class typed_machine<Machine> final
-  : public state_machine {
+  : public typed_machine<detail::no_lists> {
   static_assert(alignof(machine_rules<Machine>) > 0);
 
 public:
@@ -449,29 +426,8 @@ public:
     return {};
   }
 
-  static bool can_decode_command(bytes_view) {
-    return false;
-  }
-
-  static std::string describe_requests() {
-    return {};
-  }
-
-  template <class F>
-  static bool visit_command(bytes_view, F) {
-    return false;
-  }
-
   template <class Q>
   static bytes encode_query(const Q&) {
-    return {};
-  }
-
-  bytes apply(index_t, bytes_view) override {
-    return {};
-  }
-
-  bytes query(bytes_view) override {
     return {};
   }
 };

@@ -15,16 +15,12 @@
     return std::tie(__VA_ARGS__);                                              \
   }                                                                            \
   template <size_t I>                                                          \
-  constexpr auto& get() const& {                                               \
+  constexpr auto& get() const {                                                \
     return std::get<I>(std::tie(__VA_ARGS__));                                 \
   }                                                                            \
   template <size_t I>                                                          \
-  constexpr auto& get()& {                                                     \
+  constexpr auto& get() {                                                      \
     return std::get<I>(tie_members());                                         \
-  }                                                                            \
-  template <size_t I>                                                          \
-  constexpr auto&& get()&& {                                                   \
-    return std::move(get<I>());                                                \
   }
 
 // NOLINTBEGIN(bugprone-macro-parentheses): the argument is a type.

@@ -51,15 +51,6 @@ concept steady_time
                                                      std::chrono::steady_clock>;
 
 template <class T>
-concept has_stored_type = requires {
-  typename stored_as<T>::type;
-};
-
-template <class T>
-concept constant_number
-  = std::is_const_v<T> &&(std::is_integral_v<T> || std::is_enum_v<T>);
-
-template <class T>
 concept tuple_like = is_a<T, std::pair> || is_a<T, std::tuple>;
 
 /// For example `std::deque`.
@@ -79,11 +70,6 @@ concept keyed = requires {
 template <class T>
 concept keyed_map = keyed<T> && requires {
   typename T::mapped_type;
-};
-
-template <class T>
-concept keyed_table = keyed<T> && requires {
-  typename T::hasher;
 };
 
 /// The type into which an element of a container or `std::optional` is read.
@@ -121,10 +107,8 @@ enum class field_kind : uint8_t {
   converted,
   // -- not supported ----------------------------------------------------------
   constant,
-  wide_number,
   long_double,
   bits,
-  steady_time,
   without_new_elements,
   other,
 };
@@ -144,7 +128,7 @@ constexpr field_kind kind_of() {
   else if constexpr (std::is_same_v<T, bool>)
     return field_kind::boolean;
   else if constexpr (std::is_integral_v<T> || std::is_enum_v<T>)
-    return sizeof(T) <= 8 ? field_kind::number : field_kind::wide_number;
+    return field_kind::number;
   else if constexpr (std::is_same_v<T, std::string> || std::is_same_v<T, bytes>)
     return field_kind::raw;
   else if constexpr (std::is_same_v<T, std::vector<bool>>)
@@ -153,9 +137,7 @@ constexpr field_kind kind_of() {
     return kind_of_container<T>(field_kind::container);
   else if constexpr (has_fields<field_writer, T> || has_fields<field_reader, T>)
     return field_kind::record;
-  else if constexpr (steady_time<T>)
-    return field_kind::steady_time;
-  else if constexpr (has_stored_type<T>)
+  else if constexpr (requires { typename stored_as<T>::type; })
     return field_kind::converted;
   else if constexpr (std::is_same_v<T, long double>)
     return field_kind::long_double;
@@ -194,7 +176,7 @@ void list_members(Archive& ar, T& x) {
   else if constexpr (tuple_like<T>)
     std::apply(ar, x);
   else if constexpr (plain_struct<T>)
-    with_members(x, ar);
+    std::apply(ar, detail::tied_members(x));
 }
 
 /// Reports why `fields` does not support a type, with one error for writing and
@@ -207,14 +189,14 @@ private:
   static_assert(kind != field_kind::constant,
                 "fields must take its object as T&, not as const T&: it is "
                 "used for reading, too");
-  static_assert(kind != field_kind::wide_number,
+  static_assert(kind != field_kind::number || sizeof(T) <= 8,
                 "fields takes integers of 64 bits at most");
   static_assert(kind != field_kind::long_double,
                 "fields takes double and float, but no long double, which "
                 "differs between processors");
   static_assert(kind != field_kind::bits,
                 "fields takes no std::vector<bool>: use a vector of uint8_t");
-  static_assert(kind != field_kind::steady_time,
+  static_assert(kind != field_kind::converted || !steady_time<T>,
                 "fields takes no time of std::chrono::steady_clock, which "
                 "begins anew with each start of a machine: use system_clock");
   static_assert(kind != field_kind::without_new_elements,

@@ -77,12 +77,10 @@ concept applies_at_index = requires(Machine& machine, const C& x) {
 };
 
 template <class Machine, class C>
-concept applies_at_time = requires(Machine& machine, const C& x) {
+concept applies
+  = applies_at_index<Machine, C> || requires(Machine& machine, const C& x) {
   machine.apply(entry_info{}, x);
 };
-
-template <class Machine, class C>
-concept applies = applies_at_index<Machine, C> || applies_at_time<Machine, C>;
 
 /// Applies a command with as much information as the machine asks for.
 template <class Machine, class C>
@@ -131,7 +129,7 @@ concept has_lists = requires {
   typename Machine::queries;
 };
 
-/// Stands in for a class without lists.
+/// Stands in for a class without lists, or one that breaks other rules.
 struct no_lists {
   using commands = list<>;
   using queries = list<>;
@@ -142,22 +140,18 @@ using lists_of = std::conditional_t<has_lists<Machine>, Machine, no_lists>;
 
 // -- versions -----------------------------------------------------------------
 
-/// A class may have a type `version` for other purposes.
-template <class Stated>
-struct stated_version : in_machine::version<1> {};
-
-template <uint64_t Number, class Previous>
-struct stated_version<in_machine::version<Number, Previous>>
-  : in_machine::version<Number, Previous> {};
-
 template <class Machine>
 struct version_of : in_machine::version<1> {};
 
+/// A class may have a type `version` for other purposes.
+template <class T>
+concept is_version
+  = std::same_as<T, in_machine::version<T::number, typename T::previous>>;
+
 template <class Machine>
-requires requires {
-  typename Machine::version;
-}
-struct version_of<Machine> : stated_version<typename Machine::version> {};
+requires is_version<typename Machine::version>
+struct version_of<Machine> : Machine::version {
+};
 
 template <class Machine>
 using previous_of = typename version_of<Machine>::previous;
@@ -247,8 +241,7 @@ struct fit;
 
 template <class Machine, class... Cs, class... Qs>
 struct fit<Machine, list<Cs...>, list<Qs...>> {
-  static constexpr bool has_short_lists = sizeof...(Cs) <= 256
-                                          && sizeof...(Qs) <= 256;
+  static constexpr auto longest_list = std::max(sizeof...(Cs), sizeof...(Qs));
   /// The machine asks for the time of its commands.
   static constexpr bool uses_time = (!applies_at_index<Machine, Cs> || ...)
                                     || requires {
@@ -313,7 +306,7 @@ private:
     detail::has_lists<Machine>,
     "a state machine names its commands and queries: using commands "
     "= caf::raft::list<...>; using queries = caf::raft::list<...>;");
-  static_assert(fit::has_short_lists,
+  static_assert(fit::longest_list <= 256,
                 "there can be at most 256 commands or queries: the position of "
                 "each is stored in one byte");
   static_assert(fit::all_applied,

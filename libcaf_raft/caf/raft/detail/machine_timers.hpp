@@ -28,7 +28,7 @@ in_machine::timer_table* timers_of(Machine& machine) {
         "a state machine keeps all its timers in one public "
         "member with the name timers");
     };
-    with_members(machine, check);
+    std::apply(check, detail::tied_members(machine));
   }
   if constexpr (has_timers<Machine>) {
     static_assert(

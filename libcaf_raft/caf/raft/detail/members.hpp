@@ -39,10 +39,10 @@ constexpr size_t count_members() {
     return sizeof...(Values);
 }
 
-/// Calls `f` with all members of a plain struct, in order. If they were
+/// Returns references to all members of a plain struct, in order. If they were
 /// miscounted, for example because one is an array of C, this does not compile.
-template <class T, class F>
-constexpr void with_members(T& x, F& f) {
+template <class T>
+constexpr auto tied_members(T& x) {
   constexpr auto count = count_members<T>();
   static_assert(count > 0 || std::is_empty_v<T>,
                 "fields cannot find the members of this struct: list them in a "
@@ -56,43 +56,45 @@ constexpr void with_members(T& x, F& f) {
                 }) {
     // A binding would leave out some (bindings.hpp).
     static_assert(std::tuple_size_v<decltype(x.tie_members())> == count);
-    std::apply(f, x.tie_members());
+    return x.tie_members();
   } else if constexpr (count == 1) {
     auto& [a] = x;
-    f(a);
+    return std::tie(a);
   } else if constexpr (count == 2) {
     auto& [a, b] = x;
-    f(a, b);
+    return std::tie(a, b);
   } else if constexpr (count == 3) {
     auto& [a, b, c] = x;
-    f(a, b, c);
+    return std::tie(a, b, c);
   } else if constexpr (count == 4) {
     auto& [a, b, c, d] = x;
-    f(a, b, c, d);
+    return std::tie(a, b, c, d);
   } else if constexpr (count == 5) {
     auto& [a, b, c, d, e] = x;
-    f(a, b, c, d, e);
+    return std::tie(a, b, c, d, e);
   } else if constexpr (count == 6) {
     auto& [a, b, c, d, e, g] = x;
-    f(a, b, c, d, e, g);
+    return std::tie(a, b, c, d, e, g);
   } else if constexpr (count == 7) {
     auto& [a, b, c, d, e, g, h] = x;
-    f(a, b, c, d, e, g, h);
+    return std::tie(a, b, c, d, e, g, h);
   } else if constexpr (count == 8) {
     auto& [a, b, c, d, e, g, h, i] = x;
-    f(a, b, c, d, e, g, h, i);
+    return std::tie(a, b, c, d, e, g, h, i);
   } else if constexpr (count == 9) {
     auto& [a, b, c, d, e, g, h, i, j] = x;
-    f(a, b, c, d, e, g, h, i, j);
+    return std::tie(a, b, c, d, e, g, h, i, j);
   } else if constexpr (count == 10) {
     auto& [a, b, c, d, e, g, h, i, j, k] = x;
-    f(a, b, c, d, e, g, h, i, j, k);
+    return std::tie(a, b, c, d, e, g, h, i, j, k);
   } else if constexpr (count == 11) {
     auto& [a, b, c, d, e, g, h, i, j, k, l] = x;
-    f(a, b, c, d, e, g, h, i, j, k, l);
+    return std::tie(a, b, c, d, e, g, h, i, j, k, l);
   } else if constexpr (count == 12) {
     auto& [a, b, c, d, e, g, h, i, j, k, l, m] = x;
-    f(a, b, c, d, e, g, h, i, j, k, l, m);
+    return std::tie(a, b, c, d, e, g, h, i, j, k, l, m);
+  } else {
+    return std::tuple{};
   }
 }
 
@@ -118,15 +120,10 @@ struct member_address {
   const void* value = nullptr;
 };
 
-template <class T>
-constexpr member_address address_of_member(size_t number) {
-  member_address result;
-  auto pick = [&](auto&... xs) {
-    size_t i = 0;
-    ((result.value = i++ == number ? std::addressof(xs) : result.value), ...);
-  };
-  with_members(place_of_sample<T>.value, pick);
-  return result;
+template <class T, size_t Number>
+constexpr member_address address_of_member() {
+  auto members = detail::tied_members(place_of_sample<T>.value);
+  return {std::addressof(std::get<Number>(members))};
 }
 
 /// Compilers write an address as the expression that leads to it.
@@ -139,8 +136,8 @@ const char* signature_with() {
 /// empty one if its address is not known at compile time.
 template <class T, size_t Number>
 const char* member_signature() {
-  if constexpr (requires { signature_with<address_of_member<T>(Number)>(); })
-    return signature_with<address_of_member<T>(Number)>();
+  if constexpr (requires { signature_with<address_of_member<T, Number>()>(); })
+    return signature_with<address_of_member<T, Number>()>();
   else
     return "";
 }

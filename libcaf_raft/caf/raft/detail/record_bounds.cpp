@@ -45,8 +45,7 @@ bounds_reader::bounds_reader(bytes_view& value, bool is_record) {
     return;
   auto rest = value.first(value.size() - footer_size);
   uint64_t size = 0;
-  for (size_t i = 0; i < 8; ++i)
-    size |= std::to_integer<uint64_t>(value[rest.size() + i]) << (8 * i);
+  std::memcpy(&size, value.data() + rest.size(), sizeof(size));
   if (size > rest.size())
     return;
   auto content = rest.first(rest.size() - size);
@@ -62,8 +61,7 @@ bool bounds_reader::next(record_bounds& x) {
   size_t size = 0;
   if (!varint(size))
     return false;
-  x.size = size / 2;
-  x.inner = 0;
+  x = {.size = size / 2};
   return size % 2 == 0 || varint(x.inner);
 }
 

@@ -45,10 +45,6 @@ public:
     return present_;
   }
 
-  bool empty() const {
-    return left_.empty();
-  }
-
   /// Returns an upper limit for the number of remaining records.
   size_t max_left() const {
     return left_.size();

@@ -29,8 +29,7 @@ std::string full_name(std::string_view signature) {
 
 bool has_named_part(const type_tree& x, const std::string& name) {
   return !name.empty()
-         && std::any_of(x.parts.begin(), x.parts.end(),
-                        [&](auto& part) { return part.name == name; });
+         && std::ranges::count(x.parts, name, &type_tree::name) > 0;
 }
 
 /// Names a part of a type for people, for example "field 2 (`who`) of ...".
@@ -99,13 +98,6 @@ bool are_related(const type_tree& ours, const type_tree& theirs) {
   return ours.name == theirs.name;
 }
 
-bool counts(const type_tree& section, types_of source, bool is_same_version) {
-  if (source == types_of::published_group)
-    return section.kind != "state";
-  return section.kind == "commands"
-         || (section.kind == "state" && is_same_version);
-}
-
 /// Returns the first conflict between two machines.
 std::string conflict_of(const type_tree& x, const type_tree& y, types_of source,
                         bool is_same_version, tolerance extra) {
@@ -119,11 +111,16 @@ std::string conflict_of(const type_tree& x, const type_tree& y, types_of source,
         ? ". A version must stay as it is: make the change in a new one"
         : ". Commands, queries, fields and alternatives may be renamed "
           "or added at the end, but keep their places and types";
-  for (size_t i = 0; i < std::min(x.parts.size(), y.parts.size()); ++i)
-    if (counts(x.parts[i], source, is_same_version))
-      if (auto found = conflict_in(x.parts[i], y.parts[i], extra, {});
-          !found.empty())
-        return found + advice;
+  for (size_t i = 0; i < std::min(x.parts.size(), y.parts.size()); ++i) {
+    auto& section = x.parts[i].kind;
+    auto counts = source == types_of::published_group
+                    ? section != "state"
+                    : section == "commands"
+                        || (section == "state" && is_same_version);
+    auto found = conflict_in(x.parts[i], y.parts[i], extra, {});
+    if (counts && !found.empty())
+      return found + advice;
+  }
   return {};
 }
 
@@ -147,7 +144,7 @@ std::string to_string(const type_tree& x, size_t depth) {
   return result;
 }
 
-std::optional<type_tree> parse_types(std::string_view text) {
+std::map<uint64_t, type_tree> parse_versions(std::string_view text) {
   type_tree above;
   // The type of the previous line, and those that contain it.
   std::vector<type_tree*> open{&above};
@@ -164,15 +161,20 @@ std::optional<type_tree> parse_types(std::string_view text) {
     auto name = take(is_in_word);
     if (kind.empty() || !text.starts_with('\n') || depth >= open.size()
         || depth > type_tree::max_depth)
-      return std::nullopt;
+      return {};
     text.remove_prefix(1);
     open.resize(depth + 1);
     open.back()->parts.push_back({std::string{kind}, std::string{name}});
     open.push_back(&open.back()->parts.back());
   }
-  if (above.parts.size() != 1 || above.parts[0].kind != "machine")
-    return std::nullopt;
-  return std::move(above.parts[0]);
+  std::map<uint64_t, type_tree> result;
+  uint64_t version = 1;
+  for (auto& x : above.parts)
+    if (x.kind == "version" && x.parts.empty() && &x != &above.parts.back())
+      std::from_chars(x.name.data(), x.name.data() + x.name.size(), version);
+    else if (x.kind != "machine" || !result.emplace(version, x).second)
+      return {};
+  return result;
 }
 
 std::string last_name(std::string_view signature) {
@@ -198,26 +200,6 @@ void name_by_types(std::vector<type_tree>& neighbours) {
   for (auto& x : neighbours)
     if (!x.name.empty() && uses[x.name] > 1)
       x.name = full_name(x.signature);
-}
-
-std::map<uint64_t, type_tree> parse_versions(std::string_view text) {
-  constexpr std::string_view heading = "version ";
-  std::map<uint64_t, type_tree> result;
-  while (!text.empty()) {
-    uint64_t version = 1;
-    if (text.starts_with(heading)) {
-      std::from_chars(text.data() + heading.size(), text.data() + text.size(),
-                      version);
-      text.remove_prefix(text.find('\n') + 1);
-    }
-    auto size = std::min(text.find("\nversion "), text.size() - 1) + 1;
-    auto types = parse_types(text.substr(0, size));
-    if (!types)
-      return {};
-    result[version] = std::move(*types);
-    text.remove_prefix(size);
-  }
-  return result;
 }
 
 std::string type_conflict(std::string_view ours, std::string_view theirs,

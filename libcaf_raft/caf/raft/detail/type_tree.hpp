@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,9 +46,6 @@ struct type_tree {
 };
 
 std::string to_string(const type_tree& x, size_t depth = 0);
-
-/// @returns `nullopt` if the text is not the description of one version.
-std::optional<type_tree> parse_types(std::string_view text);
 
 /// Returns the descriptions of all versions; none if one of them is invalid.
 std::map<uint64_t, type_tree> parse_versions(std::string_view text);
