@@ -45,6 +45,15 @@ TEST_CASE("decoding returns every encoded message between members") {
   }
 }
 
+TEST_CASE("messages differ if their first or their last members do") {
+  heartbeat x{peer, term_t{5}};
+  auto y = x;
+  CHECK(x == y);
+  y.from.id = server_id{9};
+  CHECK(x != y);
+  CHECK(refusal{.text = "one"} != refusal{.text = "another"});
+}
+
 TEST_CASE("the samples contain every kind of message between members") {
   std::vector<bool> seen(std::variant_size_v<message>);
   for (auto& x : group_messages())

@@ -5,6 +5,7 @@
 #include "caf/raft/data/message_members.hpp"
 #include "caf/raft/data/message_snapshots.hpp"
 #include "caf/raft/data/release.hpp"
+#include "caf/raft/detail/members.hpp"
 #include "caf/raft/entry.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/symptoms.hpp"
@@ -38,8 +39,6 @@ struct request_vote {
   bool transfer = false;
   /// The last entry in the candidate's log.
   entry_id last{};
-
-  bool operator==(const request_vote&) const = default;
 };
 
 struct vote_result {
@@ -52,8 +51,6 @@ struct vote_result {
   bool granted = false;
   /// Why not, if it is not granted.
   vote_refusal reason = vote_refusal::unstated;
-
-  bool operator==(const vote_result&) const = default;
 };
 
 /// Entries for a follower's log (§3.5). All followers that need the same
@@ -84,8 +81,6 @@ struct append_result {
   /// `prev.index` and whose term is not above `prev.term`. Entries after it
   /// cannot match (§3.5).
   entry_id hint{};
-
-  bool operator==(const append_result&) const = default;
 };
 
 /// Shows that the leader is alive. It is separate from `append_entries` because
@@ -110,8 +105,6 @@ struct heartbeat {
   uint8_t own_priority = 0;
   /// Pulses speak for the leader, so the follower may sleep (core/sleep.hpp).
   bool sleeps = false;
-
-  bool operator==(const heartbeat&) const = default;
 };
 
 struct heartbeat_result {
@@ -128,8 +121,6 @@ struct heartbeat_result {
   bool sleeps = false;
   /// Its node takes no leadership (`node::drain`).
   bool drains = false;
-
-  bool operator==(const heartbeat_result&) const = default;
 };
 
 /// Tells a follower the commit index without waiting for the next entries or
@@ -139,8 +130,6 @@ struct commit_notice {
   term_t term;
   tenure_id tenure;
   index_t commit;
-
-  bool operator==(const commit_notice&) const = default;
 };
 
 /// The leader asks a follower that has the whole log to start an election at
@@ -149,8 +138,6 @@ struct timeout_now {
   member_identity from;
   term_t term;
   tenure_id tenure;
-
-  bool operator==(const timeout_now&) const = default;
 };
 
 /// A client's command, forwarded to the leader.
@@ -170,8 +157,6 @@ struct propose {
   member_identity from;
   term_t term;
   std::vector<proposal> proposals;
-
-  bool operator==(const propose&) const = default;
 };
 
 /// The result of a proposal: `errc::none` and the id of the entry as soon as it
@@ -188,8 +173,6 @@ struct propose_result {
   member_identity from;
   term_t term;
   std::vector<proposal_result> results;
-
-  bool operator==(const propose_result&) const = default;
 };
 
 /// A follower asks for a read index: the entry that it must have applied before
@@ -200,8 +183,6 @@ struct read_index {
   request_id id;
   /// The leader may rely on its lease instead of asking a quorum.
   bool by_lease = false;
-
-  bool operator==(const read_index&) const = default;
 };
 
 struct read_index_result {
@@ -215,8 +196,6 @@ struct read_index_result {
   index_t commit{};
   /// The leader has relied on its lease.
   bool by_lease = false;
-
-  bool operator==(const read_index_result&) const = default;
 };
 
 /// Forwards a request for a leadership transfer (§3.10) to the leader of
@@ -228,8 +207,6 @@ struct request_transfer {
   request_id id;
   /// The next leader; if none, the voter that is furthest ahead.
   server_id to;
-
-  bool operator==(const request_transfer&) const = default;
 };
 
 /// Whether a transfer has begun, and to which member.
@@ -241,8 +218,6 @@ struct transfer_result {
   server_id to;
   /// Why not, for people. Not sent: only the leader's own server gets it.
   std::string text{};
-
-  bool operator==(const transfer_result&) const = default;
 };
 
 /// The sender stops and does not lead this term. Requests that were forwarded
@@ -251,16 +226,12 @@ struct transfer_result {
 struct shutdown_notice {
   member_identity from;
   term_t term;
-
-  bool operator==(const shutdown_notice&) const = default;
 };
 
 /// Acknowledges a shutdown notice: its sender need not wait for us.
 struct shutdown_notice_result {
   member_identity from;
   term_t term;
-
-  bool operator==(const shutdown_notice_result&) const = default;
 };
 
 using message
@@ -305,8 +276,6 @@ struct hello {
   bool is_further = false;
   /// None before 0.2.0.
   library_release release = this_release;
-
-  bool operator==(const hello&) const = default;
 };
 
 /// The largest message body that this version accepts after the handshake. It
@@ -327,8 +296,6 @@ struct welcome {
   bool accepts_types = true;
   /// None before 0.2.0.
   library_release release = this_release;
-
-  bool operator==(const welcome&) const = default;
 };
 
 enum class refusal_reason : uint8_t {
@@ -346,8 +313,6 @@ enum class refusal_reason : uint8_t {
 struct refusal {
   refusal_reason reason = refusal_reason::malformed;
   std::string text;
-
-  bool operator==(const refusal&) const = default;
 };
 
 /// A member that does not belong to a cluster yet introduces itself
@@ -360,8 +325,6 @@ struct introduce {
   /// The addresses of the initial members in order of their ids, as configured
   /// at the sender.
   std::vector<std::string> initial_members{};
-
-  bool operator==(const introduce&) const = default;
 };
 
 enum class introduction_verdict : uint8_t {
@@ -382,8 +345,6 @@ struct introduction_answer {
   member_identity from;
   introduction_verdict verdict = introduction_verdict::waiting;
   std::string text;
-
-  bool operator==(const introduction_answer&) const = default;
 };
 
 /// The initial configuration, for a member that it lists or that a later
@@ -395,8 +356,6 @@ struct bootstrapped {
   /// That later configuration. If empty, the initial configuration lists the
   /// receiver.
   std::optional<configuration> members{};
-
-  bool operator==(const bootstrapped&) const = default;
 };
 
 /// Describes the state machine of a group at the sender. Precedes the messages
@@ -404,8 +363,6 @@ struct bootstrapped {
 struct machine_types {
   group_id group;
   std::string description;
-
-  bool operator==(const machine_types&) const = default;
 };
 
 /// A sign of life of a node with several groups, in place of the heartbeats of
@@ -415,12 +372,24 @@ struct pulse {
   bool hears = false;
   /// How many groups the sender leads.
   uint64_t leads = 0;
-
-  bool operator==(const pulse&) const = default;
 };
 
 using node_message
   = std::variant<hello, welcome, refusal, introduce, introduction_answer,
                  bootstrapped, machine_types, pulse>;
+
+template <class T, class Variant>
+constexpr bool is_kind_in = false;
+
+template <class T, class... Ts>
+constexpr bool
+  is_kind_in<T, std::variant<Ts...>> = (std::same_as<T, Ts> || ...);
+
+/// Compares two messages of one kind, member by member.
+template <class T>
+requires is_kind_in<T, message> || is_kind_in<T, node_message>
+bool operator==(const T& x, const T& y) {
+  return detail::tied_members(x) == detail::tied_members(y);
+}
 
 } // namespace caf::raft

@@ -18,8 +18,6 @@ struct request_change {
   term_t term{};
   request_id id{};
   change what{};
-
-  bool operator==(const request_change&) const = default;
 };
 
 /// The result of a change: `errc::none` as soon as its first entry is appended,
@@ -38,8 +36,6 @@ struct change_result {
   /// The members after the change, also for a dry run; empty if the change was
   /// refused.
   configuration members{};
-
-  bool operator==(const change_result&) const = default;
 };
 
 /// The committed configuration at this index has removed the receiver.
@@ -47,8 +43,6 @@ struct removal_notice {
   member_identity from;
   term_t term;
   index_t index;
-
-  bool operator==(const removal_notice&) const = default;
 };
 
 } // namespace caf::raft

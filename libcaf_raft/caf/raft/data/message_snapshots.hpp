@@ -39,8 +39,6 @@ struct install_result {
   errc code = errc::none;
   /// The question that this answers; zero if it answers a chunk.
   uint64_t question = 0;
-
-  bool operator==(const install_result&) const = default;
 };
 
 } // namespace caf::raft
