@@ -36,11 +36,9 @@ errc code_of(const caf::error& err);
 failure failure_of(const caf::error& err);
 
 /// Converts one of our codes to an error of CAF. No other function does.
-caf::error make_group_error(errc code, const std::string& text);
-
-/// As above, for a command that may have been applied under this id.
+/// @param operation The id under which a command may have been applied.
 caf::error make_group_error(errc code, const std::string& text,
-                            as_client::operation_id operation);
+                            as_client::operation_id operation = {});
 
 /// For applications of the first release, which had this name for it.
 inline caf::error make_door_error(errc code, const std::string& text) {
@@ -110,22 +108,18 @@ concept answers = requires {
   requires response_type<typename Handle::signatures, sent_as<Ts>...>::valid;
 };
 
-template <class T>
-struct answer_in;
+done answer_in(delegated<void>);
 
 template <class T>
-struct answer_in<delegated<T>> {
-  using type = std::conditional_t<std::is_void_v<T>, done, T>;
-};
+T answer_in(delegated<T>);
 
 template <class T>
-struct answer_in<delegated<T, read_as::stamp>> {
-  using type = read_as::stamped_answer<T>;
-};
+read_as::stamped_answer<T> answer_in(delegated<T, read_as::stamp>);
 
 template <class Handle, class... Ts>
-using answer_to = typename answer_in<typename response_type<
-  typename Handle::signatures, sent_as<Ts>...>::delegated_type>::type;
+using answer_to = decltype(detail::answer_in(
+  typename response_type<typename Handle::signatures,
+                         sent_as<Ts>...>::delegated_type{}));
 
 /// Set if a node depends on this thread, which is therefore not to wait for a
 /// node or a group.
@@ -217,12 +211,13 @@ private:
   template <class Reply>
   using delivery = void (*)(response_promise&, Reply&);
 
+  using any_delivery = std::variant<delivery<outcome>, delivery<status_report>,
+                                    delivery<members_changed>>;
+
   /// A request that waits for the reply of the member.
   struct pending {
     response_promise promise;
-    std::variant<delivery<outcome>, delivery<status_report>,
-                 delivery<members_changed>>
-      deliver;
+    any_delivery deliver;
   };
 
   template <class... Cs, class... Qs>
@@ -230,27 +225,51 @@ private:
     return {
       [this](const Cs& x) { return command(x, std::nullopt); }...,
       [this](as_client::once how, const Cs& x) { return command(x, how); }...,
-      [this](const Qs& x) { return query(request_kind::query, x); }...,
-      [this](local, const Qs& x) {
-        return query(request_kind::local_query, x);
-      }...,
+      [this](const Qs& x) { return query({}, x); }...,
+      [this](local, const Qs& x) { return query(read_as::local{}, x); }...,
       [this](const read_as::mode& mode, const Qs& x) {
-        return query(mode, x);
+        return query<read_as::stamp>(mode, x);
       }...,
       [this](as_client::get_seen_index) { return seen_.value; },
-      [this](const as_client::open_session& x) { return open(x); },
-      [this](as_client::close_session x) { return close(x); },
+      [this](const as_client::open_session& x) {
+        return in_session<as_client::session_id>(
+          x, &deliver_index<as_client::session_id>);
+      },
+      [this](as_client::close_session x) {
+        return in_session<void>(x, &confirm);
+      },
       [this](as_client::fate_of x) {
         return in_session<as_client::fate>(x, &deliver_answer<as_client::fate>);
       },
       [this](detail::sessions_due x) { sessions().on(x); },
-      [this](is_leader) { return ask_leader(); },
-      [this](get_state) { return ask_state(); },
-      [this](transfer_to x) { return transfer(x); },
-      [this](get_members) { return ask_members(); },
-      [this](const change& x) { return change_them(x); },
+      [this](is_leader) {
+        return ask<bool>(ask_is_leader{}, [](auto& to, outcome& x) {
+          to.deliver(!x.answer.empty() && x.answer[0] != std::byte{0});
+        });
+      },
+      [this](get_state) {
+        auto deliver = [](auto& to, status_report& x) { to.deliver(x.value); };
+        return ask<status>(get_status{.connections = true}, deliver);
+      },
+      [this](transfer_to x) {
+        return ask<void>(transfer_leadership{.to = x.member}, &confirm);
+      },
+      [this](get_members) {
+        return ask<configuration>(get_status{}, [](auto& to, status_report& x) {
+          auto& known = x.value.members.value;
+          to.deliver(known ? *known : configuration{});
+        });
+      },
+      [this](const change& what) {
+        return ask<configuration>(change_members{.what = what},
+                                  [](auto& to, members_changed& x) {
+                                    to.deliver(x.members);
+                                  });
+      },
       [this](const subscribe& x) { post(self_, member_, x); },
-      [this](make_snapshot) { return snapshot(); },
+      [this](make_snapshot) {
+        return ask<uint64_t>(request_snapshot{}, &deliver_index<uint64_t>);
+      },
       [this](leave) { return end(); },
       [this](const confirm_leadership& x) { post(self_, member_, x); },
       [this](const subscribe_applied& x) { post(self_, member_, x); },
@@ -258,7 +277,7 @@ private:
       [this](const get_status& x) { post(self_, member_, x); },
       [this](outcome& x) {
         if (!sessions_ || !sessions_->take(x))
-          on_outcome(x);
+          finish(x);
       },
       [this](status_report& x) { finish(x); },
       [this](members_changed& x) { finish(x); },
@@ -266,30 +285,30 @@ private:
     };
   }
 
+  /// Returns the id for a request whose reply answers the present client.
+  request_id expect(any_delivery deliver) {
+    open_.emplace(++last_, pending{self_->make_response_promise(), deliver});
+    return last_;
+  }
+
   /// Sends a request to the member, with our id and our handle.
-  /// @param deliver A `delivery` that gives the client an `Answer`.
-  template <class Answer, class Request, class F>
-  caf::result<Answer> ask(Request request, F deliver) {
-    send(std::move(request), deliver);
-    return delegated<Answer>{};
-  }
-
-  template <class Request, class F>
-  void send(Request&& request, F deliver) {
-    request.id = ++last_;
+  /// @param deliver Gives the client these `Answers`.
+  template <class... Answers, class Request>
+  caf::result<Answers...> ask(Request request, any_delivery deliver) {
+    request.id = expect(deliver);
     request.reply_to = actor_cast<handle>(self_);
-    open_.emplace(last_, pending{self_->make_response_promise(), deliver});
-    post(self_, member_, std::forward<Request>(request));
-  }
-
-  void on_outcome(outcome& x) {
-    if (x.code == errc::none)
-      seen_ = std::max(seen_, x.entry.index);
-    finish(x);
+    post(self_, member_, std::move(request));
+    return delegated<Answers...>{};
   }
 
   template <class Reply>
   void finish(Reply& x) {
+    as_client::operation_id operation;
+    if constexpr (std::is_same_v<Reply, outcome>) {
+      operation = x.operation;
+      if (x.code == errc::none)
+        seen_ = std::max(seen_, x.entry.index);
+    }
     auto i = open_.find(x.id);
     if (i == open_.end()
         || !std::holds_alternative<delivery<Reply>>(i->second.deliver))
@@ -298,46 +317,23 @@ private:
     open_.erase(i);
     if constexpr (requires { x.code; })
       if (x.code != errc::none)
-        return found.promise.deliver(error_in(x));
+        return found.promise.deliver(
+          make_group_error(x.code, x.text, operation));
     std::get<delivery<Reply>>(found.deliver)(found.promise, x);
-  }
-
-  template <class Reply>
-  static caf::error error_in(const Reply& x) {
-    if constexpr (std::is_same_v<Reply, outcome>)
-      return make_group_error(x.code, x.text, x.operation);
-    else
-      return make_group_error(x.code, x.text);
   }
 
   detail::session_client& sessions() {
     if (!sessions_)
       sessions_ = detail::session_client::make(
         {self_, member_, session_options_, &last_,
-         [this](outcome& x) { on_outcome(x); }});
+         [this](outcome& x) { finish(x); }});
     return *sessions_;
-  }
-
-  /// Returns the id for a request to the session client.
-  request_id expect(delivery<outcome> deliver) {
-    open_.emplace(++last_, pending{self_->make_response_promise(), deliver});
-    return last_;
   }
 
   template <class Answer, class Request>
   caf::result<Answer> in_session(const Request& x, delivery<outcome> deliver) {
     sessions().request(expect(deliver), x);
     return delegated<Answer>{};
-  }
-
-  caf::result<as_client::session_id> open(const as_client::open_session& what) {
-    return in_session<as_client::session_id>(what, [](auto& to, outcome& x) {
-      to.deliver(as_client::session_id{x.entry.index.value});
-    });
-  }
-
-  caf::result<void> close(as_client::close_session x) {
-    return in_session<void>(x, [](auto& to, outcome&) { to.deliver(unit); });
   }
 
   /// Forwards a request in bytes. Those of other processes may come from
@@ -351,7 +347,16 @@ private:
          outcome{.id = x.id, .code = errc::invalid_argument, .text = text});
   }
 
-  template <class Answer, bool WithStamp = false>
+  static void confirm(response_promise& promise, outcome&) {
+    promise.deliver(unit);
+  }
+
+  template <class Number>
+  static void deliver_index(response_promise& promise, outcome& x) {
+    promise.deliver(Number{x.entry.index.value});
+  }
+
+  template <class Answer, class... Stamp>
   static void deliver_answer(response_promise& promise, outcome& x) {
     Answer value{};
     if (!detail::is_decoded(
@@ -359,12 +364,8 @@ private:
       promise.deliver(
         make_group_error(errc::invalid_argument,
                          "the answer of the state machine cannot be decoded"));
-    else if constexpr (!detail::registration_of<Answer>::is_complete)
-      return;
-    else if constexpr (WithStamp)
-      promise.deliver(std::move(value), read_as::stamp{x.stamp});
-    else
-      promise.deliver(std::move(value));
+    else if constexpr (detail::registration_of<Answer>::is_complete)
+      promise.deliver(std::move(value), Stamp{x.stamp}...);
   }
 
   template <class Command,
@@ -383,60 +384,17 @@ private:
     return delegated<Answer>{};
   }
 
-  template <class Query>
-  auto query(request_kind kind, const Query& x) {
+  /// @tparam Stamp Nothing, or `read_as::stamp` if that follows the answer.
+  template <class... Stamp, class Query>
+  auto query(const read_as::mode& mode, const Query& x) {
     using answer = typename machine::template answer_type<Query>;
-    submit request{.kind = kind, .payload = machine::encode_query(x)};
-    return ask<answer>(std::move(request), &deliver_answer<answer>);
-  }
-
-  template <class Query,
-            class Answer = typename machine::template answer_type<Query>>
-  caf::result<Answer, read_as::stamp>
-  query(const read_as::mode& mode, const Query& x) {
-    auto is_local = mode.kind == read_as::kind::local;
-    send(submit{.kind = is_local ? request_kind::local_query
-                                 : request_kind::query,
-                .payload = machine::encode_query(x),
-                .mode = mode},
-         &deliver_answer<Answer, true>);
-    return delegated<Answer, read_as::stamp>{};
-  }
-
-  caf::result<bool> ask_leader() {
-    return ask<bool>(ask_is_leader{}, [](auto& to, outcome& x) {
-      to.deliver(!x.answer.empty() && x.answer[0] != std::byte{0});
-    });
-  }
-
-  caf::result<status> ask_state() {
-    return ask<status>(get_status{.connections = true},
-                       [](auto& to, status_report& x) { to.deliver(x.value); });
-  }
-
-  caf::result<void> transfer(transfer_to x) {
-    return ask<void>(transfer_leadership{.to = x.member},
-                     [](auto& to, outcome&) { to.deliver(unit); });
-  }
-
-  caf::result<uint64_t> snapshot() {
-    return ask<uint64_t>(request_snapshot{}, [](auto& to, outcome& x) {
-      to.deliver(x.entry.index.value);
-    });
-  }
-
-  /// Returns the members as this member's log has them.
-  caf::result<configuration> ask_members() {
-    return ask<configuration>(get_status{}, [](auto& to, status_report& x) {
-      auto& known = x.value.members.value;
-      to.deliver(known ? *known : configuration{});
-    });
-  }
-
-  /// Returns the new members when the change is committed.
-  caf::result<configuration> change_them(const change& what) {
-    auto deliver = [](auto& to, members_changed& x) { to.deliver(x.members); };
-    return ask<configuration>(change_members{.what = what}, deliver);
+    submit request{.kind = request_kind::query,
+                   .payload = machine::encode_query(x),
+                   .mode = mode};
+    if (mode.kind == read_as::kind::local)
+      request.kind = request_kind::local_query;
+    return ask<answer, Stamp...>(std::move(request),
+                                 &deliver_answer<answer, Stamp...>);
   }
 
   caf::result<void> end() {

@@ -13,15 +13,20 @@ namespace {
 /// Null unless this thread is that of a state machine.
 thread_local std::shared_ptr<const detail::handle_id> own_handle;
 
-bool names_operation(const caf::message& context) {
-  return context.match_elements<std::string, uint8_t, uint64_t, uint64_t>();
-}
-
-as_client::operation_id operation_in(const caf::message& context) {
-  if (!names_operation(context))
+/// Returns the failure that an error stands for; one without a code if the error is
+/// not ours.
+failure failure_in(const caf::error& err) {
+  // The group has ended without reading the request.
+  if (err == sec::request_receiver_down)
+    return {errc::rejected, "the group has ended; nothing was done"};
+  const auto& xs = err.context();
+  as_client::operation_id id;
+  if (xs.match_elements<std::string, uint8_t, uint64_t, uint64_t>())
+    id = {as_client::session_id{xs.get_as<uint64_t>(2)},
+          xs.get_as<uint64_t>(3)};
+  else if (!xs.match_elements<std::string, uint8_t>())
     return {};
-  return {as_client::session_id{context.get_as<uint64_t>(2)},
-          context.get_as<uint64_t>(3)};
+  return {errc{xs.get_as<uint8_t>(1)}, xs.get_as<std::string>(0), id};
 }
 
 } // namespace
@@ -54,29 +59,15 @@ result_of<done> detail::may_wait(actor_system& sys, std::string_view function,
 }
 
 errc code_of(const caf::error& err) {
-  // The group has ended without reading the request.
-  if (err == sec::request_receiver_down)
-    return errc::rejected;
-  const auto& context = err.context();
-  if (!context.match_elements<std::string, uint8_t>()
-      && !names_operation(context))
-    return errc::none;
-  return static_cast<errc>(context.get_as<uint8_t>(1));
+  return failure_in(err).code;
 }
 
 failure failure_of(const caf::error& err) {
-  if (err == sec::request_receiver_down)
-    return {errc::rejected, "the group has ended; nothing was done"};
-  if (auto code = code_of(err); code != errc::none)
-    return {code, err.context().get_as<std::string>(0),
-            operation_in(err.context())};
+  if (auto ours = failure_in(err); ours.code != errc::none)
+    return ours;
   if (err == sec::request_timeout)
     return {errc::outcome_unknown, "the request has timed out"};
   return {errc::outcome_unknown, to_string(err)};
-}
-
-caf::error make_group_error(errc code, const std::string& text) {
-  return make_group_error(code, text, as_client::operation_id{});
 }
 
 caf::error make_group_error(errc code, const std::string& text,
