@@ -10,6 +10,9 @@ namespace {
 
 using list = std::vector<std::string>;
 
+constexpr auto answered = true;
+constexpr auto failed = false;
+
 dial_order found(const list& addresses) {
   dial_order result;
   result.on_found(addresses);
@@ -26,36 +29,36 @@ TEST_CASE("untried addresses keep the order of the name server") {
 
 TEST_CASE("the address that answered last is tried first") {
   auto x = found({"a", "b", "c"});
-  x.on_answer("c");
+  x.on_tried("c", answered);
   CHECK(x.addresses() == list{"c", "a", "b"});
-  x.on_answer("b");
+  x.on_tried("b", answered);
   CHECK(x.addresses() == list{"b", "c", "a"});
-  x.on_answer("somewhere else");
+  x.on_tried("somewhere else", answered);
   CHECK(x.addresses() == list{"b", "c", "a"});
 }
 
 TEST_CASE("an address that failed is tried after all others") {
   auto x = found({"a", "b", "c"});
-  x.on_failure("a");
+  x.on_tried("a", failed);
   CHECK(x.addresses() == list{"b", "c", "a"});
-  x.on_failure("b");
+  x.on_tried("b", failed);
   CHECK(x.addresses() == list{"c", "a", "b"});
   // All have failed: the one that failed first is next.
-  x.on_failure("c");
-  x.on_failure("a");
+  x.on_tried("c", failed);
+  x.on_tried("a", failed);
   CHECK(x.addresses() == list{"b", "c", "a"});
-  x.on_answer("c");
-  x.on_failure("b");
+  x.on_tried("c", answered);
+  x.on_tried("b", failed);
   CHECK(x.addresses() == list{"c", "a", "b"});
-  x.on_failure("somewhere else");
+  x.on_tried("somewhere else", failed);
   CHECK(x.addresses() == list{"c", "a", "b"});
 }
 
 TEST_CASE("a new look-up keeps the order of known addresses") {
   auto x = found({"a", "b", "c", "d"});
-  x.on_answer("c");
-  x.on_failure("a");
-  x.on_failure("d");
+  x.on_tried("c", answered);
+  x.on_tried("a", failed);
+  x.on_tried("d", failed);
   CHECK(x.addresses() == list{"c", "b", "a", "d"});
   // An untried address comes before those that failed.
   x.on_found({"a", "e", "c", "d"});
@@ -74,8 +77,8 @@ TEST_CASE(
   CHECK(x.time_to_connect(0, 50ms) == 50ms);
   CHECK(found({"a"}).time_to_connect(0, 2s) == 2s);
   // A distant one may need more.
-  x.on_failure("a");
-  x.on_failure("b");
+  x.on_tried("a", failed);
+  x.on_tried("b", failed);
   CHECK(x.addresses() == list{"c", "a", "b"});
   CHECK(x.time_to_connect(0, 2s) == 250ms);
   CHECK(x.time_to_connect(1, 2s) == 2s);

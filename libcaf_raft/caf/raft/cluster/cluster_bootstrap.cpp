@@ -108,10 +108,8 @@ introduction_answer cluster_bootstrap::on_introduce(const introduce& msg) {
 void cluster_bootstrap::on_gone(server_id id) {
   introductions_.erase(id);
   objections_.erase(id);
-  auto i = answers_.find(id);
-  if (i != answers_.end()
-      && i->second.verdict != introduction_verdict::lost_directory)
-    answers_.erase(i);
+  if (answers_[id].verdict != introduction_verdict::lost_directory)
+    answers_.erase(id);
 }
 
 std::optional<configuration> cluster_bootstrap::complete() const {
@@ -250,7 +248,8 @@ answer_unformed(member_identity self, const configuration& initial,
       fmt::format("{} belongs to a running cluster that does not know {}: add "
                   "it there and start it with --join, or check --cluster",
                   here, sender)};
-  if (core::names(initial, msg.from) && core::names(members, msg.from))
+  if (core::names(members, msg.from)
+      && (known->address == msg.address || core::names(initial, msg.from)))
     return std::nullopt;
   if (known->address != msg.address)
     return introduction_answer{
@@ -259,8 +258,6 @@ answer_unformed(member_identity self, const configuration& initial,
                   "{}: two members may have been started with the same id, or "
                   "its address must be changed in the cluster first",
                   sender, here, msg.from.id.value, known->address)};
-  if (core::names(members, msg.from))
-    return std::nullopt;
   if (known->incarnation)
     return introduction_answer{self, introduction_verdict::lost_directory,
                                lost(sender, here, known->incarnation,
@@ -351,12 +348,11 @@ timespan bootstrap_guard::listening_time(std::string_view address,
 }
 
 void bootstrap_guard::on_listening(time_point now) {
-  if (!quiet_since_)
-    quiet_since_ = now;
+  quiet_since_ = quiet_since_.value_or(now);
 }
 
 void bootstrap_guard::on_member(const hello& msg) {
-  members_[msg.id] = fmt::format(
+  objections_[msg.id] = fmt::format(
     "member {} at {} belongs to the running cluster {} and expects "
     "member {} here, so this one bootstraps no other cluster: wait until it is "
     "readmitted there, or stop that member",
@@ -364,7 +360,7 @@ void bootstrap_guard::on_member(const hello& msg) {
 }
 
 void bootstrap_guard::on_gone(server_id id, time_point now) {
-  if (members_.erase(id) > 0 && quiet_since_)
+  if (objections_.erase(id) > 0 && quiet_since_)
     quiet_since_ = now;
 }
 
@@ -376,20 +372,18 @@ void bootstrap_guard::on_misunderstood(time_point now) {
 
 void bootstrap_guard::on_answer(const introduction_answer& msg) {
   if (msg.verdict != introduction_verdict::not_a_member)
-    known_ = msg.text;
+    objections_[server_id{}] = msg.text;
 }
 
 std::optional<time_point> bootstrap_guard::may_bootstrap_at() const {
-  if (!quiet_since_ || !members_.empty() || !known_.empty())
+  if (!quiet_since_ || !objections_.empty())
     return std::nullopt;
   return *quiet_since_ + wait_;
 }
 
 std::string bootstrap_guard::waiting_for() const {
-  if (!known_.empty())
-    return known_;
-  if (!members_.empty())
-    return members_.begin()->second;
+  if (!objections_.empty())
+    return objections_.begin()->second;
   if (!quiet_since_)
     return "waiting for an address at which other members can connect";
   if (misunderstands_)

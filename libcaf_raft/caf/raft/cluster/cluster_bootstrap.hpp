@@ -33,10 +33,6 @@ public:
                     std::vector<std::string> initial_members,
                     bool joining = false);
 
-  bool is_joining() const {
-    return joining_;
-  }
-
   bool is_bootstrap_member() const;
 
   // -- the bootstrap member ---------------------------------------------------
@@ -207,12 +203,11 @@ private:
   /// us.
   std::optional<time_point> quiet_since_;
   timespan wait_;
-  /// The connected members of a running cluster, each with its text for the
-  /// operator.
-  std::map<server_id, std::string> members_;
+  /// Why no cluster may be bootstrapped, for the operator: a text for each connected
+  /// member of a running cluster. The answer of a cluster that knows this member is
+  /// under no id, so it comes first and stays.
+  std::map<server_id, std::string> objections_;
   bool misunderstands_ = false;
-  /// The answer of a cluster that knows this member.
-  std::string known_;
 };
 
 } // namespace caf::raft

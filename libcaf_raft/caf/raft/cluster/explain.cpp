@@ -70,12 +70,6 @@ bool contains(const ids& xs, server_id id) {
   return std::find(xs.begin(), xs.end(), id) != xs.end();
 }
 
-const connection_status* connection_to(const status& x, server_id id) {
-  auto& all = x.symptoms.connections;
-  auto i = std::ranges::find(all, id, &connection_status::id);
-  return i == all.end() ? nullptr : &*i;
-}
-
 /// Returns the members whose connections meet a condition.
 template <class F>
 ids members_with(const status& x, F condition) {
@@ -91,8 +85,7 @@ bool has_failed(const connection_status& x) {
 }
 
 bool is_unreachable(const status& x, server_id id) {
-  auto* found = connection_to(x, id);
-  return found != nullptr && has_failed(*found);
+  return contains(members_with(x, has_failed), id);
 }
 
 /// The members to which this one cannot connect. Before it knows the members,
@@ -138,8 +131,8 @@ std::string with_problems(const status& x, const ids& xs) {
 /// release of the member is the reason for some of them.
 std::string help_with(const status& x, const ids& xs, std::string usual) {
   auto count = [&](const char* words) {
-    return std::ranges::count_if(xs, [&](server_id id) {
-      return connection_to(x, id)->problem.find(words) != std::string::npos;
+    return std::ranges::count_if(x.symptoms.connections, [&](auto& y) {
+      return contains(xs, y.id) && y.problem.find(words) != std::string::npos;
     });
   };
   auto refused = count("with TLS");
@@ -161,13 +154,12 @@ std::string help_with(const status& x, const ids& xs, std::string usual) {
 // -- a process that is not a member -------------------------------------------
 
 void remote(const status& x, findings& to) {
-  auto is_connected = false;
+  auto& all = x.symptoms.connections;
+  auto is_connected = std::ranges::any_of(all, &connection_status::connected);
   std::vector<std::string> missing;
-  for (auto& y : x.symptoms.connections) {
-    is_connected = is_connected || y.connected;
+  for (auto& y : all)
     if (has_failed(y))
       missing.push_back(fmt::format("{} ({})", y.address, y.problem));
-  }
   if (!missing.empty())
     to.add("unreachable", is_connected ? warning : error,
            "This process cannot reach the group at {}.",
@@ -332,51 +324,40 @@ void no_leader(const status& x, findings& to) {
                   text_of(2 * x.symptoms.election_timeout)));
 }
 
-struct refusal_text {
-  vote_refusal reason;
-  std::string_view code;
-  log_level level;
-  std::string_view text;
-  std::string_view advice{};
-};
-
-constexpr refusal_text refusals[] = {
-  {vote_refusal::newer_log, "vote_refused_newer_log", info,
-   "it has entries that this member lacks",
-   "A member with these entries has to be elected."},
-  {vote_refusal::has_voted, "vote_refused_has_voted", info,
-   "it has voted for another candidate"},
-  {vote_refusal::newer_term, "vote_refused_newer_term", info,
-   "it is in a newer term, which this member enters next"},
-  {vote_refusal::has_leader, "vote_refused_has_leader", warning,
-   "it hears from a leader",
-   "If this member does not hear from that leader soon, repair the network "
-   "between the two."},
-  {vote_refusal::unstated, "vote_refused", info,
-   "it runs a version that gives no reason"},
-};
-
-bool is_valid(const status& x, const vote_reply& reply) {
-  return reply.age < valid_timeouts * x.symptoms.election_timeout;
+/// Returns the finding for a refused vote, with only the reason as its text.
+finding finding_for(vote_refusal reason) {
+  using enum vote_refusal;
+  if (reason == newer_log)
+    return {"vote_refused_newer_log", info,
+            "it has entries that this member lacks",
+            "A member with these entries has to be elected."};
+  if (reason == has_voted)
+    return {"vote_refused_has_voted", info,
+            "it has voted for another candidate"};
+  if (reason == newer_term)
+    return {"vote_refused_newer_term", info,
+            "it is in a newer term, which this member enters next"};
+  if (reason == has_leader)
+    return {"vote_refused_has_leader", warning, "it hears from a leader",
+            "If this member does not hear from that leader soon, repair the "
+            "network between the two."};
+  return {"vote_refused", info, "it runs a version that gives no reason"};
 }
 
-void refused_votes(const status& x, findings& to) {
-  for (auto& reply : x.symptoms.votes)
-    for (auto& known : refusals)
-      if (is_valid(x, reply) && !reply.granted && reply.reason == known.reason)
-        to.add(known.code, known.level, "Member {} has refused its vote: {}.",
-               reply.from.value, known.text)
-          .advise(known.advice)
-          .about({reply.from});
-}
-
-void missing_votes(const status& x, findings& to) {
+void votes(const status& x, findings& to) {
   auto silent = members_with(x, [&](auto& y) {
     return y.connected && core::is_voter(*x.members.value, y.id);
   });
-  for (auto& reply : x.symptoms.votes)
-    if (is_valid(x, reply))
-      std::erase(silent, reply.from);
+  for (auto& reply : x.symptoms.votes) {
+    if (reply.age >= valid_timeouts * x.symptoms.election_timeout)
+      continue;
+    std::erase(silent, reply.from);
+    if (auto known = finding_for(reply.reason); !reply.granted)
+      to.add(known.code, known.level, "Member {} has refused its vote: {}.",
+             reply.from.value, known.text)
+        .advise(known.advice)
+        .about({reply.from});
+  }
   if (campaigns(x) && !silent.empty())
     to.add("vote_missing", info,
            "No answer yet to the request for a vote from {}.", text_of(silent))
@@ -428,17 +409,14 @@ void requests(const status& x, findings& to) {
       .about(behind);
 }
 
-void transfer(const status& x, findings& to) {
+// -- other members, as the leader sees them -----------------------------------
+
+void followers(const status& x, findings& to) {
   if (auto next = x.symptoms.transfer_to)
     to.add("transfer", info,
            "Writes wait while leadership is transferred to member {}.",
            next.value)
       .about({next});
-}
-
-// -- other members, as the leader sees them -----------------------------------
-
-void followers(const status& x, findings& to) {
   for (auto& y : x.peers) {
     auto behind = x.commit_index - std::min(y.match_index, x.commit_index);
     if (is_unreachable(x, y.id))
@@ -539,16 +517,13 @@ void member(const status& x, findings& to) {
   leader_contact(x, to);
   if (takes_part(x) && !x.leader) {
     no_leader(x, to);
-    refused_votes(x, to);
-    missing_votes(x, to);
+    votes(x, to);
   }
   if (takes_part(x)) {
     slow_machine(x, to);
     requests(x, to);
-    if (leads(x)) {
-      transfer(x, to);
+    if (leads(x))
       followers(x, to);
-    }
     member_changes(x, to);
   }
   state_machine(x, to);

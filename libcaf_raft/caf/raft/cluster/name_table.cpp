@@ -8,8 +8,15 @@
 namespace caf::raft {
 
 void name_table::want(const std::string& name) {
-  if (names_.count(name) == 0 && names_.size() >= max_names)
-    forget_one();
+  if (names_.count(name) == 0 && names_.size() >= max_names) {
+    // Forgets the name that was wanted longest ago, of those without a queued or
+    // running lookup.
+    auto oldest = std::ranges::min_element(names_, {}, [](auto& x) {
+      return std::pair{x.second.state != lookup::idle, x.second.wanted};
+    });
+    if (oldest->second.state == lookup::idle)
+      names_.erase(oldest);
+  }
   auto& x = names_[name];
   if (x.wanted == 0)
     x.problem = fmt::format("no address for '{}': its name server has not "
@@ -47,13 +54,8 @@ void name_table::on_result(const std::string& name,
 
 void name_table::on_tried(const std::string& name, const std::string& address,
                           bool answered) {
-  auto i = names_.find(name);
-  if (i == names_.end())
-    return;
-  if (answered)
-    i->second.order.on_answer(address);
-  else
-    i->second.order.on_failure(address);
+  if (auto i = names_.find(name); i != names_.end())
+    i->second.order.on_tried(address, answered);
 }
 
 dial_order name_table::order_of(const std::string& name) const {
@@ -66,66 +68,30 @@ std::string name_table::problem_with(const std::string& name) const {
   return i != names_.end() ? i->second.problem : "";
 }
 
-/// Forgets the name that was wanted longest ago, of those without a queued or
-/// running lookup.
-void name_table::forget_one() {
-  auto oldest = names_.end();
-  for (auto i = names_.begin(); i != names_.end(); ++i)
-    if (i->second.state == lookup::idle
-        && (oldest == names_.end() || i->second.wanted < oldest->second.wanted))
-      oldest = i;
-  if (oldest != names_.end())
-    names_.erase(oldest);
-}
-
-namespace {
-
-/// As in RFC 8305, section 5.
-constexpr timespan attempt_delay = std::chrono::milliseconds(250);
-
-} // namespace
-
 void dial_order::on_found(const std::vector<std::string>& addresses) {
-  auto contains = [](auto& xs, auto& x) {
-    return std::ranges::find(xs, x) != xs.end();
-  };
-  auto first_failed = addresses_.end() - static_cast<ptrdiff_t>(failed_);
-  std::vector<std::string> result;
-  auto keep = [&](auto first, auto last) {
-    std::copy_if(first, last, std::back_inserter(result),
-                 [&](auto& x) { return contains(addresses, x); });
-  };
-  keep(addresses_.begin(), first_failed);
+  auto is_gone = [&](auto& x) { return std::ranges::count(addresses, x) == 0; };
+  std::erase_if(addresses_, is_gone);
+  std::erase_if(failed_, is_gone);
   for (auto& x : addresses)
-    if (!contains(addresses_, x) && !contains(result, x))
-      result.push_back(x);
-  auto untried = result.size();
-  keep(first_failed, addresses_.end());
-  failed_ = result.size() - untried;
-  addresses_ = std::move(result);
+    if (std::ranges::count(addresses_, x) == 0)
+      addresses_.insert(addresses_.end() - std::ssize(failed_), x);
 }
 
-void dial_order::on_answer(const std::string& address) {
-  auto i = std::find(addresses_.begin(), addresses_.end(), address);
-  if (i == addresses_.end())
+void dial_order::on_tried(const std::string& address, bool answered) {
+  if (std::erase(addresses_, address) == 0)
     return;
-  if (addresses_.end() - i <= static_cast<ptrdiff_t>(failed_))
-    --failed_;
-  std::rotate(addresses_.begin(), i, i + 1);
-}
-
-void dial_order::on_failure(const std::string& address) {
-  auto i = std::find(addresses_.begin(), addresses_.end(), address);
-  if (i == addresses_.end())
-    return;
-  if (addresses_.end() - i > static_cast<ptrdiff_t>(failed_))
-    ++failed_;
-  std::rotate(i, i + 1, addresses_.end());
+  addresses_.insert(answered ? addresses_.begin() : addresses_.end(), address);
+  if (answered)
+    failed_.erase(address);
+  else
+    failed_.insert(address);
 }
 
 timespan dial_order::time_to_connect(size_t n, timespan handshake) const {
+  // As in RFC 8305, section 5.
+  constexpr timespan attempt_delay = std::chrono::milliseconds(250);
   auto is_last = n + 1 >= addresses_.size();
-  auto has_failed = n + failed_ >= addresses_.size();
+  auto has_failed = n + failed_.size() >= addresses_.size();
   return is_last || has_failed ? handshake : std::min(attempt_delay, handshake);
 }
 

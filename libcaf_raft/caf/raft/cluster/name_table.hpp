@@ -9,6 +9,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,11 +23,9 @@ public:
   /// A lookup has found these addresses. All others are forgotten.
   void on_found(const std::vector<std::string>& addresses);
 
-  /// The member answered at this address.
-  void on_answer(const std::string& address);
-
-  /// Nobody answered at this address, or not the expected member.
-  void on_failure(const std::string& address);
+  /// An attempt to connect has ended.
+  /// @param answered Whether the expected member answered at this address.
+  void on_tried(const std::string& address, bool answered);
 
   const std::vector<std::string>& addresses() const {
     return addresses_;
@@ -41,8 +40,8 @@ public:
 
 private:
   std::vector<std::string> addresses_;
-  /// How many addresses at the end of the list have failed.
-  size_t failed_ = 0;
+  /// The addresses that have failed. They are at the end of the list.
+  std::set<std::string> failed_;
 };
 
 /// The names that this node connects to, each with its port: their addresses,
@@ -94,8 +93,6 @@ private:
     /// The number of the newest `want`.
     uint64_t wanted = 0;
   };
-
-  void forget_one();
 
   std::map<std::string, entry> names_;
   /// Names to look up, in order of arrival.

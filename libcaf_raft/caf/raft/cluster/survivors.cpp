@@ -64,15 +64,6 @@ group_findings compare_copies(std::vector<group_copy> all) {
   return result;
 }
 
-/// Leaves an empty address for each other id that a group has used.
-void add_addresses(std::vector<std::string>& to, const configuration& conf,
-                   const survivor_list& survivors) {
-  to.resize(std::max<size_t>(to.size(), core::highest_id(conf).value));
-  for (auto& x : survivors)
-    if (auto* known = core::find_member(conf, x->id))
-      to[x->id.value - 1] = known->address;
-}
-
 } // namespace
 
 result_of<findings> compare_survivors(const survivor_list& survivors) {
@@ -103,9 +94,13 @@ result_of<findings> compare_survivors(const survivor_list& survivors) {
     return failure{errc::invalid_argument,
                    "no directory has usable data. Restore a backup"};
   for (auto& [group, all] : copies) {
-    result.groups.push_back(compare_copies(all));
-    add_addresses(result.members, *result.groups.back().kept.members,
-                  survivors);
+    auto& conf = *result.groups.emplace_back(compare_copies(all)).kept.members;
+    // Each other id that a group has used keeps an empty address.
+    auto& to = result.members;
+    to.resize(std::max<size_t>(to.size(), core::highest_id(conf).value));
+    for (auto& x : survivors)
+      if (auto* known = core::find_member(conf, x->id))
+        to[x->id.value - 1] = known->address;
   }
   if (std::ranges::all_of(result.groups, &group_findings::can_live))
     result.refusal = "these directories are a majority. Start their members: "

@@ -165,7 +165,6 @@ private:
 
   void introduce_ourselves(const member_identity& to);
   void report_unformed(server_id id);
-  void answer_introduction(const introduce& msg);
   void send_initial_configuration(const member_identity& to);
   void bootstrap_when_due();
   void bootstrap(cluster_id cluster, const configuration& initial);

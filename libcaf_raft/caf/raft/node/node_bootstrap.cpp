@@ -25,19 +25,23 @@ void node_state::on(cluster_id theirs, const introduce& msg) {
   // Outdated: the sender belongs to a cluster by now.
   if (theirs)
     return;
+  auto matter = "introduction of " + to_string(msg.from.id);
   if (is_formed()) {
     report_unformed(msg.from.id);
-    return answer_introduction(msg);
+    auto answer = answer_unformed(self_id(), *env_.initial, known_, msg);
+    if (!answer)
+      return send_initial_configuration(msg.from);
+    auto waits = answer->verdict == introduction_verdict::waiting;
+    say(waits ? log_level::info : log_level::error, matter, answer->text);
+    peers_.send(msg.from, *answer);
+  } else if (bootstrap_) {
+    auto answer = bootstrap_->on_introduce(msg);
+    if (answer.verdict != introduction_verdict::waiting)
+      say(log_level::error, matter, answer.text);
+    peers_.send(msg.from, answer);
+    say_for_whom_we_wait();
+    bootstrap_when_due();
   }
-  if (!bootstrap_)
-    return;
-  auto verdict = bootstrap_->on_introduce(msg);
-  if (verdict.verdict != introduction_verdict::waiting)
-    say(log_level::error, "introduction of " + to_string(msg.from.id),
-        verdict.text);
-  peers_.send(msg.from, verdict);
-  say_for_whom_we_wait();
-  bootstrap_when_due();
 }
 
 void node_state::on(cluster_id theirs, const introduction_answer& msg) {
@@ -113,7 +117,7 @@ void node_state::on(wake msg) {
 
 void node_state::introduce_ourselves(const member_identity& to) {
   // A joining member has no part in the bootstrap of a new cluster.
-  if (bootstrap_->is_joining() && peers_.is_unformed(to.id))
+  if (env_.join && peers_.is_unformed(to.id))
     return;
   if (auto msg = bootstrap_->introduction_to(to))
     peers_.send(to, *msg);
@@ -136,18 +140,6 @@ void node_state::report_unformed(server_id id) {
         && !x.sender.cluster)
       tell_servers(member_seen{
         .member = *reached, .address = x.sender.address, .unformed = true});
-}
-
-/// Answers a member without a cluster; we belong to one.
-void node_state::answer_introduction(const introduce& msg) {
-  auto verdict = answer_unformed(self_id(), *env_.initial, known_, msg);
-  if (!verdict)
-    return send_initial_configuration(msg.from);
-  auto level = verdict->verdict == introduction_verdict::waiting
-                 ? log_level::info
-                 : log_level::error;
-  say(level, "introduction of " + to_string(msg.from.id), verdict->text);
-  peers_.send(msg.from, *verdict);
 }
 
 /// Does nothing if no configuration names this incarnation of the member.
@@ -179,9 +171,8 @@ void node_state::bootstrap_when_due() {
 void node_state::bootstrap(cluster_id cluster, const configuration& initial) {
   bootstrapping_ = true;
   bootstrap_client me = actor_cast<node_actor>(self_);
-  post(self_, env_.disk,
-       bootstrap_cluster{cluster,
-                         std::make_shared<const configuration>(initial), me});
+  auto shared = std::make_shared<const configuration>(initial);
+  post(self_, env_.disk, bootstrap_cluster{cluster, shared, me});
 }
 
 void node_state::say_for_whom_we_wait() {
