@@ -11,11 +11,13 @@ using namespace caf::raft::core::test;
 
 namespace {
 
-index_t majority(std::initializer_list<uint64_t> xs) {
-  std::vector<index_t> indexes;
-  for (auto x : xs)
-    indexes.emplace_back(x);
-  return majority_index(std::move(indexes));
+/// Returns the index of a quorum of voters that have stored these entries.
+index_t majority(const std::vector<uint64_t>& xs) {
+  configuration conf;
+  while (conf.voters.size() < xs.size())
+    conf.voters.emplace_back(conf.voters.size() + 1);
+  return quorum_index(conf,
+                      [&](server_id id) { return index_t{xs[id.value - 1]}; });
 }
 
 std::map<server_id, bool> votes(std::initializer_list<uint64_t> yes,
@@ -47,18 +49,17 @@ TEST_CASE(
   for (uint64_t n = 1; n <= 5; ++n) {
     auto combinations = uint64_t{1} << (2 * n);
     for (uint64_t code = 0; code < combinations; ++code) {
-      std::vector<index_t> xs;
+      std::vector<uint64_t> xs;
       for (uint64_t i = 0; i < n; ++i)
         xs.emplace_back((code >> (2 * i)) & 3);
       uint64_t expected = 0;
       for (uint64_t candidate = 1; candidate <= 3; ++candidate) {
-        auto have = std::count_if(xs.begin(), xs.end(), [&](index_t x) {
-          return x.value >= candidate;
-        });
+        auto have = std::count_if(xs.begin(), xs.end(),
+                                  [&](uint64_t x) { return x >= candidate; });
         if (static_cast<uint64_t>(have) * 2 > n)
           expected = candidate;
       }
-      REQUIRE(majority_index(xs) == index_t{expected});
+      REQUIRE(majority(xs) == index_t{expected});
     }
   }
 }

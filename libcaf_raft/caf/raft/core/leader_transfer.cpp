@@ -31,24 +31,6 @@ server_id best_successor(const leader& self, time_point now,
   return result;
 }
 
-result_of<server_id> check_successor(const leader& self, server_id to,
-                                     time_point now, const settings& cfg) {
-  auto name = "member " + to_string(to);
-  if (to == self.state.me.id)
-    return failure{errc::rejected, name + " is already the leader"};
-  auto& conf = self.state.members();
-  if (find_member(conf, to) == nullptr)
-    return failure{errc::invalid_argument, "there is no " + name};
-  if (!is_voter(conf, to))
-    return failure{errc::rejected, name + " is a learner and cannot lead"};
-  if (!was_heard(self, to, now, cfg))
-    return failure{errc::rejected,
-                   name + " has not responded within the election timeout"};
-  if (self.peers.at(to).drains)
-    return failure{errc::rejected, name + " is drained of its leaderships"};
-  return to;
-}
-
 } // namespace
 
 result_of<server_id> begin_transfer(leader& self, server_id to, time_point now,
@@ -62,11 +44,20 @@ result_of<server_id> begin_transfer(leader& self, server_id to, time_point now,
   if (!to)
     return failure{errc::rejected,
                    "no other voter has responded within the election timeout"};
-  auto result = check_successor(self, to, now, cfg);
-  if (result)
-    self.transfer_in_progress = leader::transfer{to,
-                                                 now + cfg.election_timeout};
-  return result;
+  auto name = "member " + to_string(to);
+  if (to == self.state.me.id)
+    return failure{errc::rejected, name + " is already the leader"};
+  if (find_member(self.state.members(), to) == nullptr)
+    return failure{errc::invalid_argument, "there is no " + name};
+  if (!is_voter(self.state.members(), to))
+    return failure{errc::rejected, name + " is a learner and cannot lead"};
+  if (!was_heard(self, to, now, cfg))
+    return failure{errc::rejected,
+                   name + " has not responded within the election timeout"};
+  if (self.peers.at(to).drains)
+    return failure{errc::rejected, name + " is drained of its leaderships"};
+  self.transfer_in_progress = leader::transfer{to, now + cfg.election_timeout};
+  return to;
 }
 
 std::optional<timeout_now> ready_to_transfer(leader& self) {

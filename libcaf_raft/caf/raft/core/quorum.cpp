@@ -1,21 +1,23 @@
 #include "caf/raft/core/quorum.hpp"
 
-#include "caf/raft/assert.hpp"
-
 #include <algorithm>
 
 namespace caf::raft::core {
 
 namespace {
 
-index_t
-majority_index_of(const std::vector<server_id>& voters,
-                  const std::function<index_t(server_id)>& match_index) {
-  std::vector<index_t> xs;
-  xs.reserve(voters.size());
-  for (auto id : voters)
-    xs.push_back(match_index(id));
-  return majority_index(std::move(xs));
+/// Returns the last index that a majority of these voters has stored.
+index_t majority_index(const std::vector<server_id>& voters,
+                       const std::function<index_t(server_id)>& match_index) {
+  if (voters.empty())
+    return index_t{};
+  std::vector<index_t> xs(voters.size());
+  std::ranges::transform(voters, xs.begin(), std::cref(match_index));
+  // In descending order, the element at n/2 and those before it are a majority:
+  // n/2 + 1 elements.
+  auto place = xs.begin() + std::ssize(xs) / 2;
+  std::nth_element(xs.begin(), place, xs.end(), std::greater<index_t>{});
+  return *place;
 }
 
 bool is_majority(const std::vector<server_id>& voters,
@@ -26,25 +28,12 @@ bool is_majority(const std::vector<server_id>& voters,
 
 } // namespace
 
-index_t majority_index(std::vector<index_t> match_indexes) {
-  CAF_RAFT_ASSERT(!match_indexes.empty());
-  // In descending order, the element at n/2 and those before it are a majority:
-  // n/2 + 1 elements.
-  auto place = match_indexes.begin()
-               + static_cast<std::ptrdiff_t>(match_indexes.size() / 2);
-  std::nth_element(match_indexes.begin(), place, match_indexes.end(),
-                   std::greater<index_t>{});
-  return *place;
-}
-
 index_t quorum_index(const configuration& conf,
                      const std::function<index_t(server_id)>& match_index) {
-  if (conf.voters.empty())
-    return index_t{};
-  auto result = majority_index_of(conf.voters, match_index);
+  auto result = majority_index(conf.voters, match_index);
   if (conf.outgoing.empty())
     return result;
-  return std::min(result, majority_index_of(conf.outgoing, match_index));
+  return std::min(result, majority_index(conf.outgoing, match_index));
 }
 
 bool is_quorum(const configuration& conf,

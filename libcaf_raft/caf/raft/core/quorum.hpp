@@ -9,18 +9,14 @@
 
 namespace caf::raft::core {
 
-/// Returns the last index that a majority of the voters has stored.
-/// @param match_indexes The `match_index` of each voter, in any order; for the
-///                      leader, its durable index. Not empty.
-/// @returns Zero if no majority has stored anything. The leader decides whether
-///          the entry is *committed*: it must also be of the leader's own term.
+/// Returns the last index that a majority of the voters has stored; in a joint
+/// configuration, a majority of each set (§4.3).
+/// @param match_index That of a voter; for the leader, its durable index.
+/// @returns Zero if no majority has stored anything, or if there are no voters. The
+///          leader decides whether the entry is *committed*: it must also be of the
+///          leader's own term.
 /// @note O(n) in the number of voters.
 /// @see Raft dissertation §3.5 and §3.6.2; Figure 3.1, "Rules for Servers".
-index_t majority_index(std::vector<index_t> match_indexes);
-
-/// Like `majority_index`, for a configuration: in a joint one, a majority of
-/// each set of voters must have stored the entry (§4.3). Zero for a
-/// configuration without voters.
 index_t quorum_index(const configuration& conf,
                      const std::function<index_t(server_id)>& match_index);
 

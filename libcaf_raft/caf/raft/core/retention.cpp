@@ -5,17 +5,12 @@
 
 namespace caf::raft::core {
 
-namespace {
-
-/// With this ratio, the snapshots of a growing state cost 1.5 times its log. A
-/// higher one makes the log longer and saves hardly anything.
-constexpr double usual_ratio = 2;
-
-} // namespace
-
 double snapshot_ratio(const settings& cfg) {
   if (cfg.snapshot_ratio != automatic_snapshot_ratio)
     return cfg.snapshot_ratio;
+  // With this ratio, the snapshots of a growing state cost 1.5 times its log. A
+  // higher one makes the log longer and saves hardly anything.
+  constexpr double usual_ratio = 2;
   static const settings usual;
   auto is_usual = cfg.snapshot_entries == usual.snapshot_entries
                   && cfg.snapshot_bytes == usual.snapshot_bytes;

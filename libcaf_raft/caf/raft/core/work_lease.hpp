@@ -54,11 +54,9 @@ public:
   /// The answer to the open question.
   /// @param is_confirmed Whether a quorum has confirmed the leadership.
   void answered(bool is_confirmed) {
-    if (!is_open_)
-      return;
-    is_open_ = false;
-    if (is_confirmed)
+    if (is_open_ && is_confirmed)
       confirmed_ = asked_;
+    is_open_ = false;
   }
 
   // -- decisions --------------------------------------------------------------
