@@ -11,23 +11,19 @@ namespace {
 
 using sample_list = std::vector<metric_sample>;
 using label_list = decltype(metric_sample::labels);
+using real_seconds = std::chrono::duration<double>;
 
-double value_of(timespan x) {
-  return std::chrono::duration<double>(x).count();
+void add(sample_list& to, double value, const label_list& labels = {}) {
+  to.push_back({.labels = labels, .value = value});
 }
 
-double value_of(uint64_t x) {
-  return static_cast<double>(x);
+void add(sample_list& to, real_seconds value, const label_list& labels = {}) {
+  add(to, value.count(), labels);
 }
 
 template <class Tag>
-double value_of(number<Tag> x) {
-  return value_of(x.value);
-}
-
-template <class T>
-void add(sample_list& to, T value, const label_list& labels = {}) {
-  to.push_back({.labels = labels, .value = value_of(value)});
+void add(sample_list& to, number<Tag> x) {
+  add(to, x.value);
 }
 
 template <class T>
@@ -36,55 +32,27 @@ void add(sample_list& to, const std::optional<T>& value) {
     add(to, *value);
 }
 
-void add_histogram(sample_list& to, const stage_status& times,
-                   label_list labels = {}) {
-  to.push_back({std::move(labels), times.sum.count(), times.count});
-  for (size_t i = 0; i < latency_bounds; ++i)
-    to.back().buckets.emplace_back(value_of(latency_bound(i)), times.below[i]);
-}
-
 template <auto Field>
 void add_field(const status& from, sample_list& to) {
   add(to, from.*Field);
 }
 
-void add_roles(const status& from, sample_list& to) {
-  for (auto x : {role_name::follower, role_name::pre_candidate,
-                 role_name::candidate, role_name::leader, role_name::learner})
-    add(to, from.role == x, {{"role", std::string{to_string(x)}}});
-}
-
-void add_lags(const status& from, sample_list& to) {
-  for (auto& x : from.peers) {
-    auto known = std::min(x.match_index, from.last_index);
-    add(to, from.last_index - known, {{"peer", to_string(x.id)}});
+/// Adds the histograms that have this many labels: the log has none, the total of a
+/// request has `request`, and each of its stages has `stage`, too. They are three
+/// metrics, since the sum over a metric should make sense.
+template <size_t Labels>
+void add_times(const status& from, sample_list& to) {
+  for (auto& x : from.stages) {
+    label_list labels{{"request", std::string{x.request}},
+                      {"stage", std::string{x.stage}}};
+    labels.resize(x.request == "log" ? 0 : x.stage == "total" ? 1 : 2);
+    if (labels.size() != Labels)
+      continue;
+    to.push_back({std::move(labels), x.sum.count(), x.count});
+    for (size_t i = 0; i < latency_bounds; ++i)
+      to.back().buckets.emplace_back(real_seconds{latency_bound(i)}.count(),
+                                     x.below[i]);
   }
-}
-
-void add_contacts(const status& from, sample_list& to) {
-  for (auto& x : from.peers)
-    add(to, x.last_ack, {{"peer", to_string(x.id)}});
-}
-
-void add_log_times(const status& from, sample_list& to) {
-  for (auto& x : from.stages)
-    if (x.request == "log")
-      add_histogram(to, x);
-}
-
-void add_request_times(const status& from, sample_list& to) {
-  for (auto& x : from.stages)
-    if (x.request != "log" && x.stage == "total")
-      add_histogram(to, x, {{"request", std::string{x.request}}});
-}
-
-/// Without the total: the sum over a metric should make sense.
-void add_stage_times(const status& from, sample_list& to) {
-  for (auto& x : from.stages)
-    if (x.request != "log" && x.stage != "total")
-      add_histogram(to, x,
-                    {{"request", std::string{x.request}},
-                     {"stage", std::string{x.stage}}});
 }
 
 /// Where the samples of a metric come from.
@@ -102,7 +70,12 @@ constexpr metric_source sources[] = {
   // -- the role ---------------------------------------------------------------
   {"raft_member_id", gauge, "The id of this member.", add_field<&status::id>},
   {"raft_role", gauge, "1 for the present role of the member, 0 for others.",
-   add_roles},
+   [](auto& x, auto& to) {
+     for (auto role :
+          {role_name::follower, role_name::pre_candidate, role_name::candidate,
+           role_name::leader, role_name::learner})
+       add(to, x.role == role, {{"role", std::string{to_string(role)}}});
+   }},
   {"raft_leader_id", gauge, "The id of the leader; 0 if none is known.",
    add_field<&status::leader>},
   {"raft_term", gauge, "The newest term on the disk of the member.",
@@ -123,17 +96,26 @@ constexpr metric_source sources[] = {
   {"raft_applied_index", gauge, "The last entry that was applied.",
    add_field<&status::applied_index>},
   {"raft_log_store_duration_seconds", histogram,
-   "Time until writes to the log were durable.", add_log_times},
+   "Time until writes to the log were durable.", add_times<0>},
   // -- other members, at the leader -------------------------------------------
   {"raft_peer_lag_entries", gauge,
-   "Entries of the leader that another member has not acknowledged.", add_lags},
+   "Entries of the leader that another member has not acknowledged.",
+   [](auto& x, auto& to) {
+     for (auto& peer : x.peers)
+       add(to, x.last_index - std::min(peer.match_index, x.last_index),
+           {{"peer", to_string(peer.id)}});
+   }},
   {"raft_peer_last_contact_seconds", gauge,
-   "Time since the leader heard from another member.", add_contacts},
+   "Time since the leader heard from another member.",
+   [](auto& x, auto& to) {
+     for (auto& peer : x.peers)
+       add(to, peer.last_ack, {{"peer", to_string(peer.id)}});
+   }},
   // -- requests of clients ----------------------------------------------------
   {"raft_request_duration_seconds", histogram,
-   "Time until successful requests were answered.", add_request_times},
+   "Time until successful requests were answered.", add_times<1>},
   {"raft_request_stage_duration_seconds", histogram,
-   "Time that successful requests spent in each stage.", add_stage_times},
+   "Time that successful requests spent in each stage.", add_times<2>},
   {"raft_open_requests", gauge, "Requests that are not answered yet.",
    add_field<&status::open_requests>},
   {"raft_open_request_bytes", gauge,

@@ -26,7 +26,11 @@ enum class role_name : uint8_t {
   learner,
 };
 
-std::string_view to_string(role_name role);
+constexpr std::string_view to_string(role_name x) {
+  constexpr std::string_view names[] = {"follower", "pre_candidate",
+                                        "candidate", "leader", "learner"};
+  return x <= role_name::learner ? names[static_cast<size_t>(x)] : "unknown";
+}
 
 /// A follower as the leader sees it.
 struct peer_status {

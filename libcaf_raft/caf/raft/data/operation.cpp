@@ -1,5 +1,7 @@
 #include "caf/raft/data/operation.hpp"
 
+#include "caf/raft/list.hpp"
+
 #include <cstring>
 #include <span>
 #include <type_traits>
@@ -8,31 +10,18 @@ namespace caf::raft {
 
 namespace {
 
-/// Decodes the type at this position, or one after it.
-template <size_t Position = 0>
-std::optional<operation> decode_from(size_t position, bytes_view rest) {
-  if constexpr (Position == std::variant_size_v<operation::type>) {
-    return std::nullopt;
-  } else {
-    if (position != Position)
-      return decode_from<Position + 1>(position, rest);
-    std::variant_alternative_t<Position, operation::type> what;
-    static_assert(std::has_unique_object_representations_v<decltype(what)>);
-    if (rest.size() < sizeof(what))
-      return std::nullopt;
-    std::memcpy(&what, rest.data(), sizeof(what));
-    return operation{what, rest.subspan(sizeof(what))};
-  }
-}
+template <class... Ts>
+list<Ts...> alternatives_of(std::variant<Ts...>);
+
+using operation_types = decltype(alternatives_of(operation::type{}));
 
 } // namespace
 
 bytes encode_operation(const operation& x) {
-  auto members = std::visit(
-    [](auto& what) {
-      return bytes_view{std::as_bytes(std::span{&what, 1})};
-    },
-    x.what);
+  auto bytes_of = [](auto& what) -> bytes_view {
+    return std::as_bytes(std::span{&what, 1});
+  };
+  auto members = std::visit(bytes_of, x.what);
   bytes result;
   result.reserve(1 + members.size() + x.command.size());
   result.push_back(static_cast<std::byte>(x.what.index()));
@@ -42,22 +31,24 @@ bytes encode_operation(const operation& x) {
 }
 
 std::optional<operation> decode_operation(bytes_view payload) {
-  if (payload.empty())
-    return std::nullopt;
-  return decode_from(std::to_integer<size_t>(payload[0]), payload.subspan(1));
+  std::optional<operation> result;
+  auto decode = [&]<class T>(std::type_identity<T>) {
+    static_assert(std::has_unique_object_representations_v<T>);
+    if (T what; payload.size() > sizeof(T)) {
+      std::memcpy(&what, payload.data() + 1, sizeof(T));
+      result = operation{what, payload.subspan(1 + sizeof(T))};
+    }
+  };
+  if (!payload.empty())
+    operation_types::visit(std::to_integer<size_t>(payload[0]), decode);
+  return result;
 }
 
 bool is_client_operation(bytes_view payload) {
   auto x = decode_operation(payload);
-  if (!x)
-    return false;
-  auto is = [&]<class... Ts>(Ts...) {
-    return (std::holds_alternative<Ts>(x->what) || ...);
-  };
-  return is(op::once{})
-         || (x->command.empty()
-             && is(op::open_session{}, op::renew_session{}, op::close_session{},
-                   op::settle{}));
+  // The operations of sessions come first, and `settle` is the last of them.
+  return x && x->what.index() <= operation_types::place<op::settle>()
+         && (x->command.empty() || std::holds_alternative<op::once>(x->what));
 }
 
 } // namespace caf::raft
