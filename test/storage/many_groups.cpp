@@ -258,7 +258,7 @@ TEST_CASE_FIXTURE(grouped_directory,
     auto store = open_store(settings);
     extend(*store, 1, 1, 0);
     // These follow the newest entries of group 1 from page to page.
-    write(*store, {appending(make_entries(1, 1, 3, 1250), group_id{2})});
+    write(*store, {appending(make_entries(1, 1, 3, 1150), group_id{2})});
     reclaim_space(*store);
     disk.size = static_cast<off_t>(fs::file_size(data));
     for (uint64_t next = 2; next < 100'000; next += 500) {

@@ -4,8 +4,6 @@
 #include "caf/raft/storage/storage_error.hpp"
 #include "caf/raft/storage/tail_journal.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <atomic>
 #include <filesystem>

@@ -190,10 +190,6 @@ bool cursor::move(MDB_cursor_op operation) {
          && as_text(key()).ends_with(as_text(view_of(section_)));
 }
 
-bool cursor::find(uint64_t key) {
-  return get(MDB_SET_KEY, key);
-}
-
 bytes_view cursor::key() const {
   return to_view(key_);
 }

@@ -144,7 +144,9 @@ public:
   bool move(MDB_cursor_op operation);
 
   /// Moves to exactly this key.
-  bool find(uint64_t key);
+  bool find(uint64_t key) {
+    return get(MDB_SET_KEY, key);
+  }
 
   bytes_view key() const;
 
