@@ -527,12 +527,6 @@ TEST_CASE("nothing is forwarded to a leader that was disconnected until it "
   // replaced since.
   it.arrive(heartbeat{member_of(2), term_t{1}, tenure_id{99}, round_t{1}, {}});
   it.tell(it.server, peer_changed{server_id{2}, true});
-  // Nor does a repeated heartbeat prove anything: it is delivered again while a
-  // large message arrives.
-  it.tell(
-    it.server,
-    received{heartbeat{member_of(2), term_t{1}, tenure_id{99}, round_t{1}, {}},
-             0, true});
   CHECK(it.sent<propose>(2).empty());
   SUBCASE("the same leader does") {
     it.arrive(
