@@ -74,11 +74,12 @@ struct stage {
   std::deque<message> sent;
 
   explicit stage(role_t kind, uint64_t first_in_memory = 1,
-                 const settings& cfg = {}) {
+                 const settings& cfg = {}, bool is_one_of_many = false) {
     auto env = std::make_shared<server_setup>();
     env->group = group_id{1};
     env->me = self;
     env->cfg = cfg;
+    env->is_one_of_many = is_one_of_many;
     env->disk = log.as<log_actor>();
     env->reader = reader.as<log_reader_actor>();
     env->snapshotter = snapshotter.as<snapshotter_actor>();

@@ -9,6 +9,7 @@
 #include <caf/resumable.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
 
+#include <algorithm>
 #include <atomic>
 #include <deque>
 #include <map>
@@ -47,8 +48,10 @@ private:
   static constexpr size_t max_actors = 256;
 
   void run() {
-    auto max_messages = backend_.system().scheduler().max_throughput();
     std::unique_lock guard{mutex_};
+    // A connection must keep up with all the actors that run between its turns.
+    auto max_messages = std::max(backend_.system().scheduler().max_throughput(),
+                                 4 * ready_.size());
     for (size_t i = 0; i < max_actors && !ready_.empty(); ++i) {
       auto* next = ready_.front().release();
       ready_.pop_front();

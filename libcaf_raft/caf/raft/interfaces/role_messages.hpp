@@ -107,6 +107,10 @@ enum class role_timer : uint8_t {
 /// A timer of a role has fired.
 struct role_wake {
   role_timer timer = role_timer::start;
+  /// Only for an election: when the timer was to fire, and by how much that was
+  /// postponed.
+  time_point due{};
+  timespan postponed{};
 };
 
 // -- to the server ------------------------------------------------------------

@@ -15,6 +15,9 @@ namespace caf::raft {
 
 namespace {
 
+/// So many groups cannot overload a thread with their elections.
+constexpr size_t few_groups = 64;
+
 /// Returns the threads of a pool in turn, and starts each at its first use. The
 /// actor system waits for their ends.
 /// @param otherwise The result if `size` is zero.
@@ -105,6 +108,7 @@ server_actor node_runtime::add_group(group_settings cfg) {
   };
   setup->machine_use = cfg.machine_use;
   setup->seed = rng_();
+  setup->is_one_of_many = ++groups_started_ > few_groups;
   setup->say = cfg_.node.say.of_group(cfg.group);
   auto result = spawn_at<server_state>(sys_, where, std::move(setup));
   post_from_outside(actors().node, raft::add_group{cfg.group, result, types,

@@ -35,7 +35,7 @@ public:
     // The election has timed out: start another one (§3.4).
     if (msg.timer == role_timer::election)
       return campaign();
-    wake_at(self_, candidate_.deadline, role_wake{role_timer::election});
+    set_election_timer(candidate_.deadline);
     for (auto id : core::others(state().members(), state().me.id))
       ask(id);
   }

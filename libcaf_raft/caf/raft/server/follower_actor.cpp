@@ -177,8 +177,7 @@ private:
   /// whether it has heard the leader meanwhile.
   void set_timer() {
     has_timer_ = true;
-    wake_at(self_, core::next_election_check(follower_, now()),
-            role_wake{role_timer::election});
+    set_election_timer(core::next_election_check(follower_, now()));
   }
 
   core::follower follower_;

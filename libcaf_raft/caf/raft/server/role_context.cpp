@@ -235,6 +235,20 @@ void role_context::hand_off(role_ended ending) {
   notify_server(std::move(ending));
 }
 
+/// A late timer shows that the thread is overloaded. If thousands of groups began
+/// elections then, none would end before its timeout, and all would begin again. The
+/// tolerance grows, so that a lasting overload does not prevent elections.
+bool role_context::postpones(const role_wake& msg) const {
+  auto tolerance = std::chrono::milliseconds(15) + msg.postponed / 64;
+  if (msg.timer != role_timer::election || !env_.is_one_of_many
+      || now() - msg.due <= tolerance)
+    return false;
+  auto longest = static_cast<uint64_t>(cfg().election_timeout.count());
+  auto due = now() + timespan(setup_.draw % longest);
+  set_election_timer(due, msg.postponed + (due - msg.due));
+  return true;
+}
+
 void role_context::campaign() {
   hand_off({.next = cfg().pre_vote ? core::role_kind::pre_candidate
                                    : core::role_kind::candidate});

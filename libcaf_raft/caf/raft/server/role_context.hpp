@@ -182,6 +182,14 @@ protected:
   /// @param ending The next role, and what else the server must know.
   void hand_off(role_ended ending);
 
+  void set_election_timer(time_point due, timespan postponed = {}) const {
+    wake_at(self_, due, role_wake{role_timer::election, due, postponed});
+  }
+
+  /// Sets an election timer again if it is late, and the group is one of many.
+  /// @returns Whether it did.
+  bool postpones(const role_wake& msg) const;
+
   /// Ends the tenure to begin an election: with a pre-vote, unless the settings
   /// disable it (§9.6).
   void campaign();
@@ -247,6 +255,9 @@ public:
   void take(const T& msg) {
     if (over())
       return after_end(msg);
+    if constexpr (std::same_as<T, role_wake>)
+      if (postpones(msg))
+        return;
     auto& self = static_cast<Role&>(*this);
     self.on(msg);
     if (!over())

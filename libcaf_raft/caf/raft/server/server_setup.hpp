@@ -42,6 +42,8 @@ struct server_setup {
   detail::site applier_place = placement::scheduled;
   detail::site role_place = placement::scheduled;
   uint64_t seed = 0;
+  /// The node had many groups already when this one started.
+  bool is_one_of_many = false;
   /// The address that this member announces to the leader; empty if it
   /// announces none.
   std::string address;
