@@ -29,14 +29,18 @@ size_t send_window::take(size_t waiting, time_point now) {
   if (measures_ || sent_ - read_ + result > size_)
     result = 0;
   sent_ += result;
-  if (result < waiting)
+  // The window begins to grow before it is full.
+  if (result < waiting || sent_ - read_ > size_ / 4 * 3)
     limited_at_ = sent_;
   return result;
 }
 
 bool send_window::wants_mark() const {
-  return measures_ ? marks_.empty()
-                   : sent_ - marked_at_ >= size_ / (is_limited() ? 8 : 2);
+  if (measures_)
+    return marks_.empty();
+  // On a long way, bytes that are not marked would take room for a round trip more.
+  auto is_dense = is_limited() || quickest_ > nearby_round_trip;
+  return sent_ - marked_at_ >= size_ / (is_dense ? 8 : 2);
 }
 
 uint64_t send_window::mark(time_point now) {

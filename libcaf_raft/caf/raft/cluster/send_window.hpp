@@ -57,7 +57,8 @@ public:
   bool reported(uint64_t position, time_point now);
 
 private:
-  /// Whether the window has held back some of the bytes that are on their way.
+  /// Whether the window was nearly full, or too small for a frame, since the oldest of
+  /// the bytes on their way were sent.
   bool is_limited() const {
     return limited_at_ > read_;
   }
@@ -67,7 +68,7 @@ private:
   size_t size_ = initial;
   uint64_t sent_ = 0;
   uint64_t read_ = 0;
-  /// The values of `sent_` at the newest mark, and when bytes last had to wait.
+  /// The values of `sent_` at the newest mark, and when the window last was a limit.
   uint64_t marked_at_ = 0;
   uint64_t limited_at_ = 0;
   /// The positions of the marks on their way, and when they were sent.
