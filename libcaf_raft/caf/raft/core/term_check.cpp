@@ -2,8 +2,6 @@
 
 #include "caf/raft/core/messages.hpp"
 
-#include <variant>
-
 namespace caf::raft::core {
 
 namespace {
@@ -80,63 +78,6 @@ struct term_rules {
   }
 };
 
-/// Makes the answers to refused requests.
-struct refuser {
-  member_identity self;
-  term_t own;
-
-  std::optional<message> operator()(const request_vote& msg) const {
-    auto reason = msg.term < own ? vote_refusal::newer_term
-                                 : vote_refusal::has_leader;
-    return vote_result{.from = self,
-                       .term = own,
-                       .tenure = msg.tenure,
-                       .pre_vote = msg.pre_vote,
-                       .granted = false,
-                       .reason = reason};
-  }
-
-  std::optional<message> operator()(const append_entries& msg) const {
-    return append_result{.from = self,
-                         .term = own,
-                         .tenure = msg.tenure,
-                         .success = false,
-                         .index = msg.prev.index};
-  }
-
-  std::optional<message> operator()(const heartbeat& msg) const {
-    return heartbeat_result{self, own, msg.tenure, msg.round};
-  }
-
-  std::optional<message> operator()(const raft::propose& msg) const {
-    propose_result result{self, own, {}};
-    for (auto& x : msg.proposals)
-      result.results.push_back({x.id, errc::no_leader, {}});
-    return result;
-  }
-
-  std::optional<message> operator()(const read_index& msg) const {
-    return read_index_result{self, own, msg.id, errc::no_leader};
-  }
-
-  std::optional<message> operator()(const request_transfer& msg) const {
-    return transfer_result{self, own, msg.id, errc::no_leader, {}};
-  }
-
-  std::optional<message> operator()(const install_snapshot& msg) const {
-    return install_result{self,          own, msg.tenure,
-                          msg.head.last, 0,   errc::no_leader};
-  }
-
-  std::optional<message> operator()(const request_change& msg) const {
-    return change_result{self, own, msg.id, errc::no_leader};
-  }
-
-  std::optional<message> operator()(const auto&) const {
-    return std::nullopt;
-  }
-};
-
 } // namespace
 
 term_verdict check_term(term_t own, tenure_id tenure, const message& msg,
@@ -146,7 +87,38 @@ term_verdict check_term(term_t own, tenure_id tenure, const message& msg,
 
 std::optional<message> answer_stale(const member_identity& self, term_t own,
                                     const message& msg) {
-  return std::visit(refuser{self, own}, msg);
+  if (auto* x = std::get_if<request_vote>(&msg))
+    return vote_result{.from = self,
+                       .term = own,
+                       .tenure = x->tenure,
+                       .pre_vote = x->pre_vote,
+                       .granted = false,
+                       .reason = x->term < own ? vote_refusal::newer_term
+                                               : vote_refusal::has_leader};
+  if (auto* x = std::get_if<append_entries>(&msg))
+    return append_result{.from = self,
+                         .term = own,
+                         .tenure = x->tenure,
+                         .success = false,
+                         .index = x->prev.index};
+  if (auto* x = std::get_if<heartbeat>(&msg))
+    return heartbeat_result{self, own, x->tenure, x->round};
+  if (auto* x = std::get_if<raft::propose>(&msg)) {
+    propose_result result{self, own, {}};
+    for (auto& y : x->proposals)
+      result.results.push_back({y.id, errc::no_leader, {}});
+    return result;
+  }
+  if (auto* x = std::get_if<read_index>(&msg))
+    return read_index_result{self, own, x->id, errc::no_leader};
+  if (auto* x = std::get_if<request_transfer>(&msg))
+    return transfer_result{self, own, x->id, errc::no_leader, {}};
+  if (auto* x = std::get_if<install_snapshot>(&msg))
+    return install_result{self,         own, x->tenure,
+                          x->head.last, 0,   errc::no_leader};
+  if (auto* x = std::get_if<request_change>(&msg))
+    return change_result{self, own, x->id, errc::no_leader};
+  return std::nullopt;
 }
 
 std::optional<message> answer_unready(const member_identity& self,

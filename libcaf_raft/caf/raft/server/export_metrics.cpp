@@ -23,12 +23,12 @@ public:
       interval_(std::min(interval, longest_wait)),
       writer_(self->system()) {
     // This also keeps the actor alive as long as the group.
-    group_->attach_functor([to = me()] { post_from_outside(to, stopped{}); });
+    group_->attach_functor([to = me_] { post_from_outside(to, stopped{}); });
     on(wake{});
   }
 
   void on(wake) {
-    post(self_, group_, get_status{request_id{1}, me()});
+    post(self_, group_, get_status{request_id{1}, me_});
   }
 
   void on(const status_report& x) {
@@ -44,11 +44,8 @@ public:
   }
 
 private:
-  handle me() const {
-    return actor_cast<handle>(self_);
-  }
-
   scheduled_actor* self_;
+  handle me_ = actor_cast<handle>(self_);
   status_source group_;
   timespan interval_;
   detail::metric_writer writer_;

@@ -22,8 +22,8 @@ public:
       make_work_(std::move(make_work)),
       lease_(std::min(lease, longest_wait)) {
     // This also keeps the actor alive as long as the group.
-    group_->attach_functor([to = me()] { post_from_outside(to, stopped{}); });
-    post(self_, group_, subscribe{me()});
+    group_->attach_functor([to = me_] { post_from_outside(to, stopped{}); });
+    post(self_, group_, subscribe{me_});
   }
 
   ~work_keeper() {
@@ -67,7 +67,7 @@ private:
     auto time = now(self_);
     if (lease_.wants_confirmation(time)) {
       lease_.asked(time);
-      post(self_, group_, confirm_leadership{++question_, me()});
+      post(self_, group_, confirm_leadership{++question_, me_});
     }
     auto term = lease_.may_work(time);
     if (work_ && term != works_for_)
@@ -86,7 +86,7 @@ private:
     work_ = make_work_(term);
     if (work_)
       work_->attach_functor(
-        [to = me()] { post_from_outside(to, work_ended{}); });
+        [to = me_] { post_from_outside(to, work_ended{}); });
     else
       done_for_ = term;
   }
@@ -96,11 +96,8 @@ private:
       anon_send_exit(work_, exit_reason::user_shutdown);
   }
 
-  handle me() const {
-    return actor_cast<handle>(self_);
-  }
-
   scheduled_actor* self_;
+  handle me_ = actor_cast<handle>(self_);
   leadership_source group_;
   leader_work make_work_;
   core::work_lease lease_;
