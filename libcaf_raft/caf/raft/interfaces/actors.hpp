@@ -193,6 +193,8 @@ struct send_frame {
   /// Part of a snapshot with a ledger, which 0.1.0 would give to the state machine:
   /// a connection to that release drops it.
   bool has_ledger = false;
+  /// With `has_types`: the frame is kept until `drop_group` names this group.
+  group_id group{};
 };
 
 /// An outgoing connection has completed its handshake.
@@ -227,8 +229,8 @@ struct new_hello {
 /// the peer tries again at once.
 struct peer_seen {};
 
-using peer_actor = receiver_of<send_frame, link_up, link_down, new_hello,
-                               peer_seen, wake, stop>;
+using peer_actor = receiver_of<send_frame, drop_group, link_up, link_down,
+                               new_hello, peer_seen, wake, stop>;
 
 using peer_table = std::map<server_id, peer_actor>;
 

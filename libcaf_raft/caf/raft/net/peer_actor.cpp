@@ -45,6 +45,10 @@ void peer_state::on(const send_frame& msg) {
     post(self_, connection_, msg);
 }
 
+void peer_state::on(const drop_group& msg) {
+  std::erase_if(types_, [&](auto& x) { return x.group == msg.group; });
+}
+
 void peer_state::on(const link_up& msg) {
   if (outdated_)
     return;

@@ -36,6 +36,7 @@ public:
   peer_state(scheduled_actor* self, setup env);
 
   void on(const send_frame& msg);
+  void on(const drop_group& msg);
   void on(const link_up& msg);
   void on(const link_down& msg);
   void on(const new_hello& msg);

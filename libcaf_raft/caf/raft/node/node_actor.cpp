@@ -254,6 +254,7 @@ void node_state::on(const raft::add_group& msg) {
 void node_state::on(const remove_group& msg) {
   forget_members(msg.group);
   routes_->servers.erase(msg.group);
+  peers_.forget_types(msg.group);
 }
 
 void node_state::on(const configuration_known& msg) {

@@ -105,10 +105,18 @@ void node_peers::set_hello(const hello& me) {
 }
 
 void node_peers::announce(const machine_types& types) {
-  types_.push_back(
-    {.frame = wire::encode(types), .by = lane::urgent, .has_types = true});
+  types_.push_back({.frame = wire::encode(types),
+                    .by = lane::urgent,
+                    .has_types = true,
+                    .group = types.group});
   for (auto& [id, x] : peers_)
     post(self_, x.handle, types_.back());
+}
+
+void node_peers::forget_types(group_id group) {
+  std::erase_if(types_, [&](auto& x) { return x.group == group; });
+  for (auto& [id, x] : peers_)
+    post(self_, x.handle, drop_group{group, {}});
 }
 
 peer_table node_peers::table() const {

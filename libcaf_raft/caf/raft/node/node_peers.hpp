@@ -56,6 +56,9 @@ public:
   /// Lets all peers, also later ones, describe a state machine of this node.
   void announce(const machine_types& types);
 
+  /// Ends that for a group that has stopped.
+  void forget_types(group_id group);
+
   bool has(server_id id) const {
     return peers_.contains(id);
   }
