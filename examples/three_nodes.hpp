@@ -61,6 +61,15 @@ public:
     return result;
   }
 
+  /// Starts the catalog on each node.
+  template <class Machine>
+  std::vector<caf::raft::in_catalog::handle_of<Machine>> spawn_catalog() {
+    std::vector<caf::raft::in_catalog::handle_of<Machine>> result;
+    for (auto& x : nodes_)
+      result.push_back(*x->spawn_catalog<Machine>());
+    return result;
+  }
+
   /// Starts a node, without groups. The constructor does so for all three.
   void start(size_t i) {
     caf::raft::node_settings me;

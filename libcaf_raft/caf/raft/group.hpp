@@ -96,6 +96,11 @@ bool visit_command(const applied_command& x, F fun) {
 
 namespace detail {
 
+/// The types that CAF_RAFT_REGISTER registers. `in_catalog::open` returns a handle.
+template <class... Machines>
+using registered_messages
+  = joined<machine_messages<Machines...>, list<group_of<Machines>...>>;
+
 /// The words of `read_as` are sent as a `read_as::mode`.
 template <class T>
 using sent_as

@@ -113,6 +113,36 @@ concept returns_typed_machine
   = std::is_class_v<std::invoke_result_t<const F&>> && !std::is_convertible_v<
     std::invoke_result_t<const F&>, std::unique_ptr<state_machine>>;
 
+namespace in_catalog {
+
+/// The handle of a catalog whose groups replicate `Machine` (catalog.hpp). The
+/// members of the catalog itself are the nodes that can have groups.
+template <class Machine>
+using handle_of = handle<
+  caf::result<group_info>(create), caf::result<group_of<Machine>>(open),
+  caf::result<std::vector<group_info>>(list), caf::result<group_info>(remove),
+  caf::result<configuration>(get_members), caf::result<configuration>(change),
+  caf::result<status>(get_state)>;
+
+} // namespace in_catalog
+
+namespace detail {
+
+/// Normalizes the addresses and checks the settings as far as possible without
+/// the disk.
+result_of<done> tidy(node_settings& cfg);
+
+/// A `group_of` for code that does not know the state machine.
+struct any_group {
+  receiver_of<leave> part;
+  caf::message whole;
+};
+
+using group_starter
+  = std::function<result_of<any_group>(in_catalog::group_info)>;
+
+} // namespace detail
+
 /// The part of one process in a cluster: identity, disk, connections, and any
 /// number of groups. Call it from one thread; its actors run on their own.
 ///
@@ -171,6 +201,27 @@ public:
     return spawn_typed<machine>(make_typed, std::move(cfg), group);
   }
 
+  /// Starts this node's part of the catalog: the groups that have names, and come
+  /// and go while the nodes run (docs/groups.md). Call it once on every node.
+  /// @param make Returns the state machine of a group whenever this node starts a
+  ///             member. Called on a thread of the node, one call at a time.
+  template <class Machine>
+  result_of<in_catalog::handle_of<Machine>> spawn_catalog(
+    const in_catalog::options& cfg = {},
+    std::function<Machine(const in_catalog::group_info&)> make
+    = [](const auto&) { return detail::make_default<Machine>(); }) {
+    auto start = [this, cfg, make](auto x) -> result_of<detail::any_group> {
+      auto group = spawn_group([&] { return make(x); }, cfg.groups, x.id);
+      if (!group)
+        return group.error();
+      return detail::any_group{*group, make_message(*group)};
+    };
+    auto result = start_catalog(cfg, start);
+    if (!result)
+      return result.error();
+    return actor_cast<in_catalog::handle_of<Machine>>(*result);
+  }
+
   /// Begins to transfer all leaderships to other nodes, also later ones, and to take
   /// none; with `false`, ends that. The node remains a member, and still leads groups
   /// that no other member can lead.
@@ -204,13 +255,14 @@ private:
                      "for their type ids before you create an actor system"};
     using fit = detail::fit<Machine>;
     if (fit::uses_time && !cfg.wall_clock)
-      cfg.wall_clock = [] {
-        return wall_time{std::chrono::system_clock::now()};
-      };
+      cfg.wall_clock = [] { return std::chrono::system_clock::now(); };
     machine_factory make_guarded = [&] {
       auto result = make();
       if constexpr (fit::compiles && !fit::all_constant)
-        result->guard_queries(warn_of_changing_queries(group));
+        result->guard_queries(warn(
+          group, "a query of the state machine of group {} is not const. If it "
+                 "changes the state, as operator[] of a map does, the members "
+                 "can differ. Declare it as `query(const T&) const`"));
       return result;
     };
     detail::session_options options{.request_timeout = cfg.request_timeout};
@@ -220,22 +272,28 @@ private:
     // A warning of the compiler would be hidden, since it comes from an installed
     // header; at the call of an application it would end builds with -Werror.
     if constexpr (detail::grows_silently<Machine>)
-      warn_of_growing_log(group);
+      warn(group, "the state machine of group {} has no snapshots, so its log "
+                  "grows without limit. List its "
+                  "state in a friend `fields`, or set `static constexpr bool "
+                  "snapshots = false` if this is intended");
     auto result = typed_group<Machine>(*member, options);
     note_handle(group, result.id());
     return result;
   }
 
+  result_of<actor> start_catalog(const in_catalog::options& cfg,
+                                 const detail::group_starter& start);
+
   void note_handle(group_id group, actor_id handle);
 
-  void warn_of_growing_log(group_id group) const;
-
+  /// Logs a problem, with the id of the group in place of `{}`.
   /// @returns The log of the group.
-  logger warn_of_changing_queries(group_id group) const;
+  logger warn(group_id group, const char* problem) const;
 
-  explicit node(std::unique_ptr<impl> ptr);
+  node() = default;
 
-  std::unique_ptr<impl> impl_;
+  /// Shared with the actor of the catalog.
+  std::shared_ptr<impl> impl_;
 };
 
 } // namespace caf::raft

@@ -25,8 +25,8 @@
 /// on.
 #define CAF_RAFT_REGISTER_FROM(first_id, ...)                                  \
   CAF_RAFT_REGISTER_TYPES(                                                     \
-    raft::detail::message_block<                                               \
-      first_id, raft::detail::machine_messages<CAF_RAFT_GLOBAL(__VA_ARGS__)>>)
+    raft::detail::message_block<first_id, raft::detail::registered_messages<   \
+                                            CAF_RAFT_GLOBAL(__VA_ARGS__)>>)
 
 #define CAF_RAFT_REGISTER_TYPES(...)                                           \
   CAF_RAFT_NUMBER_MESSAGES(__VA_ARGS__)                                        \

@@ -4,6 +4,7 @@
 // serializes them. Each is named here, since a state machine may use one as its
 // answer: CAF_RAFT_REGISTER leaves such a type the id that it has.
 
+#include "caf/raft/catalog.hpp"
 #include "caf/raft/client.hpp"
 #include "caf/raft/once.hpp"
 
@@ -56,6 +57,12 @@ CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::as_client::session_id)
 CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::as_client::fate_of)
 CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::as_client::fate)
 CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::detail::sessions_due)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::in_catalog::create)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::in_catalog::open)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::in_catalog::list)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::in_catalog::remove)
+CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::in_catalog::group_info)
+CAF_RAFT_ADD_MESSAGE(caf_raft, std::vector<caf::raft::in_catalog::group_info>)
 
 CAF_END_TYPE_ID_BLOCK(caf_raft)
 

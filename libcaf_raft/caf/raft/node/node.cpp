@@ -8,7 +8,7 @@
 #include "caf/raft/net/countdown.hpp"
 #include "caf/raft/net/tcp_transport.hpp"
 #include "caf/raft/net/tls_context.hpp"
-#include "caf/raft/node/node_runtime.hpp"
+#include "caf/raft/node/catalog_actor.hpp"
 #include "caf/raft/node/repair.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
@@ -19,7 +19,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <filesystem>
 #include <map>
 #include <optional>
 #include <random>
@@ -30,69 +29,6 @@ namespace caf::raft {
 namespace {
 
 // -- from the settings to the parts of a node ---------------------------------
-
-constexpr size_t min_journal_bytes = 256 << 10;
-
-uint64_t draw_seed() {
-  std::random_device device;
-  return (uint64_t{device()} << 32) ^ device();
-}
-
-/// Normalizes the addresses and checks the settings as far as possible without
-/// the disk.
-result_of<done> tidy(node_settings& cfg) {
-  auto bad = [](std::string text) {
-    return failure{errc::invalid_argument, std::move(text)};
-  };
-  for (auto& x : cfg.members) {
-    auto address = parse_address(x);
-    if (!address)
-      return address.error();
-    x = *address;
-  }
-  // Later members list all addresses that were ever used.
-  auto is_initial = !cfg.join && cfg.id.value <= max_members;
-  auto longest = is_initial ? max_members : max_member_id;
-  if (cfg.members.size() > longest)
-    return bad(fmt::format("the list of members has {} entries. At most {} are "
-                           "supported",
-                           cfg.members.size(), longest));
-  if (cfg.id.value == 0 || cfg.id.value > cfg.members.size())
-    return bad(fmt::format("id {} is not in the list of members. The id is the "
-                           "position in that list: 1 to {}",
-                           cfg.id.value, cfg.members.size()));
-  // A joining member may reuse the address of a member that was removed.
-  auto& own = cfg.members[cfg.id.value - 1];
-  std::set<std::string> seen;
-  for (auto& x : cfg.members)
-    if (!seen.insert(x).second && !(cfg.join && x == own))
-      return bad(fmt::format("the list of members contains {} twice", x));
-  if (!cfg.listen.empty()) {
-    auto address = parse_address(cfg.listen);
-    if (!address)
-      return address.error();
-    cfg.listen = *address;
-  }
-  cfg.bootstrap_wait = std::clamp(cfg.bootstrap_wait, timespan{}, longest_wait);
-  if (cfg.data_dir.empty())
-    return bad("the data directory is not set");
-  // The working directory may change before a file is opened.
-  std::error_code code;
-  cfg.data_dir = std::filesystem::absolute(cfg.data_dir, code).string();
-  if (code)
-    return bad("cannot find the working directory: " + code.message());
-  if (cfg.journal_bytes != 0 && cfg.journal_bytes < min_journal_bytes)
-    return bad(fmt::format("a journal of {} bytes is too small. Expected at "
-                           "least 256 KiB, or 0 for none",
-                           cfg.journal_bytes));
-  auto& files = cfg.tls.files;
-  if (cfg.tls.peers != tls_mode::off
-      && (files.certificate.empty() || files.key.empty()
-          || files.authority.empty()))
-    return bad("TLS between members needs a certificate, its key, and the "
-               "authority that issues the certificates of all members");
-  return done{};
-}
 
 /// Reads the certificate of this member.
 /// @returns Null if there is none.
@@ -143,18 +79,6 @@ std::string wildcard_problem(const std::string& address) {
     "all interfaces: no member on another machine can connect to it. Put "
     "the address of this machine there, and the wildcard in --listen",
     address);
-}
-
-storage::store_settings disk_of(const node_settings& cfg,
-                                incarnation_t incarnation) {
-  return {.directory = cfg.data_dir,
-          .id = cfg.id,
-          .incarnation = incarnation,
-          .codec = {&wire::encode_configuration, &wire::decode_configuration},
-          .map_size = cfg.map_bytes,
-          .reserve_bytes = cfg.reserve_bytes,
-          .journal_bytes = cfg.journal_bytes,
-          .max_log_bytes = cfg.max_log_bytes};
 }
 
 /// Keeps the application from waiting on this thread until the end of a scope.
@@ -232,13 +156,13 @@ result_of<done> check_versions(const group_settings& x) {
   return done{};
 }
 
-/// Wraps a store so that `closed` counts down when its last user releases it.
-std::shared_ptr<storage::log_store>
-watch_closing(std::unique_ptr<storage::log_store> store,
-              const std::shared_ptr<countdown>& closed) {
+/// Wraps an object so that `closed` counts down when its last user releases it.
+template <class T>
+std::shared_ptr<T>
+watch_closing(std::shared_ptr<T> x, const std::shared_ptr<countdown>& closed) {
   closed->expect_another();
-  return {store.release(), [closed](storage::log_store* x) {
-            delete x;
+  return {x.get(), [x, closed](T*) mutable {
+            x = nullptr;
             closed->report();
           }};
 }
@@ -252,6 +176,13 @@ struct node::impl {
   node_settings cfg;
   logger say = logger_of(cfg);
   std::string address{};
+  /// Guards the members below, which the actor of the catalog uses, too. That
+  /// actor holds it while it calls `spawn_group`.
+  std::recursive_mutex mutex{};
+  /// Whether the `node` is destroyed or stopped.
+  bool has_ended = false;
+  /// The settings that the catalog adds to its present call of `spawn_group`.
+  group_settings from_catalog{};
   std::optional<node_runtime> parts{};
   std::map<group_id, server_actor> groups{};
   /// The typed handles of state machines that have a thread of their own.
@@ -276,10 +207,19 @@ struct node::impl {
       return repairs.error();
     // The cluster exists, so this member must not help to bootstrap another.
     cfg.join = cfg.join || *repairs > 0;
+    std::random_device device;
+    auto drawn = (uint64_t{device()} << 32) ^ device();
     // With a fixed seed, too, each repair needs a new incarnation.
-    std::mt19937_64 rng{cfg.seed != 0 ? cfg.seed + (*repairs << 32)
-                                      : draw_seed()};
-    auto disk = disk_of(cfg, incarnation_t{rng() | 1});
+    std::mt19937_64 rng{cfg.seed != 0 ? cfg.seed + (*repairs << 32) : drawn};
+    storage::store_settings disk{.directory = cfg.data_dir,
+                                 .id = cfg.id,
+                                 .incarnation = incarnation_t{rng() | 1},
+                                 .codec = {&wire::encode_configuration,
+                                           &wire::decode_configuration},
+                                 .map_size = cfg.map_bytes,
+                                 .reserve_bytes = cfg.reserve_bytes,
+                                 .journal_bytes = cfg.journal_bytes,
+                                 .max_log_bytes = cfg.max_log_bytes};
     auto store = storage::open_log_store(disk);
     if (!store)
       return store.error();
@@ -314,7 +254,8 @@ struct node::impl {
             .tls = tls,
             .on_closed = [left = closed] { left->report(); }});
     runtime.node.net = net;
-    parts.emplace(sys, watch_closing(std::move(*store), closed),
+    parts.emplace(sys,
+                  watch_closing<storage::log_store>(std::move(*store), closed),
                   std::move(*snapshots), std::move(runtime));
     // It must not wait for a group of another actor system, either.
     sys.middleman().backend().post([] { detail::is_node_thread = true; });
@@ -353,6 +294,9 @@ struct node::impl {
   }
 
   bool stop(timespan limit) {
+    std::lock_guard guard{mutex};
+    has_ended = true;
+    certificate_task.reset();
     limit = std::clamp(limit, timespan{}, longest_wait);
     auto deadline = std::chrono::steady_clock::now() + limit;
     // Groups transfer their leadership and answer clients while the connections
@@ -388,23 +332,20 @@ result_of<std::unique_ptr<node>> node::start(actor_system& sys,
     return failure{errc::invalid_argument,
                    "CAF does not know the messages of the library: call "
                    "caf::raft::configure before you create an actor system"};
-  if (auto ok = tidy(cfg); !ok)
+  if (auto ok = detail::tidy(cfg); !ok)
     return ok.error();
-  std::unique_ptr<impl> result{new impl{sys, std::move(cfg)}};
-  if (auto ok = result->start(); !ok)
+  std::unique_ptr<node> result{new node};
+  result->impl_.reset(new impl{sys, std::move(cfg)});
+  if (auto ok = result->impl_->start(); !ok)
     return ok.error();
-  return std::unique_ptr<node>{new node(std::move(result))};
-}
-
-node::node(std::unique_ptr<impl> ptr) : impl_(std::move(ptr)) {
-  // nop
+  return result;
 }
 
 node::~node() {
   auto& sys = impl_->sys;
-  auto end = [self = impl_.release()] {
-    std::unique_ptr<impl>(self)->stop(std::chrono::seconds(5));
-  };
+  std::lock_guard guard{impl_->mutex};
+  impl_->has_ended = true;
+  auto end = [self = impl_] { self->stop(std::chrono::seconds(5)); };
   if (detail::may_wait(sys, "~node", detail::all_groups))
     end();
   else
@@ -415,6 +356,8 @@ result_of<group_actor> node::spawn_group(const machine_factory& make,
                                          settings cfg, group_id group) {
   if (auto ok = detail::may_wait(impl_->sys, "spawn_group"); !ok)
     return ok.error();
+  std::lock_guard guard{impl_->mutex};
+  auto setup = std::exchange(impl_->from_catalog, {});
   if (auto ok = validate(cfg); !ok)
     return ok.error();
   cfg.election_timeout = std::min(cfg.election_timeout, longest_wait);
@@ -430,6 +373,12 @@ result_of<group_actor> node::spawn_group(const machine_factory& make,
                                "has left it. Restart the node to run it again",
                                group.value)};
   auto& stored = impl_->stored_groups;
+  // A catalog would delete other groups that have ids from its range.
+  auto first = stored.lower_bound(in_catalog::own_group);
+  if (!setup.initial && first != stored.end()
+      && std::min(*first, group) == in_catalog::own_group && *first != group)
+    return failure{errc::invalid_argument,
+                   "beside a catalog, no group may have an id above 10^12"};
   if (stored.size() >= impl_->cfg.max_groups && !stored.contains(group))
     return failure{errc::rejected,
                    fmt::format("cannot add group {}: the data directory "
@@ -438,8 +387,9 @@ result_of<group_actor> node::spawn_group(const machine_factory& make,
                                group.value, stored.size(),
                                impl_->cfg.max_groups)};
   impl_->warn_of_large_commands(cfg.max_command_bytes, group);
-  group_settings setup{
-    .group = group, .cfg = std::move(cfg), .machine = make()};
+  setup.group = group;
+  setup.cfg = std::move(cfg);
+  setup.machine = make();
   if (auto ok = check_versions(setup); !ok)
     return ok.error();
   auto types = setup.types();
@@ -453,13 +403,47 @@ result_of<group_actor> node::spawn_group(const machine_factory& make,
       [handle = impl_->handles[group] = std::make_shared<detail::handle_id>()] {
         detail::note_machine_thread(handle);
       };
-  impl_->closed->expect_another();
-  setup.machine_use
-    = {nullptr, [closed = impl_->closed](std::nullptr_t) { closed->report(); }};
+  setup.machine_use = watch_closing(setup.machine_use, impl_->closed);
   auto result = impl_->parts->add_group(std::move(setup));
   impl_->groups.emplace(group, result);
   stored.insert(group);
   return group_actor{result};
+}
+
+result_of<actor> node::start_catalog(const in_catalog::options& cfg,
+                                     const detail::group_starter& start) {
+  if (cfg.members == 0)
+    return failure{errc::invalid_argument, "a group needs at least one member"};
+  if (auto ok = validate(cfg.groups); !ok)
+    return ok.error();
+  auto own = spawn_group<in_catalog::table>(cfg.catalog, in_catalog::own_group);
+  if (!own)
+    return own.error();
+  in_catalog::host host{cfg, impl_->parts->actors(), impl_->stored_groups};
+  // A crash may have come between the removal of a log and that of its snapshot.
+  for (auto& [group, x] : storage::list_snapshots(impl_->cfg.data_dir))
+    host.stored.insert(group);
+  host.start = [self = impl_, start](auto group, group_settings setup) {
+    std::lock_guard guard{self->mutex};
+    self->from_catalog = std::move(setup);
+    auto result = self->has_ended
+                    ? failure{errc::rejected, "the node is stopped"}
+                    : start(group);
+    self->from_catalog = {};
+    if (!result && !self->has_ended)
+      self->say.of_group(group.id).error(result.error().text);
+    return result;
+  };
+  host.forget = [self = impl_, on_drop = cfg.on_drop](group_id group) {
+    std::lock_guard guard{self->mutex};
+    if (on_drop && !self->has_ended)
+      on_drop(group);
+    self->groups.erase(group);
+    self->handles.erase(group);
+    self->stored_groups.erase(group);
+  };
+  return actor_cast<actor>(
+    spawn_at<in_catalog::keeper>(impl_->sys, placement::detached, *own, host));
 }
 
 bool node::drain(bool on, timespan limit) {
@@ -485,25 +469,14 @@ const std::string& node::address() const {
 }
 
 void node::note_handle(group_id group, actor_id handle) {
+  std::lock_guard guard{impl_->mutex};
   if (auto i = impl_->handles.find(group); i != impl_->handles.end())
     *i->second = handle;
 }
 
-void node::warn_of_growing_log(group_id group) const {
-  impl_->say.warning(fmt::format(
-    "the state machine of group {} has no snapshots, so its log grows without "
-    "limit. List its state in a friend `fields`, or set `static constexpr bool "
-    "snapshots = false` if this is intended",
-    group.value));
-}
-
-logger node::warn_of_changing_queries(group_id group) const {
+logger node::warn(group_id group, const char* problem) const {
   auto result = impl_->say.of_group(group);
-  result.warning(fmt::format(
-    "a query of the state machine of group {} is not const. If it changes the "
-    "state, as operator[] of a map does, the members can differ. Declare it as "
-    "`query(const T&) const`",
-    group.value));
+  result.warning(fmt::format(fmt::runtime(problem), group.value));
   return result;
 }
 

@@ -82,6 +82,9 @@ server_actor node_runtime::add_group(group_settings cfg) {
   setup->group = cfg.group;
   setup->cfg = cfg.cfg;
   setup->initial = cfg.initial;
+  setup->catalog = cfg.catalog;
+  if (cfg.initial)
+    setup->list_problem = nullptr;
   if (!cfg.cfg.wall_clock && cfg.machine->table_of_timers() != nullptr)
     setup->cfg.wall_clock = [] { return std::chrono::system_clock::now(); };
   wire::fit_batches(setup->cfg);

@@ -36,8 +36,8 @@ struct node_runtime_settings {
 /// Settings of this node's member of one group.
 struct group_settings {
   group_id group{1};
-  settings cfg;
-  std::unique_ptr<state_machine> machine;
+  settings cfg{};
+  std::unique_ptr<state_machine> machine{};
   /// Released when the state machine was destroyed; may be null.
   std::shared_ptr<void> machine_use{};
   /// If set, called on the thread of the state machine before anything else.
@@ -46,6 +46,9 @@ struct group_settings {
   /// not stored, and must be the same at all members and at every start. A node
   /// that it does not name waits until it is added.
   configuration_ptr initial{};
+  /// Set if the group is in a catalog: gets the configurations that the member learns
+  /// of. Such a group holds its first election at once, since a client waits for it.
+  receiver_of<configuration_known> catalog{};
 
   /// Returns the description of the machine's types, if they are checked.
   std::string types() const {

@@ -1,13 +1,16 @@
 // Prepares the configuration of an actor system: message types, scheduler and
-// options.
+// options. Checks the settings of a node.
 
 #include "caf/raft/compat/config_options.hpp"
 #include "caf/raft/compat/message_types.hpp"
 #include "caf/raft/compat/scheduler.hpp"
+#include "caf/raft/data/deadline.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/node.hpp"
 
-#include <caf/actor_system_config.hpp>
+#include <fmt/format.h>
+
+#include <filesystem>
 
 namespace caf::raft {
 
@@ -35,6 +38,61 @@ void configure(actor_system_config& cfg) {
   init_global_meta_objects();
   configure_system(cfg);
   detail::use_patient_clock(cfg);
+}
+
+result_of<done> detail::tidy(node_settings& cfg) {
+  constexpr size_t min_journal_bytes = 256 << 10;
+  auto bad = [](std::string text) {
+    return failure{errc::invalid_argument, std::move(text)};
+  };
+  for (auto& x : cfg.members) {
+    auto address = parse_address(x);
+    if (!address)
+      return address.error();
+    x = *address;
+  }
+  // Later members list all addresses that were ever used.
+  auto is_initial = !cfg.join && cfg.id.value <= max_members;
+  auto longest = is_initial ? max_members : max_member_id;
+  if (cfg.members.size() > longest)
+    return bad(fmt::format("the list of members has {} entries. At most {} are "
+                           "supported",
+                           cfg.members.size(), longest));
+  if (cfg.id.value == 0 || cfg.id.value > cfg.members.size())
+    return bad(fmt::format("id {} is not in the list of members. The id is the "
+                           "position in that list: 1 to {}",
+                           cfg.id.value, cfg.members.size()));
+  // A joining member may reuse the address of a member that was removed.
+  auto& own = cfg.members[cfg.id.value - 1];
+  std::set<std::string> seen;
+  for (auto& x : cfg.members)
+    if (!seen.insert(x).second && !(cfg.join && x == own))
+      return bad(fmt::format("the list of members contains {} twice", x));
+  if (!cfg.listen.empty()) {
+    auto address = parse_address(cfg.listen);
+    if (!address)
+      return address.error();
+    cfg.listen = *address;
+  }
+  cfg.bootstrap_wait = std::clamp(cfg.bootstrap_wait, timespan{}, longest_wait);
+  if (cfg.data_dir.empty())
+    return bad("the data directory is not set");
+  // The working directory may change before a file is opened.
+  std::error_code code;
+  cfg.data_dir = std::filesystem::absolute(cfg.data_dir, code).string();
+  if (code)
+    return bad("cannot find the working directory: " + code.message());
+  if (cfg.journal_bytes != 0 && cfg.journal_bytes < min_journal_bytes)
+    return bad(fmt::format("a journal of {} bytes is too small. Expected at "
+                           "least 256 KiB, or 0 for none",
+                           cfg.journal_bytes));
+  auto& files = cfg.tls.files;
+  if (cfg.tls.peers != tls_mode::off
+      && (files.certificate.empty() || files.key.empty()
+          || files.authority.empty()))
+    return bad("TLS between members needs a certificate, its key, and the "
+               "authority that issues the certificates of all members");
+  return done{};
 }
 
 void add_options(actor_system_config& cfg, node_settings& to) {

@@ -94,8 +94,9 @@ void server_state::on(const members_known& msg) {
   if (!admitted_at_ && committed_.value
       && core::names(*committed_.value, env_.me))
     admitted_at_ = committed_.index;
-  post(self_, env_.node,
-       configuration_known{env_.group, msg.newest, msg.committed});
+  configuration_known known{env_.group, msg.newest, msg.committed};
+  post(self_, env_.node, known);
+  post(self_, env_.catalog, known);
   compare_addresses();
   // The leader that removed them may have ended before it told them.
   if (is_new)

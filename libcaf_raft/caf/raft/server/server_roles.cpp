@@ -32,6 +32,11 @@ void server_state::begin() {
   state.term = log_->state.term;
   state.voted_for = log_->state.voted_for;
   state.commit_index = log_->base.index;
+  // One member begins, when the others have had time to start.
+  if (auto& xs = initial_->voters;
+      env_.catalog && !state.term
+      && xs[env_.group.value % xs.size()] == env_.me.id)
+    state.election_due = now_ + env_.cfg.heartbeat_interval;
   first->released = log_->base.index;
   first->writes.reported(usable_space(disk_space_, env_.cfg));
   if (!log_->base_configuration)

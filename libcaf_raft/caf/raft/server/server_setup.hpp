@@ -24,6 +24,8 @@ struct server_setup {
   member_identity me;
   /// Replaces the initial configuration of the cluster; may be null.
   configuration_ptr initial;
+  /// As in `group_settings`.
+  receiver_of<configuration_known> catalog;
   log_actor disk;
   log_reader_actor reader;
   snapshotter_actor snapshotter;

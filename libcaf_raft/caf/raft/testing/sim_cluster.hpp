@@ -292,6 +292,12 @@ public:
 
   sim_disk& disk(server_id id);
 
+  /// For tests of the library that start further groups.
+  /// @pre The member is up.
+  node_runtime& runtime(server_id id) {
+    return process(id).runtime();
+  }
+
   sim_network& network() {
     return net_;
   }

@@ -131,6 +131,10 @@ public:
     return sys_;
   }
 
+  node_runtime& runtime() {
+    return *runtime_;
+  }
+
   /// The log actor, as a job of the system.
   const scheduled_actor* log_job() const {
     return log_job_;

@@ -1,0 +1,266 @@
+// Compiled alone, since it registers a state machine.
+//
+// The catalog on nodes with real directories and connections, in this process.
+
+#include "catalog_counter.hpp"
+#include "scratch_directory.hpp"
+
+#include "../../examples/free_address.hpp"
+
+#include <doctest/doctest.h>
+
+#include <array>
+#include <condition_variable>
+#include <filesystem>
+#include <mutex>
+#include <set>
+
+namespace catalog_test {
+
+namespace {
+
+using namespace caf::raft;
+using namespace std::chrono_literals;
+
+namespace fs = std::filesystem;
+
+using in_catalog::group_info;
+
+std::vector<server_id> ids(const std::vector<uint64_t>& xs) {
+  return {xs.begin(), xs.end()};
+}
+
+/// Repeats a request until it holds. Each one waits for a round trip.
+template <class F>
+bool eventually(F holds) {
+  auto deadline = std::chrono::steady_clock::now() + 60s;
+  while (!holds())
+    if (std::chrono::steady_clock::now() > deadline)
+      return false;
+  return true;
+}
+
+/// Three initial nodes, and the places for two more.
+struct cluster {
+  struct config : caf::actor_system_config {
+    config() {
+      configure(*this);
+    }
+  };
+
+  cluster() {
+    options.groups.election_timeout = 300ms;
+    options.groups.heartbeat_interval = 30ms;
+    options.groups.request_timeout = 30s;
+    options.catalog = options.groups;
+  }
+
+  void start_node(uint64_t id) {
+    node_settings me{.id = server_id{id}, .members = {}};
+    for (size_t i = 0; i < std::max<size_t>(id, 3); ++i)
+      me.members.push_back(addresses[i].text());
+    me.data_dir = directory(id);
+    me.join = id > 3;
+    me.bootstrap_wait = {};
+    me.reserve_bytes = 16 << 20;
+    me.journal_bytes = 1 << 20;
+    me.max_groups = max_groups;
+    nodes[id] = std::move(*node::start(sys, me));
+  }
+
+  void start(std::initializer_list<uint64_t> all) {
+    for (auto id : all) {
+      start_node(id);
+      options.on_drop = [this, id](group_id group) {
+        std::lock_guard guard{mutex};
+        dropped.emplace(id, group);
+        changed.notify_all();
+      };
+      at[id] = *nodes[id]->spawn_catalog<counter>(options);
+    }
+  }
+
+  void join(uint64_t id) {
+    start({id});
+    change wanted{.members = {{server_id{id}, addresses[id - 1].text()}}};
+    ask(at[1], wanted).value();
+    REQUIRE(eventually([&] {
+      ask(at[1], in_catalog::list{}).value();
+      auto all = *ask(at[1], get_members{});
+      return all.voters.size() == id && all.outgoing.empty();
+    }));
+  }
+
+  change move_to(const std::vector<uint64_t>& all) const {
+    change result{.kind = change_kind::set};
+    for (auto id : all)
+      result.members.push_back({server_id{id}, addresses[id - 1].text()});
+    return result;
+  }
+
+  std::string directory(uint64_t id) const {
+    return base.path + "/" + std::to_string(id);
+  }
+
+  /// Adds to the counter of a group. Returns the sum, or -1 after a failure.
+  int64_t count(uint64_t id, const std::string& name, int64_t amount) {
+    auto group = ask(at[id], in_catalog::open{name});
+    auto sum = group ? ask(*group, as_client::once{}, add{amount}) : -1;
+    return sum ? *sum : -1;
+  }
+
+  bool is_dropped(uint64_t id, group_id group) {
+    std::unique_lock guard{mutex};
+    return changed.wait_for(guard, 60s, [&] {
+      return dropped.contains({id, group});
+    });
+  }
+
+  /// Whether a file in the directory of a node is named after the group.
+  bool has_files(uint64_t id, group_id group) const {
+    std::error_code ignored;
+    for (fs::recursive_directory_iterator i{directory(id), ignored}, end;
+         i != end; i.increment(ignored))
+      if (i->path().filename().string().find(to_string(group))
+          != std::string::npos)
+        return true;
+    return false;
+  }
+
+  scratch_directory base;
+  std::array<free_address, 5> addresses;
+  in_catalog::options options;
+  unsigned max_groups = 100;
+  std::mutex mutex;
+  std::condition_variable changed;
+  std::set<std::pair<uint64_t, group_id>> dropped;
+  config cfg;
+  caf::actor_system sys{cfg};
+  std::map<uint64_t, in_catalog::handle_of<counter>> at;
+  std::map<uint64_t, std::unique_ptr<node>> nodes;
+};
+
+template <class T>
+void check_refused(const result_of<T>& x, errc code, const std::string& part) {
+  REQUIRE(!x);
+  CAPTURE(x.error().text);
+  CHECK(x.error().code == code);
+  CHECK(x.error().text.find(part) != std::string::npos);
+}
+
+} // namespace
+
+TEST_CASE_FIXTURE(cluster, "a group is removed with its data, also at a node "
+                           "that was down, while another one runs") {
+  start({1, 2, 3});
+  auto a = *ask(at[1], in_catalog::create{"a"});
+  CHECK(a.nodes == ids({1, 2, 3}));
+  CHECK(ask(at[2], in_catalog::create{"a"})->id == a.id);
+  ask(at[3], in_catalog::create{"b"}).value();
+  CHECK(count(2, "b", 7) == 7);
+  for (int64_t id : {1, 2, 3}) {
+    CHECK(count(id, "a", 1) == id);
+    ask(*ask(at[id], in_catalog::open{"a"}), make_snapshot{}).value();
+    CHECK(has_files(id, a.id));
+  }
+  auto old = *ask(at[1], in_catalog::open{"a"});
+  nodes.erase(3);
+  check_refused(ask(at[3], in_catalog::list{}), errc::rejected, "ended");
+  REQUIRE(
+    eventually([&] { return bool{ask(at[2], in_catalog::remove{"a"})}; }));
+  check_refused(ask(at[1], in_catalog::open{"a"}), errc::rejected, "no group");
+  start({3});
+  for (uint64_t id : {1, 2, 3}) {
+    CHECK(is_dropped(id, a.id));
+    CHECK(eventually(
+      [&] { return ask(at[id], in_catalog::list{}) && !has_files(id, a.id); }));
+  }
+  CHECK(!ask(old, add{1}));
+  CHECK(ask(at[3], in_catalog::create{"a"})->id > a.id);
+  CHECK(count(3, "a", 1) == 1);
+  nodes.clear();
+  start({1, 2, 3});
+  CHECK(ask(at[2], in_catalog::list{})->size() == 2);
+  CHECK(count(3, "b", 1) == 8);
+  CHECK(dropped.size() == 3);
+}
+
+TEST_CASE_FIXTURE(cluster, "a group moves to a node that has joined, and not "
+                           "back") {
+  start({1, 2, 3});
+  auto a = *ask(at[1], in_catalog::create{"a"});
+  CHECK(count(1, "a", 5) == 5);
+  join(4);
+  check_refused(ask(at[4], in_catalog::open{"a"}), errc::rejected, "no member");
+  CHECK(ask(at[2], in_catalog::create{"b"})->nodes == ids({1, 2, 4}));
+  CHECK(ask(at[2], in_catalog::create{"c", ids({4})})->nodes == ids({4}));
+  CHECK(count(4, "c", 2) == 2);
+  auto group = *ask(at[2], in_catalog::open{"a"});
+  ask(group, move_to({2, 3, 4})).value();
+  CHECK(is_dropped(1, a.id));
+  CHECK(ask(at[1], in_catalog::list{"a"})->at(0).nodes == ids({2, 3, 4}));
+  CHECK(count(4, "a", 1) == 6);
+  check_refused(ask(at[1], in_catalog::open{"a"}), errc::rejected, "no member");
+  CHECK(eventually([&] {
+    auto back = ask(group, move_to({1, 2, 3}));
+    return back.error().text.find("member 1 was removed") != std::string::npos;
+  }));
+}
+
+TEST_CASE_FIXTURE(cluster, "a node that has lost its directory gets its groups "
+                           "back") {
+  start({1, 2, 3});
+  ask(at[1], in_catalog::create{"a"}).value();
+  CHECK(count(3, "a", 5) == 5);
+  nodes.erase(3);
+  fs::remove_all(directory(3));
+  start({3});
+  CHECK(eventually([&] { return count(3, "a", 0) == 5; }));
+}
+
+TEST_CASE_FIXTURE(cluster, "the catalog refuses what cannot work") {
+  max_groups = 2;
+  start({1, 2, 3});
+  for (auto& name : {std::string{}, std::string(256, 'x')})
+    check_refused(ask(at[1], in_catalog::create{name}), errc::invalid_argument,
+                  "1 to 255");
+  check_refused(ask(at[1], in_catalog::create{"a", ids({1, 9})}),
+                errc::rejected, "has not joined");
+  CHECK(!ask(at[1], in_catalog::remove{"a"})->id);
+  check_refused(nodes[1]->spawn_catalog<counter>(), errc::invalid_argument,
+                "already running");
+  check_refused(nodes[1]->spawn_catalog<counter>({.members = 0}),
+                errc::invalid_argument, "one member");
+  check_refused(nodes[1]->spawn_group<counter>({}, in_catalog::own_group + 9),
+                errc::invalid_argument, "beside a catalog");
+  // A member that could not start does so when there is room.
+  auto a = *ask(at[1], in_catalog::create{"a", ids({1})});
+  ask(at[1], in_catalog::create{"b", ids({1})}).value();
+  check_refused(ask(at[1], in_catalog::open{"b"}), errc::rejected,
+                "max_groups");
+  ask(at[1], in_catalog::remove{"a"}).value();
+  CHECK(is_dropped(1, a.id));
+  CHECK(count(1, "b", 1) == 1);
+}
+
+TEST_CASE_FIXTURE(cluster, "a catalog does not start beside a group that has "
+                           "an id from its range") {
+  start_node(1);
+  REQUIRE(nodes[1]->spawn_group<counter>({}, in_catalog::own_group + 9));
+  check_refused(nodes[1]->spawn_catalog<counter>(), errc::invalid_argument,
+                "beside a catalog");
+}
+
+TEST_CASE_FIXTURE(cluster, "the factory of a catalog knows its group, and "
+                           "cannot wait for the catalog") {
+  start({2, 3});
+  start_node(1);
+  at[1] = *nodes[1]->spawn_catalog<counter>(options, [&](const group_info& x) {
+    auto is_refused = !ask(at[1], in_catalog::list{});
+    return counter{is_refused ? std::stoi(x.name) : 0};
+  });
+  ask(at[1], in_catalog::create{"40", ids({1})}).value();
+  CHECK(count(1, "40", 2) == 42);
+}
+
+} // namespace catalog_test
