@@ -74,7 +74,8 @@ TEST_CASE_FIXTURE(two_members, "encryption adds 22 bytes for each 16 KiB") {
   auto one_entry = entry::make(index_t{1}, term_t{1}, entry_kind::command,
                                command);
   auto frame = wire::encode_append(group_id{1}, batch, {&one_entry, 1});
-  both.opener.send(frame);
+  // On this lane the frame is written at once, and whole.
+  both.opener.send(frame, lane::urgent);
   auto plain = frame->view().size();
   auto sealed = both.opener.stream->written.size();
   CHECK(sealed > plain);
