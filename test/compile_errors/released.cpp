@@ -2,6 +2,9 @@
 // versions and feeds by hand. A name that the library adds to `caf::raft` makes one
 // of these ambiguous.
 
+// Its tests have this macro of CAF's caf/test/dsl.hpp.
+#define expect(types, fields)
+
 #include "caf/raft/all.hpp"
 #include "caf/raft/remote_group.hpp"
 #include "caf/raft/testing/sim_cluster.hpp"

@@ -291,7 +291,7 @@ private:
   }
 
   /// Returns the id for a request whose reply answers the present client.
-  request_id expect(any_delivery deliver) {
+  request_id id_for(any_delivery deliver) {
     open_.emplace(++last_, pending{self_->make_response_promise(), deliver});
     return last_;
   }
@@ -300,7 +300,7 @@ private:
   /// @param deliver Gives the client these `Answers`.
   template <class... Answers, class Request>
   caf::result<Answers...> ask(Request request, any_delivery deliver) {
-    request.id = expect(deliver);
+    request.id = id_for(deliver);
     request.reply_to = actor_cast<handle>(self_);
     post(self_, member_, std::move(request));
     return delegated<Answers...>{};
@@ -337,7 +337,7 @@ private:
 
   template <class Answer, class Request>
   caf::result<Answer> in_session(const Request& x, delivery<outcome> deliver) {
-    sessions().request(expect(deliver), x);
+    sessions().request(id_for(deliver), x);
     return delegated<Answer>{};
   }
 
@@ -384,7 +384,7 @@ private:
                               "decode what it encodes");
     if (!how && !session_options_.covers_all_commands)
       return ask<Answer>(std::move(request), &deliver_answer<Answer>);
-    sessions().command(expect(&deliver_answer<Answer>), how,
+    sessions().command(id_for(&deliver_answer<Answer>), how,
                        std::move(request.payload));
     return delegated<Answer>{};
   }
