@@ -65,8 +65,9 @@ public:
     auto node = processes_.at(id).lock();
     std::weak_ptr alive = node;
     in_catalog::host host{{}, sim.runtime(id).actors(), stored(id)};
-    host.start = [=, this](const group_info& group, group_settings setup)
-      -> result_of<caf::raft::detail::any_group> {
+    host.start
+      = [=, this](const group_info& group,
+                  group_settings setup) -> result_of<in_catalog::started> {
       if (alive.expired())
         return failure{errc::rejected, "crashed"};
       return start_member(id, group.id, std::move(setup));
@@ -159,7 +160,9 @@ public:
     }
     for (auto id : sim.ids())
       CHECK(stored(id) == expected[id]);
-    // The catalog and its groups fall asleep.
+  }
+
+  void check_asleep() {
     sim.run_for(5s);
     sent.clear();
     sim.run_for(3s);
@@ -176,7 +179,7 @@ public:
   std::set<std::tuple<server_id, incarnation_t, group_id>> dropped;
   std::map<group_id, int64_t> sums;
   size_t moves = 0;
-  /// The number of messages between members, by their names.
+  /// The number of messages within the groups of the catalog, by their names.
   std::map<std::string, size_t> sent;
 
 private:
@@ -193,7 +196,8 @@ private:
     result.group.snapshot_entries = snapshot_entries;
     result.use<in_catalog::table>();
     result.events = [this](const run_event& x) {
-      if (auto* y = std::get_if<message_sent>(&x.what))
+      if (auto* y = std::get_if<message_sent>(&x.what);
+          y && y->group != own_group)
         ++sent[core::name_of(y->body)];
     };
     result.application = [this](server_id id, group_id, const group_actor& x) {
@@ -204,8 +208,8 @@ private:
     return result;
   }
 
-  caf::raft::detail::any_group start_member(server_id id, group_id group,
-                                            group_settings setup) {
+  in_catalog::started start_member(server_id id, group_id group,
+                                   group_settings setup) {
     if (dropped.contains({id, sim.disk(id).incarnation(), group}))
       sim.rules().complain(fmt::format("node {} starts a member of group {} "
                                        "that it has dropped",
@@ -215,8 +219,8 @@ private:
     setup.group = group;
     setup.cfg.snapshot_entries = 8;
     setup.machine = std::make_unique<typed_machine<counter>>();
-    auto x = typed_group<counter>(sim.runtime(id).add_group(std::move(setup)));
-    return {x, caf::make_message(x)};
+    group_actor x = sim.runtime(id).add_group(std::move(setup));
+    return {x, caf::make_message(typed_group<counter>(x))};
   }
 
   template <class Handle, class Request, class F>
@@ -300,6 +304,7 @@ TEST_CASE("groups are created, moved and removed under faults") {
     for (auto round = 0; round < 8; ++round)
       run.run_round();
     run.check_settled();
+    run.check_asleep();
     CHECK(!run.dropped.empty());
     moves += run.moves;
   }
@@ -326,6 +331,19 @@ TEST_CASE("a move ends although all nodes crash at any of its steps") {
     CHECK(run.call(server_id{1}, in_catalog::list{}).at(0).nodes
           == nodes({3, 4, 5}));
   }
+}
+
+TEST_CASE("the members of a removed group stop without elections") {
+  catalog_run run{1, 0};
+  run.call(server_id{1}, in_catalog::create{"a"});
+  run.sim.run_for(1s);
+  run.sim.crash(server_id{3}, crash_kind::power);
+  run.sim.run_for(10s);
+  run.sent.clear();
+  run.call(server_id{1}, in_catalog::remove{"a"});
+  run.sim.run_for(100ms);
+  CHECK(run.dropped.size() == 2);
+  CHECK(run.sent["request_vote"] <= 2);
 }
 
 TEST_CASE("a new group commits without waiting for an election timeout") {
@@ -356,6 +374,7 @@ TEST_CASE("a node with an empty directory does not count in its groups until "
   CHECK(run.sim.disk(server_id{3}).find(group)->log.size() <= 1);
   run.start(server_id{1});
   run.check_settled();
+  CHECK(run.call(server_id{2}, get_members{}).voters.size() == 5);
 }
 
 } // namespace catalog_test

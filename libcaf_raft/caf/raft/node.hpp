@@ -132,14 +132,9 @@ namespace detail {
 /// the disk.
 result_of<done> tidy(node_settings& cfg);
 
-/// A `group_of` for code that does not know the state machine.
-struct any_group {
-  receiver_of<leave> part;
-  caf::message whole;
-};
-
+/// Starts a member, and returns a message with its `group_of`.
 using group_starter
-  = std::function<result_of<any_group>(in_catalog::group_info)>;
+  = std::function<result_of<caf::message>(in_catalog::group_info)>;
 
 } // namespace detail
 
@@ -210,11 +205,11 @@ public:
     const in_catalog::options& cfg = {},
     std::function<Machine(const in_catalog::group_info&)> make
     = [](const auto&) { return detail::make_default<Machine>(); }) {
-    auto start = [this, cfg, make](auto x) -> result_of<detail::any_group> {
+    auto start = [this, cfg, make](auto x) -> result_of<caf::message> {
       auto group = spawn_group([&] { return make(x); }, cfg.groups, x.id);
       if (!group)
         return group.error();
-      return detail::any_group{*group, make_message(*group)};
+      return make_message(*group);
     };
     auto result = start_catalog(cfg, start);
     if (!result)

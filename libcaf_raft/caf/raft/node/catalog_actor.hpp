@@ -11,6 +11,12 @@ CAF_RAFT_REGISTER_FROM(raft::detail::actor_messages::end,
 
 namespace caf::raft::in_catalog {
 
+/// A member, and the answer to `open` for it.
+struct started {
+  group_actor member;
+  caf::message handle;
+};
+
 /// The parts of a node that its `keeper` uses.
 struct host {
   options cfg;
@@ -19,8 +25,7 @@ struct host {
   /// The groups that have data in the directory.
   std::set<group_id> stored;
   /// Adds the id, the settings and a state machine, and starts a member.
-  std::function<result_of<detail::any_group>(group_info, group_settings)>
-    start{};
+  std::function<result_of<started>(group_info, group_settings)> start{};
   /// Called when a member has ended, before its data is deleted.
   std::function<void(group_id)> forget{};
 };
@@ -76,7 +81,7 @@ public:
   void on(const open& x) {
     when_current(x.name, [this](auto& to, const auto& known, auto&) {
       auto group = follow(known.id, known);
-      return group ? to.deliver(group->whole) : refuse(to, group.error());
+      return group ? to.deliver(group->handle) : refuse(to, group.error());
     });
   }
 
@@ -143,7 +148,7 @@ private:
     /// Shared with the actors of the member. The last owner sends `remove_group`.
     std::shared_ptr<void> use;
     std::string name;
-    result_of<detail::any_group> running = failure{};
+    result_of<started> running = failure{};
   };
 
   local_group& local(group_id id) {
@@ -158,10 +163,12 @@ private:
   /// Starts this node's member of a group, or stops and drops it.
   /// @param x Its record; an empty one if the group is gone.
   /// @returns The member, or the answer to a client that asks for it.
-  result_of<detail::any_group> follow(group_id id, const record& x) {
+  result_of<started> follow(group_id id, const record& x) {
     if (core::find_member(x.members, host_.actors.me.id) == nullptr) {
+      // A group that is removed has no member left to transfer leadership to.
+      auto limit = x.id ? host_.cfg.groups.election_timeout : timespan{};
       if (auto gone = locals_.extract(id); gone && gone.mapped().running)
-        post(self_, gone.mapped().running->part, leave{});
+        post(self_, gone.mapped().running->member, stop_group{limit, {}});
       return failure{errc::rejected, x.id ? "this node has no member of it"
                                           : "there is no group of this name"};
     }

@@ -423,16 +423,19 @@ result_of<actor> node::start_catalog(const in_catalog::options& cfg,
   // A crash may have come between the removal of a log and that of its snapshot.
   for (auto& [group, x] : storage::list_snapshots(impl_->cfg.data_dir))
     host.stored.insert(group);
-  host.start = [self = impl_, start](auto group, group_settings setup) {
+  host.start = [self = impl_,
+                start](auto group,
+                       group_settings setup) -> result_of<in_catalog::started> {
     std::lock_guard guard{self->mutex};
+    if (self->has_ended)
+      return failure{errc::rejected, "the node is stopped"};
     self->from_catalog = std::move(setup);
-    auto result = self->has_ended
-                    ? failure{errc::rejected, "the node is stopped"}
-                    : start(group);
+    auto result = start(group);
     self->from_catalog = {};
-    if (!result && !self->has_ended)
-      self->say.of_group(group.id).error(result.error().text);
-    return result;
+    if (result)
+      return in_catalog::started{self->groups.at(group.id), *result};
+    self->say.of_group(group.id).error(result.error().text);
+    return result.error();
   };
   host.forget = [self = impl_, on_drop = cfg.on_drop](group_id group) {
     std::lock_guard guard{self->mutex};
