@@ -154,6 +154,16 @@ TEST_CASE_FIXTURE(idle_leader,
   CHECK(successors(true) == ids{2});
 }
 
+TEST_CASE_FIXTURE(
+  idle_leader,
+  "a sleeper is a better successor than a voter that has just gone") {
+  auto later = t0 + 1h;
+  end_sleep(record_of(self, 2), later);
+  auto to = begin_transfer(self, server_id{}, later, cfg);
+  REQUIRE(to);
+  CHECK(*to == server_id{3});
+}
+
 TEST_CASE_FIXTURE(idle_leader,
                   "balance yields to priorities, and a drain follows them") {
   cfg.priority = 2;

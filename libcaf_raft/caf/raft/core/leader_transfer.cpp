@@ -11,17 +11,17 @@ namespace {
 
 /// Returns the voter with the most entries among those that were heard from
 /// lately; of equal ones, that with the highest priority, and then the one that
-/// was heard from last. Voters that drain, or that a joint configuration removes,
-/// do not qualify.
+/// was heard from last. A voter that sleeps is heard all the time. Voters that drain,
+/// or that a joint configuration removes, do not qualify.
 server_id best_successor(const leader& self, time_point now,
                          const settings& cfg) {
   server_id result;
-  std::tuple<index_t, uint8_t, time_point> best;
+  std::tuple<index_t, uint8_t, bool, time_point> best;
   for (auto id : self.state.members().voters) {
     if (!was_heard(self, id, now, cfg) || self.peers.at(id).drains)
       continue;
     auto& x = self.peers.at(id);
-    std::tuple rank{x.progress.match_index(), x.offer.priority,
+    std::tuple rank{x.progress.match_index(), x.offer.priority, x.sleeps,
                     x.progress.last_heard()};
     if (!result || rank > best) {
       result = id;
