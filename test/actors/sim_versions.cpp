@@ -119,12 +119,14 @@ using new_program = typed_machine<sum_v2<sum_v1>>;
 using program_without_v1 = typed_machine<sum_v2<void>>;
 
 struct programs {
-  programs() : sim(settings()) {
+  explicit programs(uint64_t groups = 1) : sim(settings(groups)) {
     // nop
   }
 
-  cluster_settings settings() {
+  cluster_settings settings(uint64_t groups) {
     cluster_settings result;
+    for (uint64_t id = 2; id <= groups; ++id)
+      result.groups.emplace_back(id);
     result.group.snapshot_entries = 0;
     result.group.snapshot_keep_entries = 0;
     result.make_machine_of = [this](server_id, group_id) { return make(); };
@@ -340,6 +342,22 @@ TEST_CASE_FIXTURE(programs, "a member that cannot follow says so, and waits") {
   CHECK(write(first, add{1}) == "9");
   run<new_program>({third});
   CHECK(read(third) == "9");
+}
+
+TEST_CASE("balance gives no leadership to a member that cannot follow") {
+  programs x{4};
+  auto cfg = x.sim.usual_settings();
+  cfg.transfer_hold = 1s;
+  for (auto id : x.all)
+    x.sim.set_settings(id, cfg);
+  x.run<old_program>(x.all);
+  x.run<new_program>(x.all);
+  x.run<old_program>({third});
+  x.sim.run_for(10s);
+  REQUIRE(x.finding_at(third, "cannot_follow"));
+  auto elections = x.lines_with("leads term");
+  x.sim.run_for(10s);
+  CHECK(x.lines_with("leads term") == elections);
 }
 
 TEST_CASE_FIXTURE(programs, "the first command of a new group waits for its "

@@ -71,12 +71,12 @@ uint8_t server_state::offered_priority(index_t commit) {
 }
 
 /// A member that has a priority and cannot offer it yet stays awake, since it offers
-/// that in the answers to heartbeats. So does one whose disk is full, which keeps
-/// leaderships away from it (`core::succession_of`).
+/// that in the answers to heartbeats. So does one whose disk is full, or that cannot
+/// follow the group, which keeps leaderships away from it (`core::succession_of`).
 bool server_state::may_sleep(const heartbeat& msg) const {
   return msg.sleeps && others_.has_pulses(msg.from)
-         && msg.own_priority == env_.cfg.priority
-         && disk_space_.problem.empty();
+         && msg.own_priority == env_.cfg.priority && disk_space_.problem.empty()
+         && version_.problem.empty();
 }
 
 void server_state::start_role(next_tenure next) {
