@@ -103,3 +103,11 @@ TEST_CASE_FIXTURE(typed_directory, "groups with the same types share a file") {
   CHECK(keep(8, "  integer a\n  double b\n"));
   CHECK_FALSE(start("  integer a\n  double b\n").empty());
 }
+
+TEST_CASE_FIXTURE(typed_directory, "a group gets a file of its own if that of "
+                                   "its twin cannot be read") {
+  std::filesystem::create_directory(dir / "7.types");
+  CHECK(storage::keep_types(dir.path(), group_id{8}, "machine m\n", false,
+                            group_id{7}));
+  CHECK(std::filesystem::is_regular_file(dir / "8.types"));
+}

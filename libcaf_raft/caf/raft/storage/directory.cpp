@@ -188,7 +188,9 @@ result_of<done> keep_types(const std::string& directory, group_id group,
     if (wanted == found)
       return done{};
     auto twin = fmt::format("{}/{}.types", directory, like.value);
-    if (found.empty() && read_whole(twin) == wanted
+    // The other group may be dropped at this moment, by another thread.
+    auto theirs = guarded([&] { return read_whole(twin); });
+    if (found.empty() && theirs && *theirs == wanted
         && link(twin.c_str(), path.c_str()) == 0)
       return done{};
     if (wanted.empty()) {
