@@ -7,6 +7,9 @@
 
 #include "../../examples/free_address.hpp"
 
+#include "caf/raft/node/repair.hpp"
+#include "caf/raft/recovery.hpp"
+
 #include <doctest/doctest.h>
 
 #include <array>
@@ -218,6 +221,31 @@ TEST_CASE_FIXTURE(cluster, "a node that has lost its directory gets its groups "
   CHECK(eventually([&] { return count(3, "a", 0) == 5; }));
 }
 
+TEST_CASE_FIXTURE(cluster, "repair and recovery know that a group has members "
+                           "of its own") {
+  start({1, 2, 3});
+  auto a = *ask(at[1], in_catalog::create{"a", ids({3})});
+  CHECK(count(3, "a", 5) == 5);
+  nodes.clear();
+  {
+    auto left = offline::examine({directory(3)}, {server_id{1}, server_id{2}});
+    REQUIRE(left);
+    auto& groups = left->survivors.at(0)->groups;
+    REQUIRE(groups.size() == 2);
+    CHECK(groups[0].members->voters == ids({1, 2, 3}));
+    CHECK(groups[1].group == a.id);
+    CHECK(groups[1].members->voters == ids({3}));
+    check_refused(offline::recover(std::move(*left), {}), errc::rejected,
+                  "with a catalog");
+  }
+  // This directory has the only copy of the group.
+  offline::distrust(directory(3), "a test").value();
+  node_settings me{
+    .id = server_id{3}, .data_dir = directory(3), .repair = true};
+  check_refused(offline::repair_directory(me, {}), errc::storage_failed,
+                "no majority");
+}
+
 TEST_CASE_FIXTURE(cluster, "the catalog refuses what cannot work") {
   max_groups = 2;
   start({1, 2, 3});
@@ -231,6 +259,9 @@ TEST_CASE_FIXTURE(cluster, "the catalog refuses what cannot work") {
                 "already running");
   check_refused(nodes[1]->spawn_catalog<counter>({.members = 0}),
                 errc::invalid_argument, "one member");
+  options.groups.skip_entries = "17@3";
+  check_refused(nodes[1]->spawn_catalog<counter>(options),
+                errc::invalid_argument, "every group");
   check_refused(nodes[1]->spawn_group<counter>({}, in_catalog::own_group + 9),
                 errc::invalid_argument, "beside a catalog");
   // A member that could not start does so when there is room.

@@ -1,5 +1,6 @@
 #include "caf/raft/stopped_member.hpp"
 
+#include "caf/raft/catalog.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/quorum.hpp"
 
@@ -105,6 +106,9 @@ result_of<findings> compare_survivors(const survivor_list& survivors) {
   if (std::ranges::all_of(result.groups, &group_findings::can_live))
     result.refusal = "these directories are a majority. Start their members: "
                      "the cluster goes on and loses nothing";
+  else if (copies.contains(in_catalog::own_group))
+    result.refusal = "a cluster with a catalog cannot be recovered: its nodes "
+                     "would delete the groups that it lists elsewhere";
   return result;
 }
 

@@ -414,6 +414,9 @@ result_of<actor> node::start_catalog(const in_catalog::options& cfg,
                                      const detail::group_starter& start) {
   if (cfg.members == 0)
     return failure{errc::invalid_argument, "a group needs at least one member"};
+  if (!cfg.groups.skip_entries.empty())
+    return failure{errc::invalid_argument,
+                   "skip_entries would skip these entries in every group"};
   if (auto ok = validate(cfg.groups); !ok)
     return ok.error();
   auto own = spawn_group<in_catalog::table>(cfg.catalog, in_catalog::own_group);

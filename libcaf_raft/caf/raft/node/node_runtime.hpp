@@ -43,8 +43,8 @@ struct group_settings {
   /// If set, called on the thread of the state machine before anything else.
   std::function<void()> on_machine_thread{};
   /// The members with which the group begins; null for those of the cluster. It is
-  /// not stored, and must be the same at all members and at every start. A node
-  /// that it does not name waits until it is added.
+  /// stored with the first term, and must be the same at all members. A node that
+  /// it does not name waits until it is added.
   configuration_ptr initial{};
   /// Set if the group is in a catalog: gets the configurations that the member learns
   /// of. Such a group holds its first election at once, since a client waits for it.

@@ -21,6 +21,7 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
                       const member_connections& others, uint64_t draw) {
   CAF_RAFT_ASSERT(!is_running());
   auto& from = *next.from;
+  auto is_new = !from.state->term;
   auto begun = core::start_tenure(std::move(*from.state), next.role, next.term,
                                   ++tenure_, snapshot);
   if (begun.is_log_replaced) {
@@ -29,6 +30,10 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
     from.released = std::max(from.released, snapshot->last.index);
   }
   for (auto& write : begun.writes) {
+    // A group's first write names its own members, for those who read the directory
+    // while no member runs. They would assume the members of the cluster.
+    if (is_new && env_->initial && !begun.state.log.base().index)
+      write.base = log_base{entry_id{}, env_->initial, index_t{}};
     from.writes.sent(write.number, size_in_bytes(write.append), now(self_));
     post(self_, env_->disk, store{std::move(write), now(self_)});
   }

@@ -287,6 +287,8 @@ void lmdb_store::store(transaction& txn, group_log& log, const log_write& x,
                               tables.size() <= settings_.own_tables);
     log.entries = own ? *own : lmdb::section{open_shared(txn), log.id.value};
     tables.insert(log.entries.handle);
+    if (x.base && !x.base->id.index)
+      log.base = *x.base;
   }
   if (x.state)
     log.state.promise = *x.state;

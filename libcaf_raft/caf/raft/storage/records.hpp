@@ -31,7 +31,7 @@
 ///     state.GROUP  term, vote, term and index of the last entry, checksum of
 ///                  the log
 ///     base.GROUP   the entry before the first one, the configuration as of it
-///                  and the index of that; at first 0@0 without a configuration
+///                  and the index of that; at first 0@0, with the group's own members if any
 ///     log.GROUP    LMDB's own: a table with the entries of this group, by index
 ///     logs         LMDB's own: the table with the entries of all groups that have
 ///                  no table, by group and index

@@ -48,6 +48,8 @@ log_change apply_to(sim_disk::group_log& to, const log_write& write) {
     to.base_configuration = write.base->members;
     to.base_configuration_index = write.base->members_index;
   }
+  if (write.base && !write.base->id.index && !to.state.term)
+    to.base_configuration = write.base->members;
   if (write.state)
     to.state = *write.state;
   if (write.truncate_from && write.truncate_from <= to.last_index()) {
