@@ -346,6 +346,14 @@ TEST_CASE("the members of a removed group stop without elections") {
   CHECK(run.sent["request_vote"] <= 2);
 }
 
+TEST_CASE("a simulated catalog leaves its thread free to stop real nodes") {
+  catalog_run{1, 0}.call(server_id{1}, in_catalog::list{});
+  caf::actor_system_config cfg;
+  caf::actor_system sys{cfg};
+  CHECK(
+    caf::raft::detail::may_wait(sys, "stop", caf::raft::detail::all_groups));
+}
+
 TEST_CASE("a new group commits without waiting for an election timeout") {
   catalog_run run{1, 0};
   auto group = run.call(server_id{1}, in_catalog::create{"a"}).id;

@@ -50,8 +50,10 @@ public:
     : self_(self),
       catalog_(std::move(own)),
       host_(std::move(node)) {
-    detail::note_machine_thread(
-      std::make_shared<detail::handle_id>(self->id()));
+    // In the simulation, the thread belongs to the test and outlives this actor.
+    if (self->getf(abstract_actor::is_detached_flag))
+      detail::note_machine_thread(
+        std::make_shared<detail::handle_id>(self->id()));
     catalog_->attach_functor([kept_alive = me_] { /* nop */ });
     for (auto id : host_.stored)
       if (id > own_group)
