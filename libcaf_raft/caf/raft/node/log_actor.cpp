@@ -39,7 +39,7 @@ constexpr size_t small_space_step = 64 << 10;
 
 /// News of the disk cost a message to each group. With many groups, they must
 /// concern so many bytes for each, so that a commit costs only what it writes.
-constexpr size_t bytes_for_a_message = 256;
+constexpr size_t bytes_for_a_message = 1024;
 
 /// The disk counts as full if less than this is reserved and no more can be, in
 /// bytes.
