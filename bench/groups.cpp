@@ -187,7 +187,8 @@ void measure_running(const options& opts, size_t groups, figures& got) {
   hosts all{{1, 2, 3}, groups, dir.path(), three_addresses()};
   all.ask_each(raft::request_kind::command);
   got.add(name_of(groups, "start_s"), start.seconds());
-  std::this_thread::sleep_for(opts.span);
+  // Until the timers of these requests have fired, and leaderships are balanced.
+  std::this_thread::sleep_for(opts.smoke ? opts.span : harness::seconds(6));
   stopwatch idle;
   std::this_thread::sleep_for(opts.span);
   got.add(name_of(groups, "idle_percent"),
