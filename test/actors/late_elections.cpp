@@ -1,6 +1,8 @@
-// Elections wait while the thread of many groups is overloaded.
+// The elections of many groups wait for their turns, and while their thread is
+// overloaded.
 
 #include "actors/role_stage.hpp"
+#include "actors/sim_fixture.hpp"
 
 #include <doctest/doctest.h>
 
@@ -39,6 +41,19 @@ TEST_CASE("a lasting overload only postpones an election") {
   stage it{role_t::follower, 1, {}, true};
   auto start = it.process.sys.now();
   while (!campaigns_after(it, 100ms))
-    REQUIRE(it.process.sys.now() < start + 10s);
+    REQUIRE(it.process.sys.now() < start + 15s);
   CHECK(it.process.sys.now() > start + 5s);
+}
+
+TEST_CASE("groups that start together hold their elections in turn") {
+  auto cfg = testing::seeded(1);
+  cfg.group.election_jitter = 50ms;
+  for (group_id id{2}; id.value <= 400; ++id)
+    cfg.groups.push_back(id);
+  testing::sim_cluster sim{cfg};
+  testing::start_and_elect(sim);
+  auto first = sim.now();
+  testing::elected(sim, cfg.groups.back());
+  CHECK(sim.now() > first + 120ms);
+  CHECK(sim.now() < first + 500ms);
 }

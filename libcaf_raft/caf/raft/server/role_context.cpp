@@ -243,8 +243,9 @@ bool role_context::postpones(const role_wake& msg) const {
   if (msg.timer != role_timer::election || !env_.is_one_of_many
       || now() - msg.due <= tolerance)
     return false;
-  auto longest = static_cast<uint64_t>(cfg().election_timeout.count());
-  auto due = now() + timespan(setup_.draw % longest);
+  auto longest = cfg().election_timeout + msg.postponed;
+  auto due = now()
+             + timespan(setup_.draw % static_cast<uint64_t>(longest.count()));
   set_election_timer(due, msg.postponed + (due - msg.due));
   return true;
 }

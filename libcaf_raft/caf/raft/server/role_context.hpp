@@ -183,6 +183,7 @@ protected:
   void hand_off(role_ended ending);
 
   void set_election_timer(time_point due, timespan postponed = {}) const {
+    due += std::max(env_.turn_at - now(), timespan{});
     wake_at(self_, due, role_wake{role_timer::election, due, postponed});
   }
 

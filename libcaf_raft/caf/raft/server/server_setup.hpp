@@ -46,6 +46,9 @@ struct server_setup {
   uint64_t seed = 0;
   /// The node had many groups already when this one started.
   bool is_one_of_many = false;
+  /// Election timeouts count from this time at the earliest, so that groups that
+  /// start together hold their elections one after the other.
+  time_point turn_at{};
   /// The address that this member announces to the leader; empty if it
   /// announces none.
   std::string address;
