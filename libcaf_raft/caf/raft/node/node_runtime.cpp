@@ -61,11 +61,11 @@ node_runtime::node_runtime(actor_system& sys,
   // Each actor keeps the directory locked until it ends, also the snapshotter.
   auto both
     = std::make_shared<std::pair<std::shared_ptr<void>, decltype(snapshots)>>(
-      store, snapshots);
+      store, std::move(snapshots));
   node.disk = spawn_log_actor(sys_, where, store, node.say, server.fatal);
   server.reader = spawn_at<log_reader_state>(sys_, where, store, server.fatal);
-  server.snapshotter = spawn_snapshotter(sys_, where, {both, snapshots.get()},
-                                         node.say, server.fatal);
+  server.snapshotter = spawn_snapshotter(
+    sys_, where, {both, both->second.get()}, node.say, server.fatal);
   auto& me = store->owner();
   node.id = me.id;
   node.incarnation = me.incarnation;

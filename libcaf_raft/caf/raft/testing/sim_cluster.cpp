@@ -100,6 +100,7 @@ sim_cluster::~sim_cluster() {
 configuration_ptr
 sim_cluster::voters_from(const std::set<server_id>& ids) const {
   std::vector<raft::member> all;
+  all.reserve(ids.size());
   for (auto id : ids)
     all.push_back({id, address(id), members_.at(id).disk.incarnation()});
   return std::make_shared<configuration>(
