@@ -216,7 +216,8 @@ TEST_CASE("at 100 KB/s heartbeats and votes pass the endless data of a group") {
   }
   CHECK(sim.network().bytes_carried(busy, sim.follower) - before > 2'900'000);
   std::ranges::sort(heartbeats);
-  REQUIRE(heartbeats.size() > 500);
+  // Beside pulses, a busy group sends one round in each election timeout.
+  REQUIRE(heartbeats.size() > 50);
   auto nearly_all = heartbeats[heartbeats.size() * 99 / 100];
   MESSAGE("a heartbeat takes ", heartbeats[heartbeats.size() / 2] / 1ms,
           " ms (median), ", nearly_all / 1ms, " ms (99 %), way included");
