@@ -209,15 +209,15 @@ TEST_CASE("at 100 KB/s heartbeats and votes pass the endless data of a group") {
   REQUIRE(lead_other(sim.follower));
   busy = sim.leader;
   auto before = sim.network().bytes_carried(busy, sim.follower);
-  for (int i = 0; i < 6; ++i) {
+  // Beside pulses, a busy group sends one round in each election timeout.
+  for (int i = 0; i < 30; ++i) {
     for (size_t total = 0; total < 1 << 20; total += size)
       sim.put(busy, "k", size);
-    sim.run_for(5s);
+    sim.run_for(9s);
   }
-  CHECK(sim.network().bytes_carried(busy, sim.follower) - before > 2'900'000);
+  CHECK(sim.network().bytes_carried(busy, sim.follower) - before > 26'000'000);
   std::ranges::sort(heartbeats);
-  // Beside pulses, a busy group sends one round in each election timeout.
-  REQUIRE(heartbeats.size() > 50);
+  REQUIRE(heartbeats.size() > 500);
   auto nearly_all = heartbeats[heartbeats.size() * 99 / 100];
   MESSAGE("a heartbeat takes ", heartbeats[heartbeats.size() / 2] / 1ms,
           " ms (median), ", nearly_all / 1ms, " ms (99 %), way included");
