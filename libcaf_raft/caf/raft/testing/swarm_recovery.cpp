@@ -3,7 +3,6 @@
 #include "caf/raft/core/change_plan.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/quorum.hpp"
-#include "caf/raft/data/release.hpp"
 #include "caf/raft/testing/describe.hpp"
 #include "caf/raft/testing/swarm.hpp"
 
@@ -29,24 +28,8 @@ entry_id last_of(const sim_disk::group_log* log) {
   return log->log.empty() ? log->base : log->log.back().id();
 }
 
-/// Returns whether another member sees that this one runs an older release.
-bool runs_older_release(sim_cluster& sim, group_id group, server_id member) {
-  auto found = std::make_shared<bool>(false);
-  auto look = [found, member](const status& x) {
-    for (auto& y : x.symptoms.connections)
-      if (y.id == member && y.connected && y.version != to_string(this_release))
-        *found = true;
-  };
-  for (auto id : sim.ids())
-    if (sim.is_up(id))
-      sim.ask_status(id, group, look, true);
-  sim.run_for(seconds(1));
-  return *found;
-}
-
 /// Checks that a leader keeps its leadership while a value takes longer than an
-/// election timeout to arrive, or to be stored. A leader of the previous release may
-/// lose it, since its heartbeats wait behind the value (docs/wire.md).
+/// election timeout to arrive, or to be stored.
 void demand_steady_leader(sim_cluster& sim, group_id group,
                           const std::function<bool()>& all_have_it) {
   auto rate = sim.network().conditions().bytes_per_second;
@@ -64,9 +47,8 @@ void demand_steady_leader(sim_cluster& sim, group_id group,
              [done](const outcome&) { *done = true; });
   auto in_time = sim.run_until([&] { return *done && all_have_it(); },
                                seconds(60));
-  auto is_steady = sim.leader(group) == leader
-                   && sim.view(leader, group).term == term;
-  if (!in_time || (!is_steady && !runs_older_release(sim, group, leader)))
+  if (!in_time || sim.leader(group) != leader
+      || sim.view(leader, group).term != term)
     throw swarm_failure(fmt::format(
       "in a healthy cluster, a value of {} bytes was not replicated "
       "in time or cost member {} its leadership",
