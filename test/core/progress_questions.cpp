@@ -48,3 +48,23 @@ TEST_CASE(
   CHECK(!y.asks());
   CHECK(y.next_index() == i(8));
 }
+
+TEST_CASE("a probe that is refused after questions about it is not repeated") {
+  for (auto questions : {1, 2, 3}) {
+    CAPTURE(questions);
+    progress x{i(8), t0};
+    x.sent(i(9), 1000, t0);
+    // The probe is still on its way, and heartbeats overtake it.
+    for (auto n = 0; n < questions; ++n) {
+      x.ask();
+      x.sent(i(9), 0, t0);
+    }
+    x.refused(i(7), i(8));
+    CHECK(x.next_index() == i(7));
+    x.sent(i(8), 1000, t0);
+    // The refusal of a question only says that the logs differ at entry 8.
+    x.refused(i(8), i(8));
+    CHECK(x.next_index() == i(7));
+    CHECK(x.inflight_messages() == 1);
+  }
+}

@@ -135,7 +135,8 @@ void progress::refused(index_t rejected, index_t next) {
     return x.first == rejected + 1;
   };
   if (rejected <= match_
-      || std::none_of(inflight_.begin(), inflight_.end(), is_answer))
+      || (rejected + 1 != asked_about_
+          && std::none_of(inflight_.begin(), inflight_.end(), is_answer)))
     return;
   forget_inflight();
   silent_since_.reset();
@@ -167,7 +168,10 @@ void progress::ask() {
   if (inflight_.empty())
     return;
   next_ = std::max(next_, inflight_.back().last);
+  auto oldest = asked_about_ > match_ + 1 ? asked_about_
+                                          : inflight_.front().first;
   forget_inflight();
+  asked_about_ = oldest;
   state_ = state_t::probe;
   asks_ = true;
   stores_nothing_ = true;
@@ -182,6 +186,7 @@ void progress::forget_inflight() {
   inflight_.clear();
   inflight_bytes_ = 0;
   asks_ = false;
+  asked_about_ = {};
 }
 
 void catch_up::progressed(index_t match, index_t last, time_point now,

@@ -182,6 +182,9 @@ private:
   bool stores_nothing_ = false;
   index_t match_;
   index_t next_;
+  /// The first entry of the oldest message that `ask` has forgotten. Its refusal still
+  /// counts: the answer to the question may lead to the same message again.
+  index_t asked_about_;
   std::list<sent_message> inflight_;
   size_t inflight_bytes_ = 0;
   time_point last_heard_;
