@@ -206,7 +206,7 @@ public:
     std::function<Machine(const in_catalog::group_info&)> make
     = [](const auto&) { return detail::make_default<Machine>(); }) {
     auto start = [this, cfg, make](auto x) -> result_of<caf::message> {
-      auto group = spawn_group([&] { return make(x); }, cfg.groups, x.id);
+      auto group = this->spawn_group([&] { return make(x); }, cfg.groups, x.id);
       if (!group)
         return group.error();
       return make_message(*group);
