@@ -55,6 +55,34 @@ void demand_steady_leader(sim_cluster& sim, group_id group,
       size, leader.value));
 }
 
+timespan longest_election_timeout(const sim_cluster& sim) {
+  timespan result{};
+  for (auto id : sim.ids())
+    result = std::max(result, sim.settings_of(id).election_timeout);
+  return result;
+}
+
+/// Checks that the nodes stop transferring leaderships for balance. Afterwards, each
+/// change of a leader is a failure.
+void demand_balance_at_rest(sim_cluster& sim) {
+  auto terms = [&] {
+    std::vector<term_t> result;
+    for (auto group : sim.groups())
+      if (auto leader = sim.leader(group))
+        result.push_back(sim.view(leader, group).term);
+    return result;
+  };
+  // A node gets leaderships after five timeouts, in the next round of transfers.
+  auto quiet = 7 * longest_election_timeout(sim) + seconds(1);
+  for (size_t round = 0; round <= sim.groups().size(); ++round) {
+    auto before = terms();
+    sim.run_for(quiet);
+    if (before.size() == sim.groups().size() && terms() == before)
+      return;
+  }
+  throw swarm_failure("in a healthy cluster, leaders keep changing");
+}
+
 /// The time that the whole state of a member takes over one link.
 timespan time_to_carry_all(const sim_disk& disk,
                            const std::vector<group_id>& groups, size_t rate) {
@@ -147,9 +175,7 @@ timespan swarm_recovery::time_to_recover() const {
 /// new cluster is bootstrapped only when no attempt to connect has failed for a
 /// while, and with several modes of TLS the first ones do.
 void swarm_recovery::demand_leaders(server_id cut_off) {
-  timespan timeout{};
-  for (auto id : sim_.ids())
-    timeout = std::max(timeout, sim_.settings_of(id).election_timeout);
+  auto timeout = longest_election_timeout(sim_);
   auto ids = sim_.ids();
   auto is_new = std::none_of(ids.begin(), ids.end(), [this](server_id id) {
     return bool{sim_.disk(id).cluster()};
@@ -208,6 +234,8 @@ void swarm_recovery::demand_quick_answers(timespan distance) {
   // busy.
   if (network.bytes_per_second > 0 && !damaged_.empty())
     return;
+  if (sim_.groups().size() > 1)
+    demand_balance_at_rest(sim_);
   if (network.bytes_per_second > 0 || sim_.disk_bytes_per_second() > 0)
     for (auto& kvp : sound_)
       demand_steady_leader(sim_, kvp.first,
