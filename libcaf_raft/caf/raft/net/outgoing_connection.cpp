@@ -132,7 +132,7 @@ void outgoing_connection::on_welcome(const welcome& msg) {
 void outgoing_connection::on(const send_frame& msg) {
   if (!takes(msg))
     return;
-  if (msg.by == lane::urgent || release_ < first_release_with_lanes)
+  if (msg.by == lane::urgent || !has_lanes())
     stream_.out(msg.frame);
   else
     lanes_.push(msg.by, msg.frame);
@@ -157,8 +157,7 @@ void outgoing_connection::watch_progress() {
   if (!is_up()
       || (waiting() == 0 && stream_.outstanding() <= max_outstanding_bytes))
     return taken_.reset();
-  auto taken = release_ < first_release_with_lanes ? stream_.taken()
-                                                   : lanes_.window().read();
+  auto taken = has_lanes() ? lanes_.window().read() : stream_.taken();
   if (std::exchange(taken_, taken) == taken)
     return close(fmt::format("peer is not reading: {} KiB queued",
                              (waiting() + stream_.outstanding()) / kibibyte));

@@ -8,6 +8,7 @@
 #include "caf/raft/time.hpp"
 #include "caf/raft/wire/frame.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -87,6 +88,10 @@ public:
 
 private:
   enum class state_t : uint8_t { handshake, up, down };
+
+  bool has_lanes() const {
+    return std::min(me_.release, release_) >= first_release_with_lanes;
+  }
 
   void write_waiting();
   void watch_progress();

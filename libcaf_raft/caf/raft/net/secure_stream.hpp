@@ -90,7 +90,7 @@ public:
   };
 
   /// Decrypts what has arrived and passes it on, in pieces. An empty piece means
-  /// that the handshake of TLS is done.
+  /// that a part of one has arrived, or that the handshake of TLS is done.
   /// @returns Why TLS has ended the connection, once. The carrier is closed then.
   std::optional<end_t> on_bytes(bytes_view arrived, const receiver& to);
 

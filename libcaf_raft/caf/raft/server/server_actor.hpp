@@ -173,6 +173,7 @@ private:
   void fail(const failure& reason) const;
   /// When a request has to be answered whose client waits for that long.
   time_point deadline_of(timespan time_left) const;
+  bool may_be_repeated(const message& msg) const;
   bool is_newest_connection(const received& msg);
   /// Returns whether a committed configuration has removed that member.
   bool was_removed(server_id id) const;
