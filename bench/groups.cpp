@@ -28,6 +28,9 @@ namespace raft = caf::raft;
 /// How many commands are under way, over all groups.
 constexpr size_t under_way = 2048;
 
+/// The time limit of each request.
+constexpr harness::seconds patience{10};
+
 /// `node_settings::group_threads` of the nodes in this process.
 unsigned group_threads = 0;
 
@@ -128,8 +131,7 @@ private:
     auto& member = members_[group * nodes_.size() + group % nodes_.size()];
     raft::post_from_outside(
       member,
-      raft::submit{raft::request_id{group}, kind, raft::bytes(8),
-                   harness::seconds(10),
+      raft::submit{raft::request_id{group}, kind, raft::bytes(8), patience,
                    caf::actor_cast<decltype(raft::submit::reply_to)>(self_)});
   }
 
@@ -188,7 +190,7 @@ void measure_running(const options& opts, size_t groups, figures& got) {
   all.ask_each(raft::request_kind::command);
   got.add(name_of(groups, "start_s"), start.seconds());
   // Until the timers of these requests have fired, and leaderships are balanced.
-  std::this_thread::sleep_for(opts.smoke ? opts.span : harness::seconds(6));
+  std::this_thread::sleep_for(opts.smoke ? opts.span : patience);
   stopwatch idle;
   std::this_thread::sleep_for(opts.span);
   got.add(name_of(groups, "idle_percent"),
