@@ -139,6 +139,18 @@ node_runtime_settings runtime_settings_of(const node_settings& cfg,
   return result;
 }
 
+/// Checks that the data directory belongs to the cluster that the settings expect.
+result_of<done> check_cluster(const node_settings& cfg, cluster_id stored) {
+  if (!cfg.cluster || !stored || cfg.cluster == stored)
+    return done{};
+  return failure{errc::wrong_cluster,
+                 fmt::format("the data directory {} belongs to cluster {}, "
+                             "not to {}. Correct the cluster id, or, if "
+                             "that data is not needed, empty the directory",
+                             cfg.data_dir, to_string(stored),
+                             to_string(cfg.cluster))};
+}
+
 /// Checks that the versions of a state machine fit each other.
 result_of<done> check_versions(const group_settings& x) {
   auto versions = x.machine->runnable_versions();
@@ -223,14 +235,8 @@ struct node::impl {
     auto store = storage::open_log_store(disk);
     if (!store)
       return store.error();
-    auto& identity = (*store)->owner();
-    if (cfg.cluster && identity.cluster && cfg.cluster != identity.cluster)
-      return failure{errc::wrong_cluster,
-                     fmt::format("the data directory {} belongs to cluster {}, "
-                                 "not to {}. Correct the cluster id, or, if "
-                                 "that data is not needed, empty the directory",
-                                 cfg.data_dir, to_string(identity.cluster),
-                                 to_string(cfg.cluster))};
+    if (auto ok = check_cluster(cfg, (*store)->owner().cluster); !ok)
+      return ok;
     auto snapshots = storage::open_snapshot_files(cfg.data_dir, disk.codec,
                                                   cfg.snapshot_map_bytes);
     if (!snapshots)

@@ -296,33 +296,36 @@ sim_process::sim_process(sim_network& net, sim_disk& disk,
   log_job_ = sim_system::job_of(runtime_->actors().disk);
   reader_job_ = sim_system::job_of(runtime_->actors().reader);
   snapshotter_job_ = sim_system::job_of(runtime_->actors().snapshotter);
-  for (auto id : cfg.groups) {
-    group_settings group;
-    group.group = id;
-    group.cfg = cfg.cfg;
-    group.initial = disk.initial(id);
-    if (group.cfg.wall_clock)
-      group.cfg.wall_clock = [this] { return sys_.wall_clock(); };
-    auto make = [&] {
-      return cfg.make_machine_of ? cfg.make_machine_of(member_, id)
-                                 : cfg.make_machine();
-    };
-    group.machine = std::make_unique<watched_machine>(
-      make, onlooker{link_, member_, id}, cfg.seed + id.value,
-      cfg.shows_states);
-    if (auto last = group.machine->applied_index())
-      owner.on_kept(member_, id, last);
-    groups_[id] = runtime_->add_group(std::move(group));
-    clients_[id] = spawn_at<client>(sys_.system(), placement::scheduled, link_,
-                                    member_, id);
-    post_from_outside(groups_[id], subscribe{clients_[id]});
-    if (cfg.application) {
-      simulated_time shown{sys_.now(), sys_.wall_clock()};
-      applications_.push_back(cfg.application(member_, id, groups_[id]));
-    }
-  }
+  for (auto id : cfg.groups)
+    start_group(id, disk, cfg);
   auto ok = transport_->listen(parts.node.address, runtime_->actors().node);
   CAF_RAFT_ASSERT(ok);
+}
+
+void sim_process::start_group(group_id id, sim_disk& disk,
+                              const process_settings& cfg) {
+  group_settings group;
+  group.group = id;
+  group.cfg = cfg.cfg;
+  group.initial = disk.initial(id);
+  if (group.cfg.wall_clock)
+    group.cfg.wall_clock = [this] { return sys_.wall_clock(); };
+  auto make = [&] {
+    return cfg.make_machine_of ? cfg.make_machine_of(member_, id)
+                               : cfg.make_machine();
+  };
+  group.machine = std::make_unique<watched_machine>(
+    make, onlooker{link_, member_, id}, cfg.seed + id.value, cfg.shows_states);
+  if (auto last = group.machine->applied_index())
+    (*link_)->on_kept(member_, id, last);
+  groups_[id] = runtime_->add_group(std::move(group));
+  clients_[id] = spawn_at<client>(sys_.system(), placement::scheduled, link_,
+                                  member_, id);
+  post_from_outside(groups_[id], subscribe{clients_[id]});
+  if (cfg.application) {
+    simulated_time shown{sys_.now(), sys_.wall_clock()};
+    applications_.push_back(cfg.application(member_, id, groups_[id]));
+  }
 }
 
 sim_process::~sim_process() {

@@ -180,6 +180,8 @@ private:
   /// has ended. Shared with actors that may outlive it.
   using link = std::shared_ptr<process_listener*>;
 
+  void start_group(group_id id, sim_disk& disk, const process_settings& cfg);
+
   link link_;
   sim_network& net_;
   server_id member_;
