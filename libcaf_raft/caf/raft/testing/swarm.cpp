@@ -4,6 +4,7 @@
 #include "caf/raft/testing/sent_once.hpp"
 #include "caf/raft/testing/swarm_applications.hpp"
 #include "caf/raft/testing/swarm_clients.hpp"
+#include "caf/raft/testing/swarm_drains.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
 #include "caf/raft/testing/swarm_incidents.hpp"
 #include "caf/raft/testing/swarm_machines.hpp"
@@ -133,6 +134,20 @@ void run_faults(sim_cluster& sim, const swarm_plan& plan, timespan duration,
   sim.run_for(seconds(2));
 }
 
+/// Checks that leaderships go where drains and priorities send them.
+void demand_chosen_leaders(sim_cluster& sim, const swarm_plan& plan,
+                           const swarm_faults& faults,
+                           std::deque<swarm_clients>& clients,
+                           swarm_drains& drains, swarm_priorities& priorities) {
+  if (!plan.services.drains && !plan.services.priorities)
+    return;
+  swarm_recovery{sim, faults.damaged()}.run(clients);
+  if (plan.services.drains && faults.damaged().empty())
+    drains.demand_all();
+  if (plan.services.priorities)
+    priorities.demand_all(sim, faults.damaged());
+}
+
 /// Tries what the plan ends with, in a cluster that has recovered.
 void run_ending(sim_cluster& sim, const swarm_plan& plan, swarm_faults& faults,
                 swarm_machines& machines) {
@@ -166,7 +181,11 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
   swarm_timers timers{sim, plan.seed};
   if (plan.services.timers)
     timers.start();
+  swarm_drains drains{sim, plan.seed};
+  if (plan.services.drains)
+    drains.start();
   run_faults(sim, plan, duration, faults, versions, timers);
+  drains.stop();
   timers.stop();
   for (auto& x : clients)
     x.stop();
@@ -174,10 +193,7 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
   sessions.stop();
   auto can_recover = faults.can_recover();
   if (can_recover) {
-    if (plan.services.priorities) {
-      swarm_recovery{sim, faults.damaged()}.run(clients);
-      priorities.demand_all(sim, faults.damaged());
-    }
+    demand_chosen_leaders(sim, plan, faults, clients, drains, priorities);
     swarm_recovery recovery{sim, faults.damaged()};
     recovery.run(clients);
     if (faults.damaged().empty())

@@ -193,6 +193,8 @@ struct service_plan {
   bool versions = false;
   /// Members have different priorities to lead.
   bool priorities = false;
+  /// Nodes begin and end drains.
+  bool drains = false;
 };
 
 struct swarm_plan {

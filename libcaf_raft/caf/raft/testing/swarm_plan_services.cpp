@@ -9,7 +9,8 @@ swarm_plan with_services(swarm_plan plan) {
                    .feeds = true,
                    .reads = true,
                    .versions = true,
-                   .priorities = true};
+                   .priorities = true,
+                   .drains = true};
   // With dates that are far apart, the replicated time stands still under most
   // leaders: no session ends by it, and no timer has to wait.
   if (plan.seed % 3 != 0)
