@@ -76,6 +76,8 @@ cluster_settings settings_of(const swarm_plan& plan,
     };
   if (plan.applications.updated_library)
     result.make_first_machine = result.make_machine;
+  // So that balance moves groups within a run. No priority holds longer.
+  result.group.transfer_hold = 7 * result.group.election_timeout;
   result.events = options.events;
   result.log = options.log;
   return result;

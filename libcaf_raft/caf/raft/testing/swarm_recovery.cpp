@@ -72,8 +72,12 @@ void demand_balance_at_rest(sim_cluster& sim) {
         result.push_back(sim.view(leader, group).term);
     return result;
   };
-  // A node gets leaderships after five timeouts, in the next round of transfers.
-  auto quiet = 7 * longest_election_timeout(sim) + seconds(1);
+  // A node gets leaderships after five timeouts, or when the last transfer no
+  // longer holds: in the next round of transfers.
+  timespan hold{};
+  for (auto id : sim.ids())
+    hold = std::max(hold, sim.settings_of(id).transfer_hold);
+  auto quiet = 7 * longest_election_timeout(sim) + hold + seconds(1);
   for (size_t round = 0; round <= sim.groups().size(); ++round) {
     auto before = terms();
     sim.run_for(quiet);
