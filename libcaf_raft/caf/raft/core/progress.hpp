@@ -110,7 +110,8 @@ public:
   bool acknowledged(index_t index, time_point now);
 
   /// The member refused a message that began after `rejected`. Ignored if no
-  /// such message is in flight, or if the logs are known to match there.
+  /// such message is in flight or was asked about, or if the logs are known to
+  /// match there.
   /// @param next The next index to try, from the follower's hint and our own
   ///             log. The new `next_index` is lower than before, but never at
   ///             or below `match_index`.
