@@ -27,8 +27,7 @@ public:
   static constexpr timespan short_wait = std::chrono::milliseconds(25);
 
   static constexpr size_t smallest = 4 << 10;
-  /// The link may be slow, and heartbeats wait for these bytes.
-  static constexpr size_t initial = smallest;
+  static constexpr size_t initial = 8 << 10;
   static constexpr size_t largest = 32 << 20;
 
   size_t size() const {

@@ -1,5 +1,4 @@
 #include "caf/raft/testing/swarm_plan.hpp"
-#include "caf/raft/cluster/send_window.hpp"
 #include "caf/raft/net/transport.hpp"
 
 #include "caf/raft/testing/swarm_plan_special.hpp"
@@ -196,10 +195,8 @@ void draw_bandwidth(random_source& rng, swarm_plan& to) {
   load.max_padding = 4096 << rng() % 7;
   auto takes = group.election_timeout * static_cast<int64_t>(5 + rng() % 150)
                / 100;
-  // Heartbeats must get through easily, also behind the smallest window.
-  auto least = std::max(bytes_per_second(2000, group.heartbeat_interval),
-                        bytes_per_second(send_window::smallest,
-                                         group.election_timeout / 3));
+  // Heartbeats must get through easily.
+  auto least = bytes_per_second(2000, group.heartbeat_interval);
   to.cluster.network.bytes_per_second
     = std::max(least, bytes_per_second(load.max_padding, takes));
   load.usual_pause = std::max(load.usual_pause,
