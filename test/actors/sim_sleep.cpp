@@ -48,6 +48,28 @@ TEST_CASE("busy groups need one round of heartbeats in an election timeout") {
     CHECK(sim.view(id).commit_index == sim.view(sim.leader()).commit_index);
 }
 
+TEST_CASE("many groups send fewer heartbeats while their answers are late") {
+  idle_cluster sim{with_groups(200)};
+  // Groups whose leader has a connection to a member of 0.1.0 stay awake.
+  server_id old{3};
+  sim.crash(old, crash_kind::process);
+  REQUIRE(sim.run_until([&] { return sim.all_led_without(old); }, 10s));
+  sim.set_release(old, sim_release::previous);
+  sim.start(old);
+  sim.run_for(5s);
+  auto terms = sim.terms_at(server_id{1});
+  auto heartbeats_in_2s = [&] {
+    auto before = sim.heartbeats;
+    sim.run_for(2s);
+    return sim.heartbeats - before;
+  };
+  auto usual = heartbeats_in_2s();
+  REQUIRE(usual >= 200 * 19);
+  sim.pause(old);
+  CHECK(heartbeats_in_2s() < usual * 2 / 3);
+  CHECK(sim.terms_at(server_id{1}) == terms);
+}
+
 TEST_CASE("a suspended follower wakes no group") {
   auto cfg = with_groups(5);
   cfg.change_settings = [](server_id id, sim_release, settings& xs) {

@@ -58,6 +58,32 @@ follower follower_of_1(uint64_t id, uint64_t group, uint64_t draw) {
 } // namespace
 
 TEST_CASE_FIXTURE(idle_leader,
+                  "late answers delay heartbeats by half a timeout at most") {
+  auto skips = [this](timespan since) {
+    return skips_heartbeats(self, connected, since, cfg);
+  };
+  CHECK(!skips(100ms));
+  ask_all(self, t0);
+  answers(2, self.round, false);
+  CHECK(skips(100ms));
+  CHECK(skips(400ms));
+  CHECK(!skips(401ms));
+  SUBCASE("the answer arrives") {
+    answers(3, self.round, false);
+  }
+  SUBCASE("the member is not connected") {
+    connected.erase(server_id{3});
+  }
+  SUBCASE("its node is silent") {
+    record_of(self, 3).is_silent = true;
+  }
+  SUBCASE("heartbeats are rare anyway") {
+    cfg.heartbeat_interval = 500ms;
+  }
+  CHECK(!skips(100ms));
+}
+
+TEST_CASE_FIXTURE(idle_leader,
                   "pulses do not suffice while a leader waits for answers") {
   CHECK(is_quiet());
   SUBCASE("its node sends none") {

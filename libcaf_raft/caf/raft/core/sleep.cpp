@@ -32,6 +32,17 @@ bool is_idle(const leader& self) {
          && !self.reads.is_underway();
 }
 
+bool skips_heartbeats(const leader& self, const std::set<server_id>& connected,
+                      timespan since, const settings& cfg) {
+  auto is_late = [&](auto& x) {
+    return connected.contains(x.first) && !x.second.is_silent
+           && x.second.answered < self.round;
+  };
+  return self.round
+         && since + cfg.heartbeat_interval <= cfg.election_timeout / 2
+         && std::ranges::any_of(self.peers, is_late);
+}
+
 void end_sleep(peer_record& peer, time_point heard) {
   if (std::exchange(peer.sleeps, false))
     peer.progress.heard(heard);

@@ -27,6 +27,14 @@ bool pulses_suffice(const leader& self, const std::set<server_id>& connected,
 /// that sleep have it, and no read is open.
 bool is_idle(const leader& self);
 
+/// Returns whether a leader of one of many groups leaves out the heartbeats that are
+/// due: a member has yet to answer the last ones, and the next ones are early enough.
+/// Otherwise thousands of groups that are awake would keep a node so overloaded that
+/// none could fall asleep.
+/// @param since The time since the last heartbeats to all members.
+bool skips_heartbeats(const leader& self, const std::set<server_id>& connected,
+                      timespan since, const settings& cfg);
+
 /// Notes that pulses no longer speak for a follower.
 /// @param heard When they last did.
 void end_sleep(peer_record& peer, time_point heard);

@@ -411,8 +411,11 @@ void leader_state::on_heartbeat_due() {
                   && core::pulses_suffice(leader_, setup_.connected, cfg());
   falls_asleep_ = is_quiet && core::is_idle(leader_);
   // A busy group needs few rounds, to measure distances and find stalled followers.
-  if (!is_quiet
-      || (!falls_asleep_ && time - asked_all_at_ >= cfg().election_timeout))
+  auto since = time - asked_all_at_;
+  auto skips = env_.is_one_of_many
+               && core::skips_heartbeats(leader_, setup_.connected, since,
+                                         cfg());
+  if (is_quiet ? !falls_asleep_ && since >= cfg().election_timeout : !skips)
     heartbeat_round();
   changed_ = {.commit = true, .reads = true, .log = true};
   may_compact_ = true;
