@@ -1,6 +1,7 @@
 // The elections of many groups wait for their turns, and while their thread is
 // overloaded.
 
+#include "actors/idle_cluster.hpp"
 #include "actors/role_stage.hpp"
 #include "actors/sim_fixture.hpp"
 
@@ -56,4 +57,49 @@ TEST_CASE("groups that start together hold their elections in turn") {
   testing::elected(sim, cfg.groups.back());
   CHECK(sim.now() > first + 120ms);
   CHECK(sim.now() < first + 500ms);
+}
+
+TEST_CASE("a node holds few elections at once if the others answer slowly") {
+  testing::idle_cluster sim{testing::with_groups(600)};
+  // Members 1 and 2 have to elect, and each vote takes a while.
+  server_id lost{3};
+  sim.drain(server_id{1}, true);
+  sim.drain(server_id{2}, true);
+  sim.run_for(3s);
+  REQUIRE(sim.led_by(3) == 600);
+  sim.drain(server_id{1}, false);
+  sim.drain(server_id{2}, false);
+  sim.run_for(1s);
+  sim.set_sync_time(300ms, 300ms);
+  sim.crash(lost, testing::crash_kind::process);
+  auto is_candidate = [&](group_id x) {
+    return sim.view(server_id{1}, x).role == role_name::candidate;
+  };
+  std::ptrdiff_t most = 0;
+  for (auto end = sim.now() + 60s; !sim.all_led_without(lost);
+       sim.run_for(50ms)) {
+    REQUIRE(sim.now() < end);
+    most = std::max(most, std::ranges::count_if(sim.groups(), is_candidate));
+  }
+  // The first 64 groups never wait.
+  CHECK(most <= 128 + 64);
+}
+
+TEST_CASE("groups without a quorum do not hold up the elections of others") {
+  auto cfg = testing::with_groups(700, 5);
+  constexpr group_id last_doomed{600};
+  for (auto id : cfg.groups)
+    cfg.nodes_of[id]
+      = {{server_id{1}, server_id{4}, server_id{id <= last_doomed ? 5u : 2u}}};
+  testing::idle_cluster sim{cfg};
+  // Member 2 campaigns late, so member 1 has to.
+  sim.drain(server_id{2}, true);
+  sim.run_for(1s);
+  sim.pause(server_id{4});
+  sim.pause(server_id{5});
+  sim.run_for(2200ms);
+  auto is_led = [&](group_id x) {
+    return x > last_doomed && sim.leader(x) && sim.leader(x) < server_id{4};
+  };
+  CHECK(std::ranges::count_if(sim.groups(), is_led) == 100);
 }

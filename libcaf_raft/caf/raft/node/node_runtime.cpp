@@ -118,6 +118,7 @@ server_actor node_runtime::add_group(group_settings cfg) {
   if (setup->is_one_of_many) {
     time_point time{sys_.clock().now().time_since_epoch()};
     setup->turn_at = last_turn_ = std::max(last_turn_ + election_pace, time);
+    setup->elections = elections_;
   }
   setup->say = cfg_.node.say.of_group(cfg.group);
   auto result = spawn_at<server_state>(sys_, where, std::move(setup));

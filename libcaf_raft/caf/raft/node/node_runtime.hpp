@@ -86,6 +86,8 @@ private:
   node_runtime_settings cfg_;
   std::mt19937_64 rng_{cfg_.node.seed};
   size_t groups_started_ = 0;
+  /// See `server_setup::elections`.
+  std::shared_ptr<void> elections_ = std::make_shared<char>();
   time_point last_turn_{};
   /// The threads that have started, the one that was used last at the end.
   std::vector<detail::site> group_threads_;

@@ -242,6 +242,7 @@ void leader_state::commit() {
   if (setup_.lease)
     setup_.lease->commit = leader_.state.commit_index;
   if (has_advanced && is_first) {
+    setup_.election = nullptr;
     publish_lease();
     changed_.reads = true;
     if (stops_)
@@ -394,6 +395,8 @@ void leader_state::on_heartbeat_due() {
                        "member steps down");
     return resign();
   }
+  if (time - leader_.since >= cfg().election_timeout)
+    setup_.election = nullptr;
   give_up_transfer_if_late();
   if (core::must_step_down(leader_) && !leader_.transfer_in_progress)
     return resign();

@@ -70,6 +70,11 @@ public:
     return connection <=> std::exchange(newest, std::max(newest, connection));
   }
 
+  /// Returns whether pulses pass between this node and another one.
+  bool pulses_pass(server_id id) const {
+    return pulses_on_.contains(id) && pulses_on_.at(id) != 0;
+  }
+
   /// Returns whether pulses speak for another member: they arrive on the same
   /// connection as its messages, so none of these is lost unnoticed.
   bool has_pulses(const member_identity& x) const;

@@ -240,8 +240,12 @@ void role_context::hand_off(role_ended ending) {
 /// tolerance grows, so that a lasting overload does not prevent elections.
 bool role_context::postpones(const role_wake& msg) const {
   auto tolerance = std::chrono::milliseconds(15) + msg.postponed / 64;
+  // Another node may be the slow one. More elections at once would not end in time.
+  constexpr auto most_elections = 128;
+  auto has_room = setup_.election
+                  || env_.elections.use_count() <= most_elections;
   if (msg.timer != role_timer::election || !env_.is_one_of_many
-      || now() - msg.due <= tolerance)
+      || (now() - msg.due <= tolerance && has_room))
     return false;
   auto longest = cfg().election_timeout + msg.postponed;
   auto due = now()

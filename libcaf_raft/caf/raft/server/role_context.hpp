@@ -42,6 +42,9 @@ struct role_setup {
   core::role_kind kind = core::role_kind::follower;
   /// A random number for the election timeout.
   uint64_t draw = 0;
+  /// Set while this tenure counts as one of `server_setup::elections`. A leader does
+  /// until it commits, for an election timeout at most.
+  std::shared_ptr<void> election;
   /// The state of the previous role. Only the new role uses it from now on.
   std::shared_ptr<role_handoff> handoff;
   /// The write that makes the term, and a candidate's vote for itself, durable;
@@ -187,7 +190,8 @@ protected:
     wake_at(self_, due, role_wake{role_timer::election, due, postponed});
   }
 
-  /// Sets an election timer again if it is late, and the group is one of many.
+  /// Sets an election timer again if the group is one of many, and the timer is late
+  /// or the node holds enough elections.
   /// @returns Whether it did.
   bool postpones(const role_wake& msg) const;
 

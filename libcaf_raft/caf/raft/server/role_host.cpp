@@ -2,8 +2,10 @@
 
 #include "caf/raft/assert.hpp"
 #include "caf/raft/core/messages.hpp"
+#include "caf/raft/core/quorum.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace caf::raft {
 
@@ -38,7 +40,7 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
     post(self_, env_->disk, store{std::move(write), now(self_)});
   }
   *from.state = std::move(begun.state);
-  kind_ = begun.role;
+  auto is_repeated = std::exchange(kind_, begun.role) == begun.role;
   term_ = next.term;
   leader_.forget();
   is_ending_ = false;
@@ -52,6 +54,13 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
   setup.say = env_->say;
   setup.kind = kind_;
   setup.draw = draw;
+  // Groups that cannot elect a leader must not hold up the elections of others.
+  auto answers = [&](server_id id) {
+    return id == env_->me.id || others.pulses_pass(id);
+  };
+  if (kind_ != core::role_kind::follower && !is_repeated
+      && core::is_quorum(from.state->members(), answers))
+    setup.election = env_->elections.lock();
   setup.handoff = std::move(next.from);
   setup.term_write = begun.term_write;
   setup.transfer = next.transfer;

@@ -49,6 +49,9 @@ struct server_setup {
   /// Election timeouts count from this time at the earliest, so that groups that
   /// start together hold their elections one after the other.
   time_point turn_at{};
+  /// Null for the first groups. The others count their elections on this node by
+  /// its owners (`role_setup::election`).
+  std::weak_ptr<void> elections;
   /// The address that this member announces to the leader; empty if it
   /// announces none.
   std::string address;
