@@ -127,6 +127,8 @@ void draw_sleeping_groups(random_source& rng, swarm_plan& to) {
   to.workload.usual_pause = 2 * to.cluster.group.election_timeout;
   to.workload.rush_gap = {};
   to.workload.rush_operations = 0;
+  // `while_leading` cannot stop the work of a suspended process.
+  to.applications.leader_works = false;
   using kind = fault_kind;
   add(to.faults, {kind::crash, kind::pause, kind::transfer, kind::one_way_cut,
                   kind::break_connection, kind::stop_group});
