@@ -83,6 +83,8 @@ private:
     result.members = node_count;
     result.write_through = seed % 2 == 0;
     result.group.snapshot_entries = 8;
+    // Otherwise balance could go on a minute later, when all groups have to sleep.
+    result.group.transfer_hold = 2s;
     result.groups.clear();
     for (group_id id{1}; id.value <= group_count; ++id) {
       auto nodes = four_nodes_of(id);
