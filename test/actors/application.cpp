@@ -657,6 +657,8 @@ TEST_CASE("a client can end while a member does not answer its handshake") {
     ::net::await(port, POLLIN);
     accepted.emplace_back(accept(port.fd(), nullptr, nullptr));
   }
+  // Until the handshake has begun, the end is a race (docs/known_bugs.md).
+  ::net::await(accepted.back(), POLLIN);
 }
 
 TEST_CASE("a client with another state machine is refused") {
