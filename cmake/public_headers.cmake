@@ -7,6 +7,8 @@ function(caf_raft_public_headers root result)
                swarm_faults swarm_plan swarm_shrink timeline_page)
     list(APPEND pending caf/raft/testing/${name}.hpp)
   endforeach()
+  # Those of the last release stay, also if no other one includes them.
+  list(APPEND pending caf/raft/compat/io_turn.hpp)
   set(headers "")
   while(pending)
     list(POP_FRONT pending header)

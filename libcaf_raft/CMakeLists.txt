@@ -2,12 +2,26 @@
 # the lower ones, and its tests link no others: a call upwards does not link.
 # (scripts/check-layers checks the includes.)
 
+# Precompiled for the library and for kvnode: without CAF, and with it.
+set(headers <fmt/format.h> <algorithm> <charconv> <chrono> <deque> <filesystem>
+    <functional> <map> <memory> <mutex> <optional> <set> <span> <string> <variant> <vector>)
+caf_raft_add_precompiled(caf_raft_std_headers HEADERS ${headers} LINK fmt::fmt)
+caf_raft_add_precompiled(
+  caf_raft_actor_headers LINK fmt::fmt CAF::io
+  HEADERS ${CMAKE_CURRENT_SOURCE_DIR}/caf/raft/client.hpp ${headers} <future> <random>)
+set_target_properties(caf_raft_std_headers caf_raft_actor_headers
+                      PROPERTIES POSITION_INDEPENDENT_CODE ON)
+
 function(caf_raft_add_layer name)
-  cmake_parse_arguments(PARSE_ARGV 1 layer "" "" "SOURCES;LINK")
+  cmake_parse_arguments(PARSE_ARGV 1 layer "" HEADERS "SOURCES;LINK")
+  if(NOT layer_HEADERS)
+    set(layer_HEADERS caf_raft_std_headers)
+  endif()
   add_library(caf_raft_${name} OBJECT ${layer_SOURCES})
   set_target_properties(caf_raft_${name} PROPERTIES
                         POSITION_INDEPENDENT_CODE ON)
   target_link_libraries(caf_raft_${name} PUBLIC ${layer_LINK})
+  caf_raft_target_precompiled_by(caf_raft_${name} ${layer_HEADERS})
   caf_raft_target_joined(caf_raft_${name})
 endfunction()
 
@@ -18,7 +32,7 @@ caf_raft_collect_sources(cluster caf/raft/cluster/*.cpp)
 caf_raft_collect_sources(storage caf/raft/storage/*.cpp)
 caf_raft_collect_sources(wire caf/raft/wire/*.cpp)
 caf_raft_collect_sources(actors caf/raft/server/*.cpp caf/raft/node/*.cpp
-                         caf/raft/net/*.cpp caf/raft/remote/*.cpp)
+                         caf/raft/net/*.cpp caf/raft/remote/*.cpp caf/raft/compat/*.cpp)
 caf_raft_collect_sources(testing caf/raft/testing/*.cpp)
 
 caf_raft_add_layer(data SOURCES ${data}
@@ -31,9 +45,8 @@ caf_raft_add_layer(storage SOURCES ${storage}
 caf_raft_add_layer(wire SOURCES ${wire} LINK caf_raft_data CapnProto::capnp)
 caf_raft_target_schema(caf_raft_wire raft code members node configuration)
 caf_raft_add_layer(
-  actors SOURCES ${actors}
+  actors SOURCES ${actors} HEADERS caf_raft_actor_headers
   LINK caf_raft_cluster caf_raft_storage caf_raft_wire CAF::core CAF::io OpenSSL::SSL)
-caf_raft_target_precompiled(caf_raft_actors ${CAF_HEADERS})
 
 # caf_raft_add_library(NAME [SHARED EXCLUDE_FROM_ALL]): the library from the
 # objects of all layers.
@@ -57,6 +70,11 @@ endfunction()
 
 caf_raft_add_library(caf_raft)
 
+# The lowest layer alone, without CAF: enough for a state machine, such as kvnode's store.
+add_library(caf_raft_base STATIC EXCLUDE_FROM_ALL $<TARGET_OBJECTS:caf_raft_data>)
+target_include_directories(caf_raft_base PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
+target_link_libraries(caf_raft_base PUBLIC fmt::fmt PkgConfig::CAF_RAFT_ISAL)
+
 # The simulation: the same actors on virtual time, a seeded network and disk.
 add_library(caf_raft_test ${testing})
 add_library(caf_raft::caf_raft_test ALIAS caf_raft_test)
@@ -64,7 +82,7 @@ target_link_libraries(caf_raft_test PUBLIC caf_raft)
 caf_raft_target_embedded(
   caf_raft_test caf/raft/testing/timeline_page.css
   caf/raft/testing/timeline_page.html caf/raft/testing/timeline_page.js)
-caf_raft_target_precompiled_by(caf_raft_test caf_raft_actors)
+caf_raft_target_precompiled_by(caf_raft_test caf_raft_actor_headers)
 caf_raft_target_joined(caf_raft_test)
 
 set(libraries caf_raft caf_raft_test)

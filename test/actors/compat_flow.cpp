@@ -78,7 +78,7 @@ TEST_CASE("a flow fetches commands only as its observer takes them") {
   REQUIRE(it.heard.size() == 2000);
   for (size_t i = 0; i < it.heard.size(); ++i)
     REQUIRE(it.heard[i] == i + 1);
-  CHECK(it.sys.system().registry().running() == 1);
+  CHECK(caf::raft::testing::running_actors(it.sys.system()) == 1);
 }
 
 TEST_CASE("a flow has the state and the rest, and fails when the feed ends") {

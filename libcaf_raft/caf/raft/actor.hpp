@@ -6,6 +6,8 @@
 #include "caf/raft/assert.hpp"
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/compat/actor_api.hpp"
+#include "caf/raft/compat/handlers.hpp"
+#include "caf/raft/compat/local_message.hpp"
 #include "caf/raft/time.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -22,6 +24,7 @@
 #include <caf/type_id.hpp>
 #include <caf/typed_response_promise.hpp>
 
+#include <array>
 #include <exception>
 #include <functional>
 #include <memory>
@@ -148,66 +151,87 @@ struct site {
 
 /// Passes a message to the state of an actor.
 template <class State, class T>
-struct handler {
-  using message = T;
-
-  // CAF copies a shared message for a handler that may change it.
+struct handler_of {
   static constexpr bool only_reads = requires(State & state, const T& msg) {
     state.on(msg);
   };
 
-  auto operator()(std::conditional_t<only_reads, const T, T>& msg) const {
+  using argument = std::conditional_t<only_reads, const T, T>;
+
+  auto operator()(argument& msg) const {
     if constexpr (requires { state->take(msg); })
       return state->take(msg);
     else
       return state->on(msg);
   }
 
+  static void call(void* state, void* msg) {
+    handler_of{static_cast<State*>(state)}(*static_cast<argument*>(msg));
+  }
+
   State* state;
 };
 
-/// Has a handler for each message of the interface of `State`.
+template <class State, class... Ts>
+behavior behavior_for_messages(State& state) {
+  if constexpr ((std::is_void_v<decltype(
+                   handler_of<State, Ts>{}(std::declval<Ts&>()))> && ...)) {
+    static constexpr std::array<handler, sizeof...(Ts)> table{
+      handler{tag_of<Ts>, handler_of<State, Ts>::only_reads,
+              &handler_of<State, Ts>::call}...};
+    return behavior_with(&state, table);
+  } else {
+    return {handler_of<State, Ts>{&state}...};
+  }
+}
+
+/// Has a handler for each message of an interface.
 template <class State, template <class...> class List, class... Signatures>
 behavior behavior_of(State& state, List<Signatures...>) {
   if constexpr (requires { state.make_behavior(); })
     return std::move(state.make_behavior().unbox());
   else
-    return behavior_with<
-      handler<State, typename message_of<Signatures>::type>...>(&state);
+    return behavior_for_messages<State,
+                                 typename message_of<Signatures>::type...>(
+      state);
 }
 
-} // namespace detail
+/// Owns the state of an actor.
+using any_state = std::unique_ptr<void, void (*)(void*)>;
 
-/// Hosts a state class as an actor. The state is created on the actor's own
-/// thread and destroyed when the actor quits, which breaks cycles of handles.
-/// @tparam State Has `handle`, `name`, a constructor (scheduled_actor*, ...)
-///               and `on(message)` for each message of the handle. If it has
-///               `take(message)`, all messages enter there instead. If it has
-///               `make_behavior()`, that returns the handlers.
-template <class State, class Base>
-class hosted : public Base {
+/// Creates a state in its second argument, and returns its handlers.
+using state_factory = std::function<behavior(scheduled_actor*, any_state&)>;
+
+template <class State, class... Ts>
+state_factory factory_of(Ts... xs) {
+  return [... xs = std::move(xs)](scheduled_actor* self, any_state& owner) {
+    auto* state = new State(self, xs...);
+    owner = {state, [](void* x) { delete static_cast<State*>(x); }};
+    return detail::behavior_of(*state, typename State::handle::signatures{});
+  };
+}
+
+/// An actor with a state of any class.
+template <class Base>
+class state_host : public Base {
 public:
-  template <class... Ts>
-  explicit hosted(actor_config& cfg, Ts... xs)
+  state_host(actor_config& cfg, const char* name, state_factory make)
     : Base(cfg),
-      make_([xs...](scheduled_actor* self) {
-        return std::make_unique<State>(self, xs...);
-      }) {
+      name_(name),
+      make_(std::move(make)) {
     // An actor that throws has broken an invariant that others rely on.
-    this->set_exception_handler([](std::exception_ptr& ptr) -> caf::error {
+    this->set_exception_handler([name](std::exception_ptr& ptr) -> caf::error {
       try {
         std::rethrow_exception(ptr);
       } catch (const std::exception& ex) {
-        caf::raft::detail::assertion_failed(ex.what(), State::name, 0);
+        caf::raft::detail::assertion_failed(ex.what(), name, 0);
       }
     });
   }
 
   auto make_behavior() -> typename Base::behavior_type override {
-    state_ = make_(this);
-    make_ = nullptr;
     return detail::behavior_for<Base>(
-      detail::behavior_of(*state_, typename State::handle::signatures{}));
+      std::exchange(make_, nullptr)(this, state_));
   }
 
   void on_exit() override {
@@ -216,12 +240,31 @@ public:
   }
 
   const char* name() const override {
-    return State::name;
+    return name_;
   }
 
 private:
-  std::function<std::unique_ptr<State>(scheduled_actor*)> make_;
-  std::unique_ptr<State> state_;
+  const char* name_;
+  state_factory make_;
+  any_state state_{nullptr, nullptr};
+};
+
+actor spawn_host(actor_system& sys, const site& where, const char* name,
+                 state_factory make);
+
+} // namespace detail
+
+/// Hosts a state class as an actor of the class `Base`, for `actor_system::spawn`.
+/// `spawn_at` does the same, and compiles faster.
+template <class State, class Base>
+class hosted : public detail::state_host<Base> {
+public:
+  template <class... Ts>
+  explicit hosted(actor_config& cfg, Ts... xs)
+    : detail::state_host<Base>(cfg, State::name,
+                               detail::factory_of<State>(std::move(xs)...)) {
+    // nop
+  }
 };
 
 /// Returns the I/O thread, or the scheduler if there is none: in the simulation.
@@ -229,32 +272,18 @@ inline placement io_thread_if_any(const actor_system& sys) {
   return sys.has_middleman() ? placement::io_thread : placement::scheduled;
 }
 
-/// Spawns an actor. Arguments are copied: use shared pointers for those that
-/// must not be.
+/// Spawns an actor. Its state is created on the actor's own thread and destroyed
+/// when the actor quits, which breaks cycles of handles. Arguments are copied:
+/// use shared pointers for those that must not be.
+/// @tparam State Has `handle`, `name`, a constructor (scheduled_actor*, ...)
+///               and `on(message)` for each message of the handle. If it has
+///               `take(message)`, all messages enter there instead. If it has
+///               `make_behavior()`, that returns the handlers.
 template <class State, class... Ts>
 typename State::handle
 spawn_at(actor_system& sys, const detail::site& where, Ts... xs) {
-  using handle_type = typename State::handle;
-  using scheduled = hosted<State, detail::scheduled_base<handle_type>>;
-  switch (where.place) {
-    case placement::io_thread: {
-      actor_config cfg{where.loop ? where.loop.get()
-                                  : &sys.middleman().backend()};
-      using impl = hosted<State, detail::io_thread_base<handle_type>>;
-      auto result = sys.spawn_class<impl, no_spawn_options>(cfg,
-                                                            std::move(xs)...);
-      // The loop runs until the actor has ended.
-      if (where.loop)
-        result->attach_functor([loop = where.loop] {});
-      return actor_cast<handle_type>(result);
-    }
-    case placement::detached:
-      return actor_cast<handle_type>(
-        sys.spawn<scheduled, caf::detached>(std::move(xs)...));
-    case placement::scheduled:
-      break;
-  }
-  return actor_cast<handle_type>(sys.spawn<scheduled>(std::move(xs)...));
+  return actor_cast<typename State::handle>(detail::spawn_host(
+    sys, where, State::name, detail::factory_of<State>(std::move(xs)...)));
 }
 
 // -- the bytes of brokers -----------------------------------------------------

@@ -4,10 +4,9 @@
 
 #include "caf/raft/actor.hpp"
 #include "caf/raft/client_membership.hpp"
-#include "caf/raft/detail/bindings.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/read_mode.hpp"
-#include "caf/raft/stage_times.hpp"
+#include "caf/raft/requests.hpp"
 #include "caf/raft/status.hpp"
 #include "caf/raft/types.hpp"
 
@@ -15,46 +14,6 @@
 #include <vector>
 
 namespace caf::raft {
-
-enum class request_kind : uint8_t {
-  /// Changes the state machine.
-  command,
-  /// Reads the state machine; linearizable unless it has another `read_as::mode`.
-  query,
-  /// Reads this member's copy of the state, which may be stale; never waits.
-  local_query,
-  /// Has no payload and no answer, but ends when a `query` would be answered:
-  /// when this member's state machine has applied everything that was
-  /// acknowledged before. For clients in this process that then read the state
-  /// themselves, on any thread.
-  barrier,
-  /// The payload is an operation, such as those of `session_payload` (once.hpp).
-  operation,
-  /// For the library, and only in a `submit`: data/feed_protocol.hpp.
-  feed,
-};
-
-/// The result of a request.
-struct outcome {
-  /// The id that the client chose.
-  request_id id;
-  errc code = errc::none;
-  /// The answer of the state machine.
-  bytes answer{};
-  /// The entry of an applied command, or the last entry of a snapshot. After a
-  /// query or a barrier only the index is set: that of the last entry in the state.
-  entry_id entry{};
-  /// Why the request failed, for people; may be empty.
-  std::string text{};
-  /// Where the time of a successful command or query went.
-  stage_times times{};
-  /// Only after a successful query or barrier.
-  read_as::stamp stamp{};
-  /// As in `failure`. Only the typed handle sets it, for itself.
-  as_client::operation_id operation{};
-
-  CAF_RAFT_ALL_MEMBERS(id, code, answer, entry, text, times, stamp, operation)
-};
 
 using client_actor = receiver_of<outcome>;
 
@@ -72,26 +31,6 @@ struct submit {
   read_as::mode mode{};
 };
 
-/// One of several requests that a client sends together.
-struct batched_request {
-  /// Chosen by the client; the outcome repeats it.
-  request_id id;
-  request_kind kind = request_kind::command;
-  bytes payload;
-  /// As in `submit`.
-  timespan time_left{};
-  /// Commands from one source keep their order. Small ones overtake large ones
-  /// from other sources.
-  uint64_t source = 0;
-  /// As in `submit`.
-  read_as::mode mode{};
-};
-
-/// The outcomes of some of these requests.
-struct outcome_batch {
-  std::vector<outcome> outcomes;
-};
-
 using batch_client_actor = receiver_of<outcome_batch>;
 
 /// Several requests in one message, which costs much less than a `submit` for
@@ -100,17 +39,6 @@ using batch_client_actor = receiver_of<outcome_batch>;
 struct submit_batch {
   std::vector<batched_request> requests;
   batch_client_actor reply_to;
-};
-
-/// A page of the log, for people to read.
-struct log_page {
-  request_id id;
-  errc code = errc::none;
-  index_t first_index;
-  index_t last_index;
-  index_t commit_index;
-  entries content;
-  std::string text;
 };
 
 using log_page_receiver = receiver_of<log_page>;
@@ -123,11 +51,6 @@ struct get_log {
   /// at least one entry if there is any.
   uint64_t limit = 100;
   log_page_receiver reply_to;
-};
-
-struct status_report {
-  request_id id;
-  status value;
 };
 
 using status_receiver = receiver_of<status_report>;
@@ -306,7 +229,5 @@ struct make_snapshot {};
 struct leave {};
 
 } // namespace caf::raft
-
-CAF_RAFT_BOUND_MEMBERS(caf::raft::outcome, 6)
 
 #include "caf/raft/detail/type_ids.hpp"

@@ -6,28 +6,13 @@
 #include "caf/raft/change.hpp"
 #include "caf/raft/configuration.hpp"
 #include "caf/raft/error.hpp"
+#include "caf/raft/requests.hpp"
 #include "caf/raft/types.hpp"
 
 #include <cstddef>
 #include <string>
 
 namespace caf::raft {
-
-/// The result of a change of the members.
-struct members_changed {
-  /// The id that the client chose.
-  request_id id;
-  errc code = errc::none;
-  /// Why the change failed, for people.
-  std::string text;
-  /// The index of the newest configuration in the log.
-  index_t index;
-  /// The members after the change; for a dry run, those that the group would
-  /// have. Empty if the change was refused.
-  configuration members;
-  /// How many voters may fail, whichever they are, without stopping the group.
-  size_t losses_survived = 0;
-};
 
 using change_listener = receiver_of<members_changed>;
 

@@ -62,10 +62,7 @@ public:
     (put(xs), ...);
   }
 
-  bytes take() {
-    append_bounds(out_, records_);
-    return std::move(out_);
-  }
+  bytes take();
 
   /// Returns the size without the bounds of the records. The first release
   /// wrote only this part.
@@ -96,8 +93,7 @@ private:
       word(detail::to_ieee(x));
     } else if constexpr (kind == field_kind::raw) {
       word(x.size());
-      auto raw = std::as_bytes(std::span{x});
-      out_.insert(out_.end(), raw.begin(), raw.end());
+      append(std::as_bytes(std::span{x}));
     } else if constexpr (kind == field_kind::container) {
       word(x.size());
       if constexpr (detail::keyed<T> && requires { typename T::hasher; })
@@ -130,14 +126,13 @@ private:
     put(copy);
   }
 
-  void byte(size_t x) {
-    out_.push_back(static_cast<std::byte>(x));
-  }
+  void byte(size_t x);
+  void word(uint64_t x);
+  void append(bytes_view xs);
 
-  void word(uint64_t x) {
-    for (int shift = 0; shift < 64; shift += 8)
-      out_.push_back(static_cast<std::byte>(x >> shift));
-  }
+  /// @returns The number of the record, for `end_record`.
+  size_t begin_record();
+  void end_record(size_t number);
 
   /// Writes the elements of a hash table in the order of their encoded keys. Tables
   /// with the same elements may iterate over them in different orders.
@@ -185,11 +180,9 @@ private:
 
   template <class T>
   void put_record(T& x) {
-    auto number = records_.size();
-    auto begin = out_.size();
-    records_.emplace_back();
+    auto number = begin_record();
     detail::list_members(*this, x);
-    records_[number] = {out_.size() - begin, records_.size() - number - 1};
+    end_record(number);
   }
 
   bytes out_;

@@ -4,6 +4,7 @@
 #include "caf/raft/client.hpp"
 #include "caf/raft/compat/machine_messages.hpp"
 #include "caf/raft/compat/read_words.hpp"
+#include "caf/raft/detail/group_front.hpp"
 #include "caf/raft/session_client.hpp"
 #include "caf/raft/typed_machine.hpp"
 
@@ -145,6 +146,14 @@ inline constexpr actor_id all_groups = ~actor_id{0};
 result_of<done> may_wait(actor_system& sys, std::string_view function,
                          actor_id awaited = 0);
 
+/// The part of `ask` that is the same for all requests.
+result_of<done> ask_actor(const actor& to, caf::message request,
+                          caf::message& answer);
+
+/// Spawns a `group_front` that ends together with the member.
+actor spawn_front(const group_actor& member, const session_options& options,
+                  const machine_requests& requests);
+
 } // namespace detail
 
 /// Sends a request to a group and waits for the answer:
@@ -164,31 +173,31 @@ requires detail::answers<Handle, Ts...>
   result_of<detail::answer_to<Handle, Ts...>>
   ask(const Handle& group, const Ts&... request) {
   using answer = detail::answer_to<Handle, Ts...>;
-  if (auto ok = detail::may_wait(group.home_system(), "ask", group.id()); !ok)
-    return ok.error();
-  result_of<answer> result{failure{}};
-  if constexpr (detail::registration_of<Ts...>::is_complete) {
-    auto fail = [&](const caf::error& why) { result = failure_of(why); };
-    scoped_actor self{group.home_system()};
-    auto response = detail::request_from(self, group, request...);
-    if constexpr (std::is_same_v<answer, done>)
-      std::move(response).receive([&] { result = done{}; }, fail);
-    else if constexpr ((std::is_base_of_v<read_as::mode, Ts> || ...)
-                       && sizeof...(Ts) == 2)
-      std::move(response).receive(
-        [&](decltype(answer::value)& x, const read_as::stamp& stamp) {
-          result = answer{std::move(x), stamp};
-        },
-        fail);
-    else
-      std::move(response).receive([&](answer& x) { result = std::move(x); },
-                                  fail);
+  if constexpr (!detail::registration_of<Ts...>::is_complete) {
+    return failure{};
+  } else {
+    caf::message reply;
+    if (auto ok = detail::ask_actor(actor_cast<actor>(group),
+                                    detail::message_with(request...), reply);
+        !ok)
+      return ok.error();
+    if constexpr (std::is_same_v<answer, done>) {
+      return done{};
+    } else if constexpr ((std::is_base_of_v<read_as::mode, Ts> || ...)
+                         && sizeof...(Ts) == 2) {
+      using value = decltype(answer::value);
+      if (reply.size() == 2 && reply.match_element<value>(0)
+          && reply.match_element<read_as::stamp>(1))
+        return answer{std::move(reply.get_mutable_as<value>(0)),
+                      reply.get_as<read_as::stamp>(1)};
+    } else if (reply.size() == 1 && reply.match_element<answer>(0)) {
+      return std::move(reply.get_mutable_as<answer>(0));
+    }
+    return failure_of(sec::unexpected_response);
   }
-  return result;
 }
 
-/// Translates between the types of a state machine and the messages of the
-/// group's member. Each `group_of` has its own.
+/// The state of the actor behind a `group_of<Machine>`.
 template <class Machine>
 class group_state {
 public:
@@ -197,242 +206,17 @@ public:
 
   group_state(scheduled_actor* self, group_actor member,
               detail::session_options options = {})
-    : self_(self),
-      member_(std::move(member)),
-      session_options_(options) {
+    : front_(detail::group_front::make(self, std::move(member), options,
+                                       detail::requests_of<Machine>())) {
     // nop
   }
 
-  typename handle::behavior_type make_behavior() {
-    return behavior(typename machine::commands{}, typename machine::queries{});
+  behavior make_behavior() {
+    return front_->make_behavior();
   }
 
 private:
-  using machine = typed_machine<Machine>;
-
-  static constexpr timespan time_to_leave = std::chrono::seconds(8);
-
-  /// Answers a client from the reply of the member.
-  template <class Reply>
-  using delivery = void (*)(response_promise&, Reply&);
-
-  using any_delivery = std::variant<delivery<outcome>, delivery<status_report>,
-                                    delivery<members_changed>>;
-
-  /// A request that waits for the reply of the member.
-  struct pending {
-    response_promise promise;
-    any_delivery deliver;
-  };
-
-  template <class... Cs, class... Qs>
-  typename handle::behavior_type behavior(list<Cs...>, list<Qs...>) {
-    return {
-      [this](const Cs& x) { return command(x, std::nullopt); }...,
-      [this](as_client::once how, const Cs& x) { return command(x, how); }...,
-      [this](const Qs& x) { return query({}, x); }...,
-      [this](local, const Qs& x) { return query(read_as::local{}, x); }...,
-      [this](const read_as::mode& mode, const Qs& x) {
-        return query<read_as::stamp>(mode, x);
-      }...,
-      [this](as_client::get_seen_index) { return seen_.value; },
-      [this](const as_client::open_session& x) {
-        return in_session<as_client::session_id>(
-          x, &deliver_index<as_client::session_id>);
-      },
-      [this](as_client::close_session x) {
-        return in_session<void>(x, &confirm);
-      },
-      [this](as_client::fate_of x) {
-        return in_session<as_client::fate>(x, &deliver_answer<as_client::fate>);
-      },
-      [this](detail::sessions_due x) { sessions().on(x); },
-      [this](is_leader) {
-        return ask<bool>(ask_is_leader{}, [](auto& to, outcome& x) {
-          to.deliver(!x.answer.empty() && x.answer[0] != std::byte{0});
-        });
-      },
-      [this](get_state) {
-        auto deliver = [](auto& to, status_report& x) { to.deliver(x.value); };
-        return ask<status>(get_status{.connections = true}, deliver);
-      },
-      [this](transfer_to x) {
-        return ask<void>(transfer_leadership{.to = x.member}, &confirm);
-      },
-      [this](get_members) {
-        return ask<configuration>(get_status{}, [](auto& to, status_report& x) {
-          auto& known = x.value.members.value;
-          to.deliver(known ? *known : configuration{});
-        });
-      },
-      [this](const change& what) {
-        return ask<configuration>(change_members{.what = what},
-                                  [](auto& to, members_changed& x) {
-                                    to.deliver(x.members);
-                                  });
-      },
-      [this](const subscribe& x) { post(self_, member_, x); },
-      [this](make_snapshot) {
-        return ask<uint64_t>(request_snapshot{}, &deliver_index<uint64_t>);
-      },
-      [this](leave) { return end(); },
-      [this](const confirm_leadership& x) { post(self_, member_, x); },
-      [this](const subscribe_applied& x) { post(self_, member_, x); },
-      [this](submit& x) { forward(x); },
-      [this](const get_status& x) { post(self_, member_, x); },
-      [this](outcome& x) {
-        if (!sessions_ || !sessions_->take(x))
-          finish(x);
-      },
-      [this](status_report& x) { finish(x); },
-      [this](members_changed& x) { finish(x); },
-      [this](stopped) { on_stopped(); },
-    };
-  }
-
-  /// Returns the id for a request whose reply answers the present client.
-  request_id id_for(any_delivery deliver) {
-    open_.emplace(++last_, pending{self_->make_response_promise(), deliver});
-    return last_;
-  }
-
-  /// Sends a request to the member, with our id and our handle.
-  /// @param deliver Gives the client these `Answers`.
-  template <class... Answers, class Request>
-  caf::result<Answers...> ask(Request request, any_delivery deliver) {
-    request.id = id_for(deliver);
-    request.reply_to = actor_cast<handle>(self_);
-    post(self_, member_, std::move(request));
-    return delegated<Answers...>{};
-  }
-
-  template <class Reply>
-  void finish(Reply& x) {
-    as_client::operation_id operation;
-    if constexpr (std::is_same_v<Reply, outcome>) {
-      operation = x.operation;
-      if (x.code == errc::none)
-        seen_ = std::max(seen_, x.entry.index);
-    }
-    auto i = open_.find(x.id);
-    if (i == open_.end()
-        || !std::holds_alternative<delivery<Reply>>(i->second.deliver))
-      return;
-    auto found = std::move(i->second);
-    open_.erase(i);
-    if constexpr (requires { x.code; })
-      if (x.code != errc::none)
-        return found.promise.deliver(
-          make_group_error(x.code, x.text, operation));
-    std::get<delivery<Reply>>(found.deliver)(found.promise, x);
-  }
-
-  detail::session_client& sessions() {
-    if (!sessions_)
-      sessions_ = detail::session_client::make(
-        {self_, member_, session_options_, &last_,
-         [this](outcome& x) { finish(x); }});
-    return *sessions_;
-  }
-
-  template <class Answer, class Request>
-  caf::result<Answer> in_session(const Request& x, delivery<outcome> deliver) {
-    sessions().request(id_for(deliver), x);
-    return delegated<Answer>{};
-  }
-
-  /// Forwards a request in bytes. Those of other processes may come from
-  /// another version of the state machine.
-  void forward(submit& x) {
-    if (auto inside = detail::command_in(x);
-        !inside || machine::can_decode_command(*inside))
-      return post(self_, member_, std::move(x));
-    auto text = "this member does not know the command; nothing was done";
-    post(self_, x.reply_to,
-         outcome{.id = x.id, .code = errc::invalid_argument, .text = text});
-  }
-
-  static void confirm(response_promise& promise, outcome&) {
-    promise.deliver(unit);
-  }
-
-  template <class Number>
-  static void deliver_index(response_promise& promise, outcome& x) {
-    promise.deliver(Number{x.entry.index.value});
-  }
-
-  template <class Answer, class... Stamp>
-  static void deliver_answer(response_promise& promise, outcome& x) {
-    Answer value{};
-    if (!detail::is_decoded(
-          [&] { return codec<Answer>::decode(x.answer, value); }))
-      promise.deliver(
-        make_group_error(errc::invalid_argument,
-                         "the answer of the state machine cannot be decoded"));
-    else if constexpr (detail::registration_of<Answer>::is_complete)
-      promise.deliver(std::move(value), Stamp{x.stamp}...);
-  }
-
-  template <class Command,
-            class Answer = typename machine::template applied_type<Command>>
-  caf::result<Answer>
-  command(const Command& x, std::optional<as_client::once> how) {
-    submit request{.payload = machine::encode_command(x)};
-    if (!machine::can_decode_command(request.payload))
-      return make_group_error(errc::invalid_argument,
-                              "the command was not sent: its codec cannot "
-                              "decode what it encodes");
-    if (!how && !session_options_.covers_all_commands)
-      return ask<Answer>(std::move(request), &deliver_answer<Answer>);
-    sessions().command(id_for(&deliver_answer<Answer>), how,
-                       std::move(request.payload));
-    return delegated<Answer>{};
-  }
-
-  /// @tparam Stamp Nothing, or `read_as::stamp` if that follows the answer.
-  template <class... Stamp, class Query>
-  auto query(const read_as::mode& mode, const Query& x) {
-    using answer = typename machine::template answer_type<Query>;
-    submit request{.kind = request_kind::query,
-                   .payload = machine::encode_query(x),
-                   .mode = mode};
-    if (mode.kind == read_as::kind::local)
-      request.kind = request_kind::local_query;
-    return ask<answer, Stamp...>(std::move(request),
-                                 &deliver_answer<answer, Stamp...>);
-  }
-
-  caf::result<void> end() {
-    leaving_.push_back(self_->make_response_promise());
-    if (sessions_)
-      sessions_->leave();
-    post(self_, member_, stop_group{time_to_leave, actor_cast<handle>(self_)});
-    return delegated<void>{};
-  }
-
-  /// The member's answers have all arrived before this message. The remaining
-  /// requests did not reach it.
-  void on_stopped() {
-    if (sessions_)
-      sessions_->stop();
-    for (auto& x : leaving_)
-      x.deliver(unit);
-    auto reason = make_group_error(
-      errc::rejected, "the group has ended on this node; nothing was done");
-    for (auto& [id, x] : open_)
-      x.promise.deliver(reason);
-    self_->quit();
-  }
-
-  scheduled_actor* self_;
-  group_actor member_;
-  request_id last_;
-  index_t seen_;
-  std::map<request_id, pending> open_;
-  std::vector<response_promise> leaving_;
-  detail::session_options session_options_;
-  /// Null until a request needs it.
-  std::unique_ptr<detail::session_client> sessions_;
+  std::unique_ptr<detail::group_front> front_;
 };
 
 /// Gives a member whose requests are bytes a typed handle, too.
@@ -443,14 +227,8 @@ private:
 template <class Machine>
 group_of<Machine>
 typed_group(const group_actor& member, detail::session_options options = {}) {
-  auto& sys = member.home_system();
-  auto result = spawn_at<group_state<Machine>>(sys, io_thread_if_any(sys),
-                                               member, options);
-  // Arrives after the last answers of the member, however late it ends.
-  member->attach_functor([front = actor_cast<stop_listener>(result)] {
-    post_from_outside(front, stopped{});
-  });
-  return result;
+  return actor_cast<group_of<Machine>>(
+    detail::spawn_front(member, options, detail::requests_of<Machine>()));
 }
 
 } // namespace caf::raft

@@ -40,31 +40,14 @@ class logger {
 public:
   logger() = default;
 
-  logger(const log_sink& sink, std::string prefix)
-    : logger(log_line_sink{}, std::move(prefix)) {
-    if (sink)
-      *sink_ = [sink](const log_line& x) { sink(x.level, x.text); };
-  }
+  logger(const log_sink& sink, std::string prefix);
 
-  logger(log_line_sink sink, std::string prefix)
-    : sink_(std::make_shared<log_line_sink>(std::move(sink))),
-      prefix_(std::move(prefix)) {
-    // nop
-  }
+  logger(log_line_sink sink, std::string prefix);
 
   /// Returns a logger for the lines about one group.
-  logger of_group(group_id group) const {
-    auto result = *this;
-    result.group_ = group;
-    return result;
-  }
+  logger of_group(group_id group) const;
 
-  void say(log_level level, std::string_view text) const {
-    if (!sink_ || !*sink_)
-      return;
-    auto line = prefix_ + std::string{text};
-    (*sink_)({level, group_, line});
-  }
+  void say(log_level level, std::string_view text) const;
 
   void error(std::string_view text) const {
     say(log_level::error, text);

@@ -4,6 +4,7 @@
 #include "caf/raft/group.hpp"
 #include "caf/raft/log.hpp"
 #include "caf/raft/node_address.hpp"
+#include "caf/raft/node_settings.hpp"
 #include "caf/raft/settings.hpp"
 #include "caf/raft/state_machine.hpp"
 #include "caf/raft/tls.hpp"
@@ -22,80 +23,6 @@ namespace caf::raft {
 /// the middleman and sets the scheduler as docs/settings.md recommends. Call it
 /// before you create the actor system and, with CAF 1.x, any other one.
 void configure(actor_system_config& cfg);
-
-/// The identity, the addresses and the storage of a node.
-struct node_settings {
-  /// The id of this member: N for the N-th address in `members`.
-  server_id id{1};
-  /// The Raft addresses (`HOST:PORT`) of the initial members, in order of their
-  /// ids. A cluster of one member may use port 0: any free one.
-  std::vector<std::string> members{"127.0.0.1:9021"};
-  /// Where to accept connections from peers, if not at this member's address in
-  /// `members`.
-  std::string listen{};
-  /// The directory for durable state, created if it does not exist. Only one
-  /// process may use it at a time.
-  std::string data_dir = "raft-1";
-  /// Join a running cluster instead of bootstrapping one. The member may be
-  /// added to the cluster before or after it starts. `members` then lists every
-  /// address ever used, up to this member's own; some of them may be gone, or
-  /// be replaced by this member's own. Ignored once the directory belongs to a
-  /// cluster.
-  bool join = false;
-  /// How long member 1 listens at its first start before it bootstraps the
-  /// cluster: if it has only lost its directory, members that know it connect
-  /// in this time. Unless its address is a loopback one, 2 s are added, the
-  /// time of one connection attempt. Use zero only if no other member can know
-  /// this one.
-  timespan bootstrap_wait = usual_bootstrap_wait;
-  /// If set, a directory or a peer of another cluster is refused.
-  cluster_id cluster{};
-  /// Disk space that is reserved ahead of need, in bytes.
-  size_t reserve_bytes = 64 << 20;
-  /// The size of the journal, which takes the newest writes, in bytes. At least
-  /// 256 KiB; zero means no journal.
-  size_t journal_bytes = 16 << 20;
-  /// The largest size of the log, in bytes of address space.
-  size_t map_bytes = size_t{64} << 30;
-  /// How many groups the directory can hold, including those that are not
-  /// running. Only a guard against mistakes: a higher limit costs nothing.
-  unsigned max_groups = 1'000'000;
-  /// The seed of all random choices. Zero means a random seed.
-  uint64_t seed = 0;
-  log_sink log{};
-  /// Used instead of `log` if set: also tells which group a line is about.
-  log_line_sink log_lines{};
-  /// Called when this process must not continue: the content of its disk is
-  /// unknown (a failed sync, a damaged log), or the state of its state machine
-  /// is (`apply` threw). The reason was logged before, or written to stderr if
-  /// there is no log. Must not return. By default, ends the process with a
-  /// failure.
-  std::function<void(const failure&)> on_fatal{};
-  /// Called when other members have removed this one from a group and it has
-  /// stopped there. Requests of its clients are answered with `removed` from
-  /// then on. Called from a thread of the node, so it must not stop the node.
-  std::function<void(group_id)> on_removed{};
-  /// The encryption of the connections between members (docs/security.md).
-  tls_settings tls{};
-  /// Verify all files at the start. If some are damaged, set all aside and get
-  /// the data from the other members, provided that these can form a majority
-  /// (docs/damage.md). Not for state machines that have a disk of their own.
-  bool repair = false;
-  /// If set, no space is reserved beyond this size of the log's file, which leaves
-  /// the rest of the disk to snapshots. Called often, on the thread of the log.
-  std::function<uint64_t()> max_log_bytes{};
-  /// The largest size of a snapshot, in bytes of address space.
-  size_t snapshot_map_bytes = size_t{64} << 30;
-  /// How many threads run the consensus of the groups, and their quick state
-  /// machines. Zero means that the I/O thread does.
-  unsigned group_threads = 0;
-  /// How many threads the state machines share that are not quick. They must not
-  /// wait for a group there. Zero means a thread for each of them.
-  unsigned machine_threads = 0;
-  /// How many leaderships this node transfers in a second, at most, to nodes that
-  /// lead fewer groups. Zero turns that off.
-  unsigned balance_rate = 50;
-};
 
 /// Adds options such as `raft.data-dir` to the configuration of an actor system:
 /// for its command line, its configuration file and `set`. docs/settings.md
@@ -127,10 +54,6 @@ using handle_of = handle<
 } // namespace in_catalog
 
 namespace detail {
-
-/// Normalizes the addresses and checks the settings as far as possible without
-/// the disk.
-result_of<done> tidy(node_settings& cfg);
 
 /// Starts a member, and returns a message with its `group_of`.
 using group_starter
@@ -179,8 +102,10 @@ public:
   template <class Machine>
   result_of<group_of<Machine>>
   spawn_group(settings cfg = settings{}, group_id group = group_id{1}) {
-    auto make = [] { return std::make_unique<typed_machine<Machine>>(); };
-    return spawn_typed<Machine>(make, std::move(cfg), group);
+    auto make = [] {
+      return std::unique_ptr<state_machine>{new typed_machine<Machine>};
+    };
+    return spawn_typed<Machine>(make, cfg, group);
   }
 
   /// As above, for a typed state machine whose constructor needs arguments.
@@ -191,9 +116,9 @@ public:
                    group_id group = group_id{1}) {
     using machine = std::invoke_result_t<const F&>;
     auto make_typed = [&make] {
-      return std::make_unique<typed_machine<machine>>(make);
+      return std::unique_ptr<state_machine>{new typed_machine<machine>(make)};
     };
-    return spawn_typed<machine>(make_typed, std::move(cfg), group);
+    return spawn_typed<machine>(make_typed, cfg, group);
   }
 
   /// Starts this node's part of the catalog: the groups that have names, and come
@@ -240,46 +165,40 @@ public:
 private:
   struct impl;
 
-  template <class Machine, class F>
+  /// What `spawn_typed` needs to know of a state machine.
+  struct machine_facts {
+    bool has_known_messages;
+    bool uses_time;
+    bool grows_silently;
+    detail::machine_requests requests;
+    /// Null unless it has queries that are not const.
+    void (*guard_queries)(state_machine&, const logger&) = nullptr;
+  };
+
+  /// @param make Returns a `typed_machine<Machine>`.
+  template <class Machine>
   result_of<group_of<Machine>>
-  spawn_typed(const F& make, settings cfg, group_id group) {
-    if (!detail::has_known_messages<Machine>())
-      return failure{errc::invalid_argument,
-                     "CAF does not know all messages of the state machine: use "
-                     "CAF_RAFT_REGISTER, or call caf::init_global_meta_objects "
-                     "for their type ids before you create an actor system"};
+  spawn_typed(const machine_factory& make, settings& cfg, group_id group) {
     using fit = detail::fit<Machine>;
-    if (fit::uses_time && !cfg.wall_clock)
-      cfg.wall_clock = [] { return std::chrono::system_clock::now(); };
-    machine_factory make_guarded = [&] {
-      auto result = make();
-      if constexpr (fit::compiles && !fit::all_constant)
-        result->guard_queries(warn(
-          group, "a query of the state machine of group {} is not const. If it "
-                 "changes the state, as operator[] of a map does, the members "
-                 "can differ. Declare it as `query(const T&) const`"));
-      return result;
-    };
-    detail::session_options options{.request_timeout = cfg.request_timeout};
-    auto member = spawn_group(make_guarded, std::move(cfg), group);
-    if (!member)
-      return member.error();
-    // A warning of the compiler would be hidden, since it comes from an installed
-    // header; at the call of an application it would end builds with -Werror.
-    if constexpr (detail::grows_silently<Machine>)
-      warn(group, "the state machine of group {} has no snapshots, so its log "
-                  "grows without limit. List its "
-                  "state in a friend `fields`, or set `static constexpr bool "
-                  "snapshots = false` if this is intended");
-    auto result = typed_group<Machine>(*member, options);
-    note_handle(group, result.id());
-    return result;
+    machine_facts facts{detail::has_known_messages<Machine>(), fit::uses_time,
+                        detail::grows_silently<Machine>,
+                        detail::requests_of<Machine>()};
+    if constexpr (fit::compiles && !fit::all_constant)
+      facts.guard_queries = [](state_machine& x, const logger& say) {
+        static_cast<typed_machine<Machine>&>(x).guard_queries(say);
+      };
+    actor front;
+    if (auto ok = spawn_with_front(make, cfg, group, facts, front); !ok)
+      return ok.error();
+    return actor_cast<group_of<Machine>>(std::move(front));
   }
+
+  result_of<done> spawn_with_front(const machine_factory& make, settings& cfg,
+                                   group_id group, const machine_facts& facts,
+                                   actor& front);
 
   result_of<actor> start_catalog(const in_catalog::options& cfg,
                                  const detail::group_starter& start);
-
-  void note_handle(group_id group, actor_id handle);
 
   /// Logs a problem, with the id of the group in place of `{}`.
   /// @returns The log of the group.

@@ -2,8 +2,8 @@
 
 #include "caf/raft/actor.hpp"
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/detail/decoding.hpp"
 #include "caf/raft/time.hpp"
-#include "caf/raft/typed_machine.hpp"
 #include "caf/raft/types.hpp"
 
 #include <caf/actor_addr.hpp>
@@ -103,3 +103,8 @@ struct sessions_due {
 };
 
 } // namespace caf::raft::detail
+
+// Programs for 0.2.0 may rely on this. Our own build does without.
+#ifndef CAF_RAFT_NO_TRANSITIVE_INCLUDES
+#  include "caf/raft/typed_machine.hpp"
+#endif

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/detail/decoding.hpp"
 #include "caf/raft/detail/machine_rules.hpp"
 #include "caf/raft/detail/machine_timers.hpp"
 #include "caf/raft/detail/query_guard.hpp"
@@ -44,28 +45,36 @@ concept uses_fields = requires {
 
 namespace detail {
 
-/// Returns the result of a function that decodes what may come from another
-/// version of the application, or false if it throws.
-template <class F>
-bool is_decoded(F decode) {
-  try {
-    return decode();
-  } catch (...) {
-    return false;
-  }
+/// Adds a command, query or answer to a section, under the name of the request.
+template <class T, class Request = T>
+void describe_encoded(type_tree& section) {
+  if constexpr (uses_fields<codec<T>>)
+    type_lister<field_reader>{section}.add_new<T>();
+  else
+    machine_description::add_unknown(section);
+  section.parts.back().signature = signature_of<Request>();
 }
 
-/// Describes a command, query or answer, under the name of the request.
-template <class T, class Request = T>
-type_tree describe_encoded() {
-  type_tree above;
-  if constexpr (uses_fields<codec<T>>)
-    type_lister<field_reader>{above}.add_new<T>();
-  else
-    above.parts.push_back({type_tree::any, {}});
-  above.parts[0].signature = signature_of<Request>();
-  return std::move(above.parts[0]);
-}
+/// In place of the previous version of a state machine that has none.
+struct no_previous {
+  explicit operator bool() const {
+    return false;
+  }
+
+  state_machine* operator->() const {
+    return nullptr;
+  }
+
+  void reset() {
+    // nop
+  }
+};
+
+/// @throws std::invalid_argument
+[[noreturn]] void throw_unknown_command(index_t entry);
+
+/// Puts a byte in front of the others.
+bytes with_prefix(size_t prefix, bytes rest);
 
 } // namespace detail
 
@@ -163,8 +172,7 @@ public:
         = codec<applied_type<C>>::encode(detail::apply_to(machine_, entry, x));
     });
     if (!known)
-      throw std::invalid_argument("entry " + to_string(entry.index)
-                                  + " holds no command of this state machine");
+      detail::throw_unknown_command(entry.index);
     return result;
   }
 
@@ -190,9 +198,9 @@ public:
     if constexpr (has_view<Machine>)
       return machine_.view();
     else if constexpr (has_save<Machine>)
-      return std::make_unique<whole_view>(std::as_const(machine_).save());
+      return detail::view_of_whole(std::as_const(machine_).save());
     else if constexpr (saved_by_fields)
-      return std::make_unique<whole_view>(to_fields(machine_));
+      return detail::view_of_whole(to_fields(machine_));
     else
       return nullptr;
   }
@@ -207,10 +215,10 @@ public:
     if constexpr (has_loader<Machine>)
       return machine_.loader();
     else if constexpr (has_load<Machine>)
-      return std::make_unique<whole_loader>(
+      return detail::loader_of_whole(
         [this](bytes_view from) { machine_.load(from); });
     else if constexpr (saved_by_fields)
-      return std::make_unique<whole_loader>(
+      return detail::loader_of_whole(
         [this](bytes_view from) { load_fields(from); });
     else
       return nullptr;
@@ -257,19 +265,23 @@ public:
   }
 
   std::string describe_types() const override {
-    detail::type_tree state{"state", {}};
+    detail::machine_description all;
     if constexpr (saved_by_fields)
-      detail::type_lister<field_reader>{state}.add(
-        *std::make_unique<Machine>(*initial_));
-    auto result = describe_with(std::move(state), commands{}, queries{});
+      detail::type_lister<field_reader>{all.state}.add(
+        *detail::on_heap<Machine>{new Machine(*initial_)}.value);
+    auto result = describe_with(all, commands{}, queries{});
     if constexpr (number > 1)
       result = "version " + std::to_string(number) + "\n" + result;
-    return previous_ ? previous_->describe_types() + result : result;
+    if constexpr (has_previous)
+      if (previous_)
+        return previous_->describe_types() + result;
+    return result;
   }
 
   /// As `describe_types`, without the state: for clients.
   static std::string describe_requests() {
-    return describe_with({"state", {}}, commands{}, queries{});
+    detail::machine_description all;
+    return describe_with(all, commands{}, queries{});
   }
 
   bool quick() const override {
@@ -336,19 +348,12 @@ private:
 
   template <class... Cs, class... Qs>
   static std::string
-  describe_with(detail::type_tree state, list<Cs...>, list<Qs...>) {
-    detail::type_tree result{
-      "machine",
-      detail::last_name(detail::signature_of<Machine>()),
-      {{"commands", {}, {detail::describe_encoded<Cs>()...}},
-       std::move(state),
-       {"queries", {}, {detail::describe_encoded<Qs>()...}},
-       {"results", {}, {detail::describe_encoded<applied_type<Cs>, Cs>()...}},
-       {"answers", {}, {detail::describe_encoded<answer_type<Qs>, Qs>()...}}}};
-    for (auto& section : result.parts)
-      if (section.kind != "state")
-        detail::name_by_types(section.parts);
-    return to_string(result);
+  describe_with(detail::machine_description& all, list<Cs...>, list<Qs...>) {
+    (detail::describe_encoded<Cs>(all.commands), ...);
+    (detail::describe_encoded<Qs>(all.queries), ...);
+    (detail::describe_encoded<applied_type<Cs>, Cs>(all.results), ...);
+    (detail::describe_encoded<answer_type<Qs>, Qs>(all.answers), ...);
+    return all.text(detail::signature_of<Machine>());
   }
 
   void load_fields(bytes_view from) {
@@ -365,9 +370,7 @@ private:
   /// Encodes the position of the type in its list as one byte, then the value.
   template <class T>
   static bytes encode(size_t place, const T& x) {
-    bytes result = codec<T>::encode(x);
-    result.insert(result.begin(), static_cast<std::byte>(place));
-    return result;
+    return detail::with_prefix(place, codec<T>::encode(x));
   }
 
   template <class List, class F>
@@ -393,7 +396,7 @@ private:
   /// Runs until the group switches to this version. Always null if there is no
   /// previous version.
   std::conditional_t<has_previous, std::optional<previous_type>,
-                     std::shared_ptr<state_machine>>
+                     detail::no_previous>
     previous_;
 };
 

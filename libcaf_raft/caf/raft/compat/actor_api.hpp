@@ -3,23 +3,7 @@
 // The parts of the API for actors that differ between the two supported lines of
 // CAF, 0.17.6 and 1.x. Comes before CAF's own headers.
 
-#include <caf/config.hpp>
-
-// Set for applications by the installed packages. Compilers search
-// /usr/local/include before /usr/include, so they may find another CAF than the
-// linker. (CAF_VERSION itself is wrong in CAF 1.1.)
-#if defined(CAF_RAFT_CAF_VERSION)                                              \
-  && CAF_RAFT_CAF_VERSION                                                      \
-       != CAF_MAJOR_VERSION * 10000 + CAF_MINOR_VERSION * 100                  \
-            + CAF_PATCH_VERSION
-#  error                                                                       \
-    "libcaf_raft was built with another version of CAF than the one whose headers were found: remove that one, or build libcaf_raft with it"
-#endif
-
-#if CAF_MAJOR_VERSION >= 1
-// Must come before CAF's own headers.
-#  include "caf/raft/compat/caf_1.hpp"
-#endif
+#include "caf/raft/compat/version.hpp"
 
 #include <caf/actor_system_config.hpp>
 #include <caf/behavior.hpp>
@@ -32,11 +16,6 @@
 #include <caf/scoped_actor.hpp>
 #include <caf/typed_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
-
-#if CAF_MAJOR_VERSION < 1
-#  include "caf/raft/compat/io_turn.hpp"
-#  include "caf/raft/compat/local_message.hpp"
-#endif
 
 #include <string>
 #include <type_traits>
@@ -55,33 +34,11 @@ struct message_of;
 template <class Result, class T>
 struct message_of<Result(T)> : std::type_identity<T> {};
 
-template <class Handle>
-using scheduled_base = typename Handle::base;
-
-template <class Handle>
-using io_thread_base = typename Handle::broker_base;
-
-/// A message to an actor in this process.
-template <class T>
-mailbox_element_ptr
-local_parcel(strong_actor_ptr from, message_id id, T&& msg) {
-  return make_mailbox_element(std::move(from), id, std::forward<T>(msg));
-}
-
 #else
 
 template <class T, class Result>
 struct message_of<typed_mpi<caf::detail::type_list<T>, Result>>
   : std::type_identity<T> {};
-
-// The same for all interfaces: the handles and behaviors check the types of
-// messages, and a base class for each interface takes long to compile.
-
-template <class Handle>
-using scheduled_base = event_based_actor;
-
-template <class Handle>
-using io_thread_base = io_actor;
 
 template <class Signature>
 struct old_signature;
@@ -106,35 +63,17 @@ parcel_from(strong_actor_ptr from, message_id id, Ts&&... xs) {
 #endif
 }
 
-/// Sends a request of a thread that is no actor. There is no time limit.
-template <class Handle, class... Ts>
-auto request_from(scoped_actor& self, const Handle& to, const Ts&... xs) {
-#if CAF_MAJOR_VERSION >= 1
-  return self->mail(xs...).request(to, infinite);
-#else
-  return self->request(to, infinite, xs...);
-#endif
-}
-
-/// Returns a behavior with these handlers, which each consist of `state`.
-template <class... Handlers, class State>
-behavior behavior_with(State* state) {
-#if CAF_MAJOR_VERSION >= 1
-  return {Handlers{state}...};
-#else
-  return behavior::impl_ptr{new shared_handlers<State, Handlers...>(state),
-                            false};
-#endif
-}
-
-/// Returns the behavior of an actor with the base class `Base`. For an interface
-/// with one message, its type differs from that of the handle.
+/// Returns the behavior of an actor with the base class `Base`.
 template <class Base>
 typename Base::behavior_type behavior_for(behavior handlers) {
+  using type = typename Base::behavior_type;
+  if constexpr (std::is_same_v<type, behavior>)
+    return handlers;
+  else
 #if CAF_MAJOR_VERSION >= 1
-  return {unsafe_behavior_init, std::move(handlers)};
+    return {unsafe_behavior_init, std::move(handlers)};
 #else
-  return handlers;
+    return {typename type::unsafe_init{}, std::move(handlers)};
 #endif
 }
 
@@ -149,36 +88,13 @@ using handle = typed_actor<typename detail::old_signature<Signatures>::type...>;
 #endif
 
 /// Sends `tick_atom` to the actor itself after this time.
-inline void tick_after(event_based_actor* self, timespan delay) {
-#if CAF_MAJOR_VERSION >= 1
-  self->mail(tick_atom_v).delay(delay).send(self);
-#else
-  self->delayed_send(self, delay, tick_atom_v);
-#endif
-}
+void tick_after(event_based_actor* self, timespan delay);
 
 /// Returns the name of one of CAF's options: 1.x has renamed them all.
-inline std::string caf_option(const std::string& name) {
-#if CAF_MAJOR_VERSION >= 1
-  return "caf." + name;
-#else
-  return name;
-#endif
-}
+std::string caf_option(const std::string& name);
 
 /// Loads the middleman and sets the scheduler options that docs/settings.md
 /// explains.
-inline void configure_system(actor_system_config& cfg) {
-  cfg.load<io::middleman>();
-#if CAF_MAJOR_VERSION >= 1
-  cfg.set("caf.scheduler.policy", "sharing");
-#else
-  cfg.set("scheduler.policy", atom("sharing"));
-#endif
-  cfg.set(caf_option("scheduler.max-threads"), size_t{1});
-  cfg.set(caf_option("scheduler.max-throughput"), size_t{64});
-  cfg.set(caf_option("middleman.workers"), size_t{0});
-  cfg.set(caf_option("middleman.max-consecutive-reads"), size_t{1});
-}
+void configure_system(actor_system_config& cfg);
 
 } // namespace caf::raft

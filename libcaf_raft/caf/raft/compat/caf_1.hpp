@@ -1,7 +1,7 @@
 #pragma once
 
-// Must come before the other headers of CAF 1.x. Only actor_api.hpp and the
-// precompiled headers (cmake/helpers.cmake) include this file.
+// Must come before the other headers of CAF 1.x. Only version.hpp includes this
+// file.
 
 // typed_broker.hpp of CAF 1.0 and 1.1 needs this header and does not include
 // it.

@@ -1,6 +1,6 @@
 #pragma once
 
-// Only actor_api.hpp includes this file, and only with CAF 0.17.
+// Only hosts.cpp includes this file, and only with CAF 0.17.
 
 #include <caf/execution_unit.hpp>
 #include <caf/intrusive_ptr.hpp>

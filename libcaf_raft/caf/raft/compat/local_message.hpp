@@ -1,147 +1,183 @@
 #pragma once
 
-// Only actor_api.hpp includes this file, and only with CAF 0.17.
+// Puts values into messages. For each type and in each source file, the templates
+// of CAF 0.17 generate about a hundred functions. These need three.
 
-#include <caf/behavior.hpp>
-#include <caf/detail/type_erased_value_impl.hpp>
+#include "caf/raft/compat/version.hpp"
+
+#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/mailbox_element.hpp>
 #include <caf/message.hpp>
-#include <caf/type_erased_tuple.hpp>
-#include <caf/type_erased_value.hpp>
-#include <caf/type_nr.hpp>
+#include <caf/type_id.hpp>
 
-#include <algorithm>
-#include <array>
+#if CAF_MAJOR_VERSION < 1
+#  include <caf/deep_to_string.hpp>
+#  include <caf/deserializer.hpp>
+#  include <caf/make_message.hpp>
+#  include <caf/serializer.hpp>
+#  include <caf/type_nr.hpp>
+#endif
+
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
+#include <memory>
+#include <new>
 #include <string>
 #include <type_traits>
+#include <typeinfo>
 #include <utility>
 
 namespace caf::raft::detail {
 
-/// The part of a message with one value that does not depend on its type.
-class local_message : public mailbox_element, public type_erased_tuple {
-public:
-  type_erased_tuple& content() override {
-    return *this;
-  }
+#if CAF_MAJOR_VERSION >= 1
 
-  const type_erased_tuple& content() const override {
-    return *this;
-  }
+/// Identifies the type of a value in a message.
+using value_tag = type_id_t;
 
-  caf::message move_content_to_message() override {
-    return caf::message::copy(*this);
-  }
-
-  caf::message copy_content_to_message() const override {
-    return caf::message::copy(*this);
-  }
-
-  void* get_mutable(size_t) override {
-    return value_->get_mutable();
-  }
-
-  caf::error load(size_t, deserializer& source) override {
-    return value_->load(source);
-  }
-
-  size_t size() const noexcept override {
-    return 1;
-  }
-
-  uint32_t type_token() const noexcept override {
-    return type_token_;
-  }
-
-  rtti_pair type(size_t) const noexcept override {
-    return type_;
-  }
-
-  const void* get(size_t) const noexcept override {
-    return value_->get();
-  }
-
-  std::string stringify(size_t) const override {
-    return value_->stringify();
-  }
-
-  type_erased_value_ptr copy(size_t) const override {
-    return value_->copy();
-  }
-
-  caf::error save(size_t, serializer& sink) const override {
-    return value_->save(sink);
-  }
-
-protected:
-  using mailbox_element::mailbox_element;
-
-  type_erased_value* value_ = nullptr;
-  rtti_pair type_;
-  uint32_t type_token_ = 0;
-};
-
-/// A message to an actor in this process, with a value of type `T`. CAF's own
-/// class, `mailbox_element_vals`, makes the compiler generate about a hundred
-/// functions for each `T`, wherever one is sent. That was a third of our code.
 template <class T>
-class local_message_of final : public local_message {
-public:
-  template <class U>
-  local_message_of(strong_actor_ptr&& from, message_id id, U&& value)
-    : local_message(std::move(from), id, {}),
-      stored_(std::forward<U>(value)) {
-    value_ = &stored_;
-    type_ = stored_.type();
-    type_token_ = make_type_token<T>();
-  }
+constexpr value_tag tag_of = type_id_v<T>;
 
-private:
-  caf::detail::type_erased_value_impl<T> stored_;
-};
-
+/// A message to an actor in this process.
 template <class T>
 mailbox_element_ptr
 local_parcel(strong_actor_ptr from, message_id id, T&& msg) {
-  using impl = local_message_of<std::decay_t<T>>;
-  return mailbox_element_ptr{
-    new impl(std::move(from), id, std::forward<T>(msg))};
+  return make_mailbox_element(std::move(from), id, std::forward<T>(msg));
 }
 
-/// The behavior of an actor whose messages have one value each. CAF's own takes
-/// 40 bytes of each actor for each handler, and compares the name of a message's
-/// type with that of one handler after the other.
-template <class State, class... Handlers>
-class shared_handlers final : public caf::detail::behavior_impl {
-public:
-  explicit shared_handlers(State* state) : state_(state) {
-    // nop
-  }
+/// The same as `make_message`.
+template <class... Ts>
+caf::message message_with(Ts&&... xs) {
+  return make_message(std::forward<Ts>(xs)...);
+}
 
-  match_case::result invoke(caf::detail::invoke_result_visitor& visit,
-                            type_erased_tuple& xs) override {
-    static constexpr std::array types{&typeid(typename Handlers::message)...};
-    static constexpr std::array calls{&call<Handlers>...};
-    auto* type = xs.size() == 1 ? xs.type(0).second : nullptr;
-    auto found = std::ranges::find(types, type) - types.begin();
-    // CAF's own types, and those from another shared library, are not found.
-    auto result = match_case::no_match;
-    for (size_t i = 0; i < calls.size() && result == match_case::no_match; ++i)
-      result = calls[(found + i) % calls.size()](state_, visit, xs);
-    return result;
-  }
+#else
 
-private:
-  template <class Handler>
-  static match_case::result call(State* state,
-                                 caf::detail::invoke_result_visitor& visit,
-                                 type_erased_tuple& xs) {
-    return trivial_match_case<Handler>{Handler{state}}.invoke(visit, xs);
-  }
-
-  State* state_;
+/// Identifies the type of a value in a message.
+struct value_tag {
+  /// Zero unless the type is one of CAF's own.
+  uint16_t number;
+  const std::type_info* info;
 };
+
+template <class T>
+constexpr value_tag tag_of{type_nr<T>::value, &typeid(T)};
+
+/// What CAF does with a value that may leave the process.
+struct value_format {
+  caf::error (*save)(serializer&, void*);
+  caf::error (*load)(deserializer&, void*);
+  std::string (*print)(const void*);
+};
+
+/// What a message needs to know of the type of a value.
+struct value_type {
+  value_tag tag;
+  size_t size;
+  size_t alignment;
+  void (*copy)(void* to, const void* from);
+  void (*move)(void* to, void* from);
+  void (*destroy)(void*);
+  /// Null for the types that CAF calls unsafe.
+  const value_format* format;
+};
+
+template <class T>
+struct value_functions {
+  static void copy(void* to, const void* from) {
+    ::new (to) T(*static_cast<const T*>(from));
+  }
+
+  static void move(void* to, void* from) {
+    ::new (to) T(static_cast<T&&>(*static_cast<T*>(from)));
+  }
+
+  static void destroy(void* x) {
+    static_cast<T*>(x)->~T();
+  }
+
+  static caf::error save(serializer& sink, void* x) {
+    return sink(*static_cast<T*>(x));
+  }
+
+  static caf::error load(deserializer& source, void* x) {
+    return source(*static_cast<T*>(x));
+  }
+
+  static std::string print(const void* x) {
+    return deep_to_string(*static_cast<const T*>(x));
+  }
+};
+
+template <class T>
+inline constexpr value_format format_of{&value_functions<T>::save,
+                                        &value_functions<T>::load,
+                                        &value_functions<T>::print};
+
+template <class T>
+constexpr const value_format* format_unless_unsafe() {
+  if constexpr (allowed_unsafe_message_type<T>::value)
+    return nullptr;
+  else
+    return &format_of<T>;
+}
+
+template <class T>
+inline constexpr value_type type_of{tag_of<T>,
+                                    sizeof(T),
+                                    alignof(T),
+                                    &value_functions<T>::copy,
+                                    &value_functions<T>::move,
+                                    &value_functions<T>::destroy,
+                                    format_unless_unsafe<T>()};
+
+// The most frequent answers are compiled in local_message.cpp.
+extern template struct value_functions<bool>;
+extern template struct value_functions<int32_t>;
+extern template struct value_functions<uint32_t>;
+extern template struct value_functions<int64_t>;
+extern template struct value_functions<uint64_t>;
+extern template struct value_functions<double>;
+extern template struct value_functions<std::string>;
+
+/// Refers to a value that is about to be put into a message.
+struct value_source {
+  const value_type* type;
+  const void* value;
+  bool may_move;
+};
+
+template <class T>
+value_source source_of(T&& x) {
+  return {&type_of<std::decay_t<T>>, std::addressof(x),
+          std::is_same_v<T, std::decay_t<T>>};
+}
+
+mailbox_element_ptr parcel_of_value(strong_actor_ptr from, message_id id,
+                                    value_source x);
+
+caf::message message_of_values(std::initializer_list<value_source> xs);
+
+/// A message to an actor in this process.
+template <class T>
+mailbox_element_ptr
+local_parcel(strong_actor_ptr from, message_id id, T&& msg) {
+  return parcel_of_value(std::move(from), id,
+                         detail::source_of(std::forward<T>(msg)));
+}
+
+/// The type as which CAF sends a `T`, such as a string for a literal.
+template <class T>
+using stored_type =
+  typename unbox_message_element<caf::detail::strip_and_convert_t<T>>::type;
+
+/// The same as `make_message`.
+template <class... Ts>
+caf::message message_with(Ts&&... xs) {
+  return message_of_values(
+    {detail::source_of(stored_type<Ts>(std::forward<Ts>(xs)))...});
+}
+
+#endif
 
 } // namespace caf::raft::detail

@@ -123,7 +123,9 @@ template <type_id_t Id, class Block>
 concept id_in = (Id >= Block::begin && Id < Block::end);
 
 template <type_id_t Id, class Block>
-using message_at = typename Block::messages::template at<Id - Block::begin>;
+using message_at =
+  typename Block::messages::template at<static_cast<size_t>(Id)
+                                        - static_cast<size_t>(Block::begin)>;
 
 template <class T>
 constexpr std::string_view unique_name() {

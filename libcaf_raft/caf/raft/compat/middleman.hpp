@@ -7,7 +7,6 @@
 #include <caf/io/middleman_actor.hpp>
 #include <caf/io/network/default_multiplexer.hpp>
 #include <caf/node_id.hpp>
-#include <caf/scoped_actor.hpp>
 
 #include <cstdint>
 #include <memory>
@@ -26,22 +25,18 @@ namespace caf::raft {
 /// @param port      Zero: one that is free.
 /// @param interface The numeric address to listen at; empty: all of them.
 /// @returns The port.
-inline result_of<uint16_t> publish_actor(actor_system& sys,
-                                         const io::middleman_actor& middleman,
+inline result_of<uint16_t> publish_actor(const io::middleman_actor& middleman,
                                          const actor& target, uint16_t port,
                                          const std::string& interface) {
   if (!middleman)
     return failure{errc::invalid_argument, "TLS needs a certificate"};
-  result_of<uint16_t> result = failure{errc::rejected, "no answer"};
-  scoped_actor self{sys};
-  detail::request_from(self, middleman, publish_atom_v, port,
-                       actor_cast<strong_actor_ptr>(target),
-                       std::set<std::string>{}, interface, true)
-    .receive([&](uint16_t opened) { result = opened; },
-             [&](const caf::error& why) {
-               result = failure{errc::rejected, to_string(why)};
-             });
-  return result;
+  auto answer = detail::await_answer(
+    actor_cast<actor>(middleman),
+    make_message(publish_atom_v, port, actor_cast<strong_actor_ptr>(target),
+                 std::set<std::string>{}, interface, true));
+  if (!answer)
+    return failure{errc::rejected, to_string(answer.error())};
+  return answer->get_as<uint16_t>(0);
 }
 
 /// Closes a port. Does not block.
@@ -71,6 +66,24 @@ void find_published(scheduled_actor* self, const io::middleman_actor& middleman,
                                          behavior{on_found, on_error});
   middleman->enqueue(detail::parcel_from(actor_cast<strong_actor_ptr>(self), id,
                                          connect_atom_v, std::move(host), port),
+                     self->context());
+}
+
+/// Calls `done` when the middleman has handed all earlier requests of this actor to
+/// its broker. If it does that only while the actor system ends, CAF 0.17 waits for
+/// ever: the request stays in the mailbox of the broker, and keeps the thread of the
+/// middleman alive.
+template <class F>
+void after_earlier_requests(scheduled_actor* self,
+                            const io::middleman_actor& middleman, F done) {
+  auto id = self->new_request_id(message_priority::normal);
+  // The broker answers this question, and has nothing to do for it.
+  self->add_multiplexed_response_handler(
+    id.response_id(),
+    behavior{[done](const node_id&, const std::string&, uint16_t) { done(); },
+             [done](const caf::error&) { done(); }});
+  middleman->enqueue(detail::parcel_from(actor_cast<strong_actor_ptr>(self), id,
+                                         get_atom_v, node_id{}),
                      self->context());
 }
 

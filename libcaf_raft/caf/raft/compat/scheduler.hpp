@@ -2,9 +2,22 @@
 
 // Only node.cpp includes this file.
 
-#include <caf/config.hpp>
+#include "caf/raft/compat/version.hpp"
 
-#if CAF_MAJOR_VERSION >= 1
+#if CAF_RAFT_CAF_NEXT
+
+#  include <caf/fwd.hpp>
+
+namespace caf::raft::detail {
+
+/// The clock of this CAF never makes its callers wait.
+inline void use_patient_clock(actor_system_config&) {
+  // nop
+}
+
+} // namespace caf::raft::detail
+
+#elif CAF_MAJOR_VERSION >= 1
 
 #  include "caf/raft/compat/clock_1.hpp"
 

@@ -19,8 +19,7 @@ struct feed_request {
   index_t from;
   /// Asks for the newest committed configuration, in place of commands.
   bool wants_members = false;
-  /// Makes this a linearizable query, with the answer and the index of one. Unlike
-  /// other queries it never goes to a member with 0.1.0, which names no index.
+  /// Makes this a linearizable query, with the answer and the index of one.
   std::optional<bytes> query{};
 };
 

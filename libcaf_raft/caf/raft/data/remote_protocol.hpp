@@ -25,7 +25,6 @@ enum class remote_kind : uint8_t {
   local_query,
   /// See data/feed_protocol.hpp.
   feed,
-  /// Only for members that say `takes_operations`: the others do not answer.
   operation,
 };
 
@@ -38,7 +37,7 @@ struct remote_request {
   timespan::rep time_left = 0;
   /// With `look`: whether the answer should describe the state machine.
   bool wants_types = false;
-  /// With `query`, unless it is linearizable. For a member with 0.1.0 it always is.
+  /// With `query`, unless it is linearizable.
   std::optional<read_as::mode> mode{};
 };
 
@@ -57,9 +56,9 @@ struct remote_answer {
   bool leads = false;
   /// If it was wanted: see `status::types`.
   std::string types{};
-  /// After a query. A member with 0.1.0 sends none.
+  /// After a query.
   std::optional<read_as::stamp> stamp{};
-  /// After `look`: the member knows `remote_kind::operation`.
+  /// After `look`: false only at a member with 0.1.0, which gets no requests.
   bool takes_operations = false;
   /// With `look`, at the leader of a group that has versions.
   std::optional<machine_version_status> versions{};

@@ -22,38 +22,58 @@ const char* signature_of() {
   return __PRETTY_FUNCTION__;
 }
 
+/// The part of `type_lister` that is the same for all types.
+class type_listing {
+public:
+  /// @param to Gets a part for each call of `add`.
+  explicit type_listing(type_tree& to);
+
+  ~type_listing();
+
+protected:
+  /// Adds a part for a type, and lets `describe` fill it in.
+  /// @param is_named Whether all compilers have the same name for the type.
+  void add_part(const char* signature, bool is_named,
+                void (*describe)(type_listing&, void*), void* value);
+
+  /// Adds a part that has only a kind.
+  void add_plain(std::string_view kind);
+
+  /// The type that is being described.
+  type_tree* at_;
+
+private:
+  /// The signatures of that type and of those that contain it.
+  std::vector<std::string_view> open_;
+};
+
+/// A new object, which may be too large for the stack. `std::unique_ptr` takes long
+/// to compile.
+template <class T>
+struct on_heap {
+  ~on_heap() {
+    delete value;
+  }
+
+  T* value;
+};
+
 /// Describes how fields.hpp encodes types.
 /// @tparam Reader `field_reader`: the `fields` of an application need not take
 ///                other archives, and must accept new objects with this one.
 template <class Reader>
-class type_lister {
+class type_lister : public type_listing {
 public:
-  /// @param to Gets a part for each call of `add`.
-  explicit type_lister(type_tree& to) : at_(&to) {
-    // nop
-  }
+  using type_listing::type_listing;
 
   template <class T>
   void add(T& x) {
-    auto* whole = std::exchange(at_, &at_->parts.emplace_back());
-    at_->kind = type_tree::any;
-    std::string_view type = signature_of<T>();
-    // Compilers differ in their names for the other types.
-    if (std::is_enum_v<T> || kind_of<T>() == field_kind::record)
-      at_->signature = type;
-    // A type that contains itself is described once.
-    auto is_open = std::find(open_.begin(), open_.end(), type) != open_.end();
-    open_.push_back(type);
-    try {
-      // The machine, its section and a unit take one level each.
-      if (!is_open && open_.size() + 3 < type_tree::max_depth)
-        describe(x);
-    } catch (...) {
-      // A constructor or `stored_as` of the application has thrown.
-      *at_ = {type_tree::any, {}};
-    }
-    open_.pop_back();
-    at_ = whole;
+    auto describe = [](type_listing& self, void* value) {
+      static_cast<type_lister&>(self).describe(*static_cast<T*>(value));
+    };
+    add_part(signature_of<T>(),
+             std::is_enum_v<T> || kind_of<T>() == field_kind::record, describe,
+             const_cast<std::remove_const_t<T>*>(std::addressof(x)));
   }
 
   /// Adds what a `fields` has passed to its archive, and ends that function by
@@ -77,9 +97,9 @@ public:
   template <class T>
   void add_new() {
     if constexpr (std::default_initializable<T>)
-      add(*std::make_unique<T>());
+      add(*on_heap<T>{new T()}.value);
     else
-      at_->parts.push_back({type_tree::any, {}});
+      add_plain(type_tree::any);
   }
 
 private:
@@ -106,9 +126,8 @@ private:
       typename stored_as<T>::type stored = stored_as<T>::write(x);
       describe(stored);
       if constexpr (is_a<T, std::chrono::duration>)
-        at_->parts.push_back({std::to_string(T::period::num) + "s_by_"
-                                + std::to_string(T::period::den),
-                              {}});
+        add_plain(std::to_string(T::period::num) + "s_by_"
+                  + std::to_string(T::period::den));
     } else if constexpr (kind == field_kind::record) {
       describe_record(x);
     }
@@ -145,11 +164,24 @@ private:
   void name_members(std::index_sequence<Is...>) {
     ((at_->parts[Is].name = last_name(member_signature<T, Is>())), ...);
   }
+};
 
-  /// The type that is being described.
-  type_tree* at_;
-  /// The signatures of that type and of those that contain it.
-  std::vector<std::string_view> open_;
+/// The description of a state machine (type_tree.hpp) while it is made.
+struct machine_description {
+  machine_description();
+  ~machine_description();
+
+  /// Adds a value whose encoding is not known to a section.
+  static void add_unknown(type_tree& section);
+
+  /// @param machine The `signature_of` the state machine.
+  std::string text(const char* machine);
+
+  type_tree commands;
+  type_tree state;
+  type_tree queries;
+  type_tree results;
+  type_tree answers;
 };
 
 } // namespace caf::raft::detail

@@ -19,19 +19,9 @@ public:
   static constexpr auto no_limit = std::numeric_limits<size_t>::max();
 
   /// @param most The most bytes that one `read` returns.
-  explicit whole_view(bytes all, size_t most = no_limit)
-    : all_(std::move(all)),
-      most_(most) {
-    // nop
-  }
+  explicit whole_view(bytes all, size_t most = no_limit);
 
-  bool read(bytes& to, size_t wanted) override {
-    auto rest = bytes_view{all_}.subspan(given_);
-    auto piece = rest.first(std::min({rest.size(), wanted, most_}));
-    to.insert(to.end(), piece.begin(), piece.end());
-    given_ += piece.size();
-    return given_ < all_.size();
-  }
+  bool read(bytes& to, size_t wanted) override;
 
 private:
   bytes all_;
@@ -43,22 +33,24 @@ private:
 class whole_loader final : public state_loader {
 public:
   /// @param load Replaces the state. If it throws, the state is unchanged.
-  explicit whole_loader(std::function<void(bytes_view)> load)
-    : load_(std::move(load)) {
-    // nop
-  }
+  explicit whole_loader(std::function<void(bytes_view)> load);
 
-  void write(bytes_view from) override {
-    all_.insert(all_.end(), from.begin(), from.end());
-  }
+  void write(bytes_view from) override;
 
-  void finish() override {
-    load_(all_);
-  }
+  void finish() override;
 
 private:
   std::function<void(bytes_view)> load_;
   bytes all_;
 };
+
+namespace detail {
+
+std::unique_ptr<state_view> view_of_whole(bytes all);
+
+std::unique_ptr<state_loader>
+loader_of_whole(std::function<void(bytes_view)> load);
+
+} // namespace detail
 
 } // namespace caf::raft

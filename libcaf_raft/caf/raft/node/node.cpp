@@ -480,10 +480,45 @@ const std::string& node::address() const {
   return impl_->address;
 }
 
-void node::note_handle(group_id group, actor_id handle) {
+result_of<done> node::spawn_with_front(const machine_factory& make,
+                                       settings& cfg, group_id group,
+                                       const machine_facts& facts,
+                                       actor& front) {
+  if (!facts.has_known_messages)
+    return failure{errc::invalid_argument,
+                   "CAF does not know all messages of the state machine: use "
+                   "CAF_RAFT_REGISTER, or call caf::init_global_meta_objects "
+                   "for their type ids before you create an actor system"};
+  if (facts.uses_time && !cfg.wall_clock)
+    cfg.wall_clock = [] { return std::chrono::system_clock::now(); };
+  auto make_guarded = [&] {
+    auto result = make();
+    if (facts.guard_queries != nullptr)
+      facts.guard_queries(
+        *result,
+        warn(group,
+             "a query of the state machine of group {} is not const. If it "
+             "changes the state, as operator[] of a map does, the members "
+             "can differ. Declare it as `query(const T&) const`"));
+    return result;
+  };
+  detail::session_options options{.request_timeout = cfg.request_timeout};
+  auto member = spawn_group(machine_factory{make_guarded}, std::move(cfg),
+                            group);
+  if (!member)
+    return member.error();
+  // A warning of the compiler would be hidden, since it comes from an installed
+  // header; at the call of an application it would end builds with -Werror.
+  if (facts.grows_silently)
+    warn(group, "the state machine of group {} has no snapshots, so its log "
+                "grows without limit. List its "
+                "state in a friend `fields`, or set `static constexpr bool "
+                "snapshots = false` if this is intended");
+  front = detail::spawn_front(*member, options, facts.requests);
   std::lock_guard guard{impl_->mutex};
   if (auto i = impl_->handles.find(group); i != impl_->handles.end())
-    *i->second = handle;
+    *i->second = front.id();
+  return done{};
 }
 
 logger node::warn(group_id group, const char* problem) const {

@@ -58,6 +58,17 @@ result_of<done> detail::may_wait(actor_system& sys, std::string_view function,
   return done{};
 }
 
+result_of<done> detail::ask_actor(const actor& to, caf::message request,
+                                  caf::message& answer) {
+  if (auto ok = may_wait(to.home_system(), "ask", to.id()); !ok)
+    return ok;
+  auto result = await_answer(to, std::move(request));
+  if (!result)
+    return failure_of(result.error());
+  answer = std::move(*result);
+  return done{};
+}
+
 errc code_of(const caf::error& err) {
   return failure_in(err).code;
 }

@@ -3,6 +3,7 @@
 #include "caf/raft/compat/message_types.hpp"
 #include "caf/raft/testing/sim_messages.hpp"
 
+#include <caf/actor_registry.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/resumable.hpp>
 #include <caf/scheduled_actor.hpp>
@@ -18,6 +19,9 @@
 #  include <caf/detail/actor_system_access.hpp>
 #  include <caf/disposable.hpp>
 #  include <caf/scheduler.hpp>
+#  if CAF_RAFT_CAF_NEXT
+#    include "caf/raft/testing/compat_sim_next.hpp"
+#  endif
 #else
 #  include <caf/atom.hpp>
 #  include <caf/scheduler/test_coordinator.hpp>
@@ -77,6 +81,75 @@ public:
   std::multimap<time_point, action> timers_;
 };
 
+class virtual_scheduler;
+
+struct parts {
+  virtual_clock* clock = nullptr;
+  virtual_scheduler* jobs = nullptr;
+};
+
+#  if CAF_RAFT_CAF_NEXT
+
+/// An actor that has more messages schedules itself again.
+class virtual_scheduler : public scheduler {
+public:
+  void schedule(resumable_ptr job, uint64_t) override {
+    if (job.get() == running_)
+      jobs_.push_front(job.release());
+    else
+      jobs_.push_back(job.release());
+  }
+
+  void delay(resumable_ptr job, uint64_t event) override {
+    schedule(std::move(job), event);
+  }
+
+  bool is_system_scheduler() const noexcept override {
+    return true;
+  }
+
+  void start() override {
+    // nop
+  }
+
+  void stop() override {
+    while (!jobs_.empty())
+      run_first();
+  }
+
+  void run_first() {
+    resumable_ptr job{jobs_.front(), adopt_ref};
+    jobs_.pop_front();
+    running_ = job.get();
+    job->resume(this, resumable::default_event_id);
+    running_ = nullptr;
+  }
+
+  std::deque<resumable*> jobs_;
+  resumable* running_ = nullptr;
+};
+
+class open_system : public actor_system {
+public:
+  open_system(actor_system_config& cfg, parts& into)
+    : actor_system(make_impl(cfg, into)) {
+    // nop
+  }
+
+private:
+  static std::unique_ptr<caf::detail::actor_system_impl>
+  make_impl(actor_system_config& cfg, parts& into) {
+    cfg.set("caf.scheduler.max-throughput", size_t{1});
+    auto result
+      = std::make_unique<threadless_system<virtual_clock, virtual_scheduler>>(
+        cfg);
+    into = {&result->virtual_time, &result->jobs};
+    return result;
+  }
+};
+
+#  else
+
 class virtual_scheduler : public scheduler {
 public:
   void schedule(resumable* job) override {
@@ -93,10 +166,6 @@ public:
 
   void stop() override {
     // The actor system has told its own actors to end.
-    run_all();
-  }
-
-  void run_all() {
     while (!jobs_.empty())
       run_first();
   }
@@ -116,11 +185,6 @@ public:
   }
 
   std::deque<resumable*> jobs_;
-};
-
-struct parts {
-  virtual_clock* clock = nullptr;
-  virtual_scheduler* jobs = nullptr;
 };
 
 /// Installs our clock and scheduler while the system is constructed.
@@ -143,12 +207,15 @@ private:
   }
 };
 
+#  endif
+
 } // namespace caf_1
 
 struct virtual_system::impl {
   impl() : sys(mark_as_simulated(cfg), inside) {
     // An actor of CAF is waiting for its first turn.
-    inside.jobs->run_all();
+    while (!jobs().empty())
+      inside.jobs->run_first();
   }
 
   std::deque<resumable*>& jobs() {
@@ -269,9 +336,13 @@ size_t virtual_system::num_jobs() const {
 
 scheduled_actor* virtual_system::job(size_t index) const {
   auto* result = impl_->jobs()[index];
+#if CAF_RAFT_CAF_NEXT
+  return dynamic_cast<scheduled_actor*>(result);
+#else
   if (result->subtype() != resumable::scheduled_actor)
     return nullptr;
   return static_cast<scheduled_actor*>(result);
+#endif
 }
 
 bool virtual_system::has_job(const scheduled_actor* actor) const {
@@ -287,6 +358,14 @@ void virtual_system::swap_to_front(size_t index) {
 void virtual_system::move_to_front(size_t index) {
   auto& jobs = impl_->jobs();
   std::rotate(jobs.begin(), jobs.begin() + index, jobs.begin() + index + 1);
+}
+
+size_t running_actors(actor_system& sys) {
+#if CAF_RAFT_CAF_NEXT
+  return sys.running_actors_count();
+#else
+  return sys.registry().running();
+#endif
 }
 
 } // namespace caf::raft::testing

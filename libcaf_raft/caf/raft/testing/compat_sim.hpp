@@ -70,4 +70,7 @@ private:
   std::unique_ptr<impl> impl_;
 };
 
+/// Returns how many actors have not ended yet.
+size_t running_actors(actor_system& sys);
+
 } // namespace caf::raft::testing

@@ -3,7 +3,6 @@
 #include "caf/raft/testing/machine_clock.hpp"
 
 #include <caf/actor.hpp>
-#include <caf/actor_registry.hpp>
 #include <caf/exit_reason.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <caf/send.hpp>
@@ -55,7 +54,7 @@ sim_system::~sim_system() {
     sys_.drop_timers();
     kill_all();
   }
-  CAF_RAFT_ASSERT(sys_.system().registry().running() == 0);
+  CAF_RAFT_ASSERT(running_actors(sys_.system()) == 0);
 }
 
 actor_system& sim_system::system() {

@@ -1,0 +1,30 @@
+#include "caf/raft/log.hpp"
+
+namespace caf::raft {
+
+logger::logger(const log_sink& sink, std::string prefix)
+  : logger(log_line_sink{}, std::move(prefix)) {
+  if (sink)
+    *sink_ = [sink](const log_line& x) { sink(x.level, x.text); };
+}
+
+logger::logger(log_line_sink sink, std::string prefix)
+  : sink_(std::make_shared<log_line_sink>(std::move(sink))),
+    prefix_(std::move(prefix)) {
+  // nop
+}
+
+logger logger::of_group(group_id group) const {
+  auto result = *this;
+  result.group_ = group;
+  return result;
+}
+
+void logger::say(log_level level, std::string_view text) const {
+  if (!sink_ || !*sink_)
+    return;
+  auto line = prefix_ + std::string{text};
+  (*sink_)({level, group_, line});
+}
+
+} // namespace caf::raft
