@@ -1,5 +1,6 @@
 #include "caf/raft/testing/swarm_recovery.hpp"
 
+#include "caf/raft/cluster/send_window.hpp"
 #include "caf/raft/core/change_plan.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/quorum.hpp"
@@ -28,6 +29,50 @@ entry_id last_of(const sim_disk::group_log* log) {
   return log->log.empty() ? log->base : log->log.back().id();
 }
 
+/// Returns how many entries of a log another one lacks.
+uint64_t lacking(const sim_disk::group_log& all,
+                 const sim_disk::group_log* other) {
+  auto is_shared = [other](const entry& x) {
+    const auto* found = other ? other->find(x.index()) : nullptr;
+    return found ? found->id() == x.id()
+                 : other && x.index() <= other->base.index;
+  };
+  return all.log.size()
+         - static_cast<uint64_t>(std::ranges::count_if(all.log, is_shared));
+}
+
+/// Returns how long the followers of a leader may need for the uncommitted entries
+/// that they lack, if its settings allow only few entries in each round trip.
+timespan time_for_backlog(sim_cluster& sim, group_id group) {
+  auto leader = sim.leader(group);
+  const auto& cfg = sim.settings_of(leader);
+  const auto* log = sim.disk(leader).find(group);
+  settings usual;
+  auto has_few_bytes = cfg.max_inflight_bytes < usual.max_inflight_bytes;
+  if (log == nullptr
+      || (cfg.max_inflight_messages >= usual.max_inflight_messages
+          && !has_few_bytes))
+    return {};
+  uint64_t backlog = 0;
+  for (auto id : sim.ids())
+    if (sim.is_up(id))
+      backlog = std::max(backlog, lacking(*log, sim.disk(id).find(group)));
+  auto last = log->last_index();
+  auto committed = std::min(last, sim.view(leader, group).commit_index);
+  backlog = std::min(backlog, last.value - committed.value);
+  // One entry may fill a message, or all bytes that may be under way.
+  auto trips = has_few_bytes ? backlog : backlog / cfg.max_inflight_messages;
+  auto round_trip = 2 * sim.network().conditions().max_latency + sim.max_sync();
+  return round_trip * static_cast<int64_t>(trips);
+}
+
+/// Returns the bytes per second that docs/known_bugs.md demands of a link: the first
+/// window of a connection in a third of an election timeout.
+size_t least_rate(const settings& cfg) {
+  return static_cast<size_t>(3 * timespan{seconds(send_window::initial)}
+                             / cfg.election_timeout);
+}
+
 /// Checks that a leader keeps its leadership while a value takes longer than an
 /// election timeout to arrive, or to be stored.
 void demand_steady_leader(sim_cluster& sim, group_id group,
@@ -47,8 +92,9 @@ void demand_steady_leader(sim_cluster& sim, group_id group,
              [done](const outcome&) { *done = true; });
   auto in_time = sim.run_until([&] { return *done && all_have_it(); },
                                seconds(60));
-  if (!in_time || sim.leader(group) != leader
-      || sim.view(leader, group).term != term)
+  auto is_steady = sim.leader(group) == leader
+                   && sim.view(leader, group).term == term;
+  if (!in_time || !is_steady)
     throw swarm_failure(fmt::format(
       "in a healthy cluster, a value of {} bytes was not replicated "
       "in time or cost member {} its leadership",
@@ -188,6 +234,8 @@ void swarm_recovery::demand_leaders(server_id cut_off) {
   for (auto group : sim_.groups()) {
     auto begin = sim_.now();
     auto is_done = commits_a_write(group, limit, cut_off);
+    if (!is_done && sim_.leader(group))
+      is_done = commits_a_write(group, time_for_backlog(sim_, group), cut_off);
     // On busy slow links, the leader's question, its entries and their answer
     // each wait behind messages of other groups.
     for (auto i = 0; i < 3 && !is_done && sim_.leader(group); ++i)
@@ -240,6 +288,9 @@ void swarm_recovery::demand_quick_answers(timespan distance) {
     return;
   if (sim_.groups().size() > 1)
     demand_balance_at_rest(sim_);
+  if (network.bytes_per_second > 0)
+    network.bytes_per_second = std::max(network.bytes_per_second,
+                                        least_rate(sim_.usual_settings()));
   if (network.bytes_per_second > 0 || sim_.disk_bytes_per_second() > 0)
     for (auto& kvp : sound_)
       demand_steady_leader(sim_, kvp.first,
