@@ -28,7 +28,10 @@ public:
   void found(server_id id, bool is_reachable, time_point now) {
     id_ = id;
     is_silent_ = !is_reachable;
-    reached_ = is_reachable ? now : time_point::min();
+    // An election that has failed proves nothing about the way to the same leader.
+    auto is_same = std::exchange(last_found_, id) == id;
+    if (!is_same || !is_unheard_ || !is_reachable)
+      reached_ = is_reachable ? now : time_point::min();
   }
 
   /// The next tenure begins.
@@ -101,6 +104,8 @@ public:
 
 private:
   server_id id_;
+  /// The same, but it outlasts `forget`.
+  server_id last_found_;
   time_point heard_;
   /// When messages last passed in both directions.
   time_point reached_;
