@@ -19,6 +19,7 @@ namespace {
 /// these.
 struct remote_client_fixture : virtual_process {
   size_t dials = 0;
+  bool are_too_old = false;
   collector<std::string> first{sys.system()};
   collector<std::string> second{sys.system()};
   collector<group_event> subscriber{sys.system()};
@@ -45,6 +46,7 @@ struct remote_client_fixture : virtual_process {
     view.id = question.id;
     view.term = term;
     view.leader = leader;
+    view.takes_operations = !are_too_old;
     tell(client, to_remote_text(view));
   }
 
@@ -70,6 +72,34 @@ TEST_CASE("a remote client knows the leader although a member that is cut off "
   // The others have none, either.
   it.answer(it.first, 2, 0);
   CHECK(it.leaders() == std::vector<uint64_t>{0});
+}
+
+TEST_CASE("a remote client says what to do about members with 0.1.0") {
+  remote_client_fixture it;
+  it.are_too_old = true;
+  it.answer(it.first, 2, 1);
+  it.answer(it.second, 2, 1);
+  collector<outcome> asker{it.sys.system()};
+  it.tell(it.client, submit{.payload = to_bytes("x"),
+                            .reply_to = asker.as<client_actor>()});
+  auto got = asker.take<outcome>();
+  REQUIRE(got.size() == 1);
+  CHECK(got[0].code == errc::invalid_argument);
+  CHECK(got[0].text.ends_with("update it to version 0.2.0 first"));
+}
+
+TEST_CASE("a remote client waits if the groups end just as it connects") {
+  remote_client_fixture it;
+  for (auto* member : {&it.first, &it.second}) {
+    remote_request question;
+    REQUIRE(from_remote_text(member->all<std::string>().at(0), question));
+    it.tell(it.client, to_remote_text(remote_answer{.id = question.id,
+                                                    .code = errc::no_leader}));
+  }
+  collector<outcome> asker{it.sys.system()};
+  it.tell(it.client, submit{.payload = to_bytes("x"),
+                            .reply_to = asker.as<client_actor>()});
+  CHECK(asker.take<outcome>().empty());
 }
 
 TEST_CASE("a remote client refuses a barrier, since it has no state to read") {

@@ -221,26 +221,8 @@ TEST_CASE("a query that was too slow at a member is not sent again") {
   }
 }
 
-TEST_CASE("a feed goes past members with 0.1.0, or waits for another one") {
-  two_members it;
-  it.add(remote_kind::feed);
-  CHECK(it.all.take(t0).empty());
-  auto updated = view(2, 1, false);
-  updated.takes_operations = true;
-  it.all.seen("b", updated, t0);
-  CHECK(it.take().to == "b");
-}
-
-TEST_CASE_FIXTURE(two_members, "only members that know operations get them") {
+TEST_CASE_FIXTURE(two_members, "an operation is a write") {
   auto id = add(remote_kind::operation);
-  add(remote_kind::command);
-  auto command = take();
-  check_end(all, id, errc::update_pending);
-  answer(command, errc::none, t0);
-  auto updated = view(2, 1, true);
-  updated.takes_operations = true;
-  all.seen("a", updated, t0);
-  id = add(remote_kind::operation);
   CHECK(take().to == "a");
   all.lost("a");
   check_end(all, id, errc::outcome_unknown);

@@ -3,6 +3,7 @@
 #include "caf/raft/cluster/listening.hpp"
 #include "caf/raft/core/requests/remote_requests.hpp"
 #include "caf/raft/data/deadline.hpp"
+#include "caf/raft/data/release.hpp"
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/feed.hpp"
 #include "caf/raft/node_address.hpp"
@@ -188,7 +189,7 @@ private:
     /// None if there is no connection.
     strong_actor_ptr gateway;
     bool is_dialed = false;
-    /// Why there is no connection, or why the member's types do not fit; empty
+    /// Why there is no connection, or why the member is unfit; empty
     /// if all is well, or before the first attempt has ended.
     std::string problem;
     /// The member has answered on this connection.
@@ -239,12 +240,12 @@ private:
     auto i = std::ranges::find_if(endpoints_, [&](auto& y) {
       return y.second.look_id == x.id;
     });
-    if (i == endpoints_.end() || !i->second.gateway)
+    // An error tells nothing about the member: its group has just ended.
+    if (i == endpoints_.end() || !i->second.gateway || x.code != errc::none)
       return;
     auto& [address, from] = *i;
     if (!std::exchange(from.has_answered, true))
-      from.problem = detail::type_conflict(types_, x.types,
-                                           detail::types_of::published_group);
+      from.problem = why_unfit(x);
     if (!from.problem.empty())
       return;
     auto time = now(self_);
@@ -261,6 +262,16 @@ private:
     if (x.leads)
       versions_ = x.versions.value_or(machine_version_status{});
     know_members(address, x.content);
+  }
+
+  /// Returns why a member gets no requests, as a sentence without its subject;
+  /// empty if it gets them.
+  std::string why_unfit(const remote_answer& look) const {
+    if (!look.takes_operations)
+      return release_problem(library_release{});
+    auto conflict = detail::type_conflict(types_, look.types,
+                                          detail::types_of::published_group);
+    return conflict.empty() ? conflict : "has other types: " + conflict;
   }
 
   void know_leader(server_id leader) {
@@ -336,8 +347,8 @@ private:
       if (x.problem.empty())
         return;
       if (x.gateway)
-        text = "nothing was done, since the state machine at " + address
-               + " has other types: " + x.problem;
+        text = "nothing was done, since the member at " + address + " "
+               + x.problem;
     }
     if (!text.empty())
       requests_.refuse_all(errc::invalid_argument, text);

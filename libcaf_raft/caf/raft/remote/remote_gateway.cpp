@@ -207,8 +207,8 @@ result_of<port_for_groups> port_for_groups::open(actor_system& sys,
   auto x = std::make_shared<impl>();
   x->middleman = by(sys);
   x->router = spawn_at<group_router_state>(sys, placement::io_thread);
-  auto opened = publish_actor(sys, x->middleman, actor_cast<actor>(x->router),
-                              port, interface);
+  auto opened = publish_actor(x->middleman, actor_cast<actor>(x->router), port,
+                              interface);
   if (!opened)
     return opened.error();
   x->number = *opened;

@@ -16,7 +16,7 @@ namespace caf::raft {
 
 /// The question for a group is a `look` with this id, which no other one has, and
 /// with the group as its payload. The answer has that group as its `index`. A
-/// gateway that is published alone, also by 0.1.0, answers with an index of zero.
+/// gateway that is published alone answers with an index of zero.
 inline constexpr uint64_t group_question = 0;
 
 /// The kinds in the order of `request_kind`. A barrier is never sent.

@@ -28,7 +28,7 @@ constexpr int patience_ms = 1000;
 /// connections.
 class remote_dialer_state {
 public:
-  using handle = receiver_of<name_resolved, std::string, wake>;
+  using handle = receiver_of<name_resolved, std::string, wake, stop>;
   static constexpr const char* name = "raft.remote_dialer";
 
   /// @param group None: the one that the port has.
@@ -50,6 +50,16 @@ public:
     find_published(self_, middleman_, parts->host,
                    static_cast<uint16_t>(std::stoul(parts->port)),
                    std::bind_front(&remote_dialer_state::ask_for_group, this));
+    is_connecting_ = true;
+  }
+
+  /// The actor system waits for this actor. So it must not end before the middleman
+  /// has connected, but need not wait for the handshake.
+  void on(stop) {
+    if (is_connecting_)
+      after_earlier_requests(self_, middleman_, [this] { self_->quit(); });
+    else
+      self_->quit();
   }
 
   /// There is no gateway if the actor at the port cannot say which group it serves.
@@ -95,6 +105,7 @@ private:
   io::middleman_actor middleman_;
   group_id group_;
   dial_remote request_;
+  bool is_connecting_ = false;
 };
 
 } // namespace
@@ -112,7 +123,7 @@ result_of<uint16_t> publish_group(const published_group& group, uint16_t port,
   auto middleman = by(sys);
   auto gateway
     = actor_cast<actor>(spawn_remote_gateway(group, placement::io_thread));
-  auto result = publish_actor(sys, middleman, gateway, port, interface);
+  auto result = publish_actor(middleman, gateway, port, interface);
   if (result)
     gateway->attach_functor(
       [middleman, opened = *result] { close_port(middleman, opened); });
@@ -133,7 +144,8 @@ group_actor detail::spawn_remote_client(actor_system& sys,
   auto resolver
     = spawn_resolver(sys, std::bind_front(&find_open_address, patience_ms));
   // The last one for each address. Only the client's thread uses this table.
-  auto dialers = std::make_shared<std::map<std::string, name_receiver>>();
+  auto dialers
+    = std::make_shared<std::map<std::string, remote_dialer_state::handle>>();
   auto dial = [=, &sys](const dial_remote& x) {
     if (!middleman)
       return post_from_outside(
@@ -149,7 +161,7 @@ group_actor detail::spawn_remote_client(actor_system& sys,
   result->attach_functor([resolver, dialers] {
     post_from_outside(resolver, stop{});
     for (auto& [address, x] : *dialers)
-      anon_send_exit(x, exit_reason::user_shutdown);
+      post_from_outside(x, stop{});
   });
   return result;
 }

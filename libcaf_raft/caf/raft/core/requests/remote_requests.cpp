@@ -43,14 +43,11 @@ void remote_requests::lost(const std::string& member) {
 
 /// Returns the leader of the newest term that is known, or else a member that
 /// follows it. Null if no member has a leader.
-const std::string* remote_requests::best_member(time_point now,
-                                                remote_kind kind) const {
+const std::string* remote_requests::best_member(time_point now) const {
   const std::string* result = nullptr;
   std::pair<uint64_t, bool> best;
   for (auto& [address, x] : members_) {
-    // Feeds came with operations: members with 0.1.0 answer neither.
-    if (x.told.leader == 0 || is_silent(address, now)
-        || (kind == remote_kind::feed && !x.told.takes_operations))
+    if (x.told.leader == 0 || is_silent(address, now))
       continue;
     std::pair rank{x.told.term, x.told.leads};
     if (result == nullptr || rank > best) {
@@ -87,15 +84,9 @@ std::vector<remote_requests::order> remote_requests::take(time_point now) {
   for (auto i = waiting_.begin(); best != nullptr && i != waiting_.end();) {
     auto id = *i++;
     auto& x = open_.at(id);
-    auto kind = x.content.kind;
-    auto* member = kind == remote_kind::feed ? best_member(now, kind) : best;
-    if (kind == remote_kind::operation
-        && !members_.at(*best).told.takes_operations) {
-      finish(id, errc::update_pending,
-             "a member of the group is not updated yet; nothing was done");
-    } else if (member != nullptr && x.not_before <= now && now < x.deadline) {
+    if (x.not_before <= now && now < x.deadline) {
       waiting_.erase(id);
-      x.sent_to = *member;
+      x.sent_to = *best;
       x.sent_at = now;
       x.attempts.push_back(++last_attempt_);
       attempts_[last_attempt_] = id;
@@ -103,7 +94,7 @@ std::vector<remote_requests::order> remote_requests::take(time_point now) {
       // The member should answer first, since it knows more.
       auto time_left = (x.deadline - now) * 7 / 8;
       x.content.time_left = std::max(time_left, timespan{1}).count();
-      result.push_back({*member, x.content});
+      result.push_back({*best, x.content});
     }
   }
   return result;

@@ -66,8 +66,7 @@ public:
   /// @param client Identifies the client in the result.
   void add(size_t client, remote_request content, time_point deadline);
 
-  /// Takes the requests that can be sent now. Ends the operations that would go to
-  /// a member with 0.1.0.
+  /// Takes the requests that can be sent now.
   std::vector<order> take(time_point now);
 
   /// A member has answered. An answer to any attempt ends a request, since that
@@ -114,8 +113,7 @@ private:
     time_point sent_at{};
   };
 
-  const std::string* best_member(time_point now,
-                                 remote_kind kind = remote_kind::query) const;
+  const std::string* best_member(time_point now) const;
   bool is_silent(const std::string& member, time_point now) const;
   void wait_again(request_id id);
   void forget_attempts(request& x);
