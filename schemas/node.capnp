@@ -53,20 +53,15 @@ struct Hello {
   }
 
   lane @8 :Lane;
-  # Only 0.1.0 opens other connections than `messages`. Later releases refuse them.
+  # Not used.
 
   release @9 :UInt32;
   # The sender's release: 1002003 stands for 1.2.3. Zero before 0.2.0.
 
   enum Lane {
     messages @0;
-
     bulk @1;
-    # For chunks of snapshots, in addition to the connection for messages.
-
     urgent @2;
-    # For copies of votes, heartbeats, acknowledgements and TimeoutNow while that
-    # one is busy. Only if `Welcome` has `acceptsUrgent`.
   }
 }
 
@@ -80,14 +75,12 @@ struct Welcome {
 
   maxBodySize @4 :UInt32;
   # The largest body that the sender accepts on this connection: 257 MiB.
-  # Only the first release sends zero.
 
   acceptsUrgent @5 :Bool;
-  # Whether the sender accepts connections whose `lane` is `urgent`. Only 0.1.0
-  # does.
+  # Not used.
 
   acceptsTypes @6 :Bool;
-  # Whether the sender knows `MachineTypes`.
+  # Always true: 0.2.0 sends no `MachineTypes` without it.
 
   release @7 :UInt32;
   # As in `Hello`.
@@ -170,7 +163,7 @@ struct MachineTypes {
 
 struct Pulse {
   # A sign of life of a node with several groups, in place of the heartbeats of
-  # those that sleep. Not for members before 0.2.0.
+  # those that sleep.
 
   hears @0 :Bool;
   # Whether the pulses of the receiver arrive at the sender.

@@ -214,7 +214,7 @@ struct Proposal {
   command @2 :Data;
 
   isOperation @3 :Bool;
-  # The entry is to be of the kind `operation`. Not for members before 0.2.0.
+  # The entry is to be of the kind `operation`.
 }
 
 struct ProposeResult {
@@ -332,15 +332,11 @@ struct InstallSnapshot {
   # False if the first release has taken the snapshot.
 
   plainSize @13 :UInt64;
-  # How many of the first bytes of the content that release can load. Not read;
-  # sent as `size`, since members of 35a3175 verify it.
-
   plainChecksum @14 :UInt32;
-  # CRC-32C of these bytes.
+  # Not used.
 
   ledgerSize @15 :UInt64;
-  # How many of the first bytes of the content are the library's own state. Zero
-  # for members before 0.2.0.
+  # How many of the first bytes of the content are the library's own state.
 }
 
 struct InstallResult {

@@ -628,7 +628,7 @@ TEST_CASE("one port serves several groups, and never the wrong one") {
   CHECK(is_told(two, "group 2 is not published at this port"));
   CHECK_FALSE(port->publish(second));
   CHECK(*ask(*one, total{}) == 2);
-  // As with 0.1.0, such a port does not say which group it has.
+  // Such a port does not say which group it has.
   auto alone = *publish_group(it.group, 0, "127.0.0.1");
   remote_group<counter> lost{
     sys, {fmt::format("127.0.0.1:{}", alone)}, group_id{3}};
@@ -657,8 +657,33 @@ TEST_CASE("a client can end while a member does not answer its handshake") {
     ::net::await(port, POLLIN);
     accepted.emplace_back(accept(port.fd(), nullptr, nullptr));
   }
-  // Until the handshake has begun, the end is a race (docs/known_bugs.md).
-  ::net::await(accepted.back(), POLLIN);
+}
+
+TEST_CASE("the end of a client waits until the middleman has connected") {
+  auto listener = ::net::free_port();
+  REQUIRE(listener.listen(2));
+  caf::actor_system_config cfg;
+  configure(cfg);
+  caf::actor_system sys{cfg};
+  caf::scoped_actor middleman{sys};
+  auto transport = [&](caf::actor_system&) {
+    return caf::actor_cast<caf::io::middleman_actor>(middleman.ptr());
+  };
+  remote_group<counter> group{sys, listener.addresses(), transport};
+  caf::actor dialer;
+  caf::response_promise handshake;
+  middleman->receive([&](caf::connect_atom, const std::string&, uint16_t) {
+    dialer = caf::actor_cast<caf::actor>(middleman->current_sender());
+    handshake = middleman->make_response_promise();
+  });
+  REQUIRE(ask(*group, leave{}));
+  // The actor system waits for this actor, which ignores an empty text.
+  REQUIRE(
+    caf::raft::detail::await_answer(dialer, caf::make_message(std::string{})));
+  middleman->receive([](caf::get_atom, const caf::node_id& x) {
+    return caf::make_message(x, std::string{}, uint16_t{0});
+  });
+  middleman->wait_for(dialer);
 }
 
 TEST_CASE("a client with another state machine is refused") {

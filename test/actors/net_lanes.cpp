@@ -129,32 +129,6 @@ TEST_CASE("frames arrive once and whole, and only faster lanes overtake") {
   }
 }
 
-TEST_CASE(
-  "a member with 0.1.0 gets whole frames in their order, and no marks") {
-  connection both;
-  auto answer = welcome_of_2();
-  answer.release = {};
-  both.shake_hands(answer);
-  bytes expected;
-  for (auto by : {lane::chunks, lane::entries, lane::small, lane::urgent}) {
-    auto frame = numbered(static_cast<uint64_t>(by), 100'000);
-    both.opener.send(frame, by);
-    append_to(expected, frame->view());
-  }
-  CHECK(both.opener.stream->written == expected);
-}
-
-TEST_CASE("a further connection of a member with 0.1.0 is refused") {
-  auto me = hello_of_1();
-  me.is_further = true;
-  connection both{me};
-  both.exchange();
-  CHECK(both.accepter.hellos().empty());
-  CHECK(both.opener.downs().at(0).refused->reason == refusal_reason::busy);
-  // The node warns of refusals of unknown senders.
-  CHECK(both.accepter.downs().at(0).from.id == me.id);
-}
-
 TEST_CASE_FIXTURE(open_connection,
                   "a connection without reports ends, but not a slow one") {
   opener.send(numbered(1, 1 << 20), lane::entries);

@@ -120,9 +120,8 @@ TEST_CASE("a welcome from another member, cluster or version ends the link") {
   answer = welcome_of_2();
   answer.release = previous_release - 1;
   CHECK(refused_by_opener(answer) == refusal_reason::version);
-  // The first release.
+  // 0.1.0 states no release.
   answer.release = {};
-  answer.max_body_size = 0;
   CHECK(refused_by_opener(answer) == refusal_reason::version);
 }
 

@@ -35,17 +35,12 @@ struct memory_stream : testing::observed_stream {
     return stuck;
   }
 
-  uint64_t taken() const override {
-    return sent - std::min<uint64_t>(stuck, sent);
-  }
-
   void close() override {
     closed = true;
   }
 
   void write(bytes_view xs) {
     written.insert(written.end(), xs.begin(), xs.end());
-    sent += xs.size();
   }
 
   bytes take() {
@@ -53,7 +48,6 @@ struct memory_stream : testing::observed_stream {
   }
 
   bytes written;
-  uint64_t sent = 0;
   size_t stuck = 0;
   bool closed = false;
 };

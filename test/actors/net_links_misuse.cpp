@@ -171,35 +171,6 @@ TEST_CASE("a handshake has a deadline on both sides") {
   CHECK(done.accepter.downs().empty());
 }
 
-TEST_CASE(
-  "a peer with 0.1.0 that reads nothing is disconnected, but not a slow one") {
-  connection both;
-  auto answer = welcome_of_2();
-  answer.release = {};
-  both.shake_hands(answer);
-  auto& opener = both.opener;
-  bytes command(max_outstanding_bytes + 1);
-  auto one = entry::make(index_t{1}, term_t{1}, entry_kind::command, command);
-  append_entries head;
-  head.term = term_t{1};
-  auto frame = wire::encode_append(group_id{1}, head, {&one, 1});
-  opener.stream->stuck = 2 * frame->view().size();
-  opener.send(frame);
-  opener.send(frame);
-  for (int i = 0; i < 3; ++i) {
-    --opener.stream->stuck;
-    opener.process.run_for(outgoing_connection::patience);
-    CHECK(opener.downs().empty());
-  }
-  // Newly queued bytes are not progress.
-  opener.stream->stuck += heartbeat_frame(1)->view().size();
-  opener.send(heartbeat_frame(1));
-  opener.process.run_for(outgoing_connection::patience);
-  REQUIRE(opener.downs().size() == 1);
-  CHECK(opener.downs()[0].reason.starts_with("peer is not reading: "));
-  CHECK(opener.stream->closed);
-}
-
 TEST_CASE("a link that was full in between is not disconnected") {
   connection both;
   both.shake_hands();

@@ -285,25 +285,3 @@ TEST_CASE_FIXTURE(two_members, "a heartbeat overtakes a large frame with TLS") {
   CHECK(std::get<propose>(heard[1].body).proposals.at(0).command.size()
         == 99'999);
 }
-
-TEST_CASE_FIXTURE(two_members,
-                  "a part of a TLS record is a sign of life without lanes") {
-  connection both{one, two};
-  auto answer = welcome_of_2();
-  answer.release = {};
-  establish(both, big_enough, answer);
-  both.opener.send(heartbeat_frame(1));
-  exchange_all(both);
-  REQUIRE(both.accepter.messages().size() == 1);
-  both.opener.send(
-    wire::encode(group_id{1}, propose{{}, term_t{1}, {{{}, {}, bytes(9999)}}}));
-  auto record = both.opener.stream->take();
-  for (size_t i = 0; i < 3; ++i) {
-    both.accepter.hear(bytes_view{record}.subspan(100 * i, 100));
-    both.accepter.process.run_for(30ms);
-  }
-  auto& heard = both.accepter.messages();
-  REQUIRE(heard.size() == 3);
-  CHECK(heard[1].repeated);
-  CHECK(heard[2].repeated);
-}

@@ -106,25 +106,3 @@ TEST_CASE(
   REQUIRE(answers.size() == 1);
   CHECK(answers[0].code == errc::none);
 }
-
-TEST_CASE("large messages do not keep a demoted leader alive") {
-  server_fixture it;
-  it.begin();
-  it.follow(2, 1);
-  it.store_all();
-  heartbeat last{member_of(2), term_t{1}, tenure_id{99}, round_t{1}, {}};
-  // Its last heartbeat is delivered again and again.
-  auto campaigns = [&] {
-    for (int i = 0; i < 200; ++i) {
-      it.tell(it.server, received{last, 0, true});
-      it.run_for(20ms);
-    }
-    return !it.sent<request_vote>(3).empty();
-  };
-  CHECK_FALSE(campaigns());
-  auto demoted = std::make_shared<configuration>(*initial_of_three());
-  std::erase(demoted->voters, server_id{2});
-  placed_configuration known{index_t{5}, demoted};
-  it.tell(it.server, members_known{known, known, {}});
-  CHECK(campaigns());
-}

@@ -134,7 +134,7 @@ TEST_CASE("a lease read sees a write that only the followers have applied") {
   CHECK(it.await_answer() == "new as lease");
 }
 
-TEST_CASE("members that pledge nothing, as those with 0.1.0, grant no lease") {
+TEST_CASE("members that pledge nothing grant no lease") {
   leased_cluster it;
   for (auto id : {it.second, it.third}) {
     it.sim.crash(id, crash_kind::process);

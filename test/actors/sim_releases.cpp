@@ -73,18 +73,18 @@ struct mixed_cluster {
 
 } // namespace
 
-TEST_CASE("a member of the previous release takes part, and shows as 0.1.0") {
+TEST_CASE("a member of the previous release takes part, and shows as 0.2.0") {
   mixed_cluster x{1};
   CHECK(x.status_of(first).version == to_string(this_release));
   CHECK(x.link(first, third).version == to_string(this_release));
   x.restart_third(sim_release::previous);
-  CHECK(x.link(first, third).version == "0.1.0");
+  CHECK(x.link(first, third).version == "0.2.0");
   CHECK(x.link(third, first).connected);
   CHECK(x.status_of(third).leader == x.sim.leader());
   CHECK(x.lines_with("too old") == 0);
 }
 
-TEST_CASE("a member of the first release is refused in both directions") {
+TEST_CASE("a member with 0.1.0 is refused in both directions") {
   for (uint64_t seed = 1; seed <= 5; ++seed) {
     CAPTURE(seed);
     mixed_cluster x{seed};
@@ -100,7 +100,11 @@ TEST_CASE("a member of the first release is refused in both directions") {
     x.lines.clear();
     x.sim.run_for(10s);
     CHECK(x.lines_with("member 3 connected from") == 0);
-    CHECK(x.lines_with("the connection from") < 100);
+    // The others try at most twice a second. The old one answers each attempt
+    // with a few of its own.
+    CHECK(x.lines_with("the connection from member 1") <= 21);
+    CHECK(x.lines_with("the connection from member 2") <= 21);
+    CHECK(x.lines_with("the connection from member 3") <= 2 * 21 * 5);
   }
 }
 

@@ -50,23 +50,19 @@ TEST_CASE("busy groups need one round of heartbeats in an election timeout") {
 
 TEST_CASE("many groups send fewer heartbeats while their answers are late") {
   idle_cluster sim{with_groups(200)};
-  // Groups whose leader has a connection to a member of 0.1.0 stay awake.
-  server_id old{3};
-  sim.crash(old, crash_kind::process);
-  REQUIRE(sim.run_until([&] { return sim.all_led_without(old); }, 10s));
-  sim.set_release(old, sim_release::previous);
-  sim.start(old);
+  // This node stays connected, so that its members are waited for.
+  server_id absent{3};
+  for (auto group : sim.groups())
+    sim.stop(absent, group, 1s, [] { /* nop */ });
+  REQUIRE(sim.run_until([&] { return sim.all_led_without(absent); }, 10s));
   sim.run_for(5s);
   auto terms = sim.terms_at(server_id{1});
-  auto heartbeats_in_2s = [&] {
-    auto before = sim.heartbeats;
-    sim.run_for(2s);
-    return sim.heartbeats - before;
-  };
-  auto usual = heartbeats_in_2s();
-  REQUIRE(usual >= 200 * 19);
-  sim.pause(old);
-  CHECK(heartbeats_in_2s() < usual * 2 / 3);
+  auto before = sim.heartbeats;
+  sim.run_for(2s);
+  // To two members of each group, in place of ten in a second.
+  auto in_a_second = (sim.heartbeats - before) / (2 * 2 * 200);
+  CHECK(in_a_second >= 2);
+  CHECK(in_a_second < 10 * 2 / 3);
   CHECK(sim.terms_at(server_id{1}) == terms);
 }
 
@@ -244,19 +240,4 @@ TEST_CASE("groups of one member have no timers while they are idle") {
 
 TEST_CASE("the only group of its nodes does not sleep") {
   CHECK(!idle_cluster{with_groups(1)}.sleeps());
-}
-
-TEST_CASE("a group with a member of the previous release does not sleep") {
-  idle_cluster sim{with_groups(2)};
-  auto id = sim.follower();
-  auto restart = [&](sim_release release) {
-    sim.crash(id, crash_kind::process);
-    sim.set_release(id, release);
-    sim.start(id);
-    sim.run_for(5s);
-  };
-  restart(sim_release::previous);
-  CHECK(!sim.sleeps());
-  restart(sim_release::current);
-  CHECK(sim.sleeps());
 }

@@ -24,12 +24,7 @@ struct slow_cluster : sim_cluster {
   server_id follower;
   size_t done = 0;
 
-  /// @param older A bit for each member that runs the previous release.
-  explicit slow_cluster(cluster_settings cfg = seeded(7), unsigned older = 0)
-    : sim_cluster(cfg) {
-    for (auto id : ids())
-      if ((older >> (id.value - 1)) % 2 == 1)
-        set_release(id, sim_release::previous);
+  explicit slow_cluster(cluster_settings cfg = seeded(7)) : sim_cluster(cfg) {
     leader = start_and_elect(*this);
     follower = ids()[leader == ids()[0] ? 1 : 0];
     run_for(1s);
@@ -95,19 +90,16 @@ TEST_CASE("entries that a disk stores slowly are sent once") {
 
 TEST_CASE(
   "a message that takes longer than an election timeout deposes no leader") {
-  for (unsigned older = 0; older < 8; ++older) {
-    CAPTURE(older);
-    slow_cluster sim{seeded(7), older};
-    auto term = sim.view(sim.leader, group).term;
-    sim.network().conditions().bytes_per_second = 256 << 10;
-    sim.put(sim.leader, "k", 1 << 20);
-    CHECK(sim.run_until([&] { return sim.done == 1; }, 5s));
-    // To the leader, and back.
-    sim.put(sim.follower, "k", 1 << 20);
-    CHECK(sim.run_until([&] { return sim.done == 2; }, 10s));
-    sim.run_for(5s);
-    sim.expect_the_same_leader(term);
-  }
+  slow_cluster sim;
+  auto term = sim.view(sim.leader, group).term;
+  sim.network().conditions().bytes_per_second = 256 << 10;
+  sim.put(sim.leader, "k", 1 << 20);
+  CHECK(sim.run_until([&] { return sim.done == 1; }, 5s));
+  // To the leader, and back.
+  sim.put(sim.follower, "k", 1 << 20);
+  CHECK(sim.run_until([&] { return sim.done == 2; }, 10s));
+  sim.run_for(5s);
+  sim.expect_the_same_leader(term);
 }
 
 TEST_CASE(

@@ -200,7 +200,7 @@ TEST_CASE("a release that is too old is not blamed on the network") {
   lose(x, 2);
   x.symptoms.connections[0].problem = release_problem(library_release{});
   auto found = explain(x).at(0);
-  CHECK(found.text.find(previous_release_name) != std::string::npos);
+  CHECK(found.text.find(to_string(previous_release)) != std::string::npos);
   CHECK(
     found.advice.starts_with("Update the members by one release at a time"));
 }

@@ -297,7 +297,7 @@ std::optional<refusal> check_hello(const hello& self,
                    fmt::format("{} speaks version {} of the protocol, and {} "
                                "version {}: run the same release on both",
                                sender, msg.version, here, self.version)};
-  auto too_old = release_problem(msg.release ? msg.release : unstated_release);
+  auto too_old = release_problem(msg.release);
   if (!too_old.empty())
     return refusal{refusal_reason::version, sender + " " + too_old};
   if (msg.to != self.id)

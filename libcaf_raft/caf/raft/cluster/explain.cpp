@@ -501,8 +501,8 @@ void versions(const status& x, findings& to) {
       .about(known.held_up_by);
   if (!known.left_behind.empty())
     to.add("member_outdated", warning,
-           "The log needs version {} of the state machine and a newer library "
-           "than 0.1.0. Not able to follow it: {}.",
+           "The log needs version {} of the state machine. Not able to follow "
+           "it: {}.",
            known.running, text_of(known.left_behind))
       .advise("Update these members.")
       .about(known.left_behind);

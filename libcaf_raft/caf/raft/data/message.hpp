@@ -8,9 +8,9 @@
 #include "caf/raft/detail/members.hpp"
 #include "caf/raft/entry.hpp"
 #include "caf/raft/error.hpp"
-#include "caf/raft/symptoms.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
+#include "caf/raft/vote_refusal.hpp"
 
 #include <cstddef>
 #include <optional>
@@ -115,7 +115,7 @@ struct heartbeat_result {
   /// For this long after the heartbeat, the sender helps to elect no other leader
   /// (core/read_lease.hpp). Whole milliseconds are sent.
   timespan pledge{};
-  /// The follower's priority to lead; zero while it is not fit to, and in 0.1.0.
+  /// The follower's priority to lead; zero while it is not fit to.
   uint8_t priority = 0;
   /// The follower is asleep. Otherwise it needs heartbeats.
   bool sleeps = false;
@@ -146,7 +146,7 @@ struct proposal {
   /// How long the client will still wait.
   timespan time_left{};
   bytes command;
-  /// The command is an operation. Never sent to a member with 0.1.0.
+  /// The command is an operation.
   bool is_operation = false;
 
   bool operator==(const proposal&) const = default;
@@ -272,8 +272,6 @@ struct hello {
   /// The index of the newest configuration that the sender has stored; empty if
   /// the sender must not be judged by it (`newest_stored`).
   std::optional<index_t> newest_configuration{};
-  /// A further connection, which members with 0.1.0 try to open. It is refused.
-  bool is_further = false;
   /// None before 0.2.0.
   library_release release = this_release;
 };
@@ -290,10 +288,7 @@ struct welcome {
   server_id id{};
   incarnation_t incarnation;
   /// The largest message body that the member accepts after the handshake.
-  /// The same in all releases but the first, which sends zero.
   size_t max_body_size = accepted_body_size;
-  /// Whether the member knows `machine_types`.
-  bool accepts_types = true;
   /// None before 0.2.0.
   library_release release = this_release;
 };
@@ -393,3 +388,8 @@ bool operator==(const T& x, const T& y) {
 }
 
 } // namespace caf::raft
+
+// Programs for 0.2.0 may rely on this. Our own build does without.
+#ifndef CAF_RAFT_NO_TRANSITIVE_INCLUDES
+#  include "caf/raft/symptoms.hpp"
+#endif

@@ -15,7 +15,7 @@ std::string release_problem(library_release x) {
   return fmt::format("runs a release that is too old for version {}, which "
                      "forms clusters only with the release before it: update "
                      "it to version {} first",
-                     to_string(this_release), previous_release_name);
+                     to_string(this_release), to_string(previous_release));
 }
 
 } // namespace caf::raft

@@ -190,9 +190,6 @@ struct send_frame {
   /// A `machine_types`: it is kept, and begins each later connection. It must
   /// be urgent, so that no message of its group overtakes it.
   bool has_types = false;
-  /// Part of a snapshot with a ledger, which 0.1.0 would give to the state machine:
-  /// a connection to that release drops it.
-  bool has_ledger = false;
   /// With `has_types`: the frame is kept until `drop_group` names this group.
   group_id group{};
 };
@@ -205,8 +202,6 @@ struct link_up {
   library_release release = this_release;
   /// See `connection_status`.
   std::string tls_problem{};
-  /// As in `welcome`.
-  bool accepts_types = false;
 };
 
 /// An outgoing connection was lost or could not be made.
@@ -242,8 +237,6 @@ using resolver_actor
 struct peer_changed {
   server_id id;
   bool connected = false;
-  /// The release that a connected member runs.
-  library_release release = this_release;
 };
 
 /// Replaces the table of peers.

@@ -103,8 +103,6 @@ struct entries_applied {
   std::vector<released_entries> released{};
   /// Those since the last report.
   core::void_entries voids{};
-  /// The group has ever applied an operation.
-  bool has_operations = false;
   /// When the next timer is due or the next session ends.
   std::optional<wall_time> next_due{};
 };

@@ -122,8 +122,6 @@ struct received {
   /// The number of the connection that the message arrived on, as in `admitted`.
   /// Zero if a role returns the message to its server.
   uint64_t connection = 0;
-  /// It has arrived before (`heartbeat_repeater`).
-  bool repeated = false;
   /// The description of the sender's state machine, if this is the first message
   /// of the group after it; otherwise null.
   std::shared_ptr<const std::string> types{};

@@ -52,12 +52,6 @@ void incoming_connection::on_hello(const hello& msg) {
   state_ = state_t::asked;
   from_ = {msg.id, msg.incarnation};
   cluster_ = msg.cluster;
-  if (msg.release < first_release_with_lanes)
-    heartbeats_.emplace();
-  // Without it, 0.1.0 sends its chunks on the first connection.
-  if (msg.is_further)
-    return refuse(
-      {refusal_reason::busy, "this release needs only one connection"});
   post(self_, owner_, hello_received{msg, me(), origin_});
 }
 
@@ -67,8 +61,6 @@ void incoming_connection::on(const admitted& msg) {
   state_ = state_t::up;
   routes_ = msg.routes;
   number_ = msg.number;
-  if (msg.answer.release < first_release_with_lanes)
-    heartbeats_.emplace();
   reader_.limit(msg.answer.max_body_size);
   for (auto x : {lane::small, lane::entries, lane::chunks})
     lanes_.try_emplace(static_cast<uint64_t>(x), msg.answer.max_body_size);
@@ -86,22 +78,10 @@ void incoming_connection::on(const route_table_ptr& msg) {
 }
 
 void incoming_connection::on_bytes(bytes_view arrived) {
-  heard_message_ = false;
   if (state_ == state_t::asked && !arrived.empty())
     malformed("data before the answer to the hello");
   else if (state_ != state_t::down)
     read_frames(reader_, arrived);
-  if (heartbeats_ && routes_ && !heard_message_)
-    repeat_heartbeats();
-}
-
-void incoming_connection::repeat_heartbeats() {
-  for (auto& x : heartbeats_->on_partial_message(now(self_)))
-    if (auto i = routes_->servers.find(x.group); i != routes_->servers.end())
-      post(self_, i->second,
-           received{.body = std::move(x.body),
-                    .connection = number_,
-                    .repeated = true});
 }
 
 void incoming_connection::read_frames(wire::frame_reader& from,
@@ -122,10 +102,7 @@ void incoming_connection::read_frames(wire::frame_reader& from,
 void incoming_connection::on_frame(const wire::received_frame& frame) {
   if (state_ == state_t::asked)
     return malformed("data before the answer to the hello");
-  heard_message_ = true;
   if (frame.type == wire::frame_type::node) {
-    if (heartbeats_)
-      heartbeats_->on_node_message();
     auto msg = wire::decode_node(from_, frame.body);
     return msg ? on_message(*msg) : malformed(msg.error().text);
   }
@@ -154,8 +131,6 @@ void incoming_connection::on_message(envelope& msg) {
   auto i = routes_->servers.find(msg.group);
   if (i == routes_->servers.end())
     return;
-  if (heartbeats_)
-    heartbeats_->on_message(msg);
   received result{std::move(msg.body), number_};
   if (auto types = types_.extract(msg.group))
     result.types = std::move(types.mapped());

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "caf/raft/cluster/heartbeat_repeater.hpp"
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/net/secure_stream.hpp"
@@ -62,7 +61,6 @@ private:
   enum class state_t : uint8_t { hello, asked, up, down };
 
   void read_frames(wire::frame_reader& from, bytes_view arrived);
-  void repeat_heartbeats();
   void on_frame(const wire::received_frame& frame);
   void on_part(const wire::received_frame& part);
   void on_hello(const hello& msg);
@@ -90,10 +88,6 @@ private:
   cluster_id cluster_;
   route_table_ptr routes_;
   uint64_t number_ = 0;
-  /// Set if one of the two ends has no lanes.
-  std::optional<heartbeat_repeater> heartbeats_;
-  /// Whether the latest bytes completed a frame.
-  bool heard_message_ = false;
   /// Descriptions that wait for the first message of their group that has a
   /// route, and the size of all that have arrived.
   std::map<group_id, std::shared_ptr<const std::string>> types_;

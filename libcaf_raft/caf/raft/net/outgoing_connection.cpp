@@ -23,11 +23,6 @@ std::string refusal_text(const refusal& error) {
                             : error.text;
 }
 
-/// Of the releases that state no number, only the first one states no size.
-library_release release_of(const welcome& msg) {
-  return msg.release || msg.max_body_size == 0 ? msg.release : unstated_release;
-}
-
 /// Returns what is wrong with an answer; `nullopt` if nothing.
 std::optional<refusal> complaint(const hello& me, const welcome& msg) {
   if (msg.version != me.version)
@@ -44,7 +39,7 @@ std::optional<refusal> complaint(const hello& me, const welcome& msg) {
                    fmt::format("the peer belongs to cluster {}, not to {}: its "
                                "data directory was used before",
                                to_string(msg.cluster), to_string(me.cluster))};
-  if (auto text = release_problem(release_of(msg)); !text.empty())
+  if (auto text = release_problem(msg.release); !text.empty())
     return refusal{refusal_reason::version, text};
   return std::nullopt;
 }
@@ -118,21 +113,19 @@ void outgoing_connection::on_welcome(const welcome& msg) {
     return close("cannot be reached with TLS: " + tls_problem.error().text,
                  refusal{refusal_reason::wrong_id, tls_problem.error().text});
   state_ = state_t::up;
-  release_ = release_of(msg);
   post(self_, owner_,
        link_up{.remote = {msg.id, msg.incarnation},
                .cluster = msg.cluster,
-               .release = release_,
-               .tls_problem = *tls_problem,
-               .accepts_types = msg.accepts_types});
+               .release = msg.release,
+               .tls_problem = *tls_problem});
 }
 
 // -- sending ------------------------------------------------------------------
 
 void outgoing_connection::on(const send_frame& msg) {
-  if (!takes(msg))
+  if (!is_up())
     return;
-  if (msg.by == lane::urgent || !has_lanes())
+  if (msg.by == lane::urgent)
     stream_.out(msg.frame);
   else
     lanes_.push(msg.by, msg.frame);
@@ -157,7 +150,7 @@ void outgoing_connection::watch_progress() {
   if (!is_up()
       || (waiting() == 0 && stream_.outstanding() <= max_outstanding_bytes))
     return taken_.reset();
-  auto taken = has_lanes() ? lanes_.window().read() : stream_.taken();
+  auto taken = lanes_.window().read();
   if (std::exchange(taken_, taken) == taken)
     return close(fmt::format("peer is not reading: {} KiB queued",
                              (waiting() + stream_.outstanding()) / kibibyte));

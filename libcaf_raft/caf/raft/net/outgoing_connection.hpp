@@ -8,7 +8,6 @@
 #include "caf/raft/time.hpp"
 #include "caf/raft/wire/frame.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -48,14 +47,7 @@ public:
     return state_ == state_t::up;
   }
 
-  /// Returns whether the connection is up, and the other side can read the frame.
-  bool takes(const send_frame& msg) const {
-    return is_up()
-           && (!msg.has_ledger || release_ >= first_release_with_operations);
-  }
-
-  /// Drops the frame unless the connection `takes` it. An urgent frame is written
-  /// at once, and so is any frame for a release without lanes.
+  /// Drops the frame unless the connection is up. An urgent frame is written at once.
   void on(const send_frame& msg);
 
   /// The number of bytes that wait for the window.
@@ -89,10 +81,6 @@ public:
 private:
   enum class state_t : uint8_t { handshake, up, down };
 
-  bool has_lanes() const {
-    return std::min(me_.release, release_) >= first_release_with_lanes;
-  }
-
   void write_waiting();
   void watch_progress();
   void on_frame(const wire::received_frame& frame);
@@ -108,7 +96,6 @@ private:
   peer_actor owner_;
   wire::frame_reader reader_;
   state_t state_ = state_t::handshake;
-  library_release release_;
   lane_queue lanes_;
   /// The time for one round trip, and when the present one must be complete.
   timespan round_trip_limit_{};

@@ -41,7 +41,7 @@ peer_state::peer_state(scheduled_actor* self, setup env)
 void peer_state::on(const send_frame& msg) {
   if (msg.has_types)
     types_.push_back(msg);
-  if (up_ && (!msg.has_types || accepts_types_))
+  if (up_)
     post(self_, connection_, msg);
 }
 
@@ -54,10 +54,8 @@ void peer_state::on(const link_up& msg) {
     return;
   up_ = true;
   seen_ = false;
-  accepts_types_ = msg.accepts_types;
-  if (accepts_types_)
-    for (auto& x : types_)
-      post(self_, connection_, x);
+  for (auto& x : types_)
+    post(self_, connection_, x);
   up_since_ = now(self_);
   addresses_.on_answer();
   post(self_, env_.owner,

@@ -58,7 +58,6 @@ private:
   /// counts until it has sent `link_down`.
   outgoing_connection_actor connection_;
   bool up_ = false;
-  bool accepts_types_ = false;
   /// The frames that describe the state machines of this node.
   std::vector<send_frame> types_;
   time_point up_since_;

@@ -121,13 +121,11 @@ void secure_stream::on_first_byte(std::byte first) {
 void secure_stream::decrypt(bytes_view arrived, const receiver& to) {
   auto was_ready = session_->is_ready();
   session_->feed(arrived);
-  auto is_part = true;
   for (auto some = session_->next(); !some.empty(); some = session_->next()) {
-    is_part = false;
     has_content_ = true;
     to(some);
   }
-  if (is_part && (has_content_ || (!was_ready && session_->is_ready())))
+  if (!was_ready && session_->is_ready())
     to({});
   if (session_->is_ready())
     for (auto& x : std::exchange(early_, {}))

@@ -50,10 +50,6 @@ public:
     return carrier_.outstanding();
   }
 
-  uint64_t taken() const {
-    return carrier_.taken();
-  }
-
   void close();
 
   /// Whether TLS has failed, and the next connection to the same address does
@@ -90,7 +86,7 @@ public:
   };
 
   /// Decrypts what has arrived and passes it on, in pieces. An empty piece means
-  /// that a part of one has arrived, or that the handshake of TLS is done.
+  /// that the handshake of TLS is done.
   /// @returns Why TLS has ended the connection, once. The carrier is closed then.
   std::optional<end_t> on_bytes(bytes_view arrived, const receiver& to);
 

@@ -43,10 +43,6 @@ public:
     return outstanding_;
   }
 
-  uint64_t taken() const override {
-    return sent_ - outstanding_;
-  }
-
   /// Shuts down our side once everything is written, then waits up to `linger`
   /// for the other side to close.
   void close() override {
@@ -159,7 +155,6 @@ private:
 
   void start(io::connection_handle connection) {
     handle_ = connection;
-    sent_ = 0;
     outstanding_ = 0;
     broker_->ack_writes(handle_, true);
     broker_->configure_read(handle_, io::receive_policy::at_most(read_size_));
@@ -177,7 +172,6 @@ private:
   void write_now(bytes_view xs) {
     if (is_closing_ || !is_open())
       return;
-    sent_ += xs.size();
     // Bypass the broker's buffer while it is empty: that saves two calls of
     // epoll and an iteration of its loop.
     if (is_established_ && outstanding_ == 0) {
@@ -211,7 +205,6 @@ private:
   scheduled_actor* self_;
   io::abstract_broker* broker_ = dynamic_cast<io::abstract_broker*>(self_);
   io::connection_handle handle_;
-  uint64_t sent_ = 0;
   size_t outstanding_ = 0;
   /// Frames that wait for the end of the turn. They count as sent only then.
   bytes gathered_;

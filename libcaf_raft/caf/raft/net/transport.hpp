@@ -51,9 +51,6 @@ public:
   /// A connection that stays above its limit is closed (docs/wire.md).
   virtual size_t outstanding() const = 0;
 
-  /// How many bytes they have taken since the start.
-  virtual uint64_t taken() const = 0;
-
   /// Closes once everything queued is written, or after a time limit.
   virtual void close() = 0;
 };

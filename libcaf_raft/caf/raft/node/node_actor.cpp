@@ -15,11 +15,6 @@ namespace {
 /// members, and few enough to limit the cost of unknown nodes.
 constexpr size_t max_peers = 128;
 
-/// Returns whether a hello is from this address and states no release.
-bool may_be_older(const hello& sender, const std::string& address) {
-  return !sender.release && sender.address == address;
-}
-
 } // namespace
 
 node_state::node_state(scheduled_actor* self, node_setup env)
@@ -49,11 +44,6 @@ void node_state::on(const hello_received& msg) {
                   {refusal_reason::busy,
                    fmt::format("{} knows {} other nodes, which is its limit",
                                describe(env_.id), peers_.size())});
-  auto old = too_old_.find(sender.id);
-  if (old != too_old_.end() && may_be_older(sender, old->second.address)) {
-    old->second.waiting = msg;
-    return;
-  }
   auto sought_at = peers_.has(sender.id) ? peers_.address_of(sender.id)
                                          : sender.address;
   if (peers_.meet(sender, me()))
@@ -126,9 +116,6 @@ void node_state::on(const incoming_closed& msg) {
                                msg.origin, msg.reason));
   if (guard_ && !known && msg.may_be_member)
     guard_->on_misunderstood(now(self_));
-  for (auto& [id, x] : too_old_)
-    if (x.waiting && x.waiting->connection == msg.connection)
-      x.waiting.reset();
   auto i = std::ranges::find(inbound_, msg.connection, &inbound::connection);
   // It was never admitted, or was replaced by another one.
   if (i == inbound_.end())
@@ -152,7 +139,6 @@ void node_state::on(const peer_link_changed& msg) {
   if (!peers_.on(msg))
     return;
   say_link(msg, was_connected);
-  judge_release(msg);
   tell_links();
   if (!msg.connected)
     return keep_peers();
@@ -194,32 +180,6 @@ void node_state::say_link(const peer_link_changed& msg, bool lost) {
                     msg.reason));
 }
 
-/// Refuses the connections from a member with the first release. Its hello is
-/// the same as that of `unstated_release`; only its welcome differs. So the
-/// result of our own attempt to connect decides. After such a welcome, a hello
-/// waits for the next attempt: the member may have been updated in between. It
-/// does not hasten that attempt, or both nodes would dial without a pause.
-void node_state::judge_release(const peer_link_changed& msg) {
-  auto old = too_old_.find(msg.id);
-  if (msg.refused && msg.refused->reason == refusal_reason::version) {
-    refusal error{refusal_reason::version,
-                  fmt::format("member {} at {} {}", msg.id.value, msg.address,
-                              msg.reason)};
-    for (auto& x : inbound_)
-      if (x.sender.id == msg.id && may_be_older(x.sender, msg.address))
-        post(self_, x.connection, not_admitted{error});
-    auto before = std::exchange(too_old_[msg.id], {.address = msg.address});
-    if (before.waiting)
-      refuse(*before.waiting, error);
-  } else if (old != too_old_.end()
-             && (msg.connected || msg.address == old->second.address)) {
-    auto waiting = std::move(old->second.waiting);
-    too_old_.erase(old);
-    if (waiting)
-      on(*waiting);
-  }
-}
-
 // -- groups -------------------------------------------------------------------
 
 void node_state::on(const raft::add_group& msg) {
@@ -234,9 +194,7 @@ void node_state::on(const raft::add_group& msg) {
   else
     post(self_, msg.server, not_formed{waiting_for()});
   for (auto id : connected_)
-    post(self_, msg.server,
-         peer_changed{
-           .id = id, .connected = true, .release = peers_.release_of(id)});
+    post(self_, msg.server, peer_changed{.id = id, .connected = true});
   for (auto& [x, connection] : inbound_)
     if (is_ours(x))
       post(self_, msg.server,
@@ -330,7 +288,6 @@ void node_state::keep_peers() {
   wanted.erase(env_.id);
   if (peers_.keep(wanted, inbound_ids(), me()))
     tell_peers();
-  std::erase_if(too_old_, [this](auto& x) { return !peers_.has(x.first); });
 }
 
 void node_state::tell_peers() {
@@ -345,8 +302,7 @@ void node_state::tell_links() {
       tell_servers(peer_changed{.id = id, .connected = false});
   for (auto id : connected)
     if (connected_.count(id) == 0)
-      tell_servers(peer_changed{
-        .id = id, .connected = true, .release = peers_.release_of(id)});
+      tell_servers(peer_changed{.id = id, .connected = true});
   connected_ = std::move(connected);
 }
 

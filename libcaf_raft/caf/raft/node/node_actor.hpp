@@ -137,7 +137,6 @@ private:
   std::set<server_id> inbound_ids() const;
   void refuse(const hello_received& msg, const refusal& error);
   void say_link(const peer_link_changed& msg, bool lost);
-  void judge_release(const peer_link_changed& msg);
   void forget_members(group_id group);
   void count_members(const known_members& known, int step);
   void keep_peers();
@@ -204,13 +203,6 @@ private:
     incoming_connection_actor connection;
   };
 
-  /// An address at which a release answered that is too old.
-  struct old_member {
-    std::string address;
-    /// A hello from there that waits for the result of our next attempt.
-    std::optional<hello_received> waiting{};
-  };
-
   scheduled_actor* self_;
   node_setup env_;
   std::mt19937_64 rng_;
@@ -229,7 +221,6 @@ private:
   /// this node. Their addresses are used until a group has a newer
   /// configuration.
   configuration_ptr taken_in_by_;
-  std::map<server_id, old_member> too_old_;
   /// The connected peers, as last reported to the servers.
   std::set<server_id> connected_;
   pulse_watch pulses_;

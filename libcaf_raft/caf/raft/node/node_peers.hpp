@@ -84,12 +84,6 @@ public:
 
   std::set<server_id> connected() const;
 
-  /// @returns None if the member is not connected.
-  /// @pre It has a peer.
-  library_release release_of(server_id id) const {
-    return peers_.at(id).link.release;
-  }
-
   /// Returns the state of all connections, for people.
   std::vector<connection_status> describe() const;
 

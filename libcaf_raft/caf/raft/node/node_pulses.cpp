@@ -21,10 +21,9 @@ void node_state::on(pulse_due) {
   for (auto& x : pulses_.tick(time))
     tell_servers(told_pulses_[x.id] = x);
   for (auto& [id, peer] : peers_.table())
-    if (peers_.release_of(id) >= first_release_with_pulses)
-      post(self_, peer,
-           send_frame{wire::encode(pulse{pulses_.hears(id), led_.size()}),
-                      lane::urgent});
+    post(self_, peer,
+         send_frame{wire::encode(pulse{pulses_.hears(id), led_.size()}),
+                    lane::urgent});
   // The node watches the date for all groups that wait for a timer.
   auto origin = std::chrono::system_clock::now() - time.time_since_epoch();
   if (abs(origin - std::exchange(clock_origin_, origin)) > pulses_.interval())

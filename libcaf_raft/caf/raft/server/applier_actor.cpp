@@ -148,7 +148,6 @@ void applier_state::work() {
   // Before the start, the state machine lacks the entries of the snapshot.
   report.last = started_ ? applied_.index : index_t{};
   report.voids = std::exchange(new_voids_, {});
-  report.has_operations = ledger_.is_used;
   report.next_due = started_ ? next_due() : std::nullopt;
   // A snapshot changes it without an entry.
   auto is_due_new = std::exchange(told_due_, report.next_due)

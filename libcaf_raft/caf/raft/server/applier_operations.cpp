@@ -1,4 +1,5 @@
 #include "caf/raft/assert.hpp"
+#include "caf/raft/fields.hpp"
 #include "caf/raft/once.hpp"
 #include "caf/raft/server/applier_actor.hpp"
 #include "caf/raft/timer_table.hpp"

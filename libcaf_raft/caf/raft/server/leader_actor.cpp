@@ -141,14 +141,11 @@ void leader_state::store_batch() {
 }
 
 void leader_state::replicate(core::peer_record& peer, time_point time) {
-  if (left_behind_.contains(peer.id))
-    return;
   while (auto range = core::next_append(leader_, peer, time, cfg())) {
     if (auto content = leader_.state.log.recent(range->first, range->last,
                                                 cfg().max_append_bytes,
                                                 cfg().max_append_entries)) {
-      if (!send_entries(peer, *range, *content))
-        return;
+      send_entries(peer, *range, *content);
       continue;
     }
     peer.progress.delay_send();
@@ -163,15 +160,9 @@ void leader_state::replicate(core::peer_record& peer, time_point time) {
     send_snapshot(peer);
 }
 
-bool leader_state::send_entries(core::peer_record& peer,
+void leader_state::send_entries(core::peer_record& peer,
                                 const core::append_range& range,
                                 const entries& content) {
-  auto is_operation = [](auto& x) { return x.kind() == entry_kind::operation; };
-  if (setup_.older.contains(peer.id)
-      && std::ranges::any_of(content, is_operation)) {
-    leave_behind(peer);
-    return false;
-  }
   auto& own = leader_.state;
   auto last = range.first + content.size();
   peer.progress.sent_less(range.first, range.last, last);
@@ -185,18 +176,6 @@ bool leader_state::send_entries(core::peer_record& peer,
          wire::encode_append(own.group, head, content)};
   }
   send(peer.id, send_frame{x.frame, lane::entries});
-  return true;
-}
-
-/// A member with 0.1.0 would close the connection at an operation, again and again.
-/// It only gets heartbeats, so that it does not campaign.
-void leader_state::leave_behind(core::peer_record& peer) {
-  core::on_peer_reset(peer);
-  peer.snapshot.reset();
-  left_behind_.insert(peer.id);
-  setup_.say.warning("member " + to_string(peer.id)
-                     + " runs 0.1.0, which cannot read the log any more: it "
-                       "gets no entries until it is updated");
 }
 
 void leader_state::on(const log_read& msg) {
@@ -447,11 +426,6 @@ void leader_state::on(const peer_changed& msg) {
   if (!msg.connected)
     return;
   setup_.connected.insert(msg.id);
-  left_behind_.erase(msg.id);
-  if (msg.release < first_release_with_operations)
-    setup_.older.insert(msg.id);
-  else
-    setup_.older.erase(msg.id);
   // A node that is not a member learns who leads, too.
   if (peer == nullptr)
     return send(msg.id, heartbeat{.from = leader_.state.me,

@@ -90,10 +90,8 @@ private:
   errc check(server_id origin, const proposal& x, size_t batch_bytes) const;
   void store_batch();
   void replicate(core::peer_record& peer, time_point time);
-  /// @returns False if the member cannot read them.
-  bool send_entries(core::peer_record& peer, const core::append_range& range,
+  void send_entries(core::peer_record& peer, const core::append_range& range,
                     const entries& content);
-  void leave_behind(core::peer_record& peer);
   void commit();
   void send_notice(core::peer_record& peer);
 
@@ -148,8 +146,6 @@ private:
   };
 
   encoded_append newest_frame_;
-  /// Members that get no entries until they connect again.
-  std::set<server_id> left_behind_;
   /// True if the batch that is being collected has the time.
   bool batch_has_time_ = false;
   log_read_id last_read_;

@@ -20,8 +20,6 @@ void leader_state::send_snapshot(core::peer_record& peer) {
   auto& newest = leader_.state.snapshot;
   if (!newest)
     return;
-  if (newest->ledger_size > 0 && setup_.older.contains(peer.id))
-    return leave_behind(peer);
   auto time = now();
   // A snapshot that was begun goes on as long as the entries after it are in the
   // log.

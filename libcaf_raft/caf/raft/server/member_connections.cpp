@@ -10,10 +10,6 @@ void member_connections::changed(const peer_changed& msg) {
     connected_.insert(msg.id);
   else
     connected_.erase(msg.id);
-  if (msg.connected && msg.release < first_release_with_operations)
-    older_.insert(msg.id);
-  else if (msg.connected)
-    older_.erase(msg.id);
 }
 
 void member_connections::send(server_id to, const message& msg) const {

@@ -52,11 +52,6 @@ public:
     return connected_.count(id) > 0;
   }
 
-  /// The members that ran a release without operations when they were last connected.
-  const std::set<server_id>& older() const {
-    return older_;
-  }
-
   // -- from the others --------------------------------------------------------
 
   /// Notes that a message has arrived.
@@ -90,7 +85,6 @@ private:
   group_id group_;
   peer_table peers_;
   std::set<server_id> connected_;
-  std::set<server_id> older_;
   std::map<member_identity, uint64_t> spoke_on_;
   std::map<server_id, uint64_t> pulses_on_;
   std::map<server_id, term_t> left_in_;

@@ -104,11 +104,7 @@ void role_context::on(end_role) {
 // -- messages -----------------------------------------------------------------
 
 void role_context::send(server_id to, const message& msg) const {
-  auto* chunk = std::get_if<install_snapshot>(&msg);
-  send(to, send_frame{.frame = wire::encode(env_.group, msg),
-                      .by = core::lane_of(msg),
-                      .has_ledger = chunk != nullptr
-                                    && chunk->head.ledger_size > 0});
+  send(to, send_frame{wire::encode(env_.group, msg), core::lane_of(msg)});
 }
 
 void role_context::send(server_id to, send_frame msg) const {

@@ -34,8 +34,6 @@ struct role_setup {
   server_actor server;
   applier_actor applier;
   peer_table peers;
-  /// The members whose release has no operations.
-  std::set<server_id> older;
   /// The nodes to which there is a connection. Only a leader keeps it up to date.
   std::set<server_id> connected;
   logger say;

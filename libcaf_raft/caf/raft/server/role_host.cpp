@@ -49,7 +49,6 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
   setup.server = actor_cast<server_actor>(self_);
   setup.applier = applier_;
   setup.peers = others.peers();
-  setup.older = others.older();
   setup.connected = others.connected();
   setup.say = env_->say;
   setup.kind = kind_;

@@ -131,8 +131,6 @@ void server_state::on(received& msg) {
     return on_removed(notice->index);
   if (msg.connection != 0 && !is_newest_connection(msg))
     return;
-  if (msg.repeated && !may_be_repeated(msg.body))
-    return;
   if (msg.types)
     compare_programs(core::sender_of(msg.body), *msg.types);
   if (!type_conflicts_.empty()
@@ -142,23 +140,6 @@ void server_state::on(received& msg) {
   // notice concerns what was not answered before it.
   if (!roles_.hold(msg.body))
     on_peer_message(msg.body);
-}
-
-/// Returns whether to accept a heartbeat, or the answer to one, that is delivered
-/// again. The old connection of a leader that was killed and restarted may still
-/// deliver some. And a leader that loses its vote steps down without a message
-/// that would end the repetition. (If it still leads for a moment, an election
-/// begins a little early.)
-bool server_state::may_be_repeated(const message& msg) const {
-  if (roles_.leader().is_silent())
-    return false;
-  auto* x = std::get_if<heartbeat>(&msg);
-  if (x == nullptr || newest_ == nullptr)
-    return true;
-  // One that is to become a voter may be one already.
-  auto* known = core::find_member(*newest_, x->from.id);
-  return core::is_voter(*newest_, x->from.id)
-         || (known != nullptr && known->promote);
 }
 
 /// Returns whether a message arrived on the newest connection of its sender.
@@ -246,8 +227,7 @@ void server_state::dispatch(message& msg) {
     },
     [&](install_snapshot& x) { from_leader(x); },
     [&](propose& x) {
-      if (auto refused = refuse_too_new(x.proposals, x.from.id);
-          !refused.empty())
+      if (auto refused = refuse_too_new(x.proposals); !refused.empty())
         others_.send(x.from.id,
                      propose_result{env_.me, roles_.term(), refused});
       forwarded_.add(x, now_);
@@ -296,7 +276,6 @@ void server_state::on(entries_applied& msg) {
   applied_index_ = msg.last;
   if (!msg.answers.empty())
     applied_term_ = msg.answers.back().entry.term;
-  has_operations_ = has_operations_ || msg.has_operations;
   note_due(msg.next_due);
   subscriptions_.applied(applied_index_, msg.voids);
   open_.applied(msg.last, std::move(msg.answers));

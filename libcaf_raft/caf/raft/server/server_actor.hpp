@@ -173,7 +173,6 @@ private:
   void fail(const failure& reason) const;
   /// When a request has to be answered whose client waits for that long.
   time_point deadline_of(timespan time_left) const;
-  bool may_be_repeated(const message& msg) const;
   bool is_newest_connection(const received& msg);
   /// Returns whether a committed configuration has removed that member.
   bool was_removed(server_id id) const;
@@ -203,13 +202,11 @@ private:
   time_point next_proposal_at() const;
   void note_due(std::optional<wall_time> next);
 
-  // -- versions and releases (server_versions.cpp) ----------------------------
+  // -- versions (server_versions.cpp) -----------------------------------------
 
   void compare_programs(const member_identity& from, const std::string& text);
-  bool takes_operations() const;
   errc check_update(const proposal& x) const;
-  std::vector<proposal_result> refuse_too_new(std::vector<proposal>& xs,
-                                              server_id origin) const;
+  std::vector<proposal_result> refuse_too_new(std::vector<proposal>& xs) const;
   void propose_switch();
   void hand_over();
   machine_version_status describe_versions() const;
@@ -301,8 +298,6 @@ private:
   index_t commit_index_;
   index_t applied_index_;
   core::pace machine_pace_;
-  /// The group has applied an operation.
-  bool has_operations_ = false;
   /// The role was not told of the newest snapshot yet.
   bool is_snapshot_untold_ = false;
   /// The state machine is still loading a snapshot.

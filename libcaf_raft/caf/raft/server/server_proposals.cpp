@@ -39,7 +39,7 @@ void server_state::propose_if_needed() {
 /// The rule of each operation must check again that it is needed: another leader
 /// may have proposed it, too.
 void server_state::propose_own(std::vector<bytes> operations) {
-  if (operations.empty() || !may_propose() || !takes_operations())
+  if (operations.empty() || !may_propose())
     return own_.give_up(now_ + env_.cfg.heartbeat_interval);
   append_commands round{.origin = env_.me.id, .commands = {}, .is_own = true};
   for (auto& x : operations)

@@ -141,7 +141,7 @@ void server_state::forward_commands(core::leader_of_term to) {
                                         env_.cfg.max_append_bytes);
     if (commands.empty())
       return;
-    note_results(refuse_too_new(commands, env_.me.id));
+    note_results(refuse_too_new(commands));
     if (commands.empty())
       continue;
     if (to.leader == env_.me.id)

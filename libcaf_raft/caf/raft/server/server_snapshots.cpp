@@ -197,7 +197,6 @@ void server_state::on(const snapshot_installed& msg) {
 
 void server_state::on(const snapshot_loaded& msg) {
   loading_ = false;
-  has_operations_ = has_operations_ || msg.head->ledger_size > 0;
   env_.say.info("the state machine has loaded snapshot "
                 + to_string(msg.head->last));
   applied_index_ = std::max(applied_index_, msg.head->last.index);

@@ -50,23 +50,9 @@ void server_state::on(version_changed& msg) {
 
 // -- requests -----------------------------------------------------------------
 
-/// A member with 0.1.0 cannot read operations, and as a leader it would take them
-/// for commands. So a group begins to use them only while none of its members is
-/// known to run that release.
-bool server_state::takes_operations() const {
-  auto is_older = [&](const member& x) {
-    return others_.older().contains(x.id);
-  };
-  return !others_.older().contains(roles_.leader().id())
-         && (has_operations_ || !newest_
-             || std::ranges::none_of(newest_->members, is_older));
-}
-
 /// Returns why a command must not go to the leader's log; `none` if it may. With
 /// `no_leader` it waits, and is checked again.
 errc server_state::check_update(const proposal& x) const {
-  if (x.is_operation && !takes_operations())
-    return errc::update_pending;
   auto needed = env_.versions.oldest;
   auto operation = x.is_operation ? decode_operation(x.command) : std::nullopt;
   auto command = operation ? operation->command : bytes_view{x.command};
@@ -94,16 +80,12 @@ errc server_state::check_update(const proposal& x) const {
 
 /// Removes the commands that need an update, and returns their results.
 std::vector<proposal_result>
-server_state::refuse_too_new(std::vector<proposal>& xs,
-                             server_id origin) const {
+server_state::refuse_too_new(std::vector<proposal>& xs) const {
   std::vector<proposal_result> result;
-  if (others_.older().empty() && version_.running >= env_.versions.newest)
+  if (version_.running >= env_.versions.newest)
     return result;
   std::erase_if(xs, [&](const proposal& x) {
     auto code = check_update(x);
-    // 0.1.0 does not know this code.
-    if (code == errc::update_pending && others_.older().contains(origin))
-      code = errc::rejected;
     if (code != errc::none)
       result.push_back({x.id, code, {}});
     return code != errc::none;
@@ -154,8 +136,7 @@ machine_version_status server_state::describe_versions() const {
     result.held_up_by = core::unable_to_run(next, *newest_, announced_, others);
   for (auto& x : newest_->members) {
     auto i = announced_.find({x.id, x.incarnation});
-    if ((has_operations_ && others_.older().contains(x.id))
-        || (i != announced_.end() && i->second.newest < result.running))
+    if (i != announced_.end() && i->second.newest < result.running)
       result.left_behind.push_back(x.id);
   }
   return result;

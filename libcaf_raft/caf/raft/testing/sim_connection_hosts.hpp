@@ -48,7 +48,7 @@ public:
   }
 
   void on(const send_frame& msg) {
-    if (connection_.takes(msg))
+    if (connection_.is_up())
       stream_->on_queued(msg.frame, msg.by);
     connection_.on(msg);
   }
@@ -93,12 +93,8 @@ public:
   }
 
   void on(admitted msg) {
-    if (release_ != sim_release::current) {
-      msg.answer.release = {};
-      msg.answer.accepts_types = false;
-    }
-    if (release_ == sim_release::first)
-      msg.answer.max_body_size = 0;
+    if (release_ != sim_release::current)
+      msg.answer.release = number_of(release_);
     connection_.on(msg);
   }
 

@@ -4,6 +4,7 @@
 
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/compat.hpp"
+#include "caf/raft/data/release.hpp"
 
 #include <memory>
 #include <string>
@@ -13,11 +14,18 @@ namespace caf::raft::testing {
 /// The release that a simulated member claims to run in its handshakes.
 enum class sim_release {
   current,
-  /// The one before: it states no number, and accepts no description of types.
+  /// The one before, 0.2.0.
   previous,
-  /// The others refuse it.
+  /// 0.1.0, which the others refuse.
   first,
 };
+
+/// Returns the number that such a member states.
+constexpr library_release number_of(sim_release x) {
+  if (x == sim_release::first)
+    return {};
+  return x == sim_release::current ? this_release : previous_release;
+}
 
 /// Bytes arrived.
 struct stream_bytes {

@@ -24,21 +24,15 @@ public:
   }
 
   void out(const wire::frame_ptr& frame) override {
-    sent_ += frame->view().size();
     net_.send(towards_, frame);
   }
 
   void out_sealed(bytes_view sealed, const wire::frame_ptr& content) override {
-    sent_ += sealed.size();
     net_.send_sealed(towards_, sealed, content);
   }
 
   size_t outstanding() const override {
     return net_.underway(towards_);
-  }
-
-  uint64_t taken() const override {
-    return sent_ - std::min<uint64_t>(outstanding(), sent_);
   }
 
   void close() override {
@@ -48,7 +42,6 @@ public:
 private:
   sim_network& net_;
   sim_network::direction_id towards_;
-  uint64_t sent_ = 0;
 };
 
 } // namespace
@@ -71,8 +64,7 @@ outgoing_connection_actor sim_transport::connect(const std::string& address,
     return outgoing_connection_actor{};
   auto towards = net_.open({me.id, me.incarnation}, address);
   auto greeting = me;
-  if (release_ != sim_release::current)
-    greeting.release = {};
+  greeting.release = number_of(release_);
   auto result
     = spawn_at<sim_outgoing_state>(sys_.system(), placement::scheduled,
                                    std::make_shared<sim_stream>(net_, towards),

@@ -14,10 +14,9 @@ namespace caf::raft::testing {
 void swarm_priorities::add_to(cluster_settings& cfg) {
   random_source rng{cfg.seed ^ 0x7072696f72697479};
   hold_ = cfg.group.election_timeout * static_cast<int64_t>(rng() % 8);
-  cfg.change_settings = [this, bits = rng()](server_id id, sim_release release,
+  cfg.change_settings = [this, bits = rng()](server_id id, sim_release,
                                              settings& xs) {
-    auto has_one = !is_over_ && release == sim_release::current;
-    xs.priority = has_one ? (bits >> (2 * id.value % 64)) % 4 : 0;
+    xs.priority = is_over_ ? 0 : (bits >> (2 * id.value % 64)) % 4;
     xs.transfer_hold = hold_;
     priorities_[id] = xs.priority;
   };

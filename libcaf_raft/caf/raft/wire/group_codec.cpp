@@ -189,8 +189,6 @@ void write(schema::InstallSnapshot::Builder to, const install_snapshot& msg) {
   to.setLedgerSize(msg.head.ledger_size);
   if (!msg.head.is_of_first_release) {
     to.setHasPlain(true);
-    to.setPlainSize(msg.head.size);
-    to.setPlainChecksum(msg.head.checksum);
   }
   to.setNumber(msg.number);
   write_configuration(to.initMembers(), *msg.head.members);

@@ -48,7 +48,6 @@ void write(schema::Hello::Builder to, const hello& msg) {
   to.setAddress(text_of(msg.address));
   if (msg.newest_configuration)
     to.getNewestConfiguration().setIndex(msg.newest_configuration->value);
-  to.setLane(static_cast<schema::Hello::Lane>(msg.is_further));
 }
 
 void read(schema::Hello::Reader from, hello& msg) {
@@ -61,19 +60,17 @@ void read(schema::Hello::Reader from, hello& msg) {
           "a hello whose newest configuration is unknown");
   if (newest.isIndex())
     msg.newest_configuration = index_t{newest.getIndex()};
-  msg.is_further = from.getLane() != schema::Hello::Lane::MESSAGES;
 }
 
 void write(schema::Welcome::Builder to, const welcome& msg) {
   to.setMaxBodySize(static_cast<uint32_t>(msg.max_body_size));
-  to.setAcceptsTypes(msg.accepts_types);
+  to.setAcceptsTypes(true);
 }
 
 void read(schema::Welcome::Reader from, welcome& msg) {
   require(from.getId() != 0, "a welcome without an id");
   require(from.getIncarnation() != 0, "a welcome without an incarnation");
   msg.max_body_size = from.getMaxBodySize();
-  msg.accepts_types = from.getAcceptsTypes();
 }
 
 void write(schema::Refusal::Builder to, const refusal& msg) {
