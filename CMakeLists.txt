@@ -15,7 +15,7 @@ foreach(part "" _MAJOR _MINOR _PATCH _TWEAK)
     set(CMAKE_PROJECT_VERSION${part} "")
   endif()
 endforeach()
-project(caf_raft VERSION 0.2.0 LANGUAGES CXX
+project(caf_raft VERSION 0.3.0 LANGUAGES CXX
         DESCRIPTION "Raft consensus as CAF actors")
 
 option(CAF_RAFT_WERROR "Treat warnings as errors" OFF)
@@ -57,6 +57,12 @@ if(PROJECT_IS_TOP_LEVEL)
   # g++ collects its garbage from 256 MB on, which takes 7 % of its time. This is 1 GB.
   add_compile_options(
     $<$<COMPILE_LANG_AND_ID:CXX,GNU>:--param=ggc-min-heapsize=524288>)
+  # A change of the library links some thirty programs again.
+  include(CheckLinkerFlag)
+  check_linker_flag(CXX -fuse-ld=mold CAF_RAFT_HAS_MOLD)
+  if(CAF_RAFT_HAS_MOLD)
+    add_link_options(-fuse-ld=mold)
+  endif()
 else()
   # Debug information, if the parent project wants it, would be most of the output. As in
   # our own build, it has line numbers, but no variables.
@@ -73,6 +79,8 @@ else()
   # The warnings and -Werror of the parent project are meant for its own code.
   add_compile_options(-w)
 endif()
+# Leaves out the includes that public headers keep only for older programs.
+add_compile_definitions(CAF_RAFT_NO_TRANSITIVE_INCLUDES)
 if(CAF_RAFT_WERROR)
   add_compile_options(-Werror)
 endif()

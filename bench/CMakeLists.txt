@@ -6,8 +6,7 @@ endif()
 caf_raft_collect_sources(shared lib/*.cpp)
 # Does not include this directory: <compare> would then include the script `compare`.
 add_library(bench_lib STATIC ${shared})
-target_link_libraries(bench_lib PUBLIC process_support)
-caf_raft_target_precompiled_by(bench_lib kvnode_lib)
+target_link_libraries(bench_lib PUBLIC process_support kvnode_store)
 caf_raft_target_joined(bench_lib)
 
 file(GLOB programs CONFIGURE_DEPENDS *.cpp)

@@ -68,6 +68,10 @@ pkg_check_modules(CAF_RAFT_LMDB QUIET IMPORTED_TARGET lmdb)
 pkg_check_modules(CAF_RAFT_ISAL QUIET IMPORTED_TARGET libisal)
 if(NOT CAF_RAFT_LMDB_FOUND)
   list(APPEND caf_raft_missing LMDB)
+elseif(CAF_RAFT_LMDB_VERSION VERSION_GREATER_EQUAL 0.9.90)
+  # 0.9.90 is the preview of 1.0. storage/lmdb_pages.cpp would call its files damaged.
+  list(APPEND caf_raft_missing "LMDB 0.9 instead of ${CAF_RAFT_LMDB_VERSION} (LMDB 1.0 has \
+another file format)")
 endif()
 if(NOT CAF_RAFT_ISAL_FOUND)
   list(APPEND caf_raft_missing ISA-L)

@@ -7,7 +7,10 @@
 #
 #     caf_raft_collect_sources(VARIABLE GLOB...)
 function(caf_raft_collect_sources variable)
-  file(GLOB sources CONFIGURE_DEPENDS ${ARGN})
+  set(sources)
+  if(ARGN)
+    file(GLOB sources CONFIGURE_DEPENDS ${ARGN})
+  endif()
   if(NOT sources)
     set(sources ${CMAKE_CURRENT_BINARY_DIR}/no_${variable}.cpp)
     file(CONFIGURE OUTPUT ${sources} CONTENT "// All in headers.\n")
@@ -28,6 +31,21 @@ function(caf_raft_target_precompiled target)
   endif()
 endfunction()
 
+# Adds a target that only precompiles headers for others, so that none of these has to be
+# built before another one.
+#
+#     caf_raft_add_precompiled(TARGET HEADERS HEADER... LINK LIBRARY...)
+function(caf_raft_add_precompiled target)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "HEADERS;LINK")
+  caf_raft_collect_sources(${target})
+  add_library(${target} OBJECT EXCLUDE_FROM_ALL ${${target}})
+  target_link_libraries(${target} PRIVATE ${arg_LINK})
+  if(arg_HEADERS MATCHES "/libcaf_raft/")
+    target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/libcaf_raft)
+  endif()
+  caf_raft_target_precompiled(${target} ${arg_HEADERS})
+endfunction()
+
 # Uses the headers that another target precompiles, which takes the compiler up to half a
 # minute. Both targets need the same compile options; the definitions are taken over.
 function(caf_raft_target_precompiled_by target owner)
@@ -44,7 +62,7 @@ set(CAF_HEADERS <caf/event_based_actor.hpp> <caf/io/middleman.hpp>
     <caf/io/typed_broker.hpp> <caf/typed_event_based_actor.hpp> <fmt/format.h>)
 if(CAF_VERSION VERSION_GREATER_EQUAL 1)
   # typed_broker.hpp does not compile without it.
-  list(PREPEND CAF_HEADERS ${PROJECT_SOURCE_DIR}/libcaf_raft/caf/raft/compat/caf_1.hpp)
+  list(PREPEND CAF_HEADERS ${PROJECT_SOURCE_DIR}/libcaf_raft/caf/raft/compat/version.hpp)
 endif()
 
 # Compiles schemas/NAME.capnp, and further schemas that it imports, into the target. The
@@ -149,6 +167,8 @@ function(caf_raft_target_quickly_built target)
   set(level -O1)
   if(CAF_RAFT_SANITIZE)
     set(level -O0)
+    # Clang refuses headers that were precompiled with optimization.
+    set_target_properties(${target} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
   endif()
   target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:${level}>)
 endfunction()
@@ -161,8 +181,21 @@ function(caf_raft_target_joined target)
     set_target_properties(
       ${target} PROPERTIES UNITY_BUILD ON
                            UNITY_BUILD_BATCH_SIZE ${CAF_RAFT_JOIN_SIZE})
+    set_source_files_properties(${caf_raft_mutated}
+                                PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   endif()
 endfunction()
+
+# The files that mutations change are compiled alone, since that happens for each mutation.
+set(caf_raft_mutated)
+if(CAF_RAFT_FOR_MUTATIONS)
+  file(GLOB patches CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/test/mutations/*.patch)
+  foreach(patch ${patches})
+    file(STRINGS ${patch} files REGEX "^[+][+][+] b/.*[.]cpp$")
+    list(TRANSFORM files REPLACE "^[+]+ b" ${PROJECT_SOURCE_DIR})
+    list(APPEND caf_raft_mutated ${files})
+  endforeach()
+endif()
 
 # Writes FILE, which includes several source files whose helpers may have equal names:
 # each one in the namespace `file_STEM`, after all headers that any of them includes.

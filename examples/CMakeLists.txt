@@ -7,11 +7,9 @@ if(NOT CAF_RAFT_SANITIZE)
   add_compile_options($<$<CONFIG:RelWithDebInfo>:-g0>)
 endif()
 
-# Owns the precompiled headers. Those of the library are optimized, so they do not fit.
-caf_raft_collect_sources(example_headers *.cpp)
-add_library(example_headers OBJECT ${example_headers})
-target_link_libraries(example_headers PRIVATE caf_raft)
-caf_raft_target_precompiled(example_headers ${CAF_HEADERS} <caf/all.hpp> <filesystem>)
+# The precompiled headers of the library are optimized, so they do not fit.
+caf_raft_add_precompiled(example_headers HEADERS ${CAF_HEADERS} <caf/all.hpp> <filesystem>
+                         LINK CAF::io fmt::fmt)
 
 if(CAF_RAFT_TESTS)
   # The counter stands alone, so it is told which ports are free.
@@ -33,6 +31,9 @@ foreach(main ${mains})
   caf_raft_target_precompiled_by(${name} example_headers)
   set_target_properties(${name} PROPERTIES
                         RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+  if(LAUNCHER_${name})
+    add_dependencies(${name} ${LAUNCHER_${name}})
+  endif()
   if(CAF_RAFT_TESTS)
     set(directory ${CMAKE_CURRENT_BINARY_DIR}/${name})
     file(MAKE_DIRECTORY ${directory})

@@ -1,8 +1,10 @@
-# One test program per layer, linked only with that layer and the lower ones.
+# One test program for each layer of the library and each folder of kvnode, linked only
+# with that part and those below it.
 # ctest has one entry per file with test cases; core/quorum is core/quorum.cpp:
 #
 #     ctest --test-dir build -R core/quorum
 find_package(doctest REQUIRED)
+find_package(nlohmann_json REQUIRED)
 
 # Compiling tests takes longer than running them, so only those that compute much are
 # optimized, and only a little. Only reports of sanitizers need their line numbers.
@@ -12,15 +14,38 @@ if(NOT CAF_RAFT_SANITIZE)
   add_compile_options($<$<CONFIG:RelWithDebInfo>:-g0>)
 endif()
 
+# The tests that have real threads. With the thread sanitizer, only these are compiled
+# (scripts/check-threads).
+string(JOIN | threaded_tests
+       "actors/(application|catalog|io_turn|real_node|recovery)"
+       "actors/net_(cluster|countdown|listener|names|tcp)"
+       "storage/(log|log_base|log_with_journal|log_base_with_journal)"
+       "kvnode/(http/.*|store/change_log|store/kv_content|process/program_output)"
+       "process/(backups|comparing|coordination|dialects|restore|.*_on_threads|hostile|shutdown)")
+
 add_library(test_main OBJECT main.cpp)
 target_include_directories(test_main PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_compile_definitions(
   test_main PUBLIC TEST_SOURCE_DIR="${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(test_main PUBLIC doctest::doctest)
 
-# Adds test_NAME from the sources in NAME/. Further arguments are its libraries.
-function(caf_raft_add_test_program name)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${name}/*.cpp)
+set(test_headers <doctest/doctest.h> <fmt/format.h>)
+caf_raft_add_precompiled(test_headers HEADERS ${test_headers} LINK fmt::fmt)
+caf_raft_add_precompiled(test_headers_json HEADERS ${test_headers} <nlohmann/json.hpp>
+                         LINK fmt::fmt nlohmann_json::nlohmann_json)
+caf_raft_add_precompiled(test_headers_caf HEADERS ${test_headers} ${CAF_HEADERS}
+                         LINK fmt::fmt CAF::io)
+foreach(target test_headers test_headers_json test_headers_caf)
+  target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0>)
+endforeach()
+
+# Adds a program for the sources in a folder: test_kvnode_http for kvnode/http/.
+#
+#     caf_raft_add_test_program(FOLDER [HEADERS PRECOMPILED] LINK LIBRARY...)
+function(caf_raft_add_test_program folder)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" HEADERS LINK)
+  string(REPLACE / _ name ${folder})
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cpp)
   if(name STREQUAL "process")
     # The rest of the support code is a library.
     get_target_property(support process_support SOURCES)
@@ -30,35 +55,45 @@ function(caf_raft_add_test_program name)
     # This CAF has no flows.
     list(FILTER sources EXCLUDE REGEX "/compat_flow.cpp$")
   endif()
-  if(NOT sources)
+  set(entries)
+  foreach(source ${sources})
+    file(STRINGS ${source} cases REGEX "^ *(TEST_CASE|SCENARIO)" LIMIT_COUNT 1)
+    cmake_path(RELATIVE_PATH source OUTPUT_VARIABLE entry)
+    cmake_path(REMOVE_EXTENSION entry)
+    if(NOT cases)
+      continue()
+    elseif(CAF_RAFT_SANITIZE STREQUAL "thread" AND NOT entry MATCHES "^(${threaded_tests})$")
+      list(REMOVE_ITEM sources ${source})
+    else()
+      list(APPEND entries ${entry})
+    endif()
+  endforeach()
+  if(NOT entries)
     return()
   endif()
   caf_raft_join_tests(joined ${name} ${sources})
   add_executable(test_${name} ${joined})
-  target_link_libraries(test_${name} PRIVATE test_main ${ARGN})
+  target_link_libraries(test_${name} PRIVATE test_main ${arg_LINK})
+  if(arg_HEADERS)
+    caf_raft_target_precompiled_by(test_${name} ${arg_HEADERS})
+  endif()
   if(NOT name IN_LIST optimized_tests)
     target_compile_options(test_${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0>)
   endif()
-  foreach(source ${sources})
-    file(STRINGS ${source} cases REGEX "^ *(TEST_CASE|SCENARIO)" LIMIT_COUNT 1)
-    if(cases)
-      cmake_path(RELATIVE_PATH source OUTPUT_VARIABLE entry)
-      cmake_path(REMOVE_EXTENSION entry)
-      add_test(NAME ${entry}
-               COMMAND test_${name} --source-file=*/test/${entry}.cpp)
-      # A filter that matches no test case must fail.
-      set_tests_properties(
-        ${entry} PROPERTIES LABELS unit TIMEOUT 900
-        FAIL_REGULAR_EXPRESSION "test cases: +0 ")
-      set_property(DIRECTORY APPEND PROPERTY ENTRIES_${name} ${entry})
-    endif()
+  foreach(entry ${entries})
+    add_test(NAME ${entry} COMMAND test_${name} --source-file=*/test/${entry}.cpp)
   endforeach()
+  # A filter that matches no test case must fail.
+  set_tests_properties(${entries} PROPERTIES LABELS unit TIMEOUT 900
+                                             FAIL_REGULAR_EXPRESSION "test cases: +0 ")
+  set_property(DIRECTORY PROPERTY ENTRIES_${name} ${entries})
 endfunction()
 
-caf_raft_add_test_program(data caf_raft_data)
-caf_raft_add_test_program(core caf_raft_core caf_raft_data)
-caf_raft_add_test_program(cluster caf_raft_cluster caf_raft_core caf_raft_data)
-caf_raft_add_test_program(storage caf_raft_storage caf_raft_data)
+caf_raft_add_test_program(data HEADERS test_headers LINK caf_raft_data)
+caf_raft_add_test_program(core HEADERS test_headers LINK caf_raft_core caf_raft_data)
+caf_raft_add_test_program(cluster HEADERS test_headers
+                          LINK caf_raft_cluster caf_raft_core caf_raft_data)
+caf_raft_add_test_program(storage LINK caf_raft_storage caf_raft_data)
 # A store must return the same logs with and without the journal.
 foreach(name log log_base)
   add_test(NAME storage/${name}_with_journal
@@ -68,13 +103,17 @@ foreach(name log log_base)
     PROPERTIES LABELS unit TIMEOUT 300 ENVIRONMENT CAF_RAFT_TEST_JOURNAL=1
                FAIL_REGULAR_EXPRESSION "test cases: +0 ")
 endforeach()
-caf_raft_add_test_program(wire caf_raft_wire caf_raft_data)
-caf_raft_add_test_program(actors caf_raft_test)
+caf_raft_add_test_program(wire HEADERS test_headers LINK caf_raft_wire caf_raft_data)
+caf_raft_add_test_program(actors HEADERS test_headers_caf LINK caf_raft_test)
 caf_raft_target_allocator(test_actors)
 if(TARGET CAF::openssl)
   target_link_libraries(test_actors PRIVATE CAF::openssl)
   # Not __has_include, which may find the header of another CAF.
   target_compile_definitions(test_actors PRIVATE TEST_CAF_OPENSSL)
+endif()
+if(TEST actors/sim_swarm)
+  # The longest test begins first.
+  set_tests_properties(actors/sim_swarm PROPERTIES COST 2000)
 endif()
 # Compiles the code in the README with warnings as errors.
 caf_raft_extract_code(${PROJECT_SOURCE_DIR}/README.md
@@ -106,23 +145,55 @@ add_test(NAME compile_errors/released
          COMMAND_EXPAND_LISTS)
 set_tests_properties(compile_errors compile_errors/unregistered compile_errors/released
                      compile_errors/optimized PROPERTIES LABELS unit TIMEOUT 300)
-caf_raft_add_test_program(kvnode kvnode_etcd)
+
+# Programs that were written for 0.2.0, compiled as their authors do.
+foreach(name application structs)
+  add_executable(released_${name} released/${name}.cpp)
+  target_link_libraries(released_${name} PRIVATE caf_raft_test)
+  target_compile_options(released_${name} PRIVATE -UCAF_RAFT_NO_TRANSITIVE_INCLUDES
+                                                  $<$<CONFIG:RelWithDebInfo>:-O0>)
+endforeach()
+add_test(NAME released/structs COMMAND released_structs)
+foreach(name groups catalog)
+  add_test(NAME released/${name}
+           COMMAND released_application check-${name}
+                   ${CMAKE_CURRENT_SOURCE_DIR}/released/0.2.0/${name}.tar.gz)
+endforeach()
+set_tests_properties(released/structs released/groups released/catalog
+                     PROPERTIES LABELS unit TIMEOUT 300)
+
+# Others compile these. The target is for the linter.
+add_library(linted OBJECT EXCLUDE_FROM_ALL compile_errors/optimized.cpp
+            compile_errors/released.cpp package/start.cpp update/application.cpp)
+target_link_libraries(linted PRIVATE caf_raft_test)
+target_compile_options(linted PRIVATE -UCAF_RAFT_NO_TRANSITIVE_INCLUDES)
+
+add_library(kvnode_route_text STATIC kvnode/support/route_text.cpp)
+target_include_directories(kvnode_route_text PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+target_link_libraries(kvnode_route_text PUBLIC kvnode_requests)
+target_compile_options(kvnode_route_text PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0>)
+caf_raft_add_test_program(kvnode/store HEADERS test_headers LINK kvnode_store backup_file)
+caf_raft_add_test_program(kvnode/watch HEADERS test_headers LINK kvnode_watch)
+caf_raft_add_test_program(kvnode/requests HEADERS test_headers_json
+                          LINK kvnode_route_text kvnode_archive)
+caf_raft_add_test_program(kvnode/http HEADERS test_headers_caf LINK kvnode_http)
+caf_raft_add_test_program(kvnode/etcd HEADERS test_headers_json
+                          LINK kvnode_etcd kvnode_http kvnode_process kvnode_route_text)
+caf_raft_add_test_program(kvnode/process HEADERS test_headers LINK kvnode_process)
+caf_raft_add_test_program(kvnode/options HEADERS test_headers LINK kvnode_guard)
+caf_raft_add_test_program(kvnode/offline HEADERS test_headers_caf LINK kvnode_offline)
 # The HTTP server must behave the same on the node's thread and on others.
 foreach(name http_limits http_server http_two_steps)
-  add_test(NAME kvnode/${name}_on_threads
-           COMMAND test_kvnode --source-file=*/test/kvnode/${name}.cpp)
+  add_test(NAME kvnode/http/${name}_on_threads
+           COMMAND test_kvnode_http --source-file=*/test/kvnode/http/${name}.cpp)
   set_tests_properties(
-    kvnode/${name}_on_threads
+    kvnode/http/${name}_on_threads
     PROPERTIES LABELS unit TIMEOUT 900 ENVIRONMENT KVNODE_TEST_HTTP_THREADS=3
                FAIL_REGULAR_EXPRESSION "test cases: +0 ")
 endforeach()
-# The simulation replaces the clocks of its program, so this is not a part of test_kvnode.
-caf_raft_add_test_program(store kvnode_lib caf_raft_test)
-caf_raft_add_test_program(kvctl kvctl_lib)
-# Only the swarm, for scripts/run-swarm.
-add_executable(swarm EXCLUDE_FROM_ALL actors/sim_swarm.cpp)
-target_link_libraries(swarm PRIVATE test_main caf_raft_test)
-caf_raft_target_allocator(swarm)
+# The simulation replaces the clocks of its program, so it has one of its own.
+caf_raft_add_test_program(store LINK kvnode_jobs kvnode_offline caf_raft_test)
+caf_raft_add_test_program(kvctl HEADERS test_headers_json LINK kvctl_lib)
 # The swarm with rules that count how often they run, for scripts/count-rules.
 # The linker prefers these objects to those of the library. The last one uses the
 # rules that are only headers.
@@ -131,18 +202,11 @@ file(GLOB counted CONFIGURE_DEPENDS
      ${PROJECT_SOURCE_DIR}/libcaf_raft/caf/raft/core/*/*.cpp
      ${PROJECT_SOURCE_DIR}/libcaf_raft/caf/raft/server/applier_actor.cpp)
 add_executable(swarm_counted EXCLUDE_FROM_ALL actors/sim_swarm.cpp ${counted})
+# Otherwise the linter would check these files twice.
+set_target_properties(swarm_counted PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
 target_compile_options(swarm_counted PRIVATE --coverage)
 target_link_options(swarm_counted PRIVATE --coverage LINKER:-z,muldefs)
 target_link_libraries(swarm_counted PRIVATE test_main caf_raft_test)
-
-set(test_headers <doctest/doctest.h> <fmt/format.h>)
-foreach(name data core storage wire kvctl)
-  caf_raft_target_precompiled(test_${name} ${test_headers})
-endforeach()
-caf_raft_target_precompiled_by(test_cluster test_core)
-caf_raft_target_precompiled(test_kvnode ${test_headers} ${CAF_HEADERS}
-                            <nlohmann/json.hpp>)
-caf_raft_target_precompiled(test_actors ${test_headers} ${CAF_HEADERS})
 
 # The commands that a failed seed suggests.
 if(TARGET raft-scenario)
@@ -181,8 +245,8 @@ endif()
 # Tests with real kvnode processes. They mostly wait, for elections for example, so they
 # begin first and the others run beside them.
 if(TARGET kvnode)
-  caf_raft_add_test_program(process process_support)
-  caf_raft_target_precompiled_by(test_process test_kvnode)
+  caf_raft_add_test_program(process HEADERS test_headers_json
+                            LINK process_support kvnode_offline)
   target_compile_definitions(test_process
                              PRIVATE KVCTL_PATH="$<TARGET_FILE:kvctl>")
   add_dependencies(test_process kvctl)
@@ -199,3 +263,12 @@ if(TARGET kvnode)
   set_tests_properties(
     ${entries} PROPERTIES LABELS process TIMEOUT 900 COST 1000)
 endif()
+
+get_property(entries DIRECTORY PROPERTY TESTS)
+list(FILTER entries INCLUDE REGEX "^(${threaded_tests})$")
+set_property(TEST ${entries} APPEND PROPERTY LABELS threads)
+list(TRANSFORM entries REPLACE "/[^/]*$" "")
+list(TRANSFORM entries REPLACE / _)
+list(TRANSFORM entries PREPEND test_)
+add_custom_target(threaded_tests)
+add_dependencies(threaded_tests ${entries})

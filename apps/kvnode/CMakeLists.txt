@@ -6,27 +6,58 @@ pkg_check_modules(CAF_RAFT_NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 # The CMake package of prometheus-cpp also wants what its HTTP client and server need.
 pkg_check_modules(CAF_RAFT_PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
 
-# Everything but etcd/ and the files that use it, for the tests and the bench programs.
-set(main ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp
-         ${CMAKE_CURRENT_SOURCE_DIR}/part_settings.cpp)
-caf_raft_collect_sources(sources *.cpp */*.cpp)
-caf_raft_collect_sources(etcd_sources etcd/*.cpp)
-list(REMOVE_ITEM sources ${main} ${etcd_sources})
-add_library(kvnode_lib STATIC ${sources})
-caf_raft_target_schema(kvnode_lib kv)
+# Lets a target use the precompiled headers of the library, those with CAF if it is listed
+# here. That needs -fPIC, without which the second option would be the default.
+function(caf_raft_kvnode_headers target)
+  set(owner caf_raft_std_headers)
+  if(target MATCHES "^kvnode(_(archive|backup|http|jobs|offline|process))?$")
+    set(owner caf_raft_actor_headers)
+  endif()
+  if(CAF_RAFT_PRECOMPILE)
+    caf_raft_target_precompiled_by(${target} ${owner})
+    target_compile_options(${target} PRIVATE -fPIC -fno-semantic-interposition)
+  endif()
+endfunction()
+
+# Each folder is a library, kvnode_FOLDER, that links only the folders below it.
+# (scripts/check-layers checks the includes.)
+#
+#     caf_raft_add_kvnode_folder(FOLDER LIBRARY...)
+function(caf_raft_add_kvnode_folder folder)
+  caf_raft_collect_sources(sources ${folder}/*.cpp)
+  add_library(kvnode_${folder} STATIC ${sources})
+  target_link_libraries(kvnode_${folder} PUBLIC kvnode_text ${ARGN})
+  caf_raft_kvnode_headers(kvnode_${folder})
+  caf_raft_target_joined(kvnode_${folder})
+endfunction()
+
+add_library(kvnode_text STATIC text.cpp)
+target_include_directories(kvnode_text PUBLIC ${PROJECT_SOURCE_DIR}/apps)
+target_compile_definitions(kvnode_text PUBLIC CAF_RAFT_VERSION="${PROJECT_VERSION}")
+target_link_libraries(kvnode_text PUBLIC caf_raft_base Boost::headers CapnProto::kj)
+caf_raft_kvnode_headers(kvnode_text)
+
+caf_raft_add_kvnode_folder(store CapnProto::capnp)
+caf_raft_target_schema(kvnode_store kv)
+caf_raft_add_kvnode_folder(watch kvnode_store)
+caf_raft_add_kvnode_folder(capacity kvnode_store)
+caf_raft_add_kvnode_folder(jobs kvnode_store caf_raft)
+caf_raft_add_kvnode_folder(backup kvnode_store backup_file caf_raft)
+caf_raft_add_kvnode_folder(archive kvnode_backup)
+caf_raft_add_kvnode_folder(requests kvnode_backup kvnode_capacity kvnode_watch
+                           nlohmann_json::nlohmann_json PkgConfig::CAF_RAFT_PROMETHEUS)
 # The web page at `/`.
 file(GLOB console CONFIGURE_DEPENDS console/*.css console/*.html console/*.js
      console/*.svg console/*.txt)
-caf_raft_target_embedded(kvnode_lib ${console})
-target_include_directories(kvnode_lib PUBLIC ${PROJECT_SOURCE_DIR}/apps)
-target_compile_definitions(
-  kvnode_lib PUBLIC CAF_RAFT_VERSION="${PROJECT_VERSION}")
-target_link_libraries(
-  kvnode_lib PUBLIC caf_raft Boost::headers CLI11::CLI11 backup_file
-                    nlohmann_json::nlohmann_json
-  PRIVATE PkgConfig::CAF_RAFT_NGHTTP2 PkgConfig::CAF_RAFT_PROMETHEUS)
-caf_raft_target_precompiled(kvnode_lib ${CAF_HEADERS} <nlohmann/json.hpp>)
-caf_raft_target_joined(kvnode_lib)
+caf_raft_target_embedded(kvnode_requests ${console})
+caf_raft_add_kvnode_folder(http kvnode_requests PkgConfig::CAF_RAFT_NGHTTP2)
+caf_raft_add_kvnode_folder(process kvnode_requests)
+caf_raft_add_kvnode_folder(options kvnode_archive kvnode_process CLI11::CLI11)
+caf_raft_add_kvnode_folder(offline kvnode_options)
+# These leave their work to other folders, and CLI11 takes long to optimize.
+foreach(folder process options offline)
+  caf_raft_target_quickly_built(kvnode_${folder})
+endforeach()
 
 # etcd's API. Nothing else uses Protocol Buffers.
 set(generated ${PROJECT_BINARY_DIR}/schemas/etcd)
@@ -41,15 +72,22 @@ add_custom_target(kvnode_etcd_schema DEPENDS ${generated}/etcd.pb.h)
 set_source_files_properties(
   ${generated}/etcd.pb.cc PROPERTIES COMPILE_OPTIONS -w
                                      SKIP_UNITY_BUILD_INCLUSION ON)
-add_library(kvnode_etcd STATIC ${etcd_sources} ${generated}/etcd.pb.cc)
+caf_raft_add_kvnode_folder(etcd kvnode_requests protobuf::libprotobuf)
+target_sources(kvnode_etcd PRIVATE ${generated}/etcd.pb.cc)
 target_include_directories(kvnode_etcd SYSTEM PUBLIC ${generated})
-target_link_libraries(kvnode_etcd PUBLIC kvnode_lib protobuf::libprotobuf)
-caf_raft_target_joined(kvnode_etcd)
 
-add_executable(kvnode ${main})
-target_link_libraries(kvnode PRIVATE kvnode_etcd)
+# Used by main.cpp, and by its own test.
+add_library(kvnode_guard STATIC capacity_guard.cpp)
+target_link_libraries(kvnode_guard PUBLIC kvnode_http kvnode_options)
+caf_raft_kvnode_headers(kvnode_guard)
+caf_raft_target_quickly_built(kvnode_guard)
+
+add_executable(kvnode main.cpp part_settings.cpp)
+target_link_libraries(kvnode PRIVATE kvnode_etcd kvnode_guard kvnode_jobs kvnode_offline)
 caf_raft_target_allocator(kvnode)
 set_target_properties(kvnode PROPERTIES
                       RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 caf_raft_target_man_page(kvnode)
+caf_raft_kvnode_headers(kvnode)
 caf_raft_target_joined(kvnode)
+caf_raft_target_quickly_built(kvnode)

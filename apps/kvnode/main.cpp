@@ -2,6 +2,8 @@
 #include "kvnode/backup/backup_service.hpp"
 #include "kvnode/capacity_guard.hpp"
 #include "kvnode/http/http_server.hpp"
+#include "kvnode/jobs/comparer.hpp"
+#include "kvnode/jobs/keeper.hpp"
 #include "kvnode/offline/offline_commands.hpp"
 #include "kvnode/options/cli.hpp"
 #include "kvnode/options/client_files.hpp"
@@ -16,8 +18,6 @@
 #include "kvnode/process/service_manager.hpp"
 #include "kvnode/process/shutdown_delay.hpp"
 #include "kvnode/process/signals.hpp"
-#include "kvnode/store/comparer.hpp"
-#include "kvnode/store/keeper.hpp"
 #include "kvnode/text.hpp"
 
 #include <caf/raft/actor.hpp>
@@ -335,7 +335,7 @@ int serve_clients(const process_parts& process, raft::node& node,
   if (auto ok = process.listener.listen(SOMAXCONN); !ok)
     return cannot_serve(process.listener.addresses(), ok.error());
   backup_service backups{
-    {.source = {group, content},
+    {.source = std::make_shared<backup_source>(backup_source{group, content}),
      .schedule = opts.backups,
      .member = opts.node.id,
      .cluster = [&] { return raft::cluster_id{facts->cluster}; },

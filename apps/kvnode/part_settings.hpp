@@ -4,10 +4,10 @@
 
 #include "kvnode/etcd/api.hpp"
 #include "kvnode/http/http_settings.hpp"
+#include "kvnode/jobs/keeper.hpp"
 #include "kvnode/options/cli.hpp"
 #include "kvnode/options/client_files.hpp"
 #include "kvnode/process/log_output.hpp"
-#include "kvnode/store/keeper.hpp"
 #include "kvnode/store/kv_store.hpp"
 
 #include <caf/raft/net/countdown.hpp>

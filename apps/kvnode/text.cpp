@@ -163,17 +163,16 @@ bool is_utf8(std::string_view xs) {
 std::string on_one_line(std::string_view xs) {
   namespace utf = boost::locale::utf;
   std::string result;
-  auto out = std::back_inserter(result);
   for (auto next = xs.begin(); next != xs.end();) {
     auto first = next;
     auto x = utf::utf_traits<char>::decode(next, xs.end());
     if (!utf::is_valid_codepoint(x)) {
       next = first + 1;
-      fmt::format_to(out, "\\x{:02x}", static_cast<uint8_t>(*first));
+      append_format(result, "\\x{:02x}", static_cast<uint8_t>(*first));
     } else if (x == 0x0a) {
       result += "\\n";
     } else if (is_control(x)) {
-      fmt::format_to(out, "\\u{:04x}", x);
+      append_format(result, "\\u{:04x}", x);
     } else {
       result.append(first, next);
     }
@@ -194,6 +193,11 @@ std::optional<std::string> base64_decoded(std::string_view xs) {
       || xs.find_first_of(" \t\f") != xs.npos)
     return std::nullopt;
   return std::string{result.begin(), result.end()};
+}
+
+void append_vformat(std::string& to, fmt::string_view format,
+                    fmt::format_args args) {
+  fmt::vformat_to(std::back_inserter(to), format, args);
 }
 
 } // namespace kvnode

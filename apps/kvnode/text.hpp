@@ -4,6 +4,8 @@
 
 #include <caf/raft/read_mode.hpp>
 
+#include <fmt/core.h>
+
 #include <optional>
 #include <string>
 #include <string_view>
@@ -58,5 +60,15 @@ std::string base64(std::string_view xs);
 
 /// Accepts only the standard alphabet with padding, and line ends.
 std::optional<std::string> base64_decoded(std::string_view xs);
+
+void append_vformat(std::string& to, fmt::string_view format,
+                    fmt::format_args args);
+
+/// As `fmt::format_to`, which compiles all of {fmt} again in each source file.
+template <class... Ts>
+void append_format(std::string& to, fmt::format_string<Ts...> format,
+                   Ts&&... xs) {
+  append_vformat(to, format, fmt::make_format_args(xs...));
+}
 
 } // namespace kvnode

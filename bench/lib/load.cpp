@@ -339,10 +339,12 @@ load_result run_load(const load& job) {
 
 std::vector<load_result> run_loads(const std::vector<load>& all) {
   std::vector<std::future<load_result>> running;
+  running.reserve(all.size());
   for (auto& each : all)
     running.push_back(
       std::async(std::launch::async, [&each] { return run_load(each); }));
   std::vector<load_result> results;
+  results.reserve(all.size());
   for (auto& each : running)
     results.push_back(each.get());
   return results;

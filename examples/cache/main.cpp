@@ -58,6 +58,7 @@ int main() {
   three_nodes nodes;
   auto members = nodes.spawn_group<shop>();
   std::vector<std::string> addresses;
+  addresses.reserve(members.size());
   for (auto& x : members)
     addresses.push_back(
       fmt::format("127.0.0.1:{}", *publish_group(x, 0, "127.0.0.1")));

@@ -1,5 +1,7 @@
 #include "kvnode/backup/backup_service.hpp"
 
+#include "kvnode/backup/take_backup.hpp"
+
 #include <fmt/format.h>
 
 #include <pthread.h>
@@ -95,7 +97,7 @@ void backup_service::send(backup_stream& to, const raft::read_as::mode& mode) {
     has_begun = true;
     to.add(bytes);
   };
-  auto result = take_backup(cfg_.source, mode, add, to.is_closed_);
+  auto result = take_backup(*cfg_.source, mode, add, to.is_closed_);
   // HTTP cannot tell the client why a stream has broken.
   if (!result && has_begun && !to.is_closed_)
     say(raft::log_level::warning,
@@ -169,7 +171,7 @@ std::string backup_service::save(const backup_directory& files,
   auto path = files.path_at(time);
   try {
     files.prepare();
-    auto saved = save_backup(cfg_.source, {}, path, has_ended_);
+    auto saved = save_backup(*cfg_.source, {}, path, has_ended_);
     if (!saved)
       return "no backup was made: " + saved.error().text;
     backup_file::read(path, [this](std::string_view) {

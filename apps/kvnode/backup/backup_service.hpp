@@ -1,10 +1,11 @@
 #pragma once
 
+#include "backup_file/backup_file.hpp"
 #include "kvnode/backup/backup_directory.hpp"
-#include "kvnode/backup/take_backup.hpp"
 
 #include <caf/raft/log.hpp>
 #include <caf/raft/net/countdown.hpp>
+#include <caf/raft/read_mode.hpp>
 
 #include <atomic>
 #include <condition_variable>
@@ -18,6 +19,8 @@
 #include <thread>
 
 namespace kvnode {
+
+struct backup_source;
 
 /// Passes a backup from the thread that takes it to that of a client's connection.
 class backup_stream {
@@ -57,7 +60,7 @@ public:
   static constexpr size_t max_streams = 4;
 
   struct settings {
-    backup_source source{};
+    std::shared_ptr<const backup_source> source{};
     backup_schedule schedule{};
     raft::server_id member{};
     /// Returns none until the member belongs to a cluster.

@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <deque>
-#include <iterator>
 #include <map>
 #include <utility>
 #include <vector>
@@ -49,7 +48,7 @@ void encode_event(std::string& to, const key_change& x,
 template <class Number>
 void append_field(std::string& to, std::string_view name, Number x) {
   if (x != 0)
-    fmt::format_to(std::back_inserter(to), R"("{}":"{}",)", name, x);
+    append_format(to, R"("{}":"{}",)", name, x);
 }
 
 /// Replaces the comma after the last field.
@@ -61,8 +60,7 @@ void close_object(std::string& to) {
 
 void append_record(std::string& to, std::string_view name,
                    const key_record& x) {
-  fmt::format_to(std::back_inserter(to), R"("{}":{{"key":"{}",)", name,
-                 base64(x.key));
+  append_format(to, R"("{}":{{"key":"{}",)", name, base64(x.key));
   append_field(to, "create_revision", x.created.value);
   append_field(to, "mod_revision", x.modified.value);
   append_field(to, "version", x.writes);

@@ -1,11 +1,12 @@
 #include "kvnode/http/grpc_text.hpp"
 
+#include "kvnode/text.hpp"
+
 #include <fmt/format.h>
 
 #include <charconv>
 #include <chrono>
 #include <cstdint>
-#include <iterator>
 
 namespace kvnode {
 
@@ -53,8 +54,7 @@ std::string encode_grpc_message(std::string_view text) {
     if ((x > ' ' && x <= '~' && x != '%') || (x == ' ' && is_inner))
       result += x;
     else
-      fmt::format_to(std::back_inserter(result), "%{:02X}",
-                     static_cast<uint8_t>(x));
+      append_format(result, "%{:02X}", static_cast<uint8_t>(x));
   }
   return result;
 }

@@ -8,7 +8,7 @@
 
 #include "kvnode/requests/metrics_text.hpp"
 
-#include <caf/raft/node.hpp>
+#include <caf/raft/client.hpp>
 
 #include <string>
 

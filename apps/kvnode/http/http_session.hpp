@@ -9,7 +9,7 @@
 #include "kvnode/requests/http_counters.hpp"
 #include "kvnode/requests/routes.hpp"
 
-#include <caf/raft/client.hpp>
+#include <caf/raft/requests.hpp>
 
 #include <cstddef>
 #include <memory>

@@ -4,7 +4,7 @@
 #include "kvnode/requests/answers.hpp"
 #include "kvnode/requests/routes.hpp"
 
-#include <caf/raft/client.hpp>
+#include <caf/raft/requests.hpp>
 
 #include <cstddef>
 #include <string>

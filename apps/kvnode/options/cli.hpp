@@ -9,7 +9,7 @@
 
 #include <caf/raft/error.hpp>
 #include <caf/raft/log.hpp>
-#include <caf/raft/node.hpp>
+#include <caf/raft/node_settings.hpp>
 #include <caf/raft/settings.hpp>
 #include <caf/raft/tls.hpp>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <caf/raft/node.hpp>
+#include <caf/raft/node_settings.hpp>
 
 #include <string>
 #include <vector>

@@ -4,7 +4,7 @@
 
 #include <caf/raft/client.hpp>
 #include <caf/raft/net/countdown.hpp>
-#include <caf/raft/node.hpp>
+#include <caf/raft/node_settings.hpp>
 
 #include <optional>
 #include <string>

@@ -4,6 +4,7 @@
 #include "kvnode/requests/comparison_routes.hpp"
 #include "kvnode/requests/explanation.hpp"
 #include "kvnode/requests/store_routes.hpp"
+#include "kvnode/text.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -11,7 +12,6 @@
 #include <algorithm>
 #include <chrono>
 #include <ctime>
-#include <iterator>
 #include <string>
 
 namespace kvnode {
@@ -362,8 +362,8 @@ std::string timing_text(const reply_plan& plan, const raft::stage_times& times,
   auto add = [&](std::string_view name, raft::timespan x) {
     using milliseconds = std::chrono::duration<double, std::milli>;
     if (x.count() > 0)
-      fmt::format_to(std::back_inserter(result), "{}{};dur={:.3f}",
-                     result.empty() ? "" : ", ", name, milliseconds(x).count());
+      append_format(result, "{}{};dur={:.3f}", result.empty() ? "" : ", ", name,
+                    milliseconds(x).count());
   };
   add("parse", plan.taken - plan.arrived);
   add("queue", times.queue);

@@ -6,7 +6,7 @@
 #include "kvnode/requests/json_views.hpp"
 #include "kvnode/requests/routes.hpp"
 
-#include <caf/raft/client.hpp>
+#include <caf/raft/requests.hpp>
 
 #include <string>
 

@@ -6,7 +6,7 @@
 
 #include "kvnode/requests/http_message.hpp"
 
-#include <caf/raft/client.hpp>
+#include <caf/raft/requests.hpp>
 
 #include <cstdint>
 #include <functional>

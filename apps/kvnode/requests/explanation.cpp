@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include <iterator>
 #include <string>
 #include <vector>
 
@@ -52,8 +51,8 @@ std::string explanation_text(const raft::status& from,
   if (findings.empty())
     result += "Nothing waits at this member.\n";
   for (auto& x : findings) {
-    fmt::format_to(std::back_inserter(result), "\n{}: {} [{}]\n",
-                   raft::to_string(x.level), on_one_line(x.text), x.code);
+    append_format(result, "\n{}: {} [{}]\n", raft::to_string(x.level),
+                  on_one_line(x.text), x.code);
     if (!x.advice.empty())
       result += x.advice + "\n";
   }

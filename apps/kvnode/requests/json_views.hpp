@@ -6,7 +6,7 @@
 #include "kvnode/store/change_source.hpp"
 #include "kvnode/store/kv_codec.hpp"
 
-#include <caf/raft/client.hpp>
+#include <caf/raft/requests.hpp>
 #include <caf/raft/status.hpp>
 
 #include <string>

@@ -7,8 +7,8 @@
 #include "kvnode/store/kv_requests.hpp"
 #include "kvnode/text.hpp"
 
-#include <caf/raft/client.hpp>
 #include <caf/raft/error.hpp>
+#include <caf/raft/requests.hpp>
 
 #include <optional>
 #include <vector>

@@ -8,7 +8,7 @@
 #include "kvnode/requests/http_message.hpp"
 #include "kvnode/store/change_source.hpp"
 
-#include <caf/raft/client.hpp>
+#include <caf/raft/requests.hpp>
 
 #include <cstddef>
 #include <functional>

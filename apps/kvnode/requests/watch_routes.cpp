@@ -4,13 +4,13 @@
 #include "kvnode/requests/json_fields.hpp"
 #include "kvnode/requests/request_fields.hpp"
 #include "kvnode/requests/store_routes.hpp"
+#include "kvnode/text.hpp"
 #include "kvnode/watch/watch_hub.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>
-#include <iterator>
 #include <utility>
 
 namespace kvnode {
@@ -159,10 +159,10 @@ private:
     std::string text;
     for (auto i = events.begin(); i != events.end();) {
       auto revision = i->revision;
-      fmt::format_to(std::back_inserter(text),
-                     "id: {0}\nevent: change\n"
-                     "data: {{\"revision\":{0},\"changes\":[",
-                     revision.value);
+      append_format(text,
+                    "id: {0}\nevent: change\n"
+                    "data: {{\"revision\":{0},\"changes\":[",
+                    revision.value);
       for (; i != events.end() && i->revision == revision; ++i)
         text.append(i->bytes) += ',';
       text.back() = ']';

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <caf/raft/client.hpp>
+#include <caf/raft/requests.hpp>
 
 #include <cstddef>
 #include <deque>

@@ -7,7 +7,7 @@
 #include "kvnode/store/data_limit.hpp"
 #include "kvnode/store/kv_codec.hpp"
 
-#include <caf/raft/client.hpp>
+#include <caf/raft/requests.hpp>
 
 #include <cstddef>
 #include <cstdint>

@@ -9,6 +9,7 @@
 
 #include <stdint.h>
 
+/* NOLINTBEGIN(readability-identifier-naming): constants in the style of C. */
 enum disk_fault {
   DISK_WELL = 0,
   /* Writes beyond the end of a file, or into a hole, fail with ENOSPC. */
@@ -38,6 +39,7 @@ enum disk_record_kind {
   /* A synchronous write (O_DSYNC or O_SYNC). */
   DISK_DURABLE_WRITE = 2,
 };
+/* NOLINTEND(readability-identifier-naming) */
 
 struct disk_record {
   uint32_t kind;

@@ -1,6 +1,6 @@
 // Requests that read a key or the status before they change anything.
 
-#include "kvnode/support/http_fixture.hpp"
+#include "kvnode/http/support/http_fixture.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "kvnode/http/http_server.hpp"
-#include "kvnode/support/fake_group.hpp"
+#include "kvnode/http/support/fake_group.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

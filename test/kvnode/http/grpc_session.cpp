@@ -3,9 +3,9 @@
 #include "kvnode/http/grpc_session.hpp"
 
 #include "kvnode/http/grpc_text.hpp"
+#include "kvnode/http/support/http_fixture.hpp"
 #include "kvnode/support/fake_host.hpp"
 #include "kvnode/support/grpc_client.hpp"
-#include "kvnode/support/http_fixture.hpp"
 
 #include <doctest/doctest.h>
 

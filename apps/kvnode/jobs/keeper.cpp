@@ -1,4 +1,4 @@
-#include "kvnode/store/keeper.hpp"
+#include "kvnode/jobs/keeper.hpp"
 
 #include "kvnode/store/history_rule.hpp"
 

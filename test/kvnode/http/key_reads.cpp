@@ -2,7 +2,7 @@
 
 #include "kvnode/http/key_reads.hpp"
 
-#include "kvnode/support/http_fixture.hpp"
+#include "kvnode/http/support/http_fixture.hpp"
 
 #include <doctest/doctest.h>
 

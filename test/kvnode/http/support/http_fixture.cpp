@@ -1,5 +1,6 @@
-#include "kvnode/support/http_fixture.hpp"
+#include "kvnode/http/support/http_fixture.hpp"
 
+#include <caf/raft/compat/message_types.hpp>
 #include <caf/raft/net/tcp_socket.hpp>
 
 #include <doctest/doctest.h>

@@ -70,7 +70,11 @@ TEST_CASE("a log that is not read does not block the program") {
 
 TEST_CASE("a program can exit while nobody reads its log") {
   pipe_ends log;
-  program_output out;
-  out.write(log.ends[1], std::string(1 << 19, 'x'));
-  CHECK_FALSE(out.flush(1ms));
+  {
+    program_output out;
+    out.write(log.ends[1], std::string(1 << 19, 'x') + "\n");
+    CHECK_FALSE(out.flush(1ms));
+  }
+  // The thread still writes; its descriptor must not be closed and used again.
+  log.read_up_to("\n");
 }

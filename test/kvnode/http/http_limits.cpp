@@ -1,6 +1,6 @@
 // Limits that protect the HTTP server from its clients.
 
-#include "kvnode/support/http_fixture.hpp"
+#include "kvnode/http/support/http_fixture.hpp"
 
 #include <doctest/doctest.h>
 

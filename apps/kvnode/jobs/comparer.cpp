@@ -1,7 +1,7 @@
-#include "kvnode/store/comparer.hpp"
+#include "kvnode/jobs/comparer.hpp"
 
+#include "kvnode/jobs/keeper.hpp"
 #include "kvnode/store/comparison_rule.hpp"
-#include "kvnode/store/keeper.hpp"
 
 #include <algorithm>
 #include <chrono>

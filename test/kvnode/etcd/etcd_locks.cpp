@@ -1,5 +1,5 @@
 #include "kvnode/etcd/waiting_methods.hpp"
-#include "support/waiting_fixture.hpp"
+#include "kvnode/support/waiting_fixture.hpp"
 
 #include <doctest/doctest.h>
 

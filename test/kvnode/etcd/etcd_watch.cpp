@@ -1,6 +1,6 @@
 #include "kvnode/etcd/json_mapping.hpp"
 #include "kvnode/etcd/waiting_methods.hpp"
-#include "support/waiting_fixture.hpp"
+#include "kvnode/support/waiting_fixture.hpp"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "kvnode/support/fake_group.hpp"
+#include "kvnode/http/support/fake_group.hpp"
 
 #include <algorithm>
 #include <memory>

@@ -1,6 +1,6 @@
 #include "kvnode/requests/routes.hpp"
-#include "support/temporary_file.hpp"
-#include "support/waiting_fixture.hpp"
+#include "kvnode/support/temporary_file.hpp"
+#include "kvnode/support/waiting_fixture.hpp"
 
 #include <doctest/doctest.h>
 

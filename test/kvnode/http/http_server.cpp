@@ -1,6 +1,6 @@
 // The HTTP server with real sockets and a group without Raft.
 
-#include "kvnode/support/http_fixture.hpp"
+#include "kvnode/http/support/http_fixture.hpp"
 #include "kvnode/support/http_text.hpp"
 
 #include <doctest/doctest.h>

@@ -3,7 +3,7 @@
 
 #include "kvnode/http/tls_stream.hpp"
 
-#include "kvnode/support/http_fixture.hpp"
+#include "kvnode/http/support/http_fixture.hpp"
 
 #include <caf/raft/bytes.hpp>
 #include <caf/raft/net/certificate_authority.hpp>
