@@ -34,8 +34,8 @@ command with_hosts(const std::string& home, std::vector<std::string> args) {
 /// Whether this user may create namespaces.
 bool can_have_hosts() {
   temporary_directory home;
-  std::ofstream{home.path() + "/hosts"};
-  std::ofstream{home.path() + "/nsswitch.conf"};
+  std::ofstream{home.path() + "/hosts"}.close();
+  std::ofstream{home.path() + "/nsswitch.conf"}.close();
   try {
     process child{with_hosts(home.path(), {"true"})};
     auto end = child.wait(seconds(10));

@@ -10,14 +10,12 @@ using namespace harness;
 
 namespace {
 
-/// Unpacks the directory of a lone member of the first release that was killed:
-/// 50 writes to 30 keys, one of which was deleted, with a snapshot every 20
-/// entries.
+/// Unpacks a directory that a release has written.
 void unpack(const std::string& name, const std::string& to) {
   std::filesystem::create_directories(to);
   command tar{.args = {"/bin/tar", "-xzf",
-                       TEST_SOURCE_DIR "/process/data/" + name + ".tar.gz",
-                       "-C", to},
+                       TEST_SOURCE_DIR "/released/" + name + ".tar.gz", "-C",
+                       to},
               .environment = {},
               .directory = to};
   auto end = process{tar}.wait(seconds(60));
@@ -25,6 +23,8 @@ void unpack(const std::string& name, const std::string& to) {
     throw failure{"cannot unpack " + name};
 }
 
+/// The lone member of each release was killed after 50 writes to 30 keys, one of
+/// which was deleted. It took a snapshot every 20 entries.
 void check_contents(const cluster& servers) {
   for (int i = 0; i < 30; ++i) {
     auto key = "key" + std::to_string(i);
@@ -59,6 +59,15 @@ json await_etcd_key(const cluster& servers, size_t id,
   return json::parse(found.body).at("kvs").at(0);
 }
 
+/// Checks the further data that scripts/write-released-data gives a store.
+void check_lease(const cluster& servers) {
+  auto key = await_etcd_key(servers, 1, "bGVhc2Vk"); // "leased"
+  json lease{{"ID", key.at("lease")}};
+  REQUIRE(servers.client(1).post("/v3/lease/revoke", lease.dump()).status
+          == 200);
+  CHECK(read_until_answered(servers, 1, "leased").status == 404);
+}
+
 } // namespace
 
 TEST_CASE("a directory of the first release opens with all its data") {
@@ -67,7 +76,7 @@ TEST_CASE("a directory of the first release opens with all its data") {
       CAPTURE(format);
       CAPTURE(journal);
       cluster servers{{.members = 1, .args = {"--journal", journal}}};
-      unpack(format, servers.data_dir(1));
+      unpack(std::string{"0.1.0/"} + format, servers.data_dir(1));
       servers.start(1);
       check_contents(servers);
       write_until_done(servers, "new", "value");
@@ -80,7 +89,7 @@ TEST_CASE("a directory of the first release opens with all its data") {
 
 TEST_CASE("etcd's clients see the keys of the first release, without a past") {
   cluster servers{{.members = 1}};
-  unpack("format_2", servers.data_dir(1));
+  unpack("0.1.0/format_2", servers.data_dir(1));
   servers.start(1);
   // "key1", which was written twice.
   auto key = await_etcd_key(servers, 1, "a2V5MQ==");
@@ -99,33 +108,46 @@ TEST_CASE("etcd's clients see the keys of the first release, without a past") {
   CHECK(later.at("version") != "1");
 }
 
-// scripts/check-update builds the older program and runs this.
-TEST_CASE("a cluster is updated before it serves etcd's clients") {
-  const auto* older = getenv("CAF_RAFT_OLDER_KVNODE");
-  if (older == nullptr) {
-    MESSAGE("skipped: CAF_RAFT_OLDER_KVNODE names no program");
-    return;
+TEST_CASE("a directory of 0.2.0 opens with its keys, history and leases") {
+  cluster servers{{.members = 1}};
+  unpack("0.2.0/store", servers.data_dir(1));
+  servers.start(1);
+  check_contents(servers);
+  write_until_done(servers, "new", "value");
+  servers.kill(1);
+  servers.start(1);
+  check_contents(servers);
+  auto created = await_etcd_key(servers, 1, "a2V5MQ==").at("create_revision");
+  auto past = etcd_range(servers, 1,
+                         "a2V5MQ==", std::stoull(created.get<std::string>()));
+  CHECK(json::parse(past.body).at("kvs").at(0).at("value")
+        == "dmFsdWUgMQ=="); // "value 1"
+  check_lease(servers);
+}
+
+TEST_CASE("a backup and an archive of 0.2.0 are restored with all their data") {
+  temporary_directory home;
+  std::string source = TEST_SOURCE_DIR "/released/0.2.0/store.backup";
+  SUBCASE("the backup") {
+    // nop
   }
-  cluster servers{{.args = quick_timing()}};
-  servers.use_program(3, older);
-  servers.start_all();
-  servers.await_leader();
-  write_until_done(servers, "a", "b", 3);
-  for (size_t id = 1; id <= 2; ++id) {
-    auto refused = servers.client(id).post("/v3/kv/put", R"({"key":"YQ=="})");
-    CHECK(refused.status == 503);
-    CHECK(refused.body.find("needs a newer kvnode at all members")
-          != std::string::npos);
+  SUBCASE("the archive") {
+    source = home.path() + "/archive";
+    unpack("0.2.0/archive", source);
   }
-  // The old member could not apply this after an entry that it does not know.
-  write_until_done(servers, "c", "d");
-  CHECK(read_until_answered(servers, 3, "c").body == "d");
-  CHECK(servers.stop(3).code == 0);
-  servers.use_program(3, {});
-  servers.start(3);
-  for (size_t id = 1; id <= servers.size(); ++id)
-    CHECK(await_etcd_key(servers, id, "YQ==").at("value") == "Yg==");
-  CHECK(servers.await_equal().size() == 2);
+  cluster servers{{.members = 1}};
+  auto end
+    = process{{.args = {KVNODE_PATH, "restore", source, "--data-dir",
+                        servers.data_dir(1), "--cluster", servers.list()},
+               .environment = {},
+               .directory = home.path(),
+               .log = home.path() + "/output"}}
+        .wait(seconds(60));
+  INFO(contents_of(home.path() + "/output"));
+  REQUIRE((end && end->code == 0));
+  servers.start(1);
+  check_contents(servers);
+  check_lease(servers);
 }
 
 // scripts/check-update builds the older program and runs this.

@@ -99,7 +99,7 @@ TEST_CASE("each line for the journal begins with its priority") {
   servers.start(1);
   servers.await_leader();
   servers.kill(1);
-  std::ofstream{kvnode.log, std::ios::trunc};
+  std::ofstream{kvnode.log, std::ios::trunc}.close();
   struct stat journal {};
   REQUIRE(stat(kvnode.log.c_str(), &journal) == 0);
   kvnode.environment.push_back(
