@@ -7,12 +7,12 @@
 #include "sim_fixture.hpp"
 
 #include "caf/raft/node/catalog_actor.hpp"
+#include "seeds.hpp"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <cstdlib>
 #include <tuple>
 
 namespace catalog_test {
@@ -295,11 +295,9 @@ std::vector<server_id> nodes(const std::vector<uint64_t>& xs) {
 } // namespace
 
 TEST_CASE("groups are created, moved and removed under faults") {
-  auto* wanted = std::getenv("CAF_RAFT_CATALOG_RUNS");
-  auto seeds = wanted != nullptr ? std::stoull(wanted) : 2;
+  seed_range seeds{"catalog", 2};
   size_t moves = 0;
-  for (uint64_t seed = 1; seed <= seeds; ++seed) {
-    CAPTURE(seed);
+  seeds.run([&](uint64_t seed) {
     catalog_run run{seed, seed % 2 == 0 ? 4U : 0U};
     for (auto round = 0; round < 8; ++round)
       run.run_round();
@@ -307,8 +305,9 @@ TEST_CASE("groups are created, moved and removed under faults") {
     run.check_asleep();
     CHECK(!run.dropped.empty());
     moves += run.moves;
-  }
-  CHECK(moves > seeds);
+  });
+  if (seeds.is_representative())
+    CHECK(moves > seeds.size());
 }
 
 TEST_CASE("a move ends although all nodes crash at any of its steps") {
@@ -344,6 +343,19 @@ TEST_CASE("the members of a removed group stop without elections") {
   run.sim.run_for(100ms);
   CHECK(run.dropped.size() == 2);
   CHECK(run.sent["request_vote"] <= 2);
+}
+
+TEST_CASE("a node that restarts does not start a group that it has dropped") {
+  catalog_run run{1, 0};
+  run.call(server_id{1}, in_catalog::create{"a"});
+  run.sim.run_for(1s);
+  run.call(server_id{1}, in_catalog::remove{"a"});
+  REQUIRE(run.sim.run_until([&] { return run.dropped.size() == 3; }, 5s));
+  run.sim.crash(server_id{2}, crash_kind::process);
+  run.start(server_id{2});
+  // The log of the catalog still has the command that created the group.
+  CHECK(run.call(server_id{2}, in_catalog::list{}).empty());
+  run.check_settled();
 }
 
 TEST_CASE("a simulated catalog leaves its thread free to stop real nodes") {

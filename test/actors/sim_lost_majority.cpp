@@ -6,9 +6,9 @@
 #include "caf/raft/storage/snapshot_files.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 #include "scratch_directory.hpp"
+#include "seeds.hpp"
 #include "sim_fixture.hpp"
 
-#include <cstdlib>
 #include <string>
 #include <vector>
 
@@ -212,13 +212,11 @@ void check_recovered(cluster_settings cfg, offline::examination from,
 
 TEST_CASE("survivors either elect a leader, or are recovered with all writes "
           "that the findings promise") {
-  auto* wanted = std::getenv("CAF_RAFT_RECOVERIES");
-  uint64_t seeds = wanted != nullptr ? std::stoul(wanted) : 24;
+  seed_range seeds{"recovery", 24};
   size_t refused = 0;
   size_t complete = 0;
   size_t doubtful = 0;
-  for (uint64_t seed = 1; seed <= seeds; ++seed) {
-    INFO("seed " << seed);
+  seeds.run([&](uint64_t seed) {
     auto cfg = seeded(seed);
     cfg.members = 4 + seed % 2;
     cfg.group.snapshot_entries = 25;
@@ -241,8 +239,9 @@ TEST_CASE("survivors either elect a leader, or are recovered with all writes "
                                           : doubtful);
     if (!lives)
       check_recovered(cfg, std::move(from), writes);
-  }
+  });
   MESSAGE(refused << " refused, " << complete << " complete, " << doubtful
                   << " doubtful");
-  CHECK(std::min({refused, complete, doubtful}) > 0);
+  if (seeds.is_representative())
+    CHECK(std::min({refused, complete, doubtful}) > 0);
 }

@@ -3,12 +3,12 @@
 #include "sim_fixture.hpp"
 
 #include "caf/raft/testing/linearizability.hpp"
+#include "seeds.hpp"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <set>
 #include <vector>
@@ -205,10 +205,8 @@ private:
 } // namespace
 
 TEST_CASE("100 groups with members of their own survive faults and moves") {
-  auto* wanted = std::getenv("CAF_RAFT_GROUP_RUNS");
-  auto seeds = wanted != nullptr ? std::stoull(wanted) : 1;
-  for (uint64_t seed = 1; seed <= seeds; ++seed) {
-    CAPTURE(seed);
+  seed_range seeds{"groups", 1};
+  seeds.run([&](uint64_t seed) {
     many_groups run{seed};
     for (auto round = 0; round < 8; ++round)
       run.run_round();
@@ -222,5 +220,5 @@ TEST_CASE("100 groups with members of their own survive faults and moves") {
     auto before = run.messages;
     run.sim.run_for(5s);
     CHECK(run.messages == before);
-  }
+  });
 }

@@ -1,6 +1,7 @@
 #include "caf/raft/testing/swarm.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
 #include "caf/raft/testing/swarm_recovery.hpp"
+#include "seeds.hpp"
 
 #include <doctest/doctest.h>
 
@@ -8,46 +9,20 @@
 
 #include <algorithm>
 #include <chrono>
-#include <csignal>
-#include <cstdio>
 #include <cstdlib>
 #include <ctime>
 #include <string>
 
-// CAF_RAFT_SEED=S runs seed S, CAF_RAFT_SEEDS=N the first N seeds, and
-// CAF_RAFT_SEEDS=A-B those from A to B. CAF_RAFT_SECONDS=T sets how long faults
-// happen, in virtual time.
+// CAF_RAFT_SECONDS=T sets how long faults happen, in virtual time.
 
 using namespace caf::raft;
 using namespace caf::raft::testing;
 
 namespace {
 
-uint64_t number_from(const char* variable, uint64_t otherwise) {
-  auto* value = std::getenv(variable);
-  return value == nullptr ? otherwise : std::strtoull(value, nullptr, 10);
-}
-
-constexpr uint64_t usual_seconds = 20;
-
 uint64_t fault_seconds() {
-  return number_from("CAF_RAFT_SECONDS", usual_seconds);
-}
-
-struct seed_range {
-  uint64_t first = 1;
-  uint64_t last = 0;
-};
-
-seed_range seeds_to_run(std::string text) {
-  if (auto only = number_from("CAF_RAFT_SEED", 0))
-    return {only, only};
-  if (auto* value = std::getenv("CAF_RAFT_SEEDS"))
-    text = value;
-  auto dash = text.find('-');
-  if (dash == std::string::npos)
-    return {1, std::stoull(text)};
-  return {std::stoull(text), std::stoull(text.substr(dash + 1))};
+  const auto* value = std::getenv("CAF_RAFT_SECONDS");
+  return value == nullptr ? 20 : std::stoull(value);
 }
 
 swarm_options options() {
@@ -56,38 +31,14 @@ swarm_options options() {
   return result;
 }
 
-/// The commands that repeat the run and that look for a smaller failure.
-std::string replay(uint64_t seed, bool services) {
+/// The commands that show a run, and that look for a smaller failure.
+std::string examine(uint64_t seed, bool services) {
   auto command = fmt::format("build/raft-scenario --seed {} --seconds {}{}",
                              seed, fault_seconds(),
                              services ? " --services" : "");
-  return fmt::format("repeat: {} --trace\nshrink: {} --shrink", command,
+  return fmt::format("trace: {} --trace\nshrink: {} --shrink", command,
                      command);
 }
-
-/// Prints how to repeat the run if an assertion ends the process.
-class crash_note {
-public:
-  crash_note() : before_(std::signal(SIGABRT, on_abort)) {
-    // nop
-  }
-
-  ~crash_note() {
-    std::signal(SIGABRT, before_);
-  }
-
-  static void set(const std::string& text) {
-    text_ = text + "\n";
-  }
-
-private:
-  static void on_abort(int) {
-    std::fputs(text_.c_str(), stderr);
-  }
-
-  static inline std::string text_;
-  void (*before_)(int);
-};
 
 void add(swarm_report& to, const swarm_report& x) {
   to.messages += x.messages;
@@ -133,53 +84,49 @@ std::string summary(const swarm_report& x, double seconds) {
   return result;
 }
 
-void run_seeds(seed_range seeds, bool services) {
+swarm_report run_seeds(const seed_range& seeds, bool services) {
   swarm_report all;
-  crash_note note;
   auto start = std::clock();
-  for (auto seed = seeds.first; seed <= seeds.last; ++seed) {
-    note.set(replay(seed, services));
+  seeds.run([&](uint64_t seed) {
     auto plan = services ? with_services(draw_plan(seed)) : draw_plan(seed);
     try {
       add(all, run_swarm(plan, options()));
     } catch (const std::exception& x) {
-      FAIL_CHECK("seed ", seed, ": ", std::string{x.what()}, "\n",
-                 describe(plan), "\n", replay(seed, services));
+      FAIL_CHECK(std::string{x.what()}, "\n", describe(plan), "\n",
+                 examine(seed, services));
     }
-  }
+  });
   auto passed = static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
-  MESSAGE("seeds ", seeds.first, " to ", seeds.last, ": ",
-          summary(all, passed));
-  if (services && seeds.last - seeds.first >= 9)
-    CHECK(std::ranges::min(all.reads) > 0);
-  if (auto& x = all.sessions; services && seeds.last - seeds.first >= 9)
-    CHECK(std::min({x.answered_again, x.found_applied, x.cancelled, x.too_late})
-          > 0);
-  if (services) {
-    MESSAGE(all.timers_by_time, " timers fired by their time, ",
-            all.timers_for_clients, " for clients that were gone");
-    CHECK(std::min(all.timers_by_time, all.timers_for_clients)
-          >= (seeds.last - seeds.first) / 2);
-  }
+  MESSAGE(summary(all, passed));
   // A history that takes too long to check proves nothing, so only few are
   // allowed.
-  CHECK(all.undecided <= 2 + (seeds.last - seeds.first + 1) / 20);
+  CHECK(all.undecided <= 2 + seeds.size() / 20);
   // The same holds for clusters that lost too many disks at once.
-  CHECK(all.lost <= 2 + (seeds.last - seeds.first + 1) / 50);
-  if (services && seeds.last >= seeds.first + 9) {
-    MESSAGE(all.priority_transfers, " transfers for priorities");
-    CHECK(all.priority_transfers > 0);
-  }
+  CHECK(all.lost <= 2 + seeds.size() / 50);
+  return all;
 }
 
 } // namespace
 
 TEST_CASE("a cluster keeps its promises whatever goes wrong") {
-  run_seeds(seeds_to_run("30"), false);
+  run_seeds({"swarm", 30}, false);
 }
 
 TEST_CASE("services keep their promises whatever goes wrong") {
-  run_seeds(seeds_to_run("10"), true);
+  seed_range seeds{"services", 10};
+  auto all = run_seeds(seeds, true);
+  MESSAGE(all.timers_by_time, " timers fired by their time, ",
+          all.timers_for_clients, " for clients that were gone; ",
+          all.priority_transfers, " transfers for priorities");
+  if (!seeds.is_representative())
+    return;
+  CHECK(std::ranges::min(all.reads) > 0);
+  auto& x = all.sessions;
+  CHECK(std::min({x.answered_again, x.found_applied, x.cancelled, x.too_late})
+        > 0);
+  CHECK(std::min(all.timers_by_time, all.timers_for_clients)
+        >= (seeds.size() - 1) / 2);
+  CHECK(all.priority_transfers > 0);
 }
 
 TEST_CASE("the same seed gives the same run") {

@@ -1,13 +1,11 @@
-// Each member of a cluster under faults keeps an archive. CAF_RAFT_SEEDS=N runs the first
-// N seeds.
+// Each member of a cluster under faults keeps an archive.
 
 #include "caf/raft/testing/swarm_faults.hpp"
 #include "kvnode/support/archive_fixture.hpp"
+#include "seeds.hpp"
 #include "store/support/store_clients.hpp"
 
 #include <fmt/format.h>
-
-#include <cstdlib>
 
 using namespace kvnode;
 using namespace kvnode::testing;
@@ -190,15 +188,13 @@ void run(uint64_t seed, tally& seen) {
 } // namespace
 
 TEST_CASE("an archive gives the true state of a revision, or refuses") {
-  auto* wanted = std::getenv("CAF_RAFT_SEEDS");
-  auto last = std::max(wanted != nullptr ? std::atoi(wanted) : 0, 3);
+  seed_range seeds{"archive", 3};
   tally seen;
-  for (int seed = 1; seed <= last; ++seed) {
-    CAPTURE(seed);
-    run(static_cast<uint64_t>(seed), seen);
-  }
+  seeds.run([&](uint64_t seed) { run(seed, seen); });
   MESSAGE(seen["restored"], " restored, ", seen["refused"], " refused, ",
           seen["gap"], " gaps, ", seen["torn segment"], " torn segments");
+  if (!seeds.is_representative())
+    return;
   CHECK(3 * seen["restored"] > seen["refused"]);
   for (std::string what : {"gap", "torn segment", "refused"})
     CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);

@@ -1,15 +1,14 @@
 // Backups that are read slowly while clients write and members fail.
-// CAF_RAFT_SEEDS=N runs the first N seeds.
 
 #include "caf/raft/testing/swarm_faults.hpp"
 #include "kvnode/store/kv_store.hpp"
+#include "seeds.hpp"
 #include "store/support/store_clients.hpp"
 
 #include <doctest/doctest.h>
 
 #include <fmt/format.h>
 
-#include <cstdlib>
 #include <memory>
 #include <string>
 #include <vector>
@@ -144,12 +143,11 @@ void run(uint64_t seed, tally& seen) {
 } // namespace
 
 TEST_CASE("a backup is the true state at its revision, with its history") {
-  auto* wanted = std::getenv("CAF_RAFT_SEEDS");
+  seed_range seeds{"backups", 3};
   tally seen;
-  for (uint64_t seed = 1; seed <= (wanted ? std::stoull(wanted) : 3); ++seed) {
-    CAPTURE(seed);
-    run(seed, seen);
-  }
+  seeds.run([&](uint64_t seed) { run(seed, seen); });
+  if (!seeds.is_representative())
+    return;
   for (std::string what : {"fault", "backup", "backup cut off",
                            "backup of a compacted revision"}) {
     MESSAGE(seen[what], " ", what);

@@ -3,8 +3,9 @@
 #include "caf/raft/testing/same_everywhere.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
 #include "kvnode/capacity/shares.hpp"
-#include "kvnode/store/keeper.hpp"
+#include "kvnode/jobs/keeper.hpp"
 #include "kvnode/store/kv_store.hpp"
+#include "seeds.hpp"
 #include "store/support/store_cluster.hpp"
 
 #include <caf/raft/node.hpp>
@@ -199,8 +200,8 @@ void rare_snapshots(raft::settings& x) {
 
 TEST_CASE("under faults, all members refuse just the writes beyond the limit") {
   using raft::testing::fault_kind;
-  for (uint64_t seed = 1; seed <= 3; ++seed) {
-    CAPTURE(seed);
+  seed_range seeds{"capacity", 3};
+  seeds.run([&](uint64_t seed) {
     limited_cluster cluster{seed, 8000,
                             [](auto& x) { x.snapshot_entries = 40; }};
     auto& sim = cluster.sim;
@@ -221,7 +222,7 @@ TEST_CASE("under faults, all members refuse just the writes beyond the limit") {
       > 10);
     for (auto id : faults.sound())
       CHECK(cluster.usage_at(id).limit == 8000);
-  }
+  });
 }
 
 TEST_CASE("the limit of a member ends when it is removed") {

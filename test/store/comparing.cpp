@@ -1,10 +1,10 @@
 // Members compare their states in simulated clusters (docs/comparing.md).
-// CAF_RAFT_COMPARE_SEEDS=N runs the first N seeds.
 
 #include "caf/raft/testing/same_everywhere.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
-#include "kvnode/store/comparer.hpp"
+#include "kvnode/jobs/comparer.hpp"
 #include "kvnode/store/comparison_rule.hpp"
+#include "seeds.hpp"
 #include "store/support/store_clients.hpp"
 
 #include <doctest/doctest.h>
@@ -12,7 +12,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <set>
 #include <string>
 
@@ -198,15 +197,12 @@ size_t run_with_faults(uint64_t seed) {
 } // namespace
 
 TEST_CASE("under faults, members are rebuilt only if they have diverged") {
-  auto* wanted = std::getenv("CAF_RAFT_COMPARE_SEEDS");
-  uint64_t last = wanted ? std::stoull(wanted) : 4;
+  seed_range seeds{"comparing", 4};
   size_t rebuilds = 0;
-  for (uint64_t seed = 1; seed <= last; ++seed) {
-    CAPTURE(seed);
-    rebuilds += run_with_faults(seed);
-  }
+  seeds.run([&](uint64_t seed) { rebuilds += run_with_faults(seed); });
   MESSAGE("rebuilds: ", rebuilds);
-  CHECK(rebuilds > 0);
+  if (seeds.is_representative())
+    CHECK(rebuilds > 0);
 }
 
 TEST_CASE("a member that has diverged is named by all, and rebuilt") {

@@ -1,9 +1,8 @@
-// Whole clusters of kvnode's store under faults (docs/testing.md). CAF_RAFT_SEED=S
-// runs seed S, CAF_RAFT_SEEDS=N the first N seeds, and CAF_RAFT_SEEDS=A-B those from A
-// to B.
+// Whole clusters of kvnode's store under faults (docs/testing.md).
 
 #include "caf/raft/testing/same_everywhere.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
+#include "seeds.hpp"
 #include "store/support/store_clients.hpp"
 #include "store/support/watch_client.hpp"
 
@@ -12,7 +11,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <deque>
 #include <string>
 #include <utility>
@@ -24,19 +22,6 @@ using namespace std::chrono_literals;
 namespace {
 
 using raft::testing::fault_kind;
-
-constexpr uint64_t usual_seeds = 8;
-
-std::pair<uint64_t, uint64_t> seeds_to_run() {
-  if (auto* only = std::getenv("CAF_RAFT_SEED"))
-    return {std::stoull(only), std::stoull(only)};
-  auto* value = std::getenv("CAF_RAFT_SEEDS");
-  std::string text = value ? value : std::to_string(usual_seeds);
-  auto dash = text.find('-');
-  if (dash == text.npos)
-    return {1, std::stoull(text)};
-  return {std::stoull(text), std::stoull(text.substr(dash + 1))};
-}
 
 raft::testing::fault_plan faults_of(uint64_t seed) {
   auto result = raft::testing::draw_plan(seed).faults;
@@ -126,18 +111,14 @@ void run(uint64_t seed, tally& seen) {
 } // namespace
 
 TEST_CASE("transactions, watches, leases and history keep their promises") {
-  auto [first, last] = seeds_to_run();
+  seed_range seeds{"store", 8};
   tally seen;
-  for (auto seed = first; seed <= last; ++seed) {
-    CAPTURE(seed);
-    run(seed, seen);
-  }
+  seeds.run([&](uint64_t seed) { run(seed, seen); });
   std::string summary;
   for (auto& [what, count] : seen)
     summary += fmt::format("\n{:8} {}", count, what);
   MESSAGE(summary);
-  // Fewer seeds may miss the rare ones.
-  if (last - first + 1 < usual_seeds)
+  if (!seeds.is_representative())
     return;
   for (std::string what : {"fault",
                            "transfer done",

@@ -1,6 +1,6 @@
 #include "store/support/store_cluster.hpp"
 
-#include "kvnode/store/keeper.hpp"
+#include "kvnode/jobs/keeper.hpp"
 #include "kvnode/store/kv_store.hpp"
 
 #include <caf/raft/node.hpp>
