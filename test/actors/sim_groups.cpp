@@ -104,3 +104,14 @@ TEST_CASE("a node can stop one of its groups, and run the others until it is "
   sim.start(id);
   lead(sim, groups[0], id);
 }
+
+TEST_CASE("a group with members of its own begins with only these") {
+  cluster_settings cfg;
+  cfg.members = 5;
+  cfg.nodes_of[groups[0]].members = {server_id{4}, server_id{5}};
+  sim_cluster sim{cfg};
+  sim.start_all();
+  REQUIRE(sim.run_until([&] { return bool{sim.leader()}; }, 30s));
+  CHECK(newest_members(sim.disk(sim.leader()), groups[0]).value->voters
+        == std::vector{server_id{4}, server_id{5}});
+}

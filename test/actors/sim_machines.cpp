@@ -68,13 +68,12 @@ struct sound_leases : leases {
 
 /// Leases that end after a number of renewals, which is not part of the state.
 struct short_leases : leases {
-  explicit short_leases(uint64_t most_renewals)
-    : most_renewals_(most_renewals) {
+  explicit short_leases(uint64_t most_renewals) : renewal_limit(most_renewals) {
     // nop
   }
 
   bool apply(index_t index, const acquire& x) {
-    if (renewals_ >= most_renewals_)
+    if (renewals_ >= renewal_limit)
       owner_ = renewals_ = 0;
     return leases::apply(index, x);
   }
@@ -84,7 +83,7 @@ struct short_leases : leases {
     ar(x.owner_, x.renewals_);
   }
 
-  uint64_t most_renewals_;
+  uint64_t renewal_limit;
 };
 
 /// Answers with the time of each command. Throws if it goes back.
@@ -123,15 +122,15 @@ template <class Clock>
 struct timed_leases : leases {
   bool apply(index_t index, const acquire& x) {
     auto now = Clock::now();
-    if (now >= until_)
+    if (now >= held_until)
       owner_ = 0;
     if (!leases::apply(index, x))
       return false;
-    until_ = now + 30min;
+    held_until = now + 30min;
     return true;
   }
 
-  typename Clock::time_point until_{};
+  typename Clock::time_point held_until{};
 };
 
 struct failing_leases : sound_leases {

@@ -69,6 +69,25 @@ TEST_CASE("each member reports how long its log took to store entries") {
   }
 }
 
+TEST_CASE("the times of the log are kept when a member changes its role") {
+  fixture it;
+  auto stores_at = [&](server_id id) {
+    auto stages = status_at(it.sim, id).stages;
+    auto i = std::ranges::find(stages, "log", &stage_status::request);
+    return i == stages.end() ? 0 : i->count;
+  };
+  auto leader = it.sim.leader(group);
+  timespan took{};
+  for (auto i = 0; i < 10; ++i)
+    it.ask(leader, request_kind::command, took);
+  auto before = stores_at(leader);
+  REQUIRE(before >= 10);
+  it.sim.transfer(leader, group, it.follower(), 2s, [](auto&) { /* nop */ });
+  it.sim.run_for(1s);
+  REQUIRE(it.sim.leader(group) != leader);
+  CHECK(stores_at(leader) > before);
+}
+
 TEST_CASE("a command at the leader waits for its disk and for a quorum") {
   fixture it;
   auto leader = it.sim.leader(group);
