@@ -13,7 +13,9 @@ export no_proxy=127.0.0.1,localhost
 # They have no load balancer to wait for when they stop.
 export KVNODE_SHUTDOWN_DELAY=${KVNODE_SHUTDOWN_DELAY:-0}
 
-if command -v ninja >/dev/null; then
+# scripts/setup may be about to install it.
+if command -v ninja >/dev/null \
+  || { [[ ${CAF_RAFT_SETUP-} != skip ]] && command -v apt-get >/dev/null; }; then
   export CMAKE_GENERATOR=${CMAKE_GENERATOR:-Ninja}
 fi
 
@@ -22,10 +24,64 @@ die() {
   exit 1
 }
 
-# build PRESET [TARGET]: configures and builds a preset.
+# The commit of the release before this one.
+previous_release=cf454470
+
+# compile ARGUMENT...: `cmake --build` on all cores; in a soak, at idle priority.
+compile() {
+  ${CAF_RAFT_IDLE:+chrt --idle 0} cmake --build "$@" --parallel "$(nproc)"
+}
+
+# build PRESET [TARGET...]: configures and builds a preset.
 build() {
   cmake --preset "$1" >/dev/null
-  cmake --build --preset "$1" --parallel "$(nproc)" ${2:+--target "$2"}
+  compile --preset "$1" ${2:+--target "${@:2}"}
+}
+
+# build_older COMMIT TARGET...: builds another commit; sets `older` to its build tree.
+build_older() {
+  older=$root/build/older/$(git rev-parse --verify "$1^{commit}")/build
+  if [[ ! -e $older/cmake_install.cmake ]]; then
+    copy_sources "${older%/*}" "$1" >/dev/null
+    cmake -S "${older%/*}" -B "$older"
+  fi
+  compile "$older" --target "${@:2}"
+}
+
+# compile_with BUILD_TREE PREFIX ARGUMENT...: installs the library of a build tree, and
+# compiles a program with it.
+compile_with() {
+  local flags
+  cmake --install "$1" --prefix "$2" >/dev/null
+  read -ra flags < <(pkg-config --cflags --libs "$(find "$2" -name caf_raft.pc)")
+  c++ -O1 "${@:3}" "${flags[@]}"
+}
+
+# copy_sources DIRECTORY [COMMIT]: makes the directory a copy of a commit, or of the
+# working tree. Leaves equal files and build trees alone, so that little is built again.
+# Prints the files that it has changed.
+copy_sources() {
+  local staging
+  command -v rsync >/dev/null || die "rsync was not found; scripts/setup ci installs it"
+  staging=$(mktemp -d)
+  if (($# > 1)); then
+    git archive "$2"
+  else
+    git ls-files -z --cached --others --exclude-standard \
+      | tar -c --null --ignore-failed-read --warning=none -T -
+  fi | tar -x -C "$staging"
+  mkdir -p "$1"
+  rsync --recursive --links --executability --checksum --delete --exclude='/build*/' \
+    --out-format=%n "$staging/" "$1"
+  rm -rf "$staging"
+}
+
+# program_of TEST: prints the program that has a test: test_kvnode_http for
+# kvnode/http/http_parser.
+program_of() {
+  local folder=${1%%:*}
+  folder=${folder%/*}
+  echo "test_${folder//\//_}"
 }
 
 # Installs the packages of package-lock.json in node_modules/, if it has changed.
@@ -35,6 +91,43 @@ npm_packages() {
   if [[ package-lock.json -nt node_modules/.package-lock.json ]]; then
     npm ci --ignore-scripts --no-audit --no-fund
   fi
+}
+
+# --- the stages of scripts/check and .ci/run ---
+
+# begin_stages DIRECTORY: the output of each stage goes to a file there.
+begin_stages() {
+  logs=$root/$1
+  rm -rf "$logs"
+  mkdir -p "$logs"
+}
+
+# stage NAME COMMAND...: runs a stage, and prints and records its result and time.
+stage() {
+  local name=$1 result=ok start=$SECONDS log=$logs/$1.log
+  shift
+  "$@" >"$log" 2>&1 </dev/null || result=FAIL
+  printf '%-4s  %-10s %5d s\n' "$result" "$name" $((SECONDS - start)) | tee -a "$logs/results"
+  [[ $result == FAIL ]] || return 0
+  # Lines of progress would hide the failure.
+  grep -vE '^\[[0-9]+/[0-9]+\] |^ +Start +[0-9]+: | Passed +[0-9.]+ sec$' "$log" \
+    | cut -c 1-400 | tail -n 60
+  echo "      full log: $log"
+  return 1
+}
+
+# Prints how many stages, and how many tests in their logs, passed and failed.
+totals() {
+  local passed failed all bad
+  passed=$(grep -c ^ok "$logs/results" || true)
+  failed=$(grep -c ^FAIL "$logs/results" || true)
+  while read -r bad all; do
+    passed=$((passed + all - bad))
+    failed=$((failed + bad))
+  done < <(sed -nE 's/.*tests passed, ([0-9]+) tests? failed out of ([0-9]+)/\1 \2/p' \
+    "$logs"/*.log)
+  echo "$passed passed, $failed failed"
+  ((failed == 0))
 }
 
 # --- members in the Procfile ---

@@ -3,6 +3,7 @@
 
 /// Suppresses a leak in CAF 0.17.6: 200 bytes for each listening socket whose
 /// broker ends before the I/O loop has seen the socket.
+// NOLINTNEXTLINE(readability-identifier-naming): the sanitizer looks for it.
 extern "C" const char* __lsan_default_suppressions();
 
 extern "C" const char* __lsan_default_suppressions() {

@@ -3,7 +3,7 @@
 // of these ambiguous.
 
 // Its tests have this macro of CAF's caf/test/dsl.hpp.
-#define expect(types, fields)
+#define expect(types, fields) // NOLINT(readability-identifier-naming)
 
 #include "caf/raft/all.hpp"
 #include "caf/raft/remote_group.hpp"
@@ -45,7 +45,6 @@ public:
     return failure{errc::rejected, to_string(entry_id{term, index})};
   }
 
-private:
   std::vector<wall_time> timers;
 };
 
