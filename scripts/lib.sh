@@ -1,6 +1,12 @@
 # Functions for the scripts in this directory, which source this file. They then run in
 # the top directory of the project.
 
+# The help of a script is the comment at its beginning.
+if [[ ${1-} == --help || ${1-} == -h ]]; then
+  sed -n '2,/^[^#]/s/^# \?//p' "$0"
+  exit
+fi
+
 root=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
 # Where scripts/demo and scripts/cluster keep data, logs and pids.
 demo_dir=$(realpath -m -- "${DEMO_DIR:-$root/demo-data}")
@@ -116,18 +122,21 @@ stage() {
   return 1
 }
 
-# Prints how many stages, and how many tests in their logs, passed and failed.
+# Prints how many stages, and how many tests in their logs, passed and failed: each kind
+# by itself, and then their sum.
 totals() {
-  local passed failed all bad
+  local passed failed tests=0 failed_tests=0 all bad
   passed=$(grep -c ^ok "$logs/results" || true)
   failed=$(grep -c ^FAIL "$logs/results" || true)
   while read -r bad all; do
-    passed=$((passed + all - bad))
-    failed=$((failed + bad))
+    tests=$((tests + all))
+    failed_tests=$((failed_tests + bad))
   done < <(sed -nE 's/.*tests passed, ([0-9]+) tests? failed out of ([0-9]+)/\1 \2/p' \
     "$logs"/*.log)
-  echo "$passed passed, $failed failed"
-  ((failed == 0))
+  echo "Stages: $passed of $((passed + failed)) good." \
+    "Tests: $((tests - failed_tests)) of $tests good. Together:"
+  echo "$((passed + tests - failed_tests)) passed, $((failed + failed_tests)) failed"
+  ((failed + failed_tests == 0))
 }
 
 # --- members in the Procfile ---
