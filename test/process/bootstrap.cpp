@@ -94,9 +94,10 @@ TEST_CASE("a cluster forms only when all its members have met") {
     CHECK(put.status == 503);
     CHECK(!put.header("retry-after").empty());
   }
-  // The log names the missing member by its address.
-  CHECK(servers.log_of(1).find(std::to_string(servers.raft_port(3)))
-        != std::string::npos);
+  await("the address of the missing member in the log", [&] {
+    return servers.log_of(1).find(std::to_string(servers.raft_port(3)))
+           != std::string::npos;
+  });
   servers.start(3);
   servers.await_leader();
   CHECK(servers.client(3).put("/kv/a", "b").status == 204);

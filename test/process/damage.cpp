@@ -187,7 +187,9 @@ TEST_CASE(
   CHECK(!fs::exists(directory + "/damaged-1"));
   servers.start(1);
   await("the repair", [&] { return servers.status(1).has_value(); });
-  CHECK(has(servers.log_of(1), "moved all data of this member to"));
+  await("its line in the log", [&] {
+    return has(servers.log_of(1), "moved all data of this member to");
+  });
   CHECK(kvnode_log("verify", directory + "/damaged-1").status == 2);
   servers.kill(1);
   // With this list, an empty directory would found a cluster before it serves.
