@@ -194,6 +194,32 @@ TEST_CASE("the status of a sleeping group is healthy, and does not wake it") {
   CHECK(sim.sent == before);
 }
 
+TEST_CASE("a leader wakes for a candidate that it takes for asleep") {
+  auto cfg = with_groups(2);
+  SUBCASE("with pre-vote") {
+    cfg.group.pre_vote = true;
+  }
+  SUBCASE("without it") {
+    cfg.group.pre_vote = false;
+  }
+  idle_cluster sim{cfg};
+  auto& network = sim.network();
+  network.hold_messages();
+  // A drain wakes the follower, but its leader does not learn of that.
+  sim.drain(sim.follower(), true);
+  sim.drain(sim.follower(), false);
+  sim.run_for(10ms);
+  REQUIRE(!network.waiting().empty());
+  while (!network.waiting().empty())
+    network.drop(network.waiting().front().number);
+  for (auto end = sim.now() + 10s; sim.now() < end; sim.run_for(5ms))
+    while (!network.waiting().empty())
+      network.deliver(network.waiting().front().number);
+  CHECK(sim.sleeps());
+  for (auto id : sim.ids())
+    CHECK(sim.terms_at(id) == sim.terms_at(server_id{1}));
+}
+
 TEST_CASE("broken connections cost sleeping groups no election") {
   auto cfg = with_groups(5);
   cfg.group.pre_vote = false;

@@ -187,7 +187,11 @@ void server_state::on_peer_message(message& msg) {
       dispatch(msg);
       break;
     case core::term_verdict::refuse:
-      if (auto answer = core::answer_stale(env_.me, roles_.term(), msg))
+      // A leader refuses a vote itself: it may take the candidate for asleep.
+      if (auto* vote = std::get_if<request_vote>(&msg);
+          vote != nullptr && roles_.leads() && vote->term > roles_.term())
+        roles_.tell(*vote);
+      else if (auto answer = core::answer_stale(env_.me, roles_.term(), msg))
         others_.send(from, *answer);
       break;
     case core::term_verdict::drop:
