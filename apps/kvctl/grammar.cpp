@@ -61,8 +61,8 @@ void add_consistency(CLI::App& app, raw_options& xs) {
   add_value(app, "--consistency", xs.consistency, "NAME",
             "linearizable: see every write that was answered before; lease: "
             "the same, faster, but relies on clocks; at-least:VERSION: see the "
-            "write that has this version; at-most:MS: see all but the writes "
-            "of the last MS milliseconds; local: "
+            "write that has this version; at-most:TIME: see all but the "
+            "writes of that time; local: "
             "read the copy of one member, which may be outdated "
             "[linearizable]");
 }

@@ -4,6 +4,7 @@
 #include "kvctl/hints.hpp"
 
 #include "kvnode/text.hpp"
+#include "kvnode/units.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -11,7 +12,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <initializer_list>
 #include <optional>
 #include <utility>
 
@@ -23,9 +23,9 @@ constexpr uint16_t usual_port = 9121;
 
 constexpr size_t max_key_size = 4096;
 
-constexpr uint64_t one_day_ms = 24 * 60 * 60 * 1000;
+constexpr std::chrono::seconds one_day = std::chrono::hours{24};
 
-constexpr uint64_t max_ttl_seconds = 9'000'000'000;
+constexpr std::chrono::seconds max_ttl{9'000'000'000};
 
 constexpr uint64_t usual_lock_seconds = 10;
 
@@ -50,37 +50,24 @@ uint64_t positive(const char* name, const std::string& text) {
   return number(name, text, 1, ~uint64_t{0});
 }
 
-using time_unit = std::pair<std::string_view, uint64_t>;
-
-/// Parses a number with one of these units; zero if it is none, or above `most`.
-uint64_t parse_time(std::string_view text,
-                    std::initializer_list<time_unit> units, uint64_t most) {
-  auto digits = std::min(text.find_first_not_of("0123456789"), text.size());
-  auto count = kvnode::parse_number(text.substr(0, digits)).value_or(0);
-  for (auto [name, factor] : units)
-    if (text.substr(digits) == name && count <= most / factor)
-      return count * factor;
-  return 0;
-}
-
 std::chrono::milliseconds parse_timeout(std::string_view text) {
-  auto ms = parse_time(text, {{"", 1}, {"ms", 1}, {"s", 1000}, {"m", 60'000}},
-                       one_day_ms);
-  if (ms == 0)
+  auto time = kvnode::parse_time(text);
+  if (!time || time->count() == 0 || *time > one_day)
     refuse("--timeout", text,
-           "a whole number with a unit, such as 500ms, 5s or 2m, up to a day");
-  return std::chrono::milliseconds(ms);
+           "a time with a unit, such as 500ms, 5s or 2m, up to a day");
+  return *time;
 }
 
 uint64_t parse_ttl(std::string_view text, command_t command) {
+  constexpr std::chrono::seconds second{1};
   auto is_lock = command == command_t::lock;
-  auto seconds = parse_time(text, {{"", 1}, {"s", 1}, {"m", 60}, {"h", 3600}},
-                            is_lock ? one_day_ms / 1000 : max_ttl_seconds);
-  if (seconds == 0)
+  auto time = kvnode::parse_time(text, second);
+  if (!time || *time < second || (*time % second).count() != 0
+      || *time > (is_lock ? one_day : max_ttl))
     refuse(command == command_t::lease_grant ? "TIME" : "--ttl", text,
-           fmt::format("a whole number with a unit, such as 30s, 5m or 2h{}",
+           fmt::format("whole seconds with a unit, such as 30s, 5m or 2h{}",
                        is_lock ? ", up to a day" : ""));
-  return seconds;
+  return static_cast<uint64_t>(*time / second);
 }
 
 void check_lease(const char* name, std::string_view id) {
@@ -223,10 +210,15 @@ void check_subject(command_t command, const std::string& subject) {
   }
 }
 
-void check_consistency(const std::string& name) {
-  if (!kvnode::parse_read_mode(name))
+/// Returns the name as all releases of kvnode know it: without a unit.
+std::string parse_consistency(const std::string& name) {
+  auto mode = kvnode::parse_read_mode(name);
+  if (!mode)
     refuse("--consistency", name,
-           "linearizable, lease, at-least:VERSION, at-most:MS or local");
+           "linearizable, lease, at-least:VERSION, at-most:TIME or local");
+  if (mode->kind != caf::raft::read_as::kind::at_most)
+    return name;
+  return fmt::format("at-most:{}", mode->age / std::chrono::milliseconds{1});
 }
 
 /// Refuses certificates for members without TLS: the user may believe that the
@@ -286,10 +278,8 @@ options make_options(const raw_options& xs, command_t command, bool is_literal,
   if (command == command_t::put)
     result.value = make_source(xs, is_literal);
   result.only = make_condition(xs);
-  if (!xs.consistency.empty()) {
-    check_consistency(xs.consistency);
-    result.consistency = xs.consistency;
-  }
+  if (!xs.consistency.empty())
+    result.consistency = parse_consistency(xs.consistency);
   if (!xs.limit.empty())
     result.limit = positive("--limit", xs.limit);
   if (!xs.id.empty())

@@ -31,7 +31,7 @@ function(caf_raft_add_kvnode_folder folder)
   caf_raft_target_joined(kvnode_${folder})
 endfunction()
 
-add_library(kvnode_text STATIC text.cpp)
+add_library(kvnode_text STATIC text.cpp units.cpp)
 target_include_directories(kvnode_text PUBLIC ${PROJECT_SOURCE_DIR}/apps)
 target_compile_definitions(kvnode_text PUBLIC CAF_RAFT_VERSION="${PROJECT_VERSION}")
 target_link_libraries(kvnode_text PUBLIC caf_raft_base Boost::headers CapnProto::kj)

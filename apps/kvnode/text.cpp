@@ -1,5 +1,7 @@
 #include "kvnode/text.hpp"
 
+#include "kvnode/units.hpp"
+
 #include <boost/locale/utf.hpp>
 #include <fmt/format.h>
 #include <kj/encoding.h>
@@ -114,13 +116,15 @@ std::optional<caf::raft::read_as::mode> parse_read_mode(std::string_view xs) {
     if (xs == consistency_name(kind))
       return caf::raft::read_as::mode{.kind = kind};
   auto colon = xs.find(':');
-  auto number = colon == xs.npos ? std::nullopt
-                                 : parse_number(xs.substr(colon + 1));
+  auto argument = colon == xs.npos ? "" : xs.substr(colon + 1);
+  auto number = parse_number(argument);
   if (number && xs.substr(0, colon) == consistency_name(at_least))
     return read_as::at_least{*number};
-  if (number && xs.substr(0, colon) == consistency_name(at_most))
+  auto age = number ? std::chrono::milliseconds(std::min(*number, one_year_ms))
+                    : parse_time(argument);
+  if (age && xs.substr(0, colon) == consistency_name(at_most))
     return read_as::at_most{
-      std::chrono::milliseconds(std::min(*number, one_year_ms))};
+      std::min(*age, std::chrono::milliseconds(one_year_ms))};
   return std::nullopt;
 }
 

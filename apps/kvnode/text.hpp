@@ -35,7 +35,7 @@ private:
 /// Parses an unsigned decimal number; `nullopt` if `xs` has anything else.
 std::optional<uint64_t> parse_number(std::string_view xs);
 
-/// Parses `linearizable`, `lease`, `at-least:INDEX`, `at-most:MS` or `local`.
+/// Parses `linearizable`, `lease`, `at-least:INDEX`, `at-most:TIME` or `local`.
 std::optional<caf::raft::read_as::mode> parse_read_mode(std::string_view xs);
 
 /// Returns one of these names, without a number.

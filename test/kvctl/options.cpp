@@ -216,7 +216,7 @@ TEST_CASE("invalid arguments are refused with one line") {
     {"leader", "move", "me"},
     {"leader", "2"},
     {"status", "--timeout", "0"},
-    {"status", "--timeout", "5h"},
+    {"status", "--timeout", "5x"},
     {"status", "--timeout", "s"},
     {"status", "--timeout", "1441m"},
     {"status", "--endpoints", ""},

@@ -2,6 +2,7 @@
 
 #include "kvnode/requests/request_fields.hpp"
 #include "kvnode/text.hpp"
+#include "kvnode/units.hpp"
 
 #include <caf/raft/net/plain_text.hpp>
 
@@ -37,6 +38,30 @@ CLI::Validator expect(const std::string& expected, Read read) {
     return {};
   };
   return {check, ""};
+}
+
+/// Parses a decimal number, or one like `0x1f`.
+std::optional<uint64_t> bare_number(const std::string& text) {
+  if (auto result = parse_number(text))
+    return result;
+  auto id = parse_member_id(text);
+  return id ? std::optional{id->value} : std::nullopt;
+}
+
+/// Accepts a bare number, and what `parse` turns into one.
+template <class Parse>
+CLI::Validator amount_between(uint64_t least, uint64_t most,
+                              const std::string& expected, Parse parse) {
+  return expect(expected, [=](std::string& value) {
+    auto number = bare_number(value);
+    if (!number)
+      number = parse(value);
+    if (!number || *number < least || *number > most)
+      return false;
+    // CLI11 would read a number with a leading zero as octal.
+    value = std::to_string(*number);
+    return true;
+  });
 }
 
 struct file_line {
@@ -177,38 +202,48 @@ std::string unquoted(const file_line& line, const std::string& value) {
 } // namespace
 
 CLI::Validator number_between(uint64_t least, uint64_t most) {
-  return expect(fmt::format("a whole number from {} to {}", least, most),
-                [=](std::string& value) {
-                  auto number = parse_number(value);
-                  // 0x1f
-                  if (auto id = parse_member_id(value); !number && id)
-                    number = id->value;
-                  if (!number || *number < least || *number > most)
-                    return false;
-                  // CLI11 would read a number with a leading zero as octal.
-                  value = std::to_string(*number);
-                  return true;
-                });
+  return amount_between(
+    least, most, fmt::format("a whole number from {} to {}", least, most),
+    bare_number);
 }
 
-CLI::Validator time_up_to_days(uint64_t most) {
-  constexpr uint64_t day = 86'400'000;
-  static constexpr std::pair<std::string_view, uint64_t> units[]
-    = {{"", 1},       {"ms", 1},       {"s", 1000},
-       {"m", 60'000}, {"h", day / 24}, {"d", day}};
-  auto to_milliseconds = [=](std::string& value) {
-    auto digits = std::min(value.find_first_not_of("0123456789"), value.size());
-    auto count = parse_number(value.substr(0, digits)).value_or(0);
-    for (auto [name, factor] : units)
-      if (value.substr(digits) == name && count > 0
-          && count <= most * day / factor) {
-        value = std::to_string(count * factor);
-        return true;
-      }
-    return false;
+CLI::Validator time_between(std::chrono::milliseconds least,
+                            std::chrono::milliseconds most) {
+  auto parse = [](const std::string& text) {
+    auto time = parse_time(text);
+    return time ? std::optional<uint64_t>{time->count()} : std::nullopt;
   };
-  return expect(fmt::format("a time such as 30s, 15m or 6h, up to {}d", most),
-                to_milliseconds);
+  return amount_between(
+    static_cast<uint64_t>(least.count()), static_cast<uint64_t>(most.count()),
+    fmt::format("a time such as 500ms, 30s or 6h, from {} to {}",
+                time_with_unit(least), time_with_unit(most)),
+    parse);
+}
+
+CLI::Validator retention_up_to(std::chrono::milliseconds most) {
+  auto time = time_between(std::chrono::milliseconds{1}, most);
+  auto check = [time](std::string& value) {
+    auto bare = parse_number(trimmed(value)).value_or(0);
+    // These look like hours or days, minutes, or seconds.
+    auto is_doubtful = bare % 1000 != 0
+                         ? bare < 1000 || bare % 120 == 0
+                         : bare % 86'400 == 0 && bare % 60'000 != 0;
+    if (!is_doubtful)
+      return time(value);
+    return fmt::format(
+      "{0} would mean {0} milliseconds, and older data would "
+      "be removed. Add a unit: {0}ms, {0}s, {0}m, {0}h or {0}d",
+      bare);
+  };
+  return {check, ""};
+}
+
+CLI::Validator size_between(uint64_t least, uint64_t most) {
+  return amount_between(
+    least, most,
+    fmt::format("a size such as 512KiB, 64MiB or 4GiB, from {} to {}",
+                size_with_unit(least), size_with_unit(most)),
+    parse_size);
 }
 
 CLI::Validator one_of(std::vector<std::vector<std::string>> names) {

@@ -6,6 +6,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -15,9 +16,16 @@ namespace kvnode {
 /// Accepts an integer, decimal or hexadecimal with `0x`.
 CLI::Validator number_between(uint64_t least, uint64_t most);
 
-/// Accepts a time above zero with the unit `ms` (or none), `s`, `m`, `h` or `d`. The
-/// result is in milliseconds.
-CLI::Validator time_up_to_days(uint64_t most);
+/// Accepts a time as `parse_time` does, and gives its milliseconds.
+CLI::Validator time_between(std::chrono::milliseconds least,
+                            std::chrono::milliseconds most);
+
+/// The same for a time after which data is removed. It refuses a bare number that was
+/// probably not meant as milliseconds: 24 for hours, or 3600 for seconds.
+CLI::Validator retention_up_to(std::chrono::milliseconds most);
+
+/// Accepts a size as `parse_size` does, and gives its bytes.
+CLI::Validator size_between(uint64_t least, uint64_t most);
 
 /// Accepts one of several names, in any case.
 /// @param names The spellings of each name; the first one is the result.

@@ -1,6 +1,7 @@
 #include "kvnode/options/raw_options.hpp"
 
 #include "kvnode/options/option_values.hpp"
+#include "kvnode/units.hpp"
 
 #include <memory>
 
@@ -8,7 +9,14 @@ namespace kvnode {
 
 namespace {
 
-constexpr uint64_t one_day_ms = 24 * 60 * 60 * 1000;
+using namespace std::chrono_literals;
+
+constexpr auto one_day = 24h;
+
+/// Returns a number of milliseconds for the help.
+std::string shown_time(uint64_t x) {
+  return time_with_unit(std::chrono::milliseconds(x));
+}
 
 constexpr uint64_t most_http_threads = 64;
 
@@ -62,18 +70,18 @@ void describe_member(CLI::App& app, raw_options& xs) {
   app
     .add_option("--scrub-every", xs.scrub_every,
                 "Pause between two searches for damage on the disk; 0: none")
-    ->type_name("MS")
-    ->transform(number_between(0, 365 * one_day_ms))
-    ->capture_default_str();
+    ->type_name("TIME")
+    ->transform(time_between(0ms, 365 * one_day))
+    ->default_str(shown_time(xs.scrub_every));
   app.add_flag("--join", xs.join,
                "Join a running cluster instead of bootstrapping one");
   app
     .add_option("--bootstrap-wait", xs.bootstrap_wait,
                 "How long member 1 waits at its first start for members that "
                 "already know it before it bootstraps a cluster")
-    ->type_name("MS")
-    ->transform(number_between(0, one_day_ms))
-    ->capture_default_str();
+    ->type_name("TIME")
+    ->transform(time_between(0ms, one_day))
+    ->default_str(shown_time(xs.bootstrap_wait));
 }
 
 void describe_archive(CLI::App& app, raw_options& xs) {
@@ -85,31 +93,32 @@ void describe_archive(CLI::App& app, raw_options& xs) {
     ->transform(path_of("a directory"));
   app
     .add_option("--archive-age", xs.archive_age,
-                "How far back the archive reaches: 12h, 30d [7d]")
+                "How far back the archive reaches [7d]")
     ->type_name("TIME")
-    ->transform(time_up_to_days(3650));
+    ->transform(retention_up_to(3650 * one_day));
   app
     .add_option("--archive-bytes", xs.archive_bytes,
                 "It reaches less far back if it needs more than this")
-    ->type_name("BYTES")
-    ->transform(number_between(1 << 20, uint64_t{1} << 50))
-    ->default_str(std::to_string(archive::limits{}.bytes));
+    ->type_name("SIZE")
+    ->transform(size_between(1 << 20, uint64_t{1} << 50))
+    ->default_str(size_with_unit(archive::limits{}.bytes));
 }
 
 void describe_raft(CLI::App& app, raw_options& xs) {
   app
-    .add_option("--election-timeout", xs.election_timeout,
-                "Start an election after a random time in [MS, 2*MS) without a "
-                "leader; the default is longer if --max-value is above 16 MiB")
-    ->type_name("MS")
-    ->transform(number_between(1, one_day_ms))
-    ->default_str(std::to_string(usual_election_timeout));
+    .add_option(
+      "--election-timeout", xs.election_timeout,
+      "Start an election after a random time of up to twice this "
+      "without a leader; the default is longer if --max-value is above 16 MiB")
+    ->type_name("TIME")
+    ->transform(time_between(1ms, one_day))
+    ->default_str(shown_time(usual_election_timeout));
   app
     .add_option("--heartbeat", xs.heartbeat,
                 "Interval between the heartbeats of an idle leader")
-    ->type_name("MS")
-    ->transform(number_between(1, one_day_ms))
-    ->capture_default_str();
+    ->type_name("TIME")
+    ->transform(time_between(1ms, one_day))
+    ->default_str(shown_time(xs.heartbeat));
   app
     .add_option(
       "--priority", xs.priority,
@@ -121,15 +130,15 @@ void describe_raft(CLI::App& app, raw_options& xs) {
     .add_option(
       "--transfer-hold", xs.transfer_hold,
       "How long a transfer of leadership holds against higher priorities")
-    ->type_name("MS")
-    ->transform(number_between(0, one_day_ms))
-    ->capture_default_str();
+    ->type_name("TIME")
+    ->transform(time_between(0ms, one_day))
+    ->default_str(shown_time(xs.transfer_hold));
   app
     .add_option("--lease", xs.lease,
                 "For how long a heartbeat lets the leader answer reads with "
                 "?consistency=lease alone; 0: never [the election timeout]")
-    ->type_name("MS")
-    ->transform(number_between(0, one_day_ms));
+    ->type_name("TIME")
+    ->transform(time_between(0ms, one_day));
   app
     .add_option("--snapshot-entries", xs.snapshot_entries,
                 "Take a snapshot every N applied entries and remove the log "
@@ -142,9 +151,9 @@ void describe_raft(CLI::App& app, raw_options& xs) {
     .add_option(
       "--compare-every", xs.compare_every,
       "How often the members compare their states; 0: only on request")
-    ->type_name("MS")
-    ->transform(number_between(0, 365 * one_day_ms))
-    ->capture_default_str();
+    ->type_name("TIME")
+    ->transform(time_between(0ms, 365 * one_day))
+    ->default_str(shown_time(xs.compare_every));
   app
     .add_option("--skip-entries", xs.skip_entries,
                 "Do not apply these entries, at which every start fails; the "
@@ -173,22 +182,22 @@ void describe_http(CLI::App& app, raw_options& xs) {
     .add_option("--request-timeout", xs.request_timeout,
                 "Answer every HTTP request within this time; the default is "
                 "longer if --max-value is above 16 MiB")
-    ->type_name("MS")
-    ->transform(number_between(1, one_day_ms))
-    ->default_str(std::to_string(usual_request_timeout));
+    ->type_name("TIME")
+    ->transform(time_between(1ms, one_day))
+    ->default_str(shown_time(usual_request_timeout));
   app
     .add_option("--max-value", xs.max_value,
                 "Maximum size of a value; use the same for all members")
-    ->type_name("BYTES")
-    ->transform(number_between(1, uint64_t{64} << 20))
-    ->capture_default_str();
+    ->type_name("SIZE")
+    ->transform(size_between(1, uint64_t{64} << 20))
+    ->default_str(size_with_unit(xs.max_value));
   app
     .add_option("--shutdown-delay", xs.shutdown_delay,
                 "After SIGTERM, serve for this time while /readyz says 503, so "
                 "that load balancers can turn to other members")
-    ->type_name("MS")
-    ->transform(number_between(0, one_day_ms))
-    ->capture_default_str();
+    ->type_name("TIME")
+    ->transform(time_between(0ms, one_day))
+    ->default_str(shown_time(xs.shutdown_delay));
   app
     .add_option("--dialect", xs.dialect,
                 "ckite: also accept CKite's two GET requests that change state")
@@ -216,28 +225,28 @@ void describe_history_and_card(CLI::App& app, raw_options& xs) {
                 "Refuse writes that let keys and leases grow beyond this size; "
                 "the smallest of all members holds [about a quarter of the "
                 "memory, at most a sixth of the disk]")
-    ->type_name("BYTES")
-    ->transform(number_between(1, uint64_t{1} << 50));
+    ->type_name("SIZE")
+    ->transform(size_between(1, uint64_t{1} << 50));
   app
     .add_option("--history-age", xs.history_age,
                 "How long old values and changes can be read and watched")
-    ->type_name("MS")
-    ->transform(number_between(1, 365 * one_day_ms))
-    ->capture_default_str();
+    ->type_name("TIME")
+    ->transform(retention_up_to(365 * one_day))
+    ->default_str(shown_time(xs.history_age));
   app
     .add_option("--history-bytes", xs.history_bytes,
                 "Memory for them, at most an eighth of --max-data; the last 30 "
                 "seconds may take twice as much")
-    ->type_name("BYTES")
-    ->transform(number_between(1, uint64_t{1} << 40))
-    ->capture_default_str();
+    ->type_name("SIZE")
+    ->transform(size_between(1, uint64_t{1} << 40))
+    ->default_str(size_with_unit(xs.history_bytes));
   app
     .add_option("--watch-progress", xs.watch_progress,
                 "How often a quiet watch with progress_notify is told its "
                 "revision")
-    ->type_name("MS")
-    ->transform(number_between(1, one_day_ms))
-    ->capture_default_str();
+    ->type_name("TIME")
+    ->transform(time_between(1ms, one_day))
+    ->default_str(shown_time(xs.watch_progress));
 }
 
 void describe_backups(CLI::App& app, raw_options& xs) {
@@ -246,12 +255,9 @@ void describe_backups(CLI::App& app, raw_options& xs) {
                 "Make backups in this directory, which members may share")
     ->type_name("DIR")
     ->transform(path_of("a directory"));
-  app
-    .add_option("--backup-every", xs.backup_every,
-                "Time between them: 30s, 15m, 6h, 1d, or a number of "
-                "milliseconds [1h]")
+  app.add_option("--backup-every", xs.backup_every, "Time between them [1h]")
     ->type_name("TIME")
-    ->transform(time_up_to_days(365));
+    ->transform(retention_up_to(365 * one_day));
   app
     .add_option("--backup-keep", xs.backup_keep,
                 "How many of its own backups this member keeps there")
@@ -357,6 +363,9 @@ void describe(CLI::App& app, raw_options& xs) {
     "  recover                     Make a new cluster when the majority is "
     "lost\n"
     "  token                       Make a token for a client\n\n"
+    "A TIME is like 500ms, 30s, 1h30m or 7d, and a SIZE like 64MiB or 2GB. A "
+    "number\n"
+    "alone means milliseconds or bytes.\n\n"
     "KVNODE_DATA_DIR sets --data-dir, and likewise for all options. "
     "The command line\ntakes precedence over variables, and these over "
     "the file.");

@@ -1,5 +1,7 @@
 #include "kvnode/requests/request_fields.hpp"
 
+#include "kvnode/units.hpp"
+
 #include <boost/algorithm/string/predicate.hpp>
 
 #include <algorithm>
@@ -148,10 +150,12 @@ result_of<lease_id> parse_lease_id(std::string_view text) {
 }
 
 result_of<int64_t> parse_ttl(std::string_view text) {
-  auto seconds = parse_number(text).value_or(0);
-  if (seconds == 0 || seconds > max_lease_seconds)
+  constexpr std::chrono::seconds second{1};
+  auto time = parse_time(text, second);
+  if (!time || *time < second || (*time % second).count() != 0
+      || *time / second > max_lease_seconds)
     return invalid("ttl: expected whole seconds, from 1 to 9000000000");
-  return static_cast<int64_t>(seconds);
+  return *time / second;
 }
 
 std::string_view first_of_prefix(std::string_view prefix) {

@@ -119,7 +119,8 @@ TEST_CASE("the options of backups are checked") {
   CHECK(every("30s") == 30s);
   CHECK(every("015m") == 15min);
   CHECK(every("2d") == 48h);
-  for (auto* x : {"0", "0s", "h", "1.5h", "1w", "366d", "99999999999999999999"})
+  for (auto* x : {"0", "0s", "h", "1,5h", "1440", "2592000", "1w", "366d",
+                  "99999999999999999999"})
     CHECK_MESSAGE(every(x) == 0ms, x);
   CHECK(!schedule_of({"--backup-every=1h"}));
   CHECK(!schedule_of({"--backup-dir=b", "--backup-keep=0"}));

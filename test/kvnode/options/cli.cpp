@@ -180,7 +180,7 @@ TEST_CASE("invalid arguments are refused with one line") {
     {"--port", "-1"},
     {"--port", "65536"},
     {"--election-timeout", "0"},
-    {"--election-timeout", "1s"},
+    {"--election-timeout", "1x"},
     {"--election-timeout", "100", "--heartbeat", "200"},
     {"--priority", "256"},
     {"--heartbeat", "0"},
@@ -423,7 +423,7 @@ TEST_CASE("history and the progress of watches have options") {
   CHECK(x.history.age == 1500ms);
   CHECK(x.history.bytes == 7);
   CHECK(x.watch_progress == 900ms);
-  CHECK(refused({"--history-age=10m"}) != "");
+  CHECK(refused({"--history-age=10x"}) != "");
 }
 
 TEST_CASE("members compare their states every ten minutes, or as told") {

@@ -6,6 +6,8 @@
 
 #include <doctest/doctest.h>
 
+#include <chrono>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -57,6 +59,30 @@ TEST_CASE("options accept other spellings of their values") {
   CHECK(parsed({"--listen", "0.0.0.0:1"}).node.listen == "0.0.0.0:1");
 }
 
+TEST_CASE("each option for a time or a size takes a unit") {
+  auto help = std::get<text_wanted>(*parse_command_line({"--help"})).text;
+  CHECK(help.find(" MS") == help.npos);
+  CHECK(help.find(" BYTES") == help.npos);
+  std::istringstream text{help};
+  size_t tried = 0;
+  for (std::string before, word; text >> word; before = word) {
+    word = word.substr(0, word.find('='));
+    if (!before.starts_with("--") || (word != "TIME" && word != "SIZE"))
+      continue;
+    ++tried;
+    auto value = word == "SIZE"            ? "2MiB"
+                 : before == "--heartbeat" ? "0.5s"
+                                           : "1s";
+    CAPTURE(before);
+    parsed({"--backup-dir=b", "--archive-dir=a", before, value});
+  }
+  CHECK(tried >= 17);
+  CHECK(parsed({"--max-data", "4GiB"}).max_data == 4ULL << 30);
+  CHECK(parsed({"--history-age", "1h"}).history.age == std::chrono::hours(1));
+  CHECK(parsed({"--history-age", "2000"}).history.age
+        == std::chrono::seconds(2));
+}
+
 TEST_CASE("an error names the option, the value and what was expected") {
   struct {
     words line;
@@ -78,8 +104,12 @@ TEST_CASE("an error names the option, the value and what was expected") {
     {{"--listen", ""}, "missing", "HOST:PORT"},
     {{"--listen", "0.0.0.0"}, "'0.0.0.0'", "HOST:PORT"},
     {{"--host", " "}, "missing", "0.0.0.0"},
-    {{"--heartbeat", "1s"}, "'1s'", "from 1 to 86400000"},
-    {{"--request-timeout", "0"}, "'0'", "from 1 to 86400000"},
+    {{"--heartbeat", "1x"}, "'1x'", "from 1ms to 1d"},
+    {{"--request-timeout", "0"}, "'0'", "from 1ms to 1d"},
+    {{"--max-value", "1GiB"}, "'1GiB'", "from 1B to 64MiB"},
+    {{"--backup-every", "24"}, "24 milliseconds", "24h"},
+    {{"--archive-age", "604800"}, "604800 milliseconds", "604800s"},
+    {{"--history-age", "1"}, "1 milliseconds", "1h"},
     {{"--config", ""}, "missing", "the name of a file"},
     {{"--log-level", "loud"}, "'loud'", "error, warning, info or debug"},
     {{"--dialect", "latin"}, "'latin'", "none or ckite"},
