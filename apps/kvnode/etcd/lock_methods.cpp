@@ -103,19 +103,9 @@ public:
 
   /// An abandoned key would block the other contenders until its lease ends.
   ~contender() override {
-    if (!must_leave_)
-      return;
-    // Another call with the same lease may hold the lock: an earlier one, if
-    // `join` has given no result, or a later one, which has written the key again.
-    transaction leave{.success = {delete_keys{.keys = {key_}}}};
-    if (joined_ != 0)
-      leave.comparisons
-        = {{{key_}, key_field::modified, relation_t::equal, joined_}};
-    else
-      leave.comparisons = {is_created(key_, relation_t::greater, before_join_),
-                           {{key_}, key_field::writes, relation_t::equal, 1}};
-    start_.channel.ask(raft::request_kind::command, encode_request(leave), {},
-                       [](const raft::outcome&) {});
+    if (must_leave_)
+      start_.channel.ask(raft::request_kind::command, encode_request(leave()),
+                         {}, [](const raft::outcome&) {});
   }
 
 private:
@@ -134,17 +124,30 @@ private:
     });
   }
 
+  /// Returns the command that deletes the key, unless it may be a holder's. Other calls
+  /// with the same lease have the same key, and this command may be applied at any time.
+  transaction leave() const {
+    transaction_part remove = delete_keys{.keys = {key_}};
+    // The oldest key has won for any other call that has written it.
+    transaction if_only_ours{
+      {{{key_}, key_field::writes, relation_t::equal, 1}}, {remove}};
+    key_comparison is_oldest{
+      {prefix_, end_}, key_field::created, relation_t::greater, created_ - 1};
+    return {{{{key_}, key_field::modified, relation_t::equal, joined_}},
+            {transaction{{is_oldest}, {if_only_ours}, {remove}}}};
+  }
+
   void join() {
     key_ = fmt::format("{}{:x}", prefix_, request_.lease());
     put_key put{.key = key_, .lease = request_.lease()};
     if (goal_ == goal_t::leadership)
       put.value = request_.value();
     read_keys own{.keys = {key_}, .keys_only = true};
-    before_join_ = number_of(start_.channel.watches().present().newest);
-    must_leave_ = true;
     run(transaction{.success = {put, own, oldest_key()}},
         [this](const store_result& x) {
           auto& parts = x.transaction.parts;
+          // Without this result, nothing tells our key from that of a retry.
+          must_leave_ = true;
           joined_ = number_of(parts[1].records.front().modified);
           created_ = number_of(parts[1].records.front().created);
           if (number_of(parts[2].records.front().created) == created_)
@@ -215,8 +218,7 @@ private:
 
   goal_t goal_;
   std::string key_;
-  // Revisions. The last two are zero until `join` has its result.
-  int64_t before_join_ = 0;
+  // Revisions; zero until `join` has its result.
   int64_t joined_ = 0;
   int64_t created_ = 0;
   bool must_leave_ = false;

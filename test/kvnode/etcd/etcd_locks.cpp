@@ -98,7 +98,6 @@ TEST_CASE_FIXTURE(lock_fixture, "a waiter that goes away removes its key") {
   CHECK(keys() == "n/a n/c ");
   CHECK(!third.channel.end);
   hang_up(third);
-  hang_up(start(open_lock, name(11)));
   CHECK(keys() == "n/a ");
 }
 
@@ -119,6 +118,40 @@ TEST_CASE_FIXTURE(lock_fixture,
   settle();
   CHECK(retry.channel.end == grpc_code::ok);
   CHECK(keys() == "n/b ");
+}
+
+TEST_CASE_FIXTURE(lock_fixture,
+                  "a late clean-up leaves the key of a retry that has won") {
+  auto clean_up_late = [this](client& failed, client& retry) {
+    REQUIRE(retry.channel.end == grpc_code::ok);
+    failed.channel.failure = raft::errc::none;
+    hang_up(failed);
+    CHECK(keys() == "n/b ");
+  };
+  SUBCASE("the first call has written nothing") {
+    auto& failed = start(open_lock, name(11));
+    failed.channel.failure = raft::errc::outcome_unknown;
+    settle();
+    clean_up_late(failed, ask(open_lock, name(11)));
+  }
+  SUBCASE("it has written the key after the retry") {
+    ask(open_lock, name(10));
+    auto& retry = ask(open_lock, name(11));
+    auto& failed = ask(open_lock, name(11));
+    failed.channel.failure = raft::errc::outcome_unknown;
+    remove("n/a");
+    settle();
+    clean_up_late(failed, retry);
+  }
+}
+
+TEST_CASE_FIXTURE(lock_fixture,
+                  "a waiter that leaves at its turn frees the lock") {
+  ask(open_lock, name(10));
+  auto& second = ask(open_lock, name(11));
+  remove("n/a");
+  hang_up(second);
+  CHECK(keys() == "");
 }
 
 TEST_CASE_FIXTURE(lock_fixture, "a waiter whose lease ends gets no lock") {
