@@ -29,6 +29,8 @@ struct environment {
   /// Writes to stdout.
   /// @returns False if that takes no more.
   std::function<bool(std::string_view)> print;
+  /// Writes a line to stderr.
+  std::function<void(std::string_view)> warn;
   /// Whether stdout is a terminal.
   bool on_terminal = false;
   /// Only for `lock`.

@@ -163,6 +163,9 @@ void describe_coordination(CLI::App& app, raw_options& xs, command_list& to) {
     ->type_name("");
   add_value(lock, "--ttl", xs.ttl, "TIME",
             "How long the lock stays if kvctl dies or is cut off [10s]");
+  add_value(lock, "--max-wait", xs.max_wait, "TIME",
+            "Give up if others have the lock for this long: 30s, 5m; 0: at "
+            "once [no limit]");
   to.emplace_back(&lock, command_t::lock);
 }
 

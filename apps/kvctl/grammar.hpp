@@ -37,6 +37,7 @@ struct raw_options {
   bool wait = false;
   bool dry_run = false;
   std::string ttl;
+  std::string max_wait;
   std::string lease;
   std::string from;
   bool with_previous = false;

@@ -43,7 +43,9 @@ public:
   lock_contender(const options& opts, const environment& env)
     : opts_(opts),
       env_(env),
-      timeout_(opts.timeout) {
+      timeout_(opts.timeout),
+      wait_until_(opts.max_wait ? env.now() + *opts.max_wait
+                                : lock_time::max()) {
     // nop
   }
 
@@ -206,24 +208,46 @@ private:
         return fail({outcome::not_done, "the key of this lock was deleted"});
       if (items_of(*answer).empty())
         return true;
-      if (!await_change(key_of(items_of(*answer).front()),
-                        answer->at("revision").get<uint64_t>()))
+      auto& ahead = items_of(*answer).front();
+      warn_if_ordinary(ahead);
+      if (!await_change(key_of(ahead), answer->at("revision").get<uint64_t>()))
         break;
     }
     return false;
   }
 
+  void warn_if_ordinary(const json& ahead) {
+    auto key = key_of(ahead);
+    if (!ahead.contains("lease") && std::exchange(named_key_, key) != key)
+      env_.warn(fmt::format(
+        "waiting until the key {} is deleted. It has no lease, but each key "
+        "that begins with {}/ counts as a contender for this lock",
+        key, opts_.subject));
+  }
+
+  bool may_wait_for(const std::string& key) {
+    return env_.now() < wait_until_
+           || fail({outcome::not_done,
+                    fmt::format("the lock was not free within --max-wait: {} "
+                                "is ahead",
+                                key)});
+  }
+
   /// @returns False to stop waiting. After a failed watch, waiting goes on.
-  bool await_change(std::string key, uint64_t after) {
+  bool await_change(const std::string& key, uint64_t after) {
+    if (!may_wait_for(key))
+      return false;
     auto wanted = opts_;
     wanted.command = command_t::watch;
-    wanted.subject = std::move(key);
+    wanted.subject = key;
     wanted.from = after + 1;
     wanted.keys_only = true;
     auto goes_on = true;
-    auto end = follow(wanted, env_,
-                      {.on_change = [](const json&) { return false; },
-                       .on_time = [&] { return goes_on = go_on_waiting(); }});
+    auto end = follow(
+      wanted, env_,
+      {.on_change = [](const json&) { return false; },
+       .on_time
+       = [&] { return goes_on = go_on_waiting() && may_wait_for(key); }});
     if (end.code != outcome::done)
       env_.pause(renewal_pause);
     return goes_on;
@@ -283,6 +307,9 @@ private:
   const environment& env_;
   /// As the user has set it.
   milliseconds timeout_;
+  lock_time wait_until_;
+  /// The last key without a lease that the user was told of.
+  std::string named_key_;
   command_result end_;
   std::string lease_;
   milliseconds ttl_{};

@@ -156,6 +156,7 @@ environment make_environment(const credentials& me) {
     std::this_thread::sleep_for(x);
   };
   result.print = &print;
+  result.warn = &complain;
   result.on_terminal = isatty(STDOUT_FILENO) == 1;
   return result;
 }

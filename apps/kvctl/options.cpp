@@ -70,6 +70,15 @@ uint64_t parse_ttl(std::string_view text, command_t command) {
   return static_cast<uint64_t>(*time / second);
 }
 
+/// A bare number could be milliseconds, as for --timeout, or seconds, as for --ttl.
+std::chrono::milliseconds parse_max_wait(std::string_view text) {
+  auto time = kvnode::parse_time(text);
+  if (!time || *time > 365 * one_day
+      || kvnode::parse_number(text).value_or(0) > 0)
+    refuse("--max-wait", text, "0, or a time with a unit, such as 30s or 5m");
+  return *time;
+}
+
 void check_lease(const char* name, std::string_view id) {
   if (kvnode::parse_number(id.substr(id.starts_with('-') ? 1 : 0)).value_or(0)
       == 0)
@@ -244,6 +253,8 @@ void set_coordination(const raw_options& xs, options& to) {
     to.ttl = parse_ttl(xs.ttl, to.command);
   else if (to.command == command_t::lock)
     to.ttl = usual_lock_seconds;
+  if (!xs.max_wait.empty())
+    to.max_wait = parse_max_wait(xs.max_wait);
   if (!xs.lease.empty())
     check_lease("--lease", xs.lease);
   to.lease = xs.lease;

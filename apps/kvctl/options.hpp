@@ -134,6 +134,8 @@ struct options {
   bool keys_only = false;
   /// The command that `lock` runs, with its arguments; empty: none.
   std::vector<std::string> program{};
+  /// How long `lock` waits for its turn; none: for ever.
+  std::optional<std::chrono::milliseconds> max_wait{};
   tls_files tls{};
   /// The file with the token for kvnode; empty: none was named.
   std::string token_file{};

@@ -8,7 +8,11 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <string>
 #include <string_view>
+#include <utility>
 
 namespace kvctl {
 
@@ -42,20 +46,57 @@ void add_inherited(std::vector<std::string>& to) {
   }
 }
 
+/// Adds the children of a process, and theirs.
+void add_descendants(pid_t of, std::vector<pid_t>& to) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator task{
+         "/proc/" + std::to_string(of) + "/task", error};
+       !error && task != end(task); task.increment(error)) {
+    std::ifstream children{task->path() / "children"};
+    for (pid_t x = 0; children >> x;) {
+      to.push_back(x);
+      add_descendants(x, to);
+    }
+  }
+}
+
+/// Starts a process that kills a group as soon as kvctl is gone, even after SIGKILL.
+/// @returns Its id; negative if there is none.
+pid_t start_guard(pid_t group) {
+  int ends[2];
+  if (pipe2(ends, O_CLOEXEC) != 0)
+    return -1;
+  auto guard = fork();
+  if (guard == 0) {
+    setpgid(0, 0);
+    dup2(ends[0], STDIN_FILENO);
+    closefrom(STDOUT_FILENO);
+    // Only the end of kvctl closes the pipe.
+    char none = 0;
+    _exit(::read(STDIN_FILENO, &none, 1) == 0 ? ::kill(-group, SIGKILL) : 1);
+  }
+  ::close(ends[0]);
+  return guard;
+}
+
 class real_processes final : public process_control {
 public:
   real_processes() {
     sigemptyset(&awaited_);
     for (auto x : {SIGINT, SIGTERM, SIGCHLD})
       sigaddset(&awaited_, x);
-    // Under nohup it stays ignored.
-    struct sigaction present {};
-    sigaction(SIGHUP, nullptr, &present);
-    if (present.sa_handler != SIG_IGN)
-      sigaddset(&awaited_, SIGHUP);
+    // These stay ignored if they are, as under nohup.
+    for (auto x : {SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM}) {
+      struct sigaction present {};
+      sigaction(x, nullptr, &present);
+      if (present.sa_handler != SIG_IGN)
+        sigaddset(&awaited_, x);
+    }
     // If it were ignored, the command would leave no exit status.
     std::signal(SIGCHLD, SIG_DFL);
     pthread_sigmask(SIG_BLOCK, &awaited_, &former_);
+    // The orphans of the command become our children.
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
   }
 
   int start(std::vector<std::string> command,
@@ -78,6 +119,11 @@ public:
     if (child > 0 && ::read(report[0], &error, sizeof(error)) <= 0)
       child_ = child;
     ::close(report[0]);
+    if (child_ != 0 && has_group_) {
+      guard_ = start_guard(child_);
+      // It would stop the renewals, but not the command.
+      std::signal(SIGTSTP, SIG_IGN);
+    }
     return error;
   }
 
@@ -87,30 +133,57 @@ public:
     siginfo_t info{};
     auto signal = sigtimedwait(&awaited_, &info, &time);
     if (signal > 0 && signal != SIGCHLD) {
+      is_interrupted_ = true;
       // A terminal sends its signals to the whole group.
       if (has_group_ || info.si_code != SI_KERNEL)
         send(signal);
       return {.signal = signal};
     }
-    int status = 0;
-    if (child_ == 0 || waitpid(child_, &status, WNOHANG) != child_)
+    collect_ended();
+    if (!status_ || (is_interrupted_ && !processes().empty()))
       return {};
-    return {.status = WIFEXITED(status) ? WEXITSTATUS(status)
-                                        : signal_status + WTERMSIG(status)};
+    // What a command leaves behind by itself is meant to stay.
+    if (guard_ > 0)
+      ::kill(guard_, SIGKILL);
+    return {.status = status_};
   }
 
   void send(int signal) override {
-    if (child_ != 0 && (has_group_ || is_running()))
-      ::kill(has_group_ ? -child_ : child_, signal);
+    is_interrupted_ = true;
+    // One signal to the group also reaches those that are just being started.
+    auto has_members = false;
+    for (auto x : processes())
+      if (has_group_ && getpgid(x) == child_)
+        has_members = true;
+      else
+        ::kill(x, signal);
+    if (has_members)
+      ::kill(-child_, signal);
   }
 
 private:
-  /// False once `wait` has returned the status: the id may then be another's.
-  bool is_running() const {
-    siginfo_t info{};
-    return waitid(P_PID, static_cast<id_t>(child_), &info,
-                  WEXITED | WNOHANG | WNOWAIT)
-           == 0;
+  /// Returns the command and all that it has started, as far as they still exist.
+  std::vector<pid_t> processes() const {
+    std::vector<pid_t> result;
+    add_descendants(getpid(), result);
+    std::erase(result, guard_);
+    // There may be no /proc.
+    if (result.empty() && child_ != 0 && !status_)
+      result.push_back(child_);
+    return result;
+  }
+
+  void collect_ended() {
+    int status = 0;
+    for (pid_t ended = 0; (ended = waitpid(-1, &status, WNOHANG)) > 0;) {
+      if (ended == guard_)
+        guard_ = -1;
+      if (ended != child_)
+        continue;
+      is_interrupted_ = is_interrupted_ || !WIFEXITED(status);
+      status_ = WIFEXITED(status) ? WEXITSTATUS(status)
+                                  : signal_status + WTERMSIG(status);
+    }
   }
 
   /// Runs in the child. It must not allocate: other threads may have held locks.
@@ -134,6 +207,11 @@ private:
   pid_t child_ = 0;
   /// The command leads a process group of its own.
   bool has_group_ = false;
+  pid_t guard_ = -1;
+  /// The command has got a signal.
+  bool is_interrupted_ = false;
+  /// Of the command itself, once it has ended.
+  std::optional<int> status_;
 };
 
 } // namespace

@@ -11,13 +11,14 @@ namespace kvctl {
 /// As in shells, the exit status after a signal is this plus its number.
 constexpr int signal_status = 128;
 
-/// The signals that ask kvctl to end, and the one command that it runs.
+/// The signals that would end kvctl, and the one command that it runs.
 class process_control {
 public:
   struct event {
-    /// SIGINT, SIGTERM or SIGHUP; zero: none. The command has got it, too.
+    /// Zero: none. The command has got it, too.
     int signal = 0;
-    /// Set if the command has ended.
+    /// Set if the command has ended. After a signal to kvctl or to the command, that
+    /// includes all processes that it has started: a shell ends before its program.
     std::optional<int> status{};
   };
 
@@ -33,8 +34,7 @@ public:
   /// Waits for an event, at most for this time. May return earlier without one.
   virtual event wait(std::chrono::milliseconds limit) = 0;
 
-  /// Sends a signal to the command and, unless kvctl is in the foreground of a
-  /// terminal, to the processes that it has started.
+  /// Sends a signal to the command and to the processes that it has started.
   virtual void send(int signal) = 0;
 };
 

@@ -46,7 +46,7 @@ struct lock_stage : played_store, process_control {
       return success();
     }
     auto items = x.body.find("put") != x.body.npos ? R"({"created":7})"
-                 : now < free_at                   ? R"({"key":"n/1"})"
+                 : now < free_at                   ? ahead
                                                    : "";
     return success(fmt::format(R"({{"succeeded":{},"revision":7,"results":)"
                                R"([{{"get":{{"items":[{}]}}}}]}})",
@@ -84,6 +84,7 @@ struct lock_stage : played_store, process_control {
   milliseconds signal_at = milliseconds::max();
   milliseconds deleted_at = milliseconds::max();
   milliseconds fails_at = milliseconds::max();
+  const char* ahead = R"({"key":"n/1","lease":"1"})";
   reply failure = not_sent();
   int start_error = 0;
   std::string events;
@@ -158,6 +159,30 @@ TEST_CASE("no command starts if waiting for the lock ends otherwise") {
     CHECK(x.run({"lock", "n", "job"}).starts_with("not done|"));
     CHECK(x.events.empty());
   }
+}
+
+TEST_CASE("a contender waits no longer than it was told") {
+  lock_stage x;
+  x.free_at = 10s;
+  x.ends_at = 11s;
+  auto gave_up
+    = "not done||the lock was not free within --max-wait: n/1 is ahead";
+  CHECK(x.run({"lock", "--max-wait", "0", "n", "job"}) == gave_up);
+  CHECK(x.run({"lock", "--max-wait", "2s", "n", "job"}) == gave_up);
+  CHECK(x.events == "0 release; 2000 release; ");
+  CHECK(x.warnings.empty());
+  x.now = 10s;
+  CHECK(x.run({"lock", "--max-wait", "0", "n", "job"}) == "42||");
+}
+
+TEST_CASE("a contender names the ordinary key that it waits for") {
+  lock_stage x;
+  x.ahead = R"({"key":"n/last-run"})";
+  x.free_at = 10s;
+  x.ends_at = 11s;
+  CHECK(x.run({"lock", "n", "job"}) == "42||");
+  REQUIRE(x.warnings.size() == 1);
+  CHECK(x.warnings[0].starts_with("waiting until the key n/last-run is"));
 }
 
 TEST_CASE("a command that cannot start has the status that shells give it") {

@@ -33,6 +33,7 @@ struct played_store {
       printed += text;
       return true;
     };
+    env.warn = [this](std::string_view text) { warnings.emplace_back(text); };
     env.processes = processes;
     auto end = run_command(parsed(args, "h:1,h:2"), std::move(body), env);
     return fmt::format("{}|{}|{}",
@@ -46,6 +47,7 @@ struct played_store {
   std::chrono::milliseconds now{};
   /// The port, method and target of each request.
   std::vector<std::string> asked;
+  std::vector<std::string> warnings;
 };
 
 /// Returns an event with one change: the key `a` gets the value `v`.
