@@ -367,7 +367,7 @@ int serve_clients(const process_parts& process, raft::node& node,
 /// Starts the node and the store, and waits until the log is read.
 int run_member(const process_parts& process) {
   auto& opts = process.opts;
-  auto content = std::make_shared<kv_content>();
+  auto content = std::make_shared<kv_content>(kept_for_watches);
   auto facts = make_facts(opts, process.files, content,
                           process.listener.addresses().front());
   auto http_cfg = make_http_settings(opts, process.files, content, facts);

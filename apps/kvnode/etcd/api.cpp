@@ -344,10 +344,15 @@ plan plan_method(const method& x, const http_request& request,
                                        client.refusal->refusal);
     return refused;
   }
-  plan result{open_call{.open = [&x, &facts, client](call_channel& channel) {
+  auto open = [&x, &facts, client,
+               needs_leader = request.needs_leader](call_channel& channel) {
     return open_method(x, client,
-                       {.channel = channel, .facts = facts, .is_json = true});
-  }}};
+                       {.channel = channel,
+                        .facts = facts,
+                        .is_json = true,
+                        .needs_leader = needs_leader});
+  };
+  plan result{open_call{.open = std::move(open)}};
   std::get<open_call>(result.first).may_write = x.role > reader
                                                 || x.json_path == "kv/txn";
   // Their answers may have whole ranges.

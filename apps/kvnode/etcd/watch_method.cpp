@@ -134,6 +134,14 @@ public:
         i->second.place->resume();
   }
 
+  /// Clients go on at another member, or at this one after its start.
+  void on_stop() override {
+    for (auto& [id, x] : watchers_)
+      if (x.progress() > x.told)
+        send_progress(x);
+    rpc::on_stop();
+  }
+
 private:
   struct watcher final : watch_sink {
     watcher(watch_stream& stream, int64_t id) : stream(stream), id(id) {
@@ -169,6 +177,8 @@ private:
     watch_stream& stream;
     int64_t id;
     version_t first{};
+    /// After a break, a client that only looks at events and progress resumes after this.
+    version_t told{};
     bool wants_fragments = false;
     bool wants_progress = false;
     raft::timespan quiet_for{};
@@ -280,6 +290,7 @@ private:
     added.first.value = x.start_revision() > 0
                           ? static_cast<uint64_t>(x.start_revision())
                           : present.newest.value + 1;
+    added.told = added.first - 1;
     added.wants_fragments = x.fragment();
     added.wants_progress = x.progress_notify();
     added.place = hub().add(std::move(topic), added.first, added,
@@ -308,11 +319,11 @@ private:
   // -- events and progress ----------------------------------------------------
 
   void send_events(watcher& to, event_batch events) {
-    auto last = events.back().revision;
-    shown_ = std::max(shown_, last);
+    shown_ = std::max(shown_, events.back().revision);
     to.quiet_for = {};
-    // Clients of the gateway resume after the revision in the header.
-    auto head = response(to.id, start_.is_json ? last : hub().present().newest);
+    // Many clients resume after the revision in the header.
+    auto head = response(to.id, to.place->reached());
+    to.told = events.back().revision;
     while (!events.empty()) {
       auto part = to.wants_fragments ? first_fragment(events) : events;
       events = events.subspan(part.size());
@@ -327,6 +338,12 @@ private:
   void send_progress(int64_t id, version_t revision) {
     shown_ = std::max(shown_, revision);
     reply(response(id, revision));
+  }
+
+  void send_progress(watcher& to) {
+    to.quiet_for = {};
+    if (auto revision = to.progress())
+      send_progress(to.id, to.told = revision);
   }
 
   /// The answer holds for all watches, so none may be before it or after it.
@@ -345,14 +362,17 @@ private:
 
   void on_tick() override {
     serve_requests(0);
+    auto present = hub().present();
+    auto half = (present.newest.value - present.compacted.value) / 2;
     for (auto& [id, x] : watchers_) {
       x.quiet_for += tick;
-      if (!x.wants_progress || x.quiet_for < start_.facts.progress_interval
-          || !start_.channel.has_room())
-        continue;
-      x.quiet_for = {};
-      if (auto revision = x.progress())
-        send_progress(id, revision);
+      // Otherwise a quiet watch would soon resume before the history.
+      auto is_due = x.wants_progress
+                    || (present.compacted && x.told < present.compacted + half
+                        && x.told < x.progress());
+      if (is_due && x.quiet_for >= start_.facts.progress_interval
+          && start_.channel.has_room())
+        send_progress(x);
     }
   }
 

@@ -133,6 +133,7 @@ public:
   std::optional<std::string_view> last_event_id;
   std::optional<std::string_view> transfer_encoding;
   std::string_view user_agent;
+  bool needs_leader = false;
   uint64_t content_length = 0;
   bool has_content_type = false;
   bool awaits_continue = false;
@@ -145,6 +146,8 @@ private:
   void take(boost::beast::string_view name, std::string_view value) {
     if (boost::beast::iequals(name, "Last-Event-ID"))
       last_event_id = value;
+    else if (boost::beast::iequals(name, "Grpc-Metadata-Hasleader"))
+      needs_leader = value == "true";
     else if (boost::beast::iequals(name, "Sec-Fetch-Site"))
       // "none": the user has entered the address.
       is_cross_origin = value != "same-origin" && value != "none";
@@ -427,6 +430,7 @@ http_request http_parser::request() const {
   result.host = impl_->header->host;
   result.origin = impl_->header->origin;
   result.last_event_id = impl_->header->last_event_id;
+  result.needs_leader = impl_->header->needs_leader;
   result.is_cross_origin = impl_->header->is_cross_origin;
   result.body = from.body();
   // Java and browsers send `Content-Length: 0` if there is no body.

@@ -53,6 +53,8 @@ struct http_request {
   std::string_view user_agent{};
   /// The last server-sent event that the client has got.
   std::optional<std::string_view> last_event_id{};
+  /// As in `grpc_head`, for the JSON gateway.
+  bool needs_leader = false;
 };
 
 struct http_answer {

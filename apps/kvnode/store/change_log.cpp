@@ -31,6 +31,7 @@ key_change describe_change(const stored_change& x) {
 void change_log::set_bounds(const change_source::bounds& x) {
   std::lock_guard guard{mutex_};
   bounds_ = x;
+  oldest_readable_ = x.compacted;
 }
 
 void change_log::append(std::span<const stored_change> xs) {
@@ -51,6 +52,7 @@ void change_log::append(std::span<const stored_change> xs) {
 void change_log::compact(version_t revision) {
   std::lock_guard guard{mutex_};
   bounds_.compacted = revision;
+  auto all_bytes = bytes_ + garbage_bytes_;
   for (auto stop = position_of(revision); begin_ < stop;) {
     if (begin_ % group_size == 0 && begin_ + group_size <= stop) {
       bytes_ -= group_bytes_[begin_ / group_size - first_ / group_size];
@@ -59,6 +61,7 @@ void change_log::compact(version_t revision) {
       bytes_ -= bytes_of_change(at(begin_++));
     }
   }
+  garbage_bytes_ = all_bytes - bytes_;
 }
 
 uint64_t change_log::pin() {
@@ -71,14 +74,17 @@ void change_log::unpin(uint64_t position) const {
   pins_.erase(pins_.find(position));
 }
 
-std::optional<stored_change> change_log::take_garbage() {
-  if (first_ == begin_)
+std::optional<stored_change> change_log::take_garbage(uint64_t kept_bytes) {
+  // Changes of a store without history count nothing.
+  if (first_ == begin_ || (garbage_bytes_ > 0 && garbage_bytes_ <= kept_bytes))
     return std::nullopt;
   std::lock_guard guard{mutex_};
   if (!pins_.empty() && *pins_.begin() <= first_)
     return std::nullopt;
   auto result = changes_.front();
   changes_.pop_front();
+  garbage_bytes_ -= std::min(garbage_bytes_, bytes_of_change(result));
+  oldest_readable_ = std::max(oldest_readable_, result.version->modified() + 1);
   if (++first_ % group_size == 0)
     group_bytes_.pop_front();
   return result;
@@ -96,7 +102,7 @@ change_log::read(version_t first,
   std::unique_lock guard{mutex_};
   if (!bounds_.has_history || first > bounds_.newest)
     return {.next = first};
-  if (first < bounds_.compacted)
+  if (first < std::min(oldest_readable_, bounds_.compacted))
     return {.next = first, .compacted = bounds_.compacted};
   auto newest = bounds_.newest;
   auto stop = end();
@@ -129,11 +135,10 @@ change_log::read(version_t first,
 
 /// Returns the position of the first change of this or a later revision.
 uint64_t change_log::position_of(version_t revision) const {
-  auto kept = changes_.begin() + static_cast<std::ptrdiff_t>(begin_ - first_);
-  auto found = std::partition_point(kept, changes_.end(), [&](auto& x) {
+  auto found = std::ranges::partition_point(changes_, [&](auto& x) {
     return x.version->modified() < revision;
   });
-  return begin_ + static_cast<uint64_t>(found - kept);
+  return first_ + static_cast<uint64_t>(found - changes_.begin());
 }
 
 } // namespace kvnode

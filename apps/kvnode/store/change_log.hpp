@@ -25,7 +25,8 @@ struct stored_change {
 ///
 /// Compaction only moves the beginning of the history. The changes before it are
 /// garbage, which the state takes out later, a little at a time, unless a reader
-/// has pinned it. No answer depends on how much garbage there is.
+/// has pinned it. Until then `read` still gives it, so that a watch which is a little
+/// behind survives a compaction. No answer to a request depends on the garbage.
 ///
 /// Only the store's thread writes, so it reads without the lock.
 class change_log {
@@ -67,8 +68,9 @@ public:
   /// Keeps the changes from `begin()` on until `unpin` gets the result.
   uint64_t pin();
 
-  /// Removes the oldest change if it is garbage.
-  std::optional<stored_change> take_garbage();
+  /// Removes the oldest change if it is garbage, and there are more than `kept_bytes`
+  /// of garbage.
+  std::optional<stored_change> take_garbage(uint64_t kept_bytes = 0);
 
   // -- for all threads --------------------------------------------------------
 
@@ -95,6 +97,10 @@ private:
   uint64_t first_ = 0;
   uint64_t begin_ = 0;
   uint64_t bytes_ = 0;
+  /// The same for the changes before `begin_`.
+  uint64_t garbage_bytes_ = 0;
+  /// `changes_` has all changes from this revision on.
+  version_t oldest_readable_{};
   /// Lets a compaction subtract from `bytes_` without reading each change.
   std::deque<uint64_t> group_bytes_;
 };

@@ -47,7 +47,8 @@ public:
   /// Never goes back while the process runs.
   virtual bounds present() const = 0;
 
-  /// Gives the changes from a revision on, in order.
+  /// Gives the changes from a revision on, in order. It may still give some before
+  /// `bounds::compacted`.
   /// @param each   Its argument is valid until `read` returns.
   /// @param go_on  Is asked after the last change of each entry.
   virtual progress read(version_t first,

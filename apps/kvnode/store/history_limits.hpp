@@ -15,6 +15,9 @@ struct history_limits {
   uint64_t bytes = 64 << 20;
 };
 
+/// The memory for compacted changes that running watches can still get.
+constexpr uint64_t kept_for_watches = 8 << 20;
+
 /// The time that a client has to go on from a revision that it has read.
 constexpr auto least_history_age = std::chrono::seconds(30);
 

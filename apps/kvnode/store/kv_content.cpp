@@ -24,7 +24,7 @@ void kv_content::swap(std::shared_ptr<kv_state>& other) {
 
 void kv_content::collect_garbage(size_t limit) {
   for (; limit > 0; --limit) {
-    auto x = state_->history.take_garbage();
+    auto x = state_->history.take_garbage(kept_garbage_);
     if (!x)
       return;
     if (!kv_state::release(*x))

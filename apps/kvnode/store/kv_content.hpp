@@ -24,6 +24,12 @@ namespace kvnode {
 /// read one. So a write rarely has to wait, even if the kernel interrupts a reader.
 class kv_content final : public change_source {
 public:
+  /// @param kept_garbage How many bytes of compacted changes stay for watches that have
+  ///                     not got them yet.
+  explicit kv_content(uint64_t kept_garbage = 0) : kept_garbage_(kept_garbage) {
+    // nop
+  }
+
   // -- for the store's thread -------------------------------------------------
 
   const std::shared_ptr<kv_state>& state() const {
@@ -84,6 +90,7 @@ private:
     std::function<void()> wake;
   };
 
+  uint64_t kept_garbage_;
   mutable std::array<part_lock, num_key_parts> locks_;
   /// Either this or the lock of any part keeps `state_` from being exchanged.
   mutable std::mutex state_mutex_;

@@ -169,6 +169,48 @@ TEST_CASE_FIXTURE(stream_fixture, "a quiet watch is told its progress, unless "
   CHECK(heard() == "#0 @3;");
 }
 
+TEST_CASE_FIXTURE(stream_fixture, "no header is ahead of the events") {
+  std::string large(300 << 10, 'x');
+  for (auto* key : {"a", "a", "b", "a"})
+    put(key, large);
+  create(R"("key":"YQ==","start_revision":3)");
+  CHECK(heard() == "#0 @6 created;#0 @3 +a3;#0 @4 +a4;#0 @6 +a6;");
+}
+
+TEST_CASE_FIXTURE(stream_fixture, "a quiet watch learns where it can resume") {
+  create(R"("key":"YQ==")");
+  heard();
+  put("b");
+  auto after_two_ticks = [this] {
+    settle();
+    stream->served->on_alarm();
+    stream->served->on_alarm();
+    return heard();
+  };
+  CHECK(after_two_ticks() == "");
+  SUBCASE("when its member stops") {
+    stream->served->on_stop();
+    CHECK(heard() == "#0 @3;");
+    CHECK(stream->channel.end == grpc_code::unavailable);
+  }
+  SUBCASE("when the history is about to pass it") {
+    run(compact_history{version_t{2}});
+    put("b");
+    CHECK(after_two_ticks() == "#0 @5;");
+    CHECK(after_two_ticks() == "");
+  }
+}
+
+TEST_CASE_FIXTURE(stream_fixture,
+                  "a compaction cancels no watch that was up to date") {
+  create(R"("key":"YQ==")");
+  create(R"("key":"Yg==")");
+  heard();
+  put("a");
+  run(compact_history{version_t{put("a")}});
+  CHECK(heard() == "#0 @4 +a3 +a4;");
+}
+
 TEST_CASE_FIXTURE(stream_fixture, "fragments are cut between events") {
   std::string value(900 << 10, 'x');
   run(transaction{.success = {put_key{"a", value}, put_key{"aa", value},
@@ -180,8 +222,7 @@ TEST_CASE_FIXTURE(stream_fixture, "fragments are cut between events") {
   CHECK(heard() == "#1 @3 created;#1 @3 +a3 +aa3 +ab3;");
 }
 
-TEST_CASE_FIXTURE(stream_fixture,
-                  "events in JSON show the last revision sent") {
+TEST_CASE_FIXTURE(stream_fixture, "events in JSON have the fields of etcd") {
   run(grant_lease{.id = -5, .seconds = 9});
   run(transaction{.success = {put_key{"a", "b", -5}}});
   put("a", "");
@@ -199,7 +240,7 @@ TEST_CASE_FIXTURE(stream_fixture,
                        R"("mod_revision":"5","version":"2"})";
   REQUIRE(stream->channel.sent.size() == 2);
   CHECK(stream->channel.sent[1]
-        == R"({"result":{"header":{"member_id":"7","revision":"6"},)"
+        == R"({"result":{"header":{"member_id":"7","revision":"7"},)"
            R"("watch_id":"3","events":[{"kv":)"
              + first + R"(},{"kv":)" + second + R"(,"prev_kv":)" + first
              + R"(},{"type":"DELETE","kv":{"key":"YQ==","mod_revision":"6"},)"

@@ -97,9 +97,12 @@ TEST_CASE_FIXTURE(events_fixture, "a quiet stream shows progress or ends") {
 TEST_CASE_FIXTURE(events_fixture, "a stream ends at a compaction") {
   get("key=a");
   heard();
-  put("a");
+  // More than is kept for watches.
+  const std::string value(testing::direct_store::kept_bytes, 'v');
+  for (auto i = 0; i < 3; ++i)
+    run(transaction{.success = {put_key{"a", value}}});
   run(compact_history{version_t{put("a")}});
-  CHECK(heard() == "event: compacted\ndata: {\"compacted\":3}\n\n");
+  CHECK(heard() == "event: compacted\ndata: {\"compacted\":5}\n\n");
   CHECK(stream->channel.end);
   CHECK(get("key=a&from=2") == 410);
 }

@@ -14,6 +14,9 @@ namespace kvnode::testing {
 
 /// A store that applies each command as the next entry.
 struct direct_store {
+  /// As `kept_for_watches`.
+  static constexpr uint64_t kept_bytes = 1000;
+
   direct_store() {
     store.upgrade_state({.index = ++last, .term = term, .version = 2});
     store.enter_version(2);
@@ -26,7 +29,8 @@ struct direct_store {
                              payload);
   }
 
-  std::shared_ptr<kv_content> content = std::make_shared<kv_content>();
+  std::shared_ptr<kv_content> content
+    = std::make_shared<kv_content>(kept_bytes);
   kv_store store{content};
   raft::index_t last{};
   raft::term_t term{1};
