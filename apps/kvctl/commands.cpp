@@ -4,6 +4,7 @@
 #include "kvctl/calls.hpp"
 #include "kvctl/compare.hpp"
 #include "kvctl/encoding.hpp"
+#include "kvctl/import.hpp"
 #include "kvctl/lock.hpp"
 #include "kvctl/store_views.hpp"
 #include "kvctl/support.hpp"
@@ -359,6 +360,8 @@ command_result dispatch(const options& opts, std::string value,
       return save_backup(opts, env);
     case command_t::backup_verify:
       return verify_backup(opts, env);
+    case command_t::import_keys:
+      return import_keys(opts, *env.input, env);
     case command_t::member_list:
       return list_members(opts, env);
     case command_t::member_add:

@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <functional>
+#include <iosfwd>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -35,6 +36,8 @@ struct environment {
   bool on_terminal = false;
   /// Only for `lock`.
   process_control* processes = nullptr;
+  /// Only for `import`.
+  std::istream* input = nullptr;
 };
 
 /// How a command ended.

@@ -209,6 +209,11 @@ void describe_backups(CLI::App& app, raw_options& xs, command_list& to) {
                              "Say if a backup is whole, and what it has");
   add_subject(verify, xs, "FILE", "The backup; -: stdin");
   to.emplace_back(&verify, command_t::backup_verify);
+  auto& keys = add_command(app, xs, "import",
+                           "Put back the keys that kvnode export has printed");
+  add_value(keys, "FILE", xs.file, "", "Its output [stdin]");
+  keys.add_flag("--overwrite", xs.overwrites, "Also replace keys that exist");
+  to.emplace_back(&keys, command_t::import_keys);
 }
 
 void add_change_options(CLI::App& app, raw_options& xs) {

@@ -33,6 +33,7 @@ struct raw_options {
   std::string consistency;
   std::string limit;
   std::string id;
+  bool overwrites = false;
   bool learner = false;
   bool wait = false;
   bool dry_run = false;

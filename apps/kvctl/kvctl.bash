@@ -29,7 +29,7 @@ _kvctl() {
       if [[ ${command[1]-} == backup && $current != -* ]]; then
         compopt -o default
         [[ $current ]] || words=
-      elif [[ ${command[1]-} =~ ^(txn|support)$ && $current != -* ]]; then
+      elif [[ ${command[1]-} =~ ^(txn|support|import)$ && $current != -* ]]; then
         compopt -o default
         words=
       fi

@@ -16,6 +16,8 @@
 #include <csignal>
 #include <cstdlib>
 #include <exception>
+#include <fstream>
+#include <iostream>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -179,6 +181,15 @@ command_result run(const options& opts) {
     value = std::move(*found);
   }
   auto env = make_environment(me);
+  std::ifstream file;
+  env.input = &std::cin;
+  if (opts.command == command_t::import_keys && !opts.value.text.empty()) {
+    file.open(opts.value.text);
+    if (!file)
+      return {outcome::invalid,
+              fmt::format("cannot read {}: {}", opts.value.text, last_error())};
+    env.input = &file;
+  }
   auto processes = opts.command == command_t::lock ? take_signals() : nullptr;
   env.processes = processes.get();
   return run_command(opts, std::move(value), env);

@@ -245,7 +245,7 @@ void check_encryption(const tls_files& files,
 
 /// Sets the options of watches, transactions and leases.
 void set_coordination(const raw_options& xs, options& to) {
-  if (to.command == command_t::txn)
+  if (to.command == command_t::txn || to.command == command_t::import_keys)
     to.value = xs.file.empty() || xs.file == "-"
                  ? value_source{value_source::kind_t::standard_input, {}}
                  : value_source{value_source::kind_t::file, xs.file};
@@ -296,6 +296,7 @@ options make_options(const raw_options& xs, command_t command, bool is_literal,
   if (!xs.id.empty())
     result.id = positive("--id", xs.id);
   set_coordination(xs, result);
+  result.overwrites = xs.overwrites;
   result.learner = xs.learner;
   result.wait = xs.wait;
   result.dry_run = xs.dry_run;

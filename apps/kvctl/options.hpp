@@ -53,6 +53,7 @@ enum class command_t : uint8_t {
   lease_show,
   lease_list,
   lease_revoke,
+  import_keys,
 };
 
 /// A change does nothing unless its condition holds.
@@ -106,7 +107,7 @@ struct options {
   /// The key, the prefix of keys, the lock, the lease, the backup's file, or the
   /// member: its id or address. May be empty for `list`, `watch` and `leader move`.
   std::string subject;
-  /// Only for `put` and `txn`.
+  /// Only for `put`, `txn` and `import`.
   value_source value;
   condition only;
   /// The value of kvnode's `?consistency=`.
@@ -136,6 +137,8 @@ struct options {
   std::vector<std::string> program{};
   /// How long `lock` waits for its turn; none: for ever.
   std::optional<std::chrono::milliseconds> max_wait{};
+  /// `import` also replaces keys that exist.
+  bool overwrites = false;
   tls_files tls{};
   /// The file with the token for kvnode; empty: none was named.
   std::string token_file{};

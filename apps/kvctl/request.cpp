@@ -193,6 +193,7 @@ request make_request(const options& opts) {
       return {.target = "/kv?leases"};
     case command_t::lease_revoke:
       return revoke_request(opts.subject);
+    case command_t::import_keys:
     case command_t::support:
     case command_t::leader:
     case command_t::status:

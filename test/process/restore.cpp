@@ -155,14 +155,12 @@ TEST_CASE("a deleted prefix is back as of the moment before") {
 }
 
 TEST_CASE("the manual's script puts any keys back into a running cluster") {
-  if (!installed("/usr/bin/jq") || !installed("/usr/bin/curl"))
-    return;
   archived_store x{1};
   std::map<std::string, std::string> keys{
     {"users/line%0Aend", std::string{"\0\1\n", 3}},
     {"users/%FF%FE", "\xff"},
     {"users/100%25%20%22q%5C", ""},
-    {"users/large", std::string(300'000, 'x')},
+    {"users/large", std::string(900'000, '\xff')},
     {"users/again", "old"}};
   for (auto& [key, value] : keys)
     x.put(key, value);
@@ -174,8 +172,8 @@ TEST_CASE("the manual's script puts any keys back into a running cluster") {
   for (auto [from, to] :
        {std::pair<std::string, std::string>{"/mnt/archive", "archive"},
         {"4710", revision},
-        {"localhost:8081",
-         fmt::format("127.0.0.1:{}", x.servers.http_port(1))}})
+        {"kvctl", fmt::format("'{}' --endpoints 127.0.0.1:{}", KVCTL_PATH,
+                              x.servers.http_port(1))}})
     script.replace(script.find(from), from.size(), to);
   CHECK(x.run(script).code == 0);
   for (auto& item : keys) {

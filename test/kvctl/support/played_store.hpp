@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <functional>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +36,8 @@ struct played_store {
     };
     env.warn = [this](std::string_view text) { warnings.emplace_back(text); };
     env.processes = processes;
+    std::istringstream input{body};
+    env.input = &input;
     auto end = run_command(parsed(args, "h:1,h:2"), std::move(body), env);
     return fmt::format("{}|{}|{}",
                        end.status ? std::to_string(*end.status)

@@ -1,0 +1,61 @@
+#include "kvctl/support/played_store.hpp"
+
+#include <doctest/doctest.h>
+
+#include <map>
+#include <string>
+
+using namespace kvctl;
+using namespace kvctl::testing;
+
+namespace {
+
+struct import_stage : played_store {
+  import_stage() {
+    serve = [this](const request& x) {
+      if (x.body == "too large")
+        return refusal(413);
+      if (!x.headers.empty() && keys.contains(x.target))
+        return refusal(412);
+      keys[x.target] = x.body;
+      return success();
+    };
+  }
+
+  std::map<std::string, std::string> keys{{"/kv/old", "newer"}};
+};
+
+const std::string exported = "\xef\xbb\xbf"
+                             R"({"key":"a b","value":"1","version":7})"
+                             "\r\n\r\n"
+                             R"({"key_base64":"/w==","value_base64":"/v8="})"
+                             "\n"
+                             R"({"key":"lock/1","value":"","lease":"1"})"
+                             "\n"
+                             R"({"key":"old","value":"older"})";
+
+} // namespace
+
+TEST_CASE("an import writes the keys that are missing and have no lease") {
+  import_stage x;
+  CHECK(x.run({"import"}, exported)
+        == "done|2 written, 1 left as they are, 1 with a lease left out\n|");
+  CHECK(x.keys
+        == std::map<std::string, std::string>{
+          {"/kv/a%20b", "1"}, {"/kv/%FF", "\xfe\xff"}, {"/kv/old", "newer"}});
+  CHECK(
+    x.run({"import", "--overwrite"}, exported).starts_with("done|3 written"));
+  CHECK(x.keys["/kv/old"] == "older");
+}
+
+TEST_CASE("an import fails at the first line that it cannot write") {
+  for (const auto* line :
+       {R"({"key":"b","value":"too large"})", R"({"key":"b")",
+        R"({"key":"b","value_base64":"?"})", "[]"}) {
+    import_stage x;
+    auto end = x.run({"import"}, exported + "\n" + line + "\n" + exported);
+    CAPTURE(end);
+    CHECK(end.starts_with("invalid||line 6: "));
+    CHECK(end.find("Before it: 2 written") != end.npos);
+  }
+}
