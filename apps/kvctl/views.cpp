@@ -46,22 +46,42 @@ std::string vote_of(const json& member) {
   return votes ? "voter" : "learner";
 }
 
+/// Returns what is most worth knowing about a member; empty if all is well.
+std::string note_of(const json& status) {
+  for (const auto* field : {"trouble", "waiting_for"})
+    if (!status.at(field).is_null())
+      return cell(status.at(field));
+  if (status.at("leader").is_null())
+    return "no leader. If the majority is lost for good, see kvnode recover";
+  if (is_set(status.value("capacity", json::object()), "full"))
+    return "the store is full";
+  if (auto backup = status.value("backup", json{});
+      backup.contains("problem") && !backup.at("problem").is_null())
+    return "backups fail: " + cell(backup.at("problem"));
+  auto versions = status.value("machine_version", json::object());
+  if (!versions.value("held_up_by", json::array()).empty())
+    return "the store stays at version " + versions.at("running").dump()
+           + " for members " + versions.at("held_up_by").dump();
+  return {};
+}
+
+/// Returns the codes of the findings in an answer to `/health`.
+std::string health_note(const json& health) {
+  std::string result;
+  for (auto& x : health.value("findings", json::array()))
+    result += cell(x) + ", ";
+  return result.empty() ? result : result + "see kvctl explain";
+}
+
 std::vector<std::string> status_row(const member_status& x) {
   auto& from = x.status;
   if (from.is_null())
     return {x.endpoint, "-", "-", "-", "-", "-", "-", "-", x.problem};
-  auto note = from.at("trouble").is_null() ? from.at("waiting_for")
-                                           : from.at("trouble");
-  auto versions = from.value("machine_version", json::object());
-  if (note.is_null() && !versions.value("held_up_by", json::array()).empty())
-    note = "the store stays at version " + versions.at("running").dump()
-           + " for members " + versions.at("held_up_by").dump();
   return {x.endpoint, cell(from.at("id")), cell(from.at("role")),
           cell(from.at("term")), cell(from.at("leader")),
           cell(from.at("commit_index")), cell(from.at("applied_index")),
           // Later versions say which they are.
-          cell(from.value("version", json("0.1.0"))),
-          note.is_null() ? "" : cell(note)};
+          cell(from.value("version", json("0.1.0"))), note_of(from)};
 }
 
 void add_findings(const member_status& x,
@@ -229,7 +249,8 @@ std::string status_text(const std::vector<member_status>& members) {
 std::string health_text(const std::vector<member_status>& members) {
   std::vector<std::vector<std::string>> rows{{"ENDPOINT", "HEALTHY", "NOTE"}};
   for (auto& x : members)
-    rows.push_back({x.endpoint, x.status.is_null() ? "no" : "yes", x.problem});
+    rows.push_back({x.endpoint, x.status.is_null() ? "no" : "yes",
+                    x.status.is_null() ? x.problem : health_note(x.status)});
   return table(rows);
 }
 

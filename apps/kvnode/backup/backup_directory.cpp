@@ -96,6 +96,19 @@ void backup_directory::prepare() const {
       std::filesystem::remove(std::filesystem::path{path_} / x, ignored);
 }
 
+bool backup_directory::has_intact_surplus(raft::wall_time now,
+                                          size_t keep) const {
+  auto times = newest_first(now);
+  if (times.size() <= keep)
+    return false;
+  try {
+    backup_file::read(path_at(times.front()), nullptr);
+    return true;
+  } catch (const backup_file::unreadable&) {
+    return false;
+  }
+}
+
 std::error_code backup_directory::remove_old(raft::wall_time last,
                                              size_t keep) const {
   auto times = newest_first(last);

@@ -34,6 +34,9 @@ public:
   /// @returns One of the errors, if any.
   std::error_code remove_old(raft::wall_time last, size_t keep) const;
 
+  /// Whether there are more than `keep` backups, and the newest one is intact.
+  bool has_intact_surplus(raft::wall_time now, size_t keep) const;
+
 private:
   std::string name_at(raft::wall_time time) const;
   std::optional<raft::wall_time> time_in(const std::string& name) const;

@@ -28,6 +28,27 @@ void sort_newest_first(std::vector<raft::wall_time>& times,
   });
 }
 
+std::optional<raft::finding> backup_finding(const backup_report& from) {
+  // A large store takes a while, however often it is saved.
+  constexpr auto time_for_backup = std::chrono::minutes(10);
+  auto& schedule = from.schedule;
+  if (!from.problem.empty())
+    return raft::finding{
+      "backups_fail", raft::log_level::warning,
+      "The regular backups of this member fail: " + from.problem + ".",
+      "Check the directory " + schedule.directory
+        + " and its free space. The member tries again by itself."};
+  auto since = std::max(from.started,
+                        from.newest ? from.newest->time : raft::wall_time{});
+  if (schedule.directory.empty()
+      || from.now - since <= schedule.every + time_for_backup)
+    return std::nullopt;
+  return raft::finding{"backup_overdue", raft::log_level::warning,
+                       "A regular backup of this member is overdue.",
+                       "Check whether the file system of " + schedule.directory
+                         + " hangs."};
+}
+
 std::vector<raft::metric> backup_metrics(const backup_report& from) {
   auto count = [](const char* to, const char* result, uint64_t x) {
     return raft::metric_sample{{{"to", to}, {"result", result}},

@@ -2,6 +2,7 @@
 
 // When a member makes backups by itself, which of them it keeps, and how that went.
 
+#include <caf/raft/explain.hpp>
 #include <caf/raft/metrics.hpp>
 #include <caf/raft/time.hpp>
 
@@ -59,6 +60,9 @@ struct backup_report {
   uint64_t sent = 0;
   uint64_t not_sent = 0;
 };
+
+/// Says if the regular backups fail, or if the next one is long overdue.
+std::optional<raft::finding> backup_finding(const backup_report& from);
 
 std::vector<raft::metric> backup_metrics(const backup_report& from);
 

@@ -106,7 +106,8 @@ function withoutLeader(all) {
   const asked = all.members.filter(x => x.status && x.member.voter);
   if (asked.length && asked.every(x => x.explained.some(y => y.code === 'no_majority')))
     return finding('The cluster cannot serve: the voters cannot reach each other.',
-                   'No leader can be elected until they do.');
+                   'No leader can be elected until they do. If the majority is lost for '
+                   + 'good, kvnode recover makes a new cluster of the others.');
   if (!hasMajority(all, x => x.state === 'up'))
     return finding(
       `No leader is known, and this page cannot ask ${members(

@@ -17,6 +17,7 @@
 #include <charconv>
 #include <chrono>
 #include <filesystem>
+#include <future>
 #include <optional>
 #include <thread>
 
@@ -238,13 +239,22 @@ raft::result_of<raft::done> set_card(const raw_options& xs, options& to) {
 /// Whether a path, which need not exist, is a directory or lies below it.
 bool lies_within(const std::string& path, const std::string& directory) {
   namespace fs = std::filesystem;
-  auto plain = [](const std::string& x) {
+  auto plain = [](const std::string& x, bool follows_links) {
     std::error_code error;
     auto absolute = fs::absolute(x, error);
-    auto real = fs::weakly_canonical(absolute, error);
+    auto real = follows_links ? fs::weakly_canonical(absolute, error)
+                              : absolute;
     return ((error ? absolute : real) / "").lexically_normal().string();
   };
-  return !path.empty() && plain(path).starts_with(plain(directory));
+  if (path.empty() || plain(path, false).starts_with(plain(directory, false)))
+    return !path.empty();
+  // The path may be on a mount that hangs, which must not keep the member from starting.
+  constexpr auto patience = std::chrono::seconds(2);
+  std::packaged_task<bool()> look{
+    [=] { return plain(path, true).starts_with(plain(directory, true)); }};
+  auto result = look.get_future();
+  std::thread{std::move(look)}.detach();
+  return result.wait_for(patience) == std::future_status::ready && result.get();
 }
 
 raft::result_of<raft::done> set_backups(const raw_options& xs, options& to) {

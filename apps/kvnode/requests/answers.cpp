@@ -1,5 +1,6 @@
 #include "kvnode/requests/answers.hpp"
 
+#include "kvnode/backup/backup_service.hpp"
 #include "kvnode/capacity/capacity_watch.hpp"
 #include "kvnode/requests/comparison_routes.hpp"
 #include "kvnode/requests/explanation.hpp"
@@ -228,8 +229,12 @@ std::string certificate_json(const raft::status& status) {
                      utc_text(x.expires), x.left / std::chrono::hours(24));
 }
 
+/// @param findings Those of the store. It serves in spite of them.
 http_answer of_health(const raft::status& status,
-                      const comparison_news& compared) {
+                      const comparison_news& compared,
+                      const std::vector<raft::finding>& findings) {
+  // A single slow write must not take all members out of a load balancer.
+  constexpr int timeouts_for_disk = 3;
   if (compared.is_wrong)
     return error_answer(
       503, "diverged",
@@ -238,6 +243,10 @@ http_answer of_health(const raft::status& status,
     return error_answer(503, "no_leader", status.waiting_for);
   if (!status.trouble.empty())
     return error_answer(503, "trouble", status.trouble);
+  if (status.symptoms.log_waits
+      > timeouts_for_disk * status.symptoms.election_timeout)
+    return error_answer(503, "disk_stuck",
+                        "the disk of this member stores nothing");
   if (!status.leader)
     return error_answer(503, "no_leader", "this member knows no leader");
   if (status.symptoms.is_leader_unreachable)
@@ -249,6 +258,9 @@ http_answer of_health(const raft::status& status,
                                 {"leader", status.leader.value}};
   if (!status.symptoms.list_problem.empty())
     result["warning"] = status.symptoms.list_problem;
+  // Anyone may ask, and the texts have sizes and paths.
+  for (auto& x : findings)
+    result["findings"].push_back(x.code);
   return json_answer(result.dump());
 }
 
@@ -282,6 +294,9 @@ std::vector<raft::finding> store_findings(const reply_plan& plan,
   if (plan.capacity != nullptr)
     for (auto& x : findings_of(plan.capacity->report()))
       result.push_back(std::move(x));
+  if (plan.backups != nullptr)
+    if (auto found = backup_finding(plan.backups->report()))
+      result.push_back(std::move(*found));
   return result;
 }
 
@@ -302,7 +317,7 @@ http_answer of_status(const reply_plan& plan, const raft::status& status,
       auto result = with_verdict(
         plan.is_stopping
           ? error_answer(503, "stopping", "this member is shutting down")
-          : of_health(status, compared));
+          : of_health(status, compared, store_findings(plan, compared)));
       return plan.verbose ? with_certificate(std::move(result), status)
                           : result;
     }

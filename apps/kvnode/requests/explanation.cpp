@@ -64,6 +64,10 @@ std::string explanation_text(const raft::status& from,
 http_answer explanation_answer(const raft::status& from, bool as_text,
                                const std::vector<raft::finding>& more) {
   auto findings = raft::explain(from);
+  for (auto& x : findings)
+    if (x.code == "no_majority")
+      x.advice += " If they are lost for good, stop the others: kvnode recover "
+                  "makes a new cluster of their data.";
   findings.insert(findings.end(), more.begin(), more.end());
   auto result = json_answer(as_text ? explanation_text(from, findings)
                                     : explanation_json(from, findings));

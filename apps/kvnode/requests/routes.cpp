@@ -49,7 +49,6 @@ constexpr auto bad_encoding
 
 plan status(const routed_request& x) {
   plan result{ask_status{.connections = true}, answer_kind::status};
-  result.then.backups = x.options->backups;
   result.then.history = x.access.history;
   return result;
 }
@@ -467,6 +466,7 @@ plan handle(const entry& found, routed_request x,
     result.then.audit->set_token(allowed.token->name);
   result.then.has_token = tokens != nullptr && needed != token_role::none;
   result.then.capacity = options.capacity.get();
+  result.then.backups = options.backups;
   return result;
 }
 

@@ -130,9 +130,9 @@ struct reply_plan {
   result_view show{};
   /// The status: where the revisions come from. Points into the `route_options`.
   const change_source* history = nullptr;
-  /// The status: as in `route_options`.
+  /// The status, health and explanations: as in `route_options`.
   const backup_service* backups = nullptr;
-  /// The status, health and explanations: the same for the comparisons.
+  /// The same for the comparisons.
   const comparison_table* comparisons = nullptr;
   /// Transfers of leadership: the new leader.
   raft::server_id to;

@@ -140,3 +140,19 @@ TEST_CASE("neither backups nor an archive may lie in the data directory") {
     CHECK(schedule_of({data, option + x.home + "/more"}));
   }
 }
+
+TEST_CASE("backups that fail or do not come are a finding") {
+  using namespace std::chrono_literals;
+  auto code_of = [](const kvnode::backup_report& x) {
+    auto found = kvnode::backup_finding(x);
+    return found ? std::string{found->code} : "";
+  };
+  kvnode::backup_report report{.now = caf::raft::wall_time{2h}};
+  CHECK(code_of(report) == "");
+  report.schedule.directory = "saved";
+  CHECK(code_of(report) == "backup_overdue");
+  report.newest = kvnode::saved_backup{.time = caf::raft::wall_time{55min}};
+  CHECK(code_of(report) == "");
+  report.problem = "no space";
+  CHECK(code_of(report) == "backups_fail");
+}
