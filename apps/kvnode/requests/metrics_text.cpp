@@ -45,7 +45,14 @@ raft::metric build_info() {
           {{{{"version", CAF_RAFT_VERSION}}, 1, 0, {}}}};
 }
 
-raft::metric request_counts(const answer_counts& from) {
+// Prometheus sees no increase in a series that begins with a burst, so the series of
+// failures exist from the start.
+
+raft::metric request_counts(answer_counts from) {
+  using enum http_method;
+  for (auto method : {get, head, put, post, del})
+    for (auto status : {429u, 503u, 504u})
+      from.try_emplace({method, status}, 0);
   raft::metric result{"kvnode_http_requests_total",
                       "Answered requests by method and status.",
                       metric_kind::counter,
@@ -59,7 +66,11 @@ raft::metric request_counts(const answer_counts& from) {
   return result;
 }
 
-raft::metric grpc_counts(const call_counts& from) {
+raft::metric grpc_counts(call_counts from) {
+  using enum grpc_code;
+  for (auto code : {ok, unknown, deadline_exceeded, resource_exhausted,
+                    internal, unavailable})
+    from.try_emplace(code, 0);
   raft::metric result{"kvnode_grpc_calls_total",
                       "Ended calls of gRPC by status code.",
                       metric_kind::counter,
@@ -80,10 +91,8 @@ raft::metric http_gauge(std::string_view name, std::string_view help,
 
 void add_http(std::vector<raft::metric>& to, const http_numbers& from) {
   to.push_back(build_info());
-  if (!from.answers.empty())
-    to.push_back(request_counts(from.answers));
-  if (!from.calls.empty())
-    to.push_back(grpc_counts(from.calls));
+  to.push_back(request_counts(from.answers));
+  to.push_back(grpc_counts(from.calls));
   to.push_back(http_gauge("kvnode_http_connections", "Open connections.",
                           from.connections));
   to.push_back(http_gauge("kvnode_http_max_connections",

@@ -147,3 +147,12 @@ TEST_CASE("a scrape stays small") {
   CHECK(std::count(text.begin(), text.end(), '\n') < 600);
   CHECK(text.size() < size_t{64} << 10);
 }
+
+TEST_CASE("the series of failures exist before the first one") {
+  auto text = kvnode::metrics_text({}, {});
+  for (const auto* series :
+       {R"(kvnode_http_requests_total{method="PUT",code="503"} 0)",
+        R"(kvnode_http_requests_total{method="GET",code="429"} 0)",
+        R"(kvnode_grpc_calls_total{code="14"} 0)"})
+    CHECK(text.find(series) != text.npos);
+}
