@@ -235,11 +235,10 @@ void describe_history_and_card(CLI::App& app, raw_options& xs) {
     ->default_str(shown_time(xs.history_age));
   app
     .add_option("--history-bytes", xs.history_bytes,
-                "Memory for them, at most an eighth of --max-data; the last 30 "
-                "seconds may take twice as much")
+                "Memory for them; the last 30 seconds may take twice as much "
+                "[at most an eighth of --max-data]")
     ->type_name("SIZE")
-    ->transform(size_between(1, uint64_t{1} << 40))
-    ->default_str(size_with_unit(xs.history_bytes));
+    ->transform(size_between(1, history_limits{}.bytes));
   app
     .add_option("--watch-progress", xs.watch_progress,
                 "How often a quiet watch with progress_notify is told its "

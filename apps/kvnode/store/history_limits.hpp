@@ -11,8 +11,8 @@ struct history_limits {
   /// Older history is forgotten.
   caf::raft::timespan age = std::chrono::minutes(10);
   /// Above this size, history is forgotten after `least_history_age`; above twice
-  /// this size, at once.
-  uint64_t bytes = 64 << 20;
+  /// this size, at once. By default only `cluster_limits::history` counts.
+  uint64_t bytes = uint64_t{1} << 40;
 };
 
 /// The memory for compacted changes that running watches can still get.

@@ -70,7 +70,8 @@ struct read_keys {
   key_range keys{};
   /// Zero: the newest.
   version_t revision{};
-  /// Zero: none.
+  /// Zero: none. With one, a query in the order of keys whose result would be too large
+  /// gets fewer records, and `more`.
   uint64_t limit = 0;
   key_field sort_by = key_field::key;
   bool descending = false;

@@ -236,6 +236,9 @@ private:
     auto may_stop = !past && !x.keys.end.empty();
     auto has_stopped = false;
     uint64_t taken = 0;
+    // A query with a limit goes on at `more`, so its page may be shorter.
+    auto may_cut = !entry_ && x.limit > 0 && is_in_key_order(x);
+    auto needed = used_.result_bytes;
     scan(x.keys, past, [&](stored_key&, const key_record& found) {
       ++result.count;
       if (x.count_only || (is_in_key_order(x) && result.more)) {
@@ -246,6 +249,12 @@ private:
         return true;
       if (x.sort_by == key_field::value)
         used_.steps += found.value.size() / bytes_of_step;
+      needed += record_overhead + found.key.size()
+                + (x.keys_only ? 0 : found.value.size());
+      if (may_cut && needed > limits_.result_bytes && !result.records.empty()) {
+        result.more = true;
+        return true;
+      }
       collect_record(found, x, result);
       taken += found.key.size() + found.value.size();
       auto size = result.records.size();

@@ -416,7 +416,7 @@ TEST_CASE("--help lists all options, and --version prints the version") {
 TEST_CASE("history and the progress of watches have options") {
   auto x = parsed({});
   CHECK(x.history.age == 10min);
-  CHECK(x.history.bytes == 64 << 20);
+  CHECK(x.history.bytes == history_limits{}.bytes);
   CHECK(x.watch_progress == 5s);
   x = parsed(
     {"--history-age=1500", "--history-bytes=7", "--watch-progress=900"});

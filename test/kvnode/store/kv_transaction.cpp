@@ -265,3 +265,22 @@ TEST_CASE("a transaction that exceeds a limit is taken back") {
           == store_error::none);
   }
 }
+
+TEST_CASE("a page that would be too large is cut short") {
+  kvnode::testing::store_fixture x;
+  for (const auto* key : {"a", "b", "c"})
+    x.put(key, std::string(1000, 'v'));
+  auto read = [&](read_keys asked) {
+    return run_transaction(*x.shared, {.success = {asked}}, {}, {},
+                           {.result_bytes = 2500});
+  };
+  auto all = kvnode::testing::all_keys;
+  auto page = read({.keys = all, .limit = 10}).transaction.parts.at(0);
+  CHECK(kvnode::testing::keys_in(page) == "ab");
+  CHECK(page.more);
+  CHECK(page.count == 3);
+  CHECK(!read({.keys = all, .limit = 10, .keys_only = true})
+           .transaction.parts.at(0)
+           .more);
+  CHECK(read({.keys = all}).error == store_error::too_much);
+}
