@@ -163,10 +163,11 @@ export async function firstKey(prefix) {
  * @param {Uint8Array} key
  * @param {Uint8Array} value
  * @param {number} version 0: only if the key does not exist.
+ * @param {string} [lease] The lease that the key has, and keeps.
  */
-export async function writeKey(key, value, version) {
+export async function writeKey(key, value, version, lease) {
   const body = new Blob([/** @type {Uint8Array<ArrayBuffer>} */ (value)]);
-  await ask(pathOf(key), {
+  await ask(pathOf(key) + (lease ? `?lease=${lease}` : ''), {
     method: 'PUT', body,
     signal: AbortSignal.timeout(patience + Math.ceil(body.size / slowestUpload)),
     headers: version ? {'If-Match': `"${version}"`} : {'If-None-Match': '*'}});

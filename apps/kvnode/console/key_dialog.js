@@ -270,7 +270,8 @@ async function change(draft, value, shown) {
   const {key} = draft;
   const version = shown?.version ?? 0;
   try {
-    return await (value ? writeKey(key, value, version) : deleteKey(key, version));
+    return await (value ? writeKey(key, value, version, shown?.lease)
+                        : deleteKey(key, version));
   } catch (error) {
     // Only a key that is gone gets 404.
     if (!(error instanceof Refused && (error.status === 412 || error.code === 'not_found')))

@@ -13,15 +13,16 @@ import {beginning, byteSize, bytesOf, escaped, number, shortened, utf8} from './
  * @property {Uint8Array} key
  * @property {Uint8Array} value
  * @property {number} version
+ * @property {string} [lease]
  */
 
 /**
  * @param {Item} item
  * @returns {Pair}
  */
-export function pairOf({key, key_base64, value, version}) {
+export function pairOf({key, key_base64, value, version, lease}) {
   return {key: key === undefined ? bytesOf(key_base64 ?? '') : utf8(key),
-          value: bytesOf(value), version};
+          value: bytesOf(value), version, lease};
 }
 
 /**

@@ -89,6 +89,7 @@ export interface Item {
   key_base64?: string;
   value: string;
   version: number;
+  lease?: string;
 }
 
 export interface Page {

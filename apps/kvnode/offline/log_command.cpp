@@ -67,6 +67,7 @@ raft::result_of<raft::done> print_entries(stopped_member& member,
     complain(x);
   if (member.groups.empty())
     return raft::done{};
+  make_output_private();
   auto& group = member.groups.front();
   return member.read_log(group.group, std::max(from, group.base.index + 1),
                          [&](const raft::entry& x) {

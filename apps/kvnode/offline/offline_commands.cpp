@@ -8,6 +8,9 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <csignal>
 #include <cstdlib>
 #include <map>
@@ -46,6 +49,13 @@ std::optional<int> parse_arguments(CLI::App& app,
     return complain(std::string{ex.what()} + " (see --help)");
   }
   return std::nullopt;
+}
+
+void make_output_private() {
+  struct stat about {};
+  if (fstat(STDOUT_FILENO, &about) == 0 && S_ISREG(about.st_mode)
+      && about.st_size == 0)
+    fchmod(STDOUT_FILENO, S_IRUSR | S_IWUSR);
 }
 
 } // namespace kvnode

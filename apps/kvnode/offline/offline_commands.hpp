@@ -24,4 +24,8 @@ std::optional<int> run_offline_command(const std::vector<std::string>& args);
 std::optional<int> parse_arguments(CLI::App& app,
                                    const std::vector<std::string>& args);
 
+/// Lets only its owner read stdout if that is an empty file, as after `>FILE`. Call it
+/// before printing keys or values.
+void make_output_private();
+
 } // namespace kvnode

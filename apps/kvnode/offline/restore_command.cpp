@@ -13,7 +13,6 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -74,14 +73,6 @@ saved_state load_stopped_member(const std::string& path,
         "later ones.",
         x.snapshot.index.value + 1, x.last.index.value));
   return result;
-}
-
-/// Lets only its owner read an empty file, as after `>FILE`.
-void make_output_private() {
-  struct stat about {};
-  if (fstat(STDOUT_FILENO, &about) == 0 && S_ISREG(about.st_mode)
-      && about.st_size == 0)
-    fchmod(STDOUT_FILENO, S_IRUSR | S_IWUSR);
 }
 
 /// @returns False if the output has failed.
