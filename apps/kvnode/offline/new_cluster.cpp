@@ -90,7 +90,12 @@ raft::result_of<new_cluster> create_cluster(replayed_store& from,
     .known = {cfg.known_term,
               std::max(cfg.known_index, from.state().history.bounds().newest)},
     .now = cfg.now,
-    .sets_aside = cfg.sets_aside};
+    .sets_aside = cfg.sets_aside,
+    // Revisions then have 14 digits until 2051, the most that Lua's JSON writes.
+    .time_per_entry = std::chrono::microseconds{10}};
+  // The source may be ahead of that: 0.2.0 has counted microseconds.
+  if (!first_entry(member))
+    member.time_per_entry = std::chrono::microseconds{1};
   auto first = first_entry(member);
   if (!first)
     return first.error();

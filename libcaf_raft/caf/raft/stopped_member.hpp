@@ -149,6 +149,12 @@ struct first_member {
   wall_time now{};
   /// Whether data in the directory is set aside. Otherwise it must be empty.
   bool sets_aside = false;
+  /// The first index counts these times since 2020. No former cluster may have added
+  /// more than one entry in each, on average.
+  timespan time_per_entry = std::chrono::microseconds{1};
+
+  CAF_RAFT_ALL_MEMBERS(data_dir, id, members, known, now, sets_aside,
+                       time_per_entry)
 };
 
 /// The state with which a group begins.
@@ -189,3 +195,5 @@ found_cluster(const first_member& cfg, const std::vector<first_state>& groups);
 result_of<std::string> set_aside(const std::string& data_dir);
 
 } // namespace caf::raft::offline
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::offline::first_member, 6)

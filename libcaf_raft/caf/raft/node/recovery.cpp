@@ -261,7 +261,7 @@ result_of<entry_id> first_entry(const first_member& cfg) {
   using namespace std::chrono;
   auto age = std::max(cfg.now - sys_days{2020y / 1 / 1}, timespan{});
   entry_id result{std::max(term_t(age / 1s), cfg.known.term + 1),
-                  index_t(age / 1us)};
+                  index_t(age / cfg.time_per_entry)};
   if (result.index <= cfg.known.index)
     return failure{errc::invalid_argument,
                    "the clock of this machine is behind the data: set it"};
