@@ -102,11 +102,7 @@ void end_after_failure(const raft::failure& why) {
   auto& plan = plan_of_restart();
   plan.ending.lock();
   auto* before = std::getenv(restart_variable);
-  // Failed disks have the same code. They must end the process.
-  auto is_damage = false;
-  for (auto* words : {" is damaged", "MDB_CORRUPTED", "MDB_PAGE_NOTFOUND"})
-    is_damage = is_damage || why.text.find(words) != std::string::npos;
-  if (!plan.repairs || why.code != raft::errc::storage_failed || !is_damage
+  if (!plan.repairs || why.cause != raft::failure_cause::damage
       || (before != nullptr && why.text == before))
     exit_with_failure();
   complain("starting again to examine the data directory");

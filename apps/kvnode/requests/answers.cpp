@@ -111,9 +111,8 @@ http_answer failed(errc code, answer_kind kind, const std::string& text) {
 }
 
 /// Adds the ways to this member's data if a local read has come before a leader.
-std::string with_ways_out(const raft::outcome& x) {
-  if (x.code != errc::no_leader
-      || !x.text.starts_with("no leader has confirmed"))
+std::string with_ways_out(const reply_plan& plan, const raft::outcome& x) {
+  if (x.code != errc::no_leader || !plan.is_local || x.text.empty())
     return x.text;
   return x.text
          + ". consistency=at-least:1 reads its last snapshot, which may be "
@@ -353,7 +352,7 @@ bool lacks(const raft::status& status, raft::index_t newest,
 
 http_answer make_answer(const reply_plan& plan, const raft::outcome& result) {
   if (result.code != errc::none)
-    return failed(result.code, plan.kind, with_ways_out(result));
+    return failed(result.code, plan.kind, with_ways_out(plan, result));
   if (plan.kind == answer_kind::snapshot)
     return json_answer(
       fmt::format(R"({{"index":{}}})", result.entry.index.value));

@@ -108,7 +108,9 @@ plan write(const routed_request& x, command::op_t op,
 /// Only a client that names a consistency gets the headers that describe it.
 template <class Step>
 plan read_plan(Step first, answer_kind kind, const query_string& parameters) {
+  auto is_local = first.mode.kind == raft::read_as::kind::local;
   plan result{std::move(first), kind};
+  result.then.is_local = is_local;
   result.then.stamped = parameters.find("consistency").has_value();
   return result;
 }

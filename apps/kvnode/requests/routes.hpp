@@ -150,6 +150,8 @@ struct reply_plan {
   bool timed = false;
   /// Reads: the answer says how recent it is.
   bool stamped = false;
+  /// Reads: `consistency=local`.
+  bool is_local = false;
   /// Health: whether to add details.
   bool verbose = false;
   /// Health: whether the member is about to shut down.

@@ -105,6 +105,7 @@ plan store_plan(const routed_request& x, const store_request& request,
   if (step != nullptr && step->kind != raft::request_kind::command) {
     step->kind = request_kind_for(*mode);
     step->mode = *mode;
+    result.then.is_local = mode->kind == raft::read_as::kind::local;
     result.then.stamped = x.query.find("consistency").has_value();
   }
   return result;

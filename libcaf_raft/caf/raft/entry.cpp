@@ -43,9 +43,11 @@ uint32_t checksum(index_t index, bytes_view record) {
                 record.subspan(sizeof(uint32_t)));
 }
 
-failure bad_record(index_t index, const char* problem) {
-  return {errc::storage_failed,
-          "the record of entry " + to_string(index) + " " + problem};
+failure bad_record(index_t index, const char* problem,
+                   failure_cause cause = failure_cause::damage) {
+  return {.code = errc::storage_failed,
+          .text = "the record of entry " + to_string(index) + " " + problem,
+          .cause = cause};
 }
 
 } // namespace
@@ -95,7 +97,8 @@ result_of<entry> entry::parse(index_t index, bytes_view record,
     return bad_record(index, "fails its checksum");
   if (header.kind > static_cast<uint32_t>(entry_kind::operation)
       || header.flags != 0)
-    return bad_record(index, "is of a kind that this version does not know");
+    return bad_record(index, "is of a kind that this version does not know",
+                      failure_cause::newer_release);
   entry result;
   result.index_ = index;
   result.record_ = record;

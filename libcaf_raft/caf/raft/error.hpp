@@ -54,16 +54,27 @@ enum class errc : uint8_t {
 /// Returns the name of a code, for example "no_leader".
 std::string_view to_string(errc code);
 
+/// Tells apart failures that have the same code.
+enum class failure_cause : uint8_t {
+  other,
+  /// Stored data is missing or fails its checks. The disk itself has answered.
+  damage,
+  /// Stored data is intact, but needs a later release.
+  newer_release,
+};
+
 /// An error: a code for programs and a sentence for people.
 struct failure {
   errc code = errc::none;
   std::string text;
   /// The id of a command in a session that may have been applied: for `fate_of`.
   as_client::operation_id operation{};
+  /// Only with `storage_failed`, and only from this process's own disk.
+  failure_cause cause = failure_cause::other;
 
   bool operator==(const failure&) const = default;
 
-  CAF_RAFT_ALL_MEMBERS(code, text, operation)
+  CAF_RAFT_ALL_MEMBERS(code, text, operation, cause)
 };
 
 /// Throws `std::runtime_error` with the text of a failure, or the name of its

@@ -51,7 +51,8 @@ first_state replay_group(examination& from, const group_findings& found,
                          const group_programs& groups) {
   auto group = found.kept.group;
   if (!groups.contains(group))
-    throw storage::damage("no program is given for group " + to_string(group));
+    throw storage::unusable("no program is given for group "
+                            + to_string(group));
   auto& [make, cfg] = groups.at(group);
   auto machine = make();
   std::ifstream file{
@@ -60,7 +61,7 @@ first_state replay_group(examination& from, const group_findings& found,
   auto conflict = detail::type_conflict(machine->describe_types(), types,
                                         detail::types_of::stored_data);
   if (cfg.check_types && !conflict.empty())
-    throw storage::damage("the state machine does not fit: " + conflict);
+    throw storage::unusable("the state machine does not fit: " + conflict);
   auto env = std::make_shared<server_setup>();
   env->group = group;
   env->make_machine = [&] { return std::move(machine); };
@@ -116,7 +117,7 @@ void write_snapshot(storage::snapshot_store& to, snapshot_head head,
   head.time = x.time;
   auto view = x.machine->view();
   if (!view)
-    throw storage::damage("the state machine needs snapshots for this");
+    throw storage::unusable("the state machine needs snapshots for this");
   *to.take(x.group, head);
   for (auto more = true; more || !content.empty();) {
     while (more && content.size() < snapshot_chunk_bytes)

@@ -226,7 +226,7 @@ private:
       if (index < next && !is_all)
         return;
       auto x = entry::parse(index, record, nullptr);
-      if (!x && is_of_newer_release(x.error()))
+      if (!x && x.error().cause == failure_cause::newer_release)
         throw unusable(x.error().text);
       // The key of a damaged record may be wrong, too.
       if (!x && next <= state.last.index) {

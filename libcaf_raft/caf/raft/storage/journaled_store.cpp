@@ -171,6 +171,7 @@ private:
     if (result || result.error().code == errc::no_space)
       return result;
     failure_.text = result.error().text;
+    failure_.cause = result.error().cause;
     has_failed_ = true;
     return failure_;
   }

@@ -21,7 +21,12 @@ void check(int code, std::string_view attempt) {
   if (code == MDB_SUCCESS)
     return;
   auto text = fmt::format("cannot {}: {}", attempt, mdb_strerror(code));
-  throw storage_error{{code_of(code), std::move(text)}, code};
+  auto is_damage = code == MDB_CORRUPTED || code == MDB_PAGE_NOTFOUND;
+  throw storage_error{{.code = code_of(code),
+                       .text = std::move(text),
+                       .cause = is_damage ? failure_cause::damage
+                                          : failure_cause::other},
+                      code};
 }
 
 /// Returns whether the record was found.

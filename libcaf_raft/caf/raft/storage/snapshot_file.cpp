@@ -185,11 +185,13 @@ bytes_view decode_chunk(uint64_t number, bytes_view record) {
 }
 
 failure bad_snapshot(const std::string& path, const std::string& problem) {
-  return {errc::storage_failed,
-          fmt::format("the snapshot {} is damaged: {}. Nothing was changed. If "
-                      "other members have this group, move the data directory "
-                      "away and restart this member with an empty one",
-                      path, problem)};
+  return {.code = errc::storage_failed,
+          .text = fmt::format(
+            "the snapshot {} is damaged: {}. Nothing was changed. If "
+            "other members have this group, move the data directory "
+            "away and restart this member with an empty one",
+            path, problem),
+          .cause = failure_cause::damage};
 }
 
 // -- snapshot_file ------------------------------------------------------------

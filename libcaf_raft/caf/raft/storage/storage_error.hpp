@@ -44,7 +44,7 @@ public:
 
   /// The same error, of another kind.
   storage_error as(errc kind) const {
-    return {{kind, why_.text}, code_};
+    return {{.code = kind, .text = why_.text, .cause = why_.cause}, code_};
   }
 
   const char* what() const noexcept override {
@@ -58,7 +58,9 @@ private:
 
 /// Reports damage: something on disk is missing, unexpected or wrong.
 inline storage_error damage(std::string text) {
-  return storage_error{{errc::storage_failed, std::move(text)}};
+  return storage_error{{.code = errc::storage_failed,
+                        .text = std::move(text),
+                        .cause = failure_cause::damage}};
 }
 
 /// Reports intact data that this program must not use, such as a newer format.
@@ -94,7 +96,9 @@ auto guarded(F&& f, std::string_view prefix = {})
   try {
     return result_of_call(f);
   } catch (const storage_error& x) {
-    return failure{x.why().code, std::string{prefix} + x.what()};
+    auto result = x.why();
+    result.text.insert(0, prefix);
+    return result;
   } catch (const std::exception& x) {
     return failure{errc::storage_failed, std::string{prefix} + x.what()};
   }

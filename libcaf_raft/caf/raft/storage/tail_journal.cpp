@@ -153,7 +153,7 @@ void decode_batch(bytes_view from, std::vector<log_write>& to) {
       auto size = read_as<uint64_t>(take_bytes(rest, sizeof(uint64_t)));
       auto x = entry::parse(header.first_index + i, take_bytes(rest, size),
                             memory);
-      if (!x && is_of_newer_release(x.error()))
+      if (!x && x.error().cause == failure_cause::newer_release)
         throw unusable(x.error().text);
       if (!x)
         throw damage("an entry in the journal is damaged: " + x.error().text);

@@ -17,11 +17,6 @@ namespace caf::raft::storage {
 /// @pre No write has a base.
 bytes encode_batch(std::span<const log_write> batch);
 
-/// Whether `entry::parse` has refused an intact record, which is no damage.
-inline bool is_of_newer_release(const failure& why) {
-  return why.text.ends_with("this version does not know");
-}
-
 /// Appends the writes of a batch to `to`. They lack their numbers, which mean
 /// nothing in another process, and their configurations are not attached. The
 /// entries share memory.

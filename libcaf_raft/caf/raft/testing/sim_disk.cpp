@@ -19,7 +19,9 @@ failure not_open() {
 }
 
 failure bad_checksum() {
-  return {errc::storage_failed, "an entry fails its checksum"};
+  return {.code = errc::storage_failed,
+          .text = "an entry fails its checksum",
+          .cause = failure_cause::damage};
 }
 
 /// The effect of a write on a log.
