@@ -230,8 +230,29 @@ TEST_CASE(
   CHECK(!fs::exists(directory + "/damaged-1"));
 }
 
+TEST_CASE("a member that has the only copy mends its log and its journal") {
+  for (std::string file : {"log/data.mdb", "journal"}) {
+    cluster servers{
+      {.members = 1,
+       .args = arguments({"--journal", file == "journal" ? "on" : "off",
+                          "--scrub-every", "100"})}};
+    servers.start(1);
+    await_second_version(servers);
+    write_until_done(servers, "a", "precious");
+    // One flipped bit in the journal would be corrected.
+    spoil(servers.data_dir(1) + "/" + file, "precious");
+    if (file == "journal")
+      spoil(servers.data_dir(1) + "/" + file, "ious");
+    await("a new snapshot",
+          [&] { return has(servers.log_of(1), "the disk is intact again"); });
+    servers.stop(1);
+    servers.start(1);
+    CHECK(read_until_answered(servers, 1, "a").body == "precious");
+  }
+}
+
 TEST_CASE(
-  "a running member with a damaged log is rebuilt in the same process") {
+  "a running member with a damaged record is rebuilt in the same process") {
   cluster servers{
     {.args = arguments({"--journal", "off", "--scrub-every", "200"})}};
   servers.start_all();
@@ -266,8 +287,7 @@ TEST_CASE("a file that cannot be read raises the alert, and is not given up") {
   CHECK(!has(servers.log_of(1), "gets its data anew"));
 }
 
-TEST_CASE("a leader that reads damage for a follower starts again, and is "
-          "rebuilt") {
+TEST_CASE("a leader that reads damage for a follower mends it, and leads on") {
   cluster servers{
     {.args = arguments({"--scrub-every", "0", "--snapshot-entries", "4"})}};
   servers.start_all();
@@ -288,10 +308,9 @@ TEST_CASE("a leader that reads damage for a follower starts again, and is "
   auto pid = servers.process(id).pid();
   spoil(snapshot_in(servers.data_dir(id)), "precious");
   servers.start(3);
-  await("the repair",
-        [&] { return fs::exists(servers.data_dir(id) + "/damaged-1"); });
-  await_mended(servers, id);
-  CHECK(has(servers.log_of(id), "starting again to examine"));
+  servers.await_equal();
+  CHECK(has(servers.log_of(id), "to replace damaged data"));
+  CHECK(!fs::exists(servers.data_dir(id) + "/damaged-1"));
   CHECK(servers.process(id).pid() == pid);
   CHECK(read_until_answered(servers, 3, "a").body == "precious");
 }

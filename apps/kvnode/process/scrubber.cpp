@@ -3,7 +3,6 @@
 #include "kvnode/process/rebuild.hpp"
 #include "kvnode/process/rebuild_turn.hpp"
 #include "kvnode/requests/damage_counts.hpp"
-#include "kvnode/store/kv_codec.hpp"
 
 #include <caf/raft/actor.hpp>
 #include <caf/raft/stopped_member.hpp>
@@ -27,7 +26,6 @@ constexpr size_t scrub_step = 1 << 20;
 constexpr auto scrub_step_pause = 31ms;
 
 constexpr auto scrub_poll_interval = 50ms;
-constexpr auto scrub_request_limit = 5s;
 constexpr auto scrub_snapshot_limit = 30min;
 
 /// The role shortens the log after the snapshot is reported.
@@ -147,18 +145,8 @@ std::optional<std::string> scrubber::search() {
 }
 
 void scrubber::take_snapshot() {
-  // A member takes no second snapshot of the same entry. No key has this version,
-  // so the command only adds an entry.
-  auto before = request<raft::status_report>(raft::get_status{});
-  command nothing{.op = command::op_t::del,
-                  .key = "-",
-                  .only = {condition::kind_t::version,
-                           version_t{~uint64_t{0}}}};
-  if (before && before->value.applied_index == before->value.snapshot_index)
-    request<raft::outcome>(raft::submit{.payload = encode(nothing),
-                                        .time_left = scrub_request_limit});
-  request<raft::outcome>(
-    raft::request_snapshot{.time_left = scrub_snapshot_limit});
+  request<raft::outcome>(raft::request_snapshot{
+    .time_left = scrub_snapshot_limit, .replaces_log = true});
   stopped_.wait_for(time_for_compaction);
 }
 

@@ -99,6 +99,11 @@ struct request_snapshot {
   request_id id{};
   timespan time_left{};
   client_actor reply_to{};
+  /// For a disk with damage: writes the snapshot even if there is one of the same
+  /// entry, and then removes all entries that it covers from the log.
+  bool replaces_log = false;
+
+  CAF_RAFT_ALL_MEMBERS(id, time_left, reply_to, replaces_log)
 };
 
 /// An event that is sent to subscribers.
@@ -229,5 +234,7 @@ struct make_snapshot {};
 struct leave {};
 
 } // namespace caf::raft
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::request_snapshot, 3)
 
 #include "caf/raft/detail/type_ids.hpp"

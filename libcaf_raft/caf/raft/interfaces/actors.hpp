@@ -313,7 +313,7 @@ using server_actor = receiver_of<
   // from the role
   role_ended, log_stored, log_too_old, commands_appended, own_commands_appended,
   role_answer, commit_known, members_known, leader_known, role_report,
-  snapshot_installed,
+  snapshot_installed, damage_found,
   // from the applier
   entries_applied, queries_answered, snapshot_loaded, due_operations,
   version_changed,

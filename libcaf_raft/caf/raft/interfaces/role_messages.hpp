@@ -75,6 +75,8 @@ struct report_role {
 /// that it covers.
 struct snapshot_stored {
   snapshot_head_ptr head;
+  /// None of these entries may stay in the log, since some are damaged.
+  bool replaces_log = false;
 };
 
 /// This node sends pulses. It says so again when it begins or ceases to drain, and
@@ -180,6 +182,13 @@ struct role_ended {
 struct log_too_old {
   index_t last;
   index_t acknowledged;
+};
+
+/// The role has met damage when it read from the disk for another member.
+struct damage_found {
+  failure why;
+  /// The first entry that it has tried to read; zero for a snapshot.
+  index_t first{};
 };
 
 /// Which commands the role has appended, in the order of `append_commands`. For

@@ -23,9 +23,9 @@ log_actor spawn_log_actor(actor_system& sys, placement where,
                           fatal_handler fatal);
 
 /// Reads old entries on a thread of its own: for slow followers, for the
-/// applier at startup and for operators who inspect the log. An unreadable log
-/// ends the process: a leader could not bring any follower up to date from it,
-/// and would keep a healthy member from leading.
+/// applier at startup and for operators who inspect the log. A disk that
+/// fails ends the process: a leader could not bring any follower up to date, and
+/// would keep a healthy member from leading. Damage is left to the one who asks.
 class log_reader_state {
 public:
   using handle = log_reader_actor;
@@ -42,7 +42,8 @@ public:
 
   void on(const read_log& msg) {
     auto content = store_->read(msg.group, msg.first, msg.last, msg.max_bytes);
-    if (!content && content.error().code == errc::storage_failed)
+    if (!content && content.error().code == errc::storage_failed
+        && content.error().cause != failure_cause::damage)
       fatal_(content.error());
     post(self_, msg.reply_to, log_read{msg.id, msg.first, std::move(content)});
   }
@@ -61,7 +62,7 @@ private:
 /// of a node. One per data directory, on a thread of its own, since all of this
 /// waits for the disk. Decides nothing.
 ///
-/// An unreadable snapshot ends the process, as an unreadable log does. A
+/// A snapshot that the applier cannot read ends the process. A
 /// snapshot that cannot be written is dropped: nothing refers to it yet.
 snapshotter_actor
 spawn_snapshotter(actor_system& sys, placement where,

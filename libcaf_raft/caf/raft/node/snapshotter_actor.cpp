@@ -94,6 +94,9 @@ public:
     if (!head)
       return give_up_taking(state, head.error());
     say_.of_group(msg.group).info("took " + describe(*head));
+    // The file that it has replaced may be damaged.
+    state.readers.remove_if(
+      [&](auto& x) { return x.from->head().is_same(*head); });
     forget_old_readers(state);
     end_taking(state, std::move(head));
   }
@@ -142,7 +145,9 @@ public:
   void on(const read_chunk& msg) {
     auto from = reader(msg.group, *msg.head);
     auto content = from ? (*from)->read(msg.number) : from.error();
-    if (!content && content.error().code != errc::compacted)
+    // A sender can write the snapshot again; an applier needs this one.
+    if (!content && content.error().code != errc::compacted
+        && (!msg.asked_for || content.error().cause != failure_cause::damage))
       fatal_(content.error());
     using result = result_of<chunk_ptr>;
     auto chunk = content ? result{std::make_shared<bytes>(std::move(*content))}

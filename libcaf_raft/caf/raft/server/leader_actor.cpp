@@ -186,9 +186,12 @@ void leader_state::on(const log_read& msg) {
     if (!msg.content) {
       // Send nothing: an entry that cannot be read must not leave a gap. If it
       // was compacted meanwhile, the follower gets a snapshot.
-      if (msg.content.error().code != errc::compacted)
+      auto& why = msg.content.error();
+      if (why.cause == failure_cause::damage)
+        notify_server(damage_found{why, range.first});
+      else if (why.code != errc::compacted)
         setup_.say.error("cannot read entries for member " + to_string(id)
-                         + ": " + msg.content.error().text);
+                         + ": " + why.text);
       return peer.progress.sent_less(range.first, range.last, range.first);
     }
     if (peer.progress.sent_after_delay(range.first, range.last, now()))

@@ -54,8 +54,10 @@ void leader_state::on(const chunk_read& msg) {
   if (peer == nullptr || !peer->snapshot
       || !peer->snapshot->head()->is_same(*msg.head))
     return;
-  // Without a chunk, a newer snapshot has replaced this one. It is sent after
-  // the next heartbeat.
+  if (!msg.chunk && msg.chunk.error().cause == failure_cause::damage)
+    notify_server(damage_found{msg.chunk.error()});
+  // Without a chunk, a newer snapshot replaces this one. It is sent after the next
+  // heartbeat.
   if (!msg.chunk)
     peer->snapshot.reset();
   else if (peer->snapshot->is_next_to_send(msg.number))

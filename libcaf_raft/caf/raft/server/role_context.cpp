@@ -59,6 +59,8 @@ void role_context::on(const log_stored& msg) {
 
 void role_context::on(const snapshot_stored& msg) {
   core::snapshot_available(state(), msg.head);
+  if (msg.replaces_log)
+    damaged_up_to_ = msg.head->last.index;
   may_compact_ = true;
 }
 
@@ -211,8 +213,10 @@ void role_context::release() {
 void role_context::compact() {
   if (!std::exchange(may_compact_, false) || !state().snapshot)
     return;
+  auto keeps_nothing = is_short_of_space_
+                       || state().log.base().index < damaged_up_to_;
   if (auto write
-      = is_short_of_space_
+      = keeps_nothing
           ? core::compact_up_to(state(), state().snapshot->last.index)
           : core::next_compaction(state(), needed_by_followers(), cfg()))
     store(std::move(*write));

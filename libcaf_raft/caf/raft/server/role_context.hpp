@@ -242,6 +242,8 @@ private:
   size_t appended_bytes_ = 0;
   /// The log needs the space of the entries that are kept for followers.
   bool is_short_of_space_ = false;
+  /// The entries up to this one have to leave the log.
+  index_t damaged_up_to_;
   /// When entries became durable here that are not released yet.
   core::releases durable_;
   std::list<pending_vote> votes_;

@@ -93,6 +93,7 @@ public:
   void on(const leader_known& msg);
   void on(const role_report& msg);
   void on(const snapshot_installed& msg);
+  void on(const damage_found& msg);
   void on(entries_applied& msg);
   void on(queries_answered& msg);
   void on(const snapshot_loaded& msg);
@@ -148,6 +149,12 @@ private:
     /// Why the last attempt has failed, and when it is repeated.
     std::string problem;
     std::optional<time_point> retry_at;
+    /// The damage that the next snapshot has to replace.
+    std::optional<damage_found> damage;
+    /// Until then, reports of damage may be of what the last one has replaced.
+    time_point ignores_damage_until{};
+    /// The next snapshot that the role is told of replaces the log.
+    bool replaces_log = false;
     /// Without the size and the age.
     snapshot_status history;
     /// The clients that wait for a snapshot, with their deadlines.

@@ -91,8 +91,24 @@ void server_state::on(const request_snapshot& msg) {
   snapshots_.waiting.emplace_back(msg, deadline);
   wake_at(self_, deadline, snapshot_wake{});
   auto& newest = snapshots_.newest;
-  if (newest && !snapshots_.begun_at && newest->last.index == applied_index_)
+  if (msg.replaces_log)
+    snapshots_.replaces_log = true;
+  else if (newest && !snapshots_.begun_at
+           && newest->last.index == applied_index_)
     have_snapshot(*newest);
+  take_snapshot_if_due();
+}
+
+/// The state machine may have the last intact copy, so the process does not end: it
+/// writes that copy to the disk.
+void server_state::on(const damage_found& msg) {
+  if (msg.first > std::max(commit_index_, applied_index_))
+    return fail(msg.why);
+  if (snapshots_.damage || now_ < snapshots_.ignores_damage_until)
+    return;
+  env_.say.error("taking a snapshot to replace damaged data: " + msg.why.text);
+  snapshots_.damage = msg;
+  snapshots_.replaces_log = snapshots_.replaces_log || msg.first;
   take_snapshot_if_due();
 }
 
@@ -105,7 +121,8 @@ void server_state::on(snapshot_wake) {
 
 /// All clients that wait are answered when this snapshot ends.
 void server_state::take_snapshot_if_due() {
-  auto is_urgent = disk_space_.is_short && retention_.would_free_space();
+  auto is_urgent = snapshots_.damage
+                   || (disk_space_.is_short && retention_.would_free_space());
   auto is_due = snapshots_.retry_at ? now_ >= *snapshots_.retry_at
                                     : is_urgent || retention_.is_due();
   if (snapshots_.begun_at || (snapshots_.waiting.empty() && !is_due))
@@ -119,6 +136,8 @@ void server_state::take_snapshot_if_due() {
 void server_state::on(const snapshot_taken& msg) {
   auto begun_at = std::exchange(snapshots_.begun_at, std::nullopt);
   if (msg.head) {
+    if (std::exchange(snapshots_.damage, std::nullopt))
+      snapshots_.ignores_damage_until = now_ + 5 * env_.cfg.election_timeout;
     ++snapshots_.history.taken;
     snapshots_.history.last_duration = now_ - begun_at.value_or(now_);
     have_snapshot(*msg.head);
@@ -133,6 +152,9 @@ void server_state::on(const snapshot_taken& msg) {
     snapshots_.problem = reason.text;
     snapshots_.retry_at = now_ + snapshot_retry_interval;
     wake_at(self_, *snapshots_.retry_at, snapshot_wake{});
+  } else if (auto damage = std::exchange(snapshots_.damage, std::nullopt);
+             damage && !snapshots_.newest) {
+    fail(damage->why); // The state machine has no snapshots.
   }
   answer_snapshot_requests(
     {.id = {}, .code = reason.code, .text = reason.text});
@@ -174,8 +196,11 @@ void server_state::answer_snapshot_requests(outcome result, time_point up_to) {
 void server_state::tell_role_of_snapshot() {
   auto& newest = snapshots_.newest;
   is_snapshot_untold_ = newest && newest->last.index > applied_index_;
-  if (roles_.is_running() && newest && !is_snapshot_untold_)
-    roles_.tell(snapshot_stored{newest});
+  if (!roles_.is_running() || !newest || is_snapshot_untold_)
+    return;
+  auto replaces_log = !snapshots_.begun_at
+                      && std::exchange(snapshots_.replaces_log, false);
+  roles_.tell(snapshot_stored{newest, replaces_log});
 }
 
 // -- receiving a snapshot -----------------------------------------------------

@@ -189,6 +189,8 @@ void server_state::read_more(open_page x, index_t first) {
 
 /// A read ends where the journal begins, so a page may need several.
 void server_state::on(const log_read& msg) {
+  if (!msg.content && msg.content.error().cause == failure_cause::damage)
+    on(damage_found{msg.content.error(), msg.first});
   auto found = pages_.extract(msg.id);
   if (!found)
     return subscriptions_.take(msg);

@@ -49,6 +49,10 @@ public:
     CAF_RAFT_ASSERT(number < head().chunks());
     if (mount_->disk == nullptr)
       return gone();
+    if (source_->is_damaged)
+      return failure{.code = errc::storage_failed,
+                     .text = "a chunk fails its checksum",
+                     .cause = failure_cause::damage};
     auto chunk = bytes_view{source_->content}.subspan(
       number * snapshot_chunk_bytes, head().size_of_chunk(number));
     return bytes{chunk.begin(), chunk.end()};
@@ -218,6 +222,11 @@ void sim_snapshot_disk::lose_power(random_source& rng) {
 void sim_snapshot_disk::wipe() {
   kill();
   groups_.clear();
+}
+
+void sim_snapshot_disk::damage(group_id group) {
+  if (auto i = groups_.find(group); i != groups_.end() && i->second.newest)
+    i->second.newest->is_damaged = true;
 }
 
 // -- content ------------------------------------------------------------------

@@ -78,6 +78,9 @@ public:
     full_ = false;
   }
 
+  /// The chunks of the newest snapshot, if there is one, fail their checksums.
+  void damage(group_id group);
+
   // -- content ----------------------------------------------------------------
 
   /// The head of the newest complete snapshot; null if there is none.
@@ -110,6 +113,7 @@ private:
   struct snapshot {
     snapshot_head head;
     bytes content;
+    mutable bool is_damaged = false;
   };
 
   struct snapshots {

@@ -43,14 +43,16 @@ bool swarm_faults::fill_disk() {
   return true;
 }
 
-/// Damages a committed entry. Others might be overwritten, which would repair
-/// them.
+/// Damages a committed entry, and half of the time the snapshot. Other entries might
+/// be overwritten, which would repair them.
 bool swarm_faults::rot() {
   auto id = victim();
   auto last = sim_.view(id).commit_index;
   if (!can_lose(id) || !sim_.is_up(id) || !last)
     return false;
   sim_.damage(id, group_id{1}, index_t{1 + sim_.rng()() % last.value});
+  if (last.value % 2 == 0)
+    sim_.disk(id).snapshots().damage(group_id{1});
   damaged_.insert(id);
   return true;
 }
