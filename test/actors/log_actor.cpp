@@ -75,6 +75,16 @@ public:
     return done{};
   }
 
+  bool needs_seal() const override {
+    return has_journal && sealed_ < commits_;
+  }
+
+  result_of<done> seal() override {
+    notes += 'e';
+    sealed_ = commits_;
+    return done{};
+  }
+
   size_t free_space() const override {
     return ahead_;
   }
@@ -93,11 +103,12 @@ public:
   /// Called during each commit.
   std::function<void()> meanwhile;
   /// One letter for each successful call: `c` for a commit, `s` for a sync, `b`
-  /// for a bootstrap.
+  /// for a bootstrap, `e` for a seal.
   std::string notes;
   size_t wanted = 32 * MiB;
   bool full = false;
   bool broken = false;
+  bool has_journal = false;
   /// Reserving space fails if the last call was a sync.
   bool fails_to_grow = false;
 
@@ -108,6 +119,7 @@ private:
 
   storage::identity owner_;
   size_t ahead_ = 0;
+  uint64_t sealed_ = 0;
   uint64_t commits_ = 0;
   uint64_t durable_ = 0;
 };
@@ -341,6 +353,25 @@ TEST_CASE("a failure to reserve space ends the member at once") {
   f.put(100);
   CHECK(f.notes() == "cs");
   CHECK(f.end == "the disk is broken");
+}
+
+TEST_CASE("the newest commit is sealed in a pause, and at the end") {
+  fixture f;
+  collector<stopped> owner{f.sys.system()};
+  f.disk->has_journal = true;
+  f.begin();
+  for (auto i = 0; i < 4; ++i) {
+    f.put(100);
+    f.run_for(200ms);
+  }
+  CHECK(f.notes() == "cscscscs");
+  f.run_for(300ms);
+  CHECK(f.notes() == "e");
+  f.run_for(10s);
+  f.enqueue(100);
+  post_from_outside(f.log, stop_log{owner.as<stop_listener>()});
+  f.run();
+  CHECK(f.notes() == "cse");
 }
 
 TEST_CASE("a log actor that stops stores all queued writes") {

@@ -261,7 +261,7 @@ TEST_CASE(
   auto before = servers.await_equal();
   auto id = servers.await_leader();
   auto pid = servers.process(id).pid();
-  spoil(servers.data_dir(id) + "/log/data.mdb", "precious");
+  spoil(servers.data_dir(id) + "/log/data.mdb", "identity");
   await_mended(servers, id);
   CHECK(fs::exists(servers.data_dir(id) + "/damaged-1/DAMAGED"));
   CHECK(servers.process(id).pid() == pid);

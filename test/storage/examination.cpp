@@ -256,6 +256,23 @@ TEST_CASE_FIXTURE(examined_directory,
   CHECK(look().remarks.size() == 3);
 }
 
+TEST_CASE_FIXTURE(examined_directory,
+                  "a sealed write does not pass for an interrupted one") {
+  settings = with_journal(settings);
+  {
+    auto store = open_store(settings);
+    for (uint64_t i = 1; i <= 2; ++i)
+      put(*store, appending(make_entries(i, 1, 1)));
+    REQUIRE(store->needs_seal());
+    REQUIRE(store->seal());
+    CHECK(!store->needs_seal());
+  }
+  CHECK(look().groups.at(group).summary.last.index == index_t{2});
+  spoil(dir / "journal", make_entries(2, 1, 1).front());
+  CHECK(look().damage.size() == 1);
+  CHECK(open_log_store(settings).error().cause == failure_cause::damage);
+}
+
 TEST_CASE_FIXTURE(examined_directory, "a newer format is no damage") {
   write_entries();
   {
@@ -265,6 +282,7 @@ TEST_CASE_FIXTURE(examined_directory, "a newer format is no damage") {
     txn.commit();
   }
   CHECK_THROWS_WITH(look(), doctest::Contains("it has format 4"));
+  CHECK(open_log_store(settings).error().cause == failure_cause::other);
 }
 
 TEST_CASE_FIXTURE(examined_directory,

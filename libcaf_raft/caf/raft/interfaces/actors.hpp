@@ -149,9 +149,12 @@ struct drain {};
 /// To itself: make the last commit durable if no other write has arrived.
 struct sync_if_idle {};
 
+/// A timer: seals the newest commit if no other one has followed.
+struct seal_if_idle {};
+
 using log_actor
   = receiver_of<recover_group, report_stored, store, bootstrap_cluster, drain,
-                sync_if_idle, wake, drop_group, stop_log>;
+                sync_if_idle, seal_if_idle, wake, drop_group, stop_log>;
 
 /// The answer to `read_log`.
 struct log_read {

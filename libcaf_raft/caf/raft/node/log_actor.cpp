@@ -30,6 +30,9 @@ constexpr auto full_disk_retry_interval = std::chrono::milliseconds(250);
 /// The same if there is space for small commands, but maybe not for a large one.
 constexpr auto short_of_space_retry_interval = std::chrono::seconds(1);
 
+/// The newest commit is sealed after one to two such times without another.
+constexpr auto seal_interval = std::chrono::milliseconds(250);
+
 /// Smaller changes of the free space are not reported, in bytes.
 constexpr size_t free_space_step = 1 << 20;
 
@@ -130,6 +133,14 @@ public:
       return;
     sync();
     reclaim_soon();
+    seal_later();
+  }
+
+  void on(seal_if_idle) {
+    if (std::exchange(commit_to_seal_, 0) == newest_commit_ && !draining_)
+      seal();
+    else
+      seal_later();
   }
 
   void on(wake) {
@@ -153,6 +164,7 @@ public:
     while (commit_some())
       ; // nop
     sync();
+    seal();
     post(self_, msg.reply_to, stopped{});
     self_->quit();
   }
@@ -250,6 +262,20 @@ private:
   void sync() {
     if (!failed_ && unconfirmed() > 0 && succeeded(store_->sync()))
       report_durable();
+  }
+
+  void seal_later() {
+    if (commit_to_seal_ != 0 || !store_->needs_seal())
+      return;
+    commit_to_seal_ = newest_commit_;
+    wake_at(self_, now(self_) + seal_interval, seal_if_idle{});
+  }
+
+  void seal() {
+    if (failed_ || !store_->needs_seal())
+      return;
+    if (auto ok = store_->seal(); !ok && ok.error().code != errc::no_space)
+      succeeded(ok);
   }
 
   void report_durable() {
@@ -384,6 +410,8 @@ private:
   std::optional<bootstrap_cluster> bootstrapping_;
   /// The number of the newest commit.
   uint64_t newest_commit_;
+  /// The newest one when the timer for `seal_if_idle` was set; zero: it is not set.
+  uint64_t commit_to_seal_ = 0;
   /// The newest commit contains large commands.
   bool newest_is_large_ = false;
   bool draining_ = false;

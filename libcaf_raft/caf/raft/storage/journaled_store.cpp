@@ -114,6 +114,18 @@ public:
     });
   }
 
+  bool needs_seal() const override {
+    return needs_seal_;
+  }
+
+  /// A later batch shows that those before it were complete.
+  result_of<done> seal() override {
+    return attempt([&] {
+      if (needs_seal_ && !write_to_journal({}))
+        write_through({});
+    });
+  }
+
   size_t free_space() const override {
     auto result = lmdb_.free_space();
     return result - std::min(result, pending_bytes_);
@@ -251,6 +263,7 @@ private:
       journal_is_broken_ = true;
       return false;
     }
+    needs_seal_ = !batch.empty();
     pending_bytes_ += bytes;
     std::lock_guard guard{pending_mutex_};
     for (auto& x : batch) {
@@ -282,6 +295,7 @@ private:
     lmdb_.sync();
     journal_->restart(journal_->newest());
     journal_is_broken_ = false;
+    needs_seal_ = false;
   }
 
   /// Copies the journal to LMDB if there is enough in it.
@@ -322,6 +336,7 @@ private:
   /// Set if a write to the journal failed for lack of space. The next
   /// write-through makes the journal usable again.
   bool journal_is_broken_ = false;
+  bool needs_seal_ = false;
   uint64_t commits_ = 0;
   uint64_t durable_ = 0;
   /// Readers look at this, too. Only the writer needs the reason.

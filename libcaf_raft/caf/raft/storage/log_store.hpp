@@ -78,6 +78,17 @@ public:
   /// @returns `storage_failed` as above.
   virtual result_of<done> sync() = 0;
 
+  /// Whether damage to the newest commit would pass for an interrupted write.
+  virtual bool needs_seal() const {
+    return false;
+  }
+
+  /// Records that the newest commit is complete. Costs a flush.
+  /// @returns As `commit`.
+  virtual result_of<done> seal() {
+    return done{};
+  }
+
   /// How many bytes of records fit into the file without new blocks from the
   /// disk: into reserved space and into pages that compaction freed.
   virtual size_t free_space() const = 0;
