@@ -78,6 +78,9 @@ struct Envelope {
 
   drains @27 :Bool;
   # With the answer to a heartbeat: the follower's node takes no leadership.
+
+  isFull @28 :Bool;
+  # With the answer to a heartbeat: the follower's disk is full.
 }
 
 struct RequestVote {

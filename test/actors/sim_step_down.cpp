@@ -39,6 +39,27 @@ struct answers {
 
 } // namespace
 
+TEST_CASE(
+  "a leader with a full disk hands over only to a member that has room") {
+  sim_cluster sim{seeded(1)};
+  auto leader = start_and_elect(sim);
+  server_id next{leader.value % 3 + 1};
+  server_id last{next.value % 3 + 1};
+  for (auto id : {next, last, leader}) {
+    sim.fill_disk(id, 1 << 20);
+    sim.run_for(2s);
+    (void) outcome_at(sim, leader, request_kind::command, to_bytes("put a 1"),
+                      5s);
+    sim.run_for(2s);
+  }
+  auto term = sim.view(leader).term;
+  sim.run_for(60s);
+  CHECK(sim.leader() == leader);
+  CHECK(sim.view(leader).term == term);
+  sim.clear_disk(last);
+  CHECK(sim.run_until([&] { return sim.leader() == last; }, 10s));
+}
+
 TEST_CASE("a leader that steps down with thousands of open requests answers "
           "each once") {
   cluster_settings cfg;

@@ -79,6 +79,8 @@ struct peer_record {
   bool is_silent = false;
   /// Its last answer said that it takes no leadership.
   bool drains = false;
+  /// Its last answer said that its disk is full.
+  bool is_full = false;
 };
 
 /// The state of one leadership.
@@ -283,9 +285,13 @@ bool others_are_quorum(const leader& self, time_point now, const settings& cfg);
 
 // -- transfer (§3.10) ---------------------------------------------------------
 
+/// Returns whether a voter whose disk is not full could take over.
+bool has_successor_with_room(const leader& self, time_point now,
+                             const settings& cfg);
+
 /// Starts a leadership transfer. Nothing is proposed until it is abandoned.
-/// @param to The next leader. None: the voter with the most entries, and then the
-///           highest priority, of those heard from within the election timeout.
+/// @param to The next leader. None: the voter with room on its disk, the most
+///           entries and the highest priority, in this order, of those heard from within the election timeout.
 /// @returns `rejected` if a transfer is in progress, if `to` is this member, a
 ///          learner, not reachable or draining, or if there is no candidate;
 ///          `invalid_argument` if `to` is unknown.

@@ -136,6 +136,7 @@ on_heartbeat_result(leader& self, const heartbeat_result& msg, time_point now) {
   from->sleeps = msg.sleeps;
   from->is_silent = false;
   from->drains = msg.drains;
+  from->is_full = msg.is_full;
   auto before = from->answered.value_or(round_t{});
   from->answered = std::max(before, msg.round);
   // Later answers to the same round say nothing about the round-trip time.

@@ -12,17 +12,17 @@ namespace {
 /// Returns the voter with the most entries among those that were heard from
 /// lately; of equal ones, that with the highest priority, and then the one that
 /// was heard from last. A voter that sleeps is heard all the time. Voters that drain,
-/// or that a joint configuration removes, do not qualify.
+/// or that a joint configuration removes, do not qualify; those with a full disk come last.
 server_id best_successor(const leader& self, time_point now,
                          const settings& cfg) {
   server_id result;
-  std::tuple<index_t, uint8_t, bool, time_point> best;
+  std::tuple<bool, index_t, uint8_t, bool, time_point> best;
   for (auto id : self.state.members().voters) {
     if (!was_heard(self, id, now, cfg) || self.peers.at(id).drains)
       continue;
     auto& x = self.peers.at(id);
-    std::tuple rank{x.progress.match_index(), x.offer.priority, x.sleeps,
-                    x.progress.last_heard()};
+    std::tuple rank{!x.is_full, x.progress.match_index(), x.offer.priority,
+                    x.sleeps, x.progress.last_heard()};
     if (!result || rank > best) {
       result = id;
       best = rank;
@@ -32,6 +32,12 @@ server_id best_successor(const leader& self, time_point now,
 }
 
 } // namespace
+
+bool has_successor_with_room(const leader& self, time_point now,
+                             const settings& cfg) {
+  auto best = best_successor(self, now, cfg);
+  return best && !self.peers.at(best).is_full;
+}
 
 result_of<server_id> begin_transfer(leader& self, server_id to, time_point now,
                                     const settings& cfg) {

@@ -121,6 +121,8 @@ struct heartbeat_result {
   bool sleeps = false;
   /// Its node takes no leadership (`node::drain`).
   bool drains = false;
+  /// Its disk is full.
+  bool is_full = false;
 };
 
 /// Tells a follower the commit index without waiting for the next entries or

@@ -46,6 +46,7 @@ public:
     auto answer = core::on_heartbeat(follower_, msg, now());
     // The server keeps this pledge.
     answer.pledge = cfg().lease_duration;
+    answer.is_full = disk_is_full_;
     send(msg.from.id, answer);
   }
 

@@ -154,7 +154,6 @@ private:
   /// The earliest timer of `wake_by`.
   std::optional<time_point> batch_due_;
   bool notice_pending_ = false;
-  bool disk_is_full_ = false;
   /// Whether the timer for heartbeats is pending, or its first message.
   bool has_timer_ = true;
   /// This turn does not set that timer.

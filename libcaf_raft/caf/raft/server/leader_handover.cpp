@@ -55,7 +55,6 @@ void leader_state::give_up_transfer_if_late() {
 
 void leader_state::on(const disk_space& msg) {
   role::on(msg);
-  disk_is_full_ = !msg.problem.empty();
   step_aside_if_needed();
 }
 
@@ -69,7 +68,11 @@ void leader_state::step_aside_if_needed() {
                   && core::others_are_quorum(leader_, time, cfg());
   if ((!is_stuck && !disk_is_full_) || time < next_step_aside_)
     return;
-  // If all disks are full, each leader must stay long enough to free space.
+  // Nobody would do better, and each new term begins the time of leases again.
+  if (!is_stuck && !core::has_successor_with_room(leader_, time, cfg()))
+    return;
+  // Members of 0.2.0 do not say that they are full. Each leader must stay long enough
+  // to free space.
   auto pause = 5 * cfg().election_timeout;
   if (!is_stuck && cfg().frees_space && time < leader_.since + pause)
     return;

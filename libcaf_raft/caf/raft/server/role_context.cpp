@@ -66,6 +66,7 @@ void role_context::on(const snapshot_stored& msg) {
 
 void role_context::on(const disk_space& msg) {
   writes().reported(usable_space(msg, cfg()));
+  disk_is_full_ = !msg.problem.empty();
   is_short_of_space_ = msg.is_short && cfg().frees_space;
   may_compact_ = may_compact_ || is_short_of_space_;
   if (msg.about_to_write > 0)

@@ -224,6 +224,7 @@ protected:
   const server_setup& env_ = *setup_.env;
   /// Set by events that may let the log become shorter.
   bool may_compact_ = false;
+  bool disk_is_full_ = false;
 
 private:
   /// A vote that is sent once it is durable.

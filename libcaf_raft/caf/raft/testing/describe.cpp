@@ -70,7 +70,8 @@ std::string details(const heartbeat& x) {
 
 std::string details(const heartbeat_result& x) {
   return fmt::format(" round={}{}{}", x.round.value, x.sleeps ? " sleeps" : "",
-                     x.drains ? " drains" : "");
+                     x.drains ? " drains" : "")
+         + (x.is_full ? " full" : "");
 }
 
 std::string details(const commit_notice& x) {

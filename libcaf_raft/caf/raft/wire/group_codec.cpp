@@ -364,6 +364,8 @@ frame_ptr encode(group_id group, const message& msg) {
         root.setSleeps(x.sleeps);
       if constexpr (requires { x.drains; })
         root.setDrains(x.drains);
+      if constexpr (requires { x.is_full; })
+        root.setIsFull(x.is_full);
       if constexpr (requires { write(to, x); })
         write(to, x);
     });
@@ -385,6 +387,8 @@ result_of<envelope> decode_group(member_identity sender, bytes_view body,
         x.sleeps = root.getSleeps();
       if constexpr (requires { x.drains; })
         x.drains = root.getDrains();
+      if constexpr (requires { x.is_full; })
+        x.is_full = root.getIsFull();
       if constexpr (requires { read(from, x); })
         read(from, x);
       else if constexpr (requires { read(from, x, in); })
