@@ -286,7 +286,7 @@ TEST_CASE("memory is limited, but keeps entries that are not durable") {
   xs.term_starts = {at(1, 1)};
   xs.last_index = index_t{4};
   auto size = xs.recent.front().record().size();
-  xs.max_recent_bytes = 2 * size;
+  xs.max_recent_bytes = 2 * (size + log_tail::entry_overhead);
   log_tail x{std::move(xs)};
   auto has = [&](uint64_t index) {
     return x.recent(index_t{index}, index_t{index + 1}, 1000, 1000).has_value();

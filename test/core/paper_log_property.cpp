@@ -147,7 +147,7 @@ private:
         xs.recent.push_back(x);
     }
     xs.last_index = index_t{disk_.size()};
-    xs.max_recent_bytes = 100;
+    xs.max_recent_bytes = 900;
     auto restarted = state_of(1, disk_state_.term.value, log_tail{xs});
     restarted.commit_index = xs.base.index;
     memory_ = disk_;

@@ -218,8 +218,9 @@ std::optional<batch_size> log_tail::extent_of(index_t first, index_t last,
 
 void log_tail::forget_old_entries() {
   auto is_old = [this](index_t x) {
+    auto memory = recent_bytes_ + recent_.size() * entry_overhead;
     return x <= base_.index
-           || (recent_bytes_ > max_recent_bytes_ && x <= durable_index());
+           || (memory > max_recent_bytes_ && x <= durable_index());
   };
   while (!recent_.empty() && is_old(recent_.front().index())) {
     recent_bytes_ -= recent_.front().record().size();

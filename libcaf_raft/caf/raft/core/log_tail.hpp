@@ -33,9 +33,13 @@ struct batch_size {
 /// It moves from role to role, and is used by one thread only.
 class log_tail {
 public:
+  /// About the memory of an entry beside its record: its handle, and its share of
+  /// the frame that has brought it.
+  static constexpr size_t entry_overhead = 256;
+
   /// The contents of the log when it was opened; all of it is durable.
   struct contents : detail::log_contents {
-    /// How many bytes of records stay in memory after they are durable.
+    /// How much memory the entries may take that stay after they are durable.
     size_t max_recent_bytes = 8 << 20;
   };
 
