@@ -82,3 +82,20 @@ TEST_CASE("a member that shuts down waits for its disk, up to a limit") {
   }
   CHECK(!sim.is_up(id));
 }
+
+TEST_CASE("a member that is down refuses each request once") {
+  sim_cluster sim{cluster_settings{}};
+  server_id id{1};
+  group_id group{1};
+  sim.start_all();
+  sim.crash(id, crash_kind::process);
+  std::vector<errc> codes;
+  auto note = [&](const auto& x) { codes.push_back(x.code); };
+  sim.submit(id, group, request_kind::command, to_bytes("put a 1"), 1s, note);
+  sim.transfer(id, group, server_id{}, 1s, note);
+  sim.snapshot(id, group, 1s, note);
+  sim.change(id, group, change{}, false, 1s, note);
+  CHECK(codes.empty());
+  sim.run_for(2s);
+  CHECK(codes == std::vector(4, errc::no_leader));
+}

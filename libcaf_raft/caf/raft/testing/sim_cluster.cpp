@@ -309,7 +309,8 @@ void sim_cluster::submit(server_id at, group_id group, request_kind kind,
   // Values may be long, so format them only if someone receives the events.
   auto text = cfg_.events ? text_of(kind, payload) : std::string{};
   auto id = add_request(std::move(pending), std::move(text));
-  process(at).submit(group, id, kind, std::move(payload), time_left, mode);
+  if (!refuses(at, id))
+    process(at).submit(group, id, kind, std::move(payload), time_left, mode);
 }
 
 void sim_cluster::transfer(server_id at, group_id group, server_id to,
@@ -317,14 +318,16 @@ void sim_cluster::transfer(server_id at, group_id group, server_id to,
   auto id = add_request({.at = at, .group = group, .on_outcome = std::move(f)},
                         to ? fmt::format("transfer to {}", to.value)
                            : std::string{"transfer"});
-  process(at).transfer(group, id, to, time_left);
+  if (!refuses(at, id))
+    process(at).transfer(group, id, to, time_left);
 }
 
 void sim_cluster::snapshot(server_id at, group_id group, timespan time_left,
                            outcome_handler f) {
   auto id = add_request({.at = at, .group = group, .on_outcome = std::move(f)},
                         "snapshot");
-  process(at).snapshot(group, id, time_left);
+  if (!refuses(at, id))
+    process(at).snapshot(group, id, time_left);
 }
 
 void sim_cluster::ask_status(server_id at, group_id group, status_handler f,
@@ -353,6 +356,22 @@ sim_process& sim_cluster::process(server_id id) {
   auto& x = members_.at(id);
   CAF_RAFT_ASSERT(x.process);
   return *x.process;
+}
+
+/// A member that is down refuses the connection.
+bool sim_cluster::refuses(server_id member, request_id id) {
+  if (is_up(member))
+    return false;
+  at(now_, [this, member, id] {
+    // The member may have started and crashed again.
+    outcome refusal{
+      .id = id, .code = errc::no_leader, .text = "the member is down"};
+    if (requests_.contains(id))
+      on_outcome(member, refusal);
+    else if (changes_.contains(id))
+      on_changed(member, {id, refusal.code, refusal.text, {}, {}});
+  });
+  return true;
 }
 
 /// @param text The text of the event; empty: report none.

@@ -311,6 +311,8 @@ public:
 
   // -- clients ----------------------------------------------------------------
 
+  // A member that is down answers `no_leader`.
+
   /// Submits a request. Calls `f` exactly once.
   void submit(server_id at, group_id group, request_kind kind, bytes payload,
               timespan time_left, outcome_handler f,
@@ -487,6 +489,7 @@ private:
   configuration_ptr voters_from(const std::set<server_id>& ids) const;
   void form_directories();
   sim_process& process(server_id id);
+  bool refuses(server_id member, request_id id);
   void lose_requests(server_id at);
   void lose_changes(server_id at);
   term_t stored_term(server_id member, group_id group);

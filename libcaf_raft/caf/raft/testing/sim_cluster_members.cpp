@@ -42,8 +42,9 @@ void sim_cluster::change(server_id at, group_id group, raft::change requested,
   auto id = ++last_request_;
   tell(request_made{id, at, group, "membership change"});
   changes_[id] = {at, std::move(f)};
-  process(at).change(group, id, std::move(requested), wait_for_voters,
-                     time_left);
+  if (!refuses(at, id))
+    process(at).change(group, id, std::move(requested), wait_for_voters,
+                       time_left);
 }
 
 void sim_cluster::on_changed(server_id member, const members_changed& result) {
