@@ -30,6 +30,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(application::earlier)
 #endif
 
 #include <caf/all.hpp>
+#include <caf/io/middleman.hpp>
+#include <caf/io/network/multiplexer.hpp>
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
@@ -497,6 +499,33 @@ TEST_CASE("a process that is no member uses a published group") {
   auto taken = publish_group(it.group, *port, "127.0.0.1");
   CHECK_FALSE(taken);
   CHECK(it.here->stop(60s));
+}
+
+TEST_CASE("a client ends although its member reads nothing") {
+  one_node<counter> it;
+  auto group = *it.here->spawn_group([] { return leases{1}; }, {}, group_id{2});
+  auto port = publish_group(group, 0, "127.0.0.1");
+  REQUIRE(port);
+  std::promise<void> suspended;
+  std::promise<void> resume;
+  {
+    caf::actor_system_config cfg;
+    configure(cfg);
+    caf::actor_system sys{cfg};
+    remote_group<leases> remote{sys, {fmt::format("127.0.0.1:{}", *port)}};
+    REQUIRE(ask(*remote, acquire{"first"}));
+    it.sys.middleman().backend().post([&, go_on = resume.get_future().share()] {
+      suspended.set_value();
+      go_on.wait();
+    });
+    suspended.get_future().wait();
+    // More than the kernel takes.
+    for (auto i = 0; i < 6; ++i)
+      caf::anon_send(*remote, acquire{std::string(3 << 20, 'x')});
+    CHECK(!ask(*remote, acquire{"last"}));
+  }
+  resume.set_value();
+  CHECK(ask(group, acquire{"later"}));
 }
 
 TEST_CASE("a word before a query returns a stamp, also in another process") {

@@ -1,6 +1,7 @@
 #include "caf/raft/remote/remote_gateway.hpp"
 
 #include "caf/raft/compat/middleman.hpp"
+#include "caf/raft/compat/unsent_data.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
 #include <caf/scoped_actor.hpp>
@@ -230,7 +231,8 @@ port_for_groups::publish(const published_group& group) const {
   auto gateway
     = actor_cast<actor>(spawn_remote_gateway(group, placement::io_thread));
   post_from_outside(impl_->router, gateway_changed{id, gateway});
-  gateway->attach_functor([router = impl_->router, id, gateway] {
+  gateway->attach_functor([&sys, router = impl_->router, id, gateway] {
+    limit_wait_for_peers(sys);
     post_from_outside(router, gateway_changed{.group = id,
                                               .gateway = gateway,
                                               .has_ended = true});

@@ -1,6 +1,7 @@
 #include "caf/raft/remote_group.hpp"
 
 #include "caf/raft/compat/middleman.hpp"
+#include "caf/raft/compat/unsent_data.hpp"
 #include "caf/raft/net/resolver_actor.hpp"
 #include "caf/raft/net/tcp_socket.hpp"
 #include "caf/raft/remote/remote_client.hpp"
@@ -125,8 +126,10 @@ result_of<uint16_t> publish_group(const published_group& group, uint16_t port,
     = actor_cast<actor>(spawn_remote_gateway(group, placement::io_thread));
   auto result = publish_actor(middleman, gateway, port, interface);
   if (result)
-    gateway->attach_functor(
-      [middleman, opened = *result] { close_port(middleman, opened); });
+    gateway->attach_functor([&sys, middleman, opened = *result] {
+      close_port(middleman, opened);
+      limit_wait_for_peers(sys);
+    });
   else
     anon_send_exit(gateway, exit_reason::user_shutdown);
   return result;
@@ -158,7 +161,8 @@ group_actor detail::spawn_remote_client(actor_system& sys,
   auto result = raft::spawn_remote_client(
     sys, placement::io_thread, dial, std::move(addresses), std::move(types));
   // A lookup or a handshake that hangs must not delay the end of the process.
-  result->attach_functor([resolver, dialers] {
+  result->attach_functor([&sys, resolver, dialers] {
+    limit_wait_for_peers(sys);
     post_from_outside(resolver, stop{});
     for (auto& [address, x] : *dialers)
       post_from_outside(x, stop{});
