@@ -51,6 +51,8 @@ raft::bytes kv_store::apply_entry(const raft::entry_info& entry,
   see_term(entry.term);
   content_->exports.limit_memory(state());
   content_->comparisons().keep_pace(payload.size());
+  if (auto snapshot = snapshot_.lock()) [[unlikely]]
+    snapshot->keep_pace(payload.size());
   auto* cmd = std::get_if<command>(&*any);
   auto result = cmd != nullptr ? encode(write(*cmd, entry.index))
                                : serve(std::get<store_request>(*any), entry);
@@ -79,7 +81,8 @@ raft::bytes kv_store::query(raft::bytes_view payload) {
 }
 
 std::unique_ptr<raft::state_view> kv_store::view() {
-  return std::make_unique<kv_view>(content_->state());
+  return paced_view::wrap(std::make_unique<kv_view>(content_->state()),
+                          snapshot_);
 }
 
 std::unique_ptr<raft::state_loader> kv_store::loader() {
@@ -252,7 +255,7 @@ store_result kv_store::on(const hash_store& x, const raft::entry_info&) const {
 
 store_result kv_store::on(compare_states, const raft::entry_info& entry) {
   content_->comparisons().begin(entry.index, state().history.bounds().newest,
-                                kv_store::view());
+                                std::make_unique<kv_view>(content_->state()));
   return {};
 }
 

@@ -4,6 +4,7 @@
 #include "kvnode/store/kv_codec.hpp"
 #include "kvnode/store/kv_content.hpp"
 #include "kvnode/store/kv_requests.hpp"
+#include "kvnode/store/paced_view.hpp"
 
 #include <caf/raft/state_machine.hpp>
 
@@ -104,6 +105,8 @@ private:
   bool has_own_thread_ = false;
   store_clock clock_;
   std::shared_ptr<answer_budget> answers_;
+  /// The newest result of `view`, while it is open.
+  std::weak_ptr<paced_view> snapshot_;
   /// No lease's time has begun before this member saw this term.
   raft::term_t term_;
 };

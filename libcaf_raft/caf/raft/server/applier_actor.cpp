@@ -147,6 +147,7 @@ void applier_state::work() {
   }
   // Before the start, the state machine lacks the entries of the snapshot.
   report.last = started_ ? applied_.index : index_t{};
+  viewing_.applied_bytes += report.bytes;
   report.voids = std::exchange(new_voids_, {});
   report.next_due = started_ ? next_due() : std::nullopt;
   // A snapshot changes it without an entry.

@@ -118,6 +118,7 @@ private:
   void start();
   void begin_view_if_possible();
   void abandon_view();
+  void view_piece();
   void view_more_soon();
 
   scheduled_actor* self_;
@@ -188,6 +189,8 @@ private:
     bool more = true;
     size_t allowed = 0;
     bool soon = false;
+    /// The bytes that were applied since the last piece was read.
+    size_t applied_bytes = 0;
   };
 
   viewing viewing_;

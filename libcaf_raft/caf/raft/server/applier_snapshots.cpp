@@ -242,20 +242,31 @@ void applier_state::on(const chunk_written& msg) {
   view_more_soon();
 }
 
-/// Reads one piece per turn, so that entries can be applied in between.
+/// Reads one piece per turn, so that entries can be applied in between; more if these
+/// are large, or the snapshot would hardly advance.
 void applier_state::on(view_more) {
   auto& x = viewing_;
   x.soon = false;
-  if (!x.from || x.allowed == 0)
-    return;
+  auto pieces = 1 + std::exchange(x.applied_bytes, 0) / piece_bytes;
+  for (; pieces > 0 && x.from && x.allowed > 0; --pieces)
+    view_piece();
+  if (x.from)
+    view_more_soon();
+}
+
+void applier_state::view_piece() {
+  auto& x = viewing_;
   auto& content = x.content;
   if (x.more && content.size() < snapshot_chunk_bytes) {
     auto wanted = std::min(piece_bytes, snapshot_chunk_bytes - content.size());
-    if (auto error = thrown_by([&] { x.more = x.from->read(content, wanted); }))
+    if (auto error
+        = thrown_by([&] { x.more = x.from->read(content, wanted); })) {
+      viewing_ = {};
       return fail("the state machine cannot be saved", *error);
+    }
   }
   if (x.more && content.size() < snapshot_chunk_bytes)
-    return view_more_soon();
+    return;
   --x.allowed;
   auto chunk = take_chunk(content);
   auto is_last = !x.more && content.empty();
@@ -263,8 +274,6 @@ void applier_state::on(view_more) {
        write_chunk{env_.group, attempt_, std::move(chunk), is_last});
   if (is_last)
     viewing_ = {};
-  else
-    view_more_soon();
 }
 
 void applier_state::view_more_soon() {
