@@ -116,6 +116,14 @@ struct Request {
     }
     comparing @13 :Comparing;
   }
+
+  sender @14 :Sender;
+  # A command may have one only after the switch to version 3.
+}
+
+struct Sender {
+  prefix @0 :Data;
+  salt @1 :UInt64;
 }
 
 struct Transaction {

@@ -105,8 +105,6 @@ void serve_time_to_live(rpc& call, pb::LeaseRequest& x) {
     response.set_id(id);
     response.set_ttl(-1);
     for (const auto& lease : from.leases) {
-      if (!is_within(lease, call.start().prefix))
-        return call.fail(error_of(store_error::denied));
       response.set_ttl(lease.seconds_left);
       response.set_grantedttl(lease.granted_seconds);
       for (auto key : lease.keys)

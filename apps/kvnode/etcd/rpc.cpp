@@ -2,10 +2,9 @@
 
 #include "kvnode/etcd/json_mapping.hpp"
 #include "kvnode/requests/audit.hpp"
-#include "kvnode/requests/store_routes.hpp"
+#include "kvnode/requests/rights.hpp"
 
 #include <algorithm>
-#include <variant>
 
 namespace kvnode::etcd {
 
@@ -13,20 +12,6 @@ namespace {
 
 /// An election takes less, so clients stay with a member during one.
 constexpr int max_ticks_without_leader = 6;
-
-/// Collects the leases that a transaction may attach keys to.
-void collect_leases(const transaction& from, std::vector<lease_id>& to) {
-  for (const auto* branch : {&from.success, &from.failure}) {
-    for (const auto& part : *branch) {
-      if (const auto* nested = std::get_if<transaction>(&part))
-        collect_leases(*nested, to);
-      const auto* put = std::get_if<put_key>(&part);
-      if (put != nullptr && put->lease != 0
-          && std::find(to.begin(), to.end(), put->lease) == to.end())
-        to.push_back(put->lease);
-    }
-  }
-}
 
 } // namespace
 
@@ -170,76 +155,20 @@ void fill_record(pb::KeyValue& to, const key_record& from) {
 // -- rights -------------------------------------------------------------------
 
 bool rpc::may(key_range keys, bool writes) const {
-  return start_.role >= (writes ? token_role::write : token_role::read)
-         && is_in_prefix(keys, start_.prefix);
-}
-
-bool is_within(const lease_record& lease, std::string_view prefix) {
-  return std::all_of(lease.keys.begin(), lease.keys.end(),
-                     [&](auto key) { return key.starts_with(prefix); });
-}
-
-bool rpc::may_send(const store_request& request) const {
-  if (start_.role >= token_role::write && start_.prefix.empty())
-    return true;
-  if (const auto* x = std::get_if<transaction>(&request)) {
-    auto result = true;
-    for_each_range(*x, [&](key_range keys, bool writes) {
-      result = result && may(keys, writes);
-    });
-    return result;
-  }
-  if (std::holds_alternative<grant_lease>(request)
-      || std::holds_alternative<renew_lease>(request)
-      || std::holds_alternative<revoke_lease>(request))
-    return start_.role >= token_role::write;
-  // All others concern the whole store.
-  return start_.role >= token_role::read
-         && kind_of(request) == raft::request_kind::query
-         && (start_.prefix.empty()
-             || std::holds_alternative<describe_lease>(request));
+  return may_use({start_.role, start_.prefix}, keys, writes);
 }
 
 // -- the store ----------------------------------------------------------------
 
 void rpc::ask(const store_request& request, receiver then,
               const raft::read_as::mode& mode) {
-  if (!may_send(request))
+  store_rights client{start_.role, start_.prefix};
+  if (!may_send(client, request))
     return fail(error_of(store_error::denied));
-  if (!start_.prefix.empty()) {
-    if (const auto* x = std::get_if<revoke_lease>(&request))
-      return send(raft::request_kind::command,
-                  encode_request(revoke_lease{x->id, start_.prefix}),
-                  std::move(then), {});
-    std::vector<lease_id> leases;
-    if (const auto* x = std::get_if<transaction>(&request))
-      collect_leases(*x, leases);
-    if (!leases.empty())
-      return send_if_own(std::move(leases), encode_request(request),
-                         std::move(then));
-  }
   auto kind = kind_of(request);
-  send(kind, encode_request(request), std::move(then),
+  send(kind, encode_for(client, request, *start_.facts.changes),
+       std::move(then),
        kind == raft::request_kind::query ? mode : raft::read_as::mode{});
-}
-
-/// A foreign key on a lease would keep its owner from revoking it.
-void rpc::send_if_own(std::vector<lease_id> leases, raft::bytes command,
-                      receiver then) {
-  if (leases.empty())
-    return send(raft::request_kind::command, std::move(command),
-                std::move(then), {});
-  describe_lease next{.id = leases.back(), .wants_keys = true};
-  leases.pop_back();
-  auto go_on = [this, leases, command = std::move(command),
-                then = std::move(then)](const store_result& x) mutable {
-    if (x.error != store_error::none && x.error != store_error::lease_not_found)
-      return fail(error_of(x.error));
-    if (!x.leases.empty() && !is_within(x.leases.front(), start_.prefix))
-      return fail(error_of(store_error::denied));
-    send_if_own(std::move(leases), std::move(command), std::move(then));
-  };
-  send(raft::request_kind::query, encode_request(next), std::move(go_on), {});
 }
 
 void rpc::send(raft::request_kind kind, raft::bytes payload, receiver then,

@@ -176,11 +176,8 @@ private:
 
   void take_objects(std::string_view body);
   void keep_alarm();
-  bool may_send(const store_request& request) const;
   void send(raft::request_kind kind, raft::bytes payload, receiver then,
             const raft::read_as::mode& mode);
-  void send_if_own(std::vector<lease_id> leases, raft::bytes command,
-                   receiver then);
 
   bool has_request_ = false;
   bool has_replied_ = false;
@@ -189,9 +186,6 @@ private:
   bool wants_ticks_ = false;
   int ticks_without_leader_ = 0;
 };
-
-/// Says if a token with this prefix may use all keys of a lease.
-bool is_within(const lease_record& lease, std::string_view prefix);
 
 void fill_record(pb::KeyValue& to, const key_record& from);
 

@@ -1,7 +1,6 @@
 #include "kvnode/offline/new_cluster.hpp"
 
 #include "kvnode/process/origin_note.hpp"
-#include "kvnode/store/kv_view.hpp"
 #include "kvnode/text.hpp"
 
 #include <caf/raft/stopped_member.hpp>
@@ -104,9 +103,10 @@ raft::result_of<new_cluster> create_cluster(replayed_store& from,
   // The pointer does not own the store.
   std::shared_ptr<raft::state_machine> store{std::shared_ptr<void>{},
                                              &from.store()};
-  auto made = found_cluster(member, {{.machine = store,
-                                      .version = format_with_history,
-                                      .skipped = cfg.skipped}});
+  auto made = found_cluster(
+    member, {{.machine = store,
+              .version = from.state().leases.has_owners() ? 3U : 2U,
+              .skipped = cfg.skipped}});
   if (!made)
     return raft::failure{made.error().code,
                          fmt::format("cannot begin a cluster in {}: {}",

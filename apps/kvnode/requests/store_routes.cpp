@@ -2,6 +2,7 @@
 
 #include "kvnode/requests/json_fields.hpp"
 #include "kvnode/requests/request_fields.hpp"
+#include "kvnode/requests/rights.hpp"
 #include "kvnode/requests/transaction_json.hpp"
 
 #include <list>
@@ -11,26 +12,7 @@
 
 namespace kvnode {
 
-bool is_in_prefix(key_range keys, std::string_view prefix) {
-  if (!keys.key.starts_with(prefix))
-    return false;
-  auto end = end_of_prefix(prefix);
-  return keys.end.empty() || key_range{prefix, end}.is_open()
-         || (!keys.is_open() && keys.end <= end);
-}
-
 namespace {
-
-/// Returns true if a token for these keys may send the request. Those for one
-/// lease leave out or spare other keys by themselves.
-bool suits_prefix(const store_request& request, std::string_view prefix) {
-  auto result = !std::holds_alternative<list_leases>(request);
-  if (auto* x = std::get_if<transaction>(&request))
-    for_each_range(*x, [&](key_range keys, bool) {
-      result = result && is_in_prefix(keys, prefix);
-    });
-  return result;
-}
 
 json lease_view(const lease_record& from) {
   return {{"id", std::to_string(from.id)}, {"ttl", from.granted_seconds}};
@@ -82,12 +64,14 @@ plan store_plan(const store_access& access, const store_request& request,
   if (auto* x = std::get_if<transaction>(&request))
     if (auto why = check(*x); why != store_error::none)
       return store_refusal(why);
-  if (!access.prefix.empty() && !suits_prefix(request, access.prefix))
+  // The table of routes checks the role, and has the better message for that.
+  store_rights client{.prefix = access.prefix};
+  if (!may_send(client, request))
     return refuse_keys(access.prefix);
   if (!access.has_history())
     return store_refusal(store_error::not_switched);
   auto kind = kind_of(request);
-  plan result{ask_store{kind, encode_request(request)},
+  plan result{ask_store{kind, encode_for(client, request, *access.history)},
               kind == raft::request_kind::command ? answer_kind::write
                                                   : answer_kind::read};
   result.then.show = std::move(show);
@@ -173,7 +157,7 @@ plan one_lease(const routed_request& x) {
       return bad_request("a lease is renewed without a body; it keeps its ttl");
     return store_plan(x.access, renew_lease{*id}, granted_lease);
   }
-  return store_plan(x.access, revoke_lease{*id, x.access.prefix},
+  return store_plan(x.access, revoke_lease{*id},
                     [](const reply_plan&, const store_result&) {
                       http_answer result;
                       result.status = 204;
@@ -185,15 +169,13 @@ plan show_lease(const routed_request& x, std::string_view id) {
   auto parsed = parse_lease_id(id);
   if (!parsed)
     return bad_request(parsed.error().text);
-  auto show = [prefix = x.access.prefix](const reply_plan&,
-                                         const store_result& from) {
+  auto show = [](const reply_plan&, const store_result& from) {
     if (from.leases.empty())
       return store_refusal(store_error::lease_not_found);
     auto result = lease_with_time(from.leases.front());
     auto& items = result["items"] = json::array();
     for (auto key : from.leases.front().keys)
-      if (key.starts_with(prefix))
-        set_text(items.emplace_back(), "key", key);
+      set_text(items.emplace_back(), "key", key);
     return json_answer(dump(result));
   };
   return store_plan(x, describe_lease{.id = *parsed, .wants_keys = true}, show);

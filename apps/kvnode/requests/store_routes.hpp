@@ -11,9 +11,6 @@
 
 namespace kvnode {
 
-/// Returns true if all keys of the range begin with the prefix.
-bool is_in_prefix(key_range keys, std::string_view prefix);
-
 /// Makes the plan of a request. Refuses it if it is invalid, if it touches keys
 /// that the token is not for, or if a member might not understand it.
 /// @param show Makes the answer unless the store refuses the request.

@@ -32,6 +32,8 @@ public:
     bool has_history = false;
     /// The number of keys, for people: it may be one entry behind.
     size_t keys = 0;
+    /// False until the store runs version 3.
+    bool takes_senders = false;
   };
 
   struct progress {

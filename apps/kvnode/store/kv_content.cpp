@@ -81,6 +81,7 @@ change_source::bounds kv_content::present() const {
   std::lock_guard guard{state_mutex_};
   auto result = state_->history.present();
   result.keys = keys_;
+  result.takes_senders = version_ > 2;
   return result;
 }
 

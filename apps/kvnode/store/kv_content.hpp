@@ -39,6 +39,10 @@ public:
   /// Exchanges the whole state.
   void swap(std::shared_ptr<kv_state>& other);
 
+  void enter_version(uint64_t version) {
+    version_ = version;
+  }
+
   /// Frees the memory of at most so many compacted changes.
   void collect_garbage(size_t limit);
 
@@ -101,6 +105,7 @@ private:
   std::recursive_mutex waiters_mutex_;
   std::vector<waiter> waiters_;
   std::atomic<bool> has_waiters_{false};
+  std::atomic<uint64_t> version_{1};
   /// A copy of the number of keys, for other threads.
   std::atomic<size_t> keys_{0};
   /// More copies, as in `store_usage`.

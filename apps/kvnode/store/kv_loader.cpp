@@ -5,6 +5,7 @@
 #include <boost/endian/conversion.hpp>
 
 #include <algorithm>
+#include <span>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -30,7 +31,8 @@ kv_loader::kv_loader(kv_content& of, store_clock clock)
 
 void kv_loader::write(raft::bytes_view from) {
   for (raft::bytes_view whole; next_ != item::end; begun_.clear()) {
-    auto has_texts = next_ == item::card || next_ == item::record;
+    auto has_texts = next_ == item::card || next_ == item::record
+                     || (next_ == item::lease && has_owners_);
     if (!has_numbers_) {
       if (!gather(from, numbers_of_next() * number_size, whole))
         return;
@@ -72,7 +74,7 @@ size_t kv_loader::numbers_of_next() const {
     case item::head:
       return bounds_.has_history ? 4 : 1;
     case item::lease:
-      return 4;
+      return has_owners_ ? 6 : 4;
     case item::card:
       return has_limits_ ? 5 : 3;
     case item::record:
@@ -111,7 +113,7 @@ void kv_loader::take_item(std::string_view first, std::string_view second) {
   if (next_ == item::head) {
     take_head();
   } else if (next_ == item::lease) {
-    take_lease();
+    take_lease(first);
   } else if (next_ == item::card) {
     raft::server_id id{numbers_[2]};
     auto& cards = fresh_->cards;
@@ -134,12 +136,13 @@ void kv_loader::take_item(std::string_view first, std::string_view second) {
 
 void kv_loader::take_format() {
   auto format = numbers_[0];
-  if (format < format_without_history || format > format_with_limits)
+  if (format < format_without_history || format > format_with_owners)
     refuse("it has format " + std::to_string(format)
-           + ", but this version of kvnode reads formats 1 to 3. Update this "
+           + ", but this version of kvnode reads formats 1 to 4. Update this "
              "member");
   bounds_.has_history = format >= format_with_history;
-  has_limits_ = format == format_with_limits;
+  has_limits_ = format >= format_with_limits;
+  has_owners_ = format >= format_with_owners;
   next_ = item::head;
 }
 
@@ -157,18 +160,20 @@ void kv_loader::take_head() {
   fresh_->history.set_bounds(bounds_);
 }
 
-void kv_loader::take_lease() {
-  auto id = static_cast<lease_id>(numbers_[0]);
-  auto seconds = static_cast<int64_t>(numbers_[1]);
+void kv_loader::take_lease(std::string_view owner) {
+  auto numbers = std::span{numbers_}.subspan(has_owners_ ? 2 : 0);
+  auto id = static_cast<lease_id>(numbers[0]);
+  auto seconds = static_cast<int64_t>(numbers[1]);
   auto& known = fresh_->leases.all();
   if (id == 0 || (!known.empty() && id <= known.rbegin()->first)
       || seconds < min_lease_seconds || seconds > max_lease_seconds
-      || numbers_[3] > 1)
+      || numbers[3] > 1)
     refuse("a lease is invalid");
   fresh_->leases.grant(id,
                        {.seconds = seconds,
-                        .renewed = raft::index_t{numbers_[2]},
-                        .ends_with_keys = numbers_[3] == 1},
+                        .renewed = raft::index_t{numbers[2]},
+                        .ends_with_keys = numbers[3] == 1,
+                        .owner = std::string{owner}},
                        raft::time_point{});
   --leases_left_;
 }

@@ -29,7 +29,7 @@ public:
   void finish() override;
 
 private:
-  /// Each has some numbers. Those of a card or a record begin with the sizes of two
+  /// Each has some numbers. Those of a card, a record or a lease with owners begin with the sizes of two
   /// texts, which follow.
   enum class item { format, head, lease, card, record, end };
 
@@ -39,7 +39,7 @@ private:
   void take_item(std::string_view first, std::string_view second);
   void take_format();
   void take_head();
-  void take_lease();
+  void take_lease(std::string_view owner);
   void take_record(std::string_view key, std::string_view value);
   void check_change(const key_record& x, const stored_key* known) const;
   void move_between_leases(const stored_change& x);
@@ -49,6 +49,7 @@ private:
   std::shared_ptr<kv_state> fresh_;
   change_source::bounds bounds_;
   bool has_limits_ = false;
+  bool has_owners_ = false;
   item next_ = item::format;
   /// The numbers of the next item, if they are complete.
   std::array<uint64_t, 6> numbers_{};

@@ -445,15 +445,40 @@ raft::result_of<old_or_new<Old>> widen(const raft::result_of<Old>& x) {
 
 namespace kvnode {
 
-raft::bytes encode_request(const store_request& x) {
-  auto size = kv_wire::words_of_request(x);
+raft::bytes encode_request(const store_request& x, const request_sender& by) {
+  auto size = kv_wire::words_of_request(x)
+              + capnp::sizeInWords<schema::Sender>()
+              + kv_wire::words(by.prefix.size());
+  auto fill = [&](schema::Request::Builder to) {
+    std::visit(kv_wire::request_filler{to}, x);
+    if (by == request_sender{})
+      return;
+    auto sender = to.initSender();
+    sender.setPrefix(kv_wire::blob(by.prefix));
+    sender.setSalt(by.salt);
+  };
   if (kind_of(x) == raft::request_kind::query)
     return kv_wire::build<schema::Query>(size, [&](auto to) {
-      std::visit(kv_wire::request_filler{to.initRequest()}, x);
+      fill(to.initRequest());
     });
   return kv_wire::build<schema::Command>(size, [&](auto to) {
-    std::visit(kv_wire::request_filler{to.getOp().initRequest()}, x);
+    fill(to.getOp().initRequest());
   });
+}
+
+request_sender sender_of(raft::bytes_view payload, raft::request_kind kind) {
+  auto read = [](schema::Request::Reader x) {
+    auto sender = x.getSender();
+    return request_sender{kv_wire::text(sender.getPrefix()), sender.getSalt()};
+  };
+  auto result
+    = kind == raft::request_kind::command
+        ? kv_wire::parse<request_sender, schema::Command>(
+          payload, [&](auto x) { return read(x.getOp().getRequest()); })
+        : kv_wire::parse<request_sender, schema::Query>(payload, [&](auto x) {
+            return read(x.getRequest());
+          });
+  return result ? *result : request_sender{};
 }
 
 raft::result_of<std::variant<command, store_request>>
@@ -479,9 +504,13 @@ decode_any_query(raft::bytes_view from) {
 }
 
 uint64_t version_of_command(raft::bytes_view payload) {
-  auto is_new = kv_wire::parse<bool, schema::Command>(
-    payload, [](schema::Command::Reader x) { return x.getOp().isRequest(); });
-  return is_new && *is_new ? 2 : 1;
+  auto result = kv_wire::parse<uint64_t, schema::Command>(
+    payload, [](schema::Command::Reader x) -> uint64_t {
+      if (!x.getOp().isRequest())
+        return 1;
+      return x.getOp().getRequest().hasSender() ? 3 : 2;
+    });
+  return result ? *result : 1;
 }
 
 raft::bytes encode_result(const store_result& x) {

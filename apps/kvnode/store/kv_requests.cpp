@@ -173,7 +173,7 @@ std::string_view to_string(store_error x) {
       return "the request reads or deletes too much: use a limit or smaller "
              "ranges";
     case store_error::denied:
-      return "this request may not end the lease";
+      return "the token may not use this lease";
     case store_error::no_space:
       return "the store is full: delete keys, or raise --max-data; nothing "
              "was done";

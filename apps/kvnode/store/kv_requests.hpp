@@ -144,7 +144,7 @@ struct renew_lease {
 
 struct revoke_lease {
   lease_id id = 0;
-  /// Is `denied` unless all keys of the lease begin with this.
+  /// As `request_sender::prefix`, also in version 2.
   std::string_view only_prefix{};
 };
 
@@ -238,6 +238,17 @@ using store_request
                  expire_lease, compact_history, member_card, describe_lease,
                  list_leases, describe_store, hash_store, due_leases,
                  compare_states, report_hash, comparison_verdict, hash_piece>;
+
+/// Says more about a request that concerns leases. A command with one needs version 3.
+struct request_sender {
+  /// The client may use only the keys that begin with this. It owns the leases that
+  /// it makes (`may_attach` in lease_table.hpp).
+  std::string_view prefix{};
+  /// A random number, from which the store makes the ids of new leases.
+  uint64_t salt = 0;
+
+  bool operator==(const request_sender&) const = default;
+};
 
 // -- results ------------------------------------------------------------------
 
@@ -337,7 +348,8 @@ void for_each_range(const transaction& x,
 raft::request_kind kind_of(const store_request& x);
 
 /// Returns the payload for a request of `kind_of(x)`.
-raft::bytes encode_request(const store_request& x);
+raft::bytes encode_request(const store_request& x,
+                           const request_sender& by = {});
 
 /// Decodes the answer to such a request.
 raft::result_of<store_result> decode_result(raft::bytes_view from);
@@ -350,6 +362,9 @@ decode_any_command(raft::bytes_view from);
 
 raft::result_of<std::variant<query, store_request>>
 decode_any_query(raft::bytes_view from);
+
+/// Returns the sender in the payload of a `store_request`; empty if it has none.
+request_sender sender_of(raft::bytes_view payload, raft::request_kind kind);
 
 /// As `raft::in_machine::versions::of_command`.
 uint64_t version_of_command(raft::bytes_view payload);

@@ -54,8 +54,11 @@ raft::bytes kv_store::apply_entry(const raft::entry_info& entry,
   if (auto snapshot = snapshot_.lock()) [[unlikely]]
     snapshot->keep_pace(payload.size());
   auto* cmd = std::get_if<command>(&*any);
-  auto result = cmd != nullptr ? encode(write(*cmd, entry.index))
-                               : serve(std::get<store_request>(*any), entry);
+  auto result
+    = cmd != nullptr
+        ? encode(write(*cmd, entry.index))
+        : serve(std::get<store_request>(*any),
+                {entry, sender_of(payload, raft::request_kind::command)});
   content_->publish_usage();
   return result;
 }
@@ -77,7 +80,7 @@ raft::bytes kv_store::query(raft::bytes_view payload) {
   auto& request = std::get<store_request>(*any);
   if (kind_of(request) == raft::request_kind::command)
     return {};
-  return serve(request, {});
+  return serve(request, {{}, sender_of(payload, raft::request_kind::query)});
 }
 
 std::unique_ptr<raft::state_view> kv_store::view() {
@@ -155,6 +158,9 @@ answer kv_store::list(const kvnode::query& wanted) const {
 // -- the switch ---------------------------------------------------------------
 
 void kv_store::upgrade_state(const raft::entry_info& entry) {
+  // Version 3 only adds to the state.
+  if (entry.version > 2)
+    return;
   content_->exports.end_all();
   content_->collect_garbage(SIZE_MAX);
   // Without keys, it is as if it had always been empty. So clients of a new cluster
@@ -170,13 +176,12 @@ void kv_store::enter_version(uint64_t version) {
   // A group that a later program has founded begins without an upgrade.
   if (version > 1 && !state().history.bounds().has_history)
     upgrade_state({.index = state().history.bounds().newest, .term = {}});
+  content_->enter_version(version);
 }
 
 // -- version 2 ----------------------------------------------------------------
 
-/// @param entry Empty for a query.
-raft::bytes kv_store::serve(const store_request& x,
-                            const raft::entry_info& entry) {
+raft::bytes kv_store::serve(const store_request& x, const origin& entry) {
   auto& bounds = state().history.bounds();
   auto result = bounds.has_history
                   ? std::visit([&](auto& y) { return on(y, entry); }, x)
@@ -194,10 +199,11 @@ raft::bytes kv_store::serve(const store_request& x,
      .compacted = bounds.compacted});
 }
 
-store_result kv_store::on(const transaction& x, const raft::entry_info& entry) {
+store_result kv_store::on(const transaction& x, const origin& entry) {
   transaction_limits limits;
   limits.result_bytes = std::min(limits.result_bytes, state().limits().result);
-  auto result = run_transaction(*content_, x, entry.index, clock_, limits);
+  auto result = run_transaction(*content_, x, entry.index, clock_, limits,
+                                entry.by);
   if (result.error == store_error::no_space)
     content_->publish_usage(true);
   return result;
@@ -293,7 +299,7 @@ void kv_store::end_lease(lease_id id, raft::index_t index) {
   state().leases.erase(id);
 }
 
-store_result kv_store::on(const grant_lease& x, const raft::entry_info& entry) {
+store_result kv_store::on(const grant_lease& x, const origin& entry) {
   auto& leases = state().leases;
   if (x.seconds > max_lease_seconds)
     return {.error = store_error::lease_too_long};
@@ -301,15 +307,20 @@ store_result kv_store::on(const grant_lease& x, const raft::entry_info& entry) {
     return {.error = store_error::lease_exists};
   if (refuses_growth(cost_of_lease))
     return {.error = store_error::no_space};
-  auto id = leases.grant(x.id, {.seconds = x.seconds, .renewed = entry.index},
-                         clock_());
+  auto id = leases.grant(x.id,
+                         {.seconds = x.seconds,
+                          .renewed = entry.index,
+                          .owner = std::string{entry.by.prefix}},
+                         clock_(), entry.by.salt);
   return {.leases = {{id, leases.find(id)->seconds}}};
 }
 
-store_result kv_store::on(const renew_lease& x, const raft::entry_info& entry) {
+store_result kv_store::on(const renew_lease& x, const origin& entry) {
   auto* lease = state().leases.find(x.id);
   if (lease == nullptr)
     return {.error = store_error::lease_not_found};
+  if (!may_see(*lease, entry.by.prefix))
+    return {.error = store_error::denied};
   state().leases.renew(x.id, entry.index, clock_());
   return {.leases = {{x.id, lease->seconds}}};
 }
@@ -319,11 +330,7 @@ store_result kv_store::on(const revoke_lease& x,
   auto* lease = state().leases.find(x.id);
   if (lease == nullptr)
     return {.error = store_error::lease_not_found};
-  // They are sorted, so all between these two have the prefix as well.
-  auto& keys = lease->keys;
-  if (!keys.empty()
-      && !(keys.begin()->starts_with(x.only_prefix)
-           && keys.rbegin()->starts_with(x.only_prefix)))
+  if (!may_attach(*lease, x.only_prefix))
     return {.error = store_error::denied};
   end_lease(x.id, entry.index);
   return {};
@@ -340,15 +347,19 @@ store_result kv_store::on(const expire_lease& x,
   return {};
 }
 
-store_result kv_store::on(const describe_lease& x,
-                          const raft::entry_info&) const {
+store_result kv_store::on(const describe_lease& x, const origin& query) const {
   auto* lease = state().leases.find(x.id);
   if (lease == nullptr)
     return {.error = store_error::lease_not_found};
+  auto prefix = query.by.prefix;
+  if (!may_see(*lease, prefix))
+    return {.error = store_error::denied};
   lease_record found{x.id, lease->seconds,
                      lease_table::seconds_left(*lease, clock_())};
   if (x.wants_keys)
-    found.keys.assign(lease->keys.begin(), lease->keys.end());
+    for (auto at = lease->keys.lower_bound(prefix);
+         at != lease->keys.end() && at->starts_with(prefix); ++at)
+      found.keys.push_back(*at);
   return {.leases = {std::move(found)}};
 }
 

@@ -15,7 +15,7 @@ namespace kvnode {
 
 /// The replicated map (docs/store.md): keys and values are bytes, and a value's
 /// version is the index of the entry that wrote it. kv_codec.hpp has the commands,
-/// queries and answers of version 1, kv_requests.hpp those that version 2 adds.
+/// queries and answers of version 1, kv_requests.hpp those that later ones add.
 class kv_store : public raft::state_machine {
 public:
   /// The maximum size of the keys and values in a page, in bytes; a page has at
@@ -46,7 +46,7 @@ public:
 
   std::unique_ptr<raft::state_view> view() override;
 
-  /// Loads the snapshots of both versions.
+  /// Loads the snapshots of all versions.
   std::unique_ptr<raft::state_loader> loader() override;
 
   bool quick() const override {
@@ -55,7 +55,7 @@ public:
 
   /// Leaves queries to the store, which refuses them with `not_switched`.
   raft::in_machine::versions runnable_versions() const override {
-    return {.oldest = 1, .newest = 2, .of_command = version_of_command};
+    return {.oldest = 1, .newest = 3, .of_command = version_of_command};
   }
 
   void upgrade_state(const raft::entry_info& entry) override;
@@ -72,26 +72,31 @@ public:
   }
 
 private:
+  /// The entry is empty for a query.
+  struct origin : raft::entry_info {
+    request_sender by;
+  };
+
   kv_state& state() const {
     return *content_->state();
   }
 
   answer write(const command& cmd, raft::index_t index);
   answer list(const kvnode::query& wanted) const;
-  raft::bytes serve(const store_request& x, const raft::entry_info& entry);
+  raft::bytes serve(const store_request& x, const origin& entry);
   bool refuses_growth(uint64_t added, uint64_t removed = 0);
   bool may_give(const raft::bytes& answer, raft::request_kind kind) const;
   void see_term(raft::term_t term);
   void end_lease(lease_id id, raft::index_t index);
 
-  store_result on(const transaction& x, const raft::entry_info& entry);
-  store_result on(const grant_lease& x, const raft::entry_info& entry);
-  store_result on(const renew_lease& x, const raft::entry_info& entry);
+  store_result on(const transaction& x, const origin& entry);
+  store_result on(const grant_lease& x, const origin& entry);
+  store_result on(const renew_lease& x, const origin& entry);
   store_result on(const revoke_lease& x, const raft::entry_info& entry);
   store_result on(const expire_lease& x, const raft::entry_info& entry);
   store_result on(const compact_history& x, const raft::entry_info&);
   store_result on(const member_card& x, const raft::entry_info&);
-  store_result on(const describe_lease& x, const raft::entry_info&) const;
+  store_result on(const describe_lease& x, const origin& query) const;
   store_result on(list_leases, const raft::entry_info&) const;
   store_result on(describe_store, const raft::entry_info&) const;
   store_result on(const hash_store& x, const raft::entry_info&) const;

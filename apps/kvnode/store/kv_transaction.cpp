@@ -97,12 +97,14 @@ void collect_record(const key_record& x, const read_keys& asked,
 class transaction_run {
 public:
   transaction_run(kv_content& content, version_t entry,
-                  const store_clock& clock, transaction_limits limits)
+                  const store_clock& clock, transaction_limits limits,
+                  request_sender by)
     : content_(content),
       state_(*content.state()),
       entry_(entry),
       clock_(clock),
-      limits_(limits) {
+      limits_(limits),
+      by_(by) {
     // nop
   }
 
@@ -208,9 +210,13 @@ private:
       if (key == nullptr || key->newest->is_delete())
         return store_error::key_not_found;
     }
-    return x.lease != 0 && state_.leases.find(x.lease) == nullptr
-             ? store_error::lease_not_found
-             : store_error::none;
+    if (x.lease == 0)
+      return store_error::none;
+    auto* lease = state_.leases.find(x.lease);
+    if (lease == nullptr)
+      return store_error::lease_not_found;
+    return may_attach(*lease, by_.prefix) ? store_error::none
+                                          : store_error::denied;
   }
 
   store_error plan(const delete_keys& x, part_result&) {
@@ -293,8 +299,9 @@ private:
       lease = state_.leases.grant(0,
                                   {.seconds = x.own_lease_seconds,
                                    .renewed = entry_,
-                                   .ends_with_keys = true},
-                                  clock_());
+                                   .ends_with_keys = true,
+                                   .owner = std::string{by_.prefix}},
+                                  clock_(), by_.salt);
       granted_.push_back({lease, state_.leases.find(lease)->seconds});
     }
     if (lease != old.lease)
@@ -336,6 +343,7 @@ private:
   version_t entry_;
   const store_clock& clock_;
   transaction_limits limits_;
+  request_sender by_;
   transaction_limits used_{.result_bytes = 0, .steps = 0, .deletes = 0};
   /// Above one if it may write several keys.
   size_t writes_ = 0;
@@ -364,10 +372,11 @@ const stored_version* version_at(const stored_key& key, version_t revision,
 
 store_result run_transaction(kv_content& content, const transaction& x,
                              version_t entry, const store_clock& clock,
-                             transaction_limits limits) {
+                             transaction_limits limits,
+                             const request_sender& by) {
   if (auto error = check(x); error != store_error::none)
     return {.error = error};
-  return transaction_run{content, entry, clock, limits}(x);
+  return transaction_run{content, entry, clock, limits, by}(x);
 }
 
 } // namespace kvnode

@@ -32,6 +32,7 @@ const stored_version* version_at(const stored_key& key, version_t revision,
 ///          next compaction.
 store_result run_transaction(kv_content& content, const transaction& x,
                              version_t entry, const store_clock& clock,
-                             transaction_limits limits = {});
+                             transaction_limits limits = {},
+                             const request_sender& by = {});
 
 } // namespace kvnode

@@ -55,16 +55,24 @@ void kv_view::write_head() {
   if (!bounds_.has_history)
     return add_numbers(head_, {format_without_history, state_->live().size()});
   auto& leases = state_->leases.all();
-  auto has_limits = std::ranges::any_of(state_->cards, [](auto& x) {
-    return x.second.limits != member_limits{};
-  });
-  add_numbers(head_, {has_limits ? format_with_limits : format_with_history,
-                      bounds_.compacted.value, bounds_.newest.value,
+  auto has_owners = state_->leases.has_owners();
+  auto has_limits = has_owners
+                    || std::ranges::any_of(state_->cards, [](auto& x) {
+                         return x.second.limits != member_limits{};
+                       });
+  auto format = has_owners   ? format_with_owners
+                : has_limits ? format_with_limits
+                             : format_with_history;
+  add_numbers(head_, {format, bounds_.compacted.value, bounds_.newest.value,
                       leases.size(), state_->cards.size()});
-  for (auto& [id, x] : leases)
+  for (auto& [id, x] : leases) {
+    if (has_owners)
+      add_numbers(head_, {x.owner.size(), 0});
     add_numbers(head_,
                 {static_cast<uint64_t>(id), static_cast<uint64_t>(x.seconds),
                  x.renewed.value, uint64_t{x.ends_with_keys}});
+    add(head_, x.owner);
+  }
   for (auto& [id, x] : state_->cards) {
     add_numbers(head_, {x.name.size(), x.client_urls.size(), id.value});
     if (has_limits)

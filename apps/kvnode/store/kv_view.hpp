@@ -17,6 +17,7 @@ namespace kvnode {
 constexpr uint64_t format_without_history = 1;
 constexpr uint64_t format_with_history = 2;
 constexpr uint64_t format_with_limits = 3;
+constexpr uint64_t format_with_owners = 4;
 
 /// Writes a snapshot while writes go on: the keys as they were before the history
 /// begins, then its changes. It pins the history, so an open view uses as much

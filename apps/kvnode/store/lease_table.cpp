@@ -14,17 +14,37 @@ std::chrono::microseconds whole_microseconds(raft::time_point x) {
 
 } // namespace
 
+bool may_see(const stored_lease& x, std::string_view prefix) {
+  return x.owner.starts_with(prefix) || prefix.starts_with(x.owner);
+}
+
+bool may_attach(const stored_lease& x, std::string_view prefix) {
+  if (x.owner.starts_with(prefix))
+    return true;
+  // The keys are sorted, so all between these two have the prefix as well.
+  return may_see(x, prefix)
+         && (x.keys.empty()
+             || (x.keys.begin()->starts_with(prefix)
+                 && x.keys.rbegin()->starts_with(prefix)));
+}
+
+bool lease_table::has_owners() const {
+  return std::ranges::any_of(leases_,
+                             [](auto& x) { return !x.second.owner.empty(); });
+}
+
 stored_lease* lease_table::find(lease_id id) {
   auto at = leases_.find(id);
   return at == leases_.end() ? nullptr : &at->second;
 }
 
-lease_id lease_table::grant(lease_id id, stored_lease x, raft::time_point now) {
+lease_id lease_table::grant(lease_id id, stored_lease x, raft::time_point now,
+                            uint64_t salt) {
   // Ids look random, as etcd's do: CoreDNS takes the low bits for a limit of its
   // TTL, and clients that count their own ids must not meet ours.
   constexpr int unused_bits = 64 - 53;
   for (uint64_t n = leases_.size(); id == 0 || leases_.contains(id); ++n)
-    id = static_cast<lease_id>(sip_hash({x.renewed.value, n}, "")
+    id = static_cast<lease_id>(sip_hash({x.renewed.value ^ salt, n}, "")
                                >> unused_bits);
   x.seconds = std::max(x.seconds, min_lease_seconds);
   restart(id, leases_[id] = std::move(x), now);

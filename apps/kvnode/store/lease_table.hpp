@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -25,12 +26,22 @@ struct stored_lease {
   raft::index_t renewed{};
   /// Made by a put, and ends when its last key leaves it.
   bool ends_with_keys = false;
+  /// The prefix of the client that has made it.
+  std::string owner{};
   /// Point into the stored keys.
   std::set<std::string_view> keys{};
   /// By this member's clock, and so not part of the replicated state. Nanoseconds
   /// could overflow.
   std::chrono::microseconds deadline{};
 };
+
+/// Returns whether a client with this prefix may renew a lease, and learn its time:
+/// its keys are among those of the owner, or the reverse.
+bool may_see(const stored_lease& x, std::string_view prefix);
+
+/// Returns whether it may also put keys on the lease, and revoke it. The owner always
+/// may. A client with fewer keys may as long as the lease has no others.
+bool may_attach(const stored_lease& x, std::string_view prefix);
 
 /// The leases of a store.
 class lease_table {
@@ -44,8 +55,11 @@ public:
 
   /// Adds a lease and starts its time.
   /// @param id Not in use. For zero, it chooses one that depends only on the
-  ///           replicated state and `x.renewed`, and that a double holds exactly.
-  lease_id grant(lease_id id, stored_lease x, raft::time_point now);
+  ///           replicated state, `x.renewed` and `salt`, and that a double holds exactly.
+  lease_id grant(lease_id id, stored_lease x, raft::time_point now,
+                 uint64_t salt = 0);
+
+  bool has_owners() const;
 
   /// @pre There is such a lease.
   void renew(lease_id id, raft::index_t entry, raft::time_point now);

@@ -20,7 +20,9 @@ namespace pb = etcd::pb;
 
 struct switch_only final : change_source {
   bounds present() const override {
-    return {.newest = version_t{1}, .has_history = is_switched};
+    return {.newest = version_t{1},
+            .has_history = is_switched,
+            .takes_senders = takes_senders};
   }
 
   progress read(version_t first, const std::function<void(const key_change&)>&,
@@ -33,6 +35,7 @@ struct switch_only final : change_source {
   }
 
   bool is_switched = true;
+  bool takes_senders = false;
 };
 
 /// A request to the gateway, and the status and the body of its answer. In that,
@@ -242,6 +245,7 @@ TEST_CASE_FIXTURE(api_fixture, "a token holds for all that a request touches") {
     {"lease/revoke", R"({"ID":7})", denied},
   });
   token = "a";
+  history->takes_senders = true;
   expect({
     {"kv/range", R"({"key":"YQ==","range_end":"Yg=="})", "200 {@3}"},
     {"kv/range", R"({"key":"YQ==","range_end":"YgA="})", denied},
@@ -249,18 +253,18 @@ TEST_CASE_FIXTURE(api_fixture, "a token holds for all that a request touches") {
     {"kv/deleterange", R"({"key":"Yg=="})", denied},
     {"kv/txn", R"({"compare":[{"key":"Yg=="},{"key":"YQ=="}]})", denied},
     {"kv/txn", R"({"failure":[{"request_txn":{"success":[{"request_range":{"key":"Yg=="}}]}}]})", denied},
-    {"kv/txn", R"({"failure":[{"request_txn":{"success":[{"request_put":{"key":"YQ==","lease":7}}]}}]})", denied},
-    {"lease/timetolive", R"({"ID":7,"keys":true})", denied},
+    {"kv/txn", R"({"success":[{"request_txn":{"success":[{"request_put":{"key":"YQ==","lease":7}}]}}]})", denied},
     {"lease/leases", "", denied},
     {"kv/compaction", R"({"revision":2})", denied},
     {"maintenance/hash", "", denied},
     {"maintenance/transfer-leadership", R"({"targetID":1})", denied},
     {"lease/grant", R"({"TTL":100,"ID":8})", R"(200 {@3,"ID":"8","TTL":"100"})"},
-    {"kv/put", R"({"key":"YQ==","lease":8})", "200 {@5}"},
+    {"kv/put", R"({"key":"YQ==","lease":8})", "200 {@6}"},
     {"kv/put", R"({"key":"YQ==","lease":6})", "404 !5 requested lease not found"},
     {"lease/revoke", R"({"ID":7})", denied},
-    {"lease/revoke", R"({"ID":8})", "200 {@8}"},
+    {"lease/revoke", R"({"ID":8})", "200 {@9}"},
   });
+  CHECK(post("lease/timetolive", R"({"ID":7,"keys":true})").find("keys") == std::string::npos);
 }
 // clang-format on
 

@@ -68,7 +68,7 @@ struct lock_fixture : testing::waiting_fixture {
     settle();
   }
 
-  server_facts facts;
+  server_facts facts{.changes = store.content};
 };
 
 } // namespace

@@ -40,7 +40,7 @@ TEST_CASE("a replay switches versions once, and skips the named entries") {
 
 TEST_CASE("a replay stops where a member would") {
   replayed_store replay;
-  CHECK(!replay.apply(switch_at(1, 3)));
+  CHECK(!replay.apply(switch_at(1, 4)));
   auto result = replay.apply(
     entry_at(7, raft::entry_kind::command, raft::to_bytes("nonsense")));
   REQUIRE(!result);

@@ -448,3 +448,39 @@ TEST_CASE("a token for some keys neither sees nor ends others by a lease") {
   for (auto request : {"POST /leases", "POST /leases/1", "DELETE /leases/1"})
     CHECK_MESSAGE(x.ask(request) == "403 forbidden", request);
 }
+
+TEST_CASE("no tenant can use or block the lease of another") {
+  routed_store x;
+  x.store.store.enter_version(3);
+  token_list tokens;
+  for (auto* name : {"a/", "b/", "b/part/", ""})
+    tokens.push_back(
+      {name, token_role::write, hash_of(fmt::format("t{}", name)), name});
+  x.options.tokens = std::make_shared<token_file>(tokens);
+  auto as = [&](std::string_view prefix, const std::string& request) {
+    x.token = fmt::format("Bearer t{}", prefix);
+    return x.ask(request).substr(0, 3);
+  };
+  x.token = "Bearer tb/";
+  auto id = x.grant();
+  for (auto& request : {"PUT /kv/a/key?lease=" + id, "POST /leases/" + id,
+                        "GET /kv?lease=" + id, "DELETE /leases/" + id})
+    CHECK_MESSAGE(as("a/", request) == "403", request);
+  CHECK(as("b/part/", "PUT /kv/b/part/key?lease=" + id) == "204");
+  CHECK(as("", "PUT /kv/c?lease=" + id) == "204");
+  CHECK(as("b/", "PUT /kv/b/key?lease=" + id) == "204");
+  CHECK(as("b/part/", "POST /leases/" + id) == "200");
+  CHECK(as("b/part/", "DELETE /leases/" + id) == "403");
+  CHECK(as("b/", "DELETE /leases/" + id) == "204");
+}
+
+TEST_CASE("two stores give different ids once they run version 3") {
+  auto first_id = [](uint64_t version) {
+    routed_store x;
+    x.store.store.enter_version(version);
+    return x.grant() + " " + x.grant();
+  };
+  // Members of version 2 would ignore the salt, and so differ from the others.
+  CHECK(first_id(2) == first_id(2));
+  CHECK(first_id(3) != first_id(3));
+}

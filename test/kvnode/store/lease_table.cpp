@@ -169,3 +169,25 @@ TEST_CASE("an expiry ends no lease after a renewal or in another term") {
         == (ends ? store_error::none : store_error::denied));
   CHECK(kv.dump().empty() == ends);
 }
+
+TEST_CASE("the owner of a lease needs version 3, and is kept in snapshots") {
+  store_fixture kv;
+  auto grant = encode_request(grant_lease{1, 10}, {"a/"});
+  CHECK(version_of_command(grant) == 3);
+  CHECK(version_of_command(encode_request(grant_lease{1, 10})) == 2);
+  kv.apply(grant);
+  kv.ask(grant_lease{2, 10});
+  kv.put("a/key", "v", 1);
+  raft::bytes saved;
+  for (auto view = kv.store.view(); view->read(saved, 100);)
+    ; // nop
+  store_fixture copy;
+  auto loader = copy.store.loader();
+  for (auto& x : saved)
+    loader->write({&x, 1});
+  loader->finish();
+  auto& leases = copy.shared->state()->leases;
+  CHECK(leases.find(1)->owner == "a/");
+  CHECK(leases.find(2)->owner.empty());
+  CHECK(keys_of(copy, 1) == "a/key");
+}

@@ -134,11 +134,16 @@ void store_cluster::ask(raft::server_id at, const store_request& request,
                         result_handler then, const raft::read_as::mode& mode) {
   if (!at || !sim.is_up(at))
     return;
+  // As a front does: all members must make the same ids of this.
+  auto is_new = process(at) && process(at)->content->present().takes_senders;
+  request_sender by{
+    .salt = is_new && std::holds_alternative<grant_lease>(request) ? sim.rng()()
+                                                                   : 0};
   auto on_outcome = [then = std::move(then)](const raft::outcome& x) {
     if (x.code == raft::errc::none && then)
       then(result_in(x.answer));
   };
-  sim.submit(at, only_group, kind_of(request), encode_request(request), 2s,
+  sim.submit(at, only_group, kind_of(request), encode_request(request, by), 2s,
              on_outcome, mode);
 }
 
