@@ -309,49 +309,74 @@ part_outline outline_of_part(const transaction_part& from) {
   return outline_of(std::get<transaction>(from));
 }
 
-json records_view(const part_outline& asked, const part_result& from) {
-  auto result = json::array();
-  for (auto& x : from.records) {
-    auto& item = result.emplace_back();
-    set_text(item, "key", x.key);
-    if (asked.shows_values)
-      set_text(item, "value", x.value);
-    set_numbers(item, x);
+/// Writes a result record by record: as one tree it would take ten times its size.
+class result_writer {
+public:
+  void add_results(const part_outline& asked, const part_result& from) {
+    auto& branch = from.succeeded ? asked.success : asked.failure;
+    text += R"("results":[)";
+    for (size_t i = 0; i < from.parts.size(); ++i) {
+      text += i == 0 ? "{" : ",{";
+      add_part(branch.at(i), from.parts[i]);
+      text += "}}";
+    }
+    text += ']';
   }
-  return result;
-}
 
-json results_view(const part_outline& asked, const part_result& from);
+  std::string text;
 
-json part_view(const part_outline& asked, const part_result& from) {
-  auto with_records = [&](json to, const char* name) {
-    if (asked.shows_records)
-      to[name] = records_view(asked, from);
-    return to;
-  };
-  switch (asked.op) {
-    case part_outline::op_t::get:
-      return {{"get", with_records({{"count", from.count}, {"more", from.more}},
-                                   "items")}};
-    case part_outline::op_t::put:
-      return {
-        {"put", with_records({{"version", from.revision.value}}, "previous")}};
-    case part_outline::op_t::del:
-      return {{"delete", with_records({{"count", from.count}}, "previous")}};
-    default:
-      return {{"txn",
-               {{"succeeded", from.succeeded},
-                {"results", results_view(asked, from)}}}};
+private:
+  void add_part(const part_outline& asked, const part_result& from) {
+    switch (asked.op) {
+      case part_outline::op_t::get:
+        append_format(text, R"("get":{{"count":{},"more":{})", from.count,
+                      from.more);
+        return add_records("items", asked, from);
+      case part_outline::op_t::put:
+        append_format(text, R"("put":{{"version":{})", from.revision.value);
+        return add_records("previous", asked, from);
+      case part_outline::op_t::del:
+        append_format(text, R"("delete":{{"count":{})", from.count);
+        return add_records("previous", asked, from);
+      default:
+        append_format(text, R"("txn":{{"succeeded":{},)", from.succeeded);
+        add_results(asked, from);
+    }
   }
-}
 
-json results_view(const part_outline& asked, const part_result& from) {
-  auto& branch = from.succeeded ? asked.success : asked.failure;
-  auto result = json::array();
-  for (auto& x : from.parts)
-    result.push_back(part_view(branch.at(result.size()), x));
-  return result;
-}
+  void add_records(std::string_view name, const part_outline& asked,
+                   const part_result& from) {
+    if (!asked.shows_records)
+      return;
+    append_format(text, R"(,"{}":[)", name);
+    for (auto& x : from.records) {
+      json item;
+      set_bytes(item, "key", x.key);
+      if (asked.shows_values)
+        set_bytes(item, "value", x.value);
+      set_numbers(item, x);
+      text.append(&x == from.records.data() ? "" : ",").append(dump(item));
+    }
+    text += ']';
+  }
+
+  /// JSON writes a control character in up to six bytes.
+  void set_bytes(json& to, const std::string& name, std::string_view value) {
+    auto is_long = [](unsigned char c) {
+      return c < ' ' && c != '\n' && c != '\r' && c != '\t';
+    };
+    auto growth = 5
+                  * static_cast<size_t>(std::ranges::count_if(value, is_long));
+    if (growth > value.size() / 3 && (escapes_ += growth) > most_escapes)
+      to[name + "_base64"] = base64(value);
+    else
+      set_text(to, name, value);
+  }
+
+  static constexpr size_t most_escapes = 1 << 20;
+
+  size_t escapes_ = 0;
+};
 
 } // namespace
 
@@ -420,9 +445,11 @@ part_outline outline_of(const transaction& x) {
 
 std::string transaction_json(const part_outline& asked,
                              const store_result& from) {
-  return dump({{"succeeded", from.transaction.succeeded},
-               {"revision", from.revision.value},
-               {"results", results_view(asked, from.transaction)}});
+  result_writer to;
+  append_format(to.text, R"({{"succeeded":{},"revision":{},)",
+                from.transaction.succeeded, from.revision.value);
+  to.add_results(asked, from.transaction);
+  return std::move(to.text += '}');
 }
 
 } // namespace kvnode

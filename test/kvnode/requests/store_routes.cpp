@@ -484,3 +484,17 @@ TEST_CASE("two stores give different ids once they run version 3") {
   CHECK(first_id(2) == first_id(2));
   CHECK(first_id(3) != first_id(3));
 }
+
+TEST_CASE("an answer grows little by escapes, however many zeros it has") {
+  routed_store x;
+  const std::string zeros(100'000, '\0');
+  for (auto i = 10; i < 50; ++i)
+    x.ask(fmt::format("PUT /kv/{}", i), zeros);
+  auto answer = x.txn(R"({"then":{"get":{"prefix":""}}})");
+  CHECK(answer.size() < 7'000'000);
+  auto items
+    = nlohmann::json::parse(answer.substr(4))["results"][0]["get"]["items"];
+  REQUIRE(items.size() == 40);
+  CHECK(items.front()["value"] == zeros);
+  CHECK(items.back()["value_base64"] == base64(zeros));
+}
