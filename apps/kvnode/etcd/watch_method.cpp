@@ -90,6 +90,8 @@ std::string json_response(const pb::WatchResponse& head, event_batch events) {
   append_field(result, "watch_id", head.watch_id());
   if (head.fragment())
     result += R"("fragment":true,)";
+  constexpr size_t rest = 32;
+  result.reserve(result.size() + bytes_of(events).size() + rest);
   result.append(R"("events":[)").append(bytes_of(events));
   result.back() = ']';
   result += "}}\n";

@@ -270,6 +270,8 @@ raft::time_point grpc_session::end_turn() {
   auto now = owner_.now();
   set_deadline(idle_by_, phase_ == phase_t::open && calls_.sites().empty(),
                now + (is_sent_away_ ? cfg_.linger : cfg_.idle_timeout));
+  if (stall_by_ == raft::time_point::max())
+    stalled_since_ = now;
   set_deadline(stall_by_, !output_.empty(), now + cfg_.stall_timeout);
   set_deadline(check_by_, stream_input_ + stream_output_ > 0,
                now + std::min(cfg_.stall_timeout, cfg_.pause_timeout) / 4);
@@ -289,6 +291,9 @@ void grpc_session::expire() {
     idle_by_ = raft::time_point::max();
     is_sent_away_ ? close() : send_away();
   }
+  if (stall_by_ <= now && !calls_.sites().empty()
+      && cfg_.waits_for_reader(all_.unread_bytes, now - stalled_since_))
+    stall_by_ = now + cfg_.stall_timeout / 4;
   if (std::min(stall_by_, linger_by_) <= now)
     phase_ = phase_t::over;
 }

@@ -194,8 +194,9 @@ void grpc_stream::send(std::string_view first, std::string_view rest) {
     return;
   auto size = grpc_prefix_size + first.size() + rest.size();
   // Nobody knows the size of an answer in advance, and a connection asks for many
-  // at once. This code leaves open whether a write has taken place.
-  if (size > guaranteed_bytes
+  // at once. This code leaves open whether a write has taken place. A stream asks for
+  // room before its later messages.
+  if (!has_responded_ && size > guaranteed_bytes
       && session_.all_.unread_bytes > session_.cfg_.max_held_bytes)
     return finish(grpc_code::unavailable,
                   "clients have too many unread answers");
@@ -299,7 +300,9 @@ void grpc_stream::closed() {
 
 void grpc_stream::expire() {
   auto now = session_.owner_.now();
-  if (!output_.empty() && moved_ + session_.cfg_.stall_timeout <= now)
+  if (!output_.empty() && moved_ + session_.cfg_.stall_timeout <= now
+      && !session_.cfg_.waits_for_reader(session_.all_.unread_bytes,
+                                         now - moved_))
     // Not CANCEL, after which etcd's client would repeat a write.
     nghttp2_submit_rst_stream(h2(), NGHTTP2_FLAG_NONE, id_,
                               NGHTTP2_INTERNAL_ERROR);

@@ -109,6 +109,12 @@ private:
   }
 
   void write(std::initializer_list<std::string_view> parts) {
+    // The last part must not double the memory of a large one.
+    size_t size = 0;
+    for (auto x : parts)
+      size += x.size();
+    if (is_next() && size > output().capacity())
+      output().reserve(output().size() + size);
     for (auto x : parts)
       session_.queue_.add(id_, x, output());
     // Many streams may be served before the turn ends.

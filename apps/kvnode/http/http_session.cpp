@@ -477,6 +477,8 @@ time_point http_session::end_turn() {
                now + cfg_.receive_timeout);
   set_deadline(resume_by_, is_open && is_receiving(), now + cfg_.pause_timeout);
   set_deadline(idle_by_, is_open && is_idle, now + cfg_.idle_timeout);
+  if (stall_by_ == raft::time_point::max())
+    stalled_since_ = now;
   set_deadline(stall_by_, is_stuck, now + cfg_.stall_timeout);
   set_deadline(push_by_, is_pushed, now + cfg_.push_timeout);
   set_deadline(linger_by_, phase_ == phase_t::lingering, now + cfg_.linger);
@@ -497,6 +499,9 @@ void http_session::expire() {
     refuse(error_answer(408, "timeout", "the request did not arrive in time"));
   if (idle_by_ <= now)
     phase_ = phase_t::closing;
+  if (stall_by_ <= now && calls_
+      && cfg_.waits_for_reader(all_.unread_bytes, now - stalled_since_))
+    stall_by_ = now + cfg_.stall_timeout / 4;
   if (std::min({stall_by_, push_by_, linger_by_}) <= now)
     phase_ = phase_t::over;
 }

@@ -77,8 +77,12 @@ struct http_settings {
   /// How long a connection may be idle between requests.
   raft::timespan idle_timeout = std::chrono::seconds(120);
 
-  /// How long a client may leave its answers unread.
+  /// How long a client may leave its answers unread. Those of calls may wait for
+  /// `patience`, as long as all unread answers take at most half of `max_held_bytes`.
   raft::timespan stall_timeout = std::chrono::seconds(30);
+
+  /// A reader that never comes back must not keep its place among the backups.
+  raft::timespan patience = std::chrono::minutes(15);
 
   /// The same for a client that goes on sending requests.
   raft::timespan push_timeout = std::chrono::seconds(5);
@@ -123,6 +127,11 @@ struct http_settings {
 
   /// The budget of the store, if it has one. It is told which answers have arrived.
   std::shared_ptr<answer_budget> answers;
+
+  /// Whether a call goes on although its client has stalled.
+  bool waits_for_reader(size_t unread_bytes, raft::timespan stalled_for) const {
+    return unread_bytes <= max_held_bytes / 2 && stalled_for < patience;
+  }
 };
 
 } // namespace kvnode

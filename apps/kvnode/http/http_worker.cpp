@@ -30,7 +30,12 @@ http_worker::http_worker(http_environment& env, size_t number,
     reads_.emplace(env.cfg.look_up);
   // Each task is followed by the end of a turn.
   if (env.cfg.changes)
-    watches_.emplace(env.cfg.changes, [this] { post([] {}); });
+    watches_.emplace(
+      env.cfg.changes, [this] { post([] {}); },
+      watch_limits{
+        .revision_bytes = 2 * env.cfg.max_held_bytes, .has_memory = [&env] {
+          return env.statistics.unread_bytes <= env.cfg.max_held_bytes;
+        }});
 }
 
 http_worker::~http_worker() {

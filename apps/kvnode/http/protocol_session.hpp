@@ -178,6 +178,8 @@ protected:
 
   phase_t phase_ = phase_t::open;
   byte_queue output_;
+  /// When `unsent` was last empty, or the client has taken some of it.
+  raft::time_point stalled_since_{};
 };
 
 } // namespace kvnode

@@ -156,7 +156,9 @@ private:
     if (!permit_.holds())
       return on_stop();
     is_quiet_ = false;
+    constexpr size_t for_frames = 128;
     std::string text;
+    text.reserve(bytes_of(events).size() + events.size() + for_frames);
     for (auto i = events.begin(); i != events.end();) {
       auto revision = i->revision;
       append_format(text,

@@ -36,6 +36,12 @@ constexpr size_t most_revisions_in_batch = 1000;
 
 constexpr size_t most_hits = 64;
 
+/// A batch of this size is sent also while memory is short.
+constexpr size_t small_batch = 3 << 10;
+
+/// Nobody tells the hub when other threads have freed memory.
+constexpr auto pause_without_memory = std::chrono::milliseconds(20);
+
 /// Returns a prefix that all keys of the range have.
 std::string_view common_prefix(const watch_topic& x) {
   std::string_view key = x.key;
@@ -93,7 +99,7 @@ watch_hub::watch_hub(std::shared_ptr<change_source> changes,
                      std::function<void()> wake, watch_limits limits)
   : changes_(std::move(changes)),
     wake_(std::move(wake)),
-    limits_(limits) {
+    limits_(std::move(limits)) {
   // nop
 }
 
@@ -145,6 +151,8 @@ void watch_hub::remove(watch& x) {
     weight_by_connection_.erase(x.connection_);
   if (x.is_reporting_)
     reporting_.remove(&x);
+  if (x.postponed_at_)
+    postponed_.erase(*x.postponed_at_);
   x.list_->erase(x.place_);
   drop_if_unused(x.feed_);
 }
@@ -185,6 +193,10 @@ raft::time_point watch_hub::turn(raft::time_point now, bool is_busy) {
   pacing_.observe(now, is_busy, newest);
   if (newest >= head_)
     follow_history();
+  if (!postponed_.empty() && retry_at_ <= now) {
+    retry_at_ = now + pause_without_memory;
+    resume_postponed();
+  }
   if (!queue_.empty() && pacing_.next_round() <= now)
     send_round();
   report_progress();
@@ -195,7 +207,8 @@ raft::time_point watch_hub::turn(raft::time_point now, bool is_busy) {
   expects_turn_ = false;
   if (std::exchange(awaited_, head_) != head_)
     changes_->wake_after(this, head_ - 1, wake_);
-  return raft::time_point::max();
+  return postponed_.empty() ? raft::time_point::max()
+                            : std::max(now, retry_at_);
 }
 
 void watch_hub::took(raft::timespan time) {
@@ -311,10 +324,20 @@ void watch_hub::serve(watch& x) {
     return x.move_to(from.current);
   if (!x.sink_.has_room())
     return x.move_to(from.held);
+  auto has_memory = !limits_.has_memory || limits_.has_memory();
+  auto size = has_memory
+                ? batch_size{from.topic->batch_bytes, limits_.revision_bytes}
+                : batch_size{small_batch, small_batch};
   auto is_encoded = batch_.of == &from && batch_.first <= first
-                    && first < batch_.next;
+                    && first < batch_.next && batch_.bytes.size() <= size.most;
   if (oldest == version_t{} && !is_encoded)
-    oldest = encode_from(from, first);
+    oldest = encode_from(from, first, size);
+  if (oldest == version_t{} && batch_.next == first) {
+    if (!has_memory)
+      return postpone(x);
+    x.next_ = first;
+    oldest = first + 1;
+  }
   if (oldest != version_t{}) {
     x.has_ended_ = true;
     x.move_to(from.held);
@@ -332,9 +355,27 @@ void watch_hub::serve(watch& x) {
   x.sink_.on_events(events);
 }
 
-/// Fills `batch_`.
+void watch_hub::postpone(watch& x) {
+  x.move_to(x.feed_.held);
+  if (!x.postponed_at_)
+    x.postponed_at_ = postponed_.insert(postponed_.end(), &x);
+}
+
+void watch_hub::resume_postponed() {
+  if (!limits_.has_memory())
+    return;
+  for (auto* x : std::exchange(postponed_, {})) {
+    x->postponed_at_.reset();
+    if (x->list_ == &x->feed_.held && !x->has_ended_)
+      make_due(*x);
+  }
+}
+
+/// Fills `batch_`. It ends before a revision that would make it too large, which may be
+/// the first one.
 /// @returns Zero, or the oldest revision if `first` is before it.
-version_t watch_hub::encode_from(const feed& x, version_t first) {
+version_t watch_hub::encode_from(const feed& x, version_t first,
+                                 batch_size size) {
   auto& [of, begin, next, bytes, events] = batch_;
   of = nullptr;
   bytes.clear();
@@ -345,12 +386,13 @@ version_t watch_hub::encode_from(const feed& x, version_t first) {
   version_t seen;
   auto has_space = [&] {
     return steps < most_steps && revisions < most_revisions_in_batch
-           && batch_.bytes.size() < x.topic->batch_bytes;
+           && batch_.bytes.size() < std::min(size.usual, size.most);
   };
   std::function each = [&](const key_change& change) {
     ++steps;
     seen = change.now.modified;
-    if (seen >= head_ || !concerns(*x.topic, change))
+    if (seen >= head_ || batch_.bytes.size() > size.most
+        || !concerns(*x.topic, change))
       return;
     if (ends.empty() || batch_.events.back().revision != seen)
       ++revisions;
@@ -368,6 +410,13 @@ version_t watch_hub::encode_from(const feed& x, version_t first) {
     next = skip_quiet(x, std::min(read.next, head_));
   }
   cost_ += cost_of_reading * static_cast<int64_t>(steps);
+  if (bytes.size() > size.most) {
+    next = events.back().revision;
+    std::erase_if(events,
+                  [this](auto& y) { return y.revision == batch_.next; });
+    ends.resize(events.size());
+    bytes.resize(ends.empty() ? 0 : ends.back());
+  }
   for (size_t i = 0, start = 0; i < ends.size(); start = ends[i++])
     events[i].bytes = std::string_view{bytes}.substr(start, ends[i] - start);
   of = &x;

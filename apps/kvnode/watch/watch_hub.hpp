@@ -11,6 +11,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -76,6 +77,10 @@ struct watch_limits {
   // A watch counts once more for each 256 bytes of its range.
   size_t per_connection = 20'000;
   size_t per_thread = 100'000;
+  /// A watch ends at a revision whose events are larger, as if that were compacted.
+  size_t revision_bytes = SIZE_MAX;
+  /// If set and false, all events but small ones wait.
+  std::function<bool()> has_memory{};
 };
 
 /// The watches of one thread. Knows no socket, clock or thread.
@@ -149,6 +154,12 @@ private:
     std::vector<watch_event> events{};
   };
 
+  /// When a batch ends, and how large it may be with its last revision.
+  struct batch_size {
+    size_t usual = 0;
+    size_t most = 0;
+  };
+
   void remove(watch& x);
   void drop_if_unused(feed& x);
   void make_due(watch& x);
@@ -161,7 +172,9 @@ private:
 
   void send_round();
   void serve(watch& x);
-  version_t encode_from(const feed& x, version_t first);
+  void postpone(watch& x);
+  void resume_postponed();
+  version_t encode_from(const feed& x, version_t first, batch_size size);
   void report_progress();
 
   std::shared_ptr<change_source> changes_;
@@ -177,6 +190,9 @@ private:
   /// The feeds with watches that are due. It keeps them alive.
   std::list<feed*> queue_;
   std::list<watch*> reporting_;
+  /// The watches that wait for memory, and when they ask for it again.
+  std::list<watch*> postponed_;
+  raft::time_point retry_at_{};
 
   size_t weight_ = 0;
   std::unordered_map<uint64_t, size_t> weight_by_connection_;
@@ -230,6 +246,8 @@ private:
   uint64_t connection_ = 0;
   bool has_ended_ = false;
   bool is_reporting_ = false;
+  /// Its place in `watch_hub::postponed_`.
+  std::optional<list::iterator> postponed_at_;
 };
 
 } // namespace kvnode

@@ -219,11 +219,15 @@ TEST_CASE_FIXTURE(grpc_fixture,
   std::string large(2 * guaranteed_bytes, 'x');
   SUBCASE("answers") {
     all.unread_bytes += cfg.max_held_bytes + 1;
-    channel().send("small");
-    channel().send(large);
+    auto& y = client.unary("b");
     carry();
-    CHECK(x.received == grpc_framed("small"));
-    CHECK(x.trailers["grpc-status"] == "14");
+    channel(0).send("small");
+    // A stream has asked for room before its later messages.
+    channel(0).send(large);
+    channel(1).send(large);
+    carry();
+    CHECK(x.received == grpc_framed("small") + grpc_framed(large));
+    CHECK(y.headers["grpc-status"] == "14");
   }
   SUBCASE("incomplete messages") {
     all.pending_bytes += cfg.max_pending_bytes;
@@ -271,7 +275,12 @@ TEST_CASE_FIXTURE(grpc_fixture, "a stream whose client has stalled is ended") {
   carry();
   wait(cfg.stall_timeout - 1s);
   CHECK_FALSE((unread.closed || unfinished.closed));
-  wait(24h);
+  wait(10min);
+  CHECK_FALSE(unread.closed);
+  // Others need the memory.
+  all.unread_bytes += cfg.max_held_bytes / 2;
+  wait(cfg.stall_timeout);
+  all.unread_bytes -= cfg.max_held_bytes / 2;
   CHECK(unread.closed == NGHTTP2_INTERNAL_ERROR);
   CHECK(unfinished.headers["grpc-status"] == "14");
   CHECK_FALSE(quiet.closed);

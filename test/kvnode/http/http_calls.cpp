@@ -167,6 +167,24 @@ TEST_CASE_FIXTURE(calls_fixture, "a stream goes on when its client has read") {
 }
 
 TEST_CASE_FIXTURE(
+  calls_fixture, "a stream waits for its reader until others need the memory") {
+  post();
+  channel().send("unread");
+  take(false);
+  wait(10min);
+  take(false);
+  CHECK(!session.is_over());
+  SUBCASE("others need the memory") {
+    all.unread_bytes += cfg.max_held_bytes / 2;
+    wait(cfg.stall_timeout);
+  }
+  SUBCASE("the reader never comes back") {
+    wait(cfg.patience);
+  }
+  CHECK(session.is_over());
+}
+
+TEST_CASE_FIXTURE(
   calls_fixture, "only the requests of a call to the group have a time limit") {
   post();
   wait(24h);

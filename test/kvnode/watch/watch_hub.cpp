@@ -144,11 +144,15 @@ struct hub_fixture {
 
   std::shared_ptr<listed_changes> history = std::make_shared<listed_changes>();
   bool is_woken = false;
+  bool has_memory = true;
   raft::time_point now{1h};
   raft::time_point deadline = raft::time_point::max();
   watch_hub hub{history,
                 [this] { is_woken = true; },
-                {.per_connection = 1500, .per_thread = 2000}};
+                {.per_connection = 1500,
+                 .per_thread = 2000,
+                 .revision_bytes = 1 << 20,
+                 .has_memory = [this] { return has_memory; }}};
   std::deque<recorder> sinks;
 };
 
@@ -366,4 +370,40 @@ TEST_CASE_FIXTURE(hub_fixture, "each change comes once and in order") {
     else
       CHECK(reached == history->newest);
   }
+}
+
+TEST_CASE_FIXTURE(hub_fixture,
+                  "large events wait for memory, and small ones do not") {
+  auto& large = add({.key = "a", .end = "b"});
+  auto& small = add({.key = "b"});
+  auto& gone = add({.key = "a", .end = "az"});
+  settle();
+  has_memory = false;
+  history->write({"a"});
+  history->write(std::vector<std::string>(10, std::string(1000, 'a')));
+  history->write({"b"});
+  for (auto i = 0; i < 10; ++i, now += 1s)
+    turn();
+  CHECK(large.text == "a@12 ");
+  CHECK(large.place->reached() < version_t{14});
+  CHECK(small.text == "b@16 ");
+  gone.place.reset();
+  has_memory = true;
+  settle();
+  CHECK(large.count == 11);
+}
+
+TEST_CASE_FIXTURE(
+  hub_fixture, "a watch ends at a revision that is too large, and not before") {
+  auto& x = add({.key = "a", .end = "b"});
+  settle();
+  history->write({"a"});
+  history->write(std::vector<std::string>(3000, std::string(1000, 'a')));
+  history->write({"ab"});
+  events_encoded = 0;
+  settle();
+  CHECK(x.text == "a@12 ");
+  CHECK(x.oldest == version_t{15});
+  CHECK(x.place->reached() < version_t{14});
+  CHECK(events_encoded < 2200);
 }
