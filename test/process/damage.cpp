@@ -91,11 +91,11 @@ std::vector<std::string> arguments(std::vector<std::string> more) {
 
 /// The switch of the store's version adds fields to the contents, and discards a
 /// snapshot in the making.
-void await_second_version(const cluster& servers) {
+void await_newest_version(const cluster& servers) {
   for (size_t id = 1; id <= servers.size(); ++id)
-    await("the store's second version", [&] {
+    await("the store's newest version", [&] {
       auto status = servers.status(id);
-      return status && !status->at("revision").is_null();
+      return status && status->at("machine_version").at("running") == 3;
     });
 }
 
@@ -161,7 +161,7 @@ TEST_CASE(
   "a damaged member 1 is named, founds no cluster, and gets its data back") {
   cluster servers{{.args = arguments({"--journal", "off"})}};
   servers.start_all();
-  await_second_version(servers);
+  await_newest_version(servers);
   write_until_done(servers, "a", "precious");
   auto before = servers.await_equal();
   auto directory = servers.data_dir(1);
@@ -212,7 +212,7 @@ TEST_CASE(
   servers.start(1);
   write_until_done(servers, "a", "precious");
   auto directory = servers.data_dir(1);
-  await_second_version(servers);
+  await_newest_version(servers);
   await("a snapshot",
         [&] { return servers.client(1).post("/snapshot").status == 200; });
   spoil(snapshot_in(directory), "precious");
@@ -237,7 +237,7 @@ TEST_CASE("a member that has the only copy mends its log and its journal") {
        .args = arguments({"--journal", file == "journal" ? "on" : "off",
                           "--scrub-every", "100"})}};
     servers.start(1);
-    await_second_version(servers);
+    await_newest_version(servers);
     write_until_done(servers, "a", "precious");
     // One flipped bit in the journal would be corrected.
     spoil(servers.data_dir(1) + "/" + file, "precious");
@@ -256,7 +256,7 @@ TEST_CASE(
   cluster servers{
     {.args = arguments({"--journal", "off", "--scrub-every", "200"})}};
   servers.start_all();
-  await_second_version(servers);
+  await_newest_version(servers);
   write_until_done(servers, "a", "precious");
   auto before = servers.await_equal();
   auto id = servers.await_leader();
@@ -291,7 +291,7 @@ TEST_CASE("a leader that reads damage for a follower mends it, and leads on") {
   cluster servers{
     {.args = arguments({"--scrub-every", "0", "--snapshot-entries", "4"})}};
   servers.start_all();
-  await_second_version(servers);
+  await_newest_version(servers);
   write_until_done(servers, "a", "precious");
   servers.await_equal();
   servers.kill(3);
@@ -324,7 +324,7 @@ TEST_CASE(
   cluster servers{{.args = arguments(
                      {"--scrub-every", "500", "--snapshot-entries", "1000"})}};
   servers.start_all();
-  await_second_version(servers);
+  await_newest_version(servers);
   std::map<std::string, size_t> counts;
   for (size_t round = 0; round * bits_in_a_round < bits; ++round) {
     auto id = round % 3 + 1;

@@ -35,6 +35,8 @@ struct server_facts {
   std::atomic<uint64_t> cluster = 0;
   std::atomic<uint64_t> term = 0;
   std::atomic<bool> has_leader = false;
+  /// As in `group_news`.
+  std::atomic<bool> is_catching_up = false;
   /// Null: everyone may do everything.
   std::shared_ptr<const token_file> tokens{};
   /// How often a quiet watch with `progress_notify` is told its revision.
@@ -103,7 +105,7 @@ public:
   void on_message(std::string_view bytes) final;
   void on_end_of_input() override;
   void on_alarm() final;
-  void on_stop() final;
+  void on_stop() override;
 
   bool is_from_stranger() const final {
     return start_.facts.tokens != nullptr && start_.token == nullptr;

@@ -6,6 +6,7 @@
 #include <nghttp2/nghttp2.h>
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <new>
 #include <utility>
@@ -34,6 +35,10 @@ constexpr size_t guaranteed_streams = 16;
 /// In effect no limit. Each call that times out is a reset, and
 /// `max_call_requests` bounds the work that they leave behind.
 constexpr uint64_t max_resets_per_second = 1'000'000'000;
+
+// While the member catches up.
+constexpr size_t max_early_input = 16 << 10;
+constexpr auto pause_while_catching_up = std::chrono::milliseconds(20);
 
 std::string_view chars_of(const uint8_t* data, size_t size) {
   return {reinterpret_cast<const char*>(data), size};
@@ -157,6 +162,8 @@ grpc_session::grpc_session(const http_settings& cfg, http_statistics& all,
                           std::size(settings));
   nghttp2_session_set_local_window_size(h2_.get(), NGHTTP2_FLAG_NONE, 0,
                                         connection_window);
+  if (cfg.is_catching_up())
+    early_input_.emplace();
 }
 
 // -- from the client ----------------------------------------------------------
@@ -164,6 +171,10 @@ grpc_session::grpc_session(const http_settings& cfg, http_statistics& all,
 void grpc_session::receive(std::string_view arrived) {
   if (phase_ > phase_t::closing)
     return;
+  if (early_input_) {
+    *early_input_ += arrived;
+    return;
+  }
   // nghttp2 answers most errors by itself, with GOAWAY or a reset.
   auto* data = reinterpret_cast<const uint8_t*>(arrived.data());
   if (nghttp2_session_mem_recv(h2_.get(), data, arrived.size()) < 0)
@@ -175,6 +186,8 @@ void grpc_session::end_input() {
 }
 
 bool grpc_session::wants_input() const {
+  if (early_input_ && early_input_->size() > max_early_input)
+    return false;
   return phase_ != phase_t::over
          && (output_.empty()
              || nghttp2_session_get_outbound_queue_size(h2_.get())
@@ -208,7 +221,7 @@ void grpc_session::open(int32_t id) {
   ++own_.requests;
   idle_by_ = raft::time_point::max();
   // Only with a call: a client that connects again at once is still served.
-  if (all_.is_stopping)
+  if (all_.is_stopping || cfg_.is_catching_up())
     send_away();
   auto& stream = calls_.add<grpc_stream>(*this, id);
   nghttp2_session_set_stream_user_data(h2_.get(), id, &stream);
@@ -228,6 +241,10 @@ void grpc_session::open(int32_t id) {
 // -- to the client ------------------------------------------------------------
 
 bool grpc_session::go_on() {
+  if (early_input_ && cfg_.is_catching_up())
+    return false;
+  if (auto arrived = std::exchange(early_input_, std::nullopt))
+    receive(*arrived);
   calls_.go_on();
   if (phase_ > phase_t::closing)
     return false;
@@ -268,6 +285,8 @@ raft::time_point grpc_session::end_turn() {
   pending_.set(pending_bytes());
   free_if_empty(output_.text);
   auto now = owner_.now();
+  if (early_input_)
+    return now + pause_while_catching_up;
   set_deadline(idle_by_, phase_ == phase_t::open && calls_.sites().empty(),
                now + (is_sent_away_ ? cfg_.linger : cfg_.idle_timeout));
   if (stall_by_ == raft::time_point::max())
@@ -314,6 +333,8 @@ void grpc_session::close() {
 }
 
 void grpc_session::finish() {
+  if (early_input_)
+    phase_ = phase_t::over;
   if (phase_ != phase_t::open)
     return;
   close();

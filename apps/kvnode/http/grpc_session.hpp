@@ -88,6 +88,9 @@ private:
   /// The sizes of the buffers of all streams.
   size_t stream_input_ = 0;
   size_t stream_output_ = 0;
+  /// Set while the member catches up: what the client has sent. It gets no answer, not
+  /// even our settings, so it spreads its calls over the other members.
+  std::optional<std::string> early_input_;
   /// The client was asked to begin no more calls here.
   bool is_sent_away_ = false;
 

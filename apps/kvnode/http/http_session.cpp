@@ -288,8 +288,10 @@ void http_session::begin(const http_request& request, plan todo) {
                  ? std::min(cfg_.request_timeout, cfg_.status_timeout)
                  : cfg_.request_timeout;
   todo.then.method = request.method;
-  if (todo.then.kind == answer_kind::health)
+  if (todo.then.kind == answer_kind::health) {
     todo.then.is_stopping = all_.is_stopping;
+    todo.then.is_catching_up = cfg_.is_catching_up();
+  }
   todo.then.arrived = arrived_;
   todo.then.taken = todo.then.timed ? owner_.look_at_clock() : owner_.now();
   auto deadline = todo.then.taken + limit;

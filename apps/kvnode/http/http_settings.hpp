@@ -49,6 +49,8 @@ struct http_settings {
   std::shared_ptr<change_source> changes;
   /// If set, clients may speak HTTP/2, and this opens their calls.
   grpc_opener open_grpc;
+  /// Whether the member is too far behind to serve; for any thread.
+  std::function<bool()> is_catching_up = [] { return false; };
   /// How bytes are sent and received: as they are, or encrypted.
   stream_opener open_stream = &open_plain_stream;
 

@@ -113,6 +113,16 @@ private:
     quiet_until_ = now + comparer_pause;
   }
 
+  void note_copies(const raft::status& x) {
+    if (std::exchange(received_, x.snapshot.received) != x.snapshot.received)
+      set_is_copy(true);
+  }
+
+  void set_is_copy(bool value) {
+    if (std::exchange(cfg_.is_copy, value) != value && cfg_.keep_is_copy)
+      cfg_.keep_is_copy(value);
+  }
+
   void note_verdict(const comparison_verdict& before) {
     auto& x = seen_.verdict;
     auto named = diverged_in(x);

@@ -53,7 +53,7 @@ public:
     leads_ = x.role == raft::role_name::leader;
     news_.term = x.term;
     news_.has_leader = static_cast<bool>(x.leader);
-    tell();
+    catch_up();
     look();
   }
 
@@ -64,6 +64,11 @@ public:
   }
 
   void on(const raft::outcome& x) {
+    if (x.id == barrier_) {
+      barrier_ = {};
+      has_caught_up_ = x.code == raft::errc::none;
+      return has_caught_up_ ? catch_up() : look_within(pause_after_commit);
+    }
     auto i = open_.find(x.id);
     auto [owner, then] = std::move(i->second);
     open_.erase(i);
@@ -102,6 +107,8 @@ private:
     if (!news_.cluster)
       raft::post(self_, group_, raft::get_status{.reply_to = me()});
     look_within(pause_when_idle);
+    if (!has_caught_up_)
+      catch_up();
     auto present = cfg_.changes->present();
     if (!present.has_history)
       return;
@@ -114,6 +121,19 @@ private:
       limit_history();
       look_at_cards();
     }
+  }
+
+  void catch_up() {
+    news_.is_catching_up = news_.has_leader && !has_caught_up_;
+    tell();
+    if (!news_.is_catching_up || barrier_)
+      return;
+    barrier_ = ++last_request_;
+    raft::post(self_, group_,
+               raft::submit{.id = barrier_,
+                            .kind = raft::request_kind::barrier,
+                            .payload = {},
+                            .reply_to = me()});
   }
 
   void look_within(raft::timespan pause) {
@@ -264,6 +284,10 @@ private:
   raft::time_point next_look_ = raft::time_point::max();
   raft::request_id last_request_{};
   std::map<raft::request_id, std::pair<job*, result_handler>> open_;
+
+  /// Zero unless one is under way.
+  raft::request_id barrier_{};
+  bool has_caught_up_ = false;
 
   job card_;
   bool has_card_ = false;

@@ -229,7 +229,7 @@ std::string certificate_json(const raft::status& status) {
 }
 
 /// @param findings Those of the store. It serves in spite of them.
-http_answer of_health(const raft::status& status,
+http_answer of_health(const reply_plan& plan, const raft::status& status,
                       const comparison_news& compared,
                       const std::vector<raft::finding>& findings) {
   // A single slow write must not take all members out of a load balancer.
@@ -253,6 +253,10 @@ http_answer of_health(const raft::status& status,
       503, "leader_unreachable",
       fmt::format("this member cannot reach the leader, member {}",
                   status.leader.value));
+  if (plan.is_catching_up)
+    return error_answer(
+      503, "catching_up",
+      "this member has not caught up with the leader since its start");
   nlohmann::ordered_json result{{"status", "ok"},
                                 {"leader", status.leader.value}};
   if (!status.symptoms.list_problem.empty())
@@ -316,7 +320,7 @@ http_answer of_status(const reply_plan& plan, const raft::status& status,
       auto result = with_verdict(
         plan.is_stopping
           ? error_answer(503, "stopping", "this member is shutting down")
-          : of_health(status, compared, store_findings(plan, compared)));
+          : of_health(plan, status, compared, store_findings(plan, compared)));
       return plan.verbose ? with_certificate(std::move(result), status)
                           : result;
     }

@@ -156,6 +156,8 @@ struct reply_plan {
   bool verbose = false;
   /// Health: whether the member is about to shut down.
   bool is_stopping = false;
+  /// Health: as in `http_settings`.
+  bool is_catching_up = false;
   /// Whether the client has shown a valid token. Some requests need none.
   bool has_token = false;
   /// The route has compared its keys with the prefix of the token.

@@ -288,6 +288,25 @@ TEST_CASE_FIXTURE(grpc_fixture, "a stream whose client has stalled is ended") {
   CHECK(all.unread_bytes == 0);
 }
 
+TEST_CASE_FIXTURE(grpc_fixture, "a member that catches up keeps clients away") {
+  auto is_behind = true;
+  cfg.is_catching_up = [&] { return is_behind; };
+  client.unary("from an earlier connection");
+  carry();
+  CHECK(client.goaways.size() == 1);
+  REQUIRE(calls.size() == 1);
+  grpc_client other;
+  grpc_session later{cfg, all, all.of(0), *this};
+  other.unary("early");
+  later.receive(other.take_output());
+  CHECK(!later.go_on());
+  CHECK(later.end_turn() < time + 1s);
+  CHECK(calls.size() == 1);
+  is_behind = false;
+  CHECK(later.go_on());
+  CHECK(calls.at(1).events.front() == "early");
+}
+
 TEST_CASE_FIXTURE(grpc_fixture, "the group gives up soon after the client") {
   auto& x = client.unary("a", {{"grpc-timeout", "2S"}});
   client.unary("b", {{"grpc-timeout", "1H"}});

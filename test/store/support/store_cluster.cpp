@@ -98,7 +98,12 @@ store_cluster::settings_for(uint64_t seed, history_limits limits) {
                                       const raft::group_actor& group) {
     starting_->group = group;
     starting_->urls = fmt::format("http://start-{}:1", ++starts_);
-    auto tell = [this](const group_news& x) {
+    auto tell = [this, id, content = starting_->content,
+                 needed = truth.newest()](const group_news& x) {
+      if (x.has_leader && !x.is_catching_up
+          && content->present().newest < needed)
+        complain(
+          fmt::format("member {} is ready before it has caught up", id.value));
       if (x.has_leader)
         truth.elected(x.term, sim.now());
     };

@@ -68,14 +68,14 @@ void draw_limits(random_source& rng, settings& result) {
   if (chance(rng, 50))
     result.max_inflight_messages = 1 + rng() % 4;
   if (chance(rng, 25))
-    result.max_inflight_bytes = 64 + rng() % 10'000;
+    result.max_inflight_bytes = 64 + rng() % 2000;
   if (chance(rng, 50)) {
     result.min_pipelined_entries = 1 + rng() % 4;
     result.min_pipelined_bytes = 1 + rng() % 200;
   }
   // Small values make members read old entries from the disk.
   if (chance(rng, 50))
-    result.recent_log_bytes = rng() % 2000;
+    result.recent_log_bytes = rng() % 10'000;
   if (chance(rng, 25))
     result.max_open_requests = 1 + rng() % 4;
 }
