@@ -222,6 +222,12 @@ struct Comparing {
 
     verdict @6 :List(MemberHash);
   }
+
+  isCopy @7 :Bool;
+  # In a report: the state comes from another member's snapshot.
+
+  needsCopies @8 :Bool;
+  # In a verdict: its hash has a majority only with copies, and a voter is missing.
 }
 
 struct MemberHash {

@@ -386,10 +386,7 @@ int run_member(const process_parts& process) {
   if (!group)
     return complain(group.error().text);
   start_keeper(*group, make_keeper_settings(opts, facts));
-  start_comparer(*group, {.interval = opts.compare_every,
-                          .content = content,
-                          .log = {opts.node.log_lines, ""},
-                          .rebuild = &rebuild_member});
+  start_comparer(*group, make_comparer_settings(opts, content));
   ask_status(sys, *group).wait();
   patience.reset();
   return serve_clients(process, **node, *group, content, facts, http_cfg);

@@ -3,12 +3,15 @@
 #include "kvnode/capacity_guard.hpp"
 #include "kvnode/http/tls_stream.hpp"
 #include "kvnode/options/client_urls.hpp"
+#include "kvnode/process/rebuild.hpp"
 
 #include <boost/algorithm/string/case_conv.hpp>
 
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
 #include <utility>
 #include <vector>
 
@@ -79,6 +82,25 @@ make_keeper_settings(const options& opts,
               facts->is_catching_up = x.is_catching_up;
             },
           .limits = [facts] { return facts->capacity->report().own; }};
+}
+
+comparer_settings
+make_comparer_settings(const options& opts,
+                       const std::shared_ptr<kv_content>& content) {
+  auto mark = opts.node.data_dir + "/copied";
+  auto keep = [mark](bool is_copy) {
+    std::error_code ignored;
+    if (is_copy)
+      std::ofstream{mark}.close();
+    else
+      std::filesystem::remove(mark, ignored);
+  };
+  return {.interval = opts.compare_every,
+          .content = content,
+          .log = {opts.node.log_lines, ""},
+          .rebuild = &rebuild_member,
+          .is_copy = std::filesystem::exists(mark),
+          .keep_is_copy = keep};
 }
 
 http_settings

@@ -4,6 +4,7 @@
 
 #include "kvnode/etcd/api.hpp"
 #include "kvnode/http/http_settings.hpp"
+#include "kvnode/jobs/comparer.hpp"
 #include "kvnode/jobs/keeper.hpp"
 #include "kvnode/options/cli.hpp"
 #include "kvnode/options/client_files.hpp"
@@ -42,5 +43,9 @@ make_http_settings(const options& opts, const client_files& files,
 /// the result is destroyed.
 raft::repeated_task connect_log(http_settings& cfg, const options& opts,
                                 log_output& lines);
+
+comparer_settings
+make_comparer_settings(const options& opts,
+                       const std::shared_ptr<kv_content>& content);
 
 } // namespace kvnode

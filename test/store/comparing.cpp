@@ -38,10 +38,14 @@ struct comparing_cluster {
         if (level == raft::log_level::error)
           errors[id] += text;
       };
-      start_comparer(x.group, {.interval = interval,
-                               .content = x.content,
-                               .log = {raft::log_sink{say}, ""},
-                               .rebuild = [this, id](auto&) { rebuild(id); }});
+      start_comparer(
+        x.group,
+        {.interval = interval,
+         .content = x.content,
+         .log = {raft::log_sink{say}, ""},
+         .rebuild = [this, id](auto&) { rebuild(id); },
+         .is_copy = is_copy[id],
+         .keep_is_copy = [this, id](bool value) { is_copy[id] = value; }});
     };
     sim.start_all();
     REQUIRE(sim.run_until([this] { return !!cluster.truth.newest(); }, 10s));
@@ -135,7 +139,9 @@ struct comparing_cluster {
 
   void check_equal() {
     // A leader's snapshots may leave no state with a majority, and only the alarm.
-    if (has_spread()
+    auto has_copies = std::ranges::any_of(is_copy,
+                                          [](auto& x) { return x.second; });
+    if ((has_spread() || has_copies)
         && conclusion_of(news_at(sim.leader()).verdict)
              == comparison_result::split)
       return;
@@ -152,6 +158,7 @@ struct comparing_cluster {
   std::vector<server_id> rebuilt;
   std::vector<raft::configuration> known_members;
   std::map<server_id, std::string> errors;
+  std::map<server_id, bool> is_copy;
   int strays = 0;
   bool is_watching = true;
   store_cluster cluster;
@@ -289,6 +296,32 @@ TEST_CASE("without a majority for one hash, no member is rebuilt") {
   x.sim.run_for(30s);
   CHECK(conclusion_of(x.news_at(id).verdict) == comparison_result::split);
   CHECK(x.errors[id].starts_with("The states of the members differ"));
+  CHECK(x.rebuilt.empty());
+}
+
+TEST_CASE("the snapshot of a disputed member gives it no majority") {
+  comparing_cluster x{three_members, 1s};
+  auto wrong = x.sim.leader();
+  auto right = follower_of(x.sim);
+  server_id third{6 - wrong.value - right.value};
+  x.sim.crash(third, crash_kind::process);
+  x.diverge(wrong);
+  x.sim.run_for(10s);
+  raft::post_from_outside(x.cluster.process(wrong)->group,
+                          raft::request_snapshot{.replaces_log = true});
+  x.cluster.repeat(100ms, [&] {
+    x.cluster.ask(wrong, transaction{.success = {put_key{"a", "b"}}});
+    return true;
+  });
+  x.sim.run_for(5s);
+  for (auto i = 0; i < 2; ++i) {
+    x.sim.start(third);
+    x.sim.run_for(20s);
+    REQUIRE(x.has_stray_card(third));
+    CHECK(x.news_at(right).verdict.hashes.size() == 3);
+    CHECK(conclusion_of(x.news_at(right).verdict) == comparison_result::split);
+    x.sim.crash(third, crash_kind::process);
+  }
   CHECK(x.rebuilt.empty());
 }
 

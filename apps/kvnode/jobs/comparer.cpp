@@ -60,7 +60,8 @@ public:
     look_at_table();
     if (seen_.is_hashing)
       send(raft::request_kind::local_query, hash_piece{});
-    else if (seen_.is_open() || seen_.is_wrong || is_due())
+    else if (seen_.is_open() || seen_.is_wrong || is_due()
+             || seen_.loads != known_loads_)
       ask_status();
     else
       pause(comparer_pause);
@@ -70,6 +71,7 @@ public:
     if (!std::exchange(has_started_, true))
       log_end_at_start_ = x.value.last_index;
     look_at_table();
+    note_copies(x.value);
     if (must_go(x.value.id))
       leave(x.value);
     else if (!stop_leading(x.value) && !take_part(x.value))
@@ -114,7 +116,7 @@ private:
   }
 
   void note_copies(const raft::status& x) {
-    if (std::exchange(received_, x.snapshot.received) != x.snapshot.received)
+    if (std::exchange(received_, x.snapshots.received) != x.snapshots.received)
       set_is_copy(true);
   }
 
@@ -125,6 +127,9 @@ private:
 
   void note_verdict(const comparison_verdict& before) {
     auto& x = seen_.verdict;
+    if (!x.needs_copies && x.entry == seen_.entry && x.right_hash != 0
+        && x.right_hash == seen_.own_hash)
+      set_is_copy(false);
     auto named = diverged_in(x);
     auto named_before = diverged_in(before);
     auto is_same = named == named_before && x.rebuilt == before.rebuilt;
@@ -165,7 +170,8 @@ private:
     if (!x.members.value || seen_.is_hashing)
       return false;
     auto own = seen_.reports.find(x.id);
-    report_hash report{seen_.entry, x.id, x.incarnation, seen_.own_hash};
+    report_hash report{seen_.entry, x.id, x.incarnation, seen_.own_hash,
+                       cfg_.is_copy};
     if (seen_.is_open()
         && (own == seen_.reports.end() || own->second != report))
       return send(raft::request_kind::command, report);
@@ -246,6 +252,7 @@ private:
   }
 
   void ask_status() {
+    known_loads_ = seen_.loads;
     raft::post(self_, group_, raft::get_status{.reply_to = me()});
   }
 
@@ -270,6 +277,9 @@ private:
   raft::time_point quiet_until_{};
   raft::time_point next_handover_{};
   raft::index_t log_end_at_start_{};
+  /// The loads of the table, and the received snapshots, as of the last status.
+  uint64_t known_loads_ = 0;
+  uint64_t received_ = 0;
   int doublings_ = 0;
   bool has_started_ = false;
   bool is_leaving_ = false;

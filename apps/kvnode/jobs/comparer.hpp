@@ -19,6 +19,10 @@ struct comparer_settings {
   raft::logger log{};
   /// Is called once, with the reason, when this member has to be rebuilt.
   std::function<void(const std::string&)> rebuild{};
+  /// As `report_hash::is_copy`, when this member has started.
+  bool is_copy = false;
+  /// If set, is called when that changes, to keep it for the next start.
+  std::function<void(bool)> keep_is_copy{};
 };
 
 /// Starts the actor that takes part in comparisons (docs/comparing.md): it has the

@@ -26,6 +26,7 @@ inline void fill_step(schema::Comparing::Builder to, const report_hash& x) {
   to.setEntry(x.entry.value);
   to.setMember(x.member.value);
   to.setHash(x.hash);
+  to.setIsCopy(x.is_copy);
   to.setReport(x.incarnation.value);
 }
 
@@ -34,6 +35,7 @@ inline void fill_step(schema::Comparing::Builder to,
   to.setEntry(x.entry.value);
   to.setMember(x.rebuilt.value);
   to.setHash(x.right_hash);
+  to.setNeedsCopies(x.needs_copies);
   fill_each(to.initVerdict(length(x.hashes)), x.hashes, [](auto one, auto& y) {
     one.setMember(y.member.value);
     one.setHash(y.hash);
@@ -54,14 +56,14 @@ inline store_request read_step(schema::Comparing::Reader x) {
     return hash_piece{};
   if (x.isReport())
     return report_hash{entry, member, raft::incarnation_t{x.getReport()},
-                       x.getHash()};
+                       x.getHash(), x.getIsCopy()};
   KJ_REQUIRE(x.isVerdict(), "unknown step of a comparison");
   auto read_one = [](schema::MemberHash::Reader y) {
     return comparison_verdict::member_hash{raft::server_id{y.getMember()},
                                            y.getHash()};
   };
   return comparison_verdict{entry, read_each(x.getVerdict(), read_one),
-                            x.getHash(), member};
+                            x.getHash(), member, x.getNeedsCopies()};
 }
 
 } // namespace kvnode::kv_wire

@@ -82,9 +82,18 @@ comparison_verdict judge(const comparison_facts& x) {
     else if (member.id == x.rebuilt)
       result.rebuilt = member.id; // It is not back yet.
   for (auto& [hash, ids] : members_by_hash(result)) {
-    if (!is_majority_of(x.members, ids))
+    auto originals = ids;
+    std::erase_if(originals, [&](auto id) { return x.reports.at(id).is_copy; });
+    auto has_all = std::ranges::all_of(x.members.voters,
+                                       [&agreeing = ids](auto id) {
+                                         return agreeing.contains(id);
+                                       });
+    auto needs_copies = !has_all && !is_majority_of(x.members, originals);
+    if (!is_majority_of(x.members, ids)
+        || (needs_copies && ids.size() < result.hashes.size()))
       continue;
     result.right_hash = hash;
+    result.needs_copies = needs_copies;
     if (!result.rebuilt && can_do_without_one(x, ids))
       result.rebuilt = next_to_rebuild(x, diverged_in(result));
   }

@@ -33,7 +33,7 @@ bool has_all_reports(const comparison_facts& x);
 
 /// Decides a comparison. Only reports of the incarnations in the configuration count.
 /// A hash is right if a majority of the voters has it; in a joint configuration, of
-/// both sets.
+/// both sets. Against another hash, copies do not count for that majority.
 ///
 /// One member with another hash is rebuilt, provided that such a majority is alive and
 /// that no other member is on its way back. The leader goes first, since its snapshots

@@ -61,8 +61,8 @@ void comparison_table::add(const comparison_verdict& x) {
   if (x.entry <= progress_.verdict.entry || x.entry < progress_.entry)
     return;
   progress_.verdict = x;
-  if (x.entry == progress_.entry && progress_.own_hash != 0
-      && x.right_hash != 0)
+  if (x.entry == progress_.entry && progress_.own_hash != 0 && x.right_hash != 0
+      && !x.needs_copies)
     progress_.is_wrong = progress_.own_hash != x.right_hash;
   is_wrong_ = progress_.is_wrong;
   stop_hashing();
@@ -71,7 +71,7 @@ void comparison_table::add(const comparison_verdict& x) {
 void comparison_table::forget_state() {
   std::lock_guard guard{mutex_};
   stop_hashing();
-  progress_ = {.verdict = progress_.verdict};
+  progress_ = {.verdict = progress_.verdict, .loads = progress_.loads + 1};
   is_wrong_ = false;
 }
 

@@ -39,6 +39,8 @@ struct comparison_progress {
   comparison_verdict verdict{};
   /// As in `comparison_news`.
   bool is_wrong = false;
+  /// How often the state was replaced by that of a snapshot.
+  uint64_t loads = 0;
 
   bool is_open() const {
     return verdict.entry < entry;

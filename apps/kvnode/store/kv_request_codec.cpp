@@ -4,6 +4,7 @@
 
 #include <kj/debug.h>
 
+#include <algorithm>
 #include <variant>
 #include <vector>
 
@@ -183,9 +184,9 @@ size_t words_of_request(const store_request& x) {
     return result + words_of_verdict(*verdict);
   if (auto* revoke = std::get_if<revoke_lease>(&x))
     result += words_of(revoke->only_prefix);
-  static_assert(capnp::sizeInWords<schema::Comparing>()
-                <= capnp::sizeInWords<schema::Lease>());
-  return result + capnp::sizeInWords<schema::Lease>();
+  return result
+         + std::max(capnp::sizeInWords<schema::Lease>(),
+                    capnp::sizeInWords<schema::Comparing>());
 }
 
 void fill(schema::Card::Builder to, const member_card& x) {

@@ -184,6 +184,8 @@ struct report_hash {
   raft::incarnation_t incarnation{};
   /// Not zero.
   uint64_t hash = 0;
+  /// The state comes from another member's snapshot, and no verdict has confirmed it.
+  bool is_copy = false;
 
   bool operator==(const report_hash&) const = default;
 };
@@ -203,6 +205,8 @@ struct comparison_verdict {
   uint64_t right_hash = 0;
   /// The member that has to be rebuilt, or that has not come back from that yet.
   raft::server_id rebuilt{};
+  /// `right_hash` has its majority only with copies, and a missing voter may know better.
+  bool needs_copies = false;
 };
 
 /// A query that has this member hash the next piece of its state.

@@ -93,6 +93,10 @@ struct snapshot_status {
   uint64_t failed = 0;
   /// How long the last one took; not set if there is none.
   std::optional<timespan> last_duration;
+  /// How many it has got from other members.
+  uint64_t received = 0;
+
+  CAF_RAFT_ALL_MEMBERS(size, age, taken, failed, last_duration, received)
 };
 
 /// The certificate of a node (`node_settings::tls`).
@@ -164,3 +168,5 @@ struct status {
 };
 
 } // namespace caf::raft
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::snapshot_status, 5)

@@ -64,6 +64,35 @@ TEST_CASE("a member is named only if a majority agrees on another hash") {
   }
 }
 
+TEST_CASE("a copy is no second opinion") {
+  struct row {
+    std::string hashes;
+    uint64_t copy;
+    std::string result;
+    bool confirms;
+  };
+  for (auto& y : {row{"aba", 3, "split", false},
+                  {"a-a", 3, "equal", false},
+                  {"aaa", 3, "equal", true},
+                  {"aab", 3, "diverged 3, rebuilds 3", true},
+                  {"aaaab", 1, "diverged 5, rebuilds 5", true},
+                  {"aaab-", 1, "split", false}}) {
+    CAPTURE(y.hashes);
+    auto x = facts_of(y.hashes);
+    x.reports.at(server_id{y.copy}).is_copy = true;
+    CHECK(decided(x) == y.result);
+    CHECK((judge(x).right_hash != 0 && !judge(x).needs_copies) == y.confirms);
+  }
+}
+
+TEST_CASE("voters that all agree outvote a learner, also as copies") {
+  auto x = facts_of("aaab");
+  x.members.voters.resize(3);
+  x.reports.at(server_id{2}).is_copy = x.reports.at(server_id{3}).is_copy
+    = true;
+  CHECK(decided(x) == "diverged 4, rebuilds 4");
+}
+
 TEST_CASE("learners are judged, but make no majority") {
   auto x = facts_of("aabbb");
   x.members.voters.resize(3);

@@ -208,8 +208,10 @@ void server_state::tell_role_of_snapshot() {
 void server_state::on(const chunk_received& msg) {
   // Note a newer snapshot even if it is never installed: it has replaced the
   // older one on disk.
-  if (msg.complete && note_stored(*msg.head))
+  if (msg.complete && note_stored(*msg.head)) {
     is_snapshot_untold_ = true;
+    ++snapshots_.history.received;
+  }
   roles_.tell(msg);
 }
 
