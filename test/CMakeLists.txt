@@ -192,7 +192,8 @@ foreach(name http_limits http_server http_two_steps)
                FAIL_REGULAR_EXPRESSION "test cases: +0 ")
 endforeach()
 # The simulation replaces the clocks of its program, so it has one of its own.
-caf_raft_add_test_program(store LINK kvnode_jobs kvnode_offline caf_raft_test)
+caf_raft_add_test_program(store LINK kvnode_etcd kvnode_http kvnode_jobs kvnode_offline
+                          caf_raft_test)
 caf_raft_add_test_program(kvctl HEADERS test_headers_json LINK kvctl_lib)
 # The swarm with rules that count how often they run, for scripts/count-rules.
 # The linker prefers these objects to those of the library. The last one uses the

@@ -41,7 +41,9 @@ struct answers {
 
 TEST_CASE(
   "a leader with a full disk hands over only to a member that has room") {
-  sim_cluster sim{seeded(1)};
+  auto cfg = seeded(1);
+  cfg.group.frees_space = [](bytes_view) { return true; };
+  sim_cluster sim{cfg};
   auto leader = start_and_elect(sim);
   server_id next{leader.value % 3 + 1};
   server_id last{next.value % 3 + 1};

@@ -8,8 +8,6 @@
 
 #include <doctest/doctest.h>
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <deque>
 #include <string>
@@ -20,18 +18,6 @@ using namespace kvnode::testing;
 using namespace std::chrono_literals;
 
 namespace {
-
-using raft::testing::fault_kind;
-
-raft::testing::fault_plan faults_of(uint64_t seed) {
-  auto result = raft::testing::draw_plan(seed).faults;
-  // The first two can leave no majority. Ages need steady clocks.
-  for (auto x : {fault_kind::rot, fault_kind::wipe, fault_kind::clock})
-    std::erase(result.kinds, x);
-  if (result.kinds.empty())
-    result.kinds = {fault_kind::crash, fault_kind::isolate};
-  return result;
-}
 
 history_limits limits_of(uint64_t seed) {
   if (seed % 4 == 0)
@@ -93,7 +79,7 @@ void run(uint64_t seed, tally& seen) {
     watches.emplace_back(cluster, watches.size(), key, end);
   store_clients clients{cluster};
   clients.start();
-  raft::testing::swarm_faults faults{sim, faults_of(seed)};
+  raft::testing::swarm_faults faults{sim, survivable_faults(seed)};
   faults.start();
   sim.run_for(30s);
   faults.stop();
@@ -114,10 +100,7 @@ TEST_CASE("transactions, watches, leases and history keep their promises") {
   seed_range seeds{"store", 8};
   tally seen;
   seeds.run([&](uint64_t seed) { run(seed, seen); });
-  std::string summary;
-  for (auto& [what, count] : seen)
-    summary += fmt::format("\n{:8} {}", count, what);
-  MESSAGE(summary);
+  MESSAGE(summary_of(seen));
   if (!seeds.is_representative())
     return;
   for (std::string what : {"fault",

@@ -20,6 +20,13 @@ constexpr size_t buffer_size = 64 << 10;
 
 } // namespace
 
+watch_limits limits_of_watches(const http_settings& cfg,
+                               const http_statistics& all) {
+  return {.revision_bytes = 2 * cfg.max_held_bytes, .has_memory = [&cfg, &all] {
+            return all.unread_bytes <= cfg.max_held_bytes;
+          }};
+}
+
 http_worker::http_worker(http_environment& env, size_t number,
                          bool is_on_io_thread)
   : env_(env),
@@ -32,10 +39,7 @@ http_worker::http_worker(http_environment& env, size_t number,
   if (env.cfg.changes)
     watches_.emplace(
       env.cfg.changes, [this] { post([] {}); },
-      watch_limits{
-        .revision_bytes = 2 * env.cfg.max_held_bytes, .has_memory = [&env] {
-          return env.statistics.unread_bytes <= env.cfg.max_held_bytes;
-        }});
+      limits_of_watches(env.cfg, env.statistics));
 }
 
 http_worker::~http_worker() {

@@ -56,6 +56,10 @@ struct http_environment {
   raft::countdown ended;
 };
 
+/// Makes events count as unread answers. The result refers to both arguments.
+watch_limits limits_of_watches(const http_settings& cfg,
+                               const http_statistics& all);
+
 /// Serves some of the connections, on one thread. In each turn it handles all
 /// that has happened, sends the new commands and queries to the group in one
 /// message, so that the group's thread is woken once, and then sends the answers.

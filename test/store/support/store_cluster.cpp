@@ -71,6 +71,23 @@ private:
 
 } // namespace
 
+raft::testing::fault_plan survivable_faults(uint64_t seed) {
+  using raft::testing::fault_kind;
+  auto result = raft::testing::draw_plan(seed).faults;
+  for (auto x : {fault_kind::rot, fault_kind::wipe, fault_kind::clock})
+    std::erase(result.kinds, x);
+  if (result.kinds.empty())
+    result.kinds = {fault_kind::crash, fault_kind::isolate};
+  return result;
+}
+
+std::string summary_of(const tally& seen) {
+  std::string result;
+  for (auto& [what, count] : seen)
+    result += fmt::format("\n{:8} {}", count, what);
+  return result;
+}
+
 store_cluster::store_cluster(uint64_t seed, history_limits limits,
                              tally& counts)
   : seen(counts),
@@ -90,7 +107,7 @@ store_cluster::settings_for(uint64_t seed, history_limits limits) {
   // For the experiments of the simulation after members have differed.
   result.make_machine = [] { return std::make_unique<kv_store>(); };
   result.make_machine_of = [this](raft::server_id id, raft::group_id) {
-    starting_ = std::make_shared<store_process>();
+    starting_ = std::make_shared<store_process>(kept_garbage);
     return std::make_unique<observed_store>(*this, id, starting_->content,
                                             draw(1000) * 1s);
   };
@@ -99,7 +116,10 @@ store_cluster::settings_for(uint64_t seed, history_limits limits) {
     starting_->group = group;
     starting_->urls = fmt::format("http://start-{}:1", ++starts_);
     auto tell = [this, id, content = starting_->content,
+                 self = std::weak_ptr{starting_},
                  needed = truth.newest()](const group_news& x) {
+      if (auto process = self.lock())
+        process->news = x;
       if (x.has_leader && !x.is_catching_up
           && content->present().newest < needed)
         complain(

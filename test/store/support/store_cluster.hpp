@@ -1,6 +1,8 @@
 #pragma once
 
 #include "caf/raft/testing/sim_cluster.hpp"
+#include "caf/raft/testing/swarm_plan.hpp"
+#include "kvnode/jobs/keeper.hpp"
 #include "kvnode/store/kv_content.hpp"
 #include "kvnode/watch/watch_hub.hpp"
 #include "store/support/true_history.hpp"
@@ -14,10 +16,23 @@ namespace kvnode::testing {
 
 constexpr raft::group_id only_group{1};
 
+/// Returns faults that leave a majority with its data, and steady clocks.
+raft::testing::fault_plan survivable_faults(uint64_t seed);
+
+/// Returns a line for each count.
+std::string summary_of(const tally& seen);
+
 /// The parts of a running member that its clients use.
 struct store_process {
+  explicit store_process(uint64_t kept_garbage)
+    : content(std::make_shared<kv_content>(kept_garbage)) {
+    // nop
+  }
+
   raft::group_actor group;
-  std::shared_ptr<kv_content> content = std::make_shared<kv_content>();
+  std::shared_ptr<kv_content> content;
+  /// The last news of its keeper.
+  group_news news;
   /// When the hub wants its next turn.
   raft::time_point next_turn{};
   watch_hub hub{content, [this] { next_turn = {}; }};
@@ -62,6 +77,8 @@ public:
 
   tally& seen;
   true_history truth;
+  /// As in the constructor of `kv_content`.
+  uint64_t kept_garbage = 0;
   /// Is called when a leader has found that a lease is due, before its keeper
   /// hears of that.
   std::function<void(raft::server_id, const expire_lease&)> on_due;

@@ -120,6 +120,21 @@ void true_history::check_sum(const state& x) {
                           last_.value));
 }
 
+std::optional<key_record> true_history::find(std::string_view key,
+                                             version_t revision) const {
+  auto& keys = std::prev(states_.upper_bound(revision))->second.keys;
+  auto i = keys.find(key);
+  return i == keys.end() ? std::nullopt : std::optional{i->second};
+}
+
+std::string_view true_history::oldest_key(key_range keys) const {
+  key_record result{.created = newest() + 1};
+  for (auto& [key, x] : states_.rbegin()->second.keys)
+    if (keys.contains(key) && x.created < result.created)
+      result = x;
+  return result.key;
+}
+
 std::vector<std::string> true_history::range_at(key_range keys,
                                                 version_t revision) const {
   std::vector<std::string> result;

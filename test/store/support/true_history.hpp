@@ -66,6 +66,16 @@ public:
     return leases_.size();
   }
 
+  bool has_lease(lease_id id) const {
+    return leases_.contains(id);
+  }
+
+  std::optional<key_record> find(std::string_view key,
+                                 version_t revision) const;
+
+  /// Returns the present key of a range that was created first; empty if it has none.
+  std::string_view oldest_key(key_range keys) const;
+
   /// Returns the keys of a range at a revision, in order.
   std::vector<std::string> range_at(key_range keys, version_t revision) const;
 

@@ -1,0 +1,92 @@
+// Users of kvnode under faults, through its real fronts (docs/testing.md).
+
+#include "caf/raft/testing/swarm_faults.hpp"
+#include "seeds.hpp"
+#include "store/support/front_clients.hpp"
+
+#include <doctest/doctest.h>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <vector>
+
+using namespace kvnode;
+using namespace kvnode::testing;
+using namespace std::chrono_literals;
+
+namespace {
+
+using client_list = std::vector<std::unique_ptr<front_client>>;
+
+client_list clients_of(store_cluster& cluster, sim_fronts& fronts) {
+  client_list result;
+  result.push_back(make_lister(cluster, fronts));
+  for (auto i = 0; i < 2; ++i)
+    result.push_back(make_writer(cluster, fronts));
+  for (lease_id i = 1; i <= 3; ++i)
+    result.push_back(make_contender(cluster, fronts, i * 1'000'000));
+  for (auto* prefix : {"keys/", "keys/", "keys/", "k", "keys/1", "lock/"})
+    result.push_back(make_watcher(cluster, fronts, prefix));
+  return result;
+}
+
+void run(uint64_t seed, tally& seen) {
+  store_cluster cluster{seed, {.age = (1 + seed % 5) * 1s}, seen};
+  cluster.kept_garbage = kept_for_watches;
+  auto& sim = cluster.sim;
+  sim.start_all();
+  REQUIRE(sim.run_until([&] { return !!cluster.truth.newest(); }, 10s));
+  sim_fronts fronts{cluster,
+                    seed % 2 == 0 ? size_t{16} << 10 : size_t{16} << 20};
+  auto clients = clients_of(cluster, fronts);
+  auto quiet = make_watcher(cluster, fronts, "never written/");
+  cluster.repeat(10ms, [&] {
+    fronts.turn();
+    quiet->turn();
+    for (auto& x : clients)
+      x->turn();
+    return true;
+  });
+  raft::testing::swarm_faults faults{sim, survivable_faults(seed)};
+  faults.start();
+  sim.run_for(25s);
+  faults.stop();
+  seen["fault"] += faults.count();
+  for (auto& x : clients)
+    x->successes = 0;
+  auto all = [&](auto holds) {
+    return [&clients, holds] { return std::ranges::all_of(clients, holds); };
+  };
+  sim.run_until(all([](auto& x) { return x->successes > 0; }), 120s);
+  for (size_t i = 0; i < clients.size(); ++i)
+    CHECK_MESSAGE(clients[i]->successes > 0, "after the faults, client ", i,
+                  " gets nothing done");
+  quiet->calm_down();
+  for (auto& x : clients)
+    x->calm_down();
+  auto is_done = all([](auto& x) { return x->is_done(); });
+  CHECK_MESSAGE(
+    sim.run_until([&] { return cluster.truth.leases() == 0 && is_done(); },
+                  120s),
+    "a lease does not end, or a watch does not catch up");
+}
+
+} // namespace
+
+TEST_CASE("locks, watches and lists keep their promises to real clients") {
+  seed_range seeds{"fronts", 6};
+  tally seen;
+  seeds.run([&](uint64_t seed) { run(seed, seen); });
+  MESSAGE(summary_of(seen));
+  if (!seeds.is_representative())
+    return;
+  for (std::string what :
+       {"fault", "call failed", "call given up", "lock at once",
+        "lock after a retry", "lease expired", "large delete",
+        "list of several pages", "progress of a watch", "watch canceled",
+        "turn without memory", "compaction by a client"})
+    CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);
+}

@@ -1,0 +1,114 @@
+#include "store/support/client_call.hpp"
+
+#include "kvnode/etcd/json_mapping.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace kvnode::testing {
+
+client_call::client_call(sim_fronts& fronts, raft::server_id at, bool is_grpc,
+                         const etcd_method& method,
+                         const google::protobuf::Message& request)
+  : socket_(fronts.connect(at, is_grpc)) {
+  if (!is_grpc) {
+    send_http(fmt::format("POST /v3/{}", method.json), etcd::to_json(request));
+    return;
+  }
+  stream_ = &grpc_.emplace().open({{":path", fmt::format("/{}", method.grpc)}});
+  grpc_->write(*stream_, grpc_framed(request.SerializeAsString()),
+               !method.is_stream);
+  socket_->to_member = grpc_->take_output();
+}
+
+client_call::client_call(sim_fronts& fronts, raft::server_id at,
+                         std::string_view target, std::string_view body)
+  : socket_(fronts.connect(at, false)) {
+  send_http(target, body);
+}
+
+client_call::~client_call() {
+  socket_->is_closed = true;
+}
+
+void client_call::send_http(std::string_view target, std::string_view body) {
+  socket_->to_member
+    = fmt::format("{} HTTP/1.1\r\nHost: x\r\nContent-Length: {}\r\n\r\n{}",
+                  target, body.size(), body);
+}
+
+void client_call::read() {
+  if (!socket_->to_client.empty())
+    grpc_ ? read_grpc() : read_http();
+  has_ended_ = has_ended_ || socket_->is_closed;
+}
+
+void client_call::read_grpc() {
+  grpc_->feed(std::exchange(socket_->to_client, {}));
+  if (!stream_->received.empty())
+    grpc_->make_room(*stream_, static_cast<int32_t>(stream_->received.size()));
+  body_ += std::exchange(stream_->received, {});
+  socket_->to_member += grpc_->take_output();
+  has_ended_ = stream_->closed.has_value();
+}
+
+void client_call::read_http() {
+  input_ += std::exchange(socket_->to_client, {});
+  if (status_ == 0) {
+    auto end = input_.find("\r\n\r\n");
+    if (end == input_.npos)
+      return;
+    auto head = input_.substr(0, end);
+    input_.erase(0, end + 4);
+    auto number_after = [&](std::string_view label) -> uint64_t {
+      auto at = head.find(label);
+      return at == head.npos ? 0 : std::stoull(head.substr(at + label.size()));
+    };
+    status_ = static_cast<unsigned>(number_after("HTTP/1.1 "));
+    etag_.value = number_after("ETag: \"");
+    if (head.find("chunked") == head.npos)
+      length_ = number_after("Content-Length: ");
+  }
+  if (length_ && input_.size() >= *length_) {
+    body_ = std::exchange(input_, {}) + "\n";
+    has_ended_ = true;
+  }
+  for (size_t end = 0;
+       !length_ && (end = input_.find("\r\n")) != input_.npos;) {
+    auto size = std::stoull(input_.substr(0, end), nullptr, 16);
+    if (input_.size() < end + size + 4)
+      break;
+    body_.append(input_, end + 2, size);
+    input_.erase(0, end + size + 4);
+    has_ended_ = size == 0;
+  }
+}
+
+bool client_call::next(google::protobuf::Message& to) {
+  to.Clear();
+  if (grpc_) {
+    if (body_.size() < grpc_prefix_size
+        || body_.size() - grpc_prefix_size < grpc_message_size(body_))
+      return false;
+    auto size = grpc_message_size(body_);
+    REQUIRE(to.ParseFromString(body_.substr(grpc_prefix_size, size)));
+    body_.erase(0, grpc_prefix_size + size);
+    return true;
+  }
+  auto end = body_.find('\n');
+  if (status_ != 200 || end == body_.npos)
+    return false;
+  auto line = body_.substr(0, end);
+  body_.erase(0, end + 1);
+  constexpr std::string_view wrapper = R"({"result":)";
+  if (line.starts_with(wrapper))
+    line = line.substr(wrapper.size(), line.size() - wrapper.size() - 1);
+  else if (!length_)
+    return false; // The error that ends a stream.
+  auto parsed = etcd::from_json(line, to);
+  REQUIRE_MESSAGE(parsed, line);
+  return true;
+}
+
+} // namespace kvnode::testing

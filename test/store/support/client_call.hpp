@@ -1,0 +1,80 @@
+#pragma once
+
+#include "etcd.pb.h"
+#include "kvnode/support/grpc_client.hpp"
+#include "store/support/sim_fronts.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace kvnode::testing {
+
+namespace pb = etcd::pb;
+
+/// A method of etcd's API, by gRPC and below `/v3/`.
+struct etcd_method {
+  std::string_view grpc;
+  std::string_view json;
+  /// The client's side stays open.
+  bool is_stream = false;
+};
+
+/// One call of a simulated client, on a connection of its own. Destroying it closes
+/// that, as a client does whose time is over.
+class client_call {
+public:
+  /// By gRPC or by JSON.
+  client_call(sim_fronts& fronts, raft::server_id at, bool is_grpc,
+              const etcd_method& method,
+              const google::protobuf::Message& request);
+
+  /// By one of our own routes.
+  /// @param target Such as `PUT /kv/a`.
+  client_call(sim_fronts& fronts, raft::server_id at, std::string_view target,
+              std::string_view body);
+
+  ~client_call();
+
+  /// Takes what has arrived. Without that, the member's answers pile up.
+  void read();
+
+  /// Takes the next answer of etcd's API, if there is one that is no error.
+  bool next(google::protobuf::Message& to);
+
+  /// Nothing more will arrive.
+  bool has_ended() const {
+    return has_ended_;
+  }
+
+  /// The status of HTTP/1.1; zero until it has arrived.
+  unsigned status() const {
+    return status_;
+  }
+
+  /// The version in the answer's ETag; zero if there is none.
+  version_t etag() const {
+    return etag_;
+  }
+
+private:
+  void send_http(std::string_view target, std::string_view body);
+  void read_grpc();
+  void read_http();
+
+  std::shared_ptr<sim_socket> socket_;
+  std::optional<grpc_client> grpc_;
+  grpc_client::stream* stream_ = nullptr;
+  /// Bytes of HTTP/1.1 that are not parsed yet.
+  std::string input_;
+  /// Framed messages, or JSON.
+  std::string body_;
+  unsigned status_ = 0;
+  version_t etag_;
+  /// Not set if the answer has chunks.
+  std::optional<size_t> length_;
+  bool has_ended_ = false;
+};
+
+} // namespace kvnode::testing
