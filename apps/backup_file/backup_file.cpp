@@ -3,6 +3,9 @@
 #include <openssl/evp.h>
 #include <zstd.h>
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
@@ -99,8 +102,10 @@ summary parse_head(std::string_view head) {
 /// Gives the bytes of a file to a function until that returns false.
 void read_pieces(const std::string& path,
                  const std::function<bool(std::string_view)>& take) {
-  std::unique_ptr<FILE, int (*)(FILE*)> file{std::fopen(path.c_str(), "rbe"),
-                                             &std::fclose};
+  std::unique_ptr<FILE, int (*)(FILE*)> file{
+    path == "-" ? fdopen(fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0), "rb")
+                : std::fopen(path.c_str(), "rbe"),
+    &std::fclose};
   std::string buffer(buffer_size, '\0');
   while (file) {
     auto size = std::fread(buffer.data(), 1, buffer.size(), file.get());

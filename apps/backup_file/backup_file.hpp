@@ -73,7 +73,7 @@ private:
   std::unique_ptr<impl> impl_;
 };
 
-/// Reads a whole file.
+/// Reads a whole file; `-` is the standard input.
 /// @param content May be null.
 /// @throws unreadable
 summary read(const std::string& path, const sink& content);

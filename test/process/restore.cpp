@@ -207,7 +207,11 @@ TEST_CASE("a restore that is refused writes nothing") {
     CHECK_MESSAGE((result.code == 1 && result.says(reason)), result.output);
     CHECK(!fs::exists(x.home.path() + "/new"));
   }
-  CHECK(x.run("kvnode restore whole --data-dir new").code == 0);
+  // The disk is too small at first.
+  CHECK(
+    x.run("trap '' XFSZ; ulimit -f 4; kvnode restore whole --data-dir new").code
+    == 1);
+  CHECK(x.run("cat whole | kvnode restore - --data-dir new").code == 0);
   CHECK(x.run("kvnode restore whole --data-dir new").says("is not empty"));
   CHECK(x.run("kvnode export archive >/dev/full").code == 1);
   REQUIRE(x.run("truncate -s -1 archive/*/base-*").code == 0);

@@ -103,7 +103,9 @@ int run_restore(const std::vector<std::string>& args) {
   std::string id = "1";
   std::string cluster = raft::node_settings{}.members.front();
   std::optional<moment> until;
-  app.add_option("source", source, "A backup, or an --archive-dir")
+  app
+    .add_option("source", source,
+                "A backup, or an --archive-dir; - reads a backup from stdin")
     ->type_name("FILE|DIR")
     ->required();
   app
@@ -127,7 +129,10 @@ int run_restore(const std::vector<std::string>& args) {
   auto& node = std::get<options>(parsed).node;
   if (std::filesystem::exists(data_dir) && !std::filesystem::is_empty(data_dir))
     for (auto& x : std::filesystem::directory_iterator{data_dir})
-      if (x.path().filename() != "lost+found")
+      // A restore that has failed leaves the last two.
+      if (auto name = x.path().filename(); name != "lost+found"
+                                           && name != "LOCK"
+                                           && name != "unfinished-cluster")
         return complain(fmt::format(
           "{} is not empty. Name another directory, or move this one aside",
           data_dir));
