@@ -15,7 +15,9 @@ void replace_port(std::string& in, int from, uint16_t to) {
   auto old = "127.0.0.1:" + std::to_string(from);
   auto at = in.find(old);
   REQUIRE(at != in.npos);
-  in.replace(at, old.size(), "127.0.0.1:" + std::to_string(to));
+  auto address = "127.0.0.1:" + std::to_string(to);
+  for (; at != in.npos; at = in.find(old, at + address.size()))
+    in.replace(at, old.size(), address);
 }
 
 /// Simulates a member that fails after each write: forwards it to another
@@ -81,6 +83,9 @@ struct proxied_member {
   std::optional<forgetful_member> forgetful;
   temporary_directory home;
   uint16_t port = free_port();
+  uint16_t grpc_port = free_port();
+  /// Otherwise all members work.
+  bool forgets = true;
   process proxy;
 
   void start(std::string config, std::vector<std::string> args) {
@@ -88,7 +93,9 @@ struct proxied_member {
     servers.await_leader();
     forgetful.emplace(servers.http_port(1));
     replace_port(config, 8080, port);
-    replace_port(config, 8081, forgetful->port());
+    replace_port(config, 8079, grpc_port);
+    replace_port(config, 8081,
+                 forgets ? forgetful->port() : servers.http_port(1));
     replace_port(config, 8082, servers.http_port(1));
     replace_port(config, 8083, servers.http_port(1));
     std::ofstream{home.path() + "/config"} << config;
@@ -122,14 +129,49 @@ struct proxied_member {
     CHECK(forgetful->forgotten() > 0);
     CHECK(done > 0);
   }
+
+  /// Each kind of watch gets a write while its stream stays open.
+  void check_watches() {
+    if (!installed("/usr/bin/etcdctl") || !installed("/usr/bin/curl"))
+      return;
+    await_cards(servers);
+    REQUIRE(http_client{port}.put("/kv/a", "seen").status == 204);
+    auto url = "http://127.0.0.1:" + std::to_string(port);
+    std::vector<std::string> commands[]
+      = {{"/usr/bin/curl", "-sN", url + "/kv?watch&key=a&from=1"},
+         {"/usr/bin/curl", "-sN", url + "/v3/watch", "-d",
+          R"({"create_request":{"key":"YQ==","start_revision":1}})"},
+         {"/usr/bin/etcdctl", "--endpoints",
+          "127.0.0.1:" + std::to_string(grpc_port), "watch", "a", "--rev", "1",
+          "-w", "json"}};
+    for (auto& args : commands) {
+      temporary_directory output;
+      process watcher{{.args = args,
+                       .environment = {"no_proxy=127.0.0.1"},
+                       .directory = {},
+                       .log = output.path() + "/log"}};
+      await("an event through the proxy", [&] {
+        return contents_of(output.path() + "/log").find("c2Vlbg==")
+               != std::string::npos;
+      });
+      CHECK(watcher.running());
+    }
+  }
 };
 
 } // namespace
 
-TEST_CASE_FIXTURE(proxied_member, "nginx does not repeat a write") {
+TEST_CASE_FIXTURE(proxied_member,
+                  "nginx does not repeat a write, and passes watches on") {
   const std::string path = "/usr/sbin/nginx";
   if (!installed(path))
     return;
+  SUBCASE("writes") {
+    forgets = true;
+  }
+  SUBCASE("watches") {
+    forgets = false;
+  }
   // The settings that a distribution's nginx.conf has around the example, with
   // a single process and local paths.
   auto config = "daemon off;\nmaster_process off;\npid pid;\n"
@@ -139,16 +181,23 @@ TEST_CASE_FIXTURE(proxied_member, "nginx does not repeat a write") {
                 "scgi_temp_path scgi;\n"
                 + operations_examples("nginx").front() + "}\n";
   start(config, {path, "-p", home.path(), "-c", "config", "-e", "stderr"});
-  check_writes();
+  forgets ? check_writes() : check_watches();
 }
 
-TEST_CASE_FIXTURE(proxied_member, "HAProxy does not repeat a write") {
+TEST_CASE_FIXTURE(proxied_member,
+                  "HAProxy does not repeat a write, and passes watches on") {
   const std::string path = "/usr/sbin/haproxy";
   if (!installed(path))
     return;
+  SUBCASE("writes") {
+    forgets = true;
+  }
+  SUBCASE("watches") {
+    forgets = false;
+  }
   start(operations_examples("haproxy").front(),
         {path, "-db", "-n", "1000", "-f", "config"});
-  check_writes();
+  forgets ? check_writes() : check_watches();
 }
 
 TEST_CASE_FIXTURE(proxied_member,
