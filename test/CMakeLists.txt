@@ -182,6 +182,15 @@ caf_raft_add_test_program(kvnode/etcd HEADERS test_headers_json
 caf_raft_add_test_program(kvnode/process HEADERS test_headers LINK kvnode_process)
 caf_raft_add_test_program(kvnode/options HEADERS test_headers LINK kvnode_guard)
 caf_raft_add_test_program(kvnode/offline HEADERS test_headers_caf LINK kvnode_offline)
+set(fuzzed kvnode_archive kvnode_etcd kvnode_http)
+caf_raft_add_test_program(kvnode/fuzz LINK ${fuzzed})
+if(CAF_RAFT_SANITIZE MATCHES fuzzer)
+  add_executable(kvnode_fuzzer kvnode/libfuzzer.cpp kvnode/fuzz/fuzz_targets.cpp)
+  target_include_directories(kvnode_fuzzer PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+  target_link_libraries(kvnode_fuzzer PRIVATE ${fuzzed} -fsanitize=fuzzer)
+endif()
+target_sources(linted PRIVATE kvnode/libfuzzer.cpp)
+target_include_directories(linted PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 # The HTTP server must behave the same on the node's thread and on others.
 foreach(name http_limits http_server http_two_steps)
   add_test(NAME kvnode/http/${name}_on_threads

@@ -1,0 +1,309 @@
+#include "kvnode/fuzz/fuzz_targets.hpp"
+
+#include "backup_file/backup_file.hpp"
+#include "kvnode/archive/archive_files.hpp"
+#include "kvnode/etcd/api.hpp"
+#include "kvnode/http/grpc_session.hpp"
+#include "kvnode/http/grpc_text.hpp"
+#include "kvnode/http/http_session.hpp"
+#include "kvnode/support/fake_channel.hpp"
+#include "kvnode/watch/watch_hub.hpp"
+
+#include <caf/raft/detail/owned_descriptor.hpp>
+
+#include <fmt/format.h>
+
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <stdexcept>
+#include <tuple>
+#include <utility>
+
+namespace kvnode::testing {
+
+namespace {
+
+// -- connections --------------------------------------------------------------
+
+/// A session in front of a store. Other requests than those for the store time out.
+class lone_member final : public http_session::host {
+public:
+  explicit lone_member(bool is_grpc) {
+    auto facts = std::make_shared<etcd::server_facts>();
+    facts->changes = cfg_.routes.history = store_.content;
+    cfg_.open_grpc = etcd::grpc_methods(facts);
+    cfg_.routes.gateway = etcd::gateway_routes(facts);
+    cfg_.routes.ckite = true;
+    if (is_grpc)
+      session_ = &grpc_.emplace(cfg_, all_, all_.of(0), *this);
+    else
+      session_ = &http_.emplace(cfg_, all_, all_.of(0), *this);
+  }
+
+  /// @returns Whether a request has reached the store.
+  bool serve(std::string_view input) {
+    // Pieces of all sizes meet the ends of lines and frames.
+    auto piece = 1 + input.size() % 64 * 8;
+    for (; !input.empty(); input.remove_prefix(std::min(piece, input.size()))) {
+      session_->receive(input.substr(0, piece));
+      turn();
+    }
+    for (auto i = 0; i < 4; ++i) {
+      time_ += std::chrono::seconds(i * i);
+      session_->expire();
+      turn();
+    }
+    session_->finish();
+    session_->answer_all();
+    return has_asked_;
+  }
+
+private:
+  void turn() {
+    for (auto& reply : std::exchange(replies_, {}))
+      reply();
+    hub_.turn(time_, false);
+    while (session_->go_on())
+      session_->sent(session_->unsent().size());
+    session_->end_turn();
+  }
+
+  std::optional<raft::outcome> run(plan::step& request) {
+    if (auto* one = std::get_if<ask_key>(&request))
+      request = ask_store{one->kind, encode(query{.key = one->key})};
+    auto* asked = std::get_if<ask_store>(&request);
+    if (asked == nullptr)
+      return std::nullopt;
+    has_asked_ = true;
+    return raft::outcome{.id = {},
+                         .answer = store_.run(asked->kind, asked->payload)};
+  }
+
+  void ask(raft::request_id id, plan::step& request, raft::timespan) override {
+    if (auto x = run(request))
+      replies_.emplace_back([this, id, x] { http_->on(id, *x); });
+  }
+
+  void ask_for_call(raft::request_id id, plan::step& request,
+                    raft::timespan) override {
+    if (auto x = run(request))
+      replies_.emplace_back([this, id, x] { session_->calls().on(id, *x); });
+  }
+
+  void ask_metrics(raft::request_id, const raft::status&) override {
+    // nop
+  }
+
+  raft::time_point now() const override {
+    return time_;
+  }
+
+  raft::time_point look_at_clock() override {
+    return time_;
+  }
+
+  void changed() override {
+    // nop
+  }
+
+  watch_hub& watches() override {
+    return hub_;
+  }
+
+  direct_store store_;
+  http_settings cfg_;
+  http_statistics all_{1};
+  watch_hub hub_{store_.content, [] {}};
+  raft::time_point time_{std::chrono::hours(1)};
+  std::vector<std::function<void()>> replies_;
+  bool has_asked_ = false;
+  protocol_session* session_ = nullptr;
+  std::optional<http_session> http_;
+  std::optional<grpc_session> grpc_;
+};
+
+bool take_http(std::string_view input) {
+  return lone_member{false}.serve(input);
+}
+
+std::vector<std::string> http_samples() {
+  auto with_body = [](std::string_view target, std::string_view body) {
+    return fmt::format("{} HTTP/1.1\r\nHost: x\r\nContent-Length: {}\r\n\r\n{}",
+                       target, body.size(), body);
+  };
+  auto put = with_body("PUT /kv/a%2Fb?ttl=5", "value");
+  return {
+    put
+      + with_body("GET /kv?prefix=a&limit=2&revision=2&consistency=at-least:1",
+                  ""),
+    "PUT /kv/a HTTP/1.1\r\nHost: x\r\nIf-Match: \"1\", "
+    "W/\"2\"\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n\r\n",
+    put + with_body("GET /kv?watch&prefix=a&from=1&previous", ""),
+    with_body(
+      "POST /txn",
+      R"({"if":{"key":"a","exists":true},"else":[{"put":{"key":"a","value":"b"}},{"get":{"prefix":""}}]})"),
+    with_body("POST /v3/lease/grant", R"({"TTL":9,"ID":"7"})")
+      + with_body("POST /v3/lock/lock", R"({"name":"YQ==","lease":7})"),
+    put
+      + with_body(
+        "POST /v3/watch",
+        R"({"create_request":{"key":"YQ==","range_end":"AA==","start_revision":1}}{"progress_request":{}})")};
+}
+
+bool take_grpc(std::string_view input) {
+  return lone_member{true}.serve(std::string{http2_preface}.append(input));
+}
+
+/// Returns the settings, the headers without compression, and the message of one call.
+std::string grpc_call(std::string_view path, std::string_view message) {
+  auto frame = [](char type, char flags, char stream,
+                  const std::string& content) {
+    return std::string{0,    0,     static_cast<char>(content.size()),
+                       type, flags, 0,
+                       0,    0,     stream}
+           + content;
+  };
+  std::string headers;
+  for (auto [name, value] :
+       {std::pair<std::string_view, std::string_view>{":method", "POST"},
+        {":path", path},
+        {"content-type", "application/grpc"},
+        {"grpc-timeout", "5S"}})
+    headers += fmt::format("{}{:c}{}{:c}{}", '\0',
+                           static_cast<int>(name.size()), name,
+                           static_cast<int>(value.size()), value);
+  std::string data;
+  append_grpc_prefix(data, message.size());
+  return frame(4, 0, 0, "") + frame(1, 4, 1, headers)
+         + frame(0, 1, 1, data.append(message));
+}
+
+std::vector<std::string> grpc_samples() {
+  etcd::pb::TxnRequest txn;
+  txn.add_compare()->set_key("a");
+  txn.add_success()->mutable_request_put()->set_key("a");
+  txn.add_success()->mutable_request_range()->set_key("a");
+  etcd::pb::WatchRequest watch;
+  watch.mutable_create_request()->set_key("a");
+  etcd::pb::NameRequest name;
+  name.set_name("a");
+  return {grpc_call("/etcdserverpb.KV/Txn", txn.SerializeAsString()),
+          grpc_call("/etcdserverpb.Watch/Watch", watch.SerializeAsString()),
+          grpc_call("/v3electionpb.Election/Campaign",
+                    name.SerializeAsString())};
+}
+
+// -- files --------------------------------------------------------------------
+
+/// The content of a backup, which a checksum would keep a fuzzer from reaching.
+bool take_state(std::string_view input) {
+  kv_store store;
+  try {
+    auto loader = store.loader();
+    loader->write(raft::as_bytes(input));
+    loader->finish();
+  } catch (const std::runtime_error&) {
+    return false;
+  }
+  raft::bytes again;
+  for (auto view = store.view(); view->read(again, 1000);)
+    again.clear();
+  return true;
+}
+
+std::string state_sample() {
+  direct_store x;
+  for (auto& request : std::vector<store_request>{
+         grant_lease{1, 10}, member_card{raft::server_id{1}, "name", "url"},
+         transaction{.success = {put_key{"a", "1", 1}, put_key{"b", "2"}}},
+         compact_history{version_t{4}},
+         transaction{.success = {put_key{"a", "3"}, delete_keys{{"b"}}}}})
+    x.run(raft::request_kind::command, encode_request(request, {"a"}));
+  raft::bytes result;
+  for (auto view = x.store.view(); view->read(result, 1000);)
+    ; // nop
+  return std::string{raft::as_text(result)};
+}
+
+bool take_backup_file(std::string_view input) {
+  try {
+    backup_file::reader from{[](std::string_view) {}};
+    from.write(input.substr(0, input.size() / 2));
+    from.write(input.substr(input.size() / 2));
+    from.finish();
+    return true;
+  } catch (const backup_file::unreadable&) {
+    return false;
+  }
+}
+
+std::string backup_sample() {
+  std::string result;
+  backup_file::writer to{{.cluster = 1},
+                         [&](std::string_view x) { result += x; }};
+  to.write(state_sample());
+  to.finish();
+  return result;
+}
+
+constexpr raft::cluster_id archived{1};
+
+bool take_segment(std::string_view input) {
+  raft::detail::owned_descriptor file{memfd_create("segment", MFD_CLOEXEC)};
+  std::ignore = write(file.fd(), input.data(), input.size());
+  archive::listing files{.bases = {},
+                         .segments
+                         = {{raft::index_t{1},
+                             {},
+                             fmt::format("/proc/self/fd/{}", file.fd()),
+                             input.size()}},
+                         .gaps = {}};
+  archive::has_entries_after_damage(files, archived);
+  return archive::read_log(files, archived, raft::index_t{1},
+                           [](auto&) { return true; })
+         > raft::index_t{1};
+}
+
+std::string segment_sample() {
+  std::string result;
+  for (raft::index_t i{1}; i.value <= 2; ++i)
+    result += raft::as_text(archive::encode_block(
+      archived,
+      {raft::entry::make(i, raft::term_t{1}, raft::entry_kind::command,
+                         raft::as_bytes("command"))},
+      {}));
+  return result;
+}
+
+bool take_tokens(std::string_view input) {
+  auto parsed = parse_tokens(input);
+  if (!parsed)
+    return false;
+  for (auto& x : *parsed)
+    if (*parse_tokens(line_of(x)) != token_list{x})
+      throw std::logic_error{"a token changes when it is written and read"};
+  return !parsed->empty();
+}
+
+std::vector<std::string> token_samples() {
+  return {line_of({"a", token_role::write, hash_of("a"), "some keys/"})
+            + "\r\n# a comment\r\n",
+          "old read " + std::string(64, 'a') + "\n"};
+}
+
+} // namespace
+
+std::vector<fuzz_target> fuzz_targets() {
+  return {{"http", take_http, http_samples()},
+          {"grpc", take_grpc, grpc_samples()},
+          {"state", take_state, {state_sample()}},
+          {"backup", take_backup_file, {backup_sample()}},
+          {"archive", take_segment, {segment_sample()}},
+          {"tokens", take_tokens, token_samples()}};
+}
+
+} // namespace kvnode::testing
