@@ -96,3 +96,12 @@ TEST_CASE("the end of a scenario file is compared, too") {
   auto open = text + "\nelection-timeout 1\n";
   CHECK(run_scenario(open).size() > whole.size() + 30);
 }
+
+TEST_CASE("a scenario file may have CRLF") {
+  auto whole = run_scenario("# a comment\n\ncluster 1=(1) 2=(1) 3=(1)\n----\n");
+  std::string saved;
+  for (auto c : whole)
+    saved += c == '\n' ? std::string{"\r\n"} : std::string{c};
+  CHECK(run_scenario(saved) == whole);
+  CHECK(first_difference(saved, whole).empty());
+}

@@ -15,7 +15,9 @@ std::vector<std::string_view> lines_of(std::string_view text) {
   std::vector<std::string_view> result;
   while (!text.empty()) {
     auto end = std::min(text.find('\n'), text.size());
-    result.push_back(text.substr(0, end));
+    auto line = text.substr(0, end);
+    result.push_back(
+      line.substr(0, line.size() - (line.ends_with('\r') ? 1 : 0)));
     text.remove_prefix(std::min(end + 1, text.size()));
   }
   return result;
