@@ -244,3 +244,27 @@ TEST_CASE("a failure of any operation leaves a good snapshot") {
   // A snapshot can be finished on a disk that was full for a while.
   CHECK(finished > 5);
 }
+
+TEST_CASE(
+  "a disk is full if a write is cut short although a few pages are free") {
+  struct nearly_full_io : fast_io {
+    size_t left = 16 << 10;
+
+    ssize_t write(int fd, std::span<const std::byte> data,
+                  off_t offset) override {
+      if (data.size() <= left)
+        return fast_io::write(fd, data, offset);
+      errno = ENOSPC;
+      return data.size() < chunk_bytes
+               ? -1
+               : fast_io::write(fd, data.first(4096), offset);
+    }
+  };
+  temp_dir dir;
+  auto store = open_snapshots(dir);
+  REQUIRE(store->take(sample_group, head_at(5)));
+  nearly_full_io io;
+  hooked hook{io};
+  CHECK(store->write(sample_group, bytes(chunk_bytes)).error().code
+        == errc::no_space);
+}

@@ -165,20 +165,22 @@ void lmdb_store::write(size_t bytes, F f) {
     txn.commit();
     is_synced_ = false;
   } catch (const storage_error& x) {
-    throw x.as(is_merely_full(x) ? errc::no_space : errc::storage_failed);
+    throw x.as(is_merely_full(x, bytes) ? errc::no_space
+                                        : errc::storage_failed);
   }
 }
 
-bool lmdb_store::is_merely_full(const storage_error& why) {
+bool lmdb_store::is_merely_full(const storage_error& why, size_t bytes) {
   constexpr size_t one_page = 4096;
   try {
     // If a flush failed, the kernel reports that to our own descriptor, too.
     data_.flush();
     if (!env_.is_alive())
       return false;
-    // LMDB reports a write that was cut short for lack of space as EIO.
+    // LMDB reports a write that was cut short for lack of space as EIO. ext4 cuts it
+    // short while some pages are still free.
     return why.why().code == errc::no_space
-           || (why.code() == EIO && !reserve(one_page));
+           || (why.code() == EIO && !reserve(bytes + one_page));
   } catch (const storage_error&) {
     return false;
   }

@@ -136,7 +136,7 @@ private:
   void write(size_t bytes, F f);
 
   /// Decides whether a transaction has failed only for lack of space.
-  bool is_merely_full(const storage_error& why);
+  bool is_merely_full(const storage_error& why, size_t bytes);
 
   /// How many bytes are set aside for copies of the pages of groups.
   size_t for_groups() const;

@@ -302,10 +302,11 @@ void unfinished_snapshot::write(F f) {
     f(txn);
     txn.commit();
   } catch (const storage_error& x) {
-    // LMDB reports a write that was cut short for lack of space as EIO.
-    constexpr size_t page = 4096;
+    // LMDB reports a write that was cut short for lack of space as EIO. ext4 cuts it
+    // short while some pages are still free.
+    constexpr size_t needed = 2 * snapshot_chunk_bytes;
     if (x.code() == EIO && env_.is_alive()
-        && data_.write_zeros(data_.size(), page) < page)
+        && data_.write_zeros(data_.size(), needed) < needed)
       throw x.as(errc::no_space);
     throw;
   }
