@@ -16,14 +16,15 @@ constexpr group_id one{1};
 
 /// The leader and one follower are the majority. The third member is far behind.
 struct lagging_third {
-  static cluster_settings settings() {
+  static cluster_settings settings(uint64_t keep) {
     auto result = seeded(1);
     result.group.recent_log_bytes = 0;
-    result.group.snapshot_keep_entries = 0;
+    result.group.snapshot_keep_entries = keep;
     return result;
   }
 
-  lagging_third() {
+  /// @param keep How many entries stay before a snapshot.
+  explicit lagging_third(uint64_t keep = 0) : sim(settings(keep)) {
     sim.crash(third, crash_kind::process);
     sim.run_for(3s);
     for (auto i = 0; i < 20; ++i)
@@ -48,7 +49,7 @@ struct lagging_third {
     CHECK(status_at(sim, leader).applied_index >= last);
   }
 
-  sim_cluster sim{settings()};
+  sim_cluster sim;
   server_id leader = start_and_elect(sim);
   server_id third{leader.value % 3 + 1};
   index_t last;
@@ -65,8 +66,8 @@ TEST_CASE_FIXTURE(lagging_third,
   check_that_third_catches_up();
 }
 
-TEST_CASE_FIXTURE(lagging_third,
-                  "a leader replaces a damaged entry by a snapshot") {
-  sim.damage(leader, one, last - 5);
-  check_that_third_catches_up();
+TEST_CASE("a leader replaces a damaged entry by a snapshot") {
+  lagging_third x{1000};
+  x.sim.damage(x.leader, one, x.last - 5);
+  x.check_that_third_catches_up();
 }
