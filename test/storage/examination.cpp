@@ -273,6 +273,15 @@ TEST_CASE_FIXTURE(examined_directory,
   CHECK(open_log_store(settings).error().cause == failure_cause::damage);
 }
 
+TEST_CASE_FIXTURE(examined_directory,
+                  "a directory in use or of another member has no damage") {
+  auto store = open_store(settings);
+  CHECK(open_log_store(settings).error().cause == failure_cause::other);
+  store.reset();
+  ++settings.id;
+  CHECK(open_log_store(settings).error().cause == failure_cause::other);
+}
+
 TEST_CASE_FIXTURE(examined_directory, "a newer format is no damage") {
   write_entries();
   {

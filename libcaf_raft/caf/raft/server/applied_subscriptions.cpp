@@ -54,7 +54,9 @@ void applied_subscriptions::read(log_read_id id, index_t first,
 
 std::optional<core::feed_page>
 applied_subscriptions::page_of(const log_read& msg) const {
-  if (!msg.content && msg.content.error().code != errc::compacted)
+  // A snapshot replaces damaged entries.
+  if (!msg.content && msg.content.error().code != errc::compacted
+      && msg.content.error().cause != failure_cause::damage)
     return std::nullopt;
   if (msg.content && voids_.is_complete_from(msg.first))
     return core::page_of(*msg.content, voids_);

@@ -144,6 +144,10 @@ void server_state::on(const snapshot_taken& msg) {
     retention_.taken(msg.head->size);
     if (note_stored(*msg.head))
       tell_role_of_snapshot();
+    // Only now: the log may have been the last copy of a damaged snapshot.
+    if (std::exchange(snapshots_.replaces_log, false) && roles_.is_running()
+        && !is_snapshot_untold_)
+      roles_.tell(snapshot_stored{snapshots_.newest, true});
     return take_snapshot_if_due();
   }
   auto& reason = msg.head.error();
@@ -198,9 +202,7 @@ void server_state::tell_role_of_snapshot() {
   is_snapshot_untold_ = newest && newest->last.index > applied_index_;
   if (!roles_.is_running() || !newest || is_snapshot_untold_)
     return;
-  auto replaces_log = !snapshots_.begun_at
-                      && std::exchange(snapshots_.replaces_log, false);
-  roles_.tell(snapshot_stored{newest, replaces_log});
+  roles_.tell(snapshot_stored{newest});
 }
 
 // -- receiving a snapshot -----------------------------------------------------

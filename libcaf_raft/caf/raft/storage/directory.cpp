@@ -73,9 +73,9 @@ directory directory::open(const std::string& path) {
   if (flock(lock.descriptor(), LOCK_EX | LOCK_NB) != 0) {
     if (auto code = errno; code != EWOULDBLOCK)
       throw storage_error::from_errno(code, "cannot lock " + lock.path());
-    throw damage(holders[result.path_] == getpid()
-                   ? "it is already in use by this process"
-                   : "it is in use by another process");
+    throw unusable(holders[result.path_] == getpid()
+                     ? "it is already in use by this process"
+                     : "it is in use by another process");
   }
   holders[result.path_] = getpid();
   result.lock_ = std::move(lock);

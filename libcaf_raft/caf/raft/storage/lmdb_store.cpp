@@ -134,10 +134,11 @@ void lmdb_store::load() {
   if (count != txn.size(main_))
     throw damage("it is damaged: records are missing");
   if (owner().id != settings_.id)
-    throw damage(fmt::format("it belongs to server {}, not to {}. Correct the "
-                             "id, or, if that data is not needed, empty the "
-                             "directory",
-                             owner().id.value, settings_.id.value));
+    throw unusable(
+      fmt::format("it belongs to server {}, not to {}. Correct the "
+                  "id, or, if that data is not needed, empty the "
+                  "directory",
+                  owner().id.value, settings_.id.value));
   tables_ = {main_};
   for (auto& [name, record] : records_.tables)
     tables_.insert(txn.open_table(name, false).value());
