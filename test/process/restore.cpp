@@ -213,6 +213,11 @@ TEST_CASE("a restore that is refused writes nothing") {
     == 1);
   CHECK(x.run("cat whole | kvnode restore - --data-dir new").code == 0);
   CHECK(x.run("kvnode restore whole --data-dir new").says("is not empty"));
+  // As after a restore by 0.2.0.
+  auto later
+    = x.run("kvnode restore whole --data-dir later --above 100000000000000");
+  CHECK(std::stoull(later.output.substr(later.output.find("at revision ") + 12))
+        > 100'000'000'000'000);
   CHECK(x.run("kvnode export archive >/dev/full").code == 1);
   REQUIRE(x.run("truncate -s -1 archive/*/base-*").code == 0);
   auto listed = x.run("kvnode archive archive");

@@ -93,7 +93,8 @@ raft::result_of<new_cluster> create_cluster(replayed_store& from,
     // Revisions then have 14 digits until 2051, the most that Lua's JSON writes.
     .time_per_entry = std::chrono::microseconds{10}};
   // The source may be ahead of that: 0.2.0 has counted microseconds.
-  if (!first_entry(member))
+  constexpr uint64_t least_with_15_digits = 100'000'000'000'000;
+  if (member.known.index.value >= least_with_15_digits)
     member.time_per_entry = std::chrono::microseconds{1};
   auto first = first_entry(member);
   if (!first)

@@ -55,8 +55,8 @@ std::string how_to_start(const new_cluster_settings& cfg,
 /// Writes the first directory of a cluster with a new identity and the keys of `from`.
 /// After a failure or a crash, no member can start with a part of the result.
 ///
-/// The first index is the number of microseconds since 2020. No cluster appends an
-/// entry in each of them, so no earlier cluster has used it, even if that has gone on
+/// The first index counts 100,000 for each second since 2020. No cluster appends that
+/// many entries, so no earlier cluster has used it, even if that has gone on
 /// after the backup or was restored from the same one. Refuses if that number is not
 /// above `known_index`: the clock is wrong.
 raft::result_of<new_cluster> create_cluster(replayed_store& from,

@@ -15,6 +15,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -122,6 +123,13 @@ int run_restore(const std::vector<std::string>& args) {
                   + "]")
     ->type_name("URL[,URL...]");
   add_until_option(app, until);
+  uint64_t above = 0;
+  app
+    .add_option(
+      "--above", above,
+      "Begin above this revision, which clients may have seen; needed if the "
+      "store was restored or recovered by 0.2.0 after the backup")
+    ->type_name("REVISION");
   if (auto status = parse_arguments(app, args))
     return *status;
   // Fail before a long replay, not after it.
@@ -137,12 +145,13 @@ int run_restore(const std::vector<std::string>& args) {
           "{} is not empty. Name another directory, or move this one aside",
           data_dir));
   auto saved = load_saved_state(source, until);
-  auto made = create_cluster(saved.store,
-                             {.data_dir = data_dir,
-                              .id = node.id,
-                              .members = node.members,
-                              .known_index = saved.known_index,
-                              .now = std::chrono::system_clock::now()});
+  auto made = create_cluster(
+    saved.store,
+    {.data_dir = data_dir,
+     .id = node.id,
+     .members = node.members,
+     .known_index = std::max(saved.known_index, raft::index_t{above}),
+     .now = std::chrono::system_clock::now()});
   if (!made)
     return complain(made.error().text);
   print_findings(stdout, saved.findings);
