@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include <sys/socket.h>
+
 using namespace harness;
 
 namespace {
@@ -73,6 +75,37 @@ struct workplace {
 };
 
 } // namespace
+
+TEST_CASE(
+  "a contender that leaves before its key is written does not block the lock") {
+  cluster servers{{.members = 1}};
+  servers.start_all();
+  await_cards(servers);
+  auto client = servers.client(1);
+  auto lock = [](int lease) {
+    return R"({"name":"bg==","lease":)" + std::to_string(lease) + "}";
+  };
+  for (auto* body : {R"({"TTL":600,"ID":1})", R"({"TTL":600,"ID":2})"})
+    REQUIRE(client.post("/v3/lease/grant", body).status == 200);
+  REQUIRE(client.post("/v3/lock/lock", lock(1)).status == 200);
+  auto before = servers.status(1).value().at("revision");
+  // The member finds the request and the reset of its connection in the same turn.
+  servers.pause(1);
+  {
+    auto socket = connect_to(servers.http_port(1), deadline{seconds(10)});
+    send_all(socket.get(),
+             "POST /v3/lock/lock HTTP/1.1\r\nHost: x\r\nContent-Length: "
+               + std::to_string(lock(2).size()) + "\r\n\r\n" + lock(2),
+             deadline{seconds(10)});
+    linger at_once{1, 0};
+    setsockopt(socket.get(), SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
+  }
+  servers.resume(1);
+  await("the key to come and go", [&] {
+    return servers.status(1).value().at("revision") > before
+           && client.get("/kv/n/2").status == 404;
+  });
+}
 
 TEST_CASE("a watch sees transactions and the end of a key over a crash") {
   workplace x{3};

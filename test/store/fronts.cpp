@@ -85,7 +85,7 @@ TEST_CASE("locks, watches and lists keep their promises to real clients") {
     return;
   for (std::string what :
        {"fault", "call failed", "call given up", "lock at once",
-        "lock after a retry", "lease expired", "large delete",
+        "lock after a retry", "lease expired", "request undone", "large delete",
         "list of several pages", "progress of a watch", "watch canceled",
         "turn without memory", "compaction by a client"})
     CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);

@@ -91,6 +91,32 @@ protected:
 
 // -- Lock and Campaign --------------------------------------------------------
 
+/// Returns the command that deletes a contender's key, unless it may be a holder's. Other
+/// calls with the same lease have the same key, and this may be applied at any time.
+/// @param own The key as the contender has written it.
+raft::bytes command_to_leave(std::string_view prefix, const key_record& own) {
+  transaction_part remove = delete_keys{.keys = {own.key}};
+  // The oldest key has won for any other call that has written it.
+  transaction if_only_ours{
+    {{{own.key}, key_field::writes, relation_t::equal, 1}}, {remove}};
+  auto end = end_of_prefix(prefix);
+  key_comparison is_oldest{{prefix, end},
+                           key_field::created,
+                           relation_t::greater,
+                           number_of(own.created) - 1};
+  return encode_request(
+    transaction{{{{own.key},
+                  key_field::modified,
+                  relation_t::equal,
+                  number_of(own.modified)}},
+                {transaction{{is_oldest}, {if_only_ours}, {remove}}}});
+}
+
+/// The contender's key in the result of `contender::join`.
+const key_record& own_key_in(const store_result& x) {
+  return x.transaction.parts[1].records.front();
+}
+
 class contender final : public name_rpc, private watch_sink {
 public:
   enum class goal_t : uint8_t { lock, leadership };
@@ -103,9 +129,9 @@ public:
 
   /// An abandoned key would block the other contenders until its lease ends.
   ~contender() override {
-    if (must_leave_)
-      start_.channel.ask(raft::request_kind::command, encode_request(leave()),
-                         {}, [](const raft::outcome&) {});
+    if (!leave_.empty())
+      start_.channel.ask(raft::request_kind::command, std::move(leave_), {},
+                         [](const raft::outcome&) {});
   }
 
 private:
@@ -124,32 +150,25 @@ private:
     });
   }
 
-  /// Returns the command that deletes the key, unless it may be a holder's. Other calls
-  /// with the same lease have the same key, and this command may be applied at any time.
-  transaction leave() const {
-    transaction_part remove = delete_keys{.keys = {key_}};
-    // The oldest key has won for any other call that has written it.
-    transaction if_only_ours{
-      {{{key_}, key_field::writes, relation_t::equal, 1}}, {remove}};
-    key_comparison is_oldest{
-      {prefix_, end_}, key_field::created, relation_t::greater, created_ - 1};
-    return {{{{key_}, key_field::modified, relation_t::equal, joined_}},
-            {transaction{{is_oldest}, {if_only_ours}, {remove}}}};
-  }
-
   void join() {
     key_ = fmt::format("{}{:x}", prefix_, request_.lease());
     put_key put{.key = key_, .lease = request_.lease()};
     if (goal_ == goal_t::leadership)
       put.value = request_.value();
     read_keys own{.keys = {key_}, .keys_only = true};
+    // Without the result, nothing tells our key from that of a retry.
+    start_.channel.undo_next([prefix = prefix_](const raft::outcome& x) {
+      auto result = decode_result(x.answer);
+      auto has_joined = x.code == raft::errc::none && result
+                        && result->error == store_error::none;
+      return has_joined ? command_to_leave(prefix, own_key_in(*result))
+                        : raft::bytes{};
+    });
     run(transaction{.success = {put, own, oldest_key()}},
         [this](const store_result& x) {
           auto& parts = x.transaction.parts;
-          // Without this result, nothing tells our key from that of a retry.
-          must_leave_ = true;
-          joined_ = number_of(parts[1].records.front().modified);
-          created_ = number_of(parts[1].records.front().created);
+          leave_ = command_to_leave(prefix_, own_key_in(x));
+          created_ = number_of(own_key_in(x).created);
           if (number_of(parts[2].records.front().created) == created_)
             win(x.revision);
           else
@@ -187,7 +206,7 @@ private:
   }
 
   void win(version_t revision) {
-    must_leave_ = false;
+    leave_.clear();
     if (goal_ == goal_t::lock) {
       pb::LockResponse response;
       fill(*response.mutable_header(), revision);
@@ -218,10 +237,10 @@ private:
 
   goal_t goal_;
   std::string key_;
-  // Revisions; zero until `join` has its result.
-  int64_t joined_ = 0;
+  /// Zero until `join` has its result.
   int64_t created_ = 0;
-  bool must_leave_ = false;
+  /// Set while it waits.
+  raft::bytes leave_;
   std::unique_ptr<watch> own_key_;
   std::unique_ptr<watch> key_ahead_;
 };

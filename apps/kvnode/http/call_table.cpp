@@ -38,8 +38,14 @@ bool call_site::has_room() const {
 void call_site::ask(raft::request_kind kind, raft::bytes payload,
                     const raft::read_as::mode& mode,
                     std::function<void(const raft::outcome&)> then) {
-  table_.ask(*this, ask_store{kind, std::move(payload), mode},
+  table_.ask(*this,
+             ask_store{kind, std::move(payload), mode,
+                       std::exchange(next_undo_, {})},
              {.on_outcome = std::move(then)});
+}
+
+void call_site::undo_next(const undo_function& undo) {
+  next_undo_ = undo;
 }
 
 void call_site::ask_status(
@@ -153,13 +159,14 @@ call_table::request call_table::take(raft::request_id id) {
   return result;
 }
 
-void call_table::on(raft::request_id id, const raft::outcome& reply) {
+bool call_table::on(raft::request_id id, const raft::outcome& reply) {
   auto asked = take(id);
   if (asked.on_outcome)
     asked.on_outcome(reply);
   else if (asked.on_status) // A status has no way to say that it is missing.
     asked.from->finish(grpc_code::unavailable,
                        "this member has not answered in time");
+  return static_cast<bool>(asked.on_outcome);
 }
 
 void call_table::on(raft::request_id id, const raft::status_report& reply) {

@@ -73,6 +73,7 @@ public:
   void ask(raft::request_kind kind, raft::bytes payload,
            const raft::read_as::mode& mode,
            std::function<void(const raft::outcome&)> then) final;
+  void undo_next(const undo_function& undo) final;
   void ask_status(std::function<void(const raft::status_report&)> then) final;
   void ask_to_lead(raft::server_id to,
                    std::function<void(const raft::outcome&)> then) final;
@@ -114,6 +115,7 @@ private:
   /// In `call_table::sites_`.
   size_t place_ = 0;
   raft::request_id last_request_;
+  undo_function next_undo_;
   size_t unanswered_ = 0;
   raft::time_point alarm_ = raft::time_point::max();
   bool has_ended_ = false;
@@ -151,7 +153,8 @@ public:
 
   // Replies that come too late are ignored.
 
-  void on(raft::request_id id, const raft::outcome& reply);
+  /// @returns Whether a call has got it.
+  bool on(raft::request_id id, const raft::outcome& reply);
   void on(raft::request_id id, const raft::status_report& reply);
 
   /// Continues the calls that have waited for room, once in a turn: a stream with

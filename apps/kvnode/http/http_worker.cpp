@@ -198,6 +198,8 @@ void http_worker::submit(http_connection& from, raft::request_id id,
       {id, kind, std::move(payload), time_left, from.number(), mode});
   };
   if (auto* store = std::get_if<ask_store>(&request)) {
+    if (store->undo)
+      undos_.emplace(id, std::move(store->undo));
     add(store->kind, std::move(store->payload), store->mode);
   } else if (auto* one = std::get_if<ask_key>(&request)) {
     if (!reads_ || !reads_->take(id, *one, time_left))
@@ -267,6 +269,23 @@ void http_worker::answer(const raft::outcome_batch& replies) {
     if (x.answer.size() >= answer_budget::large && env_.cfg.answers)
       env_.cfg.answers->give_back(x.answer.size());
   }
+}
+
+void http_worker::answer_or_undo(const origin& to, const raft::outcome& reply,
+                                 const undo_function& undo) {
+  if (auto found = connections_.find(to.connection);
+      found != connections_.end()) {
+    changed(*found->second);
+    if (found->second->calls().on(to.id, reply))
+      return;
+  }
+  if (auto command = undo(reply); !command.empty())
+    batch_.requests.push_back({++last_id_,
+                               raft::request_kind::command,
+                               std::move(command),
+                               time_for_group(env_.cfg, {}),
+                               to.connection,
+                               {}});
 }
 
 void http_worker::answer(const metrics_written& reply) {

@@ -17,6 +17,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -223,6 +224,8 @@ private:
 
   void answer(const raft::outcome_batch& replies);
   void answer(const metrics_written& reply);
+  void answer_or_undo(const origin& to, const raft::outcome& reply,
+                      const undo_function& undo);
 
   template <class Reply>
   void answer(const Reply& reply) {
@@ -235,6 +238,9 @@ private:
     if (asked.empty())
       return;
     auto found = connections_.find(asked.mapped().connection);
+    if constexpr (std::is_same_v<Reply, raft::outcome>)
+      if (auto undo = undos_.extract(id))
+        return answer_or_undo(asked.mapped(), reply, undo.mapped());
     if (found == connections_.end())
       return;
     auto& to = *found->second;
@@ -271,6 +277,8 @@ private:
   /// Those whose `end_turn` has to be called.
   std::vector<http_connection*> changed_;
   std::unordered_map<raft::request_id, origin> asked_;
+  /// For the few of them that have one.
+  std::map<raft::request_id, undo_function> undos_;
   raft::request_id last_id_;
   turn_pacing pacing_;
   raft::time_point now_ = event_loop::now();

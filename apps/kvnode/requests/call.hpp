@@ -37,6 +37,8 @@ enum class grpc_code : uint8_t {
   unauthenticated = 16,
 };
 
+using undo_function = std::function<raft::bytes(const raft::outcome&)>;
+
 /// The way from a call to its client and to the group.
 ///
 /// No function calls the call or a callback before it returns, and none destroys
@@ -78,6 +80,12 @@ public:
                    const raft::read_as::mode& mode,
                    std::function<void(const raft::outcome&)> then)
     = 0;
+
+  /// If the reply to the next `ask` comes when the call has ended or has given up on it,
+  /// this makes a command of it, which is sent in place of the call; none if it is empty.
+  virtual void undo_next(const undo_function&) {
+    // nop
+  }
 
   virtual void ask_status(std::function<void(const raft::status_report&)> then)
     = 0;

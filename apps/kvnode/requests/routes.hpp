@@ -51,6 +51,8 @@ struct ask_store {
   raft::request_kind kind = raft::request_kind::command;
   raft::bytes payload;
   raft::read_as::mode mode{};
+  /// See `call_channel::undo_next`.
+  undo_function undo{};
 };
 
 /// Look up a key in the state machine.

@@ -58,6 +58,22 @@ public:
     return !process.expired() && serves(cluster, id);
   }
 
+  /// Calls `then` in a later turn.
+  void send(ask_store asked, raft::timespan time_left,
+            std::function<void(const raft::outcome&)> then) {
+    // The simulation counts commands by their bytes, and must not take one of the
+    // keeper's for a repetition.
+    if (asked.kind == raft::request_kind::command)
+      asked.payload.resize(asked.payload.size() + 8);
+    auto on_outcome = [to = std::weak_ptr{replies_},
+                       then = std::move(then)](const raft::outcome& x) {
+      if (auto replies = to.lock())
+        replies->emplace_back([then, x] { then(x); });
+    };
+    cluster.sim.submit(id, only_group, asked.kind, std::move(asked.payload),
+                       time_left, on_outcome, asked.mode);
+  }
+
   void turn();
 
   store_cluster& cluster;
@@ -74,8 +90,11 @@ public:
   bool has_ended = false;
 
 private:
+  using reply_list = std::vector<std::function<void()>>;
+
   void check_memory();
 
+  std::shared_ptr<reply_list> replies_ = std::make_shared<reply_list>();
   raft::time_point next_for_hub_{};
 };
 
@@ -100,10 +119,6 @@ public:
   }
 
   void take_events() {
-    for (auto& give : std::exchange(*replies_, {})) {
-      give();
-      changed();
-    }
     if (!socket_->to_member.empty() && session_->wants_input()) {
       session_->receive(std::exchange(socket_->to_member, {}));
       changed();
@@ -136,8 +151,6 @@ public:
   }
 
 private:
-  using reply_list = std::vector<std::function<void()>>;
-
   raft::time_point now() const override {
     return owner_.cluster.sim.now();
   }
@@ -148,13 +161,16 @@ private:
 
   void ask(raft::request_id id, plan::step& request,
            raft::timespan time_left) override {
-    submit(request, time_left, [this, id](auto& x) { http_->on(id, x); });
+    submit(request, time_left, [this, id](auto& x) {
+      http_->on(id, x);
+      return true;
+    });
   }
 
   void ask_for_call(raft::request_id id, plan::step& request,
                     raft::timespan time_left) override {
     submit(request, time_left,
-           [this, id](auto& x) { session_->calls().on(id, x); });
+           [this, id](auto& x) { return session_->calls().on(id, x); });
   }
 
   void ask_metrics(raft::request_id, const raft::status&) override {
@@ -170,29 +186,32 @@ private:
   }
 
   void submit(plan::step& request, raft::timespan time_left,
-              std::function<void(const raft::outcome&)> then) {
+              std::function<bool(const raft::outcome&)> then) {
     if (owner_.has_ended)
       return;
     if (auto* one = std::get_if<ask_key>(&request))
       request = ask_store{one->kind, encode(query{.key = one->key}), one->mode};
     auto& asked = std::get<ask_store>(request);
-    // The simulation counts commands by their bytes, and must not take one of the
-    // keeper's for a repetition.
-    if (asked.kind == raft::request_kind::command)
-      asked.payload.resize(asked.payload.size() + 8);
-    auto on_outcome = [to = std::weak_ptr{replies_},
-                       then = std::move(then)](const raft::outcome& x) {
-      if (auto replies = to.lock())
-        replies->emplace_back([then, x] { then(x); });
-    };
-    owner_.cluster.sim.submit(owner_.id, only_group, asked.kind,
-                              std::move(asked.payload), time_left, on_outcome,
-                              asked.mode);
+    auto undo = std::move(asked.undo);
+    owner_.send(std::move(asked), time_left,
+                [&owner = owner_, self = std::weak_ptr{alive_},
+                 then = std::move(then), undo](const raft::outcome& x) {
+                  auto to = self.lock();
+                  if (to)
+                    (*to)->changed();
+                  if ((to && then(x)) || !undo)
+                    return;
+                  if (auto command = undo(x); !command.empty()) {
+                    ++owner.cluster.seen["request undone"];
+                    owner.send({.payload = std::move(command)},
+                               owner.cfg.request_timeout, [](auto&) {});
+                  }
+                });
   }
 
   member& owner_;
   std::shared_ptr<sim_socket> socket_;
-  std::shared_ptr<reply_list> replies_ = std::make_shared<reply_list>();
+  std::shared_ptr<connection*> alive_ = std::make_shared<connection*>(this);
   raft::time_point alarm_ = raft::time_point::max();
   bool is_changed_ = true;
   protocol_session* session_ = nullptr;
@@ -211,6 +230,8 @@ void sim_fronts::member::turn() {
   facts->term = news.term.value;
   facts->has_leader = news.has_leader;
   facts->is_catching_up = news.is_catching_up;
+  for (auto& give : std::exchange(*replies_, {}))
+    give();
   for (auto& x : connections)
     x.take_events();
   if (auto now = cluster.sim.now(); next_for_hub_ <= now) {
