@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -47,15 +48,19 @@ void add_inherited(std::vector<std::string>& to) {
 }
 
 /// Adds the children of a process, and theirs.
-void add_descendants(pid_t of, std::vector<pid_t>& to) {
+/// @param others Are left out, with all that they have started.
+void add_descendants(pid_t of, const std::vector<pid_t>& others,
+                     std::vector<pid_t>& to) {
   std::error_code error;
   for (std::filesystem::directory_iterator task{
          "/proc/" + std::to_string(of) + "/task", error};
        !error && task != end(task); task.increment(error)) {
     std::ifstream children{task->path() / "children"};
     for (pid_t x = 0; children >> x;) {
+      if (std::ranges::count(others, x) > 0)
+        continue;
       to.push_back(x);
-      add_descendants(x, to);
+      add_descendants(x, others, to);
     }
   }
 }
@@ -97,6 +102,7 @@ public:
     pthread_sigmask(SIG_BLOCK, &awaited_, &former_);
     // The orphans of the command become our children.
     prctl(PR_SET_CHILD_SUBREAPER, 1);
+    add_descendants(getpid(), {}, inherited_);
   }
 
   int start(std::vector<std::string> command,
@@ -133,15 +139,21 @@ public:
     siginfo_t info{};
     auto signal = sigtimedwait(&awaited_, &info, &time);
     if (signal > 0 && signal != SIGCHLD) {
-      is_interrupted_ = true;
-      // A terminal sends its signals to the whole group.
-      if (has_group_ || info.si_code != SI_KERNEL)
-        send(signal);
+      // A terminal has sent its signal to our whole group.
+      send(signal, !has_group_ && info.si_code == SI_KERNEL ? getpgrp() : 0);
       return {.signal = signal};
     }
     collect_ended();
-    if (!status_ || (is_interrupted_ && !processes().empty()))
+    if (!status_)
       return {};
+    if (auto left = processes(); is_interrupted_ && !left.empty()) {
+      if (!std::exchange(has_told_, true))
+        std::fprintf(stderr,
+                     "kvctl: the command has ended, but process %d of it still "
+                     "runs; the lock is held until that ends\n",
+                     left.front());
+      return {};
+    }
     // What a command leaves behind by itself is meant to stay.
     if (guard_ > 0)
       ::kill(guard_, SIGKILL);
@@ -149,23 +161,30 @@ public:
   }
 
   void send(int signal) override {
-    is_interrupted_ = true;
+    send(signal, 0);
+  }
+
+private:
+  /// @param spared A group that has got the signal already.
+  void send(int signal, pid_t spared) {
+    // A command that handles these goes on.
+    is_interrupted_ = is_interrupted_
+                      || (signal != SIGUSR1 && signal != SIGUSR2);
     // One signal to the group also reaches those that are just being started.
     auto has_members = false;
     for (auto x : processes())
       if (has_group_ && getpgid(x) == child_)
         has_members = true;
-      else
+      else if (getpgid(x) != spared)
         ::kill(x, signal);
     if (has_members)
       ::kill(-child_, signal);
   }
 
-private:
   /// Returns the command and all that it has started, as far as they still exist.
   std::vector<pid_t> processes() const {
     std::vector<pid_t> result;
-    add_descendants(getpid(), result);
+    add_descendants(getpid(), inherited_, result);
     std::erase(result, guard_);
     // There may be no /proc.
     if (result.empty() && child_ != 0 && !status_)
@@ -176,6 +195,7 @@ private:
   void collect_ended() {
     int status = 0;
     for (pid_t ended = 0; (ended = waitpid(-1, &status, WNOHANG)) > 0;) {
+      std::erase(inherited_, ended);
       if (ended == guard_)
         guard_ = -1;
       if (ended != child_)
@@ -208,6 +228,9 @@ private:
   /// The command leads a process group of its own.
   bool has_group_ = false;
   pid_t guard_ = -1;
+  /// The processes that a shell has started before it became kvctl.
+  std::vector<pid_t> inherited_;
+  bool has_told_ = false;
   /// The command has got a signal.
   bool is_interrupted_ = false;
   /// Of the command itself, once it has ended.

@@ -7,6 +7,10 @@
 #include <string>
 #include <vector>
 
+#include <csignal>
+#include <filesystem>
+#include <fstream>
+
 #include <sys/socket.h>
 
 using namespace harness;
@@ -75,6 +79,42 @@ struct workplace {
 };
 
 } // namespace
+
+TEST_CASE("kvctl holds a lock until its job has ended, and leaves other "
+          "processes alone") {
+  cluster servers{{.members = 1}};
+  servers.start_all();
+  await_cards(servers);
+  temporary_directory home;
+  auto has = [&](const char* name) {
+    return std::filesystem::exists(home.path() + "/" + name);
+  };
+  // The shell of the job ends at once. Its program and the bystander wait for a file.
+  std::ofstream{home.path() + "/program"}
+    << "trap 'touch $0.signaled' TERM; touch $0.runs\n"
+       "until [ -e $0.ends ] || [ ! -e $0 ]; do sleep .05; done\n";
+  process holder{{.args = {"/bin/sh", "-c",
+                           "cp program bystander; sh bystander & exec \"$0\" "
+                           "lock n sh -c 'sh program; true'",
+                           KVCTL_PATH},
+                  .environment = {"KVCTL_ENDPOINTS=127.0.0.1:"
+                                  + std::to_string(servers.http_port(1))},
+                  .directory = home.path(),
+                  .log = home.path() + "/log"}};
+  await("the job",
+        [&] { return has("program.runs") && has("bystander.runs"); });
+  holder.send(SIGTERM);
+  await("kvctl to wait", [&] {
+    return has("program.signaled")
+           && contents_of(home.path() + "/log").find("still runs")
+                != std::string::npos;
+  });
+  CHECK(servers.contents(1).size() == 1);
+  std::ofstream{home.path() + "/program.ends"}.close();
+  CHECK(holder.wait(seconds(60)).value().code == 128 + SIGTERM);
+  CHECK(servers.contents(1).empty());
+  CHECK(!has("bystander.signaled"));
+}
 
 TEST_CASE(
   "a contender that leaves before its key is written does not block the lock") {
