@@ -116,7 +116,7 @@ private:
   }
 
   void note_copies(const raft::status& x) {
-    if (std::exchange(received_, x.snapshots.received) != x.snapshots.received)
+    if (std::exchange(received_, x.snapshot.received) != x.snapshot.received)
       set_is_copy(true);
   }
 
