@@ -142,8 +142,11 @@ TEST_CASE("the shutdown delay ends") {
   SUBCASE("when the member is started again") {
     start("600000");
     member.send(SIGTERM);
-    await("the delay",
-          [&] { return servers.client(1).get("/readyz").status == 503; });
+    // It also says 503 while it catches up after its start.
+    await("the delay", [&] {
+      return servers.client(1).get("/readyz").body.find("stopping")
+             != std::string::npos;
+    });
     process successor{servers.command_of(1)};
     await("the successor",
           [&] { return servers.client(1).get("/readyz").status == 200; });

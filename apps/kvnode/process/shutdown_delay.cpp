@@ -69,11 +69,14 @@ bool shutdown_delay::await_predecessors(
                limit);
 }
 
-void shutdown_delay::wait(std::chrono::milliseconds delay) {
+void shutdown_delay::begin() {
   for (auto& x : resources_)
     if (auto socket = socket_for(x, &::bind);
         ::listen(socket.fd(), backlog) == 0)
       listeners_.push_back(std::move(socket));
+}
+
+void shutdown_delay::wait(std::chrono::milliseconds delay) {
   await([this] { return accept_successor(); }, delay);
 }
 

@@ -39,7 +39,11 @@ public:
   bool await_predecessors(std::chrono::milliseconds limit,
                           const std::function<void()>& on_wait) const;
 
-  /// Waits until this time has passed, a signal comes, or a successor starts.
+  /// From now on, a successor waits for this process. Call it before anybody can see
+  /// that the process stops.
+  void begin();
+
+  /// After `begin`: waits until this time has passed, a signal comes, or a successor starts.
   void wait(std::chrono::milliseconds delay);
 
 private:

@@ -38,7 +38,10 @@ meeting meet(uid_t trusted_by_predecessor, uid_t trusted_by_successor) {
     has_started = true;
     return result.delay_goes_on;
   };
-  shutdown_delay{resources, start_successor, {trusted_by_predecessor}}.wait(1h);
+  shutdown_delay predecessor{
+    resources, start_successor, {trusted_by_predecessor}};
+  predecessor.begin();
+  predecessor.wait(1h);
   return result;
 }
 
@@ -49,6 +52,18 @@ TEST_CASE("a successor ends the delay, and waits once for all resources") {
   CHECK_FALSE(seen.delay_goes_on);
   CHECK(seen.successor_waits);
   CHECK(seen.reports == 1);
+}
+
+TEST_CASE("a successor that starts during the hand-over ends the delay") {
+  kvnode::testing::temporary_file unique{""};
+  auto has_waited = false;
+  shutdown_delay predecessor{{unique.name()},
+                             [&](auto) { return has_waited = true; }};
+  predecessor.begin();
+  shutdown_delay successor{{unique.name()}, [](auto) { return true; }};
+  CHECK_FALSE(successor.await_predecessors(1h, [] {}));
+  predecessor.wait(1h);
+  CHECK_FALSE(has_waited);
 }
 
 TEST_CASE("another user cannot end the delay") {
