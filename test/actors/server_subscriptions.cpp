@@ -113,10 +113,17 @@ TEST_CASE("the next commands are read when a slow subscriber has handled those "
   CHECK(order.last == index_t{11});
 }
 
-TEST_CASE("a subscriber is told if the next commands were compacted") {
+TEST_CASE("a subscriber is told if the next commands are gone") {
   subscription_fixture it;
   it.apply_up_to(9);
-  it.answer(it.order(), failure{errc::compacted, ""});
+  SUBCASE("compacted") {
+    it.answer(it.order(), failure{errc::compacted, ""});
+  }
+  SUBCASE("damaged") {
+    it.answer(it.order(), failure{.code = errc::storage_failed,
+                                  .text = "",
+                                  .cause = failure_cause::damage});
+  }
   auto told = it.subscriber.take<commands_compacted>();
   REQUIRE(told.size() == 1);
   CHECK(told[0].last == index_t{9});

@@ -97,6 +97,16 @@ TEST_CASE("a subscriber that misses a command or gets it twice is detected") {
     f.rules.on_compacted(one, server_id{1}, index_t{1}, index_t{2});
     CHECK(f.complains_of("misses the commands after entry 1"));
   }
+  SUBCASE("it is told so, and only an entry that it has got is damaged") {
+    f.first.damage(one, index_t{1});
+    f.rules.on_compacted(one, server_id{1}, index_t{1}, index_t{2});
+    CHECK(f.complains_of("misses the commands after entry 1"));
+  }
+  SUBCASE("it is told so, and one of them is damaged") {
+    f.first.damage(one, index_t{2});
+    f.rules.on_compacted(one, server_id{1}, index_t{1}, index_t{2});
+    CHECK(!f.rules.violation());
+  }
   SUBCASE("it is told so, and the log has none") {
     f.append(0, {entry::make(index_t{3}, term_t{2}, entry_kind::noop, {})});
     f.rules.on_compacted(one, server_id{1}, index_t{2}, index_t{3});

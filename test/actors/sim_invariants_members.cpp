@@ -1,5 +1,6 @@
 // The invariants for clients' commands, learners, and members that stop.
 
+#include "caf/raft/detail/crc32c.hpp"
 #include "invariants_fixture.hpp"
 
 using namespace watched;
@@ -41,6 +42,19 @@ TEST_CASE("a command that is committed although its client was told otherwise "
     f.rules.on_not_done(one, as_bytes("x"));
   }
   CHECK(f.complains_of("its client was told that it is not done"));
+}
+
+TEST_CASE("a command is not taken for another with the same checksum") {
+  const auto* refused = "vrsvxkqp";
+  const auto* unknown = "edknxurb";
+  REQUIRE(crc32c(0, as_bytes(refused)) == crc32c(0, as_bytes(unknown)));
+  fixture f;
+  f.submit(refused);
+  f.rules.on_not_done(one, as_bytes(refused));
+  f.append(0, {command(1, 1, unknown)});
+  f.sync(0);
+  f.apply(0, 1, unknown);
+  CHECK(!f.rules.violation());
 }
 
 namespace {

@@ -329,8 +329,8 @@ private:
     std::map<server_id, member_view> members;
     /// All configurations that were ever appended.
     std::set<entry_id> configurations;
-    /// By the checksum of the command.
-    std::unordered_map<uint32_t, command_count> commands;
+    /// By the hash of the command.
+    std::unordered_map<size_t, command_count> commands;
     /// Terms in which a member has sent a shutdown notice.
     std::set<std::pair<term_t, server_id>> left;
     /// Terms that have an entry in some log.

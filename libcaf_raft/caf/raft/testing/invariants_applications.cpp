@@ -154,6 +154,8 @@ bool invariants::explains_gap(group_id id, server_id member, index_t before,
   if (log == nullptr || next == group.applied.end() || next->first > last
       || log->find(before + 1) == nullptr || log->find(next->first) == nullptr)
     return true;
+  if (disks_[member]->has_damage(id, before + 1, last))
+    return true;
   // The log is about to be replaced by the snapshot that was found at the start.
   auto loaded = group.members[member].loaded;
   auto* stored = log->find(loaded);

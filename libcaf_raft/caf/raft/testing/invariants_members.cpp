@@ -1,6 +1,5 @@
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/quorum.hpp"
-#include "caf/raft/detail/crc32c.hpp"
 #include "caf/raft/testing/invariants.hpp"
 
 #include <fmt/format.h>
@@ -13,6 +12,11 @@
 namespace caf::raft::testing {
 
 namespace {
+
+/// A checksum would not do: of 9,000 commands, two have the same in one run of 100.
+size_t hash_of(bytes_view command) {
+  return std::hash<std::string_view>{}(as_text(command));
+}
 
 /// Returns the newest configuration of the group on this disk before an index.
 placed_configuration members_before(const sim_disk& disk, group_id group,
@@ -214,18 +218,18 @@ void invariants::check_shutdown_notice(group_view& group,
 // -- commands of clients ------------------------------------------------------
 
 void invariants::on_submitted(group_id id, bytes_view command) {
-  ++groups_[id].commands[crc32c(0, command)].submitted;
+  ++groups_[id].commands[hash_of(command)].submitted;
 }
 
 void invariants::on_not_done(group_id id, bytes_view command) {
-  auto& count = groups_[id].commands[crc32c(0, command)];
+  auto& count = groups_[id].commands[hash_of(command)];
   ++count.not_done;
   check_count(count);
 }
 
 /// Counts an entry that has just become known as committed.
 void invariants::see_command(group_view& group, bytes_view command) {
-  auto i = group.commands.find(crc32c(0, command));
+  auto i = group.commands.find(hash_of(command));
   // Logs may start with entries that no client submitted.
   if (i == group.commands.end())
     return;

@@ -235,6 +235,16 @@ public:
     return disk->files_ ? disk->files_->log().sync() : done{};
   }
 
+  bool needs_seal() const override {
+    auto* disk = mount_->disk;
+    return disk != nullptr && !is_broken_ && disk->files_
+           && disk->files_->log().needs_seal();
+  }
+
+  result_of<done> seal() override {
+    return needs_seal() ? mount_->disk->files_->log().seal() : done{};
+  }
+
   size_t free_space() const override {
     return mount_->disk == nullptr ? 0 : mount_->disk->free_space_;
   }
@@ -377,6 +387,11 @@ void sim_disk::damage(group_id group, index_t index) {
   damaged_.emplace(group, index);
 }
 
+bool sim_disk::has_damage(group_id group, index_t first, index_t last) const {
+  auto i = damaged_.lower_bound({group, first});
+  return i != damaged_.end() && i->first == group && i->second <= last;
+}
+
 // -- content ------------------------------------------------------------------
 
 void sim_disk::form(cluster_id cluster, configuration_ptr initial) {
@@ -391,6 +406,10 @@ void sim_disk::put(group_id group, hard_state state, entries log) {
   to.state = state;
   to.log = std::move(log);
   durable_[group] = to;
+}
+
+std::string sim_disk::directory() const {
+  return files_ ? files_->path() : std::string{};
 }
 
 const sim_disk::group_log* sim_disk::find(group_id group) const {

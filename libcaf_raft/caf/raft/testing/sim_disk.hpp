@@ -141,6 +141,9 @@ public:
   /// Makes an entry fail its checksum.
   void damage(group_id group, index_t index);
 
+  /// Returns whether an entry from `first` to `last` fails its checksum.
+  bool has_damage(group_id group, index_t first, index_t last) const;
+
   // -- content ----------------------------------------------------------------
 
   server_id id() const {
@@ -178,6 +181,9 @@ public:
 
   /// Sets the stored state of a group. Everything is durable afterwards.
   void put(group_id group, hard_state state, entries log);
+
+  /// Where the real files are; empty if there are none.
+  std::string directory() const;
 
   /// Null if nothing was ever written for the group.
   const group_log* find(group_id group) const;

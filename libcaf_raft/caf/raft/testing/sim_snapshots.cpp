@@ -229,6 +229,11 @@ void sim_snapshot_disk::damage(group_id group) {
     i->second.newest->is_damaged = true;
 }
 
+bool sim_snapshot_disk::has_damage(group_id group) const {
+  auto i = groups_.find(group);
+  return i != groups_.end() && i->second.newest && i->second.newest->is_damaged;
+}
+
 // -- content ------------------------------------------------------------------
 
 const snapshot_head* sim_snapshot_disk::newest(group_id group) const {

@@ -81,6 +81,8 @@ public:
   /// The chunks of the newest snapshot, if there is one, fail their checksums.
   void damage(group_id group);
 
+  bool has_damage(group_id group) const;
+
   // -- content ----------------------------------------------------------------
 
   /// The head of the newest complete snapshot; null if there is none.

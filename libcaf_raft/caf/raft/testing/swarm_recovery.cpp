@@ -41,6 +41,15 @@ uint64_t lacking(const sim_disk::group_log& all,
          - static_cast<uint64_t>(std::ranges::count_if(all.log, is_shared));
 }
 
+/// Returns how many entries of a log the members lack, all together.
+uint64_t lacking_at_all(sim_cluster& sim, group_id group,
+                        const sim_disk::group_log& all) {
+  uint64_t result = 0;
+  for (auto id : sim.ids())
+    result += lacking(all, sim.disk(id).find(group));
+  return result;
+}
+
 /// Returns how long the followers of a leader may need for the uncommitted entries
 /// that they lack, if its settings allow only few entries in each round trip.
 timespan time_for_backlog(sim_cluster& sim, group_id group) {
@@ -236,11 +245,8 @@ void swarm_recovery::demand_leaders(server_id cut_off) {
     auto is_done = commits_a_write(group, limit, cut_off);
     if (!is_done && sim_.leader(group))
       is_done = commits_a_write(group, time_for_backlog(sim_, group), cut_off);
-    // On busy slow links, the leader's question, its entries and their answer
-    // each wait behind messages of other groups.
-    for (auto i = 0; i < 3 && !is_done && sim_.leader(group); ++i)
-      is_done = commits_a_write(group, sim_.network().time_to_deliver(),
-                                cut_off);
+    if (!is_done && sim_.leader(group))
+      is_done = commits_despite_busy_links(group, cut_off);
     if (!is_done)
       throw swarm_failure(fmt::format(
         "{} ms after all faults were repaired{}, group {} has no leader that "
@@ -250,6 +256,28 @@ void swarm_recovery::demand_leaders(server_id cut_off) {
                 : std::string{},
         group.value));
   }
+}
+
+/// On busy slow links, the leader's question, its entries and their answer each wait
+/// behind messages of other groups. So does each further round trip for the entries that
+/// it has now.
+bool swarm_recovery::commits_despite_busy_links(group_id group,
+                                                server_id cut_off) {
+  const auto* stored = sim_.disk(sim_.leader(group)).find(group);
+  auto backlog = stored != nullptr ? *stored : sim_disk::group_log{};
+  auto fewest = lacking_at_all(sim_, group, backlog);
+  for (auto waits = 0; waits < 3 && sim_.leader(group); ++waits) {
+    // The links may be empty for a moment, between an answer and the next entries.
+    auto limit = sim_.network().time_to_deliver()
+                 + longest_election_timeout(sim_);
+    if (commits_a_write(group, limit, cut_off))
+      return true;
+    if (auto left = lacking_at_all(sim_, group, backlog); left < fewest) {
+      fewest = left;
+      waits = -1;
+    }
+  }
+  return false;
 }
 
 /// Sends writes to the present leader until the leader commits something. On a
@@ -339,9 +367,19 @@ void swarm_recovery::answer_within(timespan limit, server_id id, group_id group,
                                    request_kind kind,
                                    const std::string& payload) {
   std::optional<outcome> answer;
-  sim_.submit(id, group, kind, to_bytes(payload), 2 * limit,
-              [&](const outcome& x) { answer = x; });
-  auto in_time = sim_.run_until([&] { return answer.has_value(); }, limit);
+  auto ask = [&] {
+    answer.reset();
+    sim_.submit(id, group, kind, to_bytes(payload), 2 * limit,
+                [&](const outcome& x) { answer = x; });
+    return sim_.run_until([&] { return answer.has_value(); }, limit);
+  };
+  auto in_time = ask();
+  // The services go on, and one request of theirs may take the only place.
+  if (in_time && answer->code == errc::overloaded
+      && sim_.settings_of(id).max_open_requests == 1) {
+    sim_.run_for(limit);
+    in_time = ask();
+  }
   if (!in_time || answer->code != errc::none)
     throw swarm_failure(fmt::format(
       "in a healthy cluster, member {} did not complete '{}' within {} ms: {}",

@@ -58,6 +58,7 @@ private:
   /// a damaged disk catches up after all, others leave.
   std::vector<server_id> sound_members(group_id group) const;
   void write_at(server_id id, group_id group);
+  bool commits_despite_busy_links(group_id group, server_id cut_off);
   bool commits_a_write(group_id group, timespan limit, server_id cut_off);
   void answer_quickly(timespan way);
   void answer_within(timespan limit, server_id id, group_id group,
