@@ -22,6 +22,11 @@ constexpr uint64_t address_space_per_map = 8;
 /// Each kind of buffer may take this part of the memory.
 constexpr uint64_t memory_per_buffer = 16;
 
+// The memory that allows one more connection: about four times what one takes at worst,
+// with the few kilobytes that it may have whatever the others have.
+constexpr uint64_t memory_per_plain_connection = 32 << 10;
+constexpr uint64_t memory_per_large_connection = 256 << 10;
+
 void scale_down(size_t& setting, uint64_t share, uint64_t least = 1) {
   setting = std::min<uint64_t>(setting, std::max(share, least));
 }
@@ -36,6 +41,9 @@ void fit_to_machine(options& to, const machine_memory& memory,
   group.frees_space = adds_no_data;
   scale_down(group.max_open_bytes, memory_to_share(memory) / memory_per_buffer,
              4 * group.max_command_bytes);
+  // Smaller answers are in no budget.
+  scale_down(group.max_open_requests,
+             memory_to_share(memory) / 8 / answer_budget::large);
   auto map = memory.address_space / address_space_per_map;
   scale_down(to.node.map_bytes, map);
   scale_down(to.node.snapshot_map_bytes, map);
@@ -48,7 +56,14 @@ void fit_to_machine(options& to, const machine_memory& memory,
     group.snapshot_ratio = 1;
 }
 
-void fit_to_machine(http_settings& to, const machine_memory& memory) {
+void fit_to_machine(http_settings& to, const machine_memory& memory,
+                    bool has_tls) {
+  auto large_connections = memory_to_share(memory)
+                           / memory_per_large_connection;
+  scale_down(to.max_grpc_connections, large_connections);
+  scale_down(to.max_connections,
+             has_tls ? large_connections
+                     : memory_to_share(memory) / memory_per_plain_connection);
   auto share = memory_to_share(memory) / memory_per_buffer;
   scale_down(to.max_pending_bytes, share, 8 * to.limits.max_body);
   // An answer is copied several times, and grows as JSON.
@@ -74,7 +89,7 @@ capacity_guard::capacity_guard(options& opts, http_settings& http,
     return measure_disk(directory, journal);
   };
   fit_to_machine(opts, memory, disk());
-  fit_to_machine(http, memory);
+  fit_to_machine(http, memory, opts.client_tls != raft::tls_mode::off);
   watch_ = std::make_shared<capacity_watch>(
     opts.max_data, memory_to_share(memory),
     [content = std::move(content)] { return content->usage(); });

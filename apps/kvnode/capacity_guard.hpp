@@ -18,7 +18,8 @@ void fit_to_machine(options& to, const machine_memory& memory,
                     const disk_usage& disk);
 
 /// Scales down the buffers, and adds the budget of answers.
-void fit_to_machine(http_settings& to, const machine_memory& memory);
+void fit_to_machine(http_settings& to, const machine_memory& memory,
+                    bool has_tls = false);
 
 /// Fits the settings of a member to its machine, and measures that machine on a
 /// thread of its own for as long as this object lives.

@@ -79,7 +79,7 @@ make_keeper_settings(const options& opts,
               facts->cluster = x.cluster.value;
               facts->term = x.term.value;
               facts->has_leader = x.has_leader;
-              facts->is_catching_up = x.is_catching_up;
+              facts->has_caught_up = x.has_caught_up;
             },
           .limits = [facts] { return facts->capacity->report().own; }};
 }
@@ -111,7 +111,8 @@ make_http_settings(const options& opts, const client_files& files,
   result.changes = content;
   result.open_grpc = etcd::grpc_methods(facts);
   result.routes.gateway = etcd::gateway_routes(facts);
-  result.is_catching_up = [facts] { return facts->is_catching_up.load(); };
+  result.has_caught_up = [facts] { return facts->has_caught_up.load(); };
+  result.has_leader = [facts] { return facts->has_leader.load(); };
   result.threads = opts.http_threads;
   if (opts.http_threads > 1)
     result.look_up = [content](std::string_view key, raft::bytes& value) {

@@ -137,6 +137,26 @@ TEST_CASE("an idle cluster without leases adds no entries") {
   CHECK(sim.rules().committed_entries(only_group) == before);
 }
 
+TEST_CASE("after an election, all members report the same time left") {
+  tally seen;
+  store_cluster cluster{1, {}, seen};
+  auto& sim = cluster.sim;
+  sim.start_all();
+  sim.run_for(5s);
+  cluster.ask(sim.leader(), grant_lease{7, 100});
+  sim.run_for(60s);
+  raft::server_id next{sim.leader().value % 3 + 1};
+  sim.transfer(sim.leader(), only_group, next, 2s, [](auto&) {});
+  sim.run_for(10500ms);
+  std::vector<int64_t> left;
+  for (auto id : sim.ids())
+    cluster.ask(id, describe_lease{7}, [&](const store_result& x) {
+      left.push_back(x.leases.at(0).seconds_left);
+    });
+  sim.run_for(1s);
+  CHECK(left == std::vector<int64_t>{89, 89, 89});
+}
+
 TEST_CASE("many leases end together, in time") {
   tally seen;
   store_cluster cluster{1, {}, seen};

@@ -17,8 +17,12 @@ public:
     go_on();
   }
 
+  bool wants_message() const override {
+    return renewals_.size() < max_under_way;
+  }
+
 private:
-  /// The limits for one stream.
+  /// The limits for one stream. Only JSON lets renewals wait: its body comes at once.
   static constexpr size_t max_under_way = 256;
   static constexpr size_t max_waiting = 100'000;
 

@@ -36,7 +36,7 @@ struct server_facts {
   std::atomic<uint64_t> term = 0;
   std::atomic<bool> has_leader = false;
   /// As in `group_news`.
-  std::atomic<bool> is_catching_up = false;
+  std::atomic<bool> has_caught_up = false;
   /// Null: everyone may do everything.
   std::shared_ptr<const token_file> tokens{};
   /// How often a quiet watch with `progress_notify` is told its revision.

@@ -40,6 +40,11 @@ constexpr uint64_t max_resets_per_second = 1'000'000'000;
 constexpr size_t max_early_input = 16 << 10;
 constexpr auto pause_while_catching_up = std::chrono::milliseconds(20);
 
+/// Without a leader, there is nothing to wait for.
+bool is_catching_up(const http_settings& cfg) {
+  return !cfg.has_caught_up() && cfg.has_leader();
+}
+
 std::string_view chars_of(const uint8_t* data, size_t size) {
   return {reinterpret_cast<const char*>(data), size};
 }
@@ -153,7 +158,9 @@ grpc_session::grpc_session(const http_settings& cfg, http_statistics& all,
     h2_(callbacks::new_session(*this), nghttp2_session_del),
     held_(all.unread_bytes),
     pending_(all.pending_bytes),
+    counted_(all.grpc_connections),
     calls_(cfg, owner) {
+  counted_.set(1);
   const nghttp2_settings_entry settings[] = {
     {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, cfg.max_streams},
     {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, stream_window},
@@ -162,7 +169,7 @@ grpc_session::grpc_session(const http_settings& cfg, http_statistics& all,
                           std::size(settings));
   nghttp2_session_set_local_window_size(h2_.get(), NGHTTP2_FLAG_NONE, 0,
                                         connection_window);
-  if (cfg.is_catching_up())
+  if (is_catching_up(cfg))
     early_input_.emplace();
 }
 
@@ -190,8 +197,9 @@ bool grpc_session::wants_input() const {
     return false;
   return phase_ != phase_t::over
          && (output_.empty()
-             || nghttp2_session_get_outbound_queue_size(h2_.get())
-                  < max_waiting_frames);
+             || (nghttp2_session_get_outbound_queue_size(h2_.get())
+                   < max_waiting_frames
+                 && all_.unread_bytes <= cfg_.max_held_bytes));
 }
 
 void grpc_session::take_header(std::string_view name, std::string_view value) {
@@ -218,14 +226,21 @@ void grpc_session::open(int32_t id) {
                               NGHTTP2_REFUSED_STREAM);
     return;
   }
+  auto is_extra = calls_.sites().size() >= guaranteed_streams;
+  if (is_extra)
+    pending_.set(pending_bytes());
+  // A refused call takes memory, too, until the client has read its answer.
+  if (is_extra && all_.pending_bytes >= 2 * cfg_.max_pending_bytes) {
+    phase_ = phase_t::over;
+    return;
+  }
   ++own_.requests;
   idle_by_ = raft::time_point::max();
   // Only with a call: a client that connects again at once is still served.
-  if (all_.is_stopping || cfg_.is_catching_up())
+  if (all_.is_stopping || is_catching_up(cfg_))
     send_away();
   auto& stream = calls_.add<grpc_stream>(*this, id);
   nghttp2_session_set_stream_user_data(h2_.get(), id, &stream);
-  auto is_extra = calls_.sites().size() > guaranteed_streams;
   // A body keeps its stream until the client has read it.
   if (!head_.is_post || !head_.is_grpc)
     return stream.refuse(!head_.is_head && !is_extra);
@@ -241,7 +256,7 @@ void grpc_session::open(int32_t id) {
 // -- to the client ------------------------------------------------------------
 
 bool grpc_session::go_on() {
-  if (early_input_ && cfg_.is_catching_up())
+  if (early_input_ && is_catching_up(cfg_))
     return false;
   if (auto arrived = std::exchange(early_input_, std::nullopt))
     receive(*arrived);

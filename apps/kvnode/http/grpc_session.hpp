@@ -85,6 +85,8 @@ private:
   share held_;
   /// The same of `http_statistics::pending_bytes`.
   share pending_;
+  /// And of `http_statistics::grpc_connections`.
+  share counted_;
   /// The sizes of the buffers of all streams.
   size_t stream_input_ = 0;
   size_t stream_output_ = 0;

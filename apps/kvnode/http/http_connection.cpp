@@ -98,6 +98,9 @@ void http_connection::begin_http2(std::string_view arrived) {
   if (is_closed())
     return;
   preface_size_.reset();
+  if (worker_.statistics().grpc_connections
+      >= worker_.settings().max_grpc_connections)
+    return close();
   grpc_ = std::make_unique<grpc_session>(worker_.settings(),
                                          worker_.statistics(), worker_.tally(),
                                          static_cast<call_host&>(*this));

@@ -290,7 +290,7 @@ void http_session::begin(const http_request& request, plan todo) {
   todo.then.method = request.method;
   if (todo.then.kind == answer_kind::health) {
     todo.then.is_stopping = all_.is_stopping;
-    todo.then.is_catching_up = cfg_.is_catching_up();
+    todo.then.is_catching_up = !cfg_.has_caught_up();
   }
   todo.then.arrived = arrived_;
   todo.then.taken = todo.then.timed ? owner_.look_at_clock() : owner_.now();

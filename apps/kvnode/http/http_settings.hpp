@@ -49,8 +49,10 @@ struct http_settings {
   std::shared_ptr<change_source> changes;
   /// If set, clients may speak HTTP/2, and this opens their calls.
   grpc_opener open_grpc;
-  /// Whether the member is too far behind to serve; for any thread.
-  std::function<bool()> is_catching_up = [] { return false; };
+  /// Whether the member has caught up since its start; for any thread.
+  std::function<bool()> has_caught_up = [] { return true; };
+  /// Whether it knows a leader; for any thread. The group may know more.
+  std::function<bool()> has_leader = [] { return true; };
   /// How bytes are sent and received: as they are, or encrypted.
   stream_opener open_stream = &open_plain_stream;
 
@@ -93,6 +95,9 @@ struct http_settings {
   raft::timespan linger = std::chrono::seconds(2);
 
   size_t max_connections = 100'000;
+
+  /// How many of them may speak HTTP/2, which takes more memory. Others are closed.
+  size_t max_grpc_connections = 100'000;
 
   /// How many requests of one connection may be in progress, and how many are
   /// taken in one turn; others wait.

@@ -53,6 +53,8 @@ public:
     leads_ = x.role == raft::role_name::leader;
     news_.term = x.term;
     news_.has_leader = static_cast<bool>(x.leader);
+    if (news_.has_leader && !leads_)
+      follow_leader();
     catch_up();
     look();
   }
@@ -66,8 +68,8 @@ public:
   void on(const raft::outcome& x) {
     if (x.id == barrier_) {
       barrier_ = {};
-      has_caught_up_ = x.code == raft::errc::none;
-      return has_caught_up_ ? catch_up() : look_within(pause_after_commit);
+      news_.has_caught_up = x.code == raft::errc::none;
+      return news_.has_caught_up ? catch_up() : look_within(pause_after_commit);
     }
     auto i = open_.find(x.id);
     auto [owner, then] = std::move(i->second);
@@ -107,7 +109,7 @@ private:
     if (!news_.cluster)
       raft::post(self_, group_, raft::get_status{.reply_to = me()});
     look_within(pause_when_idle);
-    if (!has_caught_up_)
+    if (!news_.has_caught_up)
       catch_up();
     auto present = cfg_.changes->present();
     if (!present.has_history)
@@ -124,9 +126,8 @@ private:
   }
 
   void catch_up() {
-    news_.is_catching_up = news_.has_leader && !has_caught_up_;
     tell();
-    if (!news_.is_catching_up || barrier_)
+    if (!news_.has_leader || news_.has_caught_up || barrier_)
       return;
     barrier_ = ++last_request_;
     raft::post(self_, group_,
@@ -202,6 +203,14 @@ private:
       cards_.seen = seen;
     for (auto id : std::exchange(card_owners_, {}))
       send(cards_, raft::request_kind::command, member_card{id},
+           [](auto&, auto) {});
+  }
+
+  /// A new leader gives all leases their full time, so this member must report that,
+  /// too. The store hears of a term only by a request.
+  void follow_leader() {
+    if (std::exchange(followed_term_, news_.term) != news_.term)
+      send(leases_, raft::request_kind::local_query, due_leases{news_.term, 0},
            [](auto&, auto) {});
   }
 
@@ -287,7 +296,6 @@ private:
 
   /// Zero unless one is under way.
   raft::request_id barrier_{};
-  bool has_caught_up_ = false;
 
   job card_;
   bool has_card_ = false;
@@ -300,6 +308,7 @@ private:
 
   job leases_;
   bool has_leases_ = false;
+  raft::term_t followed_term_{};
 
   job compaction_;
   history_rule history_;

@@ -17,9 +17,8 @@ struct group_news {
   raft::cluster_id cluster{};
   raft::term_t term{};
   bool has_leader = false;
-  /// There is a leader, and since its start this member has never had all that was
-  /// committed.
-  bool is_catching_up = false;
+  /// At some time since its start, this member had all that was committed.
+  bool has_caught_up = false;
 };
 
 struct keeper_settings {

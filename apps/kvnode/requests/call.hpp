@@ -124,6 +124,11 @@ public:
   /// Takes a message of gRPC. With HTTP/1.1 it comes once, with the whole body.
   virtual void on_message(std::string_view bytes) = 0;
 
+  /// While this is false, further messages wait where their memory is counted.
+  virtual bool wants_message() const {
+    return true;
+  }
+
   /// No more messages will come. The client still reads.
   virtual void on_end_of_input() {
     // nop

@@ -89,6 +89,8 @@ public:
   /// headers of incomplete ones. A few kilobytes of each client do not count.
   std::atomic<size_t> waiting_bytes = 0;
 
+  std::atomic<size_t> grpc_connections = 0;
+
   /// Set by `http_server::announce_shutdown`.
   std::atomic<bool> is_stopping = false;
 

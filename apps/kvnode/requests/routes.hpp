@@ -158,7 +158,7 @@ struct reply_plan {
   bool verbose = false;
   /// Health: whether the member is about to shut down.
   bool is_stopping = false;
-  /// Health: as in `http_settings`.
+  /// Health: whether the member has not caught up since its start.
   bool is_catching_up = false;
   /// Whether the client has shown a valid token. Some requests need none.
   bool has_token = false;

@@ -219,6 +219,15 @@ TEST_CASE_FIXTURE(api_fixture, "the gateway answers about leases as etcd does") 
   });
 }
 
+TEST_CASE_FIXTURE(api_fixture, "a body of countless renewals starts few of them") {
+  std::string body;
+  for (auto i = 0; i <= 100'000; ++i)
+    body += "{}";
+  auto before = store.last;
+  CHECK(post("lease/keepalive", body).starts_with("429 "));
+  CHECK(store.last - before == 256);
+}
+
 TEST_CASE_FIXTURE(api_fixture, "a token holds for all that a request touches") {
   require_tokens({{"all", token_role::write}, {"reader", token_role::read},
                   {"a", token_role::admin, {}, "a"}});

@@ -243,6 +243,17 @@ TEST_CASE_FIXTURE(grpc_fixture,
     carry();
     CHECK(all.calls() == call_counts{{grpc_code::resource_exhausted, 5}});
   }
+  SUBCASE("refused calls that pile up") {
+    all.pending_bytes += 2 * cfg.max_pending_bytes;
+    for (int i = 0; i < 10; ++i)
+      client.open();
+    carry();
+    CHECK(!session.is_over());
+    for (int i = 0; i < 10; ++i)
+      client.open();
+    carry();
+    CHECK(session.is_over());
+  }
   SUBCASE("clients without a token get half of it") {
     all.pending_bytes += cfg.max_pending_bytes / 2;
     auto send = [&] {
@@ -263,6 +274,32 @@ TEST_CASE_FIXTURE(grpc_fixture,
       CHECK(all.calls() == call_counts{{grpc_code::resource_exhausted, 6}});
     }
   }
+}
+
+TEST_CASE_FIXTURE(grpc_fixture, "messages wait while their call wants none") {
+  auto& x = client.open();
+  carry();
+  calls.at(0).wants_message = false;
+  client.write(x, grpc_framed("a") + grpc_framed("b"), true);
+  carry();
+  CHECK(calls[0].events.empty());
+  calls[0].wants_message = true;
+  carry();
+  CHECK(calls[0].events == grpc_events{"a", "b", "<end>"});
+}
+
+TEST_CASE_FIXTURE(
+  grpc_fixture,
+  "a client that does not read is not read from while memory is short") {
+  client.unary("a");
+  carry();
+  channel().send("b");
+  REQUIRE(session.go_on());
+  CHECK(session.wants_input());
+  all.unread_bytes += cfg.max_held_bytes + 1;
+  CHECK(!session.wants_input());
+  carry();
+  CHECK(session.wants_input());
 }
 
 TEST_CASE_FIXTURE(grpc_fixture, "a stream whose client has stalled is ended") {
@@ -290,7 +327,7 @@ TEST_CASE_FIXTURE(grpc_fixture, "a stream whose client has stalled is ended") {
 
 TEST_CASE_FIXTURE(grpc_fixture, "a member that catches up keeps clients away") {
   auto is_behind = true;
-  cfg.is_catching_up = [&] { return is_behind; };
+  cfg.has_caught_up = [&] { return !is_behind; };
   client.unary("from an earlier connection");
   carry();
   CHECK(client.goaways.size() == 1);
@@ -435,4 +472,24 @@ TEST_CASE("the first bytes choose the protocol, also if they come in pieces") {
   client.feed(socket.rest());
   CHECK(x.received == grpc_framed("none"));
   CHECK(client.goaways == std::vector{x.id});
+}
+
+TEST_CASE("connections of gRPC beyond their limit are closed") {
+  http_settings cfg;
+  cfg.max_grpc_connections = 1;
+  cfg.open_grpc = [](const grpc_head&, call_channel& to) {
+    return std::make_unique<writing_call>(to);
+  };
+  kvnode::testing::http_fixture server{cfg};
+  grpc_client client;
+  client.unary("a");
+  auto call_bytes = client.take_output();
+  server.group().hold();
+  auto first = server.connect();
+  first.send(call_bytes);
+  auto held = server.await_held(1);
+  auto second = server.connect();
+  second.send(call_bytes);
+  CHECK(second.rest().empty());
+  kvnode::testing::http_fixture::answer(held[0], {});
 }

@@ -587,6 +587,17 @@ TEST_CASE_FIXTURE(session_fixture,
   CHECK(session.is_lingering());
 }
 
+TEST_CASE_FIXTURE(
+  session_fixture,
+  "a member is not ready before its keeper has heard of the leader") {
+  cfg.has_leader = cfg.has_caught_up = [] { return false; };
+  receive(get("/readyz"));
+  raft::status_report healthy;
+  healthy.value.leader = raft::server_id{1};
+  session.on(asked.at(0).id, healthy);
+  CHECK(take().find("\"catching_up\"") != std::string::npos);
+}
+
 TEST_CASE_FIXTURE(session_fixture,
                   "metrics need the status of the member first") {
   receive(get("/metrics"));

@@ -28,6 +28,7 @@ struct call_record {
   std::vector<std::string> events{};
   std::function<void(call_channel&)> at_end{};
   bool is_from_stranger = false;
+  bool wants_message = true;
 
   /// Sends a command, and records the code of its outcome.
   void ask() {
@@ -68,6 +69,10 @@ public:
 
   void on_stop() override {
     to_.events.emplace_back("<stop>");
+  }
+
+  bool wants_message() const override {
+    return to_.wants_message;
   }
 
   bool is_from_stranger() const override {

@@ -296,7 +296,9 @@ bool cluster::agreed(size_t leader) const {
     if (!members_[id - 1]->process.running())
       continue;
     auto status = this->status(id);
-    if (!status || status->at("leader") != json(leader))
+    if (!status || status->at("leader") != json(leader)
+        || client(id).get("/health").body.find("catching_up")
+             != std::string::npos)
       return false;
   }
   return true;

@@ -146,7 +146,7 @@ public:
   /// The member that reports to be leader in the highest term, if any.
   std::optional<size_t> leader() const;
 
-  /// Waits until there is a leader that all running members follow.
+  /// Waits until there is a leader that all running members follow, and have caught up with.
   size_t await_leader(steady::duration bound = seconds(30)) const;
 
   /// Waits until all members are up and have the same applied index, keys,
