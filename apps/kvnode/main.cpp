@@ -14,6 +14,7 @@
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/process/origin_note.hpp"
 #include "kvnode/process/rebuild.hpp"
+#include "kvnode/process/restored_start.hpp"
 #include "kvnode/process/scrubber.hpp"
 #include "kvnode/process/service_manager.hpp"
 #include "kvnode/process/shutdown_delay.hpp"
@@ -307,6 +308,7 @@ struct process_parts {
   options& opts;
   const sigset_t& signals;
   bool on_terminal;
+  shutdown_delay::signal_waiter await_signal;
   log_output& lines;
   const service_manager& manager;
   const client_files& files;
@@ -349,6 +351,7 @@ int serve_clients(const process_parts& process, raft::node& node,
   log_origin_note(opts.node.data_dir, lines);
   auto signal = serve(process.manager, sys, group, process.signals,
                       process.on_terminal);
+  process.delay.begin();
   forbid_restart();
   scrubbing.stop();
   auto since = std::chrono::steady_clock::now();
@@ -378,9 +381,11 @@ int run_member(const process_parts& process) {
   raft::configure(cfg);
   caf::actor_system sys{cfg};
   auto patience = ask_for_time(process.manager);
-  auto node = raft::node::start(sys, opts.node);
+  auto node = start_node(sys, opts.node, process.lines, process.await_signal);
   if (!node)
     return complain(node.error().text);
+  if (!*node)
+    return EXIT_SUCCESS;
   auto group = (*node)->spawn_group(
     store_factory(opts, content, http_cfg.answers), opts.group);
   if (!group)
@@ -419,6 +424,7 @@ int run(options opts, const sigset_t& signals) {
   return run_member({.opts = opts,
                      .signals = signals,
                      .on_terminal = on_terminal,
+                     .await_signal = await_signal,
                      .lines = lines,
                      .manager = manager,
                      .files = *files,

@@ -25,18 +25,19 @@ struct ended_command {
 };
 
 struct archived_store {
-  explicit archived_store(size_t members) : servers(options_for(members)) {
+  explicit archived_store(size_t members, bool listens_first = false)
+    : servers(options_for(members, listens_first)) {
     servers.start_all();
     servers.await_leader();
     await_cards(servers);
     await("a base", [&] { return run("kvnode archive archive").code == 0; });
   }
 
-  cluster_options options_for(size_t members) const {
+  cluster_options options_for(size_t members, bool listens_first) const {
     auto args = quick_timing();
     args.insert(args.end(), {"--archive-dir", home.path() + "/archive",
                              "--shutdown-delay", "0"});
-    return {.members = members, .args = args};
+    return {.members = members, .listens_first = listens_first, .args = args};
   }
 
   /// Runs a line of bash in `home`.
@@ -152,6 +153,46 @@ TEST_CASE("a deleted prefix is back as of the moment before") {
   await("the archive of the new cluster", [&] {
     return x.run("kvnode export archive").says("several clusters");
   });
+}
+
+TEST_CASE("a backup that is restored on every machine gives one cluster") {
+  archived_store x{3, true};
+  auto& servers = x.servers;
+  x.put("saved", "yes");
+  await("the key in the archive",
+        [&] { return x.run("kvnode export archive").says("saved"); });
+  servers.kill_all();
+  for (size_t id = 1; id <= 3; ++id) {
+    servers.wipe(id);
+    auto restored = x.run(
+      fmt::format("kvnode restore archive --id {} --data-dir {} --cluster {}",
+                  id, servers.data_dir(id), servers.list()));
+    std::smatch found;
+    REQUIRE_MESSAGE(std::regex_search(restored.output, found,
+                                      std::regex{"--cluster-id ([0-9a-f]+)"}),
+                    restored.output);
+    servers.give_arguments(id, {"--join", "--cluster-id", found[1]});
+  }
+  size_t keys = 1;
+  SUBCASE("all start together") {
+    servers.start_all();
+  }
+  SUBCASE("the last one has served alone") {
+    servers.start(3);
+    await("a write", [&] {
+      return servers.client(3).put("/kv/early", "x").status == 204;
+    });
+    ++keys;
+    servers.start(1);
+    servers.start(2);
+  }
+  servers.await_leader(seconds(120));
+  CHECK(servers.await_equal().size() == keys);
+  // The printed lines still start them.
+  servers.kill_all();
+  servers.start_all();
+  write_until_done(servers, "later", "too");
+  CHECK(servers.await_equal().size() == keys + 1);
 }
 
 TEST_CASE("the manual's script puts any keys back into a running cluster") {

@@ -1,6 +1,8 @@
 #include "kvnode/offline/new_cluster.hpp"
 
+#include "kvnode/process/founder_choice.hpp"
 #include "kvnode/process/origin_note.hpp"
+#include "kvnode/process/restored_start.hpp"
 #include "kvnode/text.hpp"
 
 #include <caf/raft/stopped_member.hpp>
@@ -10,6 +12,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <random>
 #include <stdexcept>
 
 namespace kvnode {
@@ -104,15 +107,25 @@ raft::result_of<new_cluster> create_cluster(replayed_store& from,
   // The pointer does not own the store.
   std::shared_ptr<raft::state_machine> store{std::shared_ptr<void>{},
                                              &from.store()};
-  auto made = found_cluster(
-    member, {{.machine = store,
-              .version = from.state().leases.has_owners() ? 3U : 2U,
-              .skipped = cfg.skipped}});
+  std::vector<raft::offline::first_state> groups{
+    {.machine = store,
+     .version = from.state().leases.has_owners() ? 3U : 2U,
+     .skipped = cfg.skipped}};
+  auto may_have_siblings = cfg.restored_from && cfg.members.size() > 1;
+  auto made = may_have_siblings
+                ? found_cluster_as(restored_id(cfg.restored_from, source.newest,
+                                               std::random_device{}()),
+                                   member, groups)
+                : found_cluster(member, groups);
   if (!made)
     return raft::failure{made.error().code,
                          fmt::format("cannot begin a cluster in {}: {}",
                                      on_one_line(cfg.data_dir),
                                      made.error().text)};
+  if (may_have_siblings)
+    mark_as_restored(cfg.data_dir, made->cluster);
+  else
+    forget_restore(cfg.data_dir);
   auto warning = note_origin(cfg, made->cluster, source);
   return new_cluster{made->cluster, first->index,
                      warning + instructions_for_all(cfg, made->cluster),

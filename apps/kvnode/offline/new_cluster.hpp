@@ -31,6 +31,9 @@ struct new_cluster_settings {
   std::set<raft::entry_id> skipped{};
   /// Whether data in the directory is set aside instead of refused.
   bool sets_aside = false;
+  /// For a restore, the cluster that had the keys. The member then looks for other
+  /// restores from it at its first start.
+  raft::cluster_id restored_from{};
 };
 
 struct new_cluster {

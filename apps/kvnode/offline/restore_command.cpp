@@ -151,7 +151,8 @@ int run_restore(const std::vector<std::string>& args) {
      .id = node.id,
      .members = node.members,
      .known_index = std::max(saved.known_index, raft::index_t{above}),
-     .now = std::chrono::system_clock::now()});
+     .now = std::chrono::system_clock::now(),
+     .restored_from = saved.source});
   if (!made)
     return complain(made.error().text);
   print_findings(stdout, saved.findings);

@@ -123,6 +123,7 @@ replayed_store replay(const archived_cluster& from, raft::index_t until,
 saved_state load_archive(const archived_cluster& from,
                          const std::optional<moment>& until) {
   saved_state result;
+  result.source = from.id;
   result.known_index = std::max(archive::last_index(from.files, from.id),
                                 from.files.bases.back().index);
   auto last = result.known_index;
@@ -153,6 +154,7 @@ saved_state load_archive(const archived_cluster& from,
 saved_state load_backup(const std::filesystem::path& path) {
   saved_state result;
   auto about = read_backup(path, result.store);
+  result.source = raft::cluster_id{about.cluster};
   result.known_index = raft::index_t{std::max(about.index, about.revision)};
   result.findings = {fmt::format(
     "Backup of cluster {}, taken at {}: revision {}, {} keys.",

@@ -39,6 +39,8 @@ struct saved_state {
   raft::index_t known_index;
   /// Lines for the operator: which state this is.
   std::vector<std::string> findings;
+  /// The cluster that had this state.
+  raft::cluster_id source{};
 };
 
 /// Loads a backup, or replays an archive.

@@ -45,23 +45,28 @@ std::string command_of_process() {
 
 } // namespace
 
+void write_for_member(const std::string& path, std::string_view text) {
+  backup_file::new_file note{path};
+  note.write(text);
+  note.commit();
+  // The member's user could not read a file of root.
+  auto directory = std::filesystem::path{path}.parent_path();
+  if (struct stat info{}; geteuid() == 0 && stat(directory.c_str(), &info) == 0)
+    std::ignore = lchown(path.c_str(), info.st_uid, info.st_gid);
+}
+
 void leave_origin_note(const std::string& data_dir, const std::string& action,
                        raft::wall_time now) {
   using std::chrono::seconds;
   std::time_t time
     = std::chrono::floor<seconds>(now.time_since_epoch()).count();
   std::error_code ignored;
-  auto path = origin_note_in(data_dir);
-  backup_file::new_file note{path};
-  note.write(on_one_line(fmt::format(
-               "{}, at {:%FT%TZ}, user {}, with `{}` in {}", action,
-               fmt::gmtime(time), user_of_process(), command_of_process(),
-               std::filesystem::current_path(ignored).string()))
-             + "\n");
-  note.commit();
-  // The member's user could not read a file of root.
-  if (struct stat info{}; geteuid() == 0 && stat(data_dir.c_str(), &info) == 0)
-    std::ignore = lchown(path.c_str(), info.st_uid, info.st_gid);
+  write_for_member(origin_note_in(data_dir),
+                   on_one_line(fmt::format(
+                     "{}, at {:%FT%TZ}, user {}, with `{}` in {}", action,
+                     fmt::gmtime(time), user_of_process(), command_of_process(),
+                     std::filesystem::current_path(ignored).string()))
+                     + "\n");
 }
 
 void log_origin_note(const std::string& data_dir, log_output& lines) {

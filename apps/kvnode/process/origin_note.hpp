@@ -8,8 +8,13 @@
 #include <caf/raft/time.hpp>
 
 #include <string>
+#include <string_view>
 
 namespace kvnode {
+
+/// Replaces a file in a data directory durably, and gives it to the directory's owner.
+/// @throws std::runtime_error
+void write_for_member(const std::string& path, std::string_view text);
 
 /// Notes what this process has done, with the time, its user and its command line.
 /// @throws std::runtime_error if the note cannot be written.

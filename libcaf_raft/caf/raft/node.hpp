@@ -61,6 +61,14 @@ using group_starter
 
 } // namespace detail
 
+/// A member of another cluster that has tried to connect to a node.
+struct foreign_member {
+  server_id id;
+  cluster_id cluster;
+  /// It knows only the initial configuration, as a node does before it runs a group.
+  bool is_initial = false;
+};
+
 /// The part of one process in a cluster: identity, disk, connections, and any
 /// number of groups. Call it from one thread; its actors run on their own.
 ///
@@ -161,6 +169,10 @@ public:
   /// The address at which the node accepts peers, or will accept them once its
   /// name can be resolved.
   const std::string& address() const;
+
+  /// Returns who was refused as a member of another cluster since the last call. Such
+  /// a member tries again every second.
+  std::vector<foreign_member> take_foreign_members();
 
 private:
   struct impl;

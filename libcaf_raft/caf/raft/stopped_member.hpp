@@ -190,6 +190,11 @@ result_of<entry_id> first_entry(const first_member& cfg);
 result_of<founded_cluster>
 found_cluster(const first_member& cfg, const std::vector<first_state>& groups);
 
+/// As above, with an id that no other cluster may have.
+result_of<founded_cluster>
+found_cluster_as(cluster_id id, const first_member& cfg,
+                 const std::vector<first_state>& groups);
+
 /// Moves the data of a stopped member to a new directory within its own.
 /// @returns That directory; empty if there was no data.
 result_of<std::string> set_aside(const std::string& data_dir);

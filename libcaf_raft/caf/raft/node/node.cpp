@@ -184,6 +184,30 @@ watch_closing(std::shared_ptr<T> x, const std::shared_ptr<countdown>& closed) {
 // -- the node -----------------------------------------------------------------
 
 struct node::impl {
+  /// Passes the members of other clusters from the I/O thread to the application.
+  class foreign_members {
+  public:
+    void add(const hello& x) {
+      constexpr size_t limit = 128;
+      std::lock_guard guard{mutex_};
+      std::erase_if(all_, [&](auto& known) {
+        return known.id == x.id && known.cluster == x.cluster;
+      });
+      if (all_.size() == limit)
+        all_.erase(all_.begin());
+      all_.push_back({x.id, x.cluster, x.newest_configuration == index_t{}});
+    }
+
+    std::vector<foreign_member> take() {
+      std::lock_guard guard{mutex_};
+      return std::exchange(all_, {});
+    }
+
+  private:
+    std::mutex mutex_;
+    std::vector<foreign_member> all_;
+  };
+
   actor_system& sys;
   node_settings cfg;
   logger say = logger_of(cfg);
@@ -208,6 +232,8 @@ struct node::impl {
   /// Counts down when all state machines are destroyed, and when the ports and
   /// the data directory are closed: another node may open them then.
   std::shared_ptr<countdown> closed = std::make_shared<countdown>();
+  std::shared_ptr<foreign_members> foreign
+    = std::make_shared<foreign_members>();
 
   /// Opens the certificate and the directory, and starts the actors.
   result_of<done> start() {
@@ -260,6 +286,7 @@ struct node::impl {
             .tls = tls,
             .on_closed = [left = closed] { left->report(); }});
     runtime.node.net = net;
+    runtime.node.on_foreign = [to = foreign](const hello& x) { to->add(x); };
     parts.emplace(sys,
                   watch_closing<storage::log_store>(std::move(*store), closed),
                   std::move(*snapshots), std::move(runtime));
@@ -478,6 +505,10 @@ bool node::stop(timespan limit) {
 
 const std::string& node::address() const {
   return impl_->address;
+}
+
+std::vector<foreign_member> node::take_foreign_members() {
+  return impl_->foreign->take();
 }
 
 result_of<done> node::spawn_with_front(const machine_factory& make,

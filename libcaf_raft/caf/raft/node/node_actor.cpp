@@ -97,6 +97,8 @@ void node_state::refuse(const hello_received& msg, const refusal& error) {
       fmt::format("refused a connection from {}: {}", msg.origin, error.text));
   if (guard_ && error.reason == refusal_reason::version)
     guard_->on_misunderstood(now(self_));
+  if (env_.on_foreign && error.reason == refusal_reason::wrong_cluster)
+    env_.on_foreign(msg.content);
   post(self_, msg.connection, not_admitted{error});
 }
 

@@ -102,6 +102,8 @@ struct node_setup {
   placement place = placement::io_thread;
   /// As in `node_settings`.
   unsigned balance_rate = 0;
+  /// If set, gets each hello that is refused because it is from another cluster.
+  std::function<void(const hello&)> on_foreign{};
 };
 
 /// One per node: keeps its identity and its peers, decides which connections to

@@ -271,12 +271,20 @@ result_of<entry_id> first_entry(const first_member& cfg) {
 
 result_of<founded_cluster>
 found_cluster(const first_member& cfg, const std::vector<first_state>& groups) {
+  return found_cluster_as(cluster_id{draw_identity()}, cfg, groups);
+}
+
+result_of<founded_cluster>
+found_cluster_as(cluster_id id, const first_member& cfg,
+                 const std::vector<first_state>& groups) {
+  if (!id)
+    return failure{errc::invalid_argument, "cluster id 0 is invalid"};
   if (!cfg.id || cfg.id.value > cfg.members.size()
       || cfg.members[cfg.id.value - 1].empty())
     return failure{errc::invalid_argument,
                    fmt::format("member {} is not in the list", cfg.id.value)};
   return storage::guarded([&]() -> result_of<founded_cluster> {
-    founded_cluster result{cluster_id{draw_identity()}, *first_entry(cfg), {}};
+    founded_cluster result{id, *first_entry(cfg), {}};
     auto locked = storage::directory::open(cfg.data_dir);
     path directory = locked.path();
     auto unfinished = directory / "unfinished-cluster";
