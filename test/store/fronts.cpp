@@ -2,7 +2,9 @@
 
 #include "caf/raft/testing/swarm_faults.hpp"
 #include "seeds.hpp"
+#include "store/support/backup_client.hpp"
 #include "store/support/front_clients.hpp"
+#include "store/support/incidents.hpp"
 
 #include <doctest/doctest.h>
 
@@ -28,17 +30,23 @@ client_list clients_of(store_cluster& cluster, sim_fronts& fronts) {
     result.push_back(make_writer(cluster, fronts));
   for (lease_id i = 1; i <= 3; ++i)
     result.push_back(make_contender(cluster, fronts, i * 1'000'000));
+  result.push_back(make_tenants(cluster, fronts, 4'000'000));
   for (auto* prefix : {"keys/", "keys/", "keys/", "k", "keys/1", "lock/"})
     result.push_back(make_watcher(cluster, fronts, prefix));
   return result;
 }
 
-void run(uint64_t seed, tally& seen) {
-  store_cluster cluster{seed, {.age = (1 + seed % 5) * 1s}, seen};
-  cluster.kept_garbage = kept_for_watches;
+void run(uint64_t seed, tally& total) {
+  // Not the remainder alone, which also chooses the members and the budget.
+  auto last_fault
+    = static_cast<incident>((seed + (seed - 1) / 6) % number_of_incidents);
+  comparing_cluster members{seed,
+                            3s,
+                            {.age = (1 + seed % 5) * 1s},
+                            {kept_for_watches, settings_for(last_fault)}};
+  auto& cluster = members.cluster;
   auto& sim = cluster.sim;
-  sim.start_all();
-  REQUIRE(sim.run_until([&] { return !!cluster.truth.newest(); }, 10s));
+  take_backups(cluster, 6s);
   sim_fronts fronts{cluster,
                     seed % 2 == 0 ? size_t{16} << 10 : size_t{16} << 20};
   auto clients = clients_of(cluster, fronts);
@@ -52,9 +60,11 @@ void run(uint64_t seed, tally& seen) {
   });
   raft::testing::swarm_faults faults{sim, survivable_faults(seed)};
   faults.start();
-  sim.run_for(25s);
+  sim.run_for(20s);
   faults.stop();
-  seen["fault"] += faults.count();
+  cluster.seen["fault"] += faults.count();
+  sim.run_for(3s);
+  go_through(last_fault, members);
   for (auto& x : clients)
     x->successes = 0;
   auto all = [&](auto holds) {
@@ -72,6 +82,8 @@ void run(uint64_t seed, tally& seen) {
     sim.run_until([&] { return cluster.truth.leases() == 0 && is_done(); },
                   120s),
     "a lease does not end, or a watch does not catch up");
+  for (auto& [what, count] : cluster.seen)
+    total[what] += count;
 }
 
 } // namespace
@@ -87,6 +99,13 @@ TEST_CASE("locks, watches and lists keep their promises to real clients") {
        {"fault", "call failed", "call given up", "lock at once",
         "lock after a retry", "lease expired", "request undone", "large delete",
         "list of several pages", "progress of a watch", "watch canceled",
-        "turn without memory", "compaction by a client"})
+        "turn without memory", "compaction by a client", "backup",
+        "lease of another tenant tried", "all disks full", "all disks stalled",
+        "blackout"})
     CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);
+  // These need a cluster that the earlier faults have left in the right shape.
+  if (seeds.size() >= 100)
+    for (std::string what :
+         {"damage that the leader meets", "disputed state copied"})
+      CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);
 }

@@ -8,34 +8,40 @@
 
 namespace kvnode::testing {
 
-client_call::client_call(sim_fronts& fronts, raft::server_id at, bool is_grpc,
+client_call::client_call(sim_fronts& fronts, raft::server_id at,
+                         std::string_view token, bool is_grpc,
                          const etcd_method& method,
                          const google::protobuf::Message& request)
   : socket_(fronts.connect(at, is_grpc)) {
   if (!is_grpc) {
-    send_http(fmt::format("POST /v3/{}", method.json), etcd::to_json(request));
+    send_http(token, fmt::format("POST /v3/{}", method.json),
+              etcd::to_json(request));
     return;
   }
-  stream_ = &grpc_.emplace().open({{":path", fmt::format("/{}", method.grpc)}});
+  stream_ = &grpc_.emplace().open({{":path", fmt::format("/{}", method.grpc)},
+                                   {"token", std::string{token}}});
   grpc_->write(*stream_, grpc_framed(request.SerializeAsString()),
                !method.is_stream);
   socket_->to_member = grpc_->take_output();
 }
 
 client_call::client_call(sim_fronts& fronts, raft::server_id at,
-                         std::string_view target, std::string_view body)
+                         std::string_view token, std::string_view target,
+                         std::string_view body)
   : socket_(fronts.connect(at, false)) {
-  send_http(target, body);
+  send_http(token, target, body);
 }
 
 client_call::~client_call() {
   socket_->is_closed = true;
 }
 
-void client_call::send_http(std::string_view target, std::string_view body) {
+void client_call::send_http(std::string_view token, std::string_view target,
+                            std::string_view body) {
   socket_->to_member
-    = fmt::format("{} HTTP/1.1\r\nHost: x\r\nContent-Length: {}\r\n\r\n{}",
-                  target, body.size(), body);
+    = fmt::format("{} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {}\r\n"
+                  "Content-Length: {}\r\n\r\n{}",
+                  target, token, body.size(), body);
 }
 
 void client_call::read() {

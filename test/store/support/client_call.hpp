@@ -21,19 +21,39 @@ struct etcd_method {
   bool is_stream = false;
 };
 
+inline constexpr etcd_method range_method{"etcdserverpb.KV/Range", "kv/range"};
+inline constexpr etcd_method put_method{"etcdserverpb.KV/Put", "kv/put"};
+inline constexpr etcd_method delete_method{"etcdserverpb.KV/DeleteRange",
+                                           "kv/deleterange"};
+inline constexpr etcd_method compact_method{"etcdserverpb.KV/Compact",
+                                            "kv/compaction"};
+inline constexpr etcd_method watch_method{"etcdserverpb.Watch/Watch", "watch",
+                                          true};
+inline constexpr etcd_method grant_method{"etcdserverpb.Lease/LeaseGrant",
+                                          "lease/grant"};
+inline constexpr etcd_method renew_method{"etcdserverpb.Lease/LeaseKeepAlive",
+                                          "lease/keepalive"};
+inline constexpr etcd_method revoke_method{"etcdserverpb.Lease/LeaseRevoke",
+                                           "lease/revoke"};
+inline constexpr etcd_method time_left_method{
+  "etcdserverpb.Lease/LeaseTimeToLive", "lease/timetolive"};
+inline constexpr etcd_method lock_method{"v3lockpb.Lock/Lock", "lock/lock"};
+inline constexpr etcd_method campaign_method{"v3electionpb.Election/Campaign",
+                                             "election/campaign"};
+
 /// One call of a simulated client, on a connection of its own. Destroying it closes
 /// that, as a client does whose time is over.
 class client_call {
 public:
   /// By gRPC or by JSON.
-  client_call(sim_fronts& fronts, raft::server_id at, bool is_grpc,
-              const etcd_method& method,
+  client_call(sim_fronts& fronts, raft::server_id at, std::string_view token,
+              bool is_grpc, const etcd_method& method,
               const google::protobuf::Message& request);
 
   /// By one of our own routes.
   /// @param target Such as `PUT /kv/a`.
-  client_call(sim_fronts& fronts, raft::server_id at, std::string_view target,
-              std::string_view body);
+  client_call(sim_fronts& fronts, raft::server_id at, std::string_view token,
+              std::string_view target, std::string_view body);
 
   ~client_call();
 
@@ -59,7 +79,8 @@ public:
   }
 
 private:
-  void send_http(std::string_view target, std::string_view body);
+  void send_http(std::string_view token, std::string_view target,
+                 std::string_view body);
   void read_grpc();
   void read_http();
 

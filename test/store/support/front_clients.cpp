@@ -20,7 +20,9 @@ void front_client::turn() {
   take_();
   if (!is_over_ && !call_->has_ended() && now < deadline_)
     return;
-  if (!is_over_) {
+  if (is_over_) {
+    answered_ = at_;
+  } else {
     ++cluster_.seen[call_->has_ended() ? "call failed" : "call given up"];
     rest(100ms);
   }
@@ -29,7 +31,8 @@ void front_client::turn() {
 
 void front_client::call(std::string_view target, std::string_view body,
                         std::function<void(const client_call&)> then) {
-  open(std::make_unique<client_call>(fronts_, choose_member(), target, body),
+  open(std::make_unique<client_call>(fronts_, choose_member(), token_, target,
+                                     body),
        1s, [this, then = std::move(then)] {
          is_over_ = call_->has_ended() && call_->status() != 0
                     && call_->status() < 429;
@@ -43,6 +46,9 @@ raft::timespan front_client::up_to(raft::timespan longest) {
 }
 
 raft::server_id front_client::choose_member() {
+  // After many changes of members, most of the ids are those of former ones.
+  if (answered_ && cluster_.draw(2) == 0)
+    return at_ = answered_;
   auto ids = cluster_.sim.ids();
   return at_ = ids[cluster_.draw(ids.size())];
 }
@@ -56,23 +62,6 @@ void front_client::open(std::unique_ptr<client_call> x, raft::timespan limit,
 }
 
 namespace {
-
-constexpr etcd_method range_method{"etcdserverpb.KV/Range", "kv/range"};
-constexpr etcd_method put_method{"etcdserverpb.KV/Put", "kv/put"};
-constexpr etcd_method delete_method{"etcdserverpb.KV/DeleteRange",
-                                    "kv/deleterange"};
-constexpr etcd_method compact_method{"etcdserverpb.KV/Compact",
-                                     "kv/compaction"};
-constexpr etcd_method watch_method{"etcdserverpb.Watch/Watch", "watch", true};
-constexpr etcd_method grant_method{"etcdserverpb.Lease/LeaseGrant",
-                                   "lease/grant"};
-constexpr etcd_method renew_method{"etcdserverpb.Lease/LeaseKeepAlive",
-                                   "lease/keepalive"};
-constexpr etcd_method revoke_method{"etcdserverpb.Lease/LeaseRevoke",
-                                    "lease/revoke"};
-constexpr etcd_method lock_method{"v3lockpb.Lock/Lock", "lock/lock"};
-constexpr etcd_method campaign_method{"v3electionpb.Election/Campaign",
-                                      "election/campaign"};
 
 constexpr key_range written_keys{"keys/", "keys0"};
 

@@ -14,9 +14,11 @@ namespace kvnode::testing {
 /// Has at most one call open.
 class front_client {
 public:
-  front_client(store_cluster& cluster, sim_fronts& fronts)
+  front_client(store_cluster& cluster, sim_fronts& fronts,
+               std::string_view token = admin_token)
     : cluster_(cluster),
-      fronts_(fronts) {
+      fronts_(fronts),
+      token_(token) {
     // nop
   }
 
@@ -49,8 +51,8 @@ protected:
   void call(const etcd_method& method, const google::protobuf::Message& request,
             raft::timespan limit, std::function<void(const Response&)> then) {
     auto is_grpc = cluster_.draw(2) == 0;
-    open(std::make_unique<client_call>(fronts_, choose_member(), is_grpc,
-                                       method, request),
+    open(std::make_unique<client_call>(fronts_, choose_member(), token_,
+                                       is_grpc, method, request),
          limit, [this, is_stream = method.is_stream, then = std::move(then)] {
            for (Response x; !is_over_ && call_->next(x);) {
              is_over_ = !is_stream;
@@ -84,6 +86,9 @@ private:
             std::function<void()> take);
 
   sim_fronts& fronts_;
+  std::string_view token_;
+  /// The member of the last call that was answered.
+  raft::server_id answered_;
   std::unique_ptr<client_call> call_;
   std::function<void()> take_;
   raft::time_point deadline_{};
@@ -95,7 +100,7 @@ private:
 std::unique_ptr<front_client> make_writer(store_cluster& cluster,
                                           sim_fronts& fronts);
 
-/// Lists these keys in pages, each at another member.
+/// Lists these keys in pages, at different members.
 std::unique_ptr<front_client> make_lister(store_cluster& cluster,
                                           sim_fronts& fronts);
 
@@ -109,5 +114,10 @@ make_watcher(store_cluster& cluster, sim_fronts& fronts, std::string prefix);
 std::unique_ptr<front_client> make_contender(store_cluster& cluster,
                                              sim_fronts& fronts,
                                              lease_id first_lease);
+
+/// A tenant that puts keys on leases, and revokes or abandons these, while another tenant
+/// tries to use them.
+std::unique_ptr<front_client>
+make_tenants(store_cluster& cluster, sim_fronts& fronts, lease_id first_lease);
 
 } // namespace kvnode::testing

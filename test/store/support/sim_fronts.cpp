@@ -24,6 +24,14 @@ bool serves(store_cluster& cluster, raft::server_id id) {
          && cluster.process(id);
 }
 
+token_list all_tokens() {
+  token_list result{{"admin", token_role::admin, hash_of(admin_token)}};
+  for (auto x : {owner_token, other_token})
+    result.push_back(
+      {std::string{x}, token_role::write, hash_of(x), std::string{x} + '/'});
+  return result;
+}
+
 } // namespace
 
 /// What the connections of one process share.
@@ -36,11 +44,14 @@ public:
       content(cluster.process(id)->content) {
     facts->member = id;
     facts->changes = content;
+    facts->tokens = cfg.routes.tokens
+      = std::make_shared<token_file>(all_tokens());
     facts->progress_interval = std::chrono::seconds(1);
     cfg.open_grpc = etcd::grpc_methods(facts);
     cfg.routes.gateway = etcd::gateway_routes(facts);
     cfg.routes.history = content;
-    cfg.is_catching_up = [this] { return facts->is_catching_up.load(); };
+    cfg.has_caught_up = [this] { return facts->has_caught_up.load(); };
+    cfg.has_leader = [this] { return facts->has_leader.load(); };
     cfg.request_timeout = std::chrono::seconds(2);
     cfg.stall_timeout = std::chrono::seconds(3);
     cfg.max_held_bytes = max_held_bytes;
@@ -229,7 +240,7 @@ void sim_fronts::member::turn() {
   auto& news = process.lock()->news;
   facts->term = news.term.value;
   facts->has_leader = news.has_leader;
-  facts->is_catching_up = news.is_catching_up;
+  facts->has_caught_up = news.has_caught_up;
   for (auto& give : std::exchange(*replies_, {}))
     give();
   for (auto& x : connections)

@@ -7,8 +7,14 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 
 namespace kvnode::testing {
+
+inline constexpr std::string_view admin_token = "admin";
+// These may write the keys that begin with the token and a slash.
+inline constexpr std::string_view owner_token = "owner";
+inline constexpr std::string_view other_token = "other";
 
 /// A client's connection to a member, in place of its socket.
 struct sim_socket {

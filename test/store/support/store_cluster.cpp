@@ -89,24 +89,27 @@ std::string summary_of(const tally& seen) {
 }
 
 store_cluster::store_cluster(uint64_t seed, history_limits limits,
-                             tally& counts)
+                             tally& counts, const store_options& options)
   : seen(counts),
     truth(limits, counts, [this](const std::string& x) { complain(x); }),
-    sim(settings_for(seed, limits)) {
+    sim(settings_for(seed, limits, options)) {
   // nop
 }
 
 raft::testing::cluster_settings
-store_cluster::settings_for(uint64_t seed, history_limits limits) {
+store_cluster::settings_for(uint64_t seed, history_limits limits,
+                            const store_options& options) {
   raft::init_global_meta_objects<caf::id_block::kvnode_keeper>();
   raft::testing::cluster_settings result;
   result.seed = seed;
   result.members = seed % 3 == 0 ? 5 : 3;
+  result.group = options.group;
   result.group.snapshot_ratio = 0;
   result.probe.compares_states = true;
   // For the experiments of the simulation after members have differed.
   result.make_machine = [] { return std::make_unique<kv_store>(); };
-  result.make_machine_of = [this](raft::server_id id, raft::group_id) {
+  result.make_machine_of = [this, kept_garbage = options.kept_garbage](
+                             raft::server_id id, raft::group_id) {
     starting_ = std::make_shared<store_process>(kept_garbage);
     return std::make_unique<observed_store>(*this, id, starting_->content,
                                             draw(1000) * 1s);
@@ -120,8 +123,7 @@ store_cluster::settings_for(uint64_t seed, history_limits limits) {
                  needed = truth.newest()](const group_news& x) {
       if (auto process = self.lock())
         process->news = x;
-      if (x.has_leader && !x.is_catching_up
-          && content->present().newest < needed)
+      if (x.has_caught_up && content->present().newest < needed)
         complain(
           fmt::format("member {} is ready before it has caught up", id.value));
       if (x.has_leader)

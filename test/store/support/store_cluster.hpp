@@ -42,12 +42,19 @@ struct store_process {
   std::string urls;
 };
 
+struct store_options {
+  /// As in the constructor of `kv_content`.
+  uint64_t kept_garbage = 0;
+  raft::settings group = raft::testing::settings_with_snapshots();
+};
+
 /// A simulated cluster whose members run the real store, keeper and hub of watches.
 class store_cluster {
 public:
   using result_handler = std::function<void(const store_result&)>;
 
-  store_cluster(uint64_t seed, history_limits limits, tally& counts);
+  store_cluster(uint64_t seed, history_limits limits, tally& counts,
+                const store_options& options = {});
 
   /// Returns a number below `bound`.
   uint64_t draw(uint64_t bound) {
@@ -77,8 +84,6 @@ public:
 
   tally& seen;
   true_history truth;
-  /// As in the constructor of `kv_content`.
-  uint64_t kept_garbage = 0;
   /// Is called when a leader has found that a lease is due, before its keeper
   /// hears of that.
   std::function<void(raft::server_id, const expire_lease&)> on_due;
@@ -87,7 +92,8 @@ public:
 
 private:
   raft::testing::cluster_settings settings_for(uint64_t seed,
-                                               history_limits limits);
+                                               history_limits limits,
+                                               const store_options& options);
 
   std::map<raft::server_id, std::weak_ptr<store_process>> processes_;
   /// Between the creation of a member's store and that of its keeper.

@@ -59,7 +59,8 @@ void true_history::applied(raft::state_machine& store,
   note_keys(store, entry.index, now);
   if (result.error != store_error::none && newest() == entry.index)
     complain_(fmt::format("entry {} fails, but changes keys", last_.value));
-  if (auto* x = request_as<renew_lease>(request); x && leases_.contains(x->id))
+  if (auto* x = request_as<renew_lease>(request);
+      x && result.error == store_error::none && leases_.contains(x->id))
     leases_.at(x->id).renewed = now;
   note_leases(store, entry, request, now);
   note_compaction(store, now);
