@@ -311,6 +311,18 @@ TEST_CASE("a machine with a disk of its own is upgraded once") {
   }
 }
 
+TEST_CASE("no query reaches a disk that turns out to be too new") {
+  applier_fixture it{true, index_t{3}};
+  for (uint64_t i : {1u, 2u}) {
+    auto next = entry::make(index_t{i}, term_t{1}, entry_kind::operation,
+                            encode_operation({op::switch_version{i + 1, i}}));
+    it.tell(it.applier, apply_entries{{index_t{i}}, {next}});
+    it.tell(it.applier, run_queries{{{request_id{i}, {}, false}}});
+    auto answer = it.server.take<queries_answered>().at(0).answers.at(0);
+    CHECK(answer.too_early == (i == 2));
+  }
+}
+
 TEST_CASE("the old version answers no query from a disk that may be upgraded") {
   auto all = entries_up_to(3);
   all[1] = entry::make(index_t{2}, term_t{1}, entry_kind::operation,

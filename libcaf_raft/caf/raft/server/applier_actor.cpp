@@ -70,9 +70,10 @@ void applier_state::on(run_queries& msg) {
                                               env_.me)
                         && core::holds_all_committed(applied_, log_end_);
   // The disk of the machine may have passed a switch that is not replayed yet.
-  auto may_be_upgraded = applied_.index < known_to_machine_
-                         && std::max(ledger_.version, versions_.oldest)
-                              < versions_.newest;
+  auto may_be_upgraded
+    = applied_.index < known_to_machine_
+      && (!problem_.empty()
+          || std::max(ledger_.version, versions_.oldest) < versions_.newest);
   for (auto& x : msg.queries)
     if (may_be_upgraded || (x.local && !may_read_locally_))
       result.answers.push_back(query_answer{.id = x.id, .too_early = true});

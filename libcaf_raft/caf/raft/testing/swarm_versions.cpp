@@ -109,7 +109,9 @@ public:
   }
 
   bytes query(bytes_view request) override {
-    expect_version(entered_, "a query");
+    // That a disk is too new for its program shows only when the switch is replayed.
+    if (state_->version <= newest_)
+      expect_version(entered_, "a query");
     return inner_->query(request);
   }
 
