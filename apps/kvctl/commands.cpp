@@ -325,6 +325,12 @@ show_all(const options& opts, const environment& env, const report_kind& kind,
       && !std::all_of(members.begin(), members.end(), &has_status))
     return without_status(
       members, "not all endpoints are healthy. kvctl explain says what helps");
+  // Each of them would accept writes.
+  if (kind.needs_all && members.size() > 1
+      && !clusters_table(ask_all(opts, env)).empty())
+    return {outcome::not_done,
+            "the endpoints belong to different clusters, "
+            "each with its own keys. kvctl status names them"};
   if (std::none_of(members.begin(), members.end(), &has_status))
     return without_status(members, fmt::format("no endpoint answered. {}",
                                                name_members));

@@ -346,7 +346,15 @@ TEST_CASE("get with a prefix prints keys and values, a line for each") {
 
 TEST_CASE("health fails unless all endpoints can serve") {
   auto healthy = success(R"({"status":"ok","leader":1})");
-  CHECK(stage{{healthy, healthy}}.run({"health"}).starts_with("done|"));
+  auto of = [](const std::string& cluster) {
+    return success(R"({"role":"leader","cluster_id":")" + cluster + "\"}");
+  };
+  CHECK(stage{{healthy, healthy, of("a"), of("a")}}
+          .run({"health"})
+          .starts_with("done|"));
+  auto split = stage{{healthy, healthy, of("a"), of("b")}}.run({"health"});
+  CHECK(split.starts_with("not done|"));
+  CHECK(split.find("different clusters") != split.npos);
   CHECK(stage{{healthy, refusal(503)}}
           .run({"health"})
           .starts_with("not done|ENDPOINT  HEALTHY  NOTE\n"
