@@ -53,8 +53,6 @@ public:
     leads_ = x.role == raft::role_name::leader;
     news_.term = x.term;
     news_.has_leader = static_cast<bool>(x.leader);
-    if (news_.has_leader && !leads_)
-      follow_leader();
     catch_up();
     look();
   }
@@ -122,6 +120,8 @@ private:
       end_leases();
       limit_history();
       look_at_cards();
+    } else if (news_.has_leader) {
+      follow_leader();
     }
   }
 
@@ -209,9 +209,9 @@ private:
   /// A new leader gives all leases their full time, so this member must report that,
   /// too. The store hears of a term only by a request.
   void follow_leader() {
-    if (std::exchange(followed_term_, news_.term) != news_.term)
+    if (leases_.open == 0 && followed_term_ != news_.term)
       send(leases_, raft::request_kind::local_query, due_leases{news_.term, 0},
-           [](auto&, auto) {});
+           [this, term = news_.term](auto&, auto) { followed_term_ = term; });
   }
 
   void end_leases() {
