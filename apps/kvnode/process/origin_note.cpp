@@ -69,6 +69,11 @@ void leave_origin_note(const std::string& data_dir, const std::string& action,
                      + "\n");
 }
 
+void forget_origin_note(const std::string& data_dir) {
+  std::error_code ignored;
+  std::filesystem::remove(origin_note_in(data_dir), ignored);
+}
+
 void log_origin_note(const std::string& data_dir, log_output& lines) {
   auto path = origin_note_in(data_dir);
   std::error_code ignored;

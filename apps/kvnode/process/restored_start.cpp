@@ -136,6 +136,7 @@ start_node(caf::actor_system& sys, raft::node_settings cfg, log_output& lines,
     auto aside = raft::offline::set_aside(cfg.data_dir);
     if (!aside)
       return aside.error();
+    forget_origin_note(cfg.data_dir);
     lines.say({raft::log_level::warning,
                {},
                fmt::format(
