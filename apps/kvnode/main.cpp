@@ -15,7 +15,6 @@
 #include "kvnode/process/origin_note.hpp"
 #include "kvnode/process/rebuild.hpp"
 #include "kvnode/process/restored_start.hpp"
-#include "kvnode/process/scrubber.hpp"
 #include "kvnode/process/service_manager.hpp"
 #include "kvnode/process/shutdown_delay.hpp"
 #include "kvnode/process/signals.hpp"
@@ -347,13 +346,14 @@ int serve_clients(const process_parts& process, raft::node& node,
   announce_start(describe_member(opts, process.listener.addresses().front(),
                                  node.address()),
                  process.manager, lines);
-  scrubber scrubbing{group, opts.node, opts.scrub_every, lines};
+  auto search = std::make_shared<disk_search>(opts.node.data_dir);
+  start_scrubber(group, make_scrubber_settings(opts, search));
   log_origin_note(opts.node.data_dir, lines);
   auto signal = serve(process.manager, sys, group, process.signals,
                       process.on_terminal);
   process.delay.begin();
   forbid_restart();
-  scrubbing.stop();
+  search->stop();
   auto since = std::chrono::steady_clock::now();
   process.manager.notify("STOPPING=1");
   backups.end_schedule();

@@ -103,6 +103,21 @@ make_comparer_settings(const options& opts,
           .keep_is_copy = keep};
 }
 
+scrubber_settings
+make_scrubber_settings(const options& opts,
+                       const std::shared_ptr<disk_search>& search) {
+  return {.pause = opts.scrub_every,
+          .repairs = opts.node.repair,
+          .search = [search] { return search->poll(); },
+          .tell = &disk_search::note,
+          .log = {opts.node.log_lines, ""},
+          .rebuild =
+            [search](const std::string& damage) {
+              if (!search->is_stopped())
+                rebuild_member(damage);
+            }};
+}
+
 http_settings
 make_http_settings(const options& opts, const client_files& files,
                    const std::shared_ptr<kv_content>& content,

@@ -6,8 +6,10 @@
 #include "kvnode/http/http_settings.hpp"
 #include "kvnode/jobs/comparer.hpp"
 #include "kvnode/jobs/keeper.hpp"
+#include "kvnode/jobs/scrubber.hpp"
 #include "kvnode/options/cli.hpp"
 #include "kvnode/options/client_files.hpp"
+#include "kvnode/process/disk_search.hpp"
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/store/kv_store.hpp"
 
@@ -47,5 +49,9 @@ raft::repeated_task connect_log(http_settings& cfg, const options& opts,
 comparer_settings
 make_comparer_settings(const options& opts,
                        const std::shared_ptr<kv_content>& content);
+
+scrubber_settings
+make_scrubber_settings(const options& opts,
+                       const std::shared_ptr<disk_search>& search);
 
 } // namespace kvnode

@@ -39,11 +39,9 @@ client_list clients_of(store_cluster& cluster, sim_fronts& fronts) {
 void run(uint64_t seed, tally& total) {
   // Not the remainder alone, which also chooses the members and the budget.
   auto last_fault
-    = static_cast<incident>((seed + (seed - 1) / 6) % number_of_incidents);
-  comparing_cluster members{seed,
-                            3s,
-                            {.age = (1 + seed % 5) * 1s},
-                            {kept_for_watches, settings_for(last_fault)}};
+    = static_cast<incident>((seed + (seed - 1) / 18) % number_of_incidents);
+  comparing_cluster members{
+    seed, 3s, {.age = (1 + seed % 5) * 1s}, options_for(last_fault)};
   auto& cluster = members.cluster;
   auto& sim = cluster.sim;
   take_backups(cluster, 6s);
@@ -89,23 +87,37 @@ void run(uint64_t seed, tally& total) {
 } // namespace
 
 TEST_CASE("locks, watches and lists keep their promises to real clients") {
-  seed_range seeds{"fronts", 6};
+  seed_range seeds{"fronts", number_of_incidents};
   tally seen;
   seeds.run([&](uint64_t seed) { run(seed, seen); });
   MESSAGE(summary_of(seen));
   if (!seeds.is_representative())
     return;
-  for (std::string what :
-       {"fault", "call failed", "call given up", "lock at once",
-        "lock after a retry", "lease expired", "request undone", "large delete",
-        "list of several pages", "progress of a watch", "watch canceled",
-        "turn without memory", "compaction by a client", "backup",
-        "lease of another tenant tried", "all disks full", "all disks stalled",
-        "blackout"})
+  for (std::string what : {"fault",
+                           "call failed",
+                           "call given up",
+                           "lock at once",
+                           "lock after a retry",
+                           "lease expired",
+                           "request undone",
+                           "large delete",
+                           "list of several pages",
+                           "progress of a watch",
+                           "watch canceled",
+                           "turn without memory",
+                           "compaction by a client",
+                           "backup",
+                           "lease of another tenant tried",
+                           "all disks full",
+                           "all disks stalled",
+                           "blackout",
+                           "snapshots stalled",
+                           "restore"})
     CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);
   // These need a cluster that the earlier faults have left in the right shape.
   if (seeds.size() >= 100)
     for (std::string what :
-         {"damage that the leader meets", "disputed state copied"})
+         {"damage that the leader meets", "disputed state copied",
+          "rebuild by the scrubber", "end of a journal repaired"})
       CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);
 }

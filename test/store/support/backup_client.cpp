@@ -1,6 +1,6 @@
 #include "store/support/backup_client.hpp"
 
-#include "kvnode/store/kv_store.hpp"
+#include "kvnode/offline/replayed_store.hpp"
 
 #include <fmt/format.h>
 
@@ -24,7 +24,8 @@ struct open_backup {
   /// The newest revision that any member had when the backup was asked for.
   version_t least;
   kv_export from{content->exports, {.piece_bytes = 1000, .pinned_bytes = 0}};
-  kv_store copy{};
+  replayed_store restored{};
+  kv_store& copy = restored.store();
   std::unique_ptr<raft::state_loader> loader = copy.loader();
   raft::index_t index{};
 };
@@ -88,6 +89,26 @@ private:
     ++cluster_.seen["backup"];
     if (x.content->present().compacted > about.revision)
       ++cluster_.seen["backup of a compacted revision"];
+    restore(x, about.revision);
+  }
+
+  /// Does to the state what `kvnode restore` does.
+  void restore(open_backup& x, version_t revision) {
+    auto keys = x.copy.size();
+    x.restored.begin_anew(x.index + 2);
+    for (auto at = x.restored.state().live().from(""); auto* key = at.get();
+         at.next(), --keys) {
+      auto found = key->newest->record(key->name());
+      auto wanted = cluster_.truth.find(key->name(), revision);
+      if (!wanted || found.value != wanted->value
+          || found.lease != wanted->lease || found.created != wanted->created
+          || found.modified <= x.index)
+        complain(x, revision, "its restore has a wrong key");
+    }
+    if (keys != 0
+        || keys_at(x, revision).at(0) != to_string(store_error::compacted))
+      complain(x, revision, "its restore lacks keys, or has their history");
+    ++cluster_.seen["restore"];
   }
 
   static std::vector<std::string> keys_at(open_backup& x, version_t revision) {

@@ -15,11 +15,13 @@ client_call::client_call(sim_fronts& fronts, raft::server_id at,
   : socket_(fronts.connect(at, is_grpc)) {
   if (!is_grpc) {
     send_http(token, fmt::format("POST /v3/{}", method.json),
-              etcd::to_json(request));
+              etcd::to_json(request), method.needs_leader);
     return;
   }
-  stream_ = &grpc_.emplace().open({{":path", fmt::format("/{}", method.grpc)},
-                                   {"token", std::string{token}}});
+  stream_ = &grpc_.emplace().open(
+    {{":path", fmt::format("/{}", method.grpc)},
+     {"token", std::string{token}},
+     {"hasleader", method.needs_leader ? "true" : "false"}});
   grpc_->write(*stream_, grpc_framed(request.SerializeAsString()),
                !method.is_stream);
   socket_->to_member = grpc_->take_output();
@@ -37,11 +39,11 @@ client_call::~client_call() {
 }
 
 void client_call::send_http(std::string_view token, std::string_view target,
-                            std::string_view body) {
+                            std::string_view body, bool needs_leader) {
   socket_->to_member
     = fmt::format("{} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {}\r\n"
-                  "Content-Length: {}\r\n\r\n{}",
-                  target, token, body.size(), body);
+                  "Grpc-Metadata-Hasleader: {}\r\nContent-Length: {}\r\n\r\n{}",
+                  target, token, needs_leader, body.size(), body);
 }
 
 void client_call::read() {

@@ -19,6 +19,8 @@ struct etcd_method {
   std::string_view json;
   /// The client's side stays open.
   bool is_stream = false;
+  /// It is sent with `hasleader`.
+  bool needs_leader = false;
 };
 
 inline constexpr etcd_method range_method{"etcdserverpb.KV/Range", "kv/range"};
@@ -29,6 +31,8 @@ inline constexpr etcd_method compact_method{"etcdserverpb.KV/Compact",
                                             "kv/compaction"};
 inline constexpr etcd_method watch_method{"etcdserverpb.Watch/Watch", "watch",
                                           true};
+inline constexpr etcd_method led_watch_method{watch_method.grpc,
+                                              watch_method.json, true, true};
 inline constexpr etcd_method grant_method{"etcdserverpb.Lease/LeaseGrant",
                                           "lease/grant"};
 inline constexpr etcd_method renew_method{"etcdserverpb.Lease/LeaseKeepAlive",
@@ -80,7 +84,7 @@ public:
 
 private:
   void send_http(std::string_view token, std::string_view target,
-                 std::string_view body);
+                 std::string_view body, bool needs_leader = false);
   void read_grpc();
   void read_http();
 

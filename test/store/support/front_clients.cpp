@@ -24,6 +24,8 @@ void front_client::turn() {
     answered_ = at_;
   } else {
     ++cluster_.seen[call_->has_ended() ? "call failed" : "call given up"];
+    if (call_->has_ended())
+      on_failure();
     rest(100ms);
   }
   call_.reset();
@@ -218,6 +220,12 @@ public:
     // nop
   }
 
+  void turn() override {
+    if (auto process = process_.lock())
+      has_had_leader_ = has_had_leader_ || process->news.has_leader;
+    front_client::turn();
+  }
+
   bool is_done() const override {
     return !cluster_.truth.next_change(keys(), next_);
   }
@@ -240,16 +248,29 @@ private:
     create.set_range_end(end_);
     create.set_start_revision(number_of(next_));
     create.set_prev_kv(true);
-    call<pb::WatchResponse>(watch_method, request, up_to(10s),
-                            [this](auto& x) { take(x); });
+    needs_leader_ = cluster_.draw(3) == 0;
+    is_created_ = has_had_leader_ = false;
+    call<pb::WatchResponse>(needs_leader_ ? led_watch_method : watch_method,
+                            request, up_to(10s), [this](auto& x) { take(x); });
     auto process = cluster_.process(at_);
+    process_ = process;
     content_ = process ? process->content : nullptr;
     loads_ = loads();
     first_ = next_;
   }
 
+  void on_failure() override {
+    if (is_created_ && !needs_leader_ && fronts_.has_ample_memory()
+        && !process_.expired() && cluster_.sim.is_up(at_)
+        && !cluster_.sim.has_ended(at_))
+      cluster_.complain("a watch is cut off while memory is free");
+  }
+
   void take(const pb::WatchResponse& x) {
     if (x.created()) {
+      if (needs_leader_ && !has_had_leader_)
+        cluster_.complain("a watch that needs a leader begins without one");
+      is_created_ = true;
       began_too_early_ = first_ < cluster_.truth.compacted();
       return;
     }
@@ -306,6 +327,10 @@ private:
   // Of the present call.
   version_t first_;
   bool began_too_early_ = false;
+  bool is_created_ = false;
+  bool needs_leader_ = false;
+  bool has_had_leader_ = false;
+  std::weak_ptr<store_process> process_;
   std::weak_ptr<kv_content> content_;
   uint64_t loads_ = 0;
 };

@@ -44,6 +44,11 @@ protected:
   /// Is called while no call is open.
   virtual void begin() = 0;
 
+  /// Is called when the member has ended a call that is not over.
+  virtual void on_failure() {
+    // nop
+  }
+
   /// Calls a method at any member, by gRPC or JSON. Without an answer within `limit`,
   /// `begin` follows.
   /// @param then Gets each answer. The call ends with the first, unless it is a stream.
@@ -74,6 +79,7 @@ protected:
   }
 
   store_cluster& cluster_;
+  sim_fronts& fronts_;
   /// The member of the last call.
   raft::server_id at_;
   bool is_calm_ = false;
@@ -85,7 +91,6 @@ private:
   void open(std::unique_ptr<client_call> x, raft::timespan limit,
             std::function<void()> take);
 
-  sim_fronts& fronts_;
   std::string_view token_;
   /// The member of the last call that was answered.
   raft::server_id answered_;

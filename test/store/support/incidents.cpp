@@ -1,11 +1,13 @@
 #include "store/support/incidents.hpp"
 
 #include "kvnode/capacity/shares.hpp"
+#include "kvnode/store/paced_view.hpp"
+#include "store/support/rotting_disks.hpp"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
-#include <optional>
+#include <string>
 #include <vector>
 
 namespace kvnode::testing {
@@ -14,20 +16,6 @@ namespace {
 
 using raft::server_id;
 using raft::testing::crash_kind;
-using raft::testing::sim_cluster;
-
-/// Returns the voters of the leader that are up, beginning with the leader.
-std::vector<server_id> running_voters(sim_cluster& sim) {
-  REQUIRE(sim.run_until([&] { return !!sim.leader(); }, 120s));
-  std::optional<raft::status> found;
-  sim.ask_status(sim.leader(), only_group, [&](auto& x) { found = x; });
-  REQUIRE(sim.run_until([&] { return found.has_value(); }, 10s));
-  std::vector result{found->id};
-  for (auto id : found->members.value->voters)
-    if (id != found->id && sim.is_up(id) && !sim.has_ended(id))
-      result.push_back(id);
-  return result;
-}
 
 void fill_all_disks(store_cluster& cluster) {
   constexpr lease_id abandoned = 1;
@@ -83,7 +71,7 @@ void write_much(store_cluster& cluster, server_id leader) {
 
 void damage_what_is_needed(store_cluster& cluster, incident kind) {
   auto& sim = cluster.sim;
-  auto voters = running_voters(sim);
+  auto voters = cluster.running_voters();
   if (voters.size() < 3)
     return;
   auto leader = voters.front();
@@ -109,7 +97,7 @@ void damage_what_is_needed(store_cluster& cluster, incident kind) {
 
 void copy_disputed_state(comparing_cluster& x) {
   auto& sim = x.sim;
-  auto voters = running_voters(sim);
+  auto voters = x.cluster.running_voters();
   if (voters.size() != 3)
     return;
   sim.crash(voters.back(), crash_kind::process);
@@ -123,9 +111,51 @@ void copy_disputed_state(comparing_cluster& x) {
   x.seen["disputed state copied"] += x.has_stray_card(voters.back()) ? 1 : 0;
 }
 
+/// Returns the size of the values that a member has in its memory although they are compacted.
+uint64_t compacted_bytes(const kv_content& x) {
+  uint64_t result = 0;
+  auto end = x.present().compacted;
+  auto count = [&](const key_change& change) {
+    if (change.now.modified < end)
+      result += change.now.value.size();
+  };
+  auto go_on = [] { return true; };
+  if (auto oldest = x.read(version_t{1}, count, go_on).compacted)
+    x.read(oldest, count, go_on);
+  return result;
+}
+
+void stall_snapshots(store_cluster& cluster) {
+  auto& sim = cluster.sim;
+  auto leader = cluster.running_voters().front();
+  cluster.are_snapshots_stalled = true;
+  sim.snapshot(leader, only_group, 1s, [](auto&) {});
+  std::string value(512 << 10, 'v');
+  for (size_t i = 0; i * value.size() < 3 * paced_view::slack / 2; ++i) {
+    value.replace(0, 4, fmt::format("{:4}", i));
+    cluster.ask(leader, transaction{.success = {put_key{"filler", value}}});
+    sim.run_for(10ms);
+  }
+  cluster.ask(leader, transaction{.success = {put_key{"filler", ""}}});
+  sim.run_for(200ms);
+  cluster.truth.allow_compaction(cluster.truth.newest());
+  cluster.ask(leader, compact_history{cluster.truth.newest()});
+  sim.run_for(100ms);
+  // Commands free the garbage, and a backup that pins it is cut off by then.
+  for (auto i = 0; i < 30; ++i) {
+    cluster.ask(leader, transaction{.success = {put_key{"filler", ""}}});
+    sim.run_for(5ms);
+  }
+  CHECK_MESSAGE(compacted_bytes(*cluster.process(leader)->content)
+                  <= paced_view::slack + value.size(),
+                "a snapshot that stalls pins all that is written");
+  cluster.are_snapshots_stalled = false;
+  ++cluster.seen["snapshots stalled"];
+}
+
 } // namespace
 
-raft::settings settings_for(incident x) {
+store_options options_for(incident x) {
   auto result = raft::testing::settings_with_snapshots();
   result.frees_space = adds_no_data;
   if (x == incident::damaged_entry) {
@@ -134,7 +164,10 @@ raft::settings settings_for(incident x) {
   } else if (x == incident::damaged_snapshot || x == incident::disputed_copy) {
     result.snapshot_keep_entries = 0;
   }
-  return result;
+  return {.kept_garbage = kept_for_watches,
+          .group = result,
+          .real_files = x == incident::rotten_journal,
+          .compares_states = x != incident::stalled_snapshots};
 }
 
 void go_through(incident x, comparing_cluster& in) {
@@ -150,6 +183,12 @@ void go_through(incident x, comparing_cluster& in) {
       return damage_what_is_needed(in.cluster, x);
     case incident::disputed_copy:
       return copy_disputed_state(in);
+    case incident::rotten_disks:
+      return rot_all_disks(in);
+    case incident::rotten_journal:
+      return rot_end_of_journal(in.cluster);
+    case incident::stalled_snapshots:
+      return stall_snapshots(in.cluster);
   }
 }
 

@@ -22,12 +22,18 @@ enum class incident : uint8_t {
   /// A leader has diverged, and sends its state to a member that was away. No member with
   /// the right state may be rebuilt.
   disputed_copy,
+  /// See `rot_all_disks`.
+  rotten_disks,
+  /// See `rot_end_of_journal`.
+  rotten_journal,
+  /// Snapshots stall while clients replace a large value. They must not pin all of that.
+  stalled_snapshots,
 };
 
-inline constexpr uint64_t number_of_incidents = 6;
+inline constexpr uint64_t number_of_incidents = 9;
 
 /// Returns the settings that the incident needs.
-raft::settings settings_for(incident x);
+store_options options_for(incident x);
 
 /// Runs the incident, and repairs what the members cannot.
 /// @pre No other fault is under way.

@@ -41,6 +41,11 @@ public:
   /// The socket is closed if the member is down.
   std::shared_ptr<sim_socket> connect(raft::server_id id, bool is_grpc);
 
+  /// Whether the budget is far above what the clients can leave unread.
+  bool has_ample_memory() const {
+    return max_held_bytes_ >= size_t{16} << 20;
+  }
+
   /// Gives each member a turn, unless it is suspended.
   void turn();
 

@@ -5,8 +5,11 @@
 
 #include <caf/raft/node.hpp>
 
+#include <doctest/doctest.h>
+
 #include <fmt/format.h>
 
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -15,6 +18,23 @@ namespace kvnode::testing {
 namespace {
 
 using namespace std::chrono_literals;
+
+class stalling_view : public raft::state_view {
+public:
+  stalling_view(std::unique_ptr<raft::state_view> inner, const bool& is_stalled)
+    : inner_(std::move(inner)),
+      is_stalled_(is_stalled) {
+    // nop
+  }
+
+  bool read(raft::bytes& to, size_t wanted) override {
+    return is_stalled_ || inner_->read(to, wanted);
+  }
+
+private:
+  std::unique_ptr<raft::state_view> inner_;
+  const bool& is_stalled_;
+};
 
 /// The real store, which also tells the cluster what it does.
 class observed_store : public kv_store {
@@ -54,6 +74,11 @@ public:
       for (auto& x : result_in(answer).due)
         cluster_.on_due(id_, x);
     return answer;
+  }
+
+  std::unique_ptr<raft::state_view> view() override {
+    return std::make_unique<stalling_view>(kv_store::view(),
+                                           cluster_.are_snapshots_stalled);
   }
 
   std::unique_ptr<raft::state_loader>
@@ -105,7 +130,8 @@ store_cluster::settings_for(uint64_t seed, history_limits limits,
   result.members = seed % 3 == 0 ? 5 : 3;
   result.group = options.group;
   result.group.snapshot_ratio = 0;
-  result.probe.compares_states = true;
+  result.real_files = options.real_files;
+  result.probe.compares_states = options.compares_states;
   // For the experiments of the simulation after members have differed.
   result.make_machine = [] { return std::make_unique<kv_store>(); };
   result.make_machine_of = [this, kept_garbage = options.kept_garbage](
@@ -155,6 +181,18 @@ raft::server_id store_cluster::any_member() {
   auto ids = sim.ids();
   std::erase_if(ids, [this](auto id) { return !sim.is_up(id); });
   return ids.empty() ? raft::server_id{} : ids[draw(ids.size())];
+}
+
+std::vector<raft::server_id> store_cluster::running_voters() {
+  REQUIRE(sim.run_until([&] { return !!sim.leader(); }, 120s));
+  std::optional<raft::status> found;
+  sim.ask_status(sim.leader(), only_group, [&](auto& x) { found = x; });
+  REQUIRE(sim.run_until([&] { return found.has_value(); }, 10s));
+  std::vector result{found->id};
+  for (auto id : found->members.value->voters)
+    if (id != found->id && sim.is_up(id) && !sim.has_ended(id))
+      result.push_back(id);
+  return result;
 }
 
 void store_cluster::ask(raft::server_id at, const store_request& request,

@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace kvnode::testing {
 
@@ -46,6 +47,10 @@ struct store_options {
   /// As in the constructor of `kv_content`.
   uint64_t kept_garbage = 0;
   raft::settings group = raft::testing::settings_with_snapshots();
+  /// As in `cluster_settings`.
+  bool real_files = false;
+  /// As in `machine_probe`. It reads a whole view for each query.
+  bool compares_states = true;
 };
 
 /// A simulated cluster whose members run the real store, keeper and hub of watches.
@@ -68,6 +73,9 @@ public:
   /// Returns a member that is up; none if all are down.
   raft::server_id any_member();
 
+  /// Waits for a leader, and returns its voters that are up, beginning with itself.
+  std::vector<raft::server_id> running_voters();
+
   /// Returns null if the member is down.
   std::shared_ptr<store_process> process(raft::server_id id) {
     return processes_[id].lock();
@@ -89,6 +97,8 @@ public:
   std::function<void(raft::server_id, const expire_lease&)> on_due;
   /// Is called at each start of a member, to start further actors.
   std::function<void(raft::server_id, store_process&)> on_start;
+  /// While this is set, the views of snapshots give nothing. Not with `compares_states`.
+  bool are_snapshots_stalled = false;
 
 private:
   raft::testing::cluster_settings settings_for(uint64_t seed,

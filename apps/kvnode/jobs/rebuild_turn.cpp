@@ -1,4 +1,4 @@
-#include "kvnode/process/rebuild_turn.hpp"
+#include "kvnode/jobs/rebuild_turn.hpp"
 
 #include <algorithm>
 #include <chrono>

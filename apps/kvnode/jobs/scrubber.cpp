@@ -1,0 +1,154 @@
+#include "kvnode/jobs/scrubber.hpp"
+
+#include "kvnode/jobs/keeper.hpp"
+#include "kvnode/jobs/rebuild_turn.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace kvnode {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto scrub_poll_interval = 50ms;
+constexpr auto scrub_snapshot_limit = 30min;
+
+/// The role shortens the log after the snapshot is reported.
+constexpr auto time_for_compaction = 500ms;
+
+/// A member waits for its turn at least so long before it searches again.
+constexpr auto least_wait_for_turn = 1min;
+
+/// Has either one request open, or one timer.
+class disk_scrubber {
+public:
+  using handle = raft::receiver_of<raft::outcome, raft::status_report,
+                                   raft::stopped, keeper_alarm>;
+  static constexpr const char* name = "kvnode.scrubber";
+
+  disk_scrubber(caf::scheduled_actor* self, raft::group_actor group,
+                scrubber_settings settings)
+    : self_(self),
+      group_(std::move(group)),
+      cfg_(std::move(settings)) {
+    // This also keeps the actor alive as long as the group.
+    group_->attach_functor(
+      [to = me()] { raft::post_from_outside(to, raft::stopped{}); });
+    rest();
+  }
+
+  void on(keeper_alarm) {
+    if (phase_ == phase::awaits_turn)
+      raft::post(self_, group_,
+                 raft::get_status{.reply_to = me(), .connections = true});
+    else if (auto found = cfg_.search())
+      take(*found);
+    else
+      pause(scrub_poll_interval);
+  }
+
+  /// That of the snapshot or of the handover. The next step is the same if it has failed.
+  void on(const raft::outcome&) {
+    if (phase_ == phase::awaits_turn)
+      cfg_.rebuild(damage_);
+    else
+      pause(time_for_compaction);
+  }
+
+  void on(const raft::status_report& x) {
+    if (raft::now(self_) >= waits_until_)
+      rest();
+    else if (!turn_.has_come(x.value, std::chrono::system_clock::now()))
+      pause(scrub_poll_interval);
+    else if (x.value.role != raft::role_name::leader)
+      cfg_.rebuild(damage_);
+    else
+      raft::post(self_, group_,
+                 raft::transfer_leadership{.to = {},
+                                           .time_left
+                                           = x.value.symptoms.election_timeout,
+                                           .reply_to = me()});
+  }
+
+  void on(raft::stopped) {
+    self_->quit();
+  }
+
+private:
+  enum class phase { searches, checks_snapshot, awaits_turn };
+
+  void take(const search_result& found) {
+    auto is_intact = found && found->empty();
+    cfg_.tell(!is_intact);
+    if (std::exchange(was_damaged_, !is_intact) && is_intact)
+      cfg_.log.warning("the damage is gone: the disk is intact again");
+    // A bad sector ends the search. It raises the alert, but the files are not given
+    // up for an error that may pass.
+    if (!found)
+      cfg_.log.error("cannot search the disk for damage: "
+                     + found.error().text);
+    if (!found || is_intact)
+      return rest();
+    if (phase_ == phase::checks_snapshot)
+      return await_turn(*found);
+    cfg_.log.error(*found);
+    if (!cfg_.repairs)
+      return rest();
+    phase_ = phase::checks_snapshot;
+    raft::post(self_, group_,
+               raft::request_snapshot{.time_left = scrub_snapshot_limit,
+                                      .reply_to = me(),
+                                      .replaces_log = true});
+  }
+
+  void await_turn(const std::string& damage) {
+    cfg_.log.error(
+      "a new snapshot has not replaced the damage. This member serves on, and "
+      "gets its data anew as soon as the others are a majority without it. If "
+      "they cannot be, take a backup now: this member may not start again");
+    phase_ = phase::awaits_turn;
+    damage_ = damage;
+    turn_ = {};
+    waits_until_ = raft::now(self_)
+                   + std::max<raft::timespan>(cfg_.pause, least_wait_for_turn);
+    pause(scrub_poll_interval);
+  }
+
+  void rest() {
+    phase_ = phase::searches;
+    pause(cfg_.pause);
+  }
+
+  void pause(raft::timespan length) {
+    raft::wake_at(self_, raft::now(self_) + length, keeper_alarm{});
+  }
+
+  handle me() const {
+    return caf::actor_cast<handle>(self_);
+  }
+
+  caf::scheduled_actor* self_;
+  raft::group_actor group_;
+  scrubber_settings cfg_;
+  phase phase_ = phase::searches;
+  bool was_damaged_ = false;
+  /// The rest is for `awaits_turn`.
+  std::string damage_;
+  rebuild_turn turn_;
+  raft::time_point waits_until_{};
+};
+
+} // namespace
+
+void start_scrubber(const raft::group_actor& group,
+                    scrubber_settings settings) {
+  auto& sys = group.home_system();
+  if (settings.pause > 0s)
+    raft::spawn_at<disk_scrubber>(sys, raft::io_thread_if_any(sys), group,
+                                  std::move(settings));
+}
+
+} // namespace kvnode

@@ -1,0 +1,19 @@
+#pragma once
+
+// Incidents in which disks rot while the real scrubber and the real repair look after them.
+
+#include "store/support/comparing_cluster.hpp"
+
+namespace kvnode::testing {
+
+/// Damages all disks at once, some beyond what a snapshot replaces, while a member is away.
+/// Members also crash during their repair. No member may give up its files in vain, or while
+/// the others need it, and in the end all disks are intact.
+void rot_all_disks(comparing_cluster& in);
+
+/// Damages the last write in the journal of a member that has crashed. The repair at its
+/// start must not take that for an interrupted write.
+/// @pre The members have real files.
+void rot_end_of_journal(store_cluster& cluster);
+
+} // namespace kvnode::testing
