@@ -119,6 +119,21 @@ std::string peers_table(const json& leader) {
   return rows.size() == 1 ? "" : "\n" + table(rows);
 }
 
+/// Names the cluster of each endpoint if there are several, as when the lost members of
+/// a recovered cluster are back; otherwise empty.
+std::string clusters_table(const std::vector<member_status>& members) {
+  std::vector<std::vector<std::string>> rows{{"ENDPOINT", "CLUSTER"}};
+  for (auto& x : members)
+    if (x.status.contains("cluster_id") && !x.status.at("cluster_id").is_null())
+      rows.push_back({x.endpoint, cell(x.status.at("cluster_id"))});
+  auto differs = [&](auto& row) { return row[1] != rows[1][1]; };
+  if (std::none_of(rows.begin() + 1, rows.end(), differs))
+    return "";
+  return "\nThe endpoints belong to different clusters, each with its own "
+         "keys:\n"
+         + table(rows);
+}
+
 } // namespace
 
 std::string json_line(const json& x) {
@@ -215,19 +230,6 @@ find_leader(const std::vector<member_status>& members) {
       result.endpoint = i;
   }
   return result;
-}
-
-std::string clusters_table(const std::vector<member_status>& members) {
-  std::vector<std::vector<std::string>> rows{{"ENDPOINT", "CLUSTER"}};
-  for (auto& x : members)
-    if (x.status.contains("cluster_id") && !x.status.at("cluster_id").is_null())
-      rows.push_back({x.endpoint, cell(x.status.at("cluster_id"))});
-  auto differs = [&](auto& row) { return row[1] != rows[1][1]; };
-  if (std::none_of(rows.begin() + 1, rows.end(), differs))
-    return "";
-  return "\nThe endpoints belong to different clusters, each with its own "
-         "keys:\n"
-         + table(rows);
 }
 
 std::string status_text(const std::vector<member_status>& members) {

@@ -65,10 +65,6 @@ struct known_leader {
 std::optional<known_leader>
 find_leader(const std::vector<member_status>& members);
 
-/// Names the cluster of each endpoint if there are several, as when the lost members of
-/// a recovered cluster are back; otherwise empty.
-std::string clusters_table(const std::vector<member_status>& members);
-
 /// The state of all endpoints, and how far the leader's peers are.
 std::string status_text(const std::vector<member_status>& members);
 

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <system_error>
 #include <utility>
 
 namespace kvnode {
@@ -47,8 +48,13 @@ disk_search::~disk_search() {
 }
 
 std::optional<raft::result_of<std::string>> disk_search::poll() {
-  if (!running_.valid() && !is_stopped_)
-    running_ = std::async(std::launch::async, [this] { return search(); });
+  try {
+    if (!running_.valid() && !is_stopped_)
+      running_ = std::async(std::launch::async, [this] { return search(); });
+  } catch (const std::system_error& x) {
+    return raft::failure{raft::errc::overloaded,
+                         std::string{"no thread: "} + x.what()};
+  }
   // A search that was stopped has not seen everything.
   if (!running_.valid() || running_.wait_for(0s) != std::future_status::ready
       || is_stopped_)
