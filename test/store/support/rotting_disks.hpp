@@ -1,13 +1,13 @@
 #pragma once
 
-// Incidents in which disks rot while the real scrubber and the real repair look after them.
+// Incidents in which disks rot beneath members that run.
 
 #include "store/support/comparing_cluster.hpp"
 
 namespace kvnode::testing {
 
 /// Damages all disks at once, some beyond what a snapshot replaces, while a member is away.
-/// Members also crash during their repair. No member may give up its files in vain, or while
+/// Members also crash while they catch up. No member may give up its files in vain, or while
 /// the others need it, and in the end all disks are intact.
 void rot_all_disks(comparing_cluster& in);
 
