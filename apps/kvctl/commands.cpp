@@ -17,6 +17,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 namespace kvctl {
@@ -304,6 +305,15 @@ command_result move_leader(const options& opts, const environment& env) {
   return moved.end;
 }
 
+/// Judges by their answers to `/health`. Those of 0.2.0 have no tag.
+bool are_of_several_clusters(const std::vector<member_status>& members) {
+  std::set<std::string> tags;
+  for (auto& x : members)
+    if (x.status.contains("cluster_tag"))
+      tags.insert(x.status.at("cluster_tag").dump());
+  return tags.size() > 1;
+}
+
 /// Shows what the members at all endpoints say.
 /// @param text_of Formats it for people.
 command_result
@@ -326,8 +336,7 @@ show_all(const options& opts, const environment& env, const report_kind& kind,
     return without_status(
       members, "not all endpoints are healthy. kvctl explain says what helps");
   // Each of them would accept writes.
-  if (kind.needs_all && members.size() > 1
-      && !clusters_table(ask_all(opts, env)).empty())
+  if (kind.needs_all && are_of_several_clusters(members))
     return {outcome::not_done,
             "the endpoints belong to different clusters, "
             "each with its own keys. kvctl status names them"};

@@ -346,13 +346,12 @@ TEST_CASE("get with a prefix prints keys and values, a line for each") {
 
 TEST_CASE("health fails unless all endpoints can serve") {
   auto healthy = success(R"({"status":"ok","leader":1})");
-  auto of = [](const std::string& cluster) {
-    return success(R"({"role":"leader","cluster_id":")" + cluster + "\"}");
+  auto of = [](const std::string& tag) {
+    return success(R"({"status":"ok","cluster_tag":")" + tag + "\"}");
   };
-  CHECK(stage{{healthy, healthy, of("a"), of("a")}}
-          .run({"health"})
-          .starts_with("done|"));
-  auto split = stage{{healthy, healthy, of("a"), of("b")}}.run({"health"});
+  CHECK(stage{{healthy, of("a")}}.run({"health"}).starts_with("done|"));
+  CHECK(stage{{of("a"), of("a")}}.run({"health"}).starts_with("done|"));
+  auto split = stage{{of("a"), of("b")}}.run({"health"});
   CHECK(split.starts_with("not done|"));
   CHECK(split.find("different clusters") != split.npos);
   CHECK(stage{{healthy, refusal(503)}}

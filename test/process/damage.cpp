@@ -282,6 +282,7 @@ TEST_CASE("a file that cannot be read raises the alert, and is not given up") {
   auto unreadable = servers.data_dir(1) + "/snapshots/2-1-1.snapshot";
   fs::create_symlink(unreadable, unreadable);
   await("the alert", [&] { return says_damaged('1'); });
+  CHECK(has(servers.client(1).get("/health").body, "disk_damaged"));
   fs::remove(unreadable);
   await("its end", [&] { return says_damaged('0'); });
   CHECK(!has(servers.log_of(1), "gets its data anew"));

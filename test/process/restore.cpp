@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <map>
 #include <regex>
+#include <set>
 
 using namespace harness;
 
@@ -188,6 +189,22 @@ TEST_CASE("a backup that is restored on every machine gives one cluster") {
   }
   servers.await_leader(seconds(120));
   CHECK(servers.await_equal().size() == keys);
+  std::set<std::string> tags;
+  size_t founders = 0;
+  for (size_t id = 1; id <= 3; ++id) {
+    await("its health", [&] {
+      auto body = servers.client(id).get("/health").body;
+      std::smatch tag;
+      if (!std::regex_search(body, tag, std::regex{R"("cluster_tag":"\w{8}")"}))
+        return false;
+      tags.insert(tag.str());
+      return true;
+    });
+    founders
+      += std::filesystem::exists(servers.data_dir(id) + "/origin.logged");
+  }
+  CHECK(tags.size() == 1);
+  CHECK(founders == 1);
   // The printed lines still start them.
   servers.kill_all();
   servers.start_all();

@@ -3,8 +3,10 @@
 #include "kvnode/backup/backup_service.hpp"
 #include "kvnode/capacity/capacity_watch.hpp"
 #include "kvnode/requests/comparison_routes.hpp"
+#include "kvnode/requests/damage_counts.hpp"
 #include "kvnode/requests/explanation.hpp"
 #include "kvnode/requests/store_routes.hpp"
+#include "kvnode/store/key_table.hpp"
 #include "kvnode/text.hpp"
 
 #include <fmt/format.h>
@@ -259,6 +261,10 @@ http_answer of_health(const reply_plan& plan, const raft::status& status,
       "this member has not caught up with the leader since its start");
   nlohmann::ordered_json result{{"status", "ok"},
                                 {"leader", status.leader.value}};
+  // Enough to tell clusters apart. The id itself is for those with a token.
+  if (status.cluster)
+    result["cluster_tag"] = fmt::format(
+      "{:08x}", sip_hash({status.cluster.value, 0}, "health") >> 32);
   if (!status.symptoms.list_problem.empty())
     result["warning"] = status.symptoms.list_problem;
   // Anyone may ask, and the texts have sizes and paths.
@@ -300,6 +306,12 @@ std::vector<raft::finding> store_findings(const reply_plan& plan,
   if (plan.backups != nullptr)
     if (auto found = backup_finding(plan.backups->report()))
       result.push_back(std::move(*found));
+  if (damage_so_far().is_damaged)
+    result.push_back(
+      {"disk_damaged", raft::log_level::warning,
+       "The disk of this member has damage, or cannot be searched for it.",
+       "Do not restart this member: its memory has a good copy. Take a backup, "
+       "and keep the others running. Its log says what it does."});
   return result;
 }
 

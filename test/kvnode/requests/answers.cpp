@@ -315,7 +315,10 @@ TEST_CASE("a member is healthy if it knows a leader and can serve") {
   auto good = sample_status();
   CHECK(health(good).status == 200);
   CHECK(parsed(health(good))
-        == json{{"status", "ok"}, {"leader", 1}, {"health", "true"}});
+        == json{{"status", "ok"},
+                {"leader", 1},
+                {"cluster_tag", "3f5e46c9"},
+                {"health", "true"}});
   auto alone = good;
   alone.leader = {};
   CHECK(health(alone).status == 503);
