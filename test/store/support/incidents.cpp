@@ -7,6 +7,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -120,8 +121,9 @@ uint64_t compacted_bytes(const kv_content& x) {
       result += change.now.value.size();
   };
   auto go_on = [] { return true; };
-  if (auto oldest = x.read(version_t{1}, count, go_on).compacted)
-    x.read(oldest, count, go_on);
+  // Only a read from the oldest revision that is kept gives anything.
+  for (version_t first{1}; x.read(first, count, go_on).compacted;)
+    ++first;
   return result;
 }
 
@@ -130,24 +132,26 @@ void stall_snapshots(store_cluster& cluster) {
   auto leader = cluster.running_voters().front();
   cluster.are_snapshots_stalled = true;
   sim.snapshot(leader, only_group, 1s, [](auto&) {});
+  auto complete = [&](const store_request& request) {
+    auto is_done = std::make_shared<bool>(false);
+    cluster.ask(leader, request, [is_done](auto&) { *is_done = true; });
+    sim.run_until([&] { return *is_done; }, 2s);
+  };
   std::string value(512 << 10, 'v');
   for (size_t i = 0; i * value.size() < 3 * paced_view::slack / 2; ++i) {
     value.replace(0, 4, fmt::format("{:4}", i));
-    cluster.ask(leader, transaction{.success = {put_key{"filler", value}}});
-    sim.run_for(10ms);
+    complete(transaction{.success = {put_key{"filler", value}}});
   }
-  cluster.ask(leader, transaction{.success = {put_key{"filler", ""}}});
-  sim.run_for(200ms);
+  complete(transaction{.success = {put_key{"filler", ""}}});
   cluster.truth.allow_compaction(cluster.truth.newest());
-  cluster.ask(leader, compact_history{cluster.truth.newest()});
-  sim.run_for(100ms);
+  complete(compact_history{cluster.truth.newest()});
   // Commands free the garbage, and a backup that pins it is cut off by then.
   for (auto i = 0; i < 30; ++i) {
     cluster.ask(leader, transaction{.success = {put_key{"filler", ""}}});
     sim.run_for(5ms);
   }
   CHECK_MESSAGE(compacted_bytes(*cluster.process(leader)->content)
-                  <= paced_view::slack + value.size(),
+                  <= paced_view::slack * 5 / 4,
                 "a snapshot that stalls pins all that is written");
   cluster.are_snapshots_stalled = false;
   ++cluster.seen["snapshots stalled"];
@@ -163,6 +167,9 @@ store_options options_for(incident x) {
     result.snapshot_keep_entries = 1000;
   } else if (x == incident::damaged_snapshot || x == incident::disputed_copy) {
     result.snapshot_keep_entries = 0;
+  } else if (x == incident::rotten_disks) {
+    // Frequent snapshots would mend the damage before the scrubber finds it.
+    result.snapshot_entries = 2000;
   }
   return {.kept_garbage = kept_for_watches,
           .group = result,

@@ -39,13 +39,13 @@ public:
     };
   }
 
-  void rot(server_id id) {
+  void rot(server_id id, bool may_last = true) {
     auto& log = *sim_.disk(id).find(only_group);
     auto applied = sim_.view(id).commit_index;
     if (applied > log.base.index)
       sim_.damage(id, only_group, log.base.index + 1);
     sim_.disk(id).snapshots().damage(only_group);
-    if (cluster_.draw(3) != 0)
+    if (may_last && cluster_.draw(3) != 0)
       lasting_.insert(id);
   }
 
@@ -139,6 +139,16 @@ void rot_all_disks(comparing_cluster& in) {
     return;
   auto disks = std::make_shared<scrubbed_disks>(in.cluster);
   disks->start();
+  auto is_mended = [&] {
+    return disks->in_repair == 0 && std::ranges::none_of(voters, [&](auto id) {
+             return disks->is_damaged(id);
+           });
+  };
+  for (auto id : voters)
+    disks->rot(id, false);
+  CHECK_MESSAGE(sim.run_until(is_mended, 60s), "no snapshot mends the damage");
+  // New damage before their next search would look as if it had outlasted the snapshot.
+  sim.run_for(3s);
   auto away = voters.back();
   sim.crash(away, crash_kind::process);
   for (auto id : voters)
@@ -148,11 +158,6 @@ void rot_all_disks(comparing_cluster& in) {
   sim.start(away);
   sim.run_for(3s);
   disks->rot(away);
-  auto is_mended = [&] {
-    return disks->in_repair == 0 && std::ranges::none_of(voters, [&](auto id) {
-             return disks->is_damaged(id);
-           });
-  };
   CHECK_MESSAGE(sim.run_until(is_mended, 180s), "damage stays on a disk");
   ++in.seen["all disks rotten"];
 }
