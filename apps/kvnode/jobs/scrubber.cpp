@@ -42,8 +42,7 @@ public:
 
   void on(keeper_alarm) {
     if (phase_ == phase::awaits_turn)
-      raft::post(self_, group_,
-                 raft::get_status{.reply_to = me(), .connections = true});
+      ask_status();
     else if (auto found = cfg_.search())
       take(*found);
     else
@@ -52,25 +51,25 @@ public:
 
   /// That of the snapshot or of the handover. The next step is the same if it has failed.
   void on(const raft::outcome&) {
-    if (phase_ == phase::awaits_turn)
-      cfg_.rebuild(damage_);
+    if (phase_ == phase::hands_over)
+      ask_status();
     else
       pause(time_for_compaction);
   }
 
   void on(const raft::status_report& x) {
-    if (raft::now(self_) >= waits_until_)
+    if (std::exchange(phase_, phase::awaits_turn) == phase::hands_over)
+      // A handover may take long, and another member may have left meanwhile.
+      is_dispensable(x.value) ? cfg_.rebuild(damage_)
+                              : pause(scrub_poll_interval);
+    else if (raft::now(self_) >= waits_until_)
       rest();
     else if (!turn_.has_come(x.value, std::chrono::system_clock::now()))
       pause(scrub_poll_interval);
     else if (x.value.role != raft::role_name::leader)
       cfg_.rebuild(damage_);
     else
-      raft::post(self_, group_,
-                 raft::transfer_leadership{.to = {},
-                                           .time_left
-                                           = x.value.symptoms.election_timeout,
-                                           .reply_to = me()});
+      hand_over(x.value.symptoms.election_timeout);
   }
 
   void on(raft::stopped) {
@@ -78,7 +77,7 @@ public:
   }
 
 private:
-  enum class phase { searches, checks_snapshot, awaits_turn };
+  enum class phase { searches, checks_snapshot, awaits_turn, hands_over };
 
   void take(const search_result& found) {
     auto is_intact = found && found->empty();
@@ -115,6 +114,18 @@ private:
     waits_until_ = raft::now(self_)
                    + std::max<raft::timespan>(cfg_.pause, least_wait_for_turn);
     pause(scrub_poll_interval);
+  }
+
+  void hand_over(raft::timespan limit) {
+    phase_ = phase::hands_over;
+    raft::post(self_, group_,
+               raft::transfer_leadership{
+                 .to = {}, .time_left = limit, .reply_to = me()});
+  }
+
+  void ask_status() {
+    raft::post(self_, group_,
+               raft::get_status{.reply_to = me(), .connections = true});
   }
 
   void rest() {
