@@ -113,6 +113,7 @@ json item_of(const std::string& key, const reply& answer) {
     result["key_base64"] = kvnode::base64(key);
   result["value"] = kvnode::base64(answer.body);
   result["version"] = answer.version.value_or(0);
+  result["encoding"] = "base64";
   return result;
 }
 
@@ -163,6 +164,8 @@ command_result list(options opts, const environment& env) {
     move_to_front(opts.endpoints, found.endpoint);
     auto page = json::parse(found.answer.body);
     auto& items = page.at("items");
+    for (auto& x : items)
+      x["encoding"] = "base64";
     if (!env.print(opts.json ? json_lines(items) : rows_of(page)))
       return {outcome::not_done};
     auto next = next_of(page);

@@ -37,6 +37,9 @@ std::optional<exported_key> parse_exported(std::string_view line) {
   auto fields = json::parse(line, nullptr, false);
   auto key = text_in(fields, "key");
   auto value = text_in(fields, "value");
+  // So `kvctl list --json` marks its items.
+  if (value && fields.value("encoding", json{}) == "base64")
+    value = kvnode::base64_decoded(*value);
   if (!key || !value || key->empty())
     return std::nullopt;
   return exported_key{std::move(*key), std::move(*value),

@@ -128,9 +128,11 @@ TEST_CASE("a value is printed as it is, except on a terminal") {
   const std::string value("a\0\x1b\n\xff", 5);
   CHECK(stage{{success(value, 7)}}.run({"get", "k"}) == "done|" + value + "|");
   CHECK(stage{{success(value, 7)}}.run({"get", "k", "--json"})
-        == "done|{\"key\":\"k\",\"value\":\"YQAbCv8=\",\"version\":7}\n|");
+        == "done|{\"key\":\"k\",\"value\":\"YQAbCv8=\",\"version\":7,"
+           "\"encoding\":\"base64\"}\n|");
   CHECK(stage{{success(value, 7)}}.run({"get", "\xff", "--json"})
-        == "done|{\"key_base64\":\"/w==\",\"value\":\"YQAbCv8=\",\"version\":7}"
+        == "done|{\"key_base64\":\"/"
+           "w==\",\"value\":\"YQAbCv8=\",\"version\":7,\"encoding\":\"base64\"}"
            "\n|");
   stage seen{{success(value, 7)}};
   seen.on_terminal = true;
@@ -172,8 +174,10 @@ TEST_CASE("a list is read page by page, up to its limit") {
   };
   stage x{{page("a", R"("b c")"), page("b c", "null")}};
   CHECK(x.run({"list", "--json"})
-        == "done|{\"key\":\"a\",\"value\":\"\",\"version\":1}\n"
-           "{\"key\":\"b c\",\"value\":\"\",\"version\":1}\n|");
+        == "done|{\"key\":\"a\",\"value\":\"\",\"version\":1,\"encoding\":"
+           "\"base64\"}\n"
+           "{\"key\":\"b "
+           "c\",\"value\":\"\",\"version\":1,\"encoding\":\"base64\"}\n|");
   CHECK(
     x.asked()
     == words{"h:1 GET /kv?limit=1000", "h:1 GET /kv?limit=1000&start=b%20c"});

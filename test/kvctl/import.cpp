@@ -36,6 +36,12 @@ const std::string exported = "\xef\xbb\xbf"
 
 } // namespace
 
+TEST_CASE("an import decodes the items of a list") {
+  import_stage x;
+  x.run({"import"}, R"({"key":"a","value":"MQ==","encoding":"base64"})");
+  CHECK(x.keys["/kv/a"] == "1");
+}
+
 TEST_CASE("an import writes the keys that are missing and have no lease") {
   import_stage x;
   CHECK(x.run({"import"}, exported)
