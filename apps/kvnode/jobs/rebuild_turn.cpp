@@ -36,12 +36,14 @@ bool rebuild_turn::has_come(const caf::raft::status& member,
   }
   since_ = since_.value_or(now);
   // In this time, the leader takes the vote from a member that has left before.
-  auto turn = 2 * member.symptoms.election_timeout + std::chrono::seconds(1);
+  auto notice = 2 * member.symptoms.election_timeout + std::chrono::seconds(1);
+  // Members with other election timeouts must still agree on whose turn it is.
+  auto turn = std::max<caf::raft::timespan>(notice, std::chrono::seconds(6));
   auto& voters = member.members.value->voters;
   auto time = now.time_since_epoch();
   auto whose = voters[static_cast<size_t>(time / turn) % voters.size()];
   return std::ranges::count(voters, member.id) == 0
-         || (now - *since_ >= turn && whose == member.id
+         || (now - *since_ >= notice && whose == member.id
              && time % turn < turn / 4);
 }
 

@@ -19,6 +19,11 @@ constexpr auto scrub_snapshot_limit = 30min;
 /// The role shortens the log after the snapshot is reported.
 constexpr auto time_for_compaction = 500ms;
 
+/// Damage must outlast so many: after one, a slow disk may not have shortened the log yet.
+constexpr int snapshots_before_rebuild = 2;
+
+constexpr auto pause_after_failure = 1min;
+
 /// A member waits for its turn at least so long before it searches again.
 constexpr auto least_wait_for_turn = 1min;
 
@@ -49,12 +54,16 @@ public:
       pause(scrub_poll_interval);
   }
 
-  /// That of the snapshot or of the handover. The next step is the same if it has failed.
-  void on(const raft::outcome&) {
+  /// That of the snapshot, or of the handover, which may fail without harm.
+  void on(const raft::outcome& x) {
     if (phase_ == phase::hands_over)
-      ask_status();
-    else
-      pause(time_for_compaction);
+      return ask_status();
+    if (x.code == raft::errc::none) {
+      ++snapshots_;
+      return pause(time_for_compaction);
+    }
+    cfg_.log.error("cannot take a snapshot to replace the damage: " + x.text);
+    pause(std::min<raft::timespan>(cfg_.pause, pause_after_failure));
   }
 
   void on(const raft::status_report& x) {
@@ -77,7 +86,7 @@ public:
   }
 
 private:
-  enum class phase { searches, checks_snapshot, awaits_turn, hands_over };
+  enum class phase { searches, awaits_turn, hands_over };
 
   void take(const search_result& found) {
     auto is_intact = found && found->empty();
@@ -91,12 +100,12 @@ private:
                      + found.error().text);
     if (!found || is_intact)
       return rest();
-    if (phase_ == phase::checks_snapshot)
+    if (snapshots_ == snapshots_before_rebuild)
       return await_turn(*found);
-    cfg_.log.error(*found);
+    if (snapshots_ == 0)
+      cfg_.log.error(*found);
     if (!cfg_.repairs)
       return rest();
-    phase_ = phase::checks_snapshot;
     raft::post(self_, group_,
                raft::request_snapshot{.time_left = scrub_snapshot_limit,
                                       .reply_to = me(),
@@ -130,6 +139,7 @@ private:
 
   void rest() {
     phase_ = phase::searches;
+    snapshots_ = 0;
     pause(cfg_.pause);
   }
 
@@ -146,6 +156,8 @@ private:
   scrubber_settings cfg_;
   phase phase_ = phase::searches;
   bool was_damaged_ = false;
+  /// Those that were taken for the present damage.
+  int snapshots_ = 0;
   /// The rest is for `awaits_turn`.
   std::string damage_;
   rebuild_turn turn_;

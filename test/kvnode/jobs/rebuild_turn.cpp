@@ -57,16 +57,21 @@ TEST_CASE("a damaged member stays while the others need it") {
 }
 
 TEST_CASE("two damaged members never leave within two election timeouts") {
-  auto first_chance = [](uint64_t id, timespan found) {
+  auto first_chance = [](uint64_t id, timespan timeout, timespan found) {
+    auto member = healthy(id);
+    member.symptoms.election_timeout = timeout;
     kvnode::rebuild_turn turn;
     auto now = found;
-    while (now < 60s && !turn.has_come(healthy(id), wall_time{now}))
+    while (now < 60s && !turn.has_come(member, wall_time{now}))
       now += 50ms;
-    CHECK(now - found >= 3s);
-    CHECK(now - found <= 12s);
+    CHECK(now - found > 2 * timeout);
+    CHECK(now - found <= 24s);
     return now;
   };
-  for (timespan x = 0s; x < 9s; x += 350ms)
-    for (timespan y = 0s; y < 9s; y += 350ms)
-      CHECK(std::chrono::abs(first_chance(1, x) - first_chance(2, y)) > 2s);
+  for (auto other : {300ms, 1000ms, 1700ms, 2200ms})
+    for (timespan x = 0s; x < 18s; x += 700ms)
+      for (timespan y = 0s; y < 18s; y += 700ms)
+        CHECK(
+          std::chrono::abs(first_chance(1, 1s, x) - first_chance(2, other, y))
+          > 2 * std::max<timespan>(1s, other));
 }
