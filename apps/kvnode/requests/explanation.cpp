@@ -68,6 +68,10 @@ http_answer explanation_answer(const raft::status& from, bool as_text,
     if (x.code == "no_majority")
       x.advice += " If they are lost for good, stop the others: kvnode recover "
                   "makes a new cluster of their data.";
+    else if (x.code == "no_cluster" || x.code == "vote_missing")
+      x.advice
+        += " If most voters have lost their data, stop all: kvnode recover "
+           "takes what is left, also from the folders damaged-N.";
   findings.insert(findings.end(), more.begin(), more.end());
   auto result = json_answer(as_text ? explanation_text(from, findings)
                                     : explanation_json(from, findings));

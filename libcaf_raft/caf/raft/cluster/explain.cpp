@@ -361,8 +361,9 @@ void votes(const status& x, findings& to) {
   if (campaigns(x) && !silent.empty())
     to.add("vote_missing", info,
            "No answer yet to the request for a vote from {}.", text_of(silent))
-      .advise("If this lasts, the process or the disk there hangs: a vote is "
-              "sent when it is on disk.")
+      .advise(
+        "If this lasts, the process or the disk there hangs, since a vote is "
+        "sent when it is on disk, or the member has lost its directory.")
       .about(silent);
 }
 
