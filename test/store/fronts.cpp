@@ -44,6 +44,7 @@ void run(uint64_t seed, tally& total) {
     seed, 3s, {.age = (1 + seed % 5) * 1s}, options_for(last_fault)};
   auto& cluster = members.cluster;
   auto& sim = cluster.sim;
+  cluster.page_bytes = 4096;
   take_backups(cluster, 6s);
   sim_fronts fronts{cluster,
                     seed % 2 == 0 ? size_t{16} << 10 : size_t{16} << 20};
@@ -102,6 +103,7 @@ TEST_CASE("locks, watches and lists keep their promises to real clients") {
                            "request undone",
                            "large delete",
                            "list of several pages",
+                           "page cut short",
                            "progress of a watch",
                            "watch canceled",
                            "turn without memory",

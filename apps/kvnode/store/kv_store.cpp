@@ -200,7 +200,7 @@ raft::bytes kv_store::serve(const store_request& x, const origin& entry) {
 }
 
 store_result kv_store::on(const transaction& x, const origin& entry) {
-  transaction_limits limits;
+  auto limits = limits_of(x);
   limits.result_bytes = std::min(limits.result_bytes, state().limits().result);
   auto result = run_transaction(*content_, x, entry.index, clock_, limits,
                                 entry.by);

@@ -4,6 +4,7 @@
 #include "kvnode/store/kv_codec.hpp"
 #include "kvnode/store/kv_content.hpp"
 #include "kvnode/store/kv_requests.hpp"
+#include "kvnode/store/kv_transaction.hpp"
 #include "kvnode/store/paced_view.hpp"
 
 #include <caf/raft/state_machine.hpp>
@@ -69,6 +70,12 @@ public:
 
   size_t size() const {
     return state().live().size();
+  }
+
+protected:
+  /// The simulation lowers these, so that its small pages reach them.
+  virtual transaction_limits limits_of(const transaction&) const {
+    return {};
   }
 
 private:

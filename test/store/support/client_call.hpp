@@ -82,6 +82,11 @@ public:
     return etag_;
   }
 
+  /// That of one of our routes, once it has ended.
+  const std::string& body() const {
+    return body_;
+  }
+
 private:
   void send_http(std::string_view token, std::string_view target,
                  std::string_view body, bool needs_leader = false);

@@ -178,7 +178,7 @@ private:
     pb::RangeRequest request;
     request.set_key(next_key_);
     request.set_range_end(std::string{written_keys.end});
-    request.set_limit(2);
+    request.set_limit(limit_ = cluster_.draw(3) == 0 ? 100 : 2);
     request.set_revision(number_of(revision_));
     call<pb::RangeResponse>(range_method, request, 1s,
                             [this](auto& x) { take_page(x); });
@@ -191,8 +191,10 @@ private:
       found_.push_back(text_of(record_of(x)));
       next_key_ = x.key() + '\0';
     }
-    if (page.more())
+    if (page.more()) {
+      cluster_.seen["page cut short"] += page.kvs_size() < limit_ ? 1 : 0;
       return;
+    }
     if (found_ != cluster_.truth.range_at(written_keys, revision_))
       cluster_.complain(
         fmt::format("the pages of revision {} are wrong", revision_.value));
@@ -204,6 +206,7 @@ private:
 
   /// That of the first page; zero before it.
   version_t revision_;
+  int limit_ = 0;
   std::string next_key_;
   std::vector<std::string> found_;
 };

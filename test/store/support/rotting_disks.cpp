@@ -118,16 +118,35 @@ private:
   std::set<server_id> lasting_;
 };
 
+std::string content_of(const std::string& path) {
+  std::ifstream file{path, std::ios::binary};
+  return {std::istreambuf_iterator<char>{file}, {}};
+}
+
 /// Flips more bits of the entry than a checksum corrects.
 /// @returns False if the file does not have it.
 bool spoil_entry_in(const std::string& path, const raft::entry& x) {
-  std::fstream file{path, std::ios::in | std::ios::out | std::ios::binary};
-  std::string image{std::istreambuf_iterator<char>{file}, {}};
+  auto image = content_of(path);
   auto at = image.rfind(raft::as_text(x.record()));
   if (at == std::string::npos)
     return false;
+  std::fstream file{path, std::ios::in | std::ios::out | std::ios::binary};
   file.seekp(static_cast<std::streamoff>(at));
   return file.put(static_cast<char>(~image[at])).good();
+}
+
+/// Does to the directory what a start with `--repair on` does.
+/// @returns Whether its files were set aside.
+bool repair(raft::testing::sim_cluster& sim, server_id id) {
+  raft::node_settings cfg;
+  cfg.id = id;
+  cfg.data_dir = sim.disk(id).directory();
+  cfg.repair = true;
+  for (auto member : sim.ids())
+    cfg.members.push_back(sim.present_address(member));
+  auto repairs = raft::offline::repair_directory(cfg, {});
+  REQUIRE_MESSAGE(repairs, repairs.error().text);
+  return *repairs > 0;
 }
 
 } // namespace
@@ -174,33 +193,53 @@ void rot_end_of_journal(store_cluster& cluster) {
       if (other != id)
         sim.network().cut(other, id);
     // A leader first has to notice that it is alone.
-    sim.run_for(5s);
+    sim.run_for(4s);
+    auto last = sim.disk(id).find(only_group)->last_index();
+    sim.run_for(1s);
     sim.crash(id, crash_kind::process);
     sim.network().mend_all();
     auto& disk = sim.disk(id);
     auto& log = disk.find(only_group)->log;
-    auto is_spoiled = !log.empty()
+    // Without check_quorum it writes on, and damage in the last half second before a crash
+    // looks like an interrupted write (docs/damage.md).
+    auto is_spoiled = !log.empty() && log.back().index() == last
                       && spoil_entry_in(disk.directory() + "/journal",
                                         log.back());
-    raft::node_settings cfg;
-    cfg.id = id;
-    cfg.data_dir = disk.directory();
-    cfg.repair = true;
-    for (auto member : sim.ids())
-      cfg.members.push_back(sim.present_address(member));
-    auto repairs = raft::offline::repair_directory(cfg, {});
-    REQUIRE_MESSAGE(repairs, repairs.error().text);
-    REQUIRE((is_spoiled || *repairs == 0));
+    auto is_repaired = repair(sim, id);
+    REQUIRE((is_spoiled || !is_repaired));
     // Otherwise the simulation checks at the start that no entry is missing.
-    if (*repairs > 0)
+    if (is_repaired)
       sim.wipe(id);
     sim.start(id);
-    if (*repairs > 0) {
+    if (is_repaired) {
       ++cluster.seen["end of a journal repaired"];
       return;
     }
     sim.run_for(3s);
   }
+}
+
+void rot_majority(store_cluster& cluster) {
+  auto& sim = cluster.sim;
+  auto ids = sim.ids();
+  for (auto id : ids)
+    sim.crash(id, crash_kind::process);
+  auto first = cluster.draw(ids.size());
+  for (size_t i = 0; 2 * i < ids.size(); ++i) {
+    auto id = ids[(first + i) % ids.size()];
+    auto directory = sim.disk(id).directory();
+    auto damaged = content_of(directory + "/log/data.mdb");
+    // Also the copies in pages that are free.
+    constexpr std::string_view key = "identity";
+    for (size_t at = 0; (at = damaged.find(key, at)) != damaged.npos;)
+      damaged[at] = '?';
+    std::ofstream{directory + "/log/data.mdb", std::ios::binary} << damaged;
+    REQUIRE(repair(sim, id));
+    auto is_kept = content_of(directory + "/damaged-1/log/data.mdb") == damaged;
+    CHECK_MESSAGE(is_kept, "a repair loses or changes the damaged log");
+    sim.wipe(id);
+  }
+  sim.start_all();
 }
 
 } // namespace kvnode::testing

@@ -16,4 +16,9 @@ void rot_all_disks(comparing_cluster& in);
 /// @pre The members have real files.
 void rot_end_of_journal(store_cluster& cluster);
 
+/// Ends all members, damages the logs of most, and starts them with a repair, which must keep
+/// the files. Nothing mends the cluster after that.
+/// @pre All members run, and have real files.
+void rot_majority(store_cluster& cluster);
+
 } // namespace kvnode::testing

@@ -172,6 +172,8 @@ private:
 
   void ask(raft::request_id id, plan::step& request,
            raft::timespan time_left) override {
+    if (std::holds_alternative<ask_status>(request))
+      return fetch_status(id);
     submit(request, time_left, [this, id](auto& x) {
       http_->on(id, x);
       return true;
@@ -194,6 +196,16 @@ private:
 
   watch_hub& watches() override {
     return *owner_.hub;
+  }
+
+  void fetch_status(raft::request_id id) {
+    auto then = [self = std::weak_ptr{alive_}, id](const raft::status& x) {
+      if (auto to = self.lock()) {
+        (*to)->http_->on(id, raft::status_report{id, x});
+        (*to)->changed();
+      }
+    };
+    owner_.cluster.sim.ask_status(owner_.id, only_group, then, true);
   }
 
   void submit(plan::step& request, raft::timespan time_left,

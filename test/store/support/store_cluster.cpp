@@ -36,6 +36,13 @@ private:
   const bool& is_stalled_;
 };
 
+bool is_page(const transaction& x) {
+  auto* read = x.success.size() == 1 && x.failure.empty()
+                 ? std::get_if<read_keys>(&x.success.front())
+                 : nullptr;
+  return read != nullptr && read->limit > 0;
+}
+
 /// The real store, which also tells the cluster what it does.
 class observed_store : public kv_store {
 public:
@@ -73,6 +80,9 @@ public:
         && cluster_.on_due)
       for (auto& x : result_in(answer).due)
         cluster_.on_due(id_, x);
+    if (auto* x = request ? std::get_if<transaction>(request) : nullptr;
+        x && is_page(*x) && result_in(answer).error == store_error::too_much)
+      cluster_.complain("a page is refused instead of cut short");
     return answer;
   }
 
@@ -90,6 +100,13 @@ public:
   }
 
 private:
+  transaction_limits limits_of(const transaction& x) const override {
+    transaction_limits result;
+    if (is_page(x))
+      result.result_bytes = cluster_.page_bytes;
+    return result;
+  }
+
   store_cluster& cluster_;
   raft::server_id id_;
 };

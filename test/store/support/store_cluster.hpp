@@ -4,6 +4,7 @@
 #include "caf/raft/testing/swarm_plan.hpp"
 #include "kvnode/jobs/keeper.hpp"
 #include "kvnode/store/kv_content.hpp"
+#include "kvnode/store/kv_transaction.hpp"
 #include "kvnode/watch/watch_hub.hpp"
 #include "store/support/true_history.hpp"
 
@@ -99,6 +100,8 @@ public:
   std::function<void(raft::server_id, store_process&)> on_start;
   /// While this is set, the views of snapshots give nothing. Not with `compares_states`.
   bool are_snapshots_stalled = false;
+  /// The most that one read with a limit may find.
+  uint64_t page_bytes = transaction_limits{}.result_bytes;
 
 private:
   raft::testing::cluster_settings settings_for(uint64_t seed,

@@ -1,0 +1,136 @@
+// Situations that random faults do not bring about, through kvnode's real fronts
+// (docs/testing.md).
+
+#include "store/support/front_clients.hpp"
+#include "store/support/rotting_disks.hpp"
+
+#include <doctest/doctest.h>
+
+#include <fmt/format.h>
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+using namespace kvnode;
+using namespace kvnode::testing;
+using namespace std::chrono_literals;
+
+namespace {
+
+using raft::server_id;
+using raft::testing::crash_kind;
+
+struct scene {
+  explicit scene(uint64_t seed, const store_options& options = {})
+    : members(seed, 3s, {}, options) {
+    cluster.repeat(1ms, [this] {
+      fronts.turn();
+      for (auto& x : clients)
+        x->turn();
+      return true;
+    });
+    sim.run_for(2s);
+  }
+
+  void finish(client_call& x) {
+    auto has_ended = [&] {
+      x.read();
+      return x.has_ended();
+    };
+    REQUIRE(sim.run_until(has_ended, 10s));
+  }
+
+  /// Returns the status and the body.
+  std::string ask(server_id at, std::string_view target,
+                  std::string_view body = {}) {
+    client_call call{fronts, at, admin_token, target, body};
+    finish(call);
+    return fmt::format("{} {}", call.status(), call.body());
+  }
+
+  comparing_cluster members;
+  store_cluster& cluster = members.cluster;
+  raft::testing::sim_cluster& sim = cluster.sim;
+  sim_fronts fronts{cluster, size_t{16} << 20};
+  std::vector<std::unique_ptr<front_client>> clients;
+};
+
+} // namespace
+
+TEST_CASE("an answer full of zeros takes little more than it counts") {
+  scene x{1, {.compares_states = false}};
+  const std::string zeros(512 << 10, '\0');
+  REQUIRE(x.ask(x.sim.leader(), "PUT /kv/zeros", zeros).starts_with("20"));
+  auto answer = x.ask(x.sim.leader(), "POST /txn",
+                      R"({"then":{"get":{"prefix":"zeros"}}})");
+  CHECK(answer.size() > zeros.size());
+  CHECK(answer.size() < 2 * zeros.size());
+}
+
+TEST_CASE("clusters with the same past give their leases different ids") {
+  auto first_id = [](bool is_grpc) {
+    scene x{1};
+    pb::LeaseGrantRequest request;
+    request.set_ttl(10);
+    client_call call{x.fronts, x.sim.leader(), admin_token,
+                     is_grpc,  grant_method,   request};
+    x.finish(call);
+    pb::LeaseResponse answer;
+    REQUIRE(call.next(answer));
+    return answer.id();
+  };
+  for (auto is_grpc : {false, true}) {
+    auto other = first_id(is_grpc);
+    CHECK(first_id(is_grpc) != other);
+  }
+}
+
+TEST_CASE("a leader keeps no more small entries than its memory for them") {
+  store_options options;
+  options.group.snapshot_entries = 10'000;
+  options.group.recent_log_bytes = 64 << 10;
+  scene x{1, options};
+  auto voters = x.cluster.running_voters();
+  auto leader = voters.front();
+  auto away = voters.back();
+  // With the disk of the leader out of reach, only its memory serves the follower.
+  auto catches_up_after = [&](int writes) {
+    x.sim.crash(away, crash_kind::process);
+    for (auto i = 0; i < writes; ++i)
+      REQUIRE(x.ask(leader, "PUT /kv/a").starts_with("20"));
+    x.sim.stall_reader(leader);
+    x.sim.start(away);
+    auto needed = x.sim.view(leader).commit_index;
+    auto result = x.sim.run_until(
+      [&] { return x.sim.view(away).commit_index >= needed; }, 10s);
+    x.sim.release_reader(leader);
+    return result;
+  };
+  CHECK(catches_up_after(100));
+  // Their records alone would fit.
+  CHECK(!catches_up_after(400));
+}
+
+TEST_CASE("a cluster that cannot survive stops, says so, and keeps its files") {
+  for (uint64_t seed = 1; seed <= 3; ++seed) {
+    CAPTURE(seed);
+    scene x{seed, {.real_files = true}};
+    for (auto i = 0; i < 2; ++i)
+      x.clients.push_back(make_writer(x.cluster, x.fronts));
+    x.sim.run_for(2s);
+    rot_majority(x.cluster);
+    auto newest = x.cluster.truth.newest();
+    x.sim.run_for(20s);
+    for (auto id : x.sim.ids()) {
+      CAPTURE(id.value);
+      CHECK(x.ask(id, "GET /health").starts_with("503"));
+      CHECK(x.ask(id, "PUT /kv/a").starts_with("503"));
+      auto explanation = x.ask(id, "GET /explain");
+      CHECK_MESSAGE(explanation.find("kvnode recover") != std::string::npos,
+                    explanation);
+    }
+    CHECK(x.cluster.truth.newest() == newest);
+  }
+}
