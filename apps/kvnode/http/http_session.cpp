@@ -27,6 +27,11 @@ bool may_be_large(const plan& todo) {
          || (asked != nullptr && asked->kind != raft::request_kind::command);
 }
 
+http_answer refusal_for_unread() {
+  return error_answer(429, "overloaded",
+                      "other clients have too many unread answers");
+}
+
 /// Whether `http_settings::status_timeout` applies. Metrics and explanations are
 /// needed most when the member is busy.
 bool is_urgent(const plan& todo) {
@@ -271,8 +276,7 @@ void http_session::begin(const http_request& request, plan todo) {
   ++taken_;
   ++own_.requests;
   if (may_be_large(todo) && all_.unread_bytes > cfg_.max_held_bytes)
-    todo.first = error_answer(429, "overloaded",
-                              "other clients have too many unread answers");
+    todo.first = refusal_for_unread();
   // Values that arrive in one piece were not checked before.
   if (todo.then.kept_bytes > 0 && pending_.others() >= cfg_.max_pending_bytes)
     todo.first = refusal_for_memory();
@@ -399,7 +403,8 @@ void http_session::on(raft::request_id id, const raft::status_report& reply) {
 }
 
 void http_session::on(raft::request_id id, const raft::log_page& reply) {
-  settle(id, make_answer(reply));
+  settle(id, all_.unread_bytes > cfg_.max_held_bytes ? refusal_for_unread()
+                                                     : make_answer(reply));
 }
 
 void http_session::on(raft::request_id id, const raft::members_changed& reply) {

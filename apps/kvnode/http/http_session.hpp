@@ -70,6 +70,11 @@ public:
   void on(raft::request_id id, const raft::members_changed& reply);
   void on(raft::request_id id, const std::string& metrics);
 
+  /// False if the request has its answer, as after its deadline.
+  bool awaits(raft::request_id id) const {
+    return queue_.find(id) != nullptr;
+  }
+
   call_table& calls() override;
 
   // -- to the client, and time ------------------------------------------------

@@ -220,7 +220,7 @@ void http_worker::ask_alone(raft::request_id id, plan::step& request,
   if (auto* status = std::get_if<ask_status>(&request))
     send(raft::get_status{id, replies_, status->connections});
   else if (auto* log = std::get_if<ask_log>(&request))
-    send(raft::get_log{id, log->from, log->limit, replies_});
+    ask_for_page({id, log->from, log->limit, replies_});
   else if (auto* leadership = std::get_if<ask_leadership>(&request))
     send(raft::transfer_leadership{id, leadership->to, time_left, replies_});
   else if (std::holds_alternative<ask_snapshot>(request))
@@ -228,6 +228,13 @@ void http_worker::ask_alone(raft::request_id id, plan::step& request,
   else if (auto* change = std::get_if<ask_change>(&request))
     send(raft::change_members{id, std::move(change->change),
                               change->wait_for_voters, time_left, replies_});
+}
+
+/// One at a time, since a page takes megabytes before it counts as an unread answer.
+void http_worker::ask_for_page(raft::get_log request) {
+  pages_.push_back(std::move(request));
+  if (pages_.size() == 1)
+    raft::post_from_outside(env_.group, pages_.front());
 }
 
 void http_worker::send_batch() {
@@ -286,6 +293,21 @@ void http_worker::answer_or_undo(const origin& to, const raft::outcome& reply,
                                time_for_group(env_.cfg, {}),
                                to.connection,
                                {}});
+}
+
+void http_worker::answer(const raft::log_page& reply) {
+  answer(reply.id, reply);
+  pages_.pop_front();
+  auto is_awaited = [this](raft::request_id id) {
+    auto& asked = asked_.at(id);
+    auto found = connections_.find(asked.connection);
+    return found != connections_.end()
+           && found->second->session().awaits(asked.id);
+  };
+  for (; !pages_.empty() && !is_awaited(pages_.front().id); pages_.pop_front())
+    asked_.erase(pages_.front().id);
+  if (!pages_.empty())
+    raft::post_from_outside(env_.group, pages_.front());
 }
 
 void http_worker::answer(const metrics_written& reply) {

@@ -16,6 +16,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -220,9 +221,11 @@ private:
               raft::timespan time_left);
   void ask_alone(raft::request_id id, plan::step& request,
                  raft::timespan time_left);
+  void ask_for_page(raft::get_log request);
   void send_batch();
 
   void answer(const raft::outcome_batch& replies);
+  void answer(const raft::log_page& reply);
   void answer(const metrics_written& reply);
   void answer_or_undo(const origin& to, const raft::outcome& reply,
                       const undo_function& undo);
@@ -279,6 +282,8 @@ private:
   std::unordered_map<raft::request_id, origin> asked_;
   /// For the few of them that have one.
   std::map<raft::request_id, undo_function> undos_;
+  /// The group has the first of these.
+  std::deque<raft::get_log> pages_;
   raft::request_id last_id_;
   turn_pacing pacing_;
   raft::time_point now_ = event_loop::now();

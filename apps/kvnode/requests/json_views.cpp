@@ -336,7 +336,12 @@ std::string log_json(const raft::log_page& from) {
   json next = nullptr;
   size_t taken = 0;
   for (auto& x : from.content) {
-    taken += x.payload().size();
+    // JSON writes a control character in up to six bytes.
+    auto text = raft::as_text(x.payload());
+    taken += text.size()
+             + 5
+                 * static_cast<size_t>(std::ranges::count_if(
+                   text, [](unsigned char c) { return c < ' '; }));
     if (taken > max_log_page_bytes && !list.empty())
       break;
     list.push_back(entry_view(x));

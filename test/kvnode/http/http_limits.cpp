@@ -337,6 +337,24 @@ TEST_CASE_FIXTURE(changed<little_memory>,
 }
 
 TEST_CASE_FIXTURE(changed<two_connections>,
+                  "pages of the log take turns, and their escapes count") {
+  auto http = connect();
+  for (int i = 0; i < 3; ++i)
+    CHECK(
+      is(http.ask(request("PUT", "/kv/a", std::string(500'000, '\0'))), 204));
+  auto get = request("GET", "/log");
+  // The requests of a client that has left hold up no others.
+  connect().send(get + get + get);
+  http.send(get + get + get);
+  for (int i = 0; i < 3; ++i) {
+    auto page = http.answer();
+    CHECK(is(page, 200));
+    CHECK(page.size() < 4 << 20);
+    CHECK(page.find(R"("next":2})") != std::string::npos);
+  }
+}
+
+TEST_CASE_FIXTURE(changed<two_connections>,
                   "connections beyond the limit are answered with 503") {
   auto a = connect();
   auto b = connect();
