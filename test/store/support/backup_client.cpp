@@ -38,6 +38,9 @@ public:
 
   void begin() {
     auto id = cluster_.any_member();
+    // It would keep the large values in the history, which that incident must see freed.
+    if (cluster_.are_snapshots_stalled)
+      return;
     if (auto process = id ? cluster_.process(id) : nullptr)
       ask(std::shared_ptr<open_backup>{new open_backup{
         id, process, process->content, cluster_.truth.newest()}});
