@@ -23,7 +23,7 @@ export default [
     },
   },
   {
-    files: ['eslint.config.js', 'apps/kvnode/console/**', 'test/console/**'],
+    files: ['eslint.config.js', 'apps/kvnode/console/**', 'test/{console,memory}/**'],
     languageOptions: {sourceType: 'module'},
     // tsc knows all names (scripts/check-console).
     rules: {'no-undef': 'off'},

@@ -11,7 +11,7 @@ import {join} from 'node:path';
 
 /** @import {ChildProcess} from 'node:child_process' */
 
-const program = process.env.KVNODE ?? 'build/kvnode';
+export const program = process.env.KVNODE ?? 'build/kvnode';
 const hosts = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
 
 /** @param {string} host @param {number} port */
@@ -48,6 +48,17 @@ export class RealCluster {
   /** @type {ChildProcess[]} */
   #members = [];
   #port = 0;
+  #command;
+
+  /** @param {string[]} command What starts a member, before its arguments. */
+  constructor(command = [program]) {
+    this.#command = command;
+  }
+
+  /** In the order of their ids. */
+  get processes() {
+    return this.#members;
+  }
 
   /** Returns when all members serve HTTP. They may not have a leader yet. */
   async start() {
@@ -63,8 +74,8 @@ export class RealCluster {
 
   /** @param {number} id @param {string[]} args */
   async #startMember(id, args) {
-    const member = spawn(program, [
-      '--id', String(id), ...args, '--data-dir', `${this.#folder}/data-${id}`,
+    const member = spawn(this.#command[0], [
+      ...this.#command.slice(1), '--id', String(id), ...args, '--data-dir', `${this.#folder}/data-${id}`,
       '--tokens', `${this.#folder}/tokens`], {stdio: ['ignore', 'pipe', 'pipe']});
     this.#members.push(member);
     let log = '';
