@@ -1,5 +1,5 @@
 # Alert rules for a cluster of kvnode whose scrape job is called kvnode.
-# docs/operations.md says what to do about each alert.
+# docs/operate/monitoring.md says what to do about each alert.
 groups:
   - name: kvnode
     rules:

@@ -1,6 +1,6 @@
 # The messages between the members of a group. members.capnp has those about
 # membership changes, node.capnp those between nodes, configuration.capnp the
-# format of a configuration. docs/wire.md describes frames, handshake and
+# format of a configuration. docs/internals/wire.md describes frames, handshake and
 # limits; message.hpp has the same messages as C++ values.
 #
 # Conventions in all these files:
@@ -135,7 +135,7 @@ struct AppendEntries {
   # The leader's commit index.
 
   entries @5 :List(Data);
-  # Each is a record in the format of the log (entry.hpp, docs/wire.md), with
+  # Each is a record in the format of the log (entry.hpp, docs/internals/wire.md), with
   # its own checksum. Their indexes are consecutive and start at prev.index + 1.
   # Their terms do not decrease, and lie between prev.term and term.
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-// The format of backups (docs/backups.md). kvnode and kvctl share this code, which
-// needs neither CAF nor the library.
+// The format of backups (docs/internals/formats.md). kvnode and kvctl share this
+// code, which needs neither CAF nor the library.
 
 #include <cstdint>
 #include <functional>

@@ -2,7 +2,7 @@
 
 // What the commands print: tables for people, made from kvnode's JSON. All
 // functions throw `json::exception` if that has not the fields that
-// docs/kvnode.md describes.
+// docs/store/http.md describes.
 
 #include <nlohmann/json.hpp>
 

@@ -1,4 +1,4 @@
-// Runs a scenario file or one seed of the swarm (docs/testing.md) and prints
+// Runs a scenario file or one seed of the swarm (docs/internals/testing.md) and prints
 // what happens.
 
 #include "options.hpp"

@@ -1,5 +1,5 @@
 // A state machine with a disk of its own: keys and values in LMDB.
-// docs/own_disk.md explains it.
+// docs/library/own_disk.md explains it.
 
 #pragma once
 

@@ -1,6 +1,6 @@
-// A group for each tenant (docs/groups.md). The first request of a tenant creates its
-// group, at whichever node it arrives. The groups have their leaders on all nodes,
-// and sleep while there are no requests.
+// A group for each tenant (docs/library/groups.md). The first request of a tenant
+// creates its group, at whichever node it arrives. The groups have their leaders on
+// all nodes, and sleep while there are no requests.
 
 #include "../three_nodes.hpp"
 

@@ -1,4 +1,4 @@
-// Checks the tables of docs/roles.md: each role gets every message of its own
+// Checks the tables of docs/internals/roles.md: each role gets every message of its own
 // term, and what it then sends is compared with the expected text.
 
 #include "actors/role_stage.hpp"

@@ -1,4 +1,4 @@
-// Members that reach their limits (docs/capacity.md).
+// Members that reach their limits (docs/operate/capacity.md).
 
 #include "process/support/testing.hpp"
 

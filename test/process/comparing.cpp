@@ -1,4 +1,4 @@
-// Real members compare their states (docs/comparing.md).
+// Real members compare their states (docs/operate/comparing.md).
 
 #include "process/support/testing.hpp"
 

@@ -1,4 +1,4 @@
-// Runs the scripts that copy keys, as docs/operations.md has them.
+// Runs the scripts that copy keys, as docs/operate/copying.md has them.
 
 #include "process/support/testing.hpp"
 

@@ -1,4 +1,4 @@
-// Damaged files of stopped and of running members (docs/damage.md).
+// Damaged files of stopped and of running members (docs/operate/damage.md).
 
 #include "process/support/testing.hpp"
 

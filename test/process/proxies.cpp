@@ -1,4 +1,4 @@
-// Runs real proxies with the settings of docs/operations.md.
+// Runs real proxies with the settings of docs/operate/proxies.md.
 
 #include "process/support/testing.hpp"
 

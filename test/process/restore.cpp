@@ -1,4 +1,4 @@
-// `kvnode archive`, `export` and `restore`, as docs/restore.md has them.
+// `kvnode archive`, `export` and `restore`, as docs/operate/restore.md has them.
 
 #include "kvnode/offline/moment.hpp"
 #include "process/support/testing.hpp"
@@ -224,7 +224,7 @@ TEST_CASE("the manual's script puts any keys back into a running cluster") {
     x.put(key, value);
   auto revision = x.have_accident();
   x.put("users/again", keys["users/again"] = "new");
-  auto page = contents_of(TEST_SOURCE_DIR "/../docs/restore.md");
+  auto page = contents_of(TEST_SOURCE_DIR "/../docs/operate/restore.md");
   auto begin = page.find("```sh\n") + 6;
   auto script = page.substr(begin, page.find("```", begin) - begin);
   for (auto [from, to] :

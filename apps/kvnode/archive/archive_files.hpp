@@ -1,8 +1,8 @@
 #pragma once
 
-// The files that an archive has for one cluster (docs/restore.md has the format).
-// All functions throw `std::runtime_error` with a line for the operator if a file
-// cannot be read or written.
+// The files that an archive has for one cluster (docs/internals/formats.md has the
+// format). All functions throw `std::runtime_error` with a line for the operator if
+// a file cannot be read or written.
 
 #include <caf/raft/entry.hpp>
 #include <caf/raft/time.hpp>

@@ -1,6 +1,7 @@
 #pragma once
 
-// Divides the memory and the disk of a member (docs/capacity.md). Pure functions.
+// Divides the memory and the disk of a member (docs/operate/capacity.md). Pure
+// functions.
 
 #include "kvnode/capacity/machine.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// etcd's API, version 3, for the HTTP server (docs/etcd.md).
+// etcd's API, version 3, for the HTTP server (docs/store/etcd.md).
 
 #include "kvnode/etcd/rpc.hpp"
 #include "kvnode/requests/routes.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-// The base of all methods of etcd's API, for gRPC and JSON (docs/etcd.md).
+// The base of all methods of etcd's API, for gRPC and JSON (docs/store/etcd.md).
 
 #include "etcd.pb.h"
 #include "kvnode/capacity/capacity_watch.hpp"

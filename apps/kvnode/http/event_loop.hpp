@@ -18,7 +18,7 @@ namespace raft = caf::raft;
 
 /// Waits for sockets, times and tasks of other threads, with epoll. A thread of
 /// its own can run it, or another event loop that watches `descriptor()`.
-/// docs/architecture.md explains why this is not Boost.Asio.
+/// docs/internals/architecture.md explains why this is not Boost.Asio.
 ///
 /// All functions but `post` are for the loop's own thread.
 class event_loop {

@@ -25,9 +25,9 @@ struct comparer_settings {
   std::function<void(bool)> keep_is_copy{};
 };
 
-/// Starts the actor that takes part in comparisons (docs/comparing.md): it has the
-/// store hash its state, reports the hash, and acts on verdicts. At the leader it also
-/// begins and decides them. It ends with the group.
+/// Starts the actor that takes part in comparisons (docs/operate/comparing.md): it
+/// has the store hash its state, reports the hash, and acts on verdicts. At the
+/// leader it also begins and decides them. It ends with the group.
 ///
 /// Its timer is that of the keeper, whose type ids must be registered.
 void start_comparer(const raft::group_actor& group, comparer_settings settings);

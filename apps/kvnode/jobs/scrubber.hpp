@@ -30,7 +30,7 @@ struct scrubber_settings {
 
 /// Starts the actor that has the disk of a running member searched for damage. It mends
 /// damage with a new snapshot, or else with a rebuild when the others can do without
-/// this member (docs/damage.md). It ends with the group.
+/// this member (docs/operate/damage.md). It ends with the group.
 ///
 /// Its timer is that of the keeper, whose type ids must be registered.
 void start_scrubber(const caf::raft::group_actor& group,

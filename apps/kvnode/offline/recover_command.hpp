@@ -5,7 +5,7 @@
 
 namespace kvnode {
 
-/// `kvnode recover` (docs/recovery.md).
+/// `kvnode recover` (docs/operate/recovery.md).
 /// @returns The exit status.
 int run_recover(const std::vector<std::string>& args);
 

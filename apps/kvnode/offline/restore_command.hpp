@@ -1,7 +1,7 @@
 #pragma once
 
-// The commands that read what a store has left (docs/restore.md). Each takes its
-// arguments, beginning with its name, and returns the exit status.
+// The commands that read what a store has left (docs/operate/restore.md). Each
+// takes its arguments, beginning with its name, and returns the exit status.
 
 #include <string>
 #include <vector>

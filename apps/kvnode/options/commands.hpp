@@ -1,7 +1,7 @@
 #pragma once
 
 // `kvnode certs` and `kvnode token`: they prepare certificates and tokens, and
-// start no member (docs/security.md).
+// start no member (docs/operate/security.md).
 
 #include <caf/raft/error.hpp>
 

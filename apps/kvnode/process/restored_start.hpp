@@ -1,6 +1,7 @@
 #pragma once
 
-// The first start of a directory that `kvnode restore` has written (docs/restore.md).
+// The first start of a directory that `kvnode restore` has written
+// (docs/operate/restore.md).
 
 #include "kvnode/process/log_output.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// Who may send which request: tokens and origins (docs/security.md). Pure
+// Who may send which request: tokens and origins (docs/operate/security.md). Pure
 // functions; the table in routes.cpp has the role that each route needs.
 
 #include "kvnode/requests/http_message.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 // Logs who has changed the cluster or read all of it, and whose tokens were
-// refused (docs/security.md). No text here may have a token, a key or a value.
+// refused (docs/operate/security.md). No text here may have a token, a key or a value.
 
 #include "kvnode/requests/call.hpp"
 #include "kvnode/requests/http_message.hpp"

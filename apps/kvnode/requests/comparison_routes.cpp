@@ -120,7 +120,7 @@ std::vector<raft::finding> comparison_findings(const comparison_news& from) {
     result.push_back(
       {"states_differ", raft::log_level::warning, verdict_text(from.verdict),
        "No member is rebuilt. Start the missing voters and run kvctl compare, "
-       "or decide by hand which state is right (docs/comparing.md)."});
+       "or decide by hand which state is right (docs/operate/comparing.md)."});
   else if (!named.empty())
     result.push_back(
       {"member_diverged",

@@ -1,6 +1,6 @@
 #pragma once
 
-// Comparisons of the members' states, as clients see them (docs/comparing.md).
+// Comparisons of the members' states, as clients see them (docs/operate/comparing.md).
 
 #include "kvnode/requests/json_fields.hpp"
 #include "kvnode/requests/key_routes.hpp"

@@ -10,7 +10,7 @@
 namespace kvnode {
 
 /// Answers GET /explain: why there is no leader, or why requests, members and
-/// snapshots wait. docs/explain.md describes the fields and codes.
+/// snapshots wait. docs/operate/explain.md describes the fields and codes.
 /// @param from   The status with its connections.
 /// @param as_text Whether to answer with text for people instead of JSON.
 /// @param more   The findings of kvnode itself.

@@ -1,6 +1,6 @@
 #pragma once
 
-// JSON bodies of answers; docs/kvnode.md describes their fields.
+// JSON bodies of answers; docs/store/http.md describes their fields.
 
 #include "kvnode/requests/http_counters.hpp"
 #include "kvnode/store/change_source.hpp"

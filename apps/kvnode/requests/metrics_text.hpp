@@ -30,7 +30,7 @@ struct http_numbers {
 };
 
 /// Returns the metrics of a member in the text format of Prometheus, version
-/// 0.0.4. docs/metrics.md lists them.
+/// 0.0.4. docs/reference/metrics.md lists them.
 std::string metrics_text(const raft::status& member, const http_numbers& http);
 
 } // namespace kvnode

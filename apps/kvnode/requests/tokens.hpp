@@ -1,6 +1,6 @@
 #pragma once
 
-// The tokens of clients. The file has only their hashes (docs/security.md).
+// The tokens of clients. The file has only their hashes (docs/operate/security.md).
 
 #include <caf/raft/error.hpp>
 #include <caf/raft/net/watched_files.hpp>

@@ -1,6 +1,6 @@
 #pragma once
 
-// The body of POST /txn and its answer (docs/transactions.md).
+// The body of POST /txn and its answer (docs/store/transactions.md).
 
 #include "kvnode/store/kv_requests.hpp"
 

@@ -4,7 +4,8 @@
 
 namespace kvnode {
 
-/// Handles `GET /kv?watch`: a stream of server-sent events (docs/transactions.md).
+/// Handles `GET /kv?watch`: a stream of server-sent events
+/// (docs/store/transactions.md).
 plan watch_keys(const routed_request& x);
 
 } // namespace kvnode

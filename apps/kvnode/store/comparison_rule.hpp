@@ -1,6 +1,6 @@
 #pragma once
 
-// The rules by which members compare their states (docs/comparing.md).
+// The rules by which members compare their states (docs/operate/comparing.md).
 
 #include "kvnode/store/kv_requests.hpp"
 

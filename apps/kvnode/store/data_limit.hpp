@@ -1,6 +1,6 @@
 #pragma once
 
-// The size of the store, and its limit (docs/capacity.md). Both follow from the
+// The size of the store, and its limit (docs/operate/capacity.md). Both follow from the
 // replicated state alone, so all members refuse the same writes. A change of these
 // rules needs a new version of the state machine.
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// The rule that decides when history ends (docs/store.md). It has no clock: times
+// The rule that decides when history ends (docs/store/model.md). It has no clock: times
 // are arguments, and come from one monotonic clock.
 
 #include "kvnode/store/change_source.hpp"

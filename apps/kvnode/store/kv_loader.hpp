@@ -12,8 +12,9 @@
 
 namespace kvnode {
 
-/// Builds a state from the bytes of a kv_view (docs/store.md has the formats)
-/// beside the current one. Both are in memory until the loader is destroyed.
+/// Builds a state from the bytes of a kv_view (docs/internals/formats.md has the
+/// formats) beside the current one. Both are in memory until the loader is
+/// destroyed.
 class kv_loader final : public raft::state_loader {
 public:
   /// @param of Where `finish` puts the new state. Must outlive the loader,

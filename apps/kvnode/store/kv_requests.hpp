@@ -1,7 +1,7 @@
 #pragma once
 
 // The requests that version 2 of the store adds, and their results: ranges,
-// transactions, leases and history (docs/store.md). They mean what they mean in
+// transactions, leases and history (docs/store/model.md). They mean what they mean in
 // etcd. All views point into the encoded bytes, or into the data to encode.
 
 #include "kvnode/store/data_limit.hpp"
@@ -172,7 +172,7 @@ struct member_card {
   member_limits limits{};
 };
 
-// -- comparisons (docs/comparing.md) ------------------------------------------
+// -- comparisons (docs/operate/comparing.md) ----------------------------------
 
 /// Has each member hash its state as it is at this entry.
 struct compare_states {};

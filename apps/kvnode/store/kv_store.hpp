@@ -14,7 +14,7 @@
 
 namespace kvnode {
 
-/// The replicated map (docs/store.md): keys and values are bytes, and a value's
+/// The replicated map (docs/store/model.md): keys and values are bytes, and a value's
 /// version is the index of the entry that wrote it. kv_codec.hpp has the commands,
 /// queries and answers of version 1, kv_requests.hpp those that later ones add.
 class kv_store : public raft::state_machine {

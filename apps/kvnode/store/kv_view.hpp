@@ -12,8 +12,8 @@
 
 namespace kvnode {
 
-/// The formats of snapshots (docs/store.md). Backups contain them, so all of them
-/// stay readable.
+/// The formats of snapshots (docs/internals/formats.md). Backups contain them, so
+/// all of them stay readable.
 constexpr uint64_t format_without_history = 1;
 constexpr uint64_t format_with_history = 2;
 constexpr uint64_t format_with_limits = 3;

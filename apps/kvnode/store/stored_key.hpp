@@ -1,7 +1,7 @@
 #pragma once
 
 // The two allocations of a key: its name, and its newest version. Their sizes
-// decide how much memory a store needs (docs/store.md).
+// decide how much memory a store needs (docs/store/model.md).
 
 #include "kvnode/store/kv_requests.hpp"
 

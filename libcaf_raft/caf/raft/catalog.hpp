@@ -6,7 +6,7 @@
 #include <functional>
 #include <vector>
 
-// Groups that have names, and come and go while the nodes run (docs/groups.md).
+// Groups that have names, and come and go while the nodes run (docs/library/groups.md).
 // These are the messages of the handle that `node::spawn_catalog` returns. All are
 // linearizable, and fail with `no_leader` without a majority of the nodes.
 

@@ -12,7 +12,7 @@ namespace caf::raft {
 
 /// One reason why a member, its group or a request waits.
 struct finding {
-  /// For programs, for example "no_majority"; docs/explain.md lists all codes.
+  /// For programs, for example "no_majority"; docs/operate/explain.md lists all codes.
   /// Points to a literal.
   std::string_view code;
   /// `error`: clients of this member are not served, and that does not end by

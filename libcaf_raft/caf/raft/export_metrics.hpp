@@ -14,8 +14,8 @@ namespace caf::raft {
 /// `group_actor` convert to it.
 using status_source = receiver_of<get_status>;
 
-/// Copies the metrics of a group (docs/metrics.md) to the registry of its actor
-/// system, from which CAF can serve them to Prometheus. They have the label
+/// Copies the metrics of a group (docs/reference/metrics.md) to the registry of its
+/// actor system, from which CAF can serve them to Prometheus. They have the label
 /// `group`. Needs CAF 1.x: 0.17 has no registry, and nothing happens.
 ///
 /// When the group has ended at this member, its gauges are NaN.

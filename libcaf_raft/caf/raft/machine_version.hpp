@@ -8,7 +8,7 @@
 #include <vector>
 
 // Versions of a state machine, which all members switch at one entry
-// (docs/versions.md).
+// (docs/library/versions.md).
 
 namespace caf::raft {
 

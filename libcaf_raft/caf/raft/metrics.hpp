@@ -11,7 +11,7 @@
 namespace caf::raft {
 
 // The status of a member as metrics, for any monitoring library: the data model
-// and the names are those of Prometheus. docs/metrics.md lists all metrics.
+// and the names are those of Prometheus. docs/reference/metrics.md lists all metrics.
 
 enum class metric_kind : uint8_t {
   /// Never decreases while the process runs.

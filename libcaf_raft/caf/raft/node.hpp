@@ -20,12 +20,12 @@
 namespace caf::raft {
 
 /// Prepares the configuration of an actor system that will host a node: loads
-/// the middleman and sets the scheduler as docs/settings.md recommends. Call it
-/// before you create the actor system and, with CAF 1.x, any other one.
+/// the middleman and sets the scheduler as docs/reference/settings.md recommends.
+/// Call it before you create the actor system and, with CAF 1.x, any other one.
 void configure(actor_system_config& cfg);
 
 /// Adds options such as `raft.data-dir` to the configuration of an actor system:
-/// for its command line, its configuration file and `set`. docs/settings.md
+/// for its command line, its configuration file and `set`. docs/reference/settings.md
 /// lists them.
 /// @param to Gets the values. Must live as long as the configuration.
 void add_options(actor_system_config& cfg, node_settings& to);
@@ -130,7 +130,7 @@ public:
   }
 
   /// Starts this node's part of the catalog: the groups that have names, and come
-  /// and go while the nodes run (docs/groups.md). Call it once on every node.
+  /// and go while the nodes run (docs/library/groups.md). Call it once on every node.
   /// @param make Returns the state machine of a group whenever this node starts a
   ///             member. Called on a thread of the node, one call at a time.
   template <class Machine>

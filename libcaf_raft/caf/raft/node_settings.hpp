@@ -67,11 +67,11 @@ struct node_settings {
   /// stopped there. Requests of its clients are answered with `removed` from
   /// then on. Called from a thread of the node, so it must not stop the node.
   std::function<void(group_id)> on_removed{};
-  /// The encryption of the connections between members (docs/security.md).
+  /// The encryption of the connections between members (docs/operate/security.md).
   tls_settings tls{};
   /// Verify all files at the start. If some are damaged, set all aside and get
   /// the data from the other members, provided that these can form a majority
-  /// (docs/damage.md). Not for state machines that have a disk of their own.
+  /// (docs/operate/damage.md). Not for state machines that have a disk of their own.
   bool repair = false;
   /// If set, no space is reserved beyond this size of the log's file, which leaves
   /// the rest of the disk to snapshots. Called often, on the thread of the log.

@@ -13,7 +13,7 @@
 #include <optional>
 
 // Commands that are applied once, however often they are sent: messages for the
-// typed handle (group.hpp), and payloads for `submit`. See docs/once.md.
+// typed handle (group.hpp), and payloads for `submit`. See docs/library/once.md.
 
 namespace caf::raft::as_client {
 

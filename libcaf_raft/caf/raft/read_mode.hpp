@@ -1,7 +1,7 @@
 #pragma once
 
 // How recent the answer to a query has to be, and how recent it was
-// (docs/reads.md).
+// (docs/library/reads.md).
 
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"

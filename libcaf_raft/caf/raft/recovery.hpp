@@ -1,7 +1,7 @@
 #pragma once
 
 // Makes a new cluster of the directories that are left after the majority is lost
-// (docs/recovery.md). All functions block; they are for `main`.
+// (docs/operate/recovery.md). All functions block; they are for `main`.
 
 #include "caf/raft/node.hpp"
 #include "caf/raft/stopped_member.hpp"

@@ -151,7 +151,7 @@ struct settings {
 
   /// Entries whose commands the state machine does not get, for example "17@3" or
   /// "17@3,25@4": the way out if `apply` throws at every start. Members that differ
-  /// in this setting ignore each other (docs/versions.md).
+  /// in this setting ignore each other (docs/library/versions.md).
   std::string skip_entries{};
 
   /// Tells whether a command frees space, as a delete does. If set, the last space

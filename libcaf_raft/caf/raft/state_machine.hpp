@@ -148,7 +148,7 @@ public:
     return false;
   }
 
-  // -- versions (docs/versions.md) --------------------------------------------
+  // -- versions (docs/library/versions.md) ------------------------------------
 
   /// Returns the versions that this machine can run. It begins as the oldest one,
   /// and must compute and save exactly what every other program does in the same

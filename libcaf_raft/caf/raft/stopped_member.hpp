@@ -1,6 +1,6 @@
 #pragma once
 
-// The data directory of a member that does not run (docs/recovery.md).
+// The data directory of a member that does not run (docs/operate/recovery.md).
 
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/configuration.hpp"
@@ -85,7 +85,7 @@ public:
 };
 
 /// Verifies the directory of a member that may be running, by reads that bypass
-/// the page cache. It takes no lock, and holds up no write (docs/damage.md).
+/// the page cache. It takes no lock, and holds up no write (docs/operate/damage.md).
 /// @param go_on Called with the number of bytes after each read. It may sleep,
 ///              and ends the search by returning false.
 /// @returns The first damage; empty if there is none.
@@ -97,7 +97,7 @@ result_of<std::string> find_damage(const std::string& directory,
 result_of<done> distrust(const std::string& directory,
                          const std::string& reason);
 
-// The rules for a cluster that has lost its majority (docs/recovery.md).
+// The rules for a cluster that has lost its majority (docs/operate/recovery.md).
 
 using survivor_list = std::vector<std::unique_ptr<stopped_member>>;
 
@@ -133,7 +133,7 @@ struct findings {
 /// @returns `invalid_argument` if they are of different clusters, or of none.
 result_of<findings> compare_survivors(const survivor_list& survivors);
 
-// Begins a cluster with the state of an earlier one (docs/recovery.md).
+// Begins a cluster with the state of an earlier one (docs/operate/recovery.md).
 
 /// The member with which a new cluster begins; at first its only voter.
 struct first_member {

@@ -5,7 +5,7 @@
 
 namespace caf::raft {
 
-/// Whether connections are encrypted. docs/security.md explains how to change
+/// Whether connections are encrypted. docs/operate/security.md explains how to change
 /// that while a cluster serves.
 enum class tls_mode : uint8_t {
   /// No connection uses TLS.

@@ -126,9 +126,9 @@ TEST_CASE("the documentation, the alerts and the dashboard know the metrics") {
   damage_so_far().is_used = true;
   auto known = names_in(metrics_text(member, http));
   damage_so_far().is_used = false;
-  CHECK(names_in(content_of("docs/metrics.md")) == known);
+  CHECK(names_in(content_of("docs/reference/metrics.md")) == known);
   for (auto path : {"monitoring/alerts.yml", "monitoring/alerts_test.yml",
-                    "monitoring/dashboard.json", "docs/operations.md"})
+                    "monitoring/dashboard.json", "docs/operate/monitoring.md"})
     for (auto& name : names_in(content_of(path))) {
       CAPTURE(path);
       CAPTURE(name);

@@ -71,8 +71,11 @@ bool installed(const std::string& path) {
 }
 
 std::vector<std::string> operations_examples(const std::string& language) {
-  std::ifstream in{TEST_SOURCE_DIR "/../docs/operations.md"};
-  std::string page{std::istreambuf_iterator<char>{in}, {}};
+  std::string page;
+  for (std::string name : {"running.md", "copying.md", "proxies.md"}) {
+    std::ifstream in{TEST_SOURCE_DIR "/../docs/operate/" + name};
+    page += std::string{std::istreambuf_iterator<char>{in}, {}};
+  }
   auto fence = "```" + language + "\n";
   std::vector<std::string> result;
   for (auto at = page.find(fence); at != page.npos; at = page.find(fence, at)) {

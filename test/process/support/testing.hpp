@@ -35,7 +35,7 @@ std::string contents_of(const std::string& path);
 /// Whether a program is installed. Prints a message if not.
 bool installed(const std::string& path);
 
-/// Returns the examples in a language from docs/operations.md; at least one.
+/// Returns the examples in a language from the guides for operators; at least one.
 std::vector<std::string> operations_examples(const std::string& language);
 
 /// Prometheus' own tool.

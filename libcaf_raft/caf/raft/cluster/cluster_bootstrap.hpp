@@ -16,7 +16,7 @@
 namespace caf::raft {
 
 /// How a member with an empty directory gets the initial configuration
-/// (docs/membership.md). The initial member with the lowest id is the bootstrap
+/// (docs/library/membership.md). The initial member with the lowest id is the bootstrap
 /// member. When all other initial members have introduced themselves to it, it
 /// stores the initial configuration, once and for ever, and sends it to them.
 class cluster_bootstrap {
@@ -127,7 +127,7 @@ answer_unformed(member_identity self, const configuration& initial,
 std::string list_problem(const std::vector<std::string>& list,
                          const configuration& members);
 
-/// Checks whether to accept a connection (docs/membership.md, "Who is let in").
+/// Checks whether to accept a connection (docs/library/membership.md, "Who is let in").
 /// The sender's release must not be too old. The protocol versions must match,
 /// so must the id that the sender expects here, and the cluster ids, if both
 /// have one. The sender need not be in our
@@ -145,7 +145,7 @@ std::optional<refusal> check_hello(const hello& self,
                                    const hello& msg);
 
 /// Keeps a bootstrap member that lost its directory from bootstrapping a second
-/// cluster (docs/membership.md). Its list of initial members may be out of
+/// cluster (docs/library/membership.md). Its list of initial members may be out of
 /// date, because the cluster has grown. But members that know its address keep
 /// connecting to it. So it listens first, and bootstraps nothing while one of
 /// them is connected, or after one has said that the cluster knows this member.

@@ -93,7 +93,7 @@ void tick_after(event_based_actor* self, timespan delay);
 /// Returns the name of one of CAF's options: 1.x has renamed them all.
 std::string caf_option(const std::string& name);
 
-/// Loads the middleman and sets the scheduler options that docs/settings.md
+/// Loads the middleman and sets the scheduler options that docs/reference/settings.md
 /// explains.
 void configure_system(actor_system_config& cfg);
 

@@ -51,8 +51,9 @@ public:
   /// The disk is stuck if entries wait for it, and it has stored nothing for an
   /// election timeout plus the time that a slow disk (8 MiB/s) needs for them.
   /// So one large commit does not count. Others may commit these entries, but
-  /// here they are neither applied nor answered (docs/storage.md). Another member
-  /// should lead then, or the cluster waits as long as this one sends heartbeats.
+  /// here they are neither applied nor answered (docs/internals/storage.md).
+  /// Another member should lead then, or the cluster waits as long as this one
+  /// sends heartbeats.
   /// @note O(n) in the number of waiting writes.
   bool is_stuck(time_point now, const settings& cfg) const;
 

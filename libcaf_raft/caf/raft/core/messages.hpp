@@ -25,9 +25,9 @@ const member_identity& sender_of(const message& msg);
 term_t term_of(const message& msg);
 const char* name_of(const message& msg);
 
-/// The lane of a message. docs/wire.md says what may overtake what, and why. Above
-/// all, a shutdown notice must follow the results of commands: those without a
-/// result are sent again.
+/// The lane of a message. docs/internals/wire.md says what may overtake what, and
+/// why. Above all, a shutdown notice must follow the results of commands: those
+/// without a result are sent again.
 lane lane_of(const message& msg);
 
 /// Whether a message has this name.

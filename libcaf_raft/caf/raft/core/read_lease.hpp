@@ -14,7 +14,7 @@
 // no other leader exists, so the commit index of this one is a read index.
 //
 // Clocks need not agree, but while one advances by 10 s, every other one must
-// advance by at least 9 s. docs/reads.md lists all premises.
+// advance by at least 9 s. docs/library/reads.md lists all premises.
 
 namespace caf::raft::core {
 

@@ -4,7 +4,7 @@
 #include "caf/raft/core/leader.hpp"
 
 // On nodes with several groups, the pulses between the nodes stand in for heartbeats
-// and their answers (docs/roles.md).
+// and their answers (docs/internals/roles.md).
 //
 // The heartbeats of such a leader let the followers sleep: they keep no election
 // timer, also while they get entries. When all have answered that they do, the leader

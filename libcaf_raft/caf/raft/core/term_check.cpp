@@ -6,7 +6,7 @@ namespace caf::raft::core {
 
 namespace {
 
-/// The rules of `check_term`: the table in docs/roles.md.
+/// The rules of `check_term`: the table in docs/internals/roles.md.
 struct term_rules {
   term_t own;
   tenure_id tenure;

@@ -23,7 +23,7 @@ enum class term_verdict : uint8_t {
   newer_term,
 };
 
-/// Decides what to do with a message, by its term (§3.3). docs/roles.md has a
+/// Decides what to do with a message, by its term (§3.3). docs/internals/roles.md has a
 /// table of all messages. Every message is checked here first, so all rules
 /// except those for pre-votes may assert that `msg.term` is their own term.
 /// @param leader_is_alive Whether we lead, or heard from a leader other than

@@ -10,7 +10,7 @@ struct durability_witness;
 
 /// A value that is on disk. Only the log actor can create one. Functions that
 /// build promises to other members take a `durable<T>`, so a promise cannot be
-/// sent before it is durable (docs/storage.md, rule 1).
+/// sent before it is durable (docs/internals/storage.md, rule 1).
 template <class T>
 class durable {
 public:

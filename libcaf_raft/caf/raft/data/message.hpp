@@ -253,7 +253,7 @@ struct envelope {
 // -- between nodes ------------------------------------------------------------
 
 /// The lanes of a connection. Each keeps its order. Messages on the first two
-/// overtake those on later ones (docs/wire.md).
+/// overtake those on later ones (docs/internals/wire.md).
 enum class lane : uint8_t { urgent, small, entries, chunks };
 
 inline constexpr size_t lane_count = 4;
@@ -313,7 +313,7 @@ struct refusal {
 };
 
 /// A member that does not belong to a cluster yet introduces itself
-/// (docs/membership.md).
+/// (docs/library/membership.md).
 struct introduce {
   member_identity from{};
   std::string address;

@@ -5,7 +5,7 @@
 #include <string>
 
 // A release forms clusters with the one before it, and with no older one. Of two
-// members, the newer one checks that (docs/wire.md, "Versions").
+// members, the newer one checks that (docs/internals/wire.md, "Versions").
 
 namespace caf::raft {
 

@@ -10,7 +10,7 @@
 
 // Far above the first numbers, which applications and other libraries use for
 // their own types, whether they include this file before or after these.
-// docs/embedding.md lists the numbers that are taken.
+// docs/library/embedding.md lists the numbers that are taken.
 CAF_BEGIN_TYPE_ID_BLOCK(caf_raft, caf::first_custom_type_id + 10000)
 
 CAF_RAFT_ADD_MESSAGE(caf_raft, caf::raft::outcome)

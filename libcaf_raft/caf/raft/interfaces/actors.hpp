@@ -1,7 +1,7 @@
 #pragma once
 
 // The typed interfaces of all actors. Actors know nothing else of each other.
-// docs/architecture.md shows which actor sends messages to which.
+// docs/internals/architecture.md shows which actor sends messages to which.
 //
 // A process that is no member of the group (remote_group.hpp):
 //
@@ -10,7 +10,7 @@
 //
 // All messages are local and one-way: an answer is another message, sent to the
 // handle in the request. There are no request timeouts, and no per-entry
-// messages between threads (docs/architecture.md).
+// messages between threads (docs/internals/architecture.md).
 //
 // A message is in the mailbox of its receiver when `post` returns. So messages
 // keep their order across actors, too: what a role tells the server before it

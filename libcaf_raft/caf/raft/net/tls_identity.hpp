@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-// Who a certificate says that its owner is (docs/security.md).
+// Who a certificate says that its owner is (docs/operate/security.md).
 
 namespace caf::raft {
 

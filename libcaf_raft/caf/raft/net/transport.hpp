@@ -48,7 +48,7 @@ public:
     = 0;
 
   /// How many queued bytes neither the other side nor the kernel has taken yet.
-  /// A connection that stays above its limit is closed (docs/wire.md).
+  /// A connection that stays above its limit is closed (docs/internals/wire.md).
   virtual size_t outstanding() const = 0;
 
   /// Closes once everything queued is written, or after a time limit.

@@ -17,7 +17,7 @@ namespace caf::raft {
 /// With the journal, a commit is durable when it returns. With LMDB alone, it
 /// becomes durable with the next one or by a sync. A sync runs when nothing else
 /// is queued, and after each commit that contains a term or a vote
-/// (docs/storage.md).
+/// (docs/internals/storage.md).
 log_actor spawn_log_actor(actor_system& sys, placement where,
                           std::shared_ptr<storage::log_store> store, logger say,
                           fatal_handler fatal);

@@ -6,7 +6,7 @@
 #include <variant>
 
 // How a member without a cluster gets into one, and how the members of that
-// cluster help it (docs/membership.md).
+// cluster help it (docs/library/membership.md).
 
 namespace caf::raft {
 

@@ -50,7 +50,7 @@ void move_files(const std::vector<std::string>& names, const std::string& from,
                 const std::string& to);
 
 // The next four functions move the files of a damaged data directory into a folder
-// `damaged-N` inside of it (docs/damage.md). They throw.
+// `damaged-N` inside of it (docs/operate/damage.md). They throw.
 
 /// See `offline::distrust`.
 void write_distrust(const std::string& directory, const std::string& reason);

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-/// Reads a data directory without changing it (docs/damage.md). Damage is a
+/// Reads a data directory without changing it (docs/operate/damage.md). Damage is a
 /// result. All functions throw for other errors, such as a newer format, missing
 /// permissions or a failed read.
 namespace caf::raft::storage {

@@ -15,7 +15,7 @@ namespace caf::raft::storage {
 ///
 /// Locks the directory, verifies everything but the entries, and copies to LMDB
 /// what an earlier process left in a journal. Everything that it finds is
-/// durable. docs/storage.md has the details.
+/// durable. docs/internals/storage.md has the details.
 /// @returns `storage_failed` with the reason if the directory is in use,
 ///          belongs to another server, has a newer format or is damaged, or if
 ///          its journal is missing, damaged or from another directory;

@@ -59,7 +59,7 @@ size_t space_for_records(size_t reserved);
 ///
 /// A commit costs one flush. The flush makes all earlier commits durable; the
 /// commit itself is then atomic, but may still be lost with the power.
-/// docs/storage.md explains why, and describes the files.
+/// docs/internals/storage.md explains why, and describes the files.
 class lmdb_store {
 public:
   /// Locks the directory and verifies everything but the entries. Everything

@@ -14,7 +14,7 @@
 
 namespace caf::raft::testing {
 
-/// Runs the commands of a scenario (all are listed in docs/testing.md) on a
+/// Runs the commands of a scenario (all are listed in docs/internals/testing.md) on a
 /// cluster of real members, one message at a time: messages between members
 /// wait until a command delivers or drops them.
 class scenario {

@@ -8,7 +8,7 @@
 namespace caf::raft::testing {
 
 /// The text of a scenario: blocks of commands, each followed by its expected
-/// output (docs/testing.md).
+/// output (docs/internals/testing.md).
 ///
 ///     # Comments and empty lines between blocks.
 ///     command
