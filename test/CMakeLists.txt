@@ -204,6 +204,7 @@ endforeach()
 # The simulation replaces the clocks of its program, so it has one of its own.
 caf_raft_add_test_program(store LINK kvnode_etcd kvnode_http kvnode_jobs kvnode_offline
                           caf_raft_test)
+caf_raft_target_allocator(test_store)
 caf_raft_add_test_program(kvctl HEADERS test_headers_json LINK kvctl_lib)
 # The swarm with rules that count how often they run, for scripts/count-rules.
 # The linker prefers these objects to those of the library. The last one uses the
