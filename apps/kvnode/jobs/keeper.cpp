@@ -50,7 +50,8 @@ public:
     committed_ = x.commit_index;
     if (x.kind == raft::group_event::kind_t::commit)
       return look_within(has_card_ ? pause_after_commit : pause_without_card);
-    leads_ = x.role == raft::role_name::leader;
+    // Its role comes first. Until it is known as the leader, no lease can be renewed.
+    leads_ = x.role == raft::role_name::leader && x.leader;
     news_.term = x.term;
     news_.has_leader = static_cast<bool>(x.leader);
     catch_up();

@@ -76,8 +76,10 @@ public:
     auto answer = kv_store::query(payload);
     auto decoded = decode_any_query(payload);
     auto* request = decoded ? std::get_if<store_request>(&*decoded) : nullptr;
-    if (request && std::holds_alternative<due_leases>(*request)
-        && cluster_.on_due)
+    auto* due = request ? std::get_if<due_leases>(request) : nullptr;
+    if (due && !cluster_.truth.has_leader_in(due->term))
+      cluster_.complain("the time of leases begins before there is a leader");
+    if (due && cluster_.on_due)
       for (auto& x : result_in(answer).due)
         cluster_.on_due(id_, x);
     if (auto* x = request ? std::get_if<transaction>(request) : nullptr;

@@ -49,6 +49,10 @@ public:
   /// A member has heard of the leader of this term.
   void elected(raft::term_t term, raft::time_point now);
 
+  bool has_leader_in(raft::term_t term) const {
+    return elections_.contains(term);
+  }
+
   /// A client asks to compact to this revision, whatever its age.
   void allow_compaction(version_t revision) {
     allowed_.insert(revision);
