@@ -131,7 +131,12 @@ void stall_snapshots(store_cluster& cluster) {
   auto& sim = cluster.sim;
   auto leader = cluster.running_voters().front();
   cluster.are_snapshots_stalled = true;
-  sim.snapshot(leader, only_group, 1s, [](auto&) {});
+  // One that began after the large values would need them, as its history.
+  for (auto i = 0; !cluster.with_stalled_snapshot.contains(leader); ++i) {
+    REQUIRE_MESSAGE(i < 600, "no snapshot begins");
+    sim.snapshot(leader, only_group, 1s, [](auto&) {});
+    sim.run_for(100ms);
+  }
   auto complete = [&](const store_request& request) {
     auto is_done = std::make_shared<bool>(false);
     cluster.ask(leader, request, [is_done](auto&) { *is_done = true; });

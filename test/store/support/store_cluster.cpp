@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -21,19 +22,25 @@ using namespace std::chrono_literals;
 
 class stalling_view : public raft::state_view {
 public:
-  stalling_view(std::unique_ptr<raft::state_view> inner, const bool& is_stalled)
+  stalling_view(std::unique_ptr<raft::state_view> inner, store_cluster& cluster,
+                raft::server_id id)
     : inner_(std::move(inner)),
-      is_stalled_(is_stalled) {
+      cluster_(cluster),
+      id_(id) {
     // nop
   }
 
   bool read(raft::bytes& to, size_t wanted) override {
-    return is_stalled_ || inner_->read(to, wanted);
+    if (!cluster_.are_snapshots_stalled)
+      return inner_->read(to, wanted);
+    cluster_.with_stalled_snapshot.insert(id_);
+    return true;
   }
 
 private:
   std::unique_ptr<raft::state_view> inner_;
-  const bool& is_stalled_;
+  store_cluster& cluster_;
+  raft::server_id id_;
 };
 
 bool is_page(const transaction& x) {
@@ -89,8 +96,7 @@ public:
   }
 
   std::unique_ptr<raft::state_view> view() override {
-    return std::make_unique<stalling_view>(kv_store::view(),
-                                           cluster_.are_snapshots_stalled);
+    return std::make_unique<stalling_view>(kv_store::view(), cluster_, id_);
   }
 
   std::unique_ptr<raft::state_loader>
@@ -112,6 +118,33 @@ private:
   store_cluster& cluster_;
   raft::server_id id_;
 };
+
+raft::status status_of_leader(raft::testing::sim_cluster& sim) {
+  REQUIRE(sim.run_until([&] { return !!sim.leader(); }, 120s));
+  std::optional<raft::status> found;
+  sim.ask_status(sim.leader(), only_group, [&](auto& x) { found = x; });
+  REQUIRE(sim.run_until([&] { return found.has_value(); }, 10s));
+  return *found;
+}
+
+bool is_running(raft::server_id id, raft::testing::sim_cluster& sim) {
+  return std::ranges::count(sim.ids(), id) > 0 && sim.is_up(id)
+         && !sim.has_ended(id);
+}
+
+/// Whether the leader is about to change the voters without a further request.
+bool are_changing(const raft::status& leader, raft::testing::sim_cluster& sim) {
+  auto& conf = *leader.members.value;
+  auto is_due = [&](const raft::member& x) {
+    return is_running(x.id, sim)
+           && (x.promote
+               || (x.incarnation
+                   && x.incarnation != sim.disk(x.id).incarnation()));
+  };
+  return leader.members.index > leader.commit_index || !conf.outgoing.empty()
+         || std::ranges::count(conf.voters, leader.id) == 0
+         || std::ranges::any_of(conf.members, is_due);
+}
 
 } // namespace
 
@@ -203,13 +236,15 @@ raft::server_id store_cluster::any_member() {
 }
 
 std::vector<raft::server_id> store_cluster::running_voters() {
-  REQUIRE(sim.run_until([&] { return !!sim.leader(); }, 120s));
-  std::optional<raft::status> found;
-  sim.ask_status(sim.leader(), only_group, [&](auto& x) { found = x; });
-  REQUIRE(sim.run_until([&] { return found.has_value(); }, 10s));
-  std::vector result{found->id};
-  for (auto id : found->members.value->voters)
-    if (id != found->id && sim.is_up(id) && !sim.has_ended(id))
+  auto found = status_of_leader(sim);
+  for (auto end = sim.now() + 120s; are_changing(found, sim);) {
+    REQUIRE_MESSAGE(sim.now() < end, "a change of the members does not end");
+    sim.run_for(500ms);
+    found = status_of_leader(sim);
+  }
+  std::vector result{found.id};
+  for (auto id : found.members.value->voters)
+    if (id != found.id && is_running(id, sim))
       result.push_back(id);
   return result;
 }

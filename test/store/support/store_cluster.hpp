@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -74,7 +75,8 @@ public:
   /// Returns a member that is up; none if all are down.
   raft::server_id any_member();
 
-  /// Waits for a leader, and returns its voters that are up, beginning with itself.
+  /// Waits for a leader and for the end of its changes of the members. Returns its
+  /// voters that are up, beginning with itself.
   std::vector<raft::server_id> running_voters();
 
   /// Returns null if the member is down.
@@ -100,6 +102,8 @@ public:
   std::function<void(raft::server_id, store_process&)> on_start;
   /// While this is set, the views of snapshots give nothing. Not with `compares_states`.
   bool are_snapshots_stalled = false;
+  /// The members that have read such a view.
+  std::set<raft::server_id> with_stalled_snapshot;
   /// The most that one read with a limit may find.
   uint64_t page_bytes = transaction_limits{}.result_bytes;
 
