@@ -1,4 +1,4 @@
-// Members compare their states in simulated clusters (docs/comparing.md).
+// Members compare their states in simulated clusters (docs/operate/comparing.md).
 
 #include "caf/raft/testing/swarm_faults.hpp"
 #include "seeds.hpp"

@@ -1,5 +1,5 @@
 // Situations that random faults do not bring about, through kvnode's real fronts
-// (docs/testing.md).
+// (docs/internals/testing.md).
 
 #include "store/support/front_clients.hpp"
 #include "store/support/rotting_disks.hpp"

@@ -1,10 +1,11 @@
-// Users of kvnode under faults, through its real fronts (docs/testing.md).
+// Users of kvnode under faults, through its real fronts (docs/internals/testing.md).
 
 #include "caf/raft/testing/swarm_faults.hpp"
 #include "seeds.hpp"
 #include "store/support/backup_client.hpp"
 #include "store/support/front_clients.hpp"
 #include "store/support/incidents.hpp"
+#include "store/support/rotting_disks.hpp"
 
 #include <doctest/doctest.h>
 
@@ -57,12 +58,16 @@ void run(uint64_t seed, tally& total) {
       x->turn();
     return true;
   });
-  raft::testing::swarm_faults faults{sim, survivable_faults(seed)};
+  auto plan = survivable_faults(seed);
+  if (seed % 4 == 1)
+    plan.kinds.push_back(raft::testing::fault_kind::rot);
+  raft::testing::swarm_faults faults{sim, plan};
   faults.start();
   sim.run_for(20s);
   faults.stop();
   cluster.seen["fault"] += faults.count();
   sim.run_for(3s);
+  replace_disks(cluster, faults.damaged());
   go_through(last_fault, members);
   for (auto& x : clients)
     x->successes = 0;
@@ -120,6 +125,7 @@ TEST_CASE("locks, watches and lists keep their promises to real clients") {
   if (seeds.size() >= 100)
     for (std::string what :
          {"damage that the leader meets", "disputed state copied",
-          "rebuild by the scrubber", "end of a journal repaired"})
+          "rebuild by the scrubber", "rot among other faults",
+          "end of a journal repaired"})
       CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);
 }

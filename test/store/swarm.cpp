@@ -1,4 +1,4 @@
-// Whole clusters of kvnode's store under faults (docs/testing.md).
+// Whole clusters of kvnode's store under faults (docs/internals/testing.md).
 
 #include "caf/raft/testing/same_everywhere.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"

@@ -151,6 +151,19 @@ bool repair(raft::testing::sim_cluster& sim, server_id id) {
 
 } // namespace
 
+void replace_disks(store_cluster& cluster, const std::set<server_id>& damaged) {
+  auto& sim = cluster.sim;
+  for (auto id : damaged) {
+    if (sim.is_up(id))
+      sim.crash(id, crash_kind::process);
+    sim.wipe(id);
+    sim.start(id);
+    ++cluster.seen["rot among other faults"];
+  }
+  if (!damaged.empty())
+    cluster.running_voters();
+}
+
 void rot_all_disks(comparing_cluster& in) {
   auto& sim = in.sim;
   auto voters = in.cluster.running_voters();
@@ -201,7 +214,7 @@ void rot_end_of_journal(store_cluster& cluster) {
     auto& disk = sim.disk(id);
     auto& log = disk.find(only_group)->log;
     // Without check_quorum it writes on, and damage in the last half second before a crash
-    // looks like an interrupted write (docs/damage.md).
+    // looks like an interrupted write (docs/operate/damage.md).
     auto is_spoiled = !log.empty() && log.back().index() == last
                       && spoil_entry_in(disk.directory() + "/journal",
                                         log.back());

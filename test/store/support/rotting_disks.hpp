@@ -4,7 +4,13 @@
 
 #include "store/support/comparing_cluster.hpp"
 
+#include <set>
+
 namespace kvnode::testing {
+
+/// Starts members with empty disks, as their repair does, and waits until they vote again.
+void replace_disks(store_cluster& cluster,
+                   const std::set<raft::server_id>& damaged);
 
 /// Damages all disks at once, some beyond what a snapshot replaces, while a member is away.
 /// Members also crash while they catch up. No member may give up its files in vain, or while
