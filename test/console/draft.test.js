@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
-import {Refused} from '../../apps/kvnode/console/api.js';
+import {failure, Refused} from '../../apps/kvnode/console/api.js';
 import {Draft, editableBytes} from '../../apps/kvnode/console/draft.js';
-import {failure} from '../../apps/kvnode/console/key_dialog.js';
 import {textOf, utf8} from '../../apps/kvnode/console/text.js';
 
 /** @param {string | Uint8Array} value */

@@ -137,3 +137,9 @@ export function field(value, typed) {
           spellcheck: 'false', oninput: (/** @type {Event} */ event) =>
             typed(/** @type {HTMLInputElement} */ (event.target).value)};
 }
+
+/**
+ * @param {string} text
+ * @param {() => void} onclick
+ */
+export const button = (text, onclick) => h('button', {type: 'button', onclick}, text);

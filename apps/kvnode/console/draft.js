@@ -3,7 +3,7 @@
 
 import {plainText, utf8} from './text.js';
 
-/** @import {Pair} from './keys.js' */
+/** @import {Pair} from './store_types.d.ts' */
 
 /** With more in a field, browsers take seconds for each key that is pressed. In bytes. */
 export const editableBytes = 2 ** 20;

@@ -2,33 +2,19 @@
 // every change names the version that it replaces. What was typed is kept until it is
 // written or discarded.
 
-import {deleteKey, firstKey, Refused, writeKey} from './api.js';
-import {field, h} from './dom.js';
+import {failure, Refused} from './api.js';
+import {isSame} from './bytes.js';
+import {button, field, h} from './dom.js';
 import {Draft, editableBytes} from './draft.js';
-import {pairOf} from './keys.js';
+import {deleteKey, readKey, writeKey} from './key_api.js';
 import {beginning, byteSize, escaped, hexDump, invisibles, listed, number,
         percentEncoded, plainText, shortened} from './text.js';
 
 /** @import {Child} from './types.d.ts' */
-/** @import {Pair} from './keys.js' */
+/** @import {Pair} from './store_types.d.ts' */
 
 /** How much of a value is shown that cannot be edited, in bytes. */
 const shownBytes = 4096;
-
-/**
- * Says what a failed change means.
- * @param {unknown} error
- */
-export function failure(error) {
-  if (!(error instanceof Refused))
-    return `Not done: ${error}`;
-  if (error.isUnknown)
-    return `Not known: ${error.message}. Try again: it is not done twice.`;
-  return `Not done: ${error.message}.`;
-}
-
-/** @param {Uint8Array} x @param {Uint8Array} y */
-const isSame = (x, y) => x.length === y.length && x.every((byte, i) => byte === y[i]);
 
 /** @param {Pair | null} pair */
 const nameOf = pair => pair ? percentEncoded(pair.key) : '';
@@ -45,12 +31,6 @@ function download({key, value}) {
   link.click();
   URL.revokeObjectURL(link.href);
 }
-
-/**
- * @param {string} text
- * @param {() => void} onclick
- */
-const button = (text, onclick) => h('button', {type: 'button', onclick}, text);
 
 /** @param {Pair} pair */
 function sizeView(pair) {
@@ -277,8 +257,7 @@ async function change(draft, value, shown) {
     if (!(error instanceof Refused && (error.status === 412 || error.code === 'not_found')))
       throw error;
   }
-  const item = await firstKey(key);
-  const found = item && isSame(pairOf(item).key, key) ? pairOf(item) : null;
+  const found = await readKey(key);
   // An earlier attempt, whose answer was lost, may have done it.
   if (value ? found && isSame(found.value, value) : !found)
     return;

@@ -1,41 +1,13 @@
 // Lists keys, a page at a time, and reads the page again when they change.
 
-import {awaitChange, listKeys, Refused} from './api.js';
+import {Refused} from './api.js';
+import {noBytes} from './bytes.js';
 import {field, h} from './dom.js';
+import {awaitChange, listKeys} from './key_api.js';
 import {table} from './table.js';
-import {beginning, byteSize, bytesOf, escaped, number, shortened, utf8} from './text.js';
+import {beginning, byteSize, escaped, number, shortened, utf8} from './text.js';
 
-/** @import {Item, Page} from './types.d.ts' */
-
-/**
- * A key with its value.
- * @typedef {object} Pair
- * @property {Uint8Array} key
- * @property {Uint8Array} value
- * @property {number} version
- * @property {string} [lease]
- */
-
-/**
- * @param {Item} item
- * @returns {Pair}
- */
-export function pairOf({key, key_base64, value, version, lease}) {
-  return {key: key === undefined ? bytesOf(key_base64 ?? '') : utf8(key),
-          value: bytesOf(value), version, lease};
-}
-
-/**
- * Returns where the next page begins; null after the last one.
- * @param {Page} page
- */
-export function nextOf({next, next_base64}) {
-  if (next_base64 !== undefined)
-    return bytesOf(next_base64);
-  return typeof next === 'string' ? utf8(next) : null;
-}
-
-const noBytes = new Uint8Array;
+/** @import {Pair} from './store_types.d.ts' */
 
 /** The least time from one reading of a page to the next that a change causes, in ms. */
 const readingPause = 1000;
@@ -102,11 +74,11 @@ export class Keys {
     /** @type {number | undefined} */
     let revision;
     try {
-      const page = await listKeys(utf8(this.#prefix), this.#starts.at(-1)
-                                  ?? noBytes, this.#isLocal);
+      const page = await listKeys(utf8(this.#prefix), {
+        limit: 50, start: this.#starts.at(-1), isLocal: this.#isLocal});
       if (number !== this.#asked)
         return;
-      this.#page = {pairs: page.items.map(pairOf), next: nextOf(page)};
+      this.#page = page;
       this.#problem = null;
       ({revision} = page);
     } catch (error) {

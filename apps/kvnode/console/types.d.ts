@@ -83,23 +83,6 @@ export interface Explained {
   members: number[];
 }
 
-/** A key with its value in base64. */
-export interface Item {
-  key?: string;
-  key_base64?: string;
-  value: string;
-  version: number;
-  lease?: string;
-}
-
-export interface Page {
-  items: Item[];
-  next?: string | null;
-  next_base64?: string;
-  /** Absent until all members keep a history. */
-  revision?: number;
-}
-
 export interface Command {
   op: 'put' | 'delete' | 'txn' | 'grant' | 'renew' | 'revoke' | 'expire' | 'compact'
     | 'announce' | 'compare' | 'report' | 'verdict' | 'unknown';

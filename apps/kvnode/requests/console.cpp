@@ -2,6 +2,7 @@
 
 // The files in console/ (caf_raft_target_embedded in cmake/helpers.cmake).
 #include "api.js.hpp"
+#include "bytes.js.hpp"
 #include "chart.js.hpp"
 #include "cluster.js.hpp"
 #include "contacts.js.hpp"
@@ -10,6 +11,7 @@
 #include "draft.js.hpp"
 #include "findings.js.hpp"
 #include "icon.svg.hpp"
+#include "key_api.js.hpp"
 #include "key_dialog.js.hpp"
 #include "keys.js.hpp"
 #include "log.js.hpp"
@@ -64,12 +66,14 @@ console_files make_console_files() {
   };
   const std::pair<std::string_view, std::string_view> scripts[] = {
     {"api.js", embedded::api_js},
+    {"bytes.js", embedded::bytes_js},
     {"chart.js", embedded::chart_js},
     {"cluster.js", embedded::cluster_js},
     {"contacts.js", embedded::contacts_js},
     {"dom.js", embedded::dom_js},
     {"draft.js", embedded::draft_js},
     {"findings.js", embedded::findings_js},
+    {"key_api.js", embedded::key_api_js},
     {"key_dialog.js", embedded::key_dialog_js},
     {"keys.js", embedded::keys_js},
     {"log.js", embedded::log_js},

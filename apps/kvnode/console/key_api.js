@@ -1,0 +1,123 @@
+// Requests for keys.
+
+import {ask, patience, Refused} from './api.js';
+import {isSame, noBytes} from './bytes.js';
+import {bytesOf, percentEncoded, utf8} from './text.js';
+
+/** @import {Item, Page, Pair} from './store_types.d.ts' */
+
+/** A member lets a value arrive this slowly, in bytes for each millisecond. */
+const slowestUpload = 64;
+
+/**
+ * Decodes a field that an answer has either as text or in base64.
+ * @param {string | undefined} text
+ * @param {string | undefined} encoded
+ */
+export const bytesIn = (text, encoded) =>
+  typeof text === 'string' ? utf8(text) : bytesOf(encoded ?? '');
+
+/**
+ * @param {Item} item As a transaction returns it.
+ * @returns {Pair}
+ */
+const pairOf = ({key, key_base64, value, value_base64, ...numbers}) =>
+  ({key: bytesIn(key, key_base64), value: bytesIn(value, value_base64), ...numbers});
+
+/** @param {Uint8Array} key */
+function pathOf(key) {
+  const path = percentEncoded(key);
+  // Browsers take these two for steps between folders, however they are encoded.
+  if (path === '.' || path === '..')
+    throw new Refused(0, 'bad_request', `a browser cannot address the key ${path}`
+                      + '; use kvctl');
+  return `kv/${path}`;
+}
+
+/**
+ * @param {Uint8Array} prefix
+ * @param {{limit: number, start?: Uint8Array, isLocal?: boolean}} how With `isLocal`,
+ *   this member's copy is good enough.
+ * @returns {Promise<Page>}
+ */
+export async function listKeys(prefix, {limit, start = noBytes, isLocal}) {
+  const response = await ask(
+    `kv?limit=${limit}&prefix=${percentEncoded(prefix)}&start=${percentEncoded(start)}`
+    + (isLocal ? '&consistency=local' : ''));
+  const {items, next, next_base64, revision} = await response.json();
+  const pairs = /** @type {Item[]} */ (items).map(
+    ({value, ...rest}) => pairOf({...rest, value_base64: value}));
+  return {pairs, next: next || next_base64 ? bytesIn(next, next_base64) : null, revision};
+}
+
+/** A member sends an event every few seconds; after this many milliseconds it is gone. */
+const longestSilence = 15000;
+
+/**
+ * Waits until keys may have changed: for the first change after a revision, or the end of
+ * the stream. It then closes the stream, so a busy store sends no more than a quiet one.
+ * EventSource cannot send a token.
+ * @param {Uint8Array} prefix
+ * @param {number} revision
+ * @param {AbortSignal} signal
+ * @throws {Refused} If the member does not begin a stream.
+ */
+export async function awaitChange(prefix, revision, signal) {
+  const own = new AbortController;
+  const close = () => own.abort();
+  signal.addEventListener('abort', close);
+  let timer = setTimeout(close, longestSilence);
+  try {
+    const {body} = await ask(
+      `kv?watch&values=false&prefix=${percentEncoded(prefix)}&from=${revision + 1}`,
+      {signal: own.signal});
+    const reader = body?.pipeThrough(new TextDecoderStream).getReader();
+    // The beginning of a line may have come with the part before.
+    for (let text = '\n'; !/\nevent: (change|compacted)\n/.test(text);) {
+      const part = await reader?.read().catch(() => null);
+      if (!part || part.done)
+        break;
+      text = text.slice(-20) + part.value;
+      clearTimeout(timer);
+      timer = setTimeout(close, longestSilence);
+    }
+  } finally {
+    clearTimeout(timer);
+    signal.removeEventListener('abort', close);
+    close();
+  }
+}
+
+/**
+ * Reads a key; null if it does not exist. Only a list tells its lease in all versions.
+ * @param {Uint8Array} key
+ */
+export async function readKey(key) {
+  const {pairs} = await listKeys(key, {limit: 1});
+  return pairs.find(x => isSame(x.key, key)) ?? null;
+}
+
+/**
+ * Writes a key, if it still has the given version.
+ * @param {Uint8Array} key
+ * @param {Uint8Array} value
+ * @param {number} version 0: only if the key does not exist.
+ * @param {string} [lease] The lease that the key has, and keeps.
+ */
+export async function writeKey(key, value, version, lease) {
+  const body = new Blob([/** @type {Uint8Array<ArrayBuffer>} */ (value)]);
+  await ask(pathOf(key) + (lease ? `?lease=${lease}` : ''), {
+    method: 'PUT', body,
+    signal: AbortSignal.timeout(patience + Math.ceil(body.size / slowestUpload)),
+    headers: version ? {'If-Match': `"${version}"`} : {'If-None-Match': '*'}});
+}
+
+/**
+ * Deletes a key, if it still has the given version.
+ * @param {Uint8Array} key
+ * @param {number} version
+ */
+export async function deleteKey(key, version) {
+  await ask(pathOf(key),
+            {method: 'DELETE', headers: {'If-Match': `"${version}"`}});
+}

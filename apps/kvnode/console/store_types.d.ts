@@ -1,0 +1,33 @@
+// The types of the pages for the store. Read by the type checker only.
+
+/** A key without its value. */
+export interface KeyInfo {
+  key: Uint8Array;
+  version: number;
+  /** These are absent before version 2 of the store. */
+  created?: number;
+  writes?: number;
+  lease?: string;
+}
+
+/** A key with its value. */
+export interface Pair extends KeyInfo {
+  value: Uint8Array;
+}
+
+/** A key in an answer. `value` is base64 in lists, and text in transactions. */
+export interface Item extends Omit<KeyInfo, 'key'> {
+  key?: string;
+  key_base64?: string;
+  value?: string;
+  value_base64?: string;
+}
+
+/** A page of keys. */
+export interface Page {
+  pairs: Pair[];
+  /** Where the next page begins; null after the last one. */
+  next: Uint8Array | null;
+  /** Absent before version 2 of the store. */
+  revision?: number;
+}
