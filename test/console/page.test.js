@@ -82,6 +82,19 @@ test('an edit changes nothing else, in large text with any line ends and marks',
   assert.equal(stored('a')?.toString(), `${value}\r\n!`);
 });
 
+test('JSON is shown formatted, but written so only on request', async () => {
+  const [plain, formatted] = ['{"id":9007199254740993}', '{\n  "id": 9007199254740993\n}'];
+  cluster.write('a', Buffer.from(plain));
+  await visit('#keys');
+  await browser.choose('a');
+  await browser.sees(formatted);
+  assert.equal(await browser.typed('value'), plain);
+  await browser.choose('Edit it in this form');
+  await browser.choose('Write');
+  await closed();
+  assert.equal(stored('a')?.toString(), formatted);
+});
+
 test('a binary value is downloaded, and replaced only by a file', async () => {
   const value = Buffer.from([0, 0xff, 13, 10]);
   cluster.write('a', value);

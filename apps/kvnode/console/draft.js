@@ -1,6 +1,7 @@
 // What people make of a key and its value until it is written. Bytes that they have not
 // changed stay as they are.
 
+import {formattedJson} from './json_text.js';
 import {plainText, utf8} from './text.js';
 
 /** @import {Pair} from './store_types.d.ts' */
@@ -39,6 +40,8 @@ export class Draft {
   /** Why the last change has failed. */
   problem = '';
   isBusy = false;
+  /** The text as formatted JSON; null if it is something else. @type {string | null} */
+  formatted;
 
   /** As a field has it, in which every line ends with LF; null if it cannot be edited.
    *  @type {string | null} */
@@ -58,6 +61,7 @@ export class Draft {
     this.#text = this.#firstText = text?.replace(lineEnd, '\n') ?? null;
     this.#ends = text?.match(lineEnd) ?? [];
     this.#newEnd = this.#ends[0] ?? '\n';
+    this.formatted = formattedJson(this.#text ?? '');
   }
 
   get key() {
@@ -84,6 +88,7 @@ export class Draft {
     this.#ends = this.#ends.slice(0, countEnds(text.slice(0, head))).concat(
       Array(added).fill(this.#newEnd), this.#ends.slice(this.#ends.length - after));
     this.#text = text;
+    this.formatted = formattedJson(text);
   }
 
   /** Returns what is to be written. */

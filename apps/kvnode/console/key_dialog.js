@@ -7,50 +7,14 @@ import {isSame} from './bytes.js';
 import {button, field, h} from './dom.js';
 import {Draft, editableBytes} from './draft.js';
 import {deleteKey, readKey, writeKey} from './key_api.js';
-import {beginning, byteSize, escaped, hexDump, invisibles, listed, number,
-        percentEncoded, plainText, shortened} from './text.js';
+import {byteSize, escaped, invisibles, listed, percentEncoded, shortened} from './text.js';
+import {excerpt, sizeView} from './value_view.js';
 
 /** @import {Child} from './types.d.ts' */
 /** @import {Pair} from './store_types.d.ts' */
 
-/** How much of a value is shown that cannot be edited, in bytes. */
-const shownBytes = 4096;
-
 /** @param {Pair | null} pair */
 const nameOf = pair => pair ? percentEncoded(pair.key) : '';
-
-/**
- * Lets the browser save a value as a file.
- * @param {Pair} pair
- */
-function download({key, value}) {
-  const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob(
-    [/** @type {Uint8Array<ArrayBuffer>} */ (value)], {type: 'application/octet-stream'}));
-  link.download = escaped(key).split('/').at(-1) || 'value';
-  link.click();
-  URL.revokeObjectURL(link.href);
-}
-
-/** @param {Pair} pair */
-function sizeView(pair) {
-  return h('p.buttons', {},
-    h('span.quiet', {}, `${byteSize(pair.value.length)}, version ${number(pair.version)}`),
-    button('Download', () => download(pair)));
-}
-
-/**
- * Shows the beginning of a value that is not in a field.
- * @param {Uint8Array} value
- */
-function excerpt(value) {
-  const text = plainText(beginning(value, shownBytes));
-  return [
-    value.length > shownBytes && h('p.quiet', {}, `The first ${byteSize(shownBytes)}:`),
-    text === null
-      ? h('pre.bytes', {tabindex: '0'}, hexDump(value.subarray(0, shownBytes)))
-      : h('pre.bytes.text', {tabindex: '0'}, text)];
-}
 
 export class KeyDialog {
   /** The one that is shown; null: the dialog is closed. @type {Draft | null} */
@@ -161,7 +125,7 @@ export class KeyDialog {
         button('Close', () => this.close())),
       pair ? [h('p', {}, h('code.whole', {}, escaped(pair.key))), sizeView(pair)]
         : this.#nameView(draft),
-      this.#valueView(draft), this.#fileView(draft),
+      this.#valueView(draft), this.#jsonView(draft), this.#fileView(draft),
       draft.problem && h('p.problem', {role: 'alert'}, draft.problem),
       draft.conflict && [sizeView(draft.conflict), excerpt(draft.conflict.value)],
       this.#buttons(draft));
@@ -186,15 +150,35 @@ export class KeyDialog {
       return [h('p', {}, pair.value.length > editableBytes
         ? `Values above ${byteSize(editableBytes)} cannot be edited here.`
         : 'The value is not text.'), excerpt(pair.value)];
+    const rows = Math.max((text ?? '').split('\n', 16).length, 4);
     return [
       h('label', {for: 'value'}, 'Value'),
-      h('textarea', {id: 'value', name: 'value', rows: 8, readonly: isBusy,
+      h('textarea', {id: 'value', name: 'value', rows, readonly: isBusy,
                      disabled: file !== null, ...field(text ?? '', typed => {
                        draft.edit(typed);
                        this.changed();
                      })}),
       this.#invisibles.length > 0 && h('p.quiet', {}, 'It has invisible characters, '
         + `which are kept: ${shortened(listed(this.#invisibles), 80)}.`)];
+  }
+
+  /**
+   * The field has what is written, so it is formatted only on request.
+   * @param {Draft} draft
+   */
+  #jsonView(draft) {
+    const {formatted, text, file} = draft;
+    if (formatted === null || formatted === text?.trim() || file)
+      return null;
+    const format = () => {
+      draft.edit(formatted);
+      this.changed();
+      document.getElementById('value')?.focus();
+    };
+    return h('section', {},
+      h('div.heading', {}, h('h3', {}, 'As formatted JSON'),
+        !draft.isBusy && button('Edit it in this form', format)),
+      h('pre.bytes.text', {tabindex: '0'}, formatted));
   }
 
   /** @param {Draft} draft */

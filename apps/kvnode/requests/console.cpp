@@ -11,6 +11,7 @@
 #include "draft.js.hpp"
 #include "findings.js.hpp"
 #include "icon.svg.hpp"
+#include "json_text.js.hpp"
 #include "key_api.js.hpp"
 #include "key_dialog.js.hpp"
 #include "keys.js.hpp"
@@ -25,6 +26,7 @@
 #include "table.js.hpp"
 #include "text.js.hpp"
 #include "token.js.hpp"
+#include "value_view.js.hpp"
 
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/algorithm/string/trim.hpp>
@@ -73,6 +75,7 @@ console_files make_console_files() {
     {"dom.js", embedded::dom_js},
     {"draft.js", embedded::draft_js},
     {"findings.js", embedded::findings_js},
+    {"json_text.js", embedded::json_text_js},
     {"key_api.js", embedded::key_api_js},
     {"key_dialog.js", embedded::key_dialog_js},
     {"keys.js", embedded::keys_js},
@@ -85,6 +88,7 @@ console_files make_console_files() {
     {"table.js", embedded::table_js},
     {"text.js", embedded::text_js},
     {"token.js", embedded::token_js},
+    {"value_view.js", embedded::value_view_js},
   };
   for (auto& [name, content] : scripts) {
     auto& answer = result[name] = answer_with(content, script);
