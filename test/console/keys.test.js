@@ -7,7 +7,7 @@ import {Keys} from '../../apps/kvnode/console/keys.js';
 
 /** @import {Tree} from '../../apps/kvnode/console/types.d.ts' */
 
-const real = {fetch, setTimeout, clearTimeout};
+const real = {fetch, setTimeout, clearTimeout, performance};
 
 /** The text of a part of the page. @param {Tree | string} x @returns {string} */
 const textOf = x => typeof x === 'string' ? x : x.children.map(textOf).join(' ');
@@ -19,7 +19,7 @@ async function settle() {
 }
 
 class Stage {
-  keys = new Keys(() => {}, () => {});
+  keys = new Keys(() => {}, {edit() {}, create() {}});
   /** Of the store; undefined: it has no history. @type {number | undefined} */
   revision = 7;
   listStatus = 200;
@@ -82,6 +82,7 @@ let stage;
 beforeEach(() => {
   stage = new Stage;
   Object.assign(globalThis, {
+    performance: {now: () => stage.now},
     fetch: stage.fetch.bind(stage),
     setTimeout: (/** @type {() => void} */ run, /** @type {number} */ ms) => {
       const timer = {at: stage.now + ms, run};
@@ -96,7 +97,7 @@ afterEach(() => { Object.assign(globalThis, real); });
 
 test('a change after the revision of the page is shown, and other events cost nothing',
      async () => {
-  stage.keys.show(true);
+  stage.keys.reading.show(true);
   await stage.pass(1000);
   assert.deepEqual(stage.open, ['kv?watch&values=false&prefix=&from=8']);
   await stage.send('event: ready\ndata: {}\n\n', 'id: 7\nevent: progress\ndata: {}\n\n');
@@ -108,7 +109,7 @@ test('a change after the revision of the page is shown, and other events cost no
 });
 
 test('a busy store is read once a second, with no stream in between', async () => {
-  stage.keys.show(true);
+  stage.keys.reading.show(true);
   await stage.pass(0);
   await stage.send('id: 8\nevent: change\ndata: {}\n\n'.repeat(1000));
   await stage.pass(999);
@@ -117,21 +118,32 @@ test('a busy store is read once a second, with no stream in between', async () =
   assert.equal(stage.lists, 2);
 });
 
-test('a list that nobody sees has no stream, and is read when it is back', async () => {
-  stage.keys.show(true);
+test('a slow reading is followed by a longer pause', async () => {
+  stage.keys.reading.show(true);
+  stage.now += 1000;
   await stage.pass(0);
-  stage.keys.show(false);
+  await stage.send('id: 8\nevent: change\ndata: {}\n\n');
+  await stage.pass(3999);
+  assert.equal(stage.lists, 1);
+  await stage.pass(1);
+  assert.equal(stage.lists, 2);
+});
+
+test('a list that nobody sees has no stream, and is read when it is back', async () => {
+  stage.keys.reading.show(true);
+  await stage.pass(0);
+  stage.keys.reading.show(false);
   await stage.pass(60_000);
   assert.deepEqual([stage.lists, stage.open], [1, []]);
   // It is hidden again before the answer has come.
-  stage.keys.show(true);
-  stage.keys.show(false);
+  stage.keys.reading.show(true);
+  stage.keys.reading.show(false);
   await stage.pass(0);
   assert.deepEqual([stage.lists, stage.open], [2, []]);
 });
 
 test('the list follows again after a silent stream and a time without a leader', async () => {
-  stage.keys.show(true);
+  stage.keys.reading.show(true);
   stage.listStatus = 503;
   await stage.pass(15_000);
   assert.match(stage.text, /Not read/);
@@ -144,7 +156,7 @@ test('the list follows again after a silent stream and a time without a leader',
 test('without a history or a watch, the list is read only on request', async () => {
   for (const revision of [undefined, 7]) {
     Object.assign(stage, {revision, watchStatus: 503, lists: 0});
-    stage.keys.show(true);
+    stage.keys.reading.show(true);
     await stage.pass(60_000);
     await stage.pass(60_000);
     assert.deepEqual([stage.lists, stage.watches.length], [1, revision ? 1 : 0]);

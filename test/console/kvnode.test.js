@@ -35,9 +35,11 @@ test('with a token, the page shows all members, writes a key and reads it', asyn
   await browser.reach('Value');
   await browser.type('<b>hello</b>');
   await browser.choose('Write');
+  await browser.choose('grüße/');
   await browser.sees('<b>hello</b>');
   await browser.visit(`${cluster.address(1)}?#keys`);
-  await browser.sees(/grüße\/1\s+<b>hello<\/b>\s+12 bytes/);
+  await browser.choose('Content of grüße/');
+  await browser.sees(/grüße\/\s+1 key\s+1\s+<b>hello<\/b>\s+12 bytes/);
   // The list follows a write of another client at another member.
   await browser.sees('follows changes');
   await fetch(`${cluster.address(2)}kv/news`, {

@@ -249,7 +249,7 @@ export class MockCluster {
       return this.#page(Number(url.searchParams.get('from')),
                         Number(url.searchParams.get('limit')));
     if (part === 'kv' && request.method === 'GET')
-      return this.#list(url);
+      return listPage(this.keys, url);
     if (part === 'kv')
       return this.#change(bytesOf(rest), request, body);
     if (part === 'members')
@@ -274,23 +274,6 @@ export class MockCluster {
     return {first_index: this.log[0].index, last_index: this.last,
             commit_index: this.last, entries,
             next: next > this.last ? null : next};
-  }
-
-  /** @param {URL} url */
-  #list(url) {
-    // URLSearchParams would decode UTF-8 and lose other bytes.
-    const parameter = (/** @type {string} */ name) =>
-      bytesOf(url.search.match(`[?&]${name}=([^&]*)`)?.[1] ?? '');
-    const found = [...this.keys.keys()].sort()
-      .filter(x => x.startsWith(parameter('prefix')) && x >= parameter('start'));
-    const next = found[50];
-    return {
-      items: found.slice(0, 50).map(key => ({
-        key_base64: Buffer.from(key, 'latin1').toString('base64'),
-        value: this.keys.get(key)?.value.toString('base64'),
-        version: this.keys.get(key)?.version})),
-      ...(next ? {next_base64: Buffer.from(next, 'latin1').toString('base64')}
-               : {next: null})};
   }
 
   /** @param {string} key @param {IncomingMessage} request @param {Buffer} body */
@@ -325,6 +308,24 @@ export class MockCluster {
     return {index, members,
             losses_survived: Math.floor((members.filter(x => x.voter).length - 1) / 2)};
   }
+}
+
+/** Answers `GET /kv`. @param {MockCluster['keys']} keys @param {URL} url */
+export function listPage(keys, url) {
+  // URLSearchParams would decode UTF-8 and lose other bytes.
+  const parameter = (/** @type {string} */ name) =>
+    bytesOf(url.search.match(`[?&]${name}=([^&]*)`)?.[1] ?? '');
+  const found = [...keys.keys()].sort()
+    .filter(x => x.startsWith(parameter('prefix')) && x >= parameter('start'));
+  const limit = Number(parameter('limit'));
+  const next = found[limit];
+  return {
+    items: found.slice(0, limit).map(key => ({
+      key_base64: Buffer.from(key, 'latin1').toString('base64'),
+      value: keys.get(key)?.value.toString('base64'),
+      version: keys.get(key)?.version})),
+    ...(next ? {next_base64: Buffer.from(next, 'latin1').toString('base64')}
+             : {next: null})};
 }
 
 /** @param {string} encoded */

@@ -61,3 +61,9 @@ test('numbers and durations have the digits that people need', () => {
   assert.equal(text.shortened('😀😀😀', 2), '😀😀…');
   assert.equal(text.shortened('😀😀', 2), '😀😀');
 });
+
+test('a key can be typed as it is shown', () => {
+  for (const x of [bytes(), bytes(0xff, 0x5c, 10, 0), text.utf8('ü\\n\n\t\\x41\u200f')])
+    assert.deepEqual(text.unescaped(text.escaped(x)), x);
+  assert.deepEqual(text.unescaped('a\\b\\x4'), text.utf8('a\\b\\x4'));
+});

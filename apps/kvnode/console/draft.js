@@ -31,7 +31,7 @@ function shared(x, y) {
 
 export class Draft {
   /** The name of a new key. */
-  name = '';
+  name;
   /** Takes the place of the text. @type {File | null} */
   file = null;
   /** What the key had when a change was refused; null: it did not exist.
@@ -48,13 +48,18 @@ export class Draft {
   #text;
   /** @type {string | null} */
   #firstText;
+  #firstName;
   /** How each line really ends. @type {string[]} */
   #ends;
   /** How new lines end. */
   #newEnd;
 
-  /** @param {Pair | null} pair As it was read; null: a new key. */
-  constructor(pair) {
+  /**
+   * @param {Pair | null} pair As it was read; null: a new key.
+   * @param {string} [name] How the name of a new key begins.
+   */
+  constructor(pair, name = '') {
+    this.name = this.#firstName = name;
     this.pair = pair;
     const text = !pair ? ''
       : pair.value.length > editableBytes ? null : plainText(pair.value);
@@ -74,7 +79,8 @@ export class Draft {
 
   /** Whether there is anything to lose. */
   get isChanged() {
-    return this.name !== '' || this.file !== null || this.#text !== this.#firstText;
+    return this.name !== this.#firstName || this.file !== null
+           || this.#text !== this.#firstText;
   }
 
   /**

@@ -1,7 +1,7 @@
 // Requests for keys.
 
 import {ask, patience, Refused} from './api.js';
-import {isSame, noBytes} from './bytes.js';
+import {base64, isSame, noBytes} from './bytes.js';
 import {bytesOf, percentEncoded, utf8} from './text.js';
 
 /** @import {Item, Page, Pair} from './store_types.d.ts' */
@@ -120,4 +120,35 @@ export async function writeKey(key, value, version, lease) {
 export async function deleteKey(key, version) {
   await ask(pathOf(key),
             {method: 'DELETE', headers: {'If-Match': `"${version}"`}});
+}
+
+// -- transactions -------------------------------------------------------------
+
+/**
+ * Runs up to 128 `get` parts of a transaction.
+ * @param {object[]} gets
+ * @param {boolean} [isLocal]
+ * @returns {Promise<{pairs: Pair[], count: number, revision: number}[]>} `count` is that
+ *   of all keys in the range.
+ */
+export async function readRanges(gets, isLocal) {
+  if (gets.length === 0)
+    return [];
+  const body = JSON.stringify({then: gets.map(get => ({get}))});
+  const response = await ask(isLocal ? 'txn?consistency=local' : 'txn',
+                             {method: 'POST', body}, true);
+  /** @type {{revision: number, results: {get: {count: number, items?: Item[]}}[]}} */
+  const {results, revision} = await response.json();
+  return results.map(
+    ({get: {items = [], count}}) => ({pairs: items.map(pairOf), count, revision}));
+}
+
+/**
+ * Counts the keys with each prefix. The store does that without visiting them.
+ * @param {Uint8Array[]} prefixes
+ * @param {boolean} [isLocal]
+ */
+export async function countKeys(prefixes, isLocal) {
+  const gets = prefixes.map(x => ({prefix_base64: base64(x), items: false}));
+  return (await readRanges(gets, isLocal)).map(x => x.count);
 }

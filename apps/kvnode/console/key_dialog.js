@@ -3,11 +3,12 @@
 // written or discarded.
 
 import {failure, Refused} from './api.js';
-import {isSame} from './bytes.js';
+import {isSame, noBytes} from './bytes.js';
 import {button, field, h} from './dom.js';
 import {Draft, editableBytes} from './draft.js';
 import {deleteKey, readKey, writeKey} from './key_api.js';
-import {byteSize, escaped, invisibles, listed, percentEncoded, shortened} from './text.js';
+import {byteSize, escaped, invisibles, listed, percentEncoded, shortened,
+        textOf} from './text.js';
 import {excerpt, sizeView} from './value_view.js';
 
 /** @import {Child} from './types.d.ts' */
@@ -35,9 +36,12 @@ export class KeyDialog {
     this.written = written;
   }
 
-  /** @param {Pair | null} pair */
-  open(pair) {
-    this.#draft = this.#drafts.get(nameOf(pair)) ?? new Draft(pair);
+  /**
+   * @param {Pair | null} pair Null: a new key.
+   * @param {Uint8Array} [folder] Where the new key is proposed.
+   */
+  open(pair, folder = noBytes) {
+    this.#draft = this.#drafts.get(nameOf(pair)) ?? new Draft(pair, textOf(folder) ?? '');
     this.#drafts.set(nameOf(pair), this.#draft);
     this.#invisibles = invisibles(this.#draft.text ?? '');
     this.#asksToDelete = false;

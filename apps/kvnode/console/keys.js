@@ -1,198 +1,169 @@
-// Lists keys, a page at a time, and reads the page again when they change.
+// The page that shows the keys as a tree, and reads them again when they change.
 
-import {Refused} from './api.js';
-import {noBytes} from './bytes.js';
-import {field, h} from './dom.js';
-import {awaitChange, listKeys} from './key_api.js';
-import {table} from './table.js';
-import {beginning, byteSize, escaped, number, shortened, utf8} from './text.js';
+import {folderOf, noBytes} from './bytes.js';
+import {button, h} from './dom.js';
+import {awaitChange} from './key_api.js';
+import {readTree} from './key_tree.js';
+import {PrefixField} from './prefix_field.js';
+import {Reading} from './reading.js';
+import {pageButtons, table} from './table.js';
+import {byteSize, counted, escaped, number, percentEncoded, shortened} from './text.js';
+import {preview} from './value_view.js';
 
+/** @import {Branch, Level} from './key_tree.js' */
 /** @import {Pair} from './store_types.d.ts' */
-
-/** The least time from one reading of a page to the next that a change causes, in ms. */
-const readingPause = 1000;
+/** @import {Child} from './types.d.ts' */
 
 /**
- * Waits for a time, or until the signal comes.
- * @param {number} ms
- * @param {AbortSignal} signal
- * @returns {Promise<void>}
+ * @typedef {object} Dialogs
+ * @property {(pair: Pair) => void} edit
+ * @property {(folder: Uint8Array) => void} create
  */
-const pause = (ms, signal) => new Promise(resolve => {
-  const timer = setTimeout(resolve, ms);
-  signal.addEventListener('abort', () => { clearTimeout(timer); resolve(); });
-});
 
 const columns = [{title: 'Key', look: 'whole'}, {title: 'Value', look: 'whole'},
                  {title: 'Size', look: 'number'}, {title: 'Version', look: 'number'}];
 
+/** Deeper folders are not indented further. */
+const deepest = 8;
+
+/**
+ * @param {Level} level
+ * @param {AbortSignal} signal
+ */
+async function awaitNews({prefix, revision}, signal) {
+  if (revision === undefined)
+    return false;
+  const refused = await awaitChange(prefix, revision, signal).catch(error => error);
+  // 410: the page is older than the history.
+  return !refused || refused.status === 0 || refused.status === 410;
+}
+
+/**
+ * @param {number} depth
+ * @param {Child[]} content
+ */
+const indented = (depth, ...content) => h('div.branch', {},
+  Array.from({length: Math.min(depth, deepest)}, () => h('span.indent')), content);
+
 export class Keys {
-  #prefix = '';
   /** Where the pages begin, up to the one that is shown. @type {Uint8Array[]} */
   #starts = [noBytes];
-  /** @type {{pairs: Pair[], next: Uint8Array | null} | null} */
-  #page = null;
-  /** @type {Refused | null} */
-  #problem = null;
+  /** The folders that are open, percent-encoded. @type {Set<string>} */
+  #open = new Set;
   #isLocal = false;
-  /** Counts requests: only the answer to the newest one is shown. */
-  #asked = 0;
-  #isShown = false;
-  /**
-   * Ends the wait for a change; null while the list does not follow.
-   * @type {AbortController | null}
-   */
-  #waiting = null;
 
   /**
    * @param {() => void} changed
-   * @param {(pair: Pair | null) => void} open Opens the dialog of a key, or that
-   *   for a new one.
+   * @param {Dialogs} dialogs
    */
-  constructor(changed, open) {
-    this.changed = changed;
-    this.open = open;
+  constructor(changed, dialogs) {
+    this.dialogs = dialogs;
+    this.field = new PrefixField(() => this.#turn([noBytes]));
+    /** @type {Reading<Level>} */
+    this.reading = new Reading(changed, signal => this.#read(signal), awaitNews);
   }
 
-  /**
-   * Only a list that people see is read and keeps a stream open.
-   * @param {boolean} isShown
-   */
-  show(isShown) {
-    this.#isShown = isShown;
-    if (isShown)
-      this.load();
+  /** @param {AbortSignal} signal */
+  #read(signal) {
+    return readTree(this.field.prefix, this.#starts.at(-1) ?? noBytes,
+                    {open: this.#open, isLocal: this.#isLocal, signal});
+  }
+
+  /** @param {Uint8Array[]} starts */
+  #turn(starts) {
+    this.#starts = starts;
+    this.reading.load();
+  }
+
+  /** @param {Branch} folder */
+  #toggle({path, inside}) {
+    if (inside)
+      this.#open.delete(percentEncoded(path));
     else
-      this.#waiting?.abort();
-  }
-
-  /** Reads the page that is shown again. */
-  async load() {
-    const number = ++this.#asked;
-    const wasFollowing = this.#waiting !== null;
-    this.#waiting?.abort();
-    /** @type {number | undefined} */
-    let revision;
-    try {
-      const page = await listKeys(utf8(this.#prefix), {
-        limit: 50, start: this.#starts.at(-1), isLocal: this.#isLocal});
-      if (number !== this.#asked)
-        return;
-      this.#page = page;
-      this.#problem = null;
-      ({revision} = page);
-    } catch (error) {
-      if (number !== this.#asked)
-        return;
-      this.#problem = error instanceof Refused
-        ? error : new Refused(0, '', String(error));
-    }
-    // A member that has no leader or restarts will be back; a refusal stays.
-    const status = this.#problem?.status;
-    const mayPass = status !== undefined && (status === 0 || status === 429 || status >= 500);
-    this.#waiting = null;
-    if (this.#isShown && (revision !== undefined || (wasFollowing && mayPass)))
-      this.#follow(revision);
-    this.changed();
-  }
-
-  /**
-   * Reads the page again after the next change.
-   * @param {number | undefined} revision That of the page; without one, after a pause.
-   */
-  async #follow(revision) {
-    this.#waiting = new AbortController;
-    const {signal} = this.#waiting;
-    const paused = pause(readingPause, signal);
-    const refused = revision === undefined ? undefined
-      : await awaitChange(utf8(this.#prefix), revision, signal).catch(error => error);
-    await paused;
-    if (signal.aborted)
-      return;
-    // 410: the page is older than the history.
-    if (!refused || refused.status === 0 || refused.status === 410)
-      return this.load();
-    this.#waiting = null;
-    this.changed();
-  }
-
-  /** @param {string} prefix */
-  #search(prefix) {
-    this.#prefix = prefix;
-    this.#starts = [noBytes];
-    this.load();
-  }
-
-  /** @param {Uint8Array | null} start Null: back to the page before. */
-  #turn(start) {
-    if (start)
-      this.#starts.push(start);
-    else
-      this.#starts.pop();
-    this.load();
-  }
-
-  view() {
-    return h('section', {'aria-labelledby': 'keys'},
-      h('div.heading', {}, h('h2', {id: 'keys'}, 'Keys'),
-        h('button', {onclick: () => this.open(null), 'aria-haspopup': 'dialog'},
-          'New key')),
-      h('form.row', {role: 'search', onsubmit: (/** @type {Event} */ event) => {
-        event.preventDefault();
-        this.load();
-      }},
-      h('label', {for: 'prefix'}, 'Begins with'),
-      h('input', {id: 'prefix', type: 'search',
-                  ...field(this.#prefix, text => this.#search(text))}),
-      h('button', {}, 'Read again'),
-      this.#waiting && !this.#problem && h('span.quiet', {}, 'follows changes')),
-      this.#problem && this.#problemView(this.#problem),
-      this.#isLocal && h('p.note', {}, 'This is the copy of this member, which '
-        + 'may be outdated. ', h('button', {onclick: () => this.#read(false)},
-                                 'Read the newest')),
-      this.#page ? this.#table(this.#page)
-        : !this.#problem && h('p.quiet', {}, 'Reading…'));
+      this.#open.add(percentEncoded(path));
+    this.reading.load();
   }
 
   /** @param {boolean} isLocal */
-  #read(isLocal) {
+  #setLocal(isLocal) {
     this.#isLocal = isLocal;
-    this.load();
+    this.reading.load();
   }
 
-  /** @param {Refused} problem */
-  #problemView(problem) {
-    return h('p.problem', {role: 'alert'}, `Not read: ${problem.message}. `,
-      problem.status === 503 && !this.#isLocal
-      && h('button', {onclick: () => this.#read(true)},
-           'Read the copy of this member'));
+  view() {
+    const {field, reading} = this;
+    const folder = folderOf(field.prefix);
+    const create = () =>
+      this.dialogs.create(folder.length < field.scope.length ? field.scope : folder);
+    const help = reading.problem?.status === 503 && !this.#isLocal
+                 && button('Read the copy of this member', () => this.#setLocal(true));
+    return h('section', {'aria-labelledby': 'keys'},
+      h('div.heading', {}, h('h2', {id: 'keys'}, 'Keys'),
+        h('button', {onclick: create, 'aria-haspopup': 'dialog'}, 'New key')),
+      field.view(reading), field.pathView(),
+      this.#isLocal && h('p.note', {}, 'This is the copy of this member, which '
+        + 'may be outdated. ', button('Read the newest', () => this.#setLocal(false))),
+      reading.view(level => this.#treeView(level), help));
   }
 
-  /** @param {{pairs: Pair[], next: Uint8Array | null}} page */
-  #table({pairs, next}) {
-    if (pairs.length === 0)
-      return h('p.quiet', {}, this.#prefix ? 'No key begins like that.'
-                                           : 'There are no keys yet.');
+  /** @param {Level} level */
+  #treeView(level) {
+    const {prefix, branches, next} = level;
+    const starts = this.#starts;
+    const nothing = starts.length > 1 ? 'There are no more keys.'
+      : prefix.length ? 'No key begins like that.' : 'There are no keys yet.';
     return [
-      table('Keys', columns, pairs.map(x => this.#row(x))),
-      (next || this.#starts.length > 1) && h('p.buttons', {},
-        h('button', {disabled: this.#starts.length === 1,
-                     onclick: () => this.#turn(null)}, 'Previous page'),
-        h('button', {disabled: !next, onclick: () => this.#turn(next)},
-          'Next page'),
-        h('span.quiet', {}, `page ${this.#starts.length}`)),
+      branches.length ? table('Keys', columns, this.#rows(level, 0))
+                      : h('p.quiet', {}, nothing),
+      pageButtons(starts.length, () => this.#turn(starts.slice(0, -1)),
+                  next && (() => this.#turn([...starts, next]))),
     ];
   }
 
-  /** @param {Pair} pair */
-  #row(pair) {
-    const {key, value, version} = pair;
+  /**
+   * @param {Level} level
+   * @param {number} depth
+   * @returns {Child[][]}
+   */
+  #rows({prefix, branches}, depth) {
+    const shared = folderOf(prefix).length;
+    return branches.flatMap(branch => {
+      // A key may have the name of its folder.
+      const own = escaped(branch.path.subarray(shared)) || escaped(branch.path);
+      const name = h('code', {}, shortened(own, 100));
+      return branch.pair ? [this.#keyRow(branch.pair, name, depth)]
+                         : this.#folderRows(branch, name, depth);
+    });
+  }
+
+  /**
+   * @param {Pair} pair
+   * @param {Child} name
+   * @param {number} depth
+   */
+  #keyRow(pair, name, depth) {
+    const onclick = () => this.dialogs.edit(pair);
     return [
-      h('button.text', {onclick: () => this.open(pair), 'aria-haspopup': 'dialog'},
-        h('code', {}, shortened(escaped(key), 100))),
-      h('code.value', {}, shortened(escaped(beginning(value, 404)), 100)),
-      byteSize(value.length),
-      number(version),
-    ];
+      indented(depth + 1, h('button.text', {onclick, 'aria-haspopup': 'dialog'}, name),
+               pair.lease && h('span.tag', {}, 'lease')),
+      preview(pair.value), byteSize(pair.value.length), number(pair.version)];
+  }
+
+  /**
+   * @param {Branch} folder
+   * @param {Child} name
+   * @param {number} depth
+   */
+  #folderRows(folder, name, depth) {
+    const {path, count, inside} = folder;
+    const toggle = h('button.text.indent', {
+      onclick: () => this.#toggle(folder), 'aria-expanded': String(Boolean(inside)),
+      'aria-label': `Content of ${escaped(path)}`}, inside ? '▾' : '▸');
+    const more = indented(depth + 2, this.field.link(path, 'Go to this folder for more'));
+    return [
+      [indented(depth, toggle, this.field.link(path, name)), null,
+       count !== undefined && counted(count, 'key'), null],
+      ...(inside ? this.#rows(inside, depth + 1) : []),
+      ...(inside?.next ? [[more, null, null, null]] : [])];
   }
 }

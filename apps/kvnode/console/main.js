@@ -4,14 +4,15 @@ import {clusterOf} from './cluster.js';
 import {Contacts} from './contacts.js';
 import {h, render} from './dom.js';
 import {findings} from './findings.js';
-import {KeyDialog} from './key_dialog.js';
-import {Keys} from './keys.js';
 import {Log} from './log.js';
 import {History} from './measures.js';
 import {MemberDialog} from './member_dialog.js';
 import {Overview} from './overview.js';
+import {StorePages} from './store_pages.js';
+import {capitalized} from './text.js';
 import {tokenForm} from './token.js';
 
+/** @import {Cluster} from './cluster.js' */
 /** @import {Finding} from './member_findings.js' */
 
 /** @param {string} id */
@@ -22,6 +23,7 @@ function element(id) {
   return found;
 }
 
+const nav = element('nav');
 const main = element('main');
 const notice = element('notice');
 const spoken = element('spoken');
@@ -34,8 +36,7 @@ const memberDialog = new MemberDialog(draw, {
   set: (id, address) => contacts.correct(id, address),
 });
 const overview = new Overview(draw, id => memberDialog.open(id));
-const keys = new Keys(draw, pair => keyDialog.open(pair));
-const keyDialog = new KeyDialog(draw, () => keys.load());
+const store = new StorePages(draw);
 const log = new Log(draw);
 
 // Members that refuse the token are not silent: nothing is known about them.
@@ -46,23 +47,32 @@ const homeStatus = () =>
 
 // -- drawing ------------------------------------------------------------------
 
+const places = () => ['members', ...store.places, 'log'];
+
 /** The part of the page that is shown, as its link names it. */
-const place = () => location.hash.slice(1) || 'members';
+const place = () => places().find(x => location.hash === `#${x}`) ?? places()[0];
+
+/**
+ * @param {Cluster} cluster
+ * @param {Finding[]} found
+ */
+function clusterView(cluster, found) {
+  if (place() === 'log')
+    return log.view();
+  if (cluster.members.length)
+    return overview.view(cluster, past, found);
+  return !contacts.needsToken && h('p.quiet', {}, 'Waiting for an answer of this member…');
+}
 
 function draw() {
   const cluster = current();
   const found = findings(cluster, past, performance.now());
-  for (const link of document.querySelectorAll('nav a'))
-    link.setAttribute('aria-current',
-                      link.getAttribute('href') === `#${place()}` ? 'page' : 'false');
-  render(main, place() === 'keys' ? [keyDialog.unwritten(), keys.view()]
-    : place() === 'log' ? log.view()
-      : cluster.members.length ? overview.view(cluster, past, found)
-        : !contacts.needsToken
-          && h('p.quiet', {}, 'Waiting for an answer of this member…'));
+  render(nav, places().map(
+    x => h('a', {href: `#${x}`, 'aria-current': x === place() && 'page'}, capitalized(x))));
+  render(main, store.view(place()) ?? clusterView(cluster, found));
   render(notice, contacts.needsToken ? tokenForm(useToken)
     : contacts.homeIsUp ? null : lostHome());
-  render(dialog, memberDialog.view(cluster, found) ?? keyDialog.view());
+  render(dialog, memberDialog.view(cluster, found) ?? store.dialogView());
   if (dialog.childNodes.length && !dialog.open)
     dialog.showModal();
   else if (!dialog.childNodes.length && dialog.open)
@@ -73,8 +83,7 @@ function draw() {
 function useToken() {
   contacts.needsToken = false;
   contacts.ask();
-  if (place() === 'keys')
-    keys.load();
+  showStore();
   draw();
 }
 
@@ -136,10 +145,10 @@ function tick() {
   contacts.ask();
 }
 
-const showKeys = () => keys.show(place() === 'keys' && !document.hidden);
+const showStore = () => store.show(document.hidden ? null : place());
 
 function enter() {
-  showKeys();
+  showStore();
   draw();
   main.focus();
 }
@@ -151,20 +160,21 @@ dialog.addEventListener('close', () => {
   if (dialog.open)
     return;
   memberDialog.close();
-  keyDialog.close();
+  store.closeDialog();
 });
 
 // The browser asks before it leaves a page with text that was not written.
 window.addEventListener('beforeunload', event => {
-  if (keyDialog.hasChanges)
+  if (store.hasChanges)
     event.preventDefault();
 });
 
 document.addEventListener('visibilitychange', () => {
   contacts.resume();
-  showKeys();
+  showStore();
 });
 
 contacts.ask();
 setTimeout(tick, 1000);
-showKeys();
+showStore();
+draw();

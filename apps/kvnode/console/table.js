@@ -32,3 +32,16 @@ export function table(label, columns, rows) {
     h('tbody', {role: 'rowgroup'}, rows.map(
       cells => h('tr', {role: 'row'}, cells.map(cell)))));
 }
+
+/**
+ * Turns the pages of a table, if it has more than one.
+ * @param {number} page From 1 on.
+ * @param {() => void} previous
+ * @param {(() => void) | null} next Null on the last page.
+ */
+export function pageButtons(page, previous, next) {
+  return (next || page > 1) && h('p.buttons', {},
+    h('button', {disabled: page === 1, onclick: previous}, 'Previous page'),
+    h('button', {disabled: !next, onclick: next}, 'Next page'),
+    h('span.quiet', {}, `page ${page}`));
+}

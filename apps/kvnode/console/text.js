@@ -65,6 +65,20 @@ export function escaped(bytes) {
 }
 
 /**
+ * The reverse of `escaped`. A backslash that begins no escape stands for itself.
+ * @param {string} text
+ */
+export function unescaped(text) {
+  const bytesFor = (/** @type {string} */ escape) => {
+    const named = [...names].find(([, name]) => name === escape);
+    return named ? utf8(named[0]) : [parseInt(escape.slice(2), 16)];
+  };
+  // Every second part is an escape.
+  const parts = text.split(/(\\x[0-9a-fA-F]{2}|\\[nt\\])/);
+  return Uint8Array.from(parts.flatMap((x, i) => [...(i % 2 ? bytesFor(x) : utf8(x))]));
+}
+
+/**
  * Returns the first bytes, at most `limit`, without half a character at their end.
  * @param {Uint8Array} bytes
  * @param {number} limit

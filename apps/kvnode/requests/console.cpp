@@ -14,6 +14,7 @@
 #include "json_text.js.hpp"
 #include "key_api.js.hpp"
 #include "key_dialog.js.hpp"
+#include "key_tree.js.hpp"
 #include "keys.js.hpp"
 #include "log.js.hpp"
 #include "main.js.hpp"
@@ -22,6 +23,9 @@
 #include "member_findings.js.hpp"
 #include "overview.js.hpp"
 #include "page.html.hpp"
+#include "prefix_field.js.hpp"
+#include "reading.js.hpp"
+#include "store_pages.js.hpp"
 #include "style.css.hpp"
 #include "table.js.hpp"
 #include "text.js.hpp"
@@ -78,6 +82,7 @@ console_files make_console_files() {
     {"json_text.js", embedded::json_text_js},
     {"key_api.js", embedded::key_api_js},
     {"key_dialog.js", embedded::key_dialog_js},
+    {"key_tree.js", embedded::key_tree_js},
     {"keys.js", embedded::keys_js},
     {"log.js", embedded::log_js},
     {"main.js", embedded::main_js},
@@ -85,6 +90,9 @@ console_files make_console_files() {
     {"member_dialog.js", embedded::member_dialog_js},
     {"member_findings.js", embedded::member_findings_js},
     {"overview.js", embedded::overview_js},
+    {"prefix_field.js", embedded::prefix_field_js},
+    {"reading.js", embedded::reading_js},
+    {"store_pages.js", embedded::store_pages_js},
     {"table.js", embedded::table_js},
     {"text.js", embedded::text_js},
     {"token.js", embedded::token_js},

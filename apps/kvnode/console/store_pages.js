@@ -1,0 +1,55 @@
+// What the store adds to the console. The pages for the cluster know only this class.
+
+import {KeyDialog} from './key_dialog.js';
+import {Keys} from './keys.js';
+
+/** @import {Child} from './types.d.ts' */
+
+export class StorePages {
+  #keyDialog;
+  #pages;
+
+  /** @param {() => void} changed */
+  constructor(changed) {
+    const written = () => this.#pages.forEach(x => x.reading.load());
+    this.#keyDialog = new KeyDialog(changed, written);
+    const keys = new Keys(changed, {
+      edit: pair => this.#keyDialog.open(pair),
+      create: folder => this.#keyDialog.open(null, folder),
+    });
+    this.#pages = new Map(Object.entries({keys}));
+  }
+
+  /** The names of the pages. */
+  get places() {
+    return [...this.#pages.keys()];
+  }
+
+  /** @param {string | null} place The page that people see. */
+  show(place) {
+    this.#pages.forEach((page, name) => page.reading.show(name === place));
+  }
+
+  /**
+   * @param {string} place
+   * @returns {Child} Null for the pages of others.
+   */
+  view(place) {
+    const page = this.#pages.get(place);
+    return page ? [this.#keyDialog.unwritten(), page.view()] : null;
+  }
+
+  /** @returns {Child} Null if no dialog is open. */
+  dialogView() {
+    return this.#keyDialog.view();
+  }
+
+  closeDialog() {
+    this.#keyDialog.close();
+  }
+
+  /** Whether something would be lost with the page. */
+  get hasChanges() {
+    return this.#keyDialog.hasChanges;
+  }
+}
