@@ -61,14 +61,15 @@ export class RealCluster {
   }
 
   /** Returns when all members serve HTTP. They may not have a leader yet. */
-  async start() {
+  async start(size = hosts.length) {
     this.token = execFileSync(program, [
       'token', 'console', '--role', 'admin', '--add', `${this.#folder}/tokens`],
     {encoding: 'utf8'}).split('\n')[0];
     this.#port = await freePort();
     const peers = await freePort();
-    const cluster = hosts.map(x => `${x}:${peers}`).join();
-    await Promise.all(hosts.map((host, i) => this.#startMember(i + 1, [
+    const used = hosts.slice(0, size);
+    const cluster = used.map(x => `${x}:${peers}`).join();
+    await Promise.all(used.map((host, i) => this.#startMember(i + 1, [
       '--cluster', cluster, '--host', host, '--port', String(this.#port)])));
   }
 

@@ -7,7 +7,8 @@ import {isSame, noBytes} from './bytes.js';
 import {button, field, h} from './dom.js';
 import {Draft, editableBytes} from './draft.js';
 import {deleteKey, readKey, writeKey} from './key_api.js';
-import {byteSize, escaped, invisibles, listed, percentEncoded, shortened,
+import {KeyHistory} from './key_history.js';
+import {byteSize, escaped, invisibles, listed, number, percentEncoded, shortened,
         textOf} from './text.js';
 import {excerpt, sizeView} from './value_view.js';
 
@@ -26,6 +27,8 @@ export class KeyDialog {
   /** What the field does not show of the value. @type {string[]} */
   #invisibles = [];
   #asksToDelete = false;
+  /** Null for a new key, and before version 2 of the store. @type {KeyHistory | null} */
+  #history = null;
 
   /**
    * @param {() => void} changed
@@ -43,6 +46,7 @@ export class KeyDialog {
   open(pair, folder = noBytes) {
     this.#draft = this.#drafts.get(nameOf(pair)) ?? new Draft(pair, textOf(folder) ?? '');
     this.#drafts.set(nameOf(pair), this.#draft);
+    this.#history = pair?.writes ? new KeyHistory(this.changed, pair) : null;
     this.#invisibles = invisibles(this.#draft.text ?? '');
     this.#asksToDelete = false;
     this.changed();
@@ -132,7 +136,27 @@ export class KeyDialog {
       this.#valueView(draft), this.#jsonView(draft), this.#fileView(draft),
       draft.problem && h('p.problem', {role: 'alert'}, draft.problem),
       draft.conflict && [sizeView(draft.conflict), excerpt(draft.conflict.value)],
-      this.#buttons(draft));
+      this.#buttons(draft), this.#history?.view(x => this.#restore(draft, x)));
+  }
+
+  /**
+   * Proposes an earlier value. As a file, it keeps all its bytes.
+   * @param {Draft} draft
+   * @param {Pair} earlier
+   */
+  #restore(draft, {value, version}) {
+    this.#useFile(draft, new File([/** @type {Uint8Array<ArrayBuffer>} */ (value)],
+                                  `version ${number(version)}`));
+  }
+
+  /**
+   * @param {Draft} draft
+   * @param {File | null} file
+   */
+  #useFile(draft, file) {
+    draft.file = file;
+    this.changed();
+    document.getElementById('file')?.focus();
   }
 
   /** @param {Draft} draft */
@@ -187,15 +211,11 @@ export class KeyDialog {
 
   /** @param {Draft} draft */
   #fileView(draft) {
-    const choose = (/** @type {File | null} */ file) => {
-      draft.file = file;
-      this.changed();
-      document.getElementById('file')?.focus();
-    };
+    const choose = (/** @type {File | null} */ file) => this.#useFile(draft, file);
     const {file, text, isBusy} = draft;
     return file
       ? h('p.buttons', {},
-          h('span', {}, 'The value will be the file ', h('code', {}, file.name),
+          h('span', {}, 'The value will be taken from ', h('code', {}, file.name),
             `, ${byteSize(file.size)}.`),
           h('button', {id: 'file', type: 'button', disabled: isBusy,
                        onclick: () => choose(null)}, 'Do not use it'))

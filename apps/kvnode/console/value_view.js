@@ -5,6 +5,7 @@ import {formattedJson} from './json_text.js';
 import {beginning, byteSize, escaped, hexDump, number, plainText, shortened} from './text.js';
 
 /** @import {Pair} from './store_types.d.ts' */
+/** @import {Child} from './types.d.ts' */
 
 /** How much of a value is shown that cannot be edited, in bytes. */
 const shownBytes = 4096;
@@ -22,11 +23,15 @@ function download({key, value}) {
   URL.revokeObjectURL(link.href);
 }
 
-/** @param {Pair} pair */
-export function sizeView(pair) {
+/**
+ * @param {Pair} pair
+ * @param {Child} [more] Further buttons.
+ */
+export function sizeView(pair, more) {
   return h('p.buttons', {},
-    h('span.quiet', {}, `${byteSize(pair.value.length)}, version ${number(pair.version)}`),
-    button('Download', () => download(pair)));
+    h('span.quiet', {}, `${byteSize(pair.value.length)}, version ${number(pair.version)}`,
+      pair.lease && `, lease ${pair.lease}`),
+    button('Download', () => download(pair)), more);
 }
 
 /**

@@ -14,6 +14,7 @@
 #include "json_text.js.hpp"
 #include "key_api.js.hpp"
 #include "key_dialog.js.hpp"
+#include "key_history.js.hpp"
 #include "key_tree.js.hpp"
 #include "keys.js.hpp"
 #include "log.js.hpp"
@@ -82,6 +83,7 @@ console_files make_console_files() {
     {"json_text.js", embedded::json_text_js},
     {"key_api.js", embedded::key_api_js},
     {"key_dialog.js", embedded::key_dialog_js},
+    {"key_history.js", embedded::key_history_js},
     {"key_tree.js", embedded::key_tree_js},
     {"keys.js", embedded::keys_js},
     {"log.js", embedded::log_js},

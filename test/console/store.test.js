@@ -1,0 +1,79 @@
+// The pages for the store in Chromium, with real members.
+
+import assert from 'node:assert/strict';
+import {after, afterEach, before, test} from 'node:test';
+
+import {Browser} from './browser.js';
+import {RealCluster} from './real_cluster.js';
+
+const cluster = new RealCluster;
+/** @type {Browser} */
+let browser;
+
+before(async () => {
+  browser = await Browser.start();
+  await cluster.start(1);
+  await visit('keys');
+  await enter(cluster.token);
+});
+
+after(async () => {
+  await cluster.stop();
+  await browser?.stop();
+});
+
+afterEach(() => assert.deepEqual(browser.errors.splice(0), []));
+
+/**
+ * Posts a request as another client, and repeats it while the store is not ready.
+ * @param {string} path
+ * @param {object} body
+ */
+async function ask(path, body) {
+  for (const end = Date.now() + 60_000; ;) {
+    const response = await fetch(cluster.address(1) + path, {
+      method: 'POST', body: JSON.stringify(body),
+      headers: {Authorization: `Bearer ${cluster.token}`}});
+    const result = await response.json();
+    if (response.ok)
+      return result;
+    assert(response.status === 503 && Date.now() < end, result.message);
+  }
+}
+
+/** Returns the version. @param {string} key @param {string} [lease] */
+const put = async (key, value = '', lease) =>
+  (await ask('txn', {then: {put: {key, value, lease}}})).revision;
+
+/** @param {string} prefix @returns {Promise<Record<string, string>[]>} */
+const stored = async prefix =>
+  (await ask('txn', {then: {get: {prefix}}})).results[0].get.items;
+
+let visits = 0;
+
+/** Loads the page anew. @param {string} place */
+const visit = place => browser.visit(`${cluster.address(1)}?${++visits}#${place}`);
+
+/** @param {string} token */
+async function enter(token) {
+  await browser.reach('This member wants a token');
+  await browser.type(token);
+  await browser.press('Enter');
+}
+
+test('the history goes back as far as the store has it, and restores any bytes', async () => {
+  await put('colour', 'lost');
+  const revision = await put('colour', '<i>\0');
+  await put('colour', 'green');
+  await put('colour', 'blue');
+  await ask('v3/kv/compaction', {revision});
+  await visit('keys');
+  await browser.choose('colour');
+  await browser.choose('Show earlier values');
+  await browser.sees(/written 4 times.*green.*<i>.*no longer has the earlier/s);
+  await browser.choose(`Version ${revision}: <i>\\x00`);
+  await browser.choose('Use this value');
+  await browser.choose('Write');
+  await browser.sees(/colour\s+<i>/);
+  assert.equal((await stored('colour'))[0].value, '<i>\0');
+});
