@@ -19,7 +19,7 @@ async function settle() {
 }
 
 class Stage {
-  keys = new Keys(() => {}, {edit() {}, create() {}});
+  keys = new Keys(() => {}, {edit() {}, create() {}, deleteAll() {}});
   /** Of the store; undefined: it has no history. @type {number | undefined} */
   revision = 7;
   listStatus = 200;

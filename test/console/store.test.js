@@ -77,3 +77,19 @@ test('the history goes back as far as the store has it, and restores any bytes',
   await browser.sees(/colour\s+<i>/);
   assert.equal((await stored('colour'))[0].value, '<i>\0');
 });
+
+test('a prefix is deleted only with the keys that the question has counted', async () => {
+  for (const key of ['old', 'old/a', 'old/b/c', 'old0'])
+    await put(key);
+  await visit('keys');
+  await browser.choose('old/');
+  await browser.choose('Delete all with this prefix…');
+  await browser.reach('Delete 2 keys');
+  await put('old/new');
+  await browser.press('Enter');
+  await browser.sees(/written meanwhile.*old\/new/s);
+  assert.equal((await stored('old')).length, 5);
+  await browser.choose('Delete 3 keys');
+  await browser.sees('Deleted 3 keys.');
+  assert.deepEqual((await stored('old')).map(x => x.key), ['old', 'old0']);
+});

@@ -4,7 +4,7 @@ import {ask, patience, Refused} from './api.js';
 import {base64, isSame, noBytes} from './bytes.js';
 import {bytesOf, percentEncoded, utf8} from './text.js';
 
-/** @import {Item, Page, Pair} from './store_types.d.ts' */
+/** @import {Item, KeyInfo, Page, Pair} from './store_types.d.ts' */
 
 /** A member lets a value arrive this slowly, in bytes for each millisecond. */
 const slowestUpload = 64;
@@ -151,4 +151,31 @@ export async function readRanges(gets, isLocal) {
 export async function countKeys(prefixes, isLocal) {
   const gets = prefixes.map(x => ({prefix_base64: base64(x), items: false}));
   return (await readRanges(gets, isLocal)).map(x => x.count);
+}
+
+/**
+ * Returns the first keys with a prefix, and how many there are in all.
+ * @param {Uint8Array} prefix
+ * @param {number} limit
+ * @returns {Promise<{keys: KeyInfo[], count: number, revision: number}>}
+ */
+export async function firstKeys(prefix, limit) {
+  const [{pairs, count, revision}] = await readRanges(
+    [{prefix_base64: base64(prefix), limit, values: false}]);
+  return {keys: pairs, count, revision};
+}
+
+/**
+ * Deletes all keys with a prefix, unless one of them was written after a revision.
+ * @param {Uint8Array} prefix
+ * @param {number | null} revision Null: in any case.
+ * @returns {Promise<number | null>} How many were deleted; null if one was written.
+ */
+export async function deletePrefix(prefix, revision) {
+  const keys = {prefix_base64: base64(prefix)};
+  const body = JSON.stringify({
+    if: revision === null ? [] : {...keys, version: {less: revision + 1}},
+    then: {delete: keys}});
+  const {succeeded, results} = await (await ask('txn', {method: 'POST', body})).json();
+  return succeeded ? results[0].delete.count : null;
 }

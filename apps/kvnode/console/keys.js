@@ -18,6 +18,7 @@ import {preview} from './value_view.js';
  * @typedef {object} Dialogs
  * @property {(pair: Pair) => void} edit
  * @property {(folder: Uint8Array) => void} create
+ * @property {(prefix: Uint8Array) => void} deleteAll
  */
 
 const columns = [{title: 'Key', look: 'whole'}, {title: 'Value', look: 'whole'},
@@ -117,6 +118,9 @@ export class Keys {
                       : h('p.quiet', {}, nothing),
       pageButtons(starts.length, () => this.#turn(starts.slice(0, -1)),
                   next && (() => this.#turn([...starts, next]))),
+      prefix.length > 0 && branches.length > 0 && h('p.buttons', {},
+        h('button', {onclick: () => this.dialogs.deleteAll(prefix), 'aria-haspopup': 'dialog'},
+          'Delete all with this prefix…')),
     ];
   }
 

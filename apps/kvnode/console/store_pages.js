@@ -2,11 +2,14 @@
 
 import {KeyDialog} from './key_dialog.js';
 import {Keys} from './keys.js';
+import {PrefixDialog} from './prefix_dialog.js';
 
 /** @import {Child} from './types.d.ts' */
 
 export class StorePages {
   #keyDialog;
+  /** @type {PrefixDialog | null} */
+  #prefixDialog = null;
   #pages;
 
   /** @param {() => void} changed */
@@ -16,6 +19,10 @@ export class StorePages {
     const keys = new Keys(changed, {
       edit: pair => this.#keyDialog.open(pair),
       create: folder => this.#keyDialog.open(null, folder),
+      deleteAll: prefix => {
+        this.#prefixDialog = new PrefixDialog(changed, written, prefix);
+        changed();
+      },
     });
     this.#pages = new Map(Object.entries({keys}));
   }
@@ -41,10 +48,12 @@ export class StorePages {
 
   /** @returns {Child} Null if no dialog is open. */
   dialogView() {
-    return this.#keyDialog.view();
+    return this.#prefixDialog?.view(() => this.closeDialog()) ?? this.#keyDialog.view();
   }
 
   closeDialog() {
+    this.#prefixDialog?.close();
+    this.#prefixDialog = null;
     this.#keyDialog.close();
   }
 

@@ -24,6 +24,7 @@
 #include "member_findings.js.hpp"
 #include "overview.js.hpp"
 #include "page.html.hpp"
+#include "prefix_dialog.js.hpp"
 #include "prefix_field.js.hpp"
 #include "reading.js.hpp"
 #include "store_pages.js.hpp"
@@ -92,6 +93,7 @@ console_files make_console_files() {
     {"member_dialog.js", embedded::member_dialog_js},
     {"member_findings.js", embedded::member_findings_js},
     {"overview.js", embedded::overview_js},
+    {"prefix_dialog.js", embedded::prefix_dialog_js},
     {"prefix_field.js", embedded::prefix_field_js},
     {"reading.js", embedded::reading_js},
     {"store_pages.js", embedded::store_pages_js},
