@@ -93,3 +93,28 @@ test('a prefix is deleted only with the keys that the question has counted', asy
   await browser.sees('Deleted 3 keys.');
   assert.deepEqual((await stored('old')).map(x => x.key), ['old', 'old0']);
 });
+
+/** Lines up for a lock. @param {string} name @param {bigint} id */
+async function contend(name, id, value = '') {
+  await ask('leases', {ttl: 3600, id: String(id)});
+  await put(`${name}/${id.toString(16)}`, value, String(id));
+}
+
+test('the oldest key holds a lock, and the next one when its lease ends', async () => {
+  await contend('job', 0x7fffffffffffff01n, '<b>ann</b>');
+  await contend('job', 0xbn);
+  await contend('job', 0xan);
+  await put('service/a', '', '11');
+  await put('stuck/ordinary');
+  await contend('stuck', 0xcn);
+  await visit('leases');
+  await browser.sees(/11\s+b\s+job\/b\s+service\/a\s+\d+ min of 60 min/);
+  await browser.choose('Locks');
+  await browser.sees(/job\s+job\/7fffffffffffff01\s+<b>ann<\/b>\s+job\/b\s+job\/a\s+\d+ min/);
+  await browser.sees(/stuck\s+stuck\/ordinary\s+stuck\/c\s+until it is deleted/);
+  assert.doesNotMatch(await browser.text(), /service/);
+  await ask('v3/lease/revoke', {ID: String(0x7fffffffffffff01n)});
+  await browser.sees(/job\s+job\/b\s+job\/a/);
+  await browser.choose('job/b');
+  await browser.sees('lease 11');
+});

@@ -2,8 +2,12 @@
 
 import {KeyDialog} from './key_dialog.js';
 import {Keys} from './keys.js';
+import {LeasePage} from './lease_page.js';
+import {leases} from './leases.js';
+import {locks} from './locks.js';
 import {PrefixDialog} from './prefix_dialog.js';
 
+/** @import {Pair} from './store_types.d.ts' */
 /** @import {Child} from './types.d.ts' */
 
 export class StorePages {
@@ -16,15 +20,20 @@ export class StorePages {
   constructor(changed) {
     const written = () => this.#pages.forEach(x => x.reading.load());
     this.#keyDialog = new KeyDialog(changed, written);
+    const edit = (/** @type {Pair} */ pair) => this.#keyDialog.open(pair);
     const keys = new Keys(changed, {
-      edit: pair => this.#keyDialog.open(pair),
+      edit,
       create: folder => this.#keyDialog.open(null, folder),
       deleteAll: prefix => {
         this.#prefixDialog = new PrefixDialog(changed, written, prefix);
         changed();
       },
     });
-    this.#pages = new Map(Object.entries({keys}));
+    this.#pages = new Map(Object.entries({
+      keys,
+      leases: new LeasePage(changed, edit, leases),
+      locks: new LeasePage(changed, edit, locks),
+    }));
   }
 
   /** The names of the pages. */

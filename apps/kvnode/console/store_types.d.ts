@@ -31,3 +31,9 @@ export interface Page {
   /** Absent before version 2 of the store. */
   revision?: number;
 }
+
+/** In seconds. */
+export interface LeaseTime {
+  ttl: number;
+  remaining: number;
+}

@@ -8,8 +8,8 @@ import {h} from './dom.js';
  * @typedef {object} Column
  * @property {string} title
  * @property {string} [hint] What the title means.
- * @property {string} [look] Its class: `number`, or `whole` for a line of its own on
- *   phones.
+ * @property {string} [look] Its class: `number`; `whole` for a line of its own on
+ *   phones, or `titled` for one that has the title, too.
  */
 
 /**

@@ -17,6 +17,11 @@
 #include "key_history.js.hpp"
 #include "key_tree.js.hpp"
 #include "keys.js.hpp"
+#include "lease_api.js.hpp"
+#include "lease_page.js.hpp"
+#include "lease_search.js.hpp"
+#include "leases.js.hpp"
+#include "locks.js.hpp"
 #include "log.js.hpp"
 #include "main.js.hpp"
 #include "measures.js.hpp"
@@ -87,6 +92,11 @@ console_files make_console_files() {
     {"key_history.js", embedded::key_history_js},
     {"key_tree.js", embedded::key_tree_js},
     {"keys.js", embedded::keys_js},
+    {"lease_api.js", embedded::lease_api_js},
+    {"lease_page.js", embedded::lease_page_js},
+    {"lease_search.js", embedded::lease_search_js},
+    {"leases.js", embedded::leases_js},
+    {"locks.js", embedded::locks_js},
     {"log.js", embedded::log_js},
     {"main.js", embedded::main_js},
     {"measures.js", embedded::measures_js},
