@@ -8,7 +8,8 @@ import {createServer} from 'node:http';
 import {fileURLToPath} from 'node:url';
 
 /** @import {IncomingMessage, Server, ServerResponse} from 'node:http' */
-/** @import {Entry, Explained, Member, Stage, Status} from '../../apps/kvnode/console/types.d.ts' */
+/** @import {Entry, Explained, Member, Stage} from '../../apps/kvnode/console/types.d.ts' */
+/** @import {StoreStatus} from '../../apps/kvnode/console/store_types.d.ts' */
 
 const folder = new URL('../../apps/kvnode/console/', import.meta.url);
 const clusterId = '0123456789abcdef';
@@ -40,6 +41,8 @@ class MockMember {
   stored = 0;
   /** What it says that it waits for. @type {Explained[]} */
   explained = [];
+  /** @type {StoreStatus['backup']} */
+  backup = null;
   writes = new Durations;
   reads = new Durations;
   log = new Durations;
@@ -167,7 +170,7 @@ export class MockCluster {
     }
   }
 
-  /** @param {MockMember} member @returns {Status} */
+  /** @param {MockMember} member @returns {StoreStatus} */
   #status(member) {
     const leads = member.id === this.leader;
     return {
@@ -183,6 +186,8 @@ export class MockCluster {
           round_trip_us: x.isUp ? x.roundTrip * 1000 : null,
           usual_ack_us: (x.roundTrip + x.disk) * 1000}))} : {}),
       cluster_id: clusterId, version: '0.2.0', waiting_for: null, trouble: null,
+      keys: this.keys.size, revision: this.last, backup: member.backup,
+      capacity: {data_bytes: 2 ** 28, limit: 2 ** 30, full: false},
       stages_us: {write: {total: member.writes.stage},
                   read: {total: member.reads.stage},
                   log: {store: member.log.stage}},

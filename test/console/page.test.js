@@ -35,6 +35,15 @@ test('the page says which member is slow, and why', async () => {
   await browser.sees(/Member 3 is slow because of its disk: .* takes 2\d\d ms/);
 });
 
+test('the first page has the keys, the fill level and the newest backup', async () => {
+  cluster.write('a', Buffer.from('1'));
+  cluster.members[0].backup = {problem: 'no space', newest: {age_ms: 9e6, bytes: 10}};
+  cluster.members[2].backup = {problem: null, newest: {age_ms: 300_000, bytes: 20}};
+  await visit();
+  await browser.sees(/Keys\s+1\s.*25 %\s+256 MiB of 1 GiB/s);
+  await browser.sees(/5 min ago\s+by member 3.*member 1 has failed/s);
+});
+
 test('keys that look like HTML are written, found, changed and deleted as text',
      async () => {
   const key = '<img src=x onerror="document.title=1">';

@@ -60,7 +60,8 @@ function clusterView(cluster, found) {
   if (place() === 'log')
     return log.view();
   if (cluster.members.length)
-    return overview.view(cluster, past, found);
+    return overview.view(cluster, past, found,
+                         store.summary(cluster.members.flatMap(x => x.status ?? [])));
   return !contacts.needsToken && h('p.quiet', {}, 'Waiting for an answer of this member…');
 }
 

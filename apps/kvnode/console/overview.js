@@ -8,7 +8,7 @@ import {duration, number} from './text.js';
 
 /** @import {Chart} from './chart.js' */
 /** @import {Cluster, MemberView} from './cluster.js' */
-/** @import {Tree} from './types.d.ts' */
+/** @import {Child, Tree} from './types.d.ts' */
 /** @import {Finding} from './member_findings.js' */
 /** @import {History} from './measures.js' */
 
@@ -152,14 +152,16 @@ export class Overview {
    * @param {Cluster} cluster
    * @param {History} history
    * @param {Finding[]} found
+   * @param {Child} application What the application says about itself.
    */
-  view(cluster, history, found) {
+  view(cluster, history, found, application) {
     const choose = (/** @type {number | null} */ at) => {
       this.#chosen = at;
       this.changed();
     };
     return [
       summary(found, cluster),
+      application,
       h('section', {'aria-labelledby': 'members'},
         h('div.heading', {}, h('h2', {id: 'members'}, 'Members'),
           h('span.quiet', {}, progress(cluster)),

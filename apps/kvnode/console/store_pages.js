@@ -6,9 +6,10 @@ import {LeasePage} from './lease_page.js';
 import {leases} from './leases.js';
 import {locks} from './locks.js';
 import {PrefixDialog} from './prefix_dialog.js';
+import {storeSummary} from './store_summary.js';
 
 /** @import {Pair} from './store_types.d.ts' */
-/** @import {Child} from './types.d.ts' */
+/** @import {Child, Status} from './types.d.ts' */
 
 export class StorePages {
   #keyDialog;
@@ -53,6 +54,14 @@ export class StorePages {
   view(place) {
     const page = this.#pages.get(place);
     return page ? [this.#keyDialog.unwritten(), page.view()] : null;
+  }
+
+  /**
+   * The store's part of the first page.
+   * @param {Status[]} all Of the members that answer.
+   */
+  summary(all) {
+    return storeSummary(all);
   }
 
   /** @returns {Child} Null if no dialog is open. */

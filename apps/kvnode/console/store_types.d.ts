@@ -1,5 +1,15 @@
 // The types of the pages for the store. Read by the type checker only.
 
+import type {Status} from './types.d.ts';
+
+/** What kvnode adds to the status of a member. */
+export interface StoreStatus extends Status {
+  keys?: number;
+  revision?: number | null;
+  capacity?: {data_bytes: number; limit: number; full: boolean};
+  backup?: {problem: string | null; newest: {age_ms: number; bytes: number} | null} | null;
+}
+
 /** A key without its value. */
 export interface KeyInfo {
   key: Uint8Array;

@@ -33,6 +33,7 @@
 #include "prefix_field.js.hpp"
 #include "reading.js.hpp"
 #include "store_pages.js.hpp"
+#include "store_summary.js.hpp"
 #include "style.css.hpp"
 #include "table.js.hpp"
 #include "text.js.hpp"
@@ -107,6 +108,7 @@ console_files make_console_files() {
     {"prefix_field.js", embedded::prefix_field_js},
     {"reading.js", embedded::reading_js},
     {"store_pages.js", embedded::store_pages_js},
+    {"store_summary.js", embedded::store_summary_js},
     {"table.js", embedded::table_js},
     {"text.js", embedded::text_js},
     {"token.js", embedded::token_js},
