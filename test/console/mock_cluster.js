@@ -223,9 +223,7 @@ export class MockCluster {
     }
     try {
       if (this.token && request.headers.authorization !== `Bearer ${this.token}`)
-        throw request.headers.authorization === 'Bearer for-some-keys'
-          ? new Refusal(403, 'forbidden', 'the token is only for some keys')
-          : new Refusal(401, 'unauthorized', 'the token is not valid');
+        throw new Refusal(401, 'unauthorized', 'the token is not valid');
       const result = this.#route(member, request, url, Buffer.concat(chunks));
       if (url.searchParams.get('cluster') === clusterId)
         response.setHeader('Access-Control-Allow-Origin', '*');

@@ -211,7 +211,7 @@ test('the page asks for the token that members want', async () => {
   await visit();
   await browser.sees('This member wants a token');
   await browser.reach('This member wants a token');
-  await browser.type('for-some-keys');
+  await browser.type('wrong');
   await browser.choose('Use it');
   await browser.sees('This member does not accept the token');
   await browser.reach('This member does not accept the token');

@@ -60,11 +60,15 @@ export class RealCluster {
     return this.#members;
   }
 
+  /** Makes a token, before the start. @param {string[]} args Of `kvnode token`. */
+  addToken(...args) {
+    return execFileSync(program, ['token', ...args, '--add', `${this.#folder}/tokens`],
+                        {encoding: 'utf8'}).split('\n')[0];
+  }
+
   /** Returns when all members serve HTTP. They may not have a leader yet. */
   async start(size = hosts.length) {
-    this.token = execFileSync(program, [
-      'token', 'console', '--role', 'admin', '--add', `${this.#folder}/tokens`],
-    {encoding: 'utf8'}).split('\n')[0];
+    this.token = this.addToken('console', '--role', 'admin');
     this.#port = await freePort();
     const peers = await freePort();
     const used = hosts.slice(0, size);

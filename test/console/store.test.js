@@ -7,6 +7,7 @@ import {Browser} from './browser.js';
 import {RealCluster} from './real_cluster.js';
 
 const cluster = new RealCluster;
+const tenant = cluster.addToken('tenant', '--role', 'write', '--prefix', "zoë's/");
 /** @type {Browser} */
 let browser;
 
@@ -117,4 +118,26 @@ test('the oldest key holds a lock, and the next one when its lease ends', async 
   await browser.sees(/job\s+job\/b\s+job\/a/);
   await browser.choose('job/b');
   await browser.sees('lease 11');
+});
+
+test('a token with a prefix gets its keys, leases and locks, and no others', async () => {
+  await contend("zoë's/job", 0xdn);
+  await put('secret', '', '13');
+  await browser.run('sessionStorage.clear()');
+  await visit('members');
+  await enter(tenant);
+  await browser.sees(/job\/\s+1 key/);
+  assert.doesNotMatch(await browser.text(), /Members|Log|secret|Not read/);
+  await browser.choose('New key');
+  await browser.type('new');
+  await browser.press('Enter');
+  await browser.sees(/^(?!.*Close).*new\s+0 bytes/s);
+  await browser.choose('Leases');
+  await browser.sees(/13\s+d\s+zoë's\/job\/d\s+\d+ min of 60 min/);
+  await browser.choose('Locks');
+  await browser.sees(/zoë's\/job\/d\s+nobody\s+\d+ min/);
+  await browser.choose('Use another token');
+  await enter(cluster.token);
+  await browser.choose('Members');
+  await browser.sees(/Keys\s+\d+\s.*Fill level\s+0 %.*Last backup\s+none known/s);
 });

@@ -24,17 +24,28 @@ export class Contacts {
    *  it may be another one each time. @type {number | null} */
   home = null;
 
-  /** Whether it wants a token, or another one: some are for a few keys only. */
+  /** Whether it wants a token, or another one. */
   needsToken = false;
+
+  /** Why a valid token may not see the cluster. Nobody is asked then, since each refusal
+   *  goes to the audit log. @type {Refused | null} */
+  forbidden = null;
 
   /** When it answered last, in milliseconds. */
   #homeAt = performance.now();
 
+  /** When the token was entered. */
+  #tokenAt = 0;
+
   /** The addresses that are being asked. @type {Set<string>} */
   #open = new Set();
 
-  /** @param {URL} page The address of this page. */
-  constructor(page) {
+  /**
+   * @param {URL} page The address of this page.
+   * @param {() => void} refused Called when the token turns out to be `forbidden`.
+   */
+  constructor(page, refused) {
+    this.refused = refused;
     this.page = page;
   }
 
@@ -52,8 +63,18 @@ export class Contacts {
         contact.at = performance.now();
   }
 
+  /** Forgets what was said about the former token. */
+  useToken() {
+    this.needsToken = false;
+    this.forbidden = null;
+    this.#homeAt = this.#tokenAt = performance.now();
+    this.ask();
+  }
+
   /** Asks all members that are not being asked already. */
   ask() {
+    if (this.forbidden)
+      return;
     this.#ask('', this.home);
     for (const {id} of newest(this.all.values())?.members ?? []) {
       const address = this.addressOf(id);
@@ -86,17 +107,26 @@ export class Contacts {
         this.#homeAt = performance.now();
       }
     } catch (error) {
-      if (!address && error instanceof Refused
-          && (error.status === 401 || error.status === 403)) {
-        this.needsToken = true;
-        this.#homeAt = performance.now();
-      }
+      if (!address && error instanceof Refused && asked >= this.#tokenAt)
+        this.#noteRefusal(error);
       const known = id === null ? undefined : this.all.get(id);
       // Unless it has answered elsewhere in the meantime.
       if (known && known.at < asked)
         known.isUp = false;
     }
     this.#open.delete(address);
+  }
+
+  /** @param {Refused} refusal Of the member that serves this page. */
+  #noteRefusal(refusal) {
+    if (refusal.status !== 401 && refusal.status !== 403)
+      return;
+    this.#homeAt = performance.now();
+    // A 403 without this code is that of a proxy.
+    this.forbidden = refusal.code === 'forbidden' ? refusal : null;
+    this.needsToken = !this.forbidden;
+    if (this.forbidden)
+      this.refused();
   }
 
   get #cluster() {

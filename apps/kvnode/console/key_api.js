@@ -24,6 +24,13 @@ export const bytesIn = (text, encoded) =>
 const pairOf = ({key, key_base64, value, value_base64, ...numbers}) =>
   ({key: bytesIn(key, key_base64), value: bytesIn(value, value_base64), ...numbers});
 
+/**
+ * Returns the prefix of the token. No route tells it, but the text of a refusal does.
+ * @param {Refused | null} refusal
+ */
+export const prefixOfToken = refusal =>
+  utf8(refusal?.message.match(/keys that begin with '(.*)'$/s)?.[1] ?? '');
+
 /** @param {Uint8Array} key */
 function pathOf(key) {
   const path = percentEncoded(key);

@@ -2,7 +2,7 @@
 
 import {clusterOf} from './cluster.js';
 import {Contacts} from './contacts.js';
-import {h, render} from './dom.js';
+import {button, h, render} from './dom.js';
 import {findings} from './findings.js';
 import {Log} from './log.js';
 import {History} from './measures.js';
@@ -10,7 +10,7 @@ import {MemberDialog} from './member_dialog.js';
 import {Overview} from './overview.js';
 import {StorePages} from './store_pages.js';
 import {capitalized} from './text.js';
-import {tokenForm} from './token.js';
+import {forgetToken, tokenForm} from './token.js';
 
 /** @import {Cluster} from './cluster.js' */
 /** @import {Finding} from './member_findings.js' */
@@ -29,7 +29,7 @@ const notice = element('notice');
 const spoken = element('spoken');
 const dialog = /** @type {HTMLDialogElement} */ (element('dialog'));
 
-const contacts = new Contacts(new URL(location.href));
+const contacts = new Contacts(new URL(location.href), applyRights);
 const past = new History();
 const memberDialog = new MemberDialog(draw, {
   of: id => contacts.addressOf(id),
@@ -40,14 +40,14 @@ const store = new StorePages(draw);
 const log = new Log(draw);
 
 // Members that refuse the token are not silent: nothing is known about them.
-const current = () =>
-  clusterOf(contacts.needsToken ? new Map : contacts.all, performance.now());
+const current = () => clusterOf(
+  contacts.needsToken || contacts.forbidden ? new Map : contacts.all, performance.now());
 const homeStatus = () =>
   contacts.all.get(contacts.home ?? 0)?.status ?? null;
 
 // -- drawing ------------------------------------------------------------------
 
-const places = () => ['members', ...store.places, 'log'];
+const places = () => contacts.forbidden ? store.places : ['members', ...store.places, 'log'];
 
 /** The part of the page that is shown, as its link names it. */
 const place = () => places().find(x => location.hash === `#${x}`) ?? places()[0];
@@ -71,8 +71,7 @@ function draw() {
   render(nav, places().map(
     x => h('a', {href: `#${x}`, 'aria-current': x === place() && 'page'}, capitalized(x))));
   render(main, store.view(place()) ?? clusterView(cluster, found));
-  render(notice, contacts.needsToken ? tokenForm(useToken)
-    : contacts.homeIsUp ? null : lostHome());
+  render(notice, noticeView());
   render(dialog, memberDialog.view(cluster, found) ?? store.dialogView());
   if (dialog.childNodes.length && !dialog.open)
     dialog.showModal();
@@ -80,10 +79,27 @@ function draw() {
     dialog.close();
 }
 
+function noticeView() {
+  if (contacts.needsToken)
+    return tokenForm(useToken);
+  if (contacts.forbidden)
+    return h('p.notice.rights.row', {}, `${capitalized(contacts.forbidden.message)}.`,
+      button('Use another token', () => {
+        forgetToken();
+        useToken();
+      }));
+  return !contacts.homeIsUp && lostHome();
+}
+
 /** Asks again, with the new token. */
 function useToken() {
-  contacts.needsToken = false;
-  contacts.ask();
+  contacts.useToken();
+  applyRights();
+}
+
+/** Shows the pages and the keys that the token is for. */
+function applyRights() {
+  store.restrict(contacts.forbidden);
   showStore();
   draw();
 }

@@ -1,5 +1,6 @@
 // What the store adds to the console. The pages for the cluster know only this class.
 
+import {prefixOfToken} from './key_api.js';
 import {KeyDialog} from './key_dialog.js';
 import {Keys} from './keys.js';
 import {LeasePage} from './lease_page.js';
@@ -8,6 +9,7 @@ import {locks} from './locks.js';
 import {PrefixDialog} from './prefix_dialog.js';
 import {storeSummary} from './store_summary.js';
 
+/** @import {Refused} from './api.js' */
 /** @import {Pair} from './store_types.d.ts' */
 /** @import {Child, Status} from './types.d.ts' */
 
@@ -40,6 +42,18 @@ export class StorePages {
   /** The names of the pages. */
   get places() {
     return [...this.#pages.keys()];
+  }
+
+  /**
+   * Begins again with the keys of the token, from the next `show` on.
+   * @param {Refused | null} refusal Why it may not see the cluster; null if it may.
+   */
+  restrict(refusal) {
+    this.show(null);
+    for (const {reading, field} of this.#pages.values()) {
+      reading.clear();
+      field.reset(prefixOfToken(refusal));
+    }
   }
 
   /** @param {string | null} place The page that people see. */

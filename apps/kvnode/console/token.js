@@ -31,6 +31,8 @@ function remember(text) {
   }
 }
 
+export const forgetToken = () => remember('');
+
 /**
  * Asks for the token.
  * @param {() => void} entered Called when there is another one.
