@@ -1,6 +1,6 @@
 // The field that says which keys a page is about, and the path of folders to them.
 
-import {noBytes, slash} from './bytes.js';
+import {folderOf, noBytes, slash} from './bytes.js';
 import {field, h} from './dom.js';
 import {escaped, shortened, unescaped} from './text.js';
 
@@ -61,7 +61,7 @@ export class PrefixField {
     const ends = [...prefix.keys()]
       .filter(i => i >= scope.length && prefix[i] === slash).map(i => i + 1);
     const step = (/** @type {number} */ end, /** @type {number} */ i) => {
-      const name = escaped(prefix.subarray(ends[i - 1] ?? scope.length, end));
+      const name = escaped(prefix.subarray(ends[i - 1] ?? folderOf(scope).length, end));
       return ['›', this.link(prefix.subarray(0, end), h('code', {}, shortened(name, 40)))];
     };
     return prefix.length > scope.length
