@@ -99,12 +99,21 @@ export class Keys {
     const help = reading.problem?.status === 503 && !this.#isLocal
                  && button('Read the copy of this member', () => this.#setLocal(true));
     return h('section', {'aria-labelledby': 'keys'},
-      h('div.heading', {}, h('h2', {id: 'keys'}, 'Keys'),
+      h('div.heading', {}, h('h2', {id: 'keys'}, 'Keys'), this.#deleteButton(),
         h('button', {onclick: create, 'aria-haspopup': 'dialog'}, 'New key')),
       field.view(reading), field.pathView(),
       this.#isLocal && h('p.note', {}, 'This is the copy of this member, which '
         + 'may be outdated. ', button('Read the newest', () => this.#setLocal(false))),
       reading.view(level => this.#treeView(level), help));
+  }
+
+  /** It is for the keys that are shown, but never for the whole store. */
+  #deleteButton() {
+    const level = this.reading.value;
+    if (!level?.prefix.length || !level.branches.length || this.reading.problem)
+      return null;
+    const onclick = () => this.dialogs.deleteAll(level.prefix);
+    return h('button', {onclick, 'aria-haspopup': 'dialog'}, 'Delete all with this prefix…');
   }
 
   /** @param {Level} level */
@@ -118,9 +127,6 @@ export class Keys {
                       : h('p.quiet', {}, nothing),
       pageButtons(starts.length, () => this.#turn(starts.slice(0, -1)),
                   next && (() => this.#turn([...starts, next]))),
-      prefix.length > 0 && branches.length > 0 && h('p.buttons', {},
-        h('button', {onclick: () => this.dialogs.deleteAll(prefix), 'aria-haspopup': 'dialog'},
-          'Delete all with this prefix…')),
     ];
   }
 
