@@ -105,6 +105,9 @@ export class Contacts {
         this.home = status.id;
         this.needsToken = false;
         this.#homeAt = performance.now();
+        // Its first answer names the others.
+        if (!last)
+          this.ask();
       }
     } catch (error) {
       if (!address && error instanceof Refused && asked >= this.#tokenAt)
