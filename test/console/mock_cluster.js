@@ -185,7 +185,7 @@ export class MockCluster {
           last_ack_ms: x.isUp ? 40 : Date.now() - x.silentSince,
           round_trip_us: x.isUp ? x.roundTrip * 1000 : null,
           usual_ack_us: (x.roundTrip + x.disk) * 1000}))} : {}),
-      cluster_id: clusterId, version: '0.2.0', waiting_for: null, trouble: null,
+      cluster_id: clusterId, version: '0.3.0', waiting_for: null, trouble: null,
       keys: this.keys.size, revision: this.last, backup: member.backup,
       capacity: {data_bytes: 2 ** 28, limit: 2 ** 30, full: false},
       stages_us: {write: {total: member.writes.stage},

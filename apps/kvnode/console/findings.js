@@ -23,7 +23,7 @@ const named = (id, text) => text.replace(/(t|T)his member/g, (_, first) =>
   `${first === 'T' ? 'M' : 'm'}ember ${id}`);
 
 /**
- * Adds what the members say themselves (docs/explain.md). Each thing is said
+ * Adds what the members say themselves (docs/operate/explain.md). Each thing is said
  * once, and nothing about members that a finding explains already.
  * @param {Cluster} all
  * @param {Finding[]} found

@@ -15,7 +15,7 @@ export type Child = Tree | string | number | null | undefined | false | Child[];
 
 // -- answers ------------------------------------------------------------------
 
-// The JSON of kvnode, as docs/kvnode.md describes it. Fields that older members do
+// The JSON of kvnode, as the manual describes it. Fields that older members do
 // not send are optional.
 
 export interface Member {
