@@ -337,7 +337,8 @@ show_all(const options& opts, const environment& env, const report_kind& kind,
   if (kind.needs_all
       && !std::all_of(members.begin(), members.end(), &has_status))
     return without_status(
-      members, "not all endpoints are healthy. kvctl explain says what helps");
+      members, "not all endpoints are healthy. kvctl explain says what helps; "
+               "if the majority is lost for good, see kvnode recover");
   // Each of them would accept writes.
   if (kind.needs_all && are_of_several_clusters(members))
     return {outcome::not_done,
