@@ -3,6 +3,7 @@
 #include "kvnode/capacity_guard.hpp"
 #include "kvnode/http/tls_stream.hpp"
 #include "kvnode/options/client_urls.hpp"
+#include "kvnode/process/origin_note.hpp"
 #include "kvnode/process/rebuild.hpp"
 
 #include <boost/algorithm/string/case_conv.hpp>
@@ -11,7 +12,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <utility>
 #include <vector>
 
@@ -88,16 +88,20 @@ comparer_settings
 make_comparer_settings(const options& opts,
                        const std::shared_ptr<kv_content>& content) {
   auto mark = opts.node.data_dir + "/copied";
-  auto keep = [mark](bool is_copy) {
-    std::error_code ignored;
-    if (is_copy)
-      std::ofstream{mark}.close();
-    else
-      std::filesystem::remove(mark, ignored);
+  raft::logger log{opts.node.log_lines, ""};
+  auto keep = [mark, log](bool is_copy) {
+    try {
+      if (is_copy)
+        write_for_member(mark, "");
+      else
+        std::filesystem::remove(mark);
+    } catch (const std::exception& ex) {
+      log.error(ex.what());
+    }
   };
   return {.interval = opts.compare_every,
           .content = content,
-          .log = {opts.node.log_lines, ""},
+          .log = log,
           .rebuild = &rebuild_member,
           .is_copy = std::filesystem::exists(mark),
           .keep_is_copy = keep};
