@@ -1,5 +1,6 @@
 #include "kvnode/etcd/plain_methods.hpp"
 
+#include "kvnode/requests/answers.hpp"
 #include "kvnode/requests/audit.hpp"
 #include "kvnode/text.hpp"
 
@@ -167,9 +168,16 @@ void serve_nothing(rpc& call, pb::Empty&) {
 }
 
 void serve_health(rpc& call, pb::Empty&) {
-  pb::HealthCheckResponse response;
-  response.set_status(pb::HealthCheckResponse::SERVING);
-  call.reply(response);
+  call.start().channel.ask_status([&call](const raft::status_report& x) {
+    const auto& facts = call.start().facts;
+    auto compared = facts.comparisons ? facts.comparisons->news()
+                                      : comparison_news{};
+    pb::HealthCheckResponse response;
+    response.set_status(is_healthy(x.value, compared, facts.has_caught_up)
+                          ? pb::HealthCheckResponse::SERVING
+                          : pb::HealthCheckResponse::NOT_SERVING);
+    call.reply(response);
+  });
 }
 
 // -- authentication -----------------------------------------------------------

@@ -382,6 +382,13 @@ http_answer make_answer(const reply_plan& plan, const looked_up& reply) {
   return of_read_or_write(plan, reply.result, reply.stamp);
 }
 
+bool is_healthy(const raft::status& status, const comparison_news& compared,
+                bool has_caught_up) {
+  reply_plan plan;
+  plan.is_catching_up = !has_caught_up;
+  return of_health(plan, status, compared, {}).status == 200;
+}
+
 http_answer key_answer(const reply_plan& plan, const answer& from) {
   return of_store(plan, from);
 }

@@ -5,6 +5,7 @@
 #include "kvnode/requests/http_message.hpp"
 #include "kvnode/requests/json_views.hpp"
 #include "kvnode/requests/routes.hpp"
+#include "kvnode/store/comparison_table.hpp"
 
 #include <caf/raft/requests.hpp>
 
@@ -58,5 +59,9 @@ plan find_member(const raft::wanted_member& member, raft::index_t newest,
 
 /// Answers a request whose deadline has passed.
 http_answer late_answer(const reply_plan& plan);
+
+/// Returns the verdict of `/health` for a member that is not stopping.
+bool is_healthy(const raft::status& status, const comparison_news& compared,
+                bool has_caught_up);
 
 } // namespace kvnode
