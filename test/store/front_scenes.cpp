@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include <list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -23,8 +24,10 @@ using raft::server_id;
 using raft::testing::crash_kind;
 
 struct scene {
-  explicit scene(uint64_t seed, const store_options& options = {})
-    : members(seed, 3s, {}, options) {
+  explicit scene(uint64_t seed, const store_options& options = {},
+                 size_t max_held_bytes = 16 << 20)
+    : members(seed, 3s, {}, options),
+      fronts(cluster, max_held_bytes) {
     cluster.repeat(1ms, [this] {
       fronts.turn();
       for (auto& x : clients)
@@ -53,7 +56,7 @@ struct scene {
   comparing_cluster members;
   store_cluster& cluster = members.cluster;
   raft::testing::sim_cluster& sim = cluster.sim;
-  sim_fronts fronts{cluster, size_t{16} << 20};
+  sim_fronts fronts;
   std::vector<std::unique_ptr<front_client>> clients;
 };
 
@@ -67,6 +70,63 @@ TEST_CASE("an answer full of zeros takes little more than it counts") {
                       R"({"then":{"get":{"prefix":"zeros"}}})");
   CHECK(answer.size() > zeros.size());
   CHECK(answer.size() < 2 * zeros.size());
+}
+
+TEST_CASE("large reads wait for memory, until their time is over") {
+  scene x{1, {.compares_states = false}, 64 << 10};
+  auto at = x.sim.leader();
+  const std::string value(40 << 10, 'v');
+  REQUIRE(x.ask(at, "PUT /kv/large", value).starts_with("20"));
+  REQUIRE(x.ask(at, "PUT /kv/small", "v").starts_with("20"));
+  pb::RangeRequest range;
+  range.set_key("large");
+  std::list<client_call> calls;
+  for (auto i = 0; i < 6; ++i) {
+    calls.emplace_back(x.fronts, at, admin_token, "GET /kv/large", "");
+    for (auto is_grpc : {false, true})
+      calls.emplace_back(x.fronts, at, admin_token, is_grpc, range_method,
+                         range);
+  }
+  SUBCASE("clients that read get their answers, by each API") {
+    for (auto end = x.sim.now() + 1s; x.sim.now() < end; x.sim.run_for(1ms))
+      for (auto& call : calls)
+        call.read();
+    for (auto& call : calls) {
+      pb::RangeResponse found;
+      CHECK((call.body() == value + "\n"
+             || (call.next(found) && found.kvs(0).value() == value)));
+    }
+  }
+  SUBCASE("behind clients that do not read, only small reads succeed") {
+    x.sim.run_for(100ms);
+    auto start = x.sim.now();
+    CHECK(x.ask(at, "GET /kv/small") == "200 v\n");
+    CHECK(x.ask(at, "GET /kv/large").starts_with("429"));
+    CHECK(x.sim.now() - start > 1500ms);
+  }
+  CHECK(x.cluster.seen["read waits for memory"] > 0);
+}
+
+TEST_CASE("the health check of gRPC fails at a member that cannot serve") {
+  scene x{1};
+  auto voters = x.cluster.running_voters();
+  auto is_serving = [&] {
+    client_call call{x.fronts,
+                     voters.back(),
+                     admin_token,
+                     true,
+                     {"grpc.health.v1.Health/Check", ""},
+                     pb::Empty{}};
+    x.finish(call);
+    pb::HealthCheckResponse answer;
+    REQUIRE(call.next(answer));
+    return answer.status() == pb::HealthCheckResponse::SERVING;
+  };
+  CHECK(is_serving());
+  for (auto id : {voters[0], voters[1]})
+    x.sim.crash(id, crash_kind::process);
+  x.sim.run_for(5s);
+  CHECK(!is_serving());
 }
 
 TEST_CASE("clusters with the same past give their leases different ids") {

@@ -197,7 +197,7 @@ void grpc_stream::send(std::string_view first, std::string_view rest) {
   // at once. This code leaves open whether a write has taken place. A stream asks for
   // room before its later messages.
   if (!has_responded_ && size > guaranteed_bytes
-      && session_.all_.unread_bytes > session_.cfg_.max_held_bytes)
+      && session_.all_.unread_bytes > unread_to_refuse(session_.cfg_))
     return finish(grpc_code::unavailable,
                   "clients have too many unread answers");
   if (output_.empty()) {

@@ -275,7 +275,7 @@ void http_session::limit_waiting() {
 void http_session::begin(const http_request& request, plan todo) {
   ++taken_;
   ++own_.requests;
-  if (may_be_large(todo) && all_.unread_bytes > cfg_.max_held_bytes)
+  if (may_be_large(todo) && all_.unread_bytes > unread_to_refuse(cfg_))
     todo.first = refusal_for_unread();
   // Values that arrive in one piece were not checked before.
   if (todo.then.kept_bytes > 0 && pending_.others() >= cfg_.max_pending_bytes)

@@ -46,6 +46,7 @@ http_worker::~http_worker() {
   // Calls use the other members until they are destroyed.
   connections_.clear();
   loop_.forget(watch_alarm_);
+  loop_.forget(read_alarm_);
 }
 
 // -- turns --------------------------------------------------------------------
@@ -79,6 +80,7 @@ void http_worker::changed(http_connection& x) {
 }
 
 void http_worker::end_turn() {
+  repeat_reads();
   // The group can begin while we send answers.
   send_batch();
   if (watches_) {
@@ -92,6 +94,13 @@ void http_worker::end_turn() {
   send_batch();
   if (is_finishing_ && connections_.empty() && !std::exchange(has_ended_, true))
     env_.ended.report();
+}
+
+void http_worker::repeat_reads() {
+  look_at_clock();
+  for (auto& x : waiting_reads_.turn(now_, batch_.requests))
+    answer(x);
+  loop_.set_alarm(read_alarm_, waiting_reads_.next_turn(now_));
 }
 
 void http_worker::feed_watches() {
@@ -196,6 +205,7 @@ void http_worker::submit(http_connection& from, raft::request_id id,
                  const raft::read_as::mode& mode) {
     batch_.requests.push_back(
       {id, kind, std::move(payload), time_left, from.number(), mode});
+    waiting_reads_.sent(batch_.requests.back(), now_);
   };
   if (auto* store = std::get_if<ask_store>(&request)) {
     if (store->undo)
@@ -269,6 +279,8 @@ void http_worker::ask_metrics(const http_connection& from, raft::request_id id,
 
 void http_worker::answer(const raft::outcome_batch& replies) {
   for (auto& x : replies.outcomes) {
+    if (waiting_reads_.hold(x))
+      continue;
     if (reads_)
       reads_->settle(x, [this](auto id, const auto& y) { answer(id, y); });
     else

@@ -7,6 +7,7 @@
 #include "kvnode/http/http_settings.hpp"
 #include "kvnode/http/key_reads.hpp"
 #include "kvnode/http/turn_pacing.hpp"
+#include "kvnode/http/waiting_reads.hpp"
 #include "kvnode/requests/http_counters.hpp"
 #include "kvnode/watch/watch_hub.hpp"
 
@@ -202,7 +203,7 @@ private:
     bool is_from_call = false;
   };
 
-  /// Causes a turn at the time that the watches have asked for.
+  /// Causes a turn at the time that the watches or reads have asked for.
   struct alarm_clock final : event_loop::watcher {
     void on_event(uint32_t) override {
       // nop
@@ -257,6 +258,7 @@ private:
   }
 
   void end_turn();
+  void repeat_reads();
   void feed_watches();
   void serve_changed();
   void rest_until(raft::time_point end);
@@ -273,6 +275,8 @@ private:
   /// Only if there is a source of changes.
   std::optional<watch_hub> watches_;
   alarm_clock watch_alarm_;
+  waiting_reads waiting_reads_{env_.cfg.answers};
+  alarm_clock read_alarm_;
   /// `http_tally::requests` at the last turn of the watches.
   uint64_t requests_seen_ = 0;
   std::vector<char> buffer_;

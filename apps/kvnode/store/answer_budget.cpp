@@ -8,15 +8,26 @@ namespace kvnode {
 bool answer_budget::take(size_t size, caf::raft::request_kind kind,
                          caf::raft::time_point now) {
   std::lock_guard guard{mutex_};
-  for (; !underway_.empty() && underway_.front().ends <= now;
-       underway_.pop_front())
-    sum_ -= underway_.front().size;
   auto limit = kind == caf::raft::request_kind::command ? 2 * limit_ : limit_;
-  if (sum_ + (unread_ ? unread_() : 0) >= limit)
+  if (used(now) >= limit) {
+    ++refusals_;
     return false;
+  }
   underway_.push_back({size, now + lifetime_});
   sum_ += size;
   return true;
+}
+
+bool answer_budget::has_room(caf::raft::time_point now) {
+  std::lock_guard guard{mutex_};
+  return used(now) < limit_;
+}
+
+size_t answer_budget::used(caf::raft::time_point now) {
+  for (; !underway_.empty() && underway_.front().ends <= now;
+       underway_.pop_front())
+    sum_ -= underway_.front().size;
+  return sum_ + (unread_ ? unread_() : 0);
 }
 
 void answer_budget::give_back(size_t size) {

@@ -2,7 +2,9 @@
 
 #include <caf/raft/requests.hpp>
 
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <mutex>
@@ -30,6 +32,18 @@ public:
   bool take(size_t size, caf::raft::request_kind kind,
             caf::raft::time_point now);
 
+  /// Whether `take` would count the answer to a query.
+  bool has_room(caf::raft::time_point now);
+
+  size_t limit() const {
+    return limit_;
+  }
+
+  /// How often `take` has returned false.
+  uint64_t refusals() const {
+    return refusals_;
+  }
+
   /// The server has received an answer of this size.
   void give_back(size_t size);
 
@@ -43,7 +57,11 @@ private:
     caf::raft::time_point ends;
   };
 
+  /// @pre The mutex is locked.
+  size_t used(caf::raft::time_point now);
+
   size_t limit_;
+  std::atomic<uint64_t> refusals_ = 0;
   caf::raft::timespan lifetime_;
   std::mutex mutex_;
   std::function<size_t()> unread_;

@@ -17,6 +17,18 @@ namespace {
 /// free the others.
 constexpr size_t freed_by_compaction = 16'384;
 
+/// The memory that a lease, or one of its keys, takes while a list is written as JSON.
+constexpr uint64_t cost_of_listed = 256;
+
+uint64_t cost_of_listing(const std::vector<std::string_view>& keys) {
+  constexpr uint64_t size_of_escape = 6;
+  auto result = keys.size() * cost_of_listed;
+  for (auto key : keys)
+    for (auto x : key)
+      result += static_cast<unsigned char>(x) < ' ' ? size_of_escape : 1;
+  return result;
+}
+
 /// @param current The version of the key; zero: there is no such key.
 bool holds(const condition& only, version_t current) {
   switch (only.kind) {
@@ -202,6 +214,8 @@ raft::bytes kv_store::serve(const store_request& x, const origin& entry) {
 store_result kv_store::on(const transaction& x, const origin& entry) {
   auto limits = limits_of(x);
   limits.result_bytes = std::min(limits.result_bytes, state().limits().result);
+  if (answers_)
+    limits.page_bytes = answers_->limit();
   auto result = run_transaction(*content_, x, entry.index, clock_, limits,
                                 entry.by);
   if (result.error == store_error::no_space)
@@ -360,10 +374,14 @@ store_result kv_store::on(const describe_lease& x, const origin& query) const {
     for (auto at = lease->keys.lower_bound(prefix);
          at != lease->keys.end() && at->starts_with(prefix); ++at)
       found.keys.push_back(*at);
+  if (cost_of_listing(found.keys) > state().limits().result)
+    return {.error = store_error::too_much};
   return {.leases = {std::move(found)}};
 }
 
 store_result kv_store::on(list_leases, const raft::entry_info&) const {
+  if (state().leases.all().size() * cost_of_listed > state().limits().result)
+    return {.error = store_error::too_much};
   store_result result;
   auto now = clock_();
   for (auto& [id, x] : state().leases.all())

@@ -257,7 +257,8 @@ private:
         used_.steps += found.value.size() / bytes_of_step;
       needed += record_overhead + found.key.size()
                 + (x.keys_only ? 0 : found.value.size());
-      if (may_cut && needed > limits_.result_bytes && !result.records.empty()) {
+      if (may_cut && needed > std::min(limits_.page_bytes, limits_.result_bytes)
+          && !result.records.empty()) {
         result.more = true;
         return true;
       }

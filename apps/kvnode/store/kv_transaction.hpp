@@ -16,6 +16,8 @@ struct transaction_limits {
   /// Keys and old versions that it looks at.
   uint64_t steps = 10'000'000;
   uint64_t deletes = 1'000'000;
+  /// A query's page is cut short at this size, or at `result_bytes`.
+  uint64_t page_bytes = UINT64_MAX;
 };
 
 /// Returns why a revision cannot be read; zero is the newest.

@@ -154,6 +154,32 @@ TEST_CASE("one result takes at most an eighth of the limit") {
   CHECK(kv.one(read_keys{.keys = all_keys, .limit = 16}).records.size() == 16);
 }
 
+TEST_CASE("lists of leases and of their keys have the limit of a result") {
+  store_fixture kv;
+  kv.ask(member_card{raft::server_id{1}, "one", "", {100 << 20}});
+  kv.ask(grant_lease{1, 10});
+  for (int i = 0; i < 700; ++i)
+    kv.put(std::to_string(i) + std::string(4000, '\1'), "", 1);
+  CHECK(kv.ask(describe_lease{.id = 1, .wants_keys = true}).error
+        == store_error::too_much);
+  CHECK(kv.ask(describe_lease{.id = 1}).error == store_error::none);
+  for (lease_id id = 2; id <= 65'536; ++id)
+    kv.ask(grant_lease{id, 10});
+  CHECK(kv.ask(list_leases{}).leases.size() == 65'536);
+  kv.ask(grant_lease{0, 10});
+  CHECK(kv.ask(list_leases{}).error == store_error::too_much);
+}
+
+TEST_CASE("a page is no larger than the budget of all answers") {
+  store_fixture kv;
+  kv.store.limit_answers(std::make_shared<answer_budget>(25'000, 5s));
+  for (auto* key : {"a", "b", "c"})
+    kv.put(key, std::string(10'000, 'v'));
+  auto page = kv.one(read_keys{.keys = all_keys, .limit = 3});
+  CHECK(page.records.size() == 2);
+  CHECK(page.more);
+}
+
 TEST_CASE("large answers share one budget") {
   store_fixture kv;
   auto budget = std::make_shared<answer_budget>(25'000, 5s);

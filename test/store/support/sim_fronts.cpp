@@ -55,6 +55,11 @@ public:
     cfg.request_timeout = std::chrono::seconds(2);
     cfg.stall_timeout = std::chrono::seconds(3);
     cfg.max_held_bytes = max_held_bytes;
+    cfg.answers = process.lock()->answers
+      = std::make_shared<answer_budget>(max_held_bytes, cfg.request_timeout);
+    cfg.answers->count_unread(
+      [this]() -> size_t { return statistics.unread_bytes; });
+    reads_.emplace(cfg.answers);
     hub.emplace(
       content, [this] { next_for_hub_ = {}; },
       limits_of_watches(cfg, statistics));
@@ -76,13 +81,14 @@ public:
     // keeper's for a repetition.
     if (asked.kind == raft::request_kind::command)
       asked.payload.resize(asked.payload.size() + 8);
-    auto on_outcome = [to = std::weak_ptr{replies_},
-                       then = std::move(then)](const raft::outcome& x) {
-      if (auto replies = to.lock())
-        replies->emplace_back([then, x] { then(x); });
-    };
-    cluster.sim.submit(id, only_group, asked.kind, std::move(asked.payload),
-                       time_left, on_outcome, asked.mode);
+    raft::batched_request request{.id = ++last_id_,
+                                  .kind = asked.kind,
+                                  .payload = std::move(asked.payload),
+                                  .time_left = time_left,
+                                  .mode = asked.mode};
+    asked_.emplace(request.id, std::move(then));
+    reads_->sent(request, cluster.sim.now());
+    submit(std::move(request));
   }
 
   void turn();
@@ -101,10 +107,15 @@ public:
   bool has_ended = false;
 
 private:
-  using reply_list = std::vector<std::function<void()>>;
+  using reply_list = std::vector<raft::outcome>;
 
+  void submit(raft::batched_request x);
+  void give_replies();
   void check_memory();
 
+  raft::request_id last_id_{};
+  std::map<raft::request_id, std::function<void(const raft::outcome&)>> asked_;
+  std::optional<waiting_reads> reads_;
   std::shared_ptr<reply_list> replies_ = std::make_shared<reply_list>();
   raft::time_point next_for_hub_{};
 };
@@ -173,7 +184,9 @@ private:
   void ask(raft::request_id id, plan::step& request,
            raft::timespan time_left) override {
     if (std::holds_alternative<ask_status>(request))
-      return fetch_status(id);
+      return fetch_status([this, id](auto& x) {
+        http_->on(id, raft::status_report{id, x});
+      });
     submit(request, time_left, [this, id](auto& x) {
       http_->on(id, x);
       return true;
@@ -182,6 +195,10 @@ private:
 
   void ask_for_call(raft::request_id id, plan::step& request,
                     raft::timespan time_left) override {
+    if (std::holds_alternative<ask_status>(request))
+      return fetch_status([this, id](auto& x) {
+        session_->calls().on(id, raft::status_report{id, x});
+      });
     submit(request, time_left,
            [this, id](auto& x) { return session_->calls().on(id, x); });
   }
@@ -198,10 +215,10 @@ private:
     return *owner_.hub;
   }
 
-  void fetch_status(raft::request_id id) {
-    auto then = [self = std::weak_ptr{alive_}, id](const raft::status& x) {
+  void fetch_status(const std::function<void(const raft::status&)>& give) {
+    auto then = [self = std::weak_ptr{alive_}, give](const raft::status& x) {
       if (auto to = self.lock()) {
-        (*to)->http_->on(id, raft::status_report{id, x});
+        give(x);
         (*to)->changed();
       }
     };
@@ -246,6 +263,32 @@ private:
 sim_fronts::member::~member() {
   has_ended = true;
   connections.clear();
+  cfg.answers->count_unread(nullptr);
+}
+
+void sim_fronts::member::submit(raft::batched_request x) {
+  auto on_outcome = [to = std::weak_ptr{replies_},
+                     number = x.id](const raft::outcome& reply) {
+    if (auto replies = to.lock())
+      replies->emplace_back(reply).id = number;
+  };
+  cluster.sim.submit(id, only_group, x.kind, std::move(x.payload), x.time_left,
+                     on_outcome, x.mode);
+}
+
+void sim_fronts::member::give_replies() {
+  for (auto& x : std::exchange(*replies_, {})) {
+    if (reads_->hold(x))
+      ++cluster.seen["read waits for memory"];
+    else
+      asked_.extract(x.id).mapped()(x);
+    cfg.answers->give_back(x.answer.size());
+  }
+  std::vector<raft::batched_request> again;
+  for (auto& x : reads_->turn(cluster.sim.now(), again))
+    asked_.extract(x.id).mapped()(x);
+  for (auto& x : again)
+    submit(std::move(x));
 }
 
 void sim_fronts::member::turn() {
@@ -253,8 +296,7 @@ void sim_fronts::member::turn() {
   facts->term = news.term.value;
   facts->has_leader = news.has_leader;
   facts->has_caught_up = news.has_caught_up;
-  for (auto& give : std::exchange(*replies_, {}))
-    give();
+  give_replies();
   for (auto& x : connections)
     x.take_events();
   if (auto now = cluster.sim.now(); next_for_hub_ <= now) {

@@ -67,20 +67,22 @@ public:
     auto answer = kv_store::apply_entry(entry, payload);
     auto decoded = decode_any_command(payload);
     auto* request = std::get_if<store_request>(&*decoded);
-    cluster_.truth.applied(*this, entry, request,
-                           request ? result_in(answer) : store_result{},
-                           cluster_.sim.now());
+    note(entry, request, request ? result_in(answer) : store_result{});
     return answer;
   }
 
   void upgrade_state(const raft::entry_info& entry) override {
     kv_store::upgrade_state(entry);
     kv_store::enter_version(entry.version);
-    cluster_.truth.applied(*this, entry, nullptr, {}, cluster_.sim.now());
+    note(entry, nullptr, {});
   }
 
   raft::bytes query(raft::bytes_view payload) override {
+    // Not for commands, whose answers the simulation compares.
+    if (auto process = cluster_.process(id_); process && !is_inspected_)
+      limit_answers(process->answers);
     auto answer = kv_store::query(payload);
+    limit_answers(nullptr);
     auto decoded = decode_any_query(payload);
     auto* request = decoded ? std::get_if<store_request>(&*decoded) : nullptr;
     auto* due = request ? std::get_if<due_leases>(request) : nullptr;
@@ -108,6 +110,13 @@ public:
   }
 
 private:
+  void note(const raft::entry_info& entry, const store_request* request,
+            const store_result& result) {
+    is_inspected_ = true;
+    cluster_.truth.applied(*this, entry, request, result, cluster_.sim.now());
+    is_inspected_ = false;
+  }
+
   transaction_limits limits_of(const transaction& x) const override {
     transaction_limits result;
     if (is_page(x))
@@ -117,6 +126,8 @@ private:
 
   store_cluster& cluster_;
   raft::server_id id_;
+  /// The queries are those of the true history.
+  bool is_inspected_ = false;
 };
 
 raft::status status_of_leader(raft::testing::sim_cluster& sim) {

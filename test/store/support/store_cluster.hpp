@@ -3,6 +3,7 @@
 #include "caf/raft/testing/sim_cluster.hpp"
 #include "caf/raft/testing/swarm_plan.hpp"
 #include "kvnode/jobs/keeper.hpp"
+#include "kvnode/store/answer_budget.hpp"
 #include "kvnode/store/kv_content.hpp"
 #include "kvnode/store/kv_transaction.hpp"
 #include "kvnode/watch/watch_hub.hpp"
@@ -34,6 +35,8 @@ struct store_process {
 
   raft::group_actor group;
   std::shared_ptr<kv_content> content;
+  /// That of its fronts, for queries; may be null.
+  std::shared_ptr<answer_budget> answers;
   /// The last news of its keeper.
   group_news news;
   /// When the hub wants its next turn.
