@@ -3,7 +3,6 @@
 #include "kvnode/capacity_guard.hpp"
 #include "kvnode/http/tls_stream.hpp"
 #include "kvnode/options/client_urls.hpp"
-#include "kvnode/process/origin_note.hpp"
 #include "kvnode/process/rebuild.hpp"
 
 #include <boost/algorithm/string/case_conv.hpp>
@@ -12,6 +11,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <utility>
 #include <vector>
 
@@ -88,20 +88,16 @@ comparer_settings
 make_comparer_settings(const options& opts,
                        const std::shared_ptr<kv_content>& content) {
   auto mark = opts.node.data_dir + "/copied";
-  raft::logger log{opts.node.log_lines, ""};
-  auto keep = [mark, log](bool is_copy) {
-    try {
-      if (is_copy)
-        write_for_member(mark, "");
-      else
-        std::filesystem::remove(mark);
-    } catch (const std::exception& ex) {
-      log.error(ex.what());
-    }
+  auto keep = [mark](bool is_copy) {
+    std::error_code ignored;
+    if (is_copy)
+      std::ofstream{mark}.close();
+    else
+      std::filesystem::remove(mark, ignored);
   };
   return {.interval = opts.compare_every,
           .content = content,
-          .log = log,
+          .log = {opts.node.log_lines, ""},
           .rebuild = &rebuild_member,
           .is_copy = std::filesystem::exists(mark),
           .keep_is_copy = keep};
