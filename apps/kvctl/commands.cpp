@@ -337,8 +337,11 @@ show_all(const options& opts, const environment& env, const report_kind& kind,
   if (kind.needs_all
       && !std::all_of(members.begin(), members.end(), &has_status))
     return without_status(
-      members, "not all endpoints are healthy. kvctl explain says what helps; "
-               "if the majority is lost for good, see kvnode recover");
+      members,
+      std::ranges::any_of(members, &has_status)
+        ? "not all endpoints are healthy. kvctl explain says what helps"
+        : "no endpoint is healthy. kvctl explain says what helps; if the "
+          "majority is lost for good, see kvnode recover");
   // Each of them would accept writes.
   if (kind.needs_all && are_of_several_clusters(members))
     return {outcome::not_done,
