@@ -104,6 +104,27 @@ TEST_CASE("large reads wait for memory, until their time is over") {
     CHECK(x.ask(at, "GET /kv/large").starts_with("429"));
     CHECK(x.sim.now() - start > 1500ms);
   }
+  SUBCASE("the reads of clients that have gone are not repeated") {
+    x.sim.run_for(100ms);
+    calls.clear();
+    x.sim.run_for(5ms);
+    auto before = x.cluster.seen["read repeated"];
+    x.sim.run_for(1s);
+    CHECK(before <= 2);
+    CHECK(x.cluster.seen["read repeated"] == before);
+  }
+  SUBCASE("a read does not wait in front of answers that take memory") {
+    const std::string medium(6000, 'v');
+    REQUIRE(x.ask(at, "PUT /kv/medium", medium).starts_with("20"));
+    auto socket = x.fronts.connect(at, false);
+    for (auto* key : {"large", "medium", "medium"})
+      socket->to_member
+        += fmt::format("GET /kv/{} HTTP/1.1\r\nHost: "
+                       "localhost\r\nAuthorization: Bearer {}\r\n\r\n",
+                       key, admin_token);
+    x.sim.run_for(200ms);
+    CHECK(socket->to_client.starts_with("HTTP/1.1 429"));
+  }
   CHECK(x.cluster.seen["read waits for memory"] > 0);
 }
 

@@ -140,6 +140,13 @@ void call_table::ask(call_site& from, plan::step what, request asked) {
   owner_.changed();
 }
 
+bool call_table::awaits(raft::request_id id) const {
+  if (id < first_ || id - first_ >= requests_.size())
+    return false;
+  auto& found = requests_[id - first_];
+  return !found.is_answered && found.from != nullptr && !found.from->has_ended_;
+}
+
 /// Marks a request as answered.
 /// @returns Its callbacks; none if the reply is to be dropped.
 call_table::request call_table::take(raft::request_id id) {

@@ -151,6 +151,9 @@ public:
     return sites_;
   }
 
+  /// Whether a call still wants the reply to this request.
+  bool awaits(raft::request_id id) const;
+
   // Replies that come too late are ignored.
 
   /// @returns Whether a call has got it.

@@ -370,6 +370,9 @@ void http_session::on(raft::request_id id, const raft::outcome& reply) {
   if (asked->next && reply.code == raft::errc::none)
     return continue_after(id, reply);
   settle_timed(id, reply);
+  // From here on, the budget knows it only as unread.
+  if (reply.answer.size() >= answer_budget::large)
+    held_.set(unread_bytes());
 }
 
 void http_session::on(raft::request_id id, const looked_up& reply) {

@@ -8,6 +8,7 @@
 #include "kvnode/requests/answers.hpp"
 #include "kvnode/requests/http_counters.hpp"
 #include "kvnode/requests/routes.hpp"
+#include "kvnode/store/answer_budget.hpp"
 
 #include <caf/raft/requests.hpp>
 
@@ -73,6 +74,11 @@ public:
   /// False if the request has its answer, as after its deadline.
   bool awaits(raft::request_id id) const {
     return queue_.find(id) != nullptr;
+  }
+
+  /// A read must not wait for the memory of answers that are queued behind its own.
+  bool may_wait(raft::request_id id) const {
+    return awaits(id) && queue_.held_bytes() < answer_budget::large;
   }
 
   call_table& calls() override;

@@ -142,7 +142,7 @@ struct http_settings {
 };
 
 /// Above this size of all unread answers, reads are refused at once. With `answers`, large
-/// ones wait from `max_held_bytes` on, and the last that got room may be as large again.
+/// ones wait from `max_held_bytes` on, and the last page that got room may be as large again.
 inline size_t unread_to_refuse(const http_settings& cfg) {
   return cfg.answers ? 2 * cfg.max_held_bytes : cfg.max_held_bytes;
 }

@@ -103,6 +103,15 @@ void http_worker::repeat_reads() {
   loop_.set_alarm(read_alarm_, waiting_reads_.next_turn(now_));
 }
 
+bool http_worker::may_wait(raft::request_id id) const {
+  auto& asked = asked_.at(id);
+  auto found = connections_.find(asked.connection);
+  if (found == connections_.end())
+    return false;
+  return asked.is_from_call ? found->second->calls().awaits(asked.id)
+                            : found->second->session().may_wait(asked.id);
+}
+
 void http_worker::feed_watches() {
   look_at_clock();
   auto requests = tally_.requests.load();
@@ -212,7 +221,9 @@ void http_worker::submit(http_connection& from, raft::request_id id,
       undos_.emplace(id, std::move(store->undo));
     add(store->kind, std::move(store->payload), store->mode);
   } else if (auto* one = std::get_if<ask_key>(&request)) {
-    if (!reads_ || !reads_->take(id, *one, time_left))
+    // Only the store lets a read wait for memory.
+    if (!reads_ || env_.statistics.unread_bytes > env_.cfg.max_held_bytes
+        || !reads_->take(id, *one, time_left))
       add(one->kind, encode(query{.op = query::op_t::get, .key = one->key}),
           one->mode);
   } else {

@@ -259,6 +259,7 @@ private:
 
   void end_turn();
   void repeat_reads();
+  bool may_wait(raft::request_id id) const;
   void feed_watches();
   void serve_changed();
   void rest_until(raft::time_point end);
@@ -275,7 +276,9 @@ private:
   /// Only if there is a source of changes.
   std::optional<watch_hub> watches_;
   alarm_clock watch_alarm_;
-  waiting_reads waiting_reads_{env_.cfg.answers};
+  waiting_reads waiting_reads_{env_.cfg.answers, [this](raft::request_id id) {
+                                 return may_wait(id);
+                               }};
   alarm_clock read_alarm_;
   /// `http_tally::requests` at the last turn of the watches.
   uint64_t requests_seen_ = 0;

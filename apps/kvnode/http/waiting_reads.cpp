@@ -16,6 +16,7 @@ constexpr size_t max_copied_bytes = 4 << 20;
 constexpr size_t max_repeated_reads = 2;
 
 constexpr auto pause_without_room = std::chrono::milliseconds(2);
+constexpr auto pause_between_sweeps = std::chrono::milliseconds(20);
 
 /// With less time, a read would end in a timeout, which hides the reason.
 constexpr auto least_time_to_repeat = std::chrono::milliseconds(50);
@@ -59,7 +60,7 @@ bool waiting_reads::hold(const raft::outcome& x) {
     forget(at);
     return false;
   }
-  waiting_.emplace(asked.deadline, x);
+  waiting_.emplace(std::pair{asked.deadline, x.id}, x);
   return true;
 }
 
@@ -67,18 +68,24 @@ std::vector<raft::outcome>
 waiting_reads::turn(raft::time_point now,
                     std::vector<raft::batched_request>& again) {
   std::vector<raft::outcome> refused;
-  for (; !waiting_.empty(); waiting_.erase(waiting_.begin())) {
-    auto& [deadline, refusal] = *waiting_.begin();
-    auto at = reads_.find(refusal.id);
-    if (deadline - now < least_time_to_repeat) {
-      refused.push_back(std::move(refusal));
+  auto sweeps = now >= next_sweep_;
+  if (sweeps)
+    next_sweep_ = now + pause_between_sweeps;
+  auto has_room = !waiting_.empty() && budget_->has_room(now);
+  for (auto i = waiting_.begin(); i != waiting_.end();) {
+    auto [deadline, id] = i->first;
+    auto at = reads_.find(id);
+    if (deadline - now < least_time_to_repeat || !may_wait_(id)) {
+      refused.push_back(std::move(i->second));
       forget(at);
-    } else if (repeated_ < max_repeated_reads && budget_->has_room(now)) {
+      i = waiting_.erase(i);
+    } else if (has_room && repeated_ < max_repeated_reads) {
       ++repeated_;
       at->second.is_repeated = true;
       again.emplace_back(at->second.request).time_left = deadline - now;
+      i = waiting_.erase(i);
     } else {
-      break;
+      i = sweeps ? std::next(i) : waiting_.end();
     }
   }
   return refused;

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <unordered_map>
@@ -20,8 +21,11 @@ namespace kvnode {
 class waiting_reads {
 public:
   /// @param budget Null: no read waits.
-  explicit waiting_reads(std::shared_ptr<answer_budget> budget)
-    : budget_(std::move(budget)) {
+  /// @param may_wait Is asked regularly for each waiting read; false refuses it.
+  waiting_reads(std::shared_ptr<answer_budget> budget,
+                std::function<bool(caf::raft::request_id)> may_wait)
+    : budget_(std::move(budget)),
+      may_wait_(std::move(may_wait)) {
     // nop
   }
 
@@ -33,7 +37,7 @@ public:
   bool hold(const caf::raft::outcome& x);
 
   /// Appends the reads to send again to `again`, the most urgent ones first.
-  /// @returns The refusals of those whose time is over.
+  /// @returns The refusals of those that cannot wait longer.
   std::vector<caf::raft::outcome>
   turn(caf::raft::time_point now,
        std::vector<caf::raft::batched_request>& again);
@@ -55,11 +59,15 @@ private:
   void forget(read_map::iterator at);
 
   std::shared_ptr<answer_budget> budget_;
+  std::function<bool(caf::raft::request_id)> may_wait_;
+  caf::raft::time_point next_sweep_{};
   /// Those that are under way, and those that wait.
   read_map reads_;
   size_t bytes_ = 0;
   /// The refusals of those that wait, by their deadlines.
-  std::multimap<caf::raft::time_point, caf::raft::outcome> waiting_;
+  std::map<std::pair<caf::raft::time_point, caf::raft::request_id>,
+           caf::raft::outcome>
+    waiting_;
   size_t repeated_ = 0;
 };
 

@@ -59,7 +59,9 @@ public:
       = std::make_shared<answer_budget>(max_held_bytes, cfg.request_timeout);
     cfg.answers->count_unread(
       [this]() -> size_t { return statistics.unread_bytes; });
-    reads_.emplace(cfg.answers);
+    reads_.emplace(cfg.answers, [this](raft::request_id x) {
+      return asked_.at(x).may_wait();
+    });
     hub.emplace(
       content, [this] { next_for_hub_ = {}; },
       limits_of_watches(cfg, statistics));
@@ -76,7 +78,8 @@ public:
 
   /// Calls `then` in a later turn.
   void send(ask_store asked, raft::timespan time_left,
-            std::function<void(const raft::outcome&)> then) {
+            std::function<void(const raft::outcome&)> then,
+            std::function<bool()> may_wait = {}) {
     // The simulation counts commands by their bytes, and must not take one of the
     // keeper's for a repetition.
     if (asked.kind == raft::request_kind::command)
@@ -86,7 +89,8 @@ public:
                                   .payload = std::move(asked.payload),
                                   .time_left = time_left,
                                   .mode = asked.mode};
-    asked_.emplace(request.id, std::move(then));
+    asked_.emplace(request.id,
+                   open_request{std::move(then), std::move(may_wait)});
     reads_->sent(request, cluster.sim.now());
     submit(std::move(request));
   }
@@ -109,12 +113,18 @@ public:
 private:
   using reply_list = std::vector<raft::outcome>;
 
+  struct open_request {
+    std::function<void(const raft::outcome&)> then;
+    /// Only for reads.
+    std::function<bool()> may_wait;
+  };
+
   void submit(raft::batched_request x);
   void give_replies();
   void check_memory();
 
   raft::request_id last_id_{};
-  std::map<raft::request_id, std::function<void(const raft::outcome&)>> asked_;
+  std::map<raft::request_id, open_request> asked_;
   std::optional<waiting_reads> reads_;
   std::shared_ptr<reply_list> replies_ = std::make_shared<reply_list>();
   raft::time_point next_for_hub_{};
@@ -187,7 +197,8 @@ private:
       return fetch_status([this, id](auto& x) {
         http_->on(id, raft::status_report{id, x});
       });
-    submit(request, time_left, [this, id](auto& x) {
+    auto may_wait = [this, id] { return http_->may_wait(id); };
+    submit(request, time_left, may_wait, [this, id](auto& x) {
       http_->on(id, x);
       return true;
     });
@@ -199,7 +210,8 @@ private:
       return fetch_status([this, id](auto& x) {
         session_->calls().on(id, raft::status_report{id, x});
       });
-    submit(request, time_left,
+    auto may_wait = [this, id] { return session_->calls().awaits(id); };
+    submit(request, time_left, may_wait,
            [this, id](auto& x) { return session_->calls().on(id, x); });
   }
 
@@ -226,6 +238,7 @@ private:
   }
 
   void submit(plan::step& request, raft::timespan time_left,
+              const std::function<bool()>& may_wait,
               std::function<bool(const raft::outcome&)> then) {
     if (owner_.has_ended)
       return;
@@ -233,20 +246,24 @@ private:
       request = ask_store{one->kind, encode(query{.key = one->key}), one->mode};
     auto& asked = std::get<ask_store>(request);
     auto undo = std::move(asked.undo);
-    owner_.send(std::move(asked), time_left,
-                [&owner = owner_, self = std::weak_ptr{alive_},
-                 then = std::move(then), undo](const raft::outcome& x) {
-                  auto to = self.lock();
-                  if (to)
-                    (*to)->changed();
-                  if ((to && then(x)) || !undo)
-                    return;
-                  if (auto command = undo(x); !command.empty()) {
-                    ++owner.cluster.seen["request undone"];
-                    owner.send({.payload = std::move(command)},
-                               owner.cfg.request_timeout, [](auto&) {});
-                  }
-                });
+    owner_.send(
+      std::move(asked), time_left,
+      [&owner = owner_, self = std::weak_ptr{alive_}, then = std::move(then),
+       undo](const raft::outcome& x) {
+        auto to = self.lock();
+        if (to)
+          (*to)->changed();
+        if ((to && then(x)) || !undo)
+          return;
+        if (auto command = undo(x); !command.empty()) {
+          ++owner.cluster.seen["request undone"];
+          owner.send({.payload = std::move(command)}, owner.cfg.request_timeout,
+                     [](auto&) {});
+        }
+      },
+      [self = std::weak_ptr{alive_}, may_wait] {
+        return !self.expired() && may_wait();
+      });
   }
 
   member& owner_;
@@ -281,14 +298,16 @@ void sim_fronts::member::give_replies() {
     if (reads_->hold(x))
       ++cluster.seen["read waits for memory"];
     else
-      asked_.extract(x.id).mapped()(x);
+      asked_.extract(x.id).mapped().then(x);
     cfg.answers->give_back(x.answer.size());
   }
   std::vector<raft::batched_request> again;
   for (auto& x : reads_->turn(cluster.sim.now(), again))
-    asked_.extract(x.id).mapped()(x);
-  for (auto& x : again)
+    asked_.extract(x.id).mapped().then(x);
+  for (auto& x : again) {
+    ++cluster.seen["read repeated"];
     submit(std::move(x));
+  }
 }
 
 void sim_fronts::member::turn() {
