@@ -128,6 +128,32 @@ TEST_CASE("large reads wait for memory, until their time is over") {
   CHECK(x.cluster.seen["read waits for memory"] > 0);
 }
 
+TEST_CASE("watchers of a large delete get it in turns, within the budget") {
+  scene x{1, {.compares_states = false}, 64 << 10};
+  auto at = x.sim.leader();
+  const std::string value(40 << 10, 'v');
+  REQUIRE(x.ask(at, "PUT /kv/large", value).starts_with("20"));
+  pb::WatchRequest request;
+  request.mutable_create_request()->set_key("large");
+  request.mutable_create_request()->set_prev_kv(true);
+  std::list<client_call> calls;
+  for (auto i = 0; i < 20; ++i)
+    calls.emplace_back(x.fronts, at, admin_token, i % 2 == 0, watch_method,
+                       request);
+  x.sim.run_for(100ms);
+  REQUIRE(x.ask(at, "DELETE /kv/large").starts_with("20"));
+  // Nobody reads, and `sim_fronts` checks the budget.
+  x.sim.run_for(500ms);
+  auto events = 0;
+  for (auto end = x.sim.now() + 2s; x.sim.now() < end; x.sim.run_for(1ms))
+    for (auto& call : calls) {
+      call.read();
+      if (pb::WatchResponse found; call.next(found))
+        events += found.events_size();
+    }
+  CHECK(events == 20);
+}
+
 TEST_CASE("the health check of gRPC fails at a member that cannot serve") {
   scene x{1};
   auto voters = x.cluster.running_voters();
