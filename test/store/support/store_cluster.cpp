@@ -143,14 +143,27 @@ bool is_running(raft::server_id id, raft::testing::sim_cluster& sim) {
          && !sim.has_ended(id);
 }
 
+bool has_new_disk(const raft::member& x, raft::testing::sim_cluster& sim) {
+  return x.incarnation && x.incarnation != sim.disk(x.id).incarnation();
+}
+
+/// A member with both a new disk and a new address is refused until an operator does this.
+void correct_addresses(const raft::status& leader,
+                       raft::testing::sim_cluster& sim) {
+  for (auto& x : leader.members.value->members)
+    if (is_running(x.id, sim) && has_new_disk(x, sim)
+        && x.address != sim.present_address(x.id))
+      sim.change(leader.id, only_group,
+                 {.kind = raft::change_kind::address,
+                  .members = {{x.id, sim.present_address(x.id)}}},
+                 false, 500ms, [](const auto&) {});
+}
+
 /// Whether the leader is about to change the voters without a further request.
 bool are_changing(const raft::status& leader, raft::testing::sim_cluster& sim) {
   auto& conf = *leader.members.value;
   auto is_due = [&](const raft::member& x) {
-    return is_running(x.id, sim)
-           && (x.promote
-               || (x.incarnation
-                   && x.incarnation != sim.disk(x.id).incarnation()));
+    return is_running(x.id, sim) && (x.promote || has_new_disk(x, sim));
   };
   return leader.members.index > leader.commit_index || !conf.outgoing.empty()
          || std::ranges::count(conf.voters, leader.id) == 0
@@ -250,6 +263,7 @@ std::vector<raft::server_id> store_cluster::running_voters() {
   auto found = status_of_leader(sim);
   for (auto end = sim.now() + 120s; are_changing(found, sim);) {
     REQUIRE_MESSAGE(sim.now() < end, "a change of the members does not end");
+    correct_addresses(found, sim);
     sim.run_for(500ms);
     found = status_of_leader(sim);
   }
