@@ -20,22 +20,40 @@ constexpr uint64_t max_unflushed = 8 << 20;
 
 constexpr auto own_descriptors = "/proc/self/fd/";
 
+std::string directory_of(const std::string& path) {
+  return std::filesystem::path{path}.parent_path() / ".";
+}
+
 } // namespace
 
-new_file::new_file(std::string path)
-  : path_(std::move(path)),
-    directory_(std::filesystem::path{path_}.parent_path() / ".") {
+void flush_name(const std::string& path) {
+  auto fd = open(directory_of(path).c_str(),
+                 O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  // Some directories cannot be read, and some file systems cannot flush them.
+  auto is_ok = fd >= 0 ? fsync(fd) == 0 || errno == EINVAL : errno == EACCES;
+  auto code = errno;
+  if (fd >= 0)
+    close(fd);
+  if (!is_ok)
+    throw std::system_error{code, std::generic_category(),
+                            "cannot write " + path};
+}
+
+new_file::new_file(std::string path, mode_t mode) : path_(std::move(path)) {
   struct stat found {};
   if (lstat(path_.c_str(), &found) == 0 && !S_ISREG(found.st_mode))
     throw std::runtime_error{"cannot write " + path_
                              + ": it is not a regular file"};
   if (access(own_descriptors, X_OK) == 0)
-    fd_ = open(directory_.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    fd_ = open(directory_of(path_).c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC,
+               mode);
   if (fd_ >= 0)
     return;
   partial_ = path_ + std::string{partial_mark} + "XXXXXX";
   fd_ = mkostemp(partial_.data(), O_CLOEXEC);
   check(fd_ >= 0);
+  // Some file systems have no modes.
+  fchmod(fd_, mode);
 }
 
 new_file::~new_file() {
@@ -72,10 +90,7 @@ void new_file::commit() {
   }
   check(std::rename(partial_.c_str(), path_.c_str()) == 0);
   partial_.clear();
-  close(fd_);
-  fd_ = open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  // Some directories cannot be read, and some file systems cannot flush them.
-  check(fd_ >= 0 ? fsync(fd_) == 0 || errno == EINVAL : errno == EACCES);
+  flush_name(path_);
 }
 
 void new_file::check(bool is_ok) const {

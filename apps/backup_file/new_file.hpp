@@ -1,12 +1,18 @@
 #pragma once
 
+#include <sys/types.h>
+
 #include <cstdint>
 #include <string>
 #include <string_view>
 
 namespace backup_file {
 
-/// A private file that gets its name only when it is whole and durable. All
+/// Makes the name of a file or directory durable.
+/// @throws std::system_error
+void flush_name(const std::string& path);
+
+/// A file that gets its name only when it is whole and durable. All
 /// functions throw `std::runtime_error` with a sentence that names the file.
 ///
 /// If the file system has no unnamed files, a crash leaves a file behind whose name
@@ -16,7 +22,7 @@ public:
   static constexpr std::string_view partial_mark = ".partial-";
 
   /// Refuses a path that names anything but a regular file.
-  explicit new_file(std::string path);
+  explicit new_file(std::string path, mode_t mode = 0600);
 
   /// Discards the bytes unless they were committed.
   ~new_file();
@@ -38,7 +44,6 @@ private:
   void check(bool is_ok) const;
 
   std::string path_;
-  std::string directory_;
   /// Empty while the file has no name.
   std::string partial_;
   int fd_ = -1;
