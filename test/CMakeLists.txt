@@ -181,7 +181,7 @@ caf_raft_add_test_program(kvnode/etcd HEADERS test_headers_json
                           LINK kvnode_etcd kvnode_http kvnode_process kvnode_route_text)
 caf_raft_add_test_program(kvnode/process HEADERS test_headers LINK kvnode_process)
 caf_raft_add_test_program(kvnode/jobs HEADERS test_headers LINK kvnode_jobs)
-caf_raft_add_test_program(kvnode/options HEADERS test_headers LINK kvnode_guard)
+caf_raft_add_test_program(kvnode/options HEADERS test_headers LINK kvnode_commands kvnode_serve)
 caf_raft_add_test_program(kvnode/offline HEADERS test_headers_caf LINK kvnode_offline)
 set(fuzzed kvnode_archive kvnode_etcd kvnode_http)
 caf_raft_add_test_program(kvnode/fuzz LINK ${fuzzed})

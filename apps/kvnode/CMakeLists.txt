@@ -10,7 +10,7 @@ pkg_check_modules(CAF_RAFT_PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-co
 # here. That needs -fPIC, without which the second option would be the default.
 function(caf_raft_kvnode_headers target)
   set(owner caf_raft_std_headers)
-  if(target MATCHES "^kvnode(_(archive|backup|http|jobs|offline|process))?$")
+  if(target MATCHES "^kvnode_(archive|backup|commands|http|jobs|offline|process|serve)$")
     set(owner caf_raft_actor_headers)
   endif()
   if(CAF_RAFT_PRECOMPILE)
@@ -53,11 +53,8 @@ caf_raft_target_embedded(kvnode_requests ${console})
 caf_raft_add_kvnode_folder(http kvnode_requests PkgConfig::CAF_RAFT_NGHTTP2)
 caf_raft_add_kvnode_folder(process kvnode_requests)
 caf_raft_add_kvnode_folder(options kvnode_archive kvnode_process CLI11::CLI11)
-caf_raft_add_kvnode_folder(offline kvnode_options)
-# These leave their work to other folders, and CLI11 takes long to optimize.
-foreach(folder process options offline)
-  caf_raft_target_quickly_built(kvnode_${folder})
-endforeach()
+caf_raft_add_kvnode_folder(offline kvnode_archive kvnode_process)
+caf_raft_add_kvnode_folder(commands kvnode_offline kvnode_options)
 
 # etcd's API. Nothing else uses Protocol Buffers.
 set(generated ${PROJECT_BINARY_DIR}/schemas/etcd)
@@ -76,18 +73,17 @@ caf_raft_add_kvnode_folder(etcd kvnode_requests protobuf::libprotobuf)
 target_sources(kvnode_etcd PRIVATE ${generated}/etcd.pb.cc)
 target_include_directories(kvnode_etcd SYSTEM PUBLIC ${generated})
 
-# Used by main.cpp, and by its own test.
-add_library(kvnode_guard STATIC capacity_guard.cpp)
-target_link_libraries(kvnode_guard PUBLIC kvnode_http kvnode_options)
-caf_raft_kvnode_headers(kvnode_guard)
-caf_raft_target_quickly_built(kvnode_guard)
+caf_raft_add_kvnode_folder(serve kvnode_etcd kvnode_http kvnode_jobs kvnode_options)
+# These leave their work to other folders, and CLI11 takes long to optimize.
+foreach(folder process options offline commands serve)
+  caf_raft_target_quickly_built(kvnode_${folder})
+endforeach()
 
-add_executable(kvnode main.cpp part_settings.cpp)
-target_link_libraries(kvnode PRIVATE kvnode_etcd kvnode_guard kvnode_jobs kvnode_offline)
+add_executable(kvnode main.cpp)
+target_link_libraries(kvnode PRIVATE kvnode_commands kvnode_serve)
 caf_raft_target_allocator(kvnode)
 set_target_properties(kvnode PROPERTIES
                       RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 caf_raft_target_man_page(kvnode)
 caf_raft_kvnode_headers(kvnode)
-caf_raft_target_joined(kvnode)
 caf_raft_target_quickly_built(kvnode)

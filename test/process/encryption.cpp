@@ -3,7 +3,7 @@
 #include "process/support/testing.hpp"
 
 #include "caf/raft/net/tls_context.hpp"
-#include "kvnode/options/commands.hpp"
+#include "kvnode/commands/commands.hpp"
 
 #include <fstream>
 #include <functional>
@@ -166,11 +166,10 @@ TEST_CASE("tokens decide what clients may do, and follow their file") {
   auto admin = servers.client(1);
   CHECK(admin.put("/kv/a", "b").status == 204);
   auto tokens = servers.certificates() + "/tokens";
-  auto made = kvnode::run_command({"token", "reader", "--add", tokens});
-  REQUIRE(made);
+  auto made = kvnode::make_token({"reader", "--add", tokens});
   http_request read{.target = "/kv/a"};
   read.headers
-    = {{"Authorization", "Bearer " + made->substr(0, made->find('\n'))}};
+    = {{"Authorization", "Bearer " + made.substr(0, made.find('\n'))}};
   auto without = servers.client_without_token(1);
   CHECK(without.get("/kv/a").status == 401);
   CHECK(without.get("/health").status == 200);
@@ -178,9 +177,8 @@ TEST_CASE("tokens decide what clients may do, and follow their file") {
   auto write = read;
   write.method = "PUT";
   CHECK(without.send(write).status == 403);
-  auto other = kvnode::run_command({"token", "other"});
-  REQUIRE(other);
-  std::ofstream{tokens} << other->substr(other->find('\n') + 1);
+  auto other = kvnode::make_token({"other"});
+  std::ofstream{tokens} << other.substr(other.find('\n') + 1);
   await("the end of the former tokens",
         [&] { return admin.get("/kv/a").status == 401; });
 }
@@ -189,9 +187,8 @@ TEST_CASE("kvctl uses https and a token") {
   cluster servers{{.members = 1, .secured = true}};
   servers.start(1);
   servers.await_leader();
-  auto made = kvnode::run_command({"token", "kvctl", "--role", "write", "--add",
-                                   servers.certificates() + "/tokens"});
-  REQUIRE(made);
+  auto made = kvnode::make_token(
+    {"kvctl", "--role", "write", "--add", servers.certificates() + "/tokens"});
   auto run = [&](const std::string& scheme, const std::string& token,
                  const std::string& certificate) {
     command kvctl;

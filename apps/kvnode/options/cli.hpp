@@ -2,7 +2,7 @@
 
 #include "kvnode/archive/archive_limits.hpp"
 #include "kvnode/backup/backup_schedule.hpp"
-#include "kvnode/process/environment.hpp"
+#include "kvnode/options/arguments.hpp"
 #include "kvnode/process/log_text.hpp"
 #include "kvnode/process/recent_lines.hpp"
 #include "kvnode/store/history_limits.hpp"
@@ -16,7 +16,6 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
-#include <variant>
 #include <vector>
 
 namespace kvnode {
@@ -67,20 +66,12 @@ struct options {
   std::chrono::milliseconds compare_every{600'000};
 };
 
-/// The result of --help and --version: text to print, after which the program
-/// exits.
-struct text_wanted {
-  std::string text;
-};
-
-using parsed_options = std::variant<options, text_wanted>;
-
-/// Parses `--opt VALUE` and `--opt=VALUE`, variables like `KVNODE_OPT`, and a
-/// file of the same options, in this order of precedence.
-/// @param args The arguments without the program's name.
+/// Reads the options of a member with `read_arguments`.
+/// @param commands The list of kvnode's commands, for the help.
 /// @returns `invalid_argument` with one line for the operator.
-raft::result_of<parsed_options>
-parse_command_line(const std::vector<std::string>& args,
-                   const environment& variables = {});
+/// @throws text_wanted
+raft::result_of<options> parse_command_line(const argument_list& args,
+                                            const environment& variables = {},
+                                            const std::string& commands = {});
 
 } // namespace kvnode

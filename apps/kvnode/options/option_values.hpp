@@ -1,62 +1,148 @@
 #pragma once
 
-// Validators for the values of options. Each trims white space, such as the
-// carriage return of a variable from a file saved on Windows, and reports an
-// error as one sentence with the value and what was expected.
+// The kinds of values that options take. Each function gets the variable to set, whose
+// present value is the default. The variable must outlive the result.
 
-#include <CLI/CLI.hpp>
+#include "kvnode/units.hpp"
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
+#include <stdexcept>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace kvnode {
 
-/// Accepts an integer, decimal or hexadecimal with `0x`.
-CLI::Validator number_between(uint64_t least, uint64_t most);
+/// A mistake in the options, as one sentence for the operator.
+struct invalid_option : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
 
-/// Accepts a time as `parse_time` does, and gives its milliseconds.
-CLI::Validator time_between(std::chrono::milliseconds least,
-                            std::chrono::milliseconds most);
+/// Checks a value, and stores it.
+/// @throws invalid_option without the name of the option.
+using value_taker = std::function<void(const std::string&)>;
 
-/// The same for a time after which data is removed. It refuses a bare number that was
-/// probably not meant as milliseconds: 24 for hours, or 3600 for seconds.
-CLI::Validator retention_up_to(std::chrono::milliseconds most);
+struct option_value {
+  /// What the help calls it, such as `TIME`.
+  std::string type{};
+  value_taker take{};
+  /// The default for the help; empty: it shows none.
+  std::string usual{};
+  bool may_repeat = false;
+  /// Set for an option that needs no value.
+  bool* flag = nullptr;
+};
 
-/// Accepts a size as `parse_size` does, and gives its bytes.
-CLI::Validator size_between(uint64_t least, uint64_t most);
+// -- reading a value ----------------------------------------------------------
 
-/// Accepts one of several names, in any case.
-/// @param names The spellings of each name; the first one is the result.
-CLI::Validator one_of(std::vector<std::vector<std::string>> names);
+// These trim white space, such as the carriage return of a variable from a file saved on
+// Windows. They throw `invalid_option` with the value and what was expected.
+
+[[noreturn]] void refuse_value(const std::string& value,
+                               const std::string& expected);
 
 /// Accepts any text that is not empty.
+std::string read_text(const std::string& value, const std::string& expected);
+
+/// Accepts an integer, decimal or hexadecimal with `0x`.
+uint64_t read_number(const std::string& value, uint64_t least, uint64_t most);
+
+uint64_t read_size(const std::string& value, uint64_t least, uint64_t most);
+
+std::chrono::milliseconds read_time(const std::string& value,
+                                    std::chrono::milliseconds least,
+                                    std::chrono::milliseconds most);
+
+/// Reads a time after which data is removed. Refuses a bare number that was probably not
+/// meant as milliseconds: 24 for hours, or 3600 for seconds.
+std::chrono::milliseconds read_retention(const std::string& value,
+                                         std::chrono::milliseconds most);
+
+/// The usual spelling of a name, and then others.
+using spellings = std::vector<std::string>;
+
+/// Accepts a name in any case, and returns its position.
+size_t read_name(const std::string& value, const std::vector<spellings>& names);
+
+// -- the kinds ----------------------------------------------------------------
+
+option_value flag_for(bool& to);
+
+/// Takes the text as it is, even if it is empty.
+option_value any_text(std::string& to, std::string type);
+
 /// @param expected A description for error messages.
-CLI::Validator text_of(const std::string& expected);
+option_value text_of(std::string& to, std::string type, std::string expected);
 
-/// Accepts the name of a file or directory. Refuses one in quotes, which
-/// `docker --env-file` and word processors leave there: it would name another
-/// file, or an empty directory.
-/// @param expected A description for error messages.
-CLI::Validator path_of(const std::string& expected);
+/// A name in quotes is refused. `docker --env-file` and word processors leave them
+/// there, and it would name another file, or an empty directory.
+option_value file_name(std::string& to);
 
-/// Reads lines of the form `NAME = VALUE` from a file saved by any editor (see
-/// `plain_text`). CLI11's own reader takes an IPv6 address for a list and does
-/// not report the line of an error.
-class config_reader : public CLI::ConfigTOML {
-public:
-  /// @param app Defines the options that a file may set. Must outlive this
-  ///            object.
-  explicit config_reader(const CLI::App& app) : app_(app) {
-    // nop
-  }
+option_value directory_name(std::string& to);
 
-  /// @throws CLI::FileError with the number and the text of the invalid line.
-  std::vector<CLI::ConfigItem> from_config(std::istream& from) const override;
+/// Items separated by commas; the option may be repeated.
+/// @param read Checks an item, even an empty one, and returns its usual form.
+option_value list_of(std::vector<std::string>& to, const std::string& type,
+                     std::string expected,
+                     std::string (*read)(const std::string&));
 
-private:
-  const CLI::App& app_;
+/// One text for each use of the option, as it is.
+option_value each_text(std::vector<std::string>& to, std::string type);
+
+template <class Number>
+option_value number_between(Number& to, uint64_t least, uint64_t most,
+                            std::string type = "N") {
+  auto take = [=, &to](const std::string& x) {
+    to = static_cast<Number>(read_number(x, least, most));
+  };
+  return {std::move(type), take, std::to_string(to)};
+}
+
+template <class Number>
+option_value size_between(Number& to, uint64_t least, uint64_t most) {
+  auto take = [=, &to](const std::string& x) {
+    to = static_cast<Number>(read_size(x, least, most));
+  };
+  return {"SIZE", take, size_with_unit(to)};
+}
+
+template <class Time>
+option_value time_between(Time& to, std::chrono::milliseconds least,
+                          std::chrono::milliseconds most) {
+  auto take = [=, &to](const std::string& x) {
+    to = read_time(x, least, most);
+  };
+  return {"TIME", take, time_with_unit(floor<std::chrono::milliseconds>(to))};
+}
+
+template <class Time>
+option_value retention_up_to(Time& to, std::chrono::milliseconds most) {
+  auto take = [=, &to](const std::string& x) { to = read_retention(x, most); };
+  return {"TIME", take, time_with_unit(floor<std::chrono::milliseconds>(to))};
+}
+
+template <class T>
+struct named_value {
+  T value;
+  spellings name;
 };
+
+template <class T>
+option_value one_of(T& to, const std::vector<named_value<T>>& choices,
+                    std::string type = "NAME") {
+  std::vector<spellings> names;
+  std::string usual;
+  for (auto& x : choices) {
+    names.push_back(x.name);
+    if (x.value == to)
+      usual = x.name.front();
+  }
+  auto take = [=, &to](const std::string& x) {
+    to = choices[read_name(x, names)].value;
+  };
+  return {std::move(type), take, usual};
+}
 
 } // namespace kvnode

@@ -48,7 +48,7 @@ schedule_of(const std::vector<std::string>& args) {
   auto result = parse_command_line(args);
   if (!result)
     return result.error();
-  return std::get<options>(*result).backups;
+  return result->backups;
 }
 
 } // namespace

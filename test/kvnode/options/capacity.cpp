@@ -1,9 +1,9 @@
 #include "kvnode/capacity/capacity_watch.hpp"
 #include "kvnode/capacity/machine.hpp"
 #include "kvnode/capacity/shares.hpp"
-#include "kvnode/capacity_guard.hpp"
 #include "kvnode/http/http_settings.hpp"
 #include "kvnode/options/cli.hpp"
+#include "kvnode/serve/capacity_guard.hpp"
 
 #include <doctest/doctest.h>
 

@@ -22,8 +22,7 @@ options parsed(const words& args) {
   auto result = parse_command_line(args);
   if (!result)
     FAIL(result.error().text);
-  REQUIRE(std::holds_alternative<options>(*result));
-  return std::get<options>(*result);
+  return *result;
 }
 
 std::string refused(const words& args) {
@@ -32,10 +31,12 @@ std::string refused(const words& args) {
 }
 
 std::string told(const words& args) {
-  auto result = parse_command_line(args);
-  REQUIRE(result);
-  REQUIRE(std::holds_alternative<text_wanted>(*result));
-  return std::get<text_wanted>(*result).text;
+  try {
+    parsed(args);
+  } catch (const text_wanted& x) {
+    return x.what();
+  }
+  return {};
 }
 
 } // namespace
@@ -405,9 +406,7 @@ TEST_CASE("--help lists all options, and --version prints the version") {
                       "--advertise-client-urls",
                       "--history-age",
                       "--history-bytes",
-                      "--watch-progress",
-                      "  certs ",
-                      "  token "})
+                      "--watch-progress"})
     CHECK_MESSAGE(help.find(option) != std::string::npos, option);
   CHECK(help.find("KVNODE_DATA_DIR") != std::string::npos);
   CHECK(told({"--version"}) == "kvnode " CAF_RAFT_VERSION "\n");

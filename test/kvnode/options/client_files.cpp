@@ -1,6 +1,6 @@
 #include "kvnode/options/client_files.hpp"
 
-#include "kvnode/options/commands.hpp"
+#include "kvnode/commands/commands.hpp"
 
 #include <caf/raft/net/pem.hpp>
 
@@ -34,8 +34,7 @@ struct certificates_fixture {
   }
 
   void make(const std::string& by) const {
-    REQUIRE(
-      run_command({"certs", "--dir", path + "/" + by, "--cluster", "a:1,b:2"}));
+    make_certificates({"--dir", path + "/" + by, "--cluster", "a:1,b:2"});
   }
 
   /// Replaces the certificate and the key of member 1.
@@ -52,7 +51,7 @@ struct certificates_fixture {
                  "--tls-key", path + "/own.key", "--tls-ca", path + "/ca.crt"});
     auto parsed = parse_command_line(args);
     REQUIRE(parsed);
-    return open_client_files(std::get<options>(*parsed));
+    return open_client_files(*parsed);
   }
 
   client_files open(const std::string& peers) const {

@@ -1,5 +1,6 @@
-#include "kvnode/options/commands.hpp"
+#include "kvnode/commands/commands.hpp"
 
+#include "kvnode/commands/private_output.hpp"
 #include "kvnode/requests/tokens.hpp"
 #include "kvnode/support/saved_text.hpp"
 #include "kvnode/support/temporary_file.hpp"
@@ -36,9 +37,8 @@ struct home_directory {
 };
 
 std::string run(const std::vector<std::string>& args) {
-  auto result = run_command(args);
-  REQUIRE_MESSAGE(result, (result ? "" : result.error().text));
-  return *result;
+  argument_list rest{args.begin() + 1, args.end()};
+  return args.front() == "certs" ? make_certificates(rest) : make_token(rest);
 }
 
 /// @param hidden_from The bits of the file's mode that must not be set.
@@ -81,7 +81,7 @@ TEST_CASE("certs makes certificates that members accept, and renews them") {
   REQUIRE(after);
   CHECK(*before == *after);
   std::filesystem::remove(home.path + "/ca.key");
-  CHECK(!run_command(args));
+  CHECK_THROWS(run(args));
 }
 
 TEST_CASE("token prints a token and its line, or adds the line to a file") {
@@ -120,13 +120,13 @@ TEST_CASE("a token is added on a line of its own") {
   CHECK((*opened)->current()->size() == 2);
   // The line would not be UTF-16.
   temporary_file other{utf16("# tokens\n", false)};
-  CHECK(!run_command({"token", "b", "--add", other.name()}));
+  CHECK_THROWS(run({"token", "b", "--add", other.name()}));
 }
 
 TEST_CASE("no token is added after a line that may be cut off") {
   auto text = "a write " + std::string(64, '0') + " bil";
   temporary_file file{text};
-  CHECK(!run_command({"token", "b", "--add", file.name()}));
+  CHECK_THROWS(run({"token", "b", "--add", file.name()}));
   CHECK(*caf::raft::read_file(file.name()) == text);
 }
 
@@ -139,21 +139,20 @@ TEST_CASE("an existing token gets a line by its hash") {
         == token_list{{"a", token_role::write, *parse_hash(digits), "b"}});
 }
 
-TEST_CASE("a new file that gets a token is for its owner only") {
-  auto is_protected = [](const std::string& content, const std::string& text) {
+TEST_CASE("a new file that gets secrets is for its owner only") {
+  auto is_protected = [](const std::string& content) {
     temporary_file file{content};
     ::chmod(file.name().c_str(), 0644);
     auto fd = ::open(file.name().c_str(), O_WRONLY | O_CLOEXEC);
-    protect_output(fd, text);
+    make_output_private(fd);
     ::close(fd);
     return is_secret(file.name());
   };
-  CHECK(is_protected("", run({"token", "a"})));
-  CHECK_FALSE(is_protected("", run({"token", "--help"})));
-  CHECK_FALSE(is_protected("the log of a script\n", run({"token", "a"})));
+  CHECK(is_protected(""));
+  CHECK_FALSE(is_protected("the log of a script\n"));
 }
 
-TEST_CASE("invalid commands are refused with one line") {
+TEST_CASE("invalid commands are refused") {
   for (auto& args : std::vector<std::vector<std::string>>{
          {"certs", "--days", "0"},
          {"certs", "--cluster", "a"},
@@ -169,9 +168,7 @@ TEST_CASE("invalid commands are refused with one line") {
          {"token", "a", "--role", "admin", "--prefix", "b"},
          {"token", "a", "--add", "/no/such/directory/file"},
        }) {
-    auto result = run_command(args);
-    REQUIRE(!result);
-    CHECK(result.error().text.find('\n') == std::string::npos);
+    CHECK_THROWS_AS(run(args), std::runtime_error);
   }
-  CHECK(run({"certs", "--help"}).find("--cluster") != std::string::npos);
+  CHECK_THROWS_AS(run({"certs", "--help"}), text_wanted);
 }

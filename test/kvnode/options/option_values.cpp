@@ -24,7 +24,7 @@ options parsed(const words& args) {
   auto result = parse_command_line(args);
   if (!result)
     FAIL(result.error().text);
-  return std::get<options>(*result);
+  return *result;
 }
 
 } // namespace
@@ -60,7 +60,12 @@ TEST_CASE("options accept other spellings of their values") {
 }
 
 TEST_CASE("each option for a time or a size takes a unit") {
-  auto help = std::get<text_wanted>(*parse_command_line({"--help"})).text;
+  std::string help;
+  try {
+    parse_command_line({"--help"}).value();
+  } catch (const text_wanted& x) {
+    help = x.what();
+  }
   CHECK(help.find(" MS") == help.npos);
   CHECK(help.find(" BYTES") == help.npos);
   std::istringstream text{help};

@@ -16,8 +16,7 @@ namespace {
 using words = std::vector<std::string>;
 using variables = std::map<std::string, std::string>;
 
-raft::result_of<parsed_options> parse(const variables& xs,
-                                      const words& args = {}) {
+raft::result_of<options> parse(const variables& xs, const words& args = {}) {
   return parse_command_line(args, [&](const char* name) -> const char* {
     auto i = xs.find(name);
     return i == xs.end() ? nullptr : i->second.c_str();
@@ -28,7 +27,7 @@ options parsed(const variables& xs, const words& args = {}) {
   auto result = parse(xs, args);
   if (!result)
     FAIL(result.error().text);
-  return std::get<options>(*result);
+  return *result;
 }
 
 std::string refused(const variables& xs, const words& args = {}) {
@@ -111,5 +110,6 @@ TEST_CASE("variables of Kubernetes for a service called kvnode are ignored") {
 
 TEST_CASE("help is printed whatever the variables are") {
   for (auto asked : {"--help", "-h", "--version"})
-    CHECK(parse({{"KVNODE_PORT", "x"}}, {asked}));
+    CHECK_THROWS_AS(parse({{"KVNODE_PORT", "x"}}, {asked}).value(),
+                    text_wanted);
 }

@@ -4,7 +4,7 @@ file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/testing.cpp)
 add_library(process_support STATIC ${sources})
 target_include_directories(process_support PUBLIC ${PROJECT_SOURCE_DIR}/test)
-target_link_libraries(process_support PUBLIC kvnode_options caf_raft_test)
+target_link_libraries(process_support PUBLIC kvnode_commands caf_raft_test)
 caf_raft_target_joined(process_support)
 
 # Preloaded into kvnode to make its disk fail. Built without sanitizers.

@@ -2,7 +2,7 @@
 
 #include "caf/raft/net/tls_context.hpp"
 
-#include "kvnode/options/commands.hpp"
+#include "kvnode/commands/commands.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -38,17 +38,7 @@ temporary_directory::~temporary_directory() {
 
 // -- cluster ------------------------------------------------------------------
 
-namespace {
-
-/// Runs a command of kvnode, like `kvnode certs`.
-std::string run_kvnode(const std::vector<std::string>& args) {
-  auto result = kvnode::run_command(args);
-  if (!result)
-    throw failure{result.error().text};
-  return *result;
-}
-
-} // namespace
+namespace {} // namespace
 
 struct cluster::member {
   /// The program that it runs instead of this build's kvnode, if any.
@@ -87,8 +77,8 @@ cluster::cluster(cluster_options options)
   if (!options_.secured)
     return;
   renew_certificates();
-  auto token = run_kvnode(
-    {"token", "test", "--role", "admin", "--add", certificates() + "/tokens"});
+  auto token = kvnode::make_token(
+    {"test", "--role", "admin", "--add", certificates() + "/tokens"});
   access_.token = token.substr(0, token.find('\n'));
   auto found = caf::raft::tls_context::open({certificates() + "/client.crt",
                                              certificates() + "/client.key",
@@ -208,7 +198,8 @@ void cluster::give_arguments(size_t id, std::vector<std::string> args) {
 }
 
 void cluster::renew_certificates() {
-  run_kvnode({"certs", "--dir", certificates(), "--cluster", list(size())});
+  kvnode::make_certificates(
+    {"--dir", certificates(), "--cluster", list(size())});
 }
 
 std::string cluster::certificates() const {

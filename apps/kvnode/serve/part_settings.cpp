@@ -1,17 +1,13 @@
-#include "kvnode/part_settings.hpp"
+#include "kvnode/serve/part_settings.hpp"
 
-#include "kvnode/capacity_guard.hpp"
 #include "kvnode/http/tls_stream.hpp"
 #include "kvnode/options/client_urls.hpp"
-#include "kvnode/process/rebuild.hpp"
 
 #include <boost/algorithm/string/case_conv.hpp>
 
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <filesystem>
-#include <fstream>
 #include <utility>
 #include <vector>
 
@@ -64,58 +60,6 @@ make_facts(const options& opts, const client_files& files,
   result->name = opts.name;
   result->client_urls = client_urls_of(opts, bound, machine_name());
   return result;
-}
-
-keeper_settings
-make_keeper_settings(const options& opts,
-                     const std::shared_ptr<etcd::server_facts>& facts) {
-  return {.id = facts->member,
-          .name = facts->name,
-          .client_urls = facts->client_urls,
-          .history = opts.history,
-          .changes = facts->changes,
-          .tell =
-            [facts](const group_news& x) {
-              facts->cluster = x.cluster.value;
-              facts->term = x.term.value;
-              facts->has_leader = x.has_leader;
-              facts->has_caught_up = x.has_caught_up;
-            },
-          .limits = [facts] { return facts->capacity->report().own; }};
-}
-
-comparer_settings
-make_comparer_settings(const options& opts,
-                       const std::shared_ptr<kv_content>& content) {
-  auto mark = opts.node.data_dir + "/copied";
-  auto keep = [mark](bool is_copy) {
-    std::error_code ignored;
-    if (is_copy)
-      std::ofstream{mark}.close();
-    else
-      std::filesystem::remove(mark, ignored);
-  };
-  return {.interval = opts.compare_every,
-          .content = content,
-          .log = {opts.node.log_lines, ""},
-          .rebuild = &rebuild_member,
-          .is_copy = std::filesystem::exists(mark),
-          .keep_is_copy = keep};
-}
-
-scrubber_settings
-make_scrubber_settings(const options& opts,
-                       const std::shared_ptr<disk_search>& search) {
-  return {.pause = opts.scrub_every,
-          .repairs = opts.node.repair,
-          .search = [search] { return search->poll(); },
-          .tell = &disk_search::note,
-          .log = {opts.node.log_lines, ""},
-          .rebuild =
-            [search](const std::string& damage) {
-              if (!search->is_stopped())
-                rebuild_member(damage);
-            }};
 }
 
 http_settings

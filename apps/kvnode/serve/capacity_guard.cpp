@@ -1,4 +1,4 @@
-#include "kvnode/capacity_guard.hpp"
+#include "kvnode/serve/capacity_guard.hpp"
 
 #include "kvnode/capacity/shares.hpp"
 #include "kvnode/http/http_settings.hpp"

@@ -1,14 +1,11 @@
-#include "kvnode/offline/log_command.hpp"
-
-#include "kvnode/offline/offline_commands.hpp"
-#include "kvnode/options/option_values.hpp"
+#include "kvnode/commands/commands.hpp"
+#include "kvnode/commands/private_output.hpp"
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/requests/json_views.hpp"
 #include "kvnode/text.hpp"
 
 #include <caf/raft/stopped_member.hpp>
 
-#include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -78,37 +75,33 @@ raft::result_of<raft::done> print_entries(stopped_member& member,
 
 } // namespace
 
-int run_log_command(const std::vector<std::string>& args) {
-  std::string action;
+int run_log(const argument_list& args) {
+  auto dumps = false;
   std::string directory;
   raft::index_t from;
   constexpr uint64_t most = std::numeric_limits<int64_t>::max();
   auto limit = most;
-  CLI::App app{"Reads the directory of a stopped member, and changes nothing. "
-               "Exits with 2 if it is damaged.",
-               "kvnode log"};
-  app
-    .add_option(
-      "ACTION", action,
-      "dump: print each entry as a line of JSON; verify: check all files")
-    ->required()
-    ->check(CLI::IsMember({"dump", "verify"}));
-  app.add_option("DIR", directory, "The data directory")->required();
-  app.add_option("--from", from.value, "The first entry to dump")
-    ->type_name("INDEX")
-    ->transform(number_between(1, most));
-  app.add_option("--limit", limit, "Dump at most so many entries")
-    ->type_name("N")
-    ->transform(number_between(1, most));
-  if (auto status = parse_arguments(app, args))
-    return *status;
+  option_rows rows{
+    {"ACTION", one_of(dumps, {{true, {"dump"}}, {false, {"verify"}}}),
+     "dump: print each entry as a line of JSON; verify: check all files"},
+    {"DIR", any_text(directory, ""), "The data directory"},
+    {"--from", number_between(from.value, 1, most, "INDEX"),
+     "The first entry to dump [the oldest]"},
+    {"--limit", number_between(limit, 1, most),
+     "Dump at most so many entries [all]"},
+  };
+  read_arguments({"kvnode log",
+                  "Reads the directory of a stopped member, and changes "
+                  "nothing. Exits with 2 if it is damaged.",
+                  rows},
+                 args);
   auto member = stopped_member::open(directory);
   if (!member) {
     complain(member.error().text);
     return member.error().code == raft::errc::storage_failed ? exit_damaged
                                                              : EXIT_FAILURE;
   }
-  if (action == "verify")
+  if (!dumps)
     print_findings(**member);
   else if (auto ok = print_entries(**member, from, limit); !ok)
     return complain(ok.error().text);

@@ -1,15 +1,11 @@
 #pragma once
 
-// From the options to the settings of the parts that `main` starts.
+// From the options to the settings of the store and the HTTP server.
 
 #include "kvnode/etcd/api.hpp"
 #include "kvnode/http/http_settings.hpp"
-#include "kvnode/jobs/comparer.hpp"
-#include "kvnode/jobs/keeper.hpp"
-#include "kvnode/jobs/scrubber.hpp"
 #include "kvnode/options/cli.hpp"
 #include "kvnode/options/client_files.hpp"
-#include "kvnode/process/disk_search.hpp"
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/store/kv_store.hpp"
 
@@ -32,10 +28,6 @@ make_facts(const options& opts, const client_files& files,
            const std::shared_ptr<kv_content>& content,
            const std::string& bound);
 
-keeper_settings
-make_keeper_settings(const options& opts,
-                     const std::shared_ptr<etcd::server_facts>& facts);
-
 http_settings
 make_http_settings(const options& opts, const client_files& files,
                    const std::shared_ptr<kv_content>& content,
@@ -45,13 +37,5 @@ make_http_settings(const options& opts, const client_files& files,
 /// the result is destroyed.
 raft::repeated_task connect_log(http_settings& cfg, const options& opts,
                                 log_output& lines);
-
-comparer_settings
-make_comparer_settings(const options& opts,
-                       const std::shared_ptr<kv_content>& content);
-
-scrubber_settings
-make_scrubber_settings(const options& opts,
-                       const std::shared_ptr<disk_search>& search);
 
 } // namespace kvnode

@@ -1,19 +1,17 @@
-#include "kvnode/offline/recover_command.hpp"
-
-#include "kvnode/offline/offline_commands.hpp"
+#include "kvnode/commands/commands.hpp"
 #include "kvnode/offline/recovery_text.hpp"
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/text.hpp"
 
 #include <caf/raft/data/announcement.hpp>
 
-#include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
+#include <sstream>
 #include <stdexcept>
 #include <unistd.h>
 
@@ -27,46 +25,20 @@ struct recover_options {
   std::vector<std::string> directories;
   bool yes = false;
   bool dry_run = false;
-  std::vector<uint64_t> lost;
+  std::set<raft::server_id> lost;
   std::vector<std::string> addresses;
   std::string skip_entries;
   std::string set_aside_for;
 };
 
-void describe_recover(CLI::App& app, recover_options& xs) {
-  app
-    .add_option("DIR", xs.directories,
-                "The data directories that are left. The first is that of the "
-                "member on this machine; the others may be copies")
-    ->required();
-  auto* yes = app.add_flag("--yes", xs.yes, "Recover without asking");
-  auto* dry_run = app.add_flag("--dry-run", xs.dry_run,
-                               "Start the result in a temporary directory, and "
-                               "check it; change nothing");
-  dry_run->excludes(yes);
-  app
-    .add_option("--address", xs.addresses,
-                "Give a member of the new cluster another address, or add one "
-                "that starts empty")
-    ->type_name("ID=HOST:PORT")
-    ->allow_extra_args(false);
-  app
-    .add_option("--lost", xs.lost,
-                "These members are lost, although something answers at their "
-                "addresses")
-    ->type_name("ID,...")
-    ->delimiter(',')
-    ->allow_extra_args(false);
-  app
-    .add_option("--skip-entries", xs.skip_entries,
-                "As the members were started")
-    ->type_name("INDEX@TERM,...");
-  app
-    .add_option("--set-aside-for", xs.set_aside_for,
-                "Only set the data in DIR aside, so that its member can join "
-                "this new cluster")
-    ->type_name("CLUSTER-ID")
-    ->excludes(yes, dry_run);
+option_value member_ids(std::set<raft::server_id>& to) {
+  auto take = [&to](const std::string& list) {
+    std::istringstream items{list};
+    for (std::string item; std::getline(items, item, ',');)
+      if (!item.empty())
+        to.emplace(read_number(item, 0, raft::max_member_id));
+  };
+  return {.type = "ID,...", .take = take, .may_repeat = true};
 }
 
 int set_aside_to_join(const recover_options& xs) {
@@ -250,11 +222,9 @@ bool operator_agrees() {
 }
 
 int recover_from(const recover_options& xs) {
-  std::set<raft::server_id> lost;
-  for (auto id : xs.lost)
-    lost.emplace(id);
-  auto from
-    = raft::offline::examine(with_repair_folders(xs.directories), lost).value();
+  auto from = raft::offline::examine(with_repair_folders(xs.directories),
+                                     xs.lost)
+                .value();
   auto& first = xs.directories.front();
   if (auto home = home_of(first); !equivalent(home, first))
     return complain(fmt::format(
@@ -290,16 +260,38 @@ int recover_from(const recover_options& xs) {
 
 } // namespace
 
-int run_recover(const std::vector<std::string>& args) {
-  CLI::App app{"Makes a new cluster of the directories that are left when the "
-               "majority is lost for good.",
-               "kvnode recover"};
+int run_recover(const argument_list& args) {
   recover_options xs;
-  describe_recover(app, xs);
-  if (auto status = parse_arguments(app, args))
-    return *status;
-  return app.count("--set-aside-for") > 0 ? set_aside_to_join(xs)
-                                          : recover_from(xs);
+  option_rows rows{
+    {"DIR", each_text(xs.directories, ""),
+     "The data directories that are left. The first is that of the member on "
+     "this machine; the others may be copies"},
+    {"--yes", flag_for(xs.yes), "Recover without asking"},
+    {.name = "--dry-run",
+     .value = flag_for(xs.dry_run),
+     .help = "Start the result in a temporary directory, and check it; change "
+             "nothing",
+     .excludes = {"--yes"}},
+    {"--address", each_text(xs.addresses, "ID=HOST:PORT"),
+     "Give a member of the new cluster another address, or add one that starts "
+     "empty"},
+    {"--lost", member_ids(xs.lost),
+     "These members are lost, although something answers at their addresses"},
+    {"--skip-entries", any_text(xs.skip_entries, "INDEX@TERM,..."),
+     "As the members were started"},
+    {.name = "--set-aside-for",
+     .value = text_of(xs.set_aside_for, "CLUSTER-ID",
+                      "the id that the recovery has printed"),
+     .help = "Only set the data in DIR aside, so that its member can join this "
+             "new cluster",
+     .excludes = {"--yes", "--dry-run"}},
+  };
+  read_arguments({"kvnode recover",
+                  "Makes a new cluster of the directories that are left when "
+                  "the majority is lost for good.",
+                  rows},
+                 args);
+  return xs.set_aside_for.empty() ? recover_from(xs) : set_aside_to_join(xs);
 }
 
 } // namespace kvnode

@@ -1,11 +1,8 @@
-#include "kvnode/offline/offline_commands.hpp"
-#include "kvnode/offline/restore_command.hpp"
+#include "kvnode/commands/commands.hpp"
 #include "kvnode/offline/saved_state.hpp"
-#include "kvnode/options/option_values.hpp"
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/text.hpp"
 
-#include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
 #include <cstdlib>
@@ -17,8 +14,8 @@ namespace {
 /// Replays an archive, and prints its bases, its holes and the wanted entries.
 struct archive_tour {
   uint64_t least_deletes = 10;
-  /// If set, the wanted entries are those that change such a key.
-  std::optional<std::string> prefix;
+  /// Unless it is empty, the wanted entries are those that change such a key.
+  std::string prefix;
   bool has_found_damage = false;
 
   void show(const archived_cluster& from) {
@@ -88,14 +85,14 @@ struct archive_tour {
     uint64_t puts = 0;
     std::string first;
     auto count = [&](const key_change& y) {
-      if (prefix ? !y.now.key.starts_with(*prefix) : !y.is_delete())
+      if (prefix.empty() ? !y.is_delete() : !y.now.key.starts_with(prefix))
         return;
       if (deletes + puts == 0)
         first = y.now.key;
       ++(y.is_delete() ? deletes : puts);
     };
     store.changes().read(x.entry.index(), count, [] { return true; });
-    if (deletes + puts < (prefix ? 1 : least_deletes))
+    if (deletes + puts < (prefix.empty() ? least_deletes : 1))
       return;
     fmt::print("{}  {}  deletes {}{} keys, first '{}'. Before it: --until {}\n",
                exact_time(x.time), x.entry.index().value, deletes,
@@ -106,28 +103,22 @@ struct archive_tour {
 
 } // namespace
 
-int run_archive(const std::vector<std::string>& args) {
-  CLI::App app{"Checks an archive, and lists what it covers and its large "
-               "deletes",
-               "kvnode archive"};
+int run_archive(const argument_list& args) {
   std::string path;
   archive_tour tour;
-  app.add_option("directory", path, "An --archive-dir")
-    ->type_name("DIR")
-    ->required();
-  auto* deletes = app
-                    .add_option("--deletes", tour.least_deletes,
-                                "List the entries that delete at least N keys")
-                    ->type_name("N")
-                    ->transform(number_between(1, uint64_t{1} << 40))
-                    ->capture_default_str();
-  app
-    .add_option("--prefix", tour.prefix,
-                "Instead, list all that change a key which begins with this")
-    ->type_name("TEXT")
-    ->excludes(deletes);
-  if (auto status = parse_arguments(app, args))
-    return *status;
+  option_rows rows{
+    {"directory", any_text(path, "DIR"), "An --archive-dir"},
+    {"--deletes", number_between(tour.least_deletes, 1, uint64_t{1} << 40),
+     "List the entries that delete at least N keys"},
+    {.name = "--prefix",
+     .value = any_text(tour.prefix, "TEXT"),
+     .help = "Instead, list all that change a key which begins with this",
+     .excludes = {"--deletes"}},
+  };
+  read_arguments(
+    {"kvnode archive",
+     "Checks an archive, and lists what it covers and its large deletes", rows},
+    args);
   auto found = find_archives(path);
   if (found.empty())
     return complain(path + " is no archive, or has no base yet");

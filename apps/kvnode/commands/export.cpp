@@ -1,0 +1,107 @@
+#include "kvnode/commands/commands.hpp"
+#include "kvnode/commands/private_output.hpp"
+#include "kvnode/commands/until_option.hpp"
+#include "kvnode/offline/saved_state.hpp"
+#include "kvnode/process/log_output.hpp"
+#include "kvnode/requests/json_fields.hpp"
+
+#include <caf/raft/data/announcement.hpp>
+
+#include <fmt/format.h>
+
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+
+namespace kvnode {
+
+namespace {
+
+/// The exit status of an export that lacks what was damaged.
+constexpr int exported_in_part = 2;
+
+/// @param is_damaged Set if the directory has more than the result.
+saved_state load_stopped_member(const std::string& path,
+                                const std::set<raft::entry_id>& skipped,
+                                bool& is_damaged) {
+  auto member = raft::offline::stopped_member::open(path).value();
+  saved_state result{replayed_store{skipped}, {}, {}};
+  for (auto& x : member->damage)
+    fmt::print(stderr, "Damaged: {}\n", on_one_line(x));
+  is_damaged = !member->damage.empty();
+  *result.store.load(*member);
+  auto& state = result.store.state();
+  result.findings = {fmt::format(
+    "Member {} of cluster {}, last written at {}: revision {}, {} keys.",
+    member->id.value, to_string(member->cluster),
+    exact_time(member->last_write), state.history.bounds().newest.value,
+    state.live().size())};
+  for (auto& x : member->groups)
+    if (x.last.index > x.snapshot.index && x.members
+        && x.members->members.size() > 1)
+      result.findings.push_back(fmt::format(
+        "Entries {} to {} are included, but are not known to be committed: the "
+        "last ones may never have been acknowledged. Other members may have "
+        "later ones.",
+        x.snapshot.index.value + 1, x.last.index.value));
+  return result;
+}
+
+/// @returns False if the output has failed.
+bool print_keys(const kv_state& from, const std::string& prefix) {
+  // Some characters beyond ASCII control terminals.
+  auto only_ascii = isatty(STDOUT_FILENO) != 0;
+  for (auto at = from.live().from(prefix);
+       at.get() != nullptr && at.get()->name().starts_with(prefix); at.next()) {
+    auto record = at.get()->newest->record(at.get()->name());
+    json fields;
+    set_text(fields, "key", record.key);
+    set_text(fields, "value", record.value);
+    set_numbers(fields, record);
+    auto line = fields.dump(-1, ' ', only_ascii) + '\n';
+    if (std::fwrite(line.data(), 1, line.size(), stdout) != line.size())
+      return false;
+  }
+  return std::fflush(stdout) == 0;
+}
+
+} // namespace
+
+int run_export(const argument_list& args) {
+  std::string source;
+  std::string prefix;
+  std::string skip;
+  std::optional<moment> until;
+  option_rows rows{
+    {"source", any_text(source, "DIR|FILE"),
+     "The data directory of a stopped member, a backup, or an --archive-dir"},
+    {"--prefix", any_text(prefix, "TEXT"),
+     "Only the keys that begin with this"},
+    until_option(until),
+    {"--skip-entries", any_text(skip, "INDEX@TERM,..."),
+     "As the stopped member had it"},
+  };
+  read_arguments({"kvnode export",
+                  "Prints keys and values, one JSON object on each line", rows},
+                 args);
+  auto skipped = raft::parse_entry_ids(skip);
+  if (!skipped)
+    return complain("--skip-entries: expected a list such as 17@3,25@4");
+  auto is_member = std::filesystem::is_directory(source) && !until
+                   && find_archives(source).empty();
+  auto is_damaged = false;
+  auto saved = is_member ? load_stopped_member(source, *skipped, is_damaged)
+                         : load_saved_state(source, until);
+  make_output_private();
+  if (!print_keys(saved.store.state(), prefix))
+    return complain(
+      fmt::format("cannot write the keys: {}", std::strerror(errno)));
+  for (auto& x : saved.findings)
+    fmt::print(stderr, "{}\n", on_one_line(x));
+  return is_damaged ? exported_in_part : EXIT_SUCCESS;
+}
+
+} // namespace kvnode

@@ -1,0 +1,125 @@
+#include "backup_file/new_file.hpp"
+#include "kvnode/commands/commands.hpp"
+#include "kvnode/commands/private_output.hpp"
+#include "kvnode/requests/tokens.hpp"
+
+#include <caf/raft/net/plain_text.hpp>
+#include <caf/raft/net/watched_files.hpp>
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <fstream>
+#include <iterator>
+#include <system_error>
+
+namespace kvnode {
+
+namespace {
+
+struct token_options {
+  std::string name;
+  token_role role = token_role::read;
+  std::string prefix;
+  std::string hash;
+  std::string file;
+};
+
+/// Returns true if a file is UTF-16. A line of ASCII would make it unreadable.
+bool is_utf16(const std::string& name) {
+  std::ifstream from{name};
+  std::istreambuf_iterator<char> first{from};
+  std::istreambuf_iterator<char> last;
+  return std::find(first, last, '\0') != last;
+}
+
+void append_durably(const std::string& name, std::string_view text) {
+  // A service may run as another user.
+  constexpr mode_t for_group_to_read = 0640;
+  auto fd = ::open(name.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC,
+                   for_group_to_read);
+  // Pipes and terminals have nothing to flush.
+  auto ok = fd >= 0 && ::write(fd, text.data(), text.size()) == std::ssize(text)
+            && (::fsync(fd) == 0 || errno == EINVAL);
+  // Closing can report an error of the file system, too.
+  if (fd < 0 || ::close(fd) != 0 || !ok)
+    throw std::system_error{errno, std::generic_category(),
+                            "cannot write " + name};
+  backup_file::flush_name(name);
+}
+
+/// Appends a line to a file of tokens, which need not exist.
+void add_line(const std::string& file, std::string line) {
+  if (is_utf16(file))
+    throw std::runtime_error{file + " is UTF-16. Save it as UTF-8 before"};
+  if (auto text = raft::read_file(file)) {
+    // Members would not take the new token. And with a line end, a line that is
+    // cut off could become valid.
+    if (auto known = parse_tokens(*text); !known)
+      throw std::runtime_error{fmt::format("{}, {}", file, known.error().text)};
+    // Some editors save the last line without its end.
+    if (!text->ends_with('\n'))
+      line.insert(0, "\n");
+  }
+  append_durably(file, line);
+}
+
+token_options read_token_options(const argument_list& args) {
+  token_options xs;
+  option_rows rows{
+    {"NAME", any_text(xs.name, ""), "Whose token it is, in one word"},
+    {"--role",
+     one_of(xs.role, {{token_role::read, {"read"}},
+                      {token_role::write, {"write"}},
+                      {token_role::admin, {"admin"}}}),
+     "read, write or admin"},
+    {"--prefix", text_of(xs.prefix, "KEYS", "the beginning of keys"),
+     "Only for keys that begin with this, and for nothing else"},
+    {"--hash", text_of(xs.hash, "HEX", "64 hexadecimal digits"),
+     "Make only the line, for an existing token with this SHA-256"},
+    {"--add", file_name(xs.file),
+     "Append the line to this file, and print only the token"},
+  };
+  read_arguments(
+    {"kvnode token",
+     "Make a token for a client, and its line for the file of --tokens", rows},
+    args);
+  return xs;
+}
+
+} // namespace
+
+std::string make_token(const argument_list& args) {
+  auto opts = read_token_options(args);
+  if (opts.name.empty() || opts.name.find_first_of(" \t\n#") != opts.name.npos
+      || raft::plain_text(opts.name) != opts.name)
+    throw std::runtime_error{
+      fmt::format("'{}' is not a valid name. Expected one word", opts.name)};
+  auto token = opts.hash.empty() ? draw_token() : "";
+  auto hash = opts.hash.empty() ? hash_of(token) : parse_hash(opts.hash);
+  if (!hash)
+    throw std::runtime_error{"--hash: expected 64 hexadecimal digits"};
+  auto line = line_of({opts.name, opts.role, *hash, opts.prefix}) + "\n";
+  if (auto parsed = parse_tokens(line); !parsed)
+    throw std::runtime_error{parsed.error().text};
+  auto output = token.empty() ? "" : token + "\n";
+  if (opts.file.empty())
+    return output + line;
+  add_line(opts.file, line);
+  return output;
+}
+
+int run_token(const argument_list& args) {
+  auto text = make_token(args);
+  if (begins_with_token(text))
+    make_output_private();
+  fmt::print("{}", text);
+  return EXIT_SUCCESS;
+}
+
+} // namespace kvnode

@@ -1,0 +1,148 @@
+#include "kvnode/serve/job_list.hpp"
+
+#include "kvnode/archive/archiver.hpp"
+#include "kvnode/backup/backup_service.hpp"
+#include "kvnode/jobs/comparer.hpp"
+#include "kvnode/jobs/keeper.hpp"
+#include "kvnode/jobs/scrubber.hpp"
+#include "kvnode/process/disk_search.hpp"
+#include "kvnode/process/rebuild.hpp"
+
+#include <caf/raft/net/countdown.hpp>
+#include <caf/raft/net/tls_context.hpp>
+
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
+namespace kvnode {
+
+namespace {
+
+job keep_leases_and_history(const member_parts& member) {
+  auto facts = member.facts;
+  auto tell = [facts](const group_news& x) {
+    facts->cluster = x.cluster.value;
+    facts->term = x.term.value;
+    facts->has_leader = x.has_leader;
+    facts->has_caught_up = x.has_caught_up;
+  };
+  start_keeper(member.group,
+               {.id = facts->member,
+                .name = facts->name,
+                .client_urls = facts->client_urls,
+                .history = member.opts.history,
+                .changes = facts->changes,
+                .tell = tell,
+                .limits = [facts] { return facts->capacity->report().own; }});
+  return {};
+}
+
+job compare_states(const member_parts& member) {
+  auto& opts = member.opts;
+  auto mark = opts.node.data_dir + "/copied";
+  auto keep = [mark](bool is_copy) {
+    std::error_code ignored;
+    if (is_copy)
+      std::ofstream{mark}.close();
+    else
+      std::filesystem::remove(mark, ignored);
+  };
+  start_comparer(member.group, {.interval = opts.compare_every,
+                                .content = member.content,
+                                .log = {opts.node.log_lines, ""},
+                                .rebuild = &rebuild_member,
+                                .is_copy = std::filesystem::exists(mark),
+                                .keep_is_copy = keep});
+  return {};
+}
+
+job archive_log(const member_parts& member) {
+  auto& opts = member.opts;
+  std::shared_ptr archiver = archive::start_archiver(
+    {member.group, member.content}, opts.archive_dir, opts.archive_limits,
+    opts.group, opts.node.log_lines);
+  if (!archiver)
+    return {};
+  member.http.more_metrics = [x = archiver.get()] { return x->metrics(); };
+  return {.state = archiver, .finish = [archiver](raft::timespan limit) {
+            archiver->finish(limit);
+          }};
+}
+
+/// Reads the files again that have changed. The node reports the certificate,
+/// which is also that of clients.
+void refresh(const client_files& files, const raft::log_line_sink& log) {
+  auto say = [&](raft::log_level level, const std::string& text) {
+    log({level, {}, text});
+  };
+  if (files.certificate)
+    if (auto ok = files.certificate->refresh(); !ok)
+      say(raft::log_level::error, "for clients: " + ok.error().text);
+  if (!files.tokens)
+    return;
+  auto is_new = files.tokens->refresh();
+  if (!is_new)
+    say(raft::log_level::error,
+        is_new.error().text + ". The former tokens stay in use");
+  else if (*is_new)
+    say(raft::log_level::info, fmt::format("there are {} tokens now",
+                                           files.tokens->current()->size()));
+}
+
+job watch_client_files(const member_parts& member) {
+  auto look = [&member] { refresh(member.files, member.opts.node.log_lines); };
+  return {.state = std::make_shared<raft::repeated_task>(
+            raft::file_check_interval, look)};
+}
+
+job take_backups(const member_parts& member) {
+  auto backups = std::make_shared<backup_service>(backup_service::settings{
+    .source = std::make_shared<backup_source>(
+      backup_source{member.group, member.content}),
+    .schedule = member.opts.backups,
+    .member = member.opts.node.id,
+    .cluster = [&member] { return raft::cluster_id{member.facts->cluster}; },
+    .say = member.opts.node.log_lines});
+  member.http.routes.backups = member.facts->backups = backups.get();
+  return {.state = backups,
+          .wind_down = [backups] { backups->end_schedule(); }};
+}
+
+job scrub_disk(const member_parts& member) {
+  auto& opts = member.opts;
+  auto search = std::make_shared<disk_search>(opts.node.data_dir);
+  auto rebuild = [search](const std::string& damage) {
+    if (!search->is_stopped())
+      rebuild_member(damage);
+  };
+  start_scrubber(member.group, {.pause = opts.scrub_every,
+                                .repairs = opts.node.repair,
+                                .search = [search] { return search->poll(); },
+                                .tell = &disk_search::note,
+                                .log = {opts.node.log_lines, ""},
+                                .rebuild = rebuild});
+  return {.wind_down = [search] { search->stop(); }};
+}
+
+constexpr std::pair<job_start, job (*)(const member_parts&)> all_jobs[] = {
+  {job_start::with_group, keep_leases_and_history},
+  {job_start::with_group, compare_states},
+  {job_start::when_log_is_read, scrub_disk},
+  {job_start::when_log_is_read, take_backups},
+  {job_start::when_log_is_read, archive_log},
+  {job_start::when_log_is_read, watch_client_files},
+};
+
+} // namespace
+
+void start_jobs(job_start now, const member_parts& member,
+                std::vector<job>& running) {
+  for (auto [when, start] : all_jobs)
+    if (when == now)
+      running.push_back(start(member));
+}
+
+} // namespace kvnode

@@ -1,0 +1,40 @@
+#pragma once
+
+// The jobs of a member: what it does by itself, beside serving requests.
+
+#include "kvnode/serve/part_settings.hpp"
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+namespace kvnode {
+
+/// What a job may use. All of it outlives the job.
+struct member_parts {
+  const options& opts;
+  const client_files& files;
+  const raft::group_actor& group;
+  std::shared_ptr<kv_content> content;
+  std::shared_ptr<etcd::server_facts> facts;
+  /// Jobs start before the HTTP server, and may add to its settings.
+  http_settings& http;
+};
+
+/// A running job. An actor that ends with the group needs none of the fields.
+struct job {
+  /// Is kept until the member and the HTTP server have stopped.
+  std::shared_ptr<void> state{};
+  /// The process was told to stop. The member may serve a little longer.
+  std::function<void()> wind_down = [] {};
+  /// The member stops next. Must return within the given time.
+  std::function<void(raft::timespan)> finish = [](raft::timespan) {};
+};
+
+enum class job_start : uint8_t { with_group, when_log_is_read };
+
+/// Starts the jobs that are due, and appends them to `running`.
+void start_jobs(job_start now, const member_parts& member,
+                std::vector<job>& running);
+
+} // namespace kvnode

@@ -1,0 +1,396 @@
+#include "kvnode/serve/serve.hpp"
+
+#include "kvnode/http/http_server.hpp"
+#include "kvnode/jobs/keeper.hpp"
+#include "kvnode/options/client_files.hpp"
+#include "kvnode/options/exposure.hpp"
+#include "kvnode/process/host_lookup.hpp"
+#include "kvnode/process/log_output.hpp"
+#include "kvnode/process/origin_note.hpp"
+#include "kvnode/process/rebuild.hpp"
+#include "kvnode/process/restored_start.hpp"
+#include "kvnode/process/service_manager.hpp"
+#include "kvnode/process/shutdown_delay.hpp"
+#include "kvnode/process/signals.hpp"
+#include "kvnode/serve/capacity_guard.hpp"
+#include "kvnode/serve/job_list.hpp"
+#include "kvnode/serve/part_settings.hpp"
+#include "kvnode/text.hpp"
+
+#include <caf/raft/actor.hpp>
+#include <caf/raft/net/countdown.hpp>
+#include <caf/raft/net/tcp_socket.hpp>
+#include <caf/raft/node.hpp>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <future>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+namespace kvnode {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Time for a clean shutdown. The process has to exit within ten seconds.
+constexpr auto stop_limit = 9500ms;
+/// The least that is left of it after a long `--shutdown-delay`.
+constexpr auto least_stop_limit = 7s;
+constexpr auto node_stop_limit = 7s;
+constexpr auto http_stop_limit = 500ms;
+
+// -- the process --------------------------------------------------------------
+
+/// Exits when the time for a clean shutdown is over; acknowledged writes are on
+/// disk. Further signals change nothing: a terminal and a Procfile runner may
+/// both send one.
+void limit_stop(raft::timespan limit) {
+  std::thread watch{[limit] {
+    std::this_thread::sleep_for(limit);
+    complain(
+      "shutdown timed out; exiting now. Acknowledged writes are on disk");
+    flush_output();
+    std::_Exit(EXIT_SUCCESS);
+  }};
+  watch.detach();
+}
+
+// -- the member ---------------------------------------------------------------
+
+/// Whether this machine's own name resolves to a loopback address, as Debian's
+/// installer sets it up: then other machines cannot connect.
+bool is_hidden_by_name(const std::string& host, const std::string& address) {
+  return address.starts_with("127.") && !host.starts_with("127.")
+         && host != "localhost";
+}
+
+/// Logs the tokens that the member starts without.
+void report_left_out(const options& opts, const client_files& files,
+                     log_output& lines) {
+  if (!files.tokens)
+    return;
+  for (auto& x : files.tokens->left_out())
+    lines.say({raft::log_level::error, {}, opts.tokens + ", " + x});
+}
+
+/// @param passed The time since the signal.
+void stop(raft::node& node, http_server& http, raft::timespan passed) {
+  auto limit = std::max<raft::timespan>(stop_limit - passed, least_stop_limit);
+  limit_stop(limit);
+  // Stop accepting requests. Those that have arrived must reach the group
+  // before it stops, since it answers what it has.
+  http.finish();
+  http.await_taken(http_stop_limit);
+  if (!node.stop(
+        std::min<raft::timespan>(node_stop_limit, limit - 3 * http_stop_limit)))
+    complain("the member did not shut down cleanly");
+  // Send the remaining answers.
+  if (http.await_end(http_stop_limit))
+    return;
+  http.finish();
+  http.await_end(http_stop_limit);
+}
+
+/// Fulfills a promise with the answer to one question.
+class status_listener {
+public:
+  using handle = raft::status_receiver;
+  static constexpr const char* name = "kvnode.status_listener";
+
+  status_listener(caf::scheduled_actor* self,
+                  std::shared_ptr<std::promise<raft::status>> answer)
+    : self_(self),
+      answer_(std::move(answer)) {
+    // nop
+  }
+
+  void on(const raft::status_report& msg) {
+    answer_->set_value(msg.value);
+    self_->quit();
+  }
+
+private:
+  caf::scheduled_actor* self_;
+  std::shared_ptr<std::promise<raft::status>> answer_;
+};
+
+/// Asks the member for its status. It answers as soon as it has read and
+/// checked its log. If that is damaged, the process exits meanwhile.
+std::future<raft::status> ask_status(caf::actor_system& sys,
+                                     const raft::group_actor& group) {
+  auto answer = std::make_shared<std::promise<raft::status>>();
+  auto result = answer->get_future();
+  auto me = raft::spawn_at<status_listener>(sys, raft::placement::io_thread,
+                                            answer);
+  raft::post_from_outside(group, raft::get_status{raft::request_id{1}, me});
+  return result;
+}
+
+/// Waits until the process has to stop. Meanwhile tells the service manager's
+/// watchdog that the I/O thread answers and that the log makes progress.
+/// @returns The signal.
+int serve(const service_manager& manager, caf::actor_system& sys,
+          const raft::group_actor& group, const sigset_t& signals,
+          bool on_terminal) {
+  auto limit = manager.watchdog();
+  if (!limit)
+    return await_end(signals, on_terminal);
+  auto interval = std::chrono::ceil<std::chrono::milliseconds>(*limit / 4);
+  auto asked = ask_status(sys, group);
+  for (;;) {
+    if (auto signal = await_end(signals, on_terminal, interval))
+      return signal;
+    if (asked.wait_for(0s) != std::future_status::ready)
+      continue;
+    if (log_makes_progress(asked.get(), *limit / 2))
+      manager.notify("WATCHDOG=1");
+    asked = ask_status(sys, group);
+  }
+}
+
+/// Transfers leadership if this member leads. Does not wait for the outcome: if
+/// it fails, the shutdown tries again.
+void hand_over(caf::actor_system& sys, const raft::group_actor& group) {
+  auto asked = ask_status(sys, group);
+  if (asked.wait_for(http_stop_limit) == std::future_status::ready
+      && asked.get().role == raft::role_name::leader)
+    raft::post_from_outside(group, raft::transfer_leadership{});
+}
+
+/// Returns the names of what a member needs for itself alone.
+std::vector<std::string> resources_of(const options& opts) {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  auto directory = fs::absolute(opts.node.data_dir, ignored);
+  std::vector result{fs::weakly_canonical(directory, ignored).string()};
+  if (opts.http_port != 0)
+    result.push_back(fmt::format("{}:{}", opts.http_host, opts.http_port));
+  return result;
+}
+
+/// Keeps the service manager waiting until the result is destroyed. Reading the
+/// log may take minutes; all other steps of the start have its usual time limit.
+std::unique_ptr<raft::repeated_task>
+ask_for_time(const service_manager& manager) {
+  auto ask = [&manager] {
+    manager.notify("EXTEND_TIMEOUT_USEC=30000000\nSTATUS=reading the log");
+  };
+  ask();
+  return std::make_unique<raft::repeated_task>(5s, ask);
+}
+
+/// Waits until `--host` has an address; empty if a signal came first.
+auto await_http_host(const options& opts, const service_manager& manager,
+                     const shutdown_delay::signal_waiter& await_signal) {
+  auto find = [host = opts.http_host, port = opts.http_port] {
+    return find_host(host, port);
+  };
+  auto report = [&](auto& reason) {
+    auto text = fmt::format("--host: {}. Retrying", reason);
+    complain(text);
+    manager.notify("STATUS=" + on_one_line(text));
+  };
+  return await_host({find, await_signal, report});
+}
+
+void report_predecessor() {
+  tell(STDERR_FILENO, raft::log_level::info,
+       "waiting for the end of the kvnode that has this data directory or HTTP "
+       "address");
+}
+
+/// Serves on while clients turn to other members.
+void delay_shutdown(const options& opts, const raft::group_actor& group,
+                    http_server& http, log_output& lines,
+                    shutdown_delay& delay) {
+  http.announce_shutdown();
+  lines.say({raft::log_level::info,
+             {},
+             fmt::format("shutting down in {} ms, or at the next signal",
+                         opts.shutdown_delay.count())});
+  hand_over(group.home_system(), group);
+  delay.wait(opts.shutdown_delay);
+}
+
+int cannot_serve(const std::vector<std::string>& addresses,
+                 const raft::failure& why) {
+  return complain(fmt::format("cannot serve HTTP on {}: {}",
+                              fmt::join(addresses, " and "), why.text));
+}
+
+/// Warns if fewer or more clients can connect than the operator may expect.
+void warn_of_reach(log_output& lines, const options& opts,
+                   const std::vector<std::string>& addresses) {
+  auto warn = [&](const std::string& text) {
+    lines.say({raft::log_level::warning, {}, text});
+  };
+  if (is_hidden_by_name(opts.http_host, addresses.front()))
+    warn(fmt::format("HTTP is reachable from this machine only: {} resolves "
+                     "to {} here. Use --host 0.0.0.0 to serve all machines",
+                     opts.http_host, addresses.front()));
+  if (auto text = exposure_warning(opts, addresses); !text.empty())
+    warn(text);
+}
+
+/// Sets what this process does when the member logs, is removed or fails.
+void handle_events(raft::node_settings& node, log_output& lines) {
+  // A removed member shuts down cleanly, and at once: it cannot serve.
+  node.on_removed = [](raft::group_id) { kill(getpid(), SIGINT); };
+  node.log_lines = [&lines](const raft::log_line& x) { lines.say(x); };
+  node.on_fatal = &end_after_failure;
+}
+
+std::string describe_member(const options& opts, const std::string& for_clients,
+                            const std::string& for_peers) {
+  auto scheme = opts.client_tls == raft::tls_mode::off ? "http" : "https";
+  return fmt::format(
+    "member {} serves HTTP on {}://{}, peers on {}, data in {}",
+    opts.node.id.value, scheme, for_clients, for_peers, opts.node.data_dir);
+}
+
+/// Tells people and systemd that the member serves. It does not wait for a
+/// leader: the first start of a cluster may take longer than systemd waits for
+/// a service, and must not depend on the order in which machines are started.
+void announce_start(const std::string& news, const service_manager& manager,
+                    log_output& lines) {
+  tell(STDOUT_FILENO, raft::log_level::info, news);
+  lines.begin();
+  manager.notify("READY=1\nSTATUS=" + on_one_line(news));
+}
+
+/// The parts of the process that exist before the member starts.
+struct process_parts {
+  options& opts;
+  const sigset_t& signals;
+  bool on_terminal;
+  shutdown_delay::signal_waiter await_signal;
+  log_output& lines;
+  const service_manager& manager;
+  const client_files& files;
+  shutdown_delay& delay;
+  raft::tcp_listener& listener;
+};
+
+/// Runs the HTTP server and the jobs until a signal comes, and then stops the member.
+/// @param jobs Those that run already.
+int serve_clients(const process_parts& process, raft::node& node,
+                  const member_parts& member, std::vector<job>& jobs) {
+  auto& opts = process.opts;
+  auto& lines = process.lines;
+  auto& group = member.group;
+  auto& sys = group.home_system();
+  // Connections wait in the backlog until they are accepted.
+  if (auto ok = process.listener.listen(SOMAXCONN); !ok)
+    return cannot_serve(process.listener.addresses(), ok.error());
+  start_jobs(job_start::when_log_is_read, member, jobs);
+  http_server http{sys, group, member.http, process.listener.release()};
+  announce_start(describe_member(opts, process.listener.addresses().front(),
+                                 node.address()),
+                 process.manager, lines);
+  log_origin_note(opts.node.data_dir, lines);
+  auto signal = serve(process.manager, sys, group, process.signals,
+                      process.on_terminal);
+  process.delay.begin();
+  forbid_restart();
+  auto since = std::chrono::steady_clock::now();
+  process.manager.notify("STOPPING=1");
+  for (auto& x : jobs)
+    x.wind_down();
+  // The other signals come from people, who do not want to wait.
+  if (signal == SIGTERM && opts.shutdown_delay > 0ms)
+    delay_shutdown(opts, group, http, lines, process.delay);
+  for (auto& x : jobs)
+    x.finish(http_stop_limit);
+  stop(node, http, std::chrono::steady_clock::now() - since);
+  member.http.audit->write_counts();
+  return EXIT_SUCCESS;
+}
+
+/// Starts the node and the store, and waits until the log is read.
+int run_member(const process_parts& process) {
+  auto& opts = process.opts;
+  auto content = std::make_shared<kv_content>(kept_for_watches);
+  auto facts = make_facts(opts, process.files, content,
+                          process.listener.addresses().front());
+  auto http_cfg = make_http_settings(opts, process.files, content, facts);
+  auto refusal_counts = connect_log(http_cfg, opts, process.lines);
+  capacity_guard capacity{opts, http_cfg, content, opts.node.log_lines};
+  facts->capacity = capacity.watch();
+  caf::actor_system_config cfg;
+  raft::configure(cfg);
+  caf::actor_system sys{cfg};
+  auto patience = ask_for_time(process.manager);
+  auto node = start_node(sys, opts.node, process.lines, process.await_signal);
+  if (!node)
+    return complain(node.error().text);
+  if (!*node)
+    return EXIT_SUCCESS;
+  auto group = (*node)->spawn_group(
+    store_factory(opts, content, http_cfg.answers), opts.group);
+  if (!group)
+    return complain(group.error().text);
+  member_parts member{opts, process.files, *group, content, facts, http_cfg};
+  std::vector<job> jobs;
+  start_jobs(job_start::with_group, member, jobs);
+  ask_status(sys, *group).wait();
+  patience.reset();
+  return serve_clients(process, **node, member, jobs);
+}
+
+} // namespace
+
+int serve_member(options opts, const environment& variables,
+                 const sigset_t& signals) {
+  raft::init_global_meta_objects<caf::id_block::kvnode,
+                                 caf::id_block::kvnode_keeper>();
+  log_output lines{opts.level};
+  service_manager manager{variables, getpid()};
+  handle_events(opts.node, lines);
+  auto on_terminal = has_terminal();
+  auto files = open_client_files(opts);
+  if (!files)
+    return complain(files.error().text);
+  report_left_out(opts, *files, lines);
+  auto await_signal = [&](std::chrono::milliseconds limit) {
+    return await_end(signals, on_terminal, limit) != 0;
+  };
+  shutdown_delay delay{resources_of(opts), await_signal};
+  if (!delay.await_predecessors(stop_limit, &report_predecessor))
+    return EXIT_SUCCESS;
+  auto host = await_http_host(opts, manager, await_signal);
+  if (!host)
+    return EXIT_SUCCESS;
+  if (!*host)
+    return complain(host->error().text);
+  auto listener = raft::tcp_listener::bind(**host);
+  if (!listener)
+    return cannot_serve(**host, listener.error());
+  warn_of_reach(lines, opts, listener->addresses());
+  return run_member({.opts = opts,
+                     .signals = signals,
+                     .on_terminal = on_terminal,
+                     .await_signal = await_signal,
+                     .lines = lines,
+                     .manager = manager,
+                     .files = *files,
+                     .delay = delay,
+                     .listener = *listener});
+}
+
+} // namespace kvnode

@@ -1,0 +1,14 @@
+#pragma once
+
+#include "kvnode/options/cli.hpp"
+
+#include <csignal>
+
+namespace kvnode {
+
+/// Runs a member until one of the signals comes, and returns the exit status.
+/// @param signals The result of `block_signals`.
+int serve_member(options opts, const environment& variables,
+                 const sigset_t& signals);
+
+} // namespace kvnode
