@@ -197,7 +197,8 @@ TEST_CASE("kvctl, curl and etcdctl get the same backup, with TLS and tokens") {
   auto ours = kvctl + " --token-file ops.token";
   std::vector lines{ours + " backup file", ours + " backup - >file"};
   if (installed("/usr/bin/curl"))
-    lines.push_back("curl -fsS -K ops.curl -o file " + url + "/backup");
+    for (auto& target : {url + "/backup", url + "/_api/backup"})
+      lines.push_back("curl -fsS -K ops.curl -o file " + target);
   if (installed("/usr/bin/etcdctl"))
     lines.push_back("etcdctl --cacert certs/ca.crt --user test:$(<ops.token) "
                     "snapshot save file --endpoints "

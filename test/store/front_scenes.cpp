@@ -62,6 +62,15 @@ struct scene {
 
 } // namespace
 
+TEST_CASE("a mistyped route below /_api/ writes nothing") {
+  scene x{1, {.compares_states = false}};
+  auto at = x.sim.leader();
+  REQUIRE(x.ask(at, "PUT /_api/kv/a", "v").starts_with("20"));
+  CHECK(x.ask(at, "PUT /_api/a", "w").starts_with("404"));
+  CHECK(x.ask(at, "GET /kv/a") == "200 v\n");
+  CHECK(x.ask(at, "GET /kv/_api/a").starts_with("404"));
+}
+
 TEST_CASE("an answer full of zeros takes little more than it counts") {
   scene x{1, {.compares_states = false}};
   const std::string zeros(512 << 10, '\0');

@@ -57,6 +57,7 @@ http_method method_of(http::verb x) {
 bool is_health_check(const http::request<http::string_body>& x) {
   auto target = view(x.target());
   auto path = target.substr(0, target.find('?'));
+  path = below_api(path).value_or(path);
   auto method = x.method();
   return (path == "/health" || path == "/livez" || path == "/readyz")
          && (method == http::verb::get || method == http::verb::head

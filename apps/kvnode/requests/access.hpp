@@ -1,7 +1,7 @@
 #pragma once
 
 // Who may send which request: tokens and origins (docs/operate/security.md). Pure
-// functions; the table in routes.cpp has the role that each route needs.
+// functions; the table of routes has the role that each route needs.
 
 #include "kvnode/requests/http_message.hpp"
 #include "kvnode/requests/tokens.hpp"

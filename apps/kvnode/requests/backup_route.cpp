@@ -66,6 +66,27 @@ std::string token_name(const routed_request& x) {
   return client.token != nullptr ? client.token->name : "";
 }
 
+/// @param of_key Reads a key that, if it exists, is sent instead.
+plan backup_plan(const routed_request& x, const std::optional<plan>& of_key) {
+  auto* service = x.options->backups;
+  if (service == nullptr)
+    return error_answer(404, "not_found", "this member makes no backups");
+  auto mode = parse_consistency(x.query);
+  if (!mode)
+    return bad_request(mode.error().text);
+  auto open = [service, token = token_name(x), mode = *mode,
+               of_key](call_channel& to) {
+    return std::make_unique<http_backup>(to, *service, token, mode, of_key);
+  };
+  // Without `has_checked_keys`, so a token with a prefix is refused.
+  return {open_call{.open = std::move(open), .may_write = false},
+          answer_kind::read};
+}
+
+plan get_backup(const routed_request& x) {
+  return backup_plan(x, std::nullopt);
+}
+
 } // namespace
 
 backup_call::~backup_call() {
@@ -104,25 +125,23 @@ void backup_call::on_stop() {
   fail({raft::errc::no_leader, "this member is shutting down"});
 }
 
-plan get_backup(const routed_request& x) {
-  auto* service = x.options->backups;
-  std::optional<plan> of_key;
-  if (!x.query.find("file") || service == nullptr) {
-    of_key = read({x.request, "backup", x.query, x.access});
-    if (service == nullptr || !x.access.prefix.empty()
-        || !std::holds_alternative<ask_key>(of_key->first))
-      return *of_key;
-  }
-  auto mode = parse_consistency(x.query);
-  if (!mode)
-    return bad_request(mode.error().text);
-  auto open = [service, token = token_name(x), mode = *mode,
-               of_key](call_channel& to) {
-    return std::make_unique<http_backup>(to, *service, token, mode, of_key);
+plan key_or_backup(const routed_request& x) {
+  auto has_backups = x.options->backups != nullptr;
+  if (has_backups && x.query.find("file"))
+    return get_backup(x);
+  auto of_key = read({x.request, "backup", x.query, x.access});
+  if (!has_backups || !x.access.prefix.empty()
+      || !std::holds_alternative<ask_key>(of_key.first))
+    return of_key;
+  return backup_plan(x, of_key);
+}
+
+route_rows backup_routes() {
+  using namespace routing;
+  static constexpr route_row rows[] = {
+    {"/backup", getting, readers, get_backup},
   };
-  // Without `has_checked_keys`, so a token with a prefix is refused.
-  return {open_call{.open = std::move(open), .may_write = false},
-          answer_kind::read};
+  return rows;
 }
 
 } // namespace kvnode

@@ -46,6 +46,6 @@ private:
 
 /// Handles GET /backup. Without the parameter `file`, a key of that name comes first:
 /// earlier releases read it at this path.
-plan get_backup(const routed_request& x);
+plan key_or_backup(const routed_request& x);
 
 } // namespace kvnode

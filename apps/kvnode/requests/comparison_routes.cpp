@@ -67,8 +67,7 @@ std::vector<raft::member> configured_members(const raft::status& x) {
                          : std::vector<raft::member>{};
 }
 
-} // namespace
-
+/// Begins a comparison, and answers with its verdict.
 plan compare_members(const routed_request& x) {
   auto* table = x.options->comparisons.get();
   if (table == nullptr || !x.access.has_history())
@@ -78,6 +77,16 @@ plan compare_members(const routed_request& x) {
   }}};
   result.then.audit = audit_action("compare the states");
   return result;
+}
+
+} // namespace
+
+route_rows comparison_routes() {
+  using namespace routing;
+  static constexpr route_row rows[] = {
+    {"/compare", posting, admins, compare_members},
+  };
+  return rows;
 }
 
 void refuse_if_for_store(plan& x) {

@@ -13,9 +13,6 @@
 
 namespace kvnode {
 
-/// Handles POST /compare: begins a comparison, and answers with its verdict.
-plan compare_members(const routed_request& x);
-
 /// For a member that has diverged: replaces a plan that needs its store with a refusal.
 void refuse_if_for_store(plan& x);
 

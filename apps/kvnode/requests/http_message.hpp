@@ -13,6 +13,17 @@
 
 namespace kvnode {
 
+/// All routes have a path below this one. No path there is the name of a key.
+constexpr std::string_view api_prefix = "/_api";
+
+/// Returns `/status` for `/_api/status`, and `nullopt` for a path outside of the prefix.
+constexpr std::optional<std::string_view> below_api(std::string_view path) {
+  if (!path.starts_with(api_prefix)
+      || !path.substr(api_prefix.size()).starts_with('/'))
+    return std::nullopt;
+  return path.substr(api_prefix.size());
+}
+
 enum class http_method : uint8_t { get, head, put, post, del, options, other };
 
 /// The entity tags of If-Match or If-None-Match that can be ours.

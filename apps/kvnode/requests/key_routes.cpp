@@ -247,4 +247,13 @@ plan list(const routed_request& x) {
   return read_plan(std::move(step), answer_kind::list, x.query);
 }
 
+route_rows key_routes() {
+  using namespace routing;
+  static constexpr route_row rows[] = {
+    {"/kv", reading, readers, list},
+    {"/kv/", any_method, of_keys, by_key},
+  };
+  return rows;
+}
+
 } // namespace kvnode

@@ -57,6 +57,53 @@ raft::result_of<grant_lease> parse_grant(std::string_view body) {
   return result;
 }
 
+plan run_transaction(const routed_request& x) {
+  // A client that sends these expects them to hold.
+  if (x.request.if_match || x.request.if_none_match)
+    return bad_request("If-Match and If-None-Match are not supported for "
+                       "transactions. Use \"if\" in the body");
+  std::list<std::string> texts;
+  auto parsed = parse_transaction(x.request.body, texts);
+  if (!parsed)
+    return bad_request(parsed.error().text);
+  auto show = [asked = outline_of(*parsed)](const reply_plan&,
+                                            const store_result& from) {
+    return json_answer(transaction_json(asked, from));
+  };
+  auto result = store_plan(x, std::move(*parsed), std::move(show));
+  if (result.then.show && result.then.kind == answer_kind::write)
+    result.then.kind = answer_kind::transaction;
+  return result;
+}
+
+plan lease_collection(const routed_request& x) {
+  if (routing::reading.has(x.request.method))
+    return all_leases(x);
+  auto wanted = parse_grant(x.request.body);
+  if (!wanted)
+    return bad_request(wanted.error().text);
+  return store_plan(x.access, *wanted, granted_lease);
+}
+
+plan one_lease(const routed_request& x) {
+  if (routing::reading.has(x.request.method))
+    return show_lease(x, x.rest);
+  auto id = parse_lease_id(x.rest);
+  if (!id)
+    return bad_request(id.error().text);
+  if (x.request.method == http_method::post) {
+    if (!x.request.body.empty())
+      return bad_request("a lease is renewed without a body; it keeps its ttl");
+    return store_plan(x.access, renew_lease{*id}, granted_lease);
+  }
+  return store_plan(x.access, revoke_lease{*id},
+                    [](const reply_plan&, const store_result&) {
+                      http_answer result;
+                      result.status = 204;
+                      return result;
+                    });
+}
+
 } // namespace
 
 plan store_plan(const store_access& access, const store_request& request,
@@ -122,49 +169,6 @@ http_answer store_refusal(store_error why) {
   }
 }
 
-plan run_transaction(const routed_request& x) {
-  // A client that sends these expects them to hold.
-  if (x.request.if_match || x.request.if_none_match)
-    return bad_request("If-Match and If-None-Match are not supported for "
-                       "transactions. Use \"if\" in the body");
-  std::list<std::string> texts;
-  auto parsed = parse_transaction(x.request.body, texts);
-  if (!parsed)
-    return bad_request(parsed.error().text);
-  auto show = [asked = outline_of(*parsed)](const reply_plan&,
-                                            const store_result& from) {
-    return json_answer(transaction_json(asked, from));
-  };
-  auto result = store_plan(x, std::move(*parsed), std::move(show));
-  if (result.then.show && result.then.kind == answer_kind::write)
-    result.then.kind = answer_kind::transaction;
-  return result;
-}
-
-plan new_lease(const routed_request& x) {
-  auto wanted = parse_grant(x.request.body);
-  if (!wanted)
-    return bad_request(wanted.error().text);
-  return store_plan(x.access, *wanted, granted_lease);
-}
-
-plan one_lease(const routed_request& x) {
-  auto id = parse_lease_id(x.rest);
-  if (!id)
-    return bad_request(id.error().text);
-  if (x.request.method == http_method::post) {
-    if (!x.request.body.empty())
-      return bad_request("a lease is renewed without a body; it keeps its ttl");
-    return store_plan(x.access, renew_lease{*id}, granted_lease);
-  }
-  return store_plan(x.access, revoke_lease{*id},
-                    [](const reply_plan&, const store_result&) {
-                      http_answer result;
-                      result.status = 204;
-                      return result;
-                    });
-}
-
 plan show_lease(const routed_request& x, std::string_view id) {
   auto parsed = parse_lease_id(id);
   if (!parsed)
@@ -189,6 +193,21 @@ plan all_leases(const routed_request& x) {
                         all.push_back(lease_with_time(lease));
                       return json_answer(dump({{"leases", std::move(all)}}));
                     });
+}
+
+route_rows store_routes() {
+  using namespace routing;
+  constexpr methods of_all{reading.bits | posting.bits,
+                           "GET, HEAD, POST, OPTIONS"};
+  constexpr methods of_one{reading.bits | naming.bits,
+                           "GET, HEAD, POST, DELETE, OPTIONS"};
+  static constexpr route_row rows[] = {
+    // One that writes needs more: see `handle` in routes.cpp.
+    {"/txn", posting, readers, run_transaction},
+    {"/leases", of_all, of_keys, lease_collection},
+    {"/leases/", of_one, of_keys, one_lease},
+  };
+  return rows;
 }
 
 } // namespace kvnode

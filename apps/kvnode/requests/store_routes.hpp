@@ -25,19 +25,10 @@ plan store_plan(const routed_request& x, const store_request& request,
 /// Makes the answer for a request that the store refuses.
 http_answer store_refusal(store_error why);
 
-/// Handles POST /txn.
-plan run_transaction(const routed_request& x);
-
-/// Handles POST /leases.
-plan new_lease(const routed_request& x);
-
-/// Handles POST and DELETE of /leases/ID.
-plan one_lease(const routed_request& x);
-
-/// Handles GET /kv?lease=ID.
+/// Handles GET /leases/ID and /kv?lease=ID.
 plan show_lease(const routed_request& x, std::string_view id);
 
-/// Handles GET /kv?leases.
+/// Handles GET /leases and /kv?leases.
 plan all_leases(const routed_request& x);
 
 } // namespace kvnode

@@ -280,3 +280,33 @@ TEST_CASE("absolute request targets are accepted, other forms are refused") {
     {"GET /http://x/y", "get http://x/y"},
   });
 }
+
+TEST_CASE("below /_api/, a route does what it does at its released path") {
+  for (std::string path :
+       {"/kv", "/kv/a/b?consistency=local", "/status", "/log?from=2",
+        "/members", "/members/2", "/leadership", "/snapshot", "/health",
+        "/livez", "/readyz", "/explain", "/metrics"})
+    for (std::string method :
+         {"GET ", "HEAD ", "PUT ", "POST ", "DELETE ", "OPTIONS "}) {
+      auto released = method + path;
+      auto below = std::string{released}.insert(method.size(), api_prefix);
+      CHECK_MESSAGE(describe(routed(below)) == describe(routed(released)),
+                    below);
+    }
+}
+
+TEST_CASE("below /_api/, no path is a key or a member") {
+  check(
+    {
+      {"PUT /_api/a", "404"},
+      {"GET /_api/", "404"},
+      {"DELETE /_api/2", "404"},
+      {"GET /_api/get/a", "404"},
+      {"GET /_api/_api/status", "404"},
+      {"PUT /_api/txn", "405 POST, OPTIONS"},
+      {"PUT /_api", "put _api=v"},
+      {"PUT /_apis/a", "put _apis/a=v"},
+      {"PUT /kv/_api/a", "put _api/a=v"},
+    },
+    "v");
+}

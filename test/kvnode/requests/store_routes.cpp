@@ -498,3 +498,39 @@ TEST_CASE("an answer grows little by escapes, however many zeros it has") {
   CHECK(items.front()["value"] == zeros);
   CHECK(items.back()["value_base64"] == base64(zeros));
 }
+
+TEST_CASE("below /_api/, a lease is read at its own path") {
+  routed_store x;
+  std::string id = x.json_of("POST /_api/leases", R"({"ttl":30})")["id"];
+  x.ask("PUT /_api/kv/a?lease=" + id, "v");
+  x.use_tokens();
+  x.token = "Bearer r";
+  CHECK(x.json_of("GET /_api/leases")["leases"][0]["id"] == id);
+  CHECK(x.json_of("GET /_api/leases/" + id)["items"][0]["key"] == "a");
+  CHECK(x.ask("DELETE /_api/leases/" + id) == "403 forbidden");
+  x.token = "Bearer u";
+  CHECK(x.ask("GET /_api/leases") == x.ask("GET /kv?leases"));
+  CHECK(x.ask("GET /_api/leases/" + id) == x.ask("GET /kv?lease=" + id));
+  x.token = "Bearer w";
+  CHECK(x.ask("DELETE /_api/leases/" + id) == "204");
+  CHECK(x.ask("GET /_api/leases/" + id) == "404 not_found");
+}
+
+TEST_CASE(
+  "below /_api/, a route needs the same token as at its released path") {
+  routed_store x;
+  x.use_tokens();
+  auto is_refused = [&](const std::string& text, const char* token) {
+    auto request = request_from(text);
+    request.authorization = token;
+    return is_forbidden(route(request, x.options));
+  };
+  for (std::string text :
+       {"GET /kv", "PUT /kv/a", "PUT /kv/u/a", "POST /txn", "POST /leases",
+        "POST /leases/7", "DELETE /leases/7", "GET /status", "GET /log",
+        "DELETE /members/2", "POST /snapshot", "POST /compare", "GET /health"})
+    for (auto* token : {"Bearer x", "Bearer r", "Bearer w", "Bearer u"}) {
+      auto below = std::string{text}.insert(text.find('/'), api_prefix);
+      CHECK_MESSAGE(is_refused(below, token) == is_refused(text, token), text);
+    }
+}
