@@ -33,7 +33,7 @@ caf_raft_collect_sources(storage caf/raft/storage/*.cpp)
 caf_raft_collect_sources(wire caf/raft/wire/*.cpp)
 caf_raft_collect_sources(actors caf/raft/server/*.cpp caf/raft/node/*.cpp
                          caf/raft/net/*.cpp caf/raft/remote/*.cpp caf/raft/compat/*.cpp)
-caf_raft_collect_sources(testing caf/raft/testing/*.cpp)
+caf_raft_collect_sources(testing caf/raft/testing/*/*.cpp)
 
 caf_raft_add_layer(data SOURCES ${data}
                    LINK fmt::fmt PkgConfig::CAF_RAFT_ISAL)
@@ -80,8 +80,8 @@ add_library(caf_raft_test ${testing})
 add_library(caf_raft::caf_raft_test ALIAS caf_raft_test)
 target_link_libraries(caf_raft_test PUBLIC caf_raft)
 caf_raft_target_embedded(
-  caf_raft_test caf/raft/testing/timeline_page.css
-  caf/raft/testing/timeline_page.html caf/raft/testing/timeline_page.js)
+  caf_raft_test caf/raft/testing/timeline/timeline_page.css
+  caf/raft/testing/timeline/timeline_page.html caf/raft/testing/timeline/timeline_page.js)
 caf_raft_target_precompiled_by(caf_raft_test caf_raft_actor_headers)
 caf_raft_target_joined(caf_raft_test)
 

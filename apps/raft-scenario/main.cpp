@@ -5,8 +5,8 @@
 #include "page.hpp"
 #include "run_apart.hpp"
 
-#include "caf/raft/testing/scenario.hpp"
-#include "caf/raft/testing/scenario_file.hpp"
+#include "caf/raft/testing/scenario/scenario.hpp"
+#include "caf/raft/testing/scenario/scenario_file.hpp"
 #include "caf/raft/testing/swarm.hpp"
 
 #include <CLI/CLI.hpp>

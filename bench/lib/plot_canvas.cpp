@@ -1,6 +1,6 @@
 #include "plot_canvas.hpp"
 
-#include "caf/raft/testing/html_text.hpp"
+#include "caf/raft/testing/timeline/html_text.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/testing/sim_connection_hosts.hpp"
+#include "caf/raft/testing/sim/sim_connection_hosts.hpp"
 #include "caf/raft/wire/codec.hpp"
 #include "net_fakes.hpp"
 #include "net_handshake.hpp"

@@ -1,5 +1,5 @@
-#include "caf/raft/testing/scenario.hpp"
-#include "caf/raft/testing/scenario_file.hpp"
+#include "caf/raft/testing/scenario/scenario.hpp"
+#include "caf/raft/testing/scenario/scenario_file.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/testing/memory_directory.hpp"
+#include "caf/raft/testing/sim/memory_directory.hpp"
 
 #include <doctest/doctest.h>
 

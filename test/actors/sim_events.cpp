@@ -2,7 +2,7 @@
 
 #include "caf/raft/testing/describe.hpp"
 #include "caf/raft/testing/run_events.hpp"
-#include "caf/raft/testing/scenario.hpp"
+#include "caf/raft/testing/scenario/scenario.hpp"
 #include "caf/raft/testing/swarm.hpp"
 
 #include <doctest/doctest.h>

@@ -2,7 +2,7 @@
 
 #include "sim_fixture.hpp"
 
-#include "caf/raft/testing/swarm_incidents.hpp"
+#include "caf/raft/testing/swarm/swarm_incidents.hpp"
 
 #include <doctest/doctest.h>
 

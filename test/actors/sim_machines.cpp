@@ -1,6 +1,6 @@
-#include "caf/raft/testing/machine_clock.hpp"
 #include "caf/raft/testing/machine_trial.hpp"
 #include "caf/raft/testing/same_everywhere.hpp"
+#include "caf/raft/testing/sim/machine_clock.hpp"
 #include "caf/raft/typed_machine.hpp"
 #include "caf/raft/while_leading.hpp"
 

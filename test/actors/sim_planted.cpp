@@ -3,7 +3,7 @@
 #include "caf/raft/testing/linearizability.hpp"
 #include "caf/raft/testing/same_everywhere.hpp"
 #include "caf/raft/testing/sim_cluster.hpp"
-#include "caf/raft/testing/swarm_clients.hpp"
+#include "caf/raft/testing/swarm/swarm_clients.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
 // `subscribe_applied` in simulated clusters. Invariants check what subscribers
 // get.
 
-#include "caf/raft/testing/swarm_applications.hpp"
-#include "caf/raft/testing/swarm_clients.hpp"
+#include "caf/raft/testing/swarm/swarm_applications.hpp"
+#include "caf/raft/testing/swarm/swarm_clients.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
 
 #include <doctest/doctest.h>

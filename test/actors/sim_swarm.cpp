@@ -1,6 +1,6 @@
 #include "caf/raft/testing/swarm.hpp"
+#include "caf/raft/testing/swarm/swarm_recovery.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
-#include "caf/raft/testing/swarm_recovery.hpp"
 #include "seeds.hpp"
 
 #include <doctest/doctest.h>

@@ -1,8 +1,8 @@
 // Timelines of runs, and the pages that show them.
 
-#include "caf/raft/testing/html_text.hpp"
-#include "caf/raft/testing/scenario.hpp"
+#include "caf/raft/testing/scenario/scenario.hpp"
 #include "caf/raft/testing/swarm.hpp"
+#include "caf/raft/testing/timeline/html_text.hpp"
 #include "caf/raft/testing/timeline_page.hpp"
 
 #include <doctest/doctest.h>

@@ -1,7 +1,7 @@
 // `while_leading` in simulated clusters. An invariant checks that the work of
 // two leaders never overlaps.
 
-#include "caf/raft/testing/swarm_applications.hpp"
+#include "caf/raft/testing/swarm/swarm_applications.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
 
 #include <doctest/doctest.h>

@@ -1,6 +1,6 @@
 #include "storage/fixture.hpp"
 
-#include "caf/raft/testing/memory_directory.hpp"
+#include "caf/raft/testing/sim/memory_directory.hpp"
 
 #include <algorithm>
 #include <cstdlib>
