@@ -6,7 +6,7 @@ find_package(OpenSSL 3 REQUIRED)
 # Everything but main, for the tests. Links neither CAF nor the library, so that it starts
 # quickly.
 set(main ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
-caf_raft_collect_sources(sources *.cpp)
+caf_raft_collect_sources(sources *.cpp */*.cpp)
 list(REMOVE_ITEM sources ${main})
 add_library(
   kvctl_lib STATIC

@@ -1,15 +1,15 @@
 #include "kvctl/commands.hpp"
 
-#include "kvctl/backup.hpp"
-#include "kvctl/calls.hpp"
-#include "kvctl/compare.hpp"
-#include "kvctl/encoding.hpp"
-#include "kvctl/import.hpp"
-#include "kvctl/lock.hpp"
+#include "kvctl/client/calls.hpp"
+#include "kvctl/commands/backup.hpp"
+#include "kvctl/commands/compare.hpp"
+#include "kvctl/commands/import.hpp"
+#include "kvctl/commands/lock.hpp"
+#include "kvctl/commands/support.hpp"
+#include "kvctl/commands/watch.hpp"
 #include "kvctl/store_views.hpp"
-#include "kvctl/support.hpp"
+#include "kvctl/text/encoding.hpp"
 #include "kvctl/views.hpp"
-#include "kvctl/watch.hpp"
 
 #include "kvnode/text.hpp"
 

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "kvctl/attempts.hpp"
+#include "kvctl/http/attempts.hpp"
+#include "kvctl/http/outcome.hpp"
+#include "kvctl/http/request.hpp"
 #include "kvctl/options.hpp"
-#include "kvctl/outcome.hpp"
-#include "kvctl/process_control.hpp"
-#include "kvctl/request.hpp"
+#include "kvctl/system/process_control.hpp"
 
 #include <chrono>
 #include <functional>

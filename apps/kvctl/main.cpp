@@ -1,8 +1,8 @@
 #include "kvctl/commands.hpp"
-#include "kvctl/encoding.hpp"
-#include "kvctl/http_client.hpp"
+#include "kvctl/http/http_client.hpp"
 #include "kvctl/options.hpp"
-#include "kvctl/process_control.hpp"
+#include "kvctl/system/process_control.hpp"
+#include "kvctl/text/encoding.hpp"
 
 #include "kvnode/text.hpp"
 

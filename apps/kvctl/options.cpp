@@ -1,7 +1,7 @@
 #include "kvctl/options.hpp"
 
+#include "kvctl/cli/hints.hpp"
 #include "kvctl/grammar.hpp"
-#include "kvctl/hints.hpp"
 
 #include "kvnode/text.hpp"
 #include "kvnode/units.hpp"

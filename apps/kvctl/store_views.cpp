@@ -1,6 +1,6 @@
 #include "kvctl/store_views.hpp"
 
-#include "kvctl/encoding.hpp"
+#include "kvctl/text/encoding.hpp"
 
 #include <fmt/format.h>
 

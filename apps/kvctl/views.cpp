@@ -1,6 +1,6 @@
 #include "kvctl/views.hpp"
 
-#include "kvctl/encoding.hpp"
+#include "kvctl/text/encoding.hpp"
 
 #include <fmt/format.h>
 

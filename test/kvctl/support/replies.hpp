@@ -2,8 +2,8 @@
 
 // Replies as members give them.
 
+#include "kvctl/http/outcome.hpp"
 #include "kvctl/options.hpp"
-#include "kvctl/outcome.hpp"
 
 #include <doctest/doctest.h>
 

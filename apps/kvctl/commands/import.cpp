@@ -1,0 +1,124 @@
+#include "kvctl/commands/import.hpp"
+
+#include "kvctl/client/calls.hpp"
+#include "kvctl/text/encoding.hpp"
+#include "kvctl/views.hpp"
+
+#include "kvnode/text.hpp"
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace kvctl {
+
+namespace {
+
+struct exported_key {
+  std::string key;
+  std::string value;
+  bool has_lease = false;
+};
+
+/// Returns the field `name`, or the bytes in `name_base64`.
+std::optional<std::string> text_in(const json& fields,
+                                   const std::string& name) {
+  if (auto x = fields.find(name); x != fields.end() && x->is_string())
+    return x->get<std::string>();
+  auto x = fields.find(name + "_base64");
+  if (x == fields.end() || !x->is_string())
+    return std::nullopt;
+  return kvnode::base64_decoded(x->get<std::string>());
+}
+
+std::optional<exported_key> parse_exported(std::string_view line) {
+  auto fields = json::parse(line, nullptr, false);
+  auto key = text_in(fields, "key");
+  auto value = text_in(fields, "value");
+  // So `kvctl list --json` marks its items.
+  if (value && fields.value("encoding", json{}) == "base64")
+    value = kvnode::base64_decoded(*value);
+  if (!key || !value || key->empty())
+    return std::nullopt;
+  return exported_key{std::move(*key), std::move(*value),
+                      !fields.value("lease", json{}).is_null()};
+}
+
+class key_import {
+public:
+  key_import(options opts, const environment& env)
+    : opts_(std::move(opts)),
+      env_(env) {
+    // nop
+  }
+
+  command_result run(std::istream& from) {
+    std::string line;
+    for (size_t number = 1; std::getline(from, line); ++number) {
+      if (kvnode::trimmed(line).empty())
+        continue;
+      if (auto end = take(line); end.code != outcome::done)
+        return {end.code, fmt::format("line {}: {}. Before it: {}", number,
+                                      end.problem, summary())};
+    }
+    if (from.bad())
+      return {outcome::invalid, "cannot read further. Before it: " + summary()};
+    // The export before it in a pipe may have failed.
+    if (written_ + existing_ + leased_ == 0)
+      return {outcome::invalid, "the input has no keys"};
+    json counts{
+      {"written", written_}, {"existing", existing_}, {"leased", leased_}};
+    env_.print(opts_.json ? json_line(counts) : summary() + "\n");
+    return {};
+  }
+
+private:
+  command_result take(std::string_view line) {
+    auto found = parse_exported(line);
+    if (!found)
+      return {outcome::invalid, "expected a line of kvnode export, in UTF-8"};
+    // Without its lease, the key of a lock would stay for ever.
+    if (found->has_lease) {
+      ++leased_;
+      return {};
+    }
+    request put{.method = "PUT",
+                .target = "/kv/" + percent_encoded(found->key),
+                .body = std::move(found->value),
+                .effect = opts_.overwrites ? effect_t::each : effect_t::once};
+    if (!opts_.overwrites)
+      put.headers.emplace_back("If-None-Match", "*");
+    auto done = call(put, opts_, env_, written_ + existing_ > 0);
+    move_to_front(opts_.endpoints, done.endpoint);
+    if (done.end.code == outcome::done)
+      ++written_;
+    else if (done.answer.status == 412)
+      ++existing_;
+    else
+      return done.end;
+    return {};
+  }
+
+  std::string summary() const {
+    return fmt::format(
+      "{} written, {} left as they are, {} with a lease left out", written_,
+      existing_, leased_);
+  }
+
+  options opts_;
+  const environment& env_;
+  uint64_t written_ = 0;
+  uint64_t existing_ = 0;
+  uint64_t leased_ = 0;
+};
+
+} // namespace
+
+command_result import_keys(options opts, std::istream& from,
+                           const environment& env) {
+  return key_import{std::move(opts), env}.run(from);
+}
+
+} // namespace kvctl

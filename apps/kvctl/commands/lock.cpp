@@ -1,0 +1,330 @@
+#include "kvctl/commands/lock.hpp"
+
+#include "kvctl/client/calls.hpp"
+#include "kvctl/commands/watch.hpp"
+#include "kvctl/text/encoding.hpp"
+#include "kvctl/views.hpp"
+
+#include "kvnode/text.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <csignal>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+namespace kvctl {
+
+namespace {
+
+using std::chrono::milliseconds;
+using lock_time = std::chrono::steady_clock::time_point;
+
+/// A lease is renewed this often within its time.
+constexpr int renewals_per_ttl = 3;
+
+/// The last of so many parts of a lease's time is for the command to end.
+constexpr int parts_per_ttl = 5;
+
+/// The pause after a renewal that has failed.
+constexpr milliseconds renewal_pause{100};
+
+/// The exit status of shells for a command that they cannot find, or not run.
+constexpr int not_found_status = 127;
+constexpr int not_started_status = 126;
+
+/// One contender for a lock. All its requests can be repeated.
+class lock_contender {
+public:
+  lock_contender(const options& opts, const environment& env)
+    : opts_(opts),
+      env_(env),
+      timeout_(opts.timeout),
+      wait_until_(opts.max_wait ? env.now() + *opts.max_wait
+                                : lock_time::max()) {
+    // nop
+  }
+
+  command_result run() {
+    if (!grant())
+      return end_;
+    // No request may take the time that a renewal needs.
+    opts_.timeout = std::min(timeout_, ttl_ / renewals_per_ttl);
+    if (line_up() && await_turn() && confirm_lease())
+      hold();
+    release();
+    return end_;
+  }
+
+private:
+  milliseconds until(lock_time x) const {
+    return std::chrono::ceil<milliseconds>(x - env_.now());
+  }
+
+  call_result ask(const request& asked) {
+    auto result = call(asked, opts_, env_);
+    if (result.end.code == outcome::done)
+      move_to_front(opts_.endpoints, result.endpoint);
+    else
+      move_to_back(opts_.endpoints, result.endpoint);
+    return result;
+  }
+
+  /// @returns False.
+  bool fail(command_result why) {
+    end_ = std::move(why);
+    return false;
+  }
+
+  // -- the lease --------------------------------------------------------------
+
+  /// @param asked When the request began; the store counts from a later time.
+  void note_renewal(lock_time asked) {
+    renew_at_ = asked + ttl_ / renewals_per_ttl;
+    give_up_at_ = asked + ttl_ - ttl_ / parts_per_ttl;
+  }
+
+  bool grant() {
+    auto granted = ask(grant_request(opts_.ttl));
+    if (granted.end.code != outcome::done)
+      return fail(granted.end);
+    auto body = json::parse(granted.answer.body);
+    lease_ = body.at("id").get<std::string>();
+    ttl_ = std::chrono::seconds{body.at("ttl").get<int64_t>()};
+    key_ = fmt::format("{}/{:x}", opts_.subject,
+                       kvnode::parse_number(lease_).value_or(0));
+    // The request may have taken long, so the lease is of unknown age: it is
+    // renewed before the lock is used.
+    note_renewal(env_.now());
+    return true;
+  }
+
+  /// Renews the lease if that is due.
+  /// @returns False if it has ended, or may end soon.
+  bool keep_lease() {
+    auto begin = env_.now();
+    if (begin < renew_at_)
+      return true;
+    if (begin >= give_up_at_)
+      return fail({outcome::not_done, "the lease was not renewed in time"});
+    auto usual = opts_.timeout;
+    opts_.timeout = std::min(usual, until(give_up_at_));
+    auto renewed = ask(renew_request(lease_));
+    opts_.timeout = usual;
+    if (renewed.end.code == outcome::refused)
+      return fail({outcome::not_done, "the lease has ended"});
+    if (renewed.end.code == outcome::done)
+      note_renewal(renewed_at_ = begin);
+    else
+      renew_at_ = std::min(env_.now() + renewal_pause, give_up_at_);
+    return true;
+  }
+
+  void release() {
+    opts_.timeout = std::min(timeout_, ttl_);
+    auto revoked = ask(revoke_request(lease_));
+    if (revoked.end.code > outcome::refused && end_.problem.empty())
+      end_.problem = "the lock stays until its lease ends: "
+                     + revoked.end.problem;
+  }
+
+  // -- waiting ----------------------------------------------------------------
+
+  bool go_on_waiting() {
+    if (auto signal = env_.processes->wait({}).signal)
+      return fail({.status = signal_status + signal});
+    return keep_lease();
+  }
+
+  /// Renews the lease now, so that the holder begins with all of its time.
+  bool confirm_lease() {
+    auto begin = env_.now();
+    renew_at_ = std::min(renew_at_, begin);
+    while (go_on_waiting()) {
+      if (renewed_at_ >= begin)
+        return true;
+      env_.pause(renewal_pause);
+    }
+    return false;
+  }
+
+  /// Runs a transaction, and repeats it as long as the lease lasts.
+  std::optional<json> transact(const json& body) {
+    while (go_on_waiting()) {
+      auto done
+        = ask({.method = "POST", .target = "/txn", .body = body.dump()});
+      if (done.end.code == outcome::done)
+        return json::parse(done.answer.body);
+      if (done.end.code == outcome::invalid) {
+        end_ = done.end;
+        break;
+      }
+      // The lease is gone, as the next renewal will say.
+      if (done.end.code == outcome::refused)
+        renew_at_ = env_.now();
+      env_.pause(renewal_pause);
+    }
+    return std::nullopt;
+  }
+
+  json own_key(const json& fields = json::object()) const {
+    json result{{"key_base64", kvnode::base64(key_)}};
+    result.update(fields);
+    return result;
+  }
+
+  static const json& items_of(const json& answer) {
+    return answer.at("results").back().at("get").at("items");
+  }
+
+  /// Creates the key.
+  bool line_up() {
+    json put{{"put", own_key({{"value", ""}, {"lease", lease_}})}};
+    json get{{"get", own_key()}};
+    auto answer = transact({{"if", own_key({{"exists", false}})},
+                            {"then", json::array({put, get})},
+                            {"else", get}});
+    if (answer)
+      created_ = items_of(*answer).at(0).at("created").get<uint64_t>();
+    return answer.has_value();
+  }
+
+  /// Waits until there is no older key. Each contender watches only the one
+  /// before it, so a release wakes one of them.
+  bool await_turn() {
+    json before{{"prefix_base64", kvnode::base64(opts_.subject + "/")},
+                {"max_created", created_ - 1},
+                {"sort", "created"},
+                {"descending", true},
+                {"limit", 1},
+                {"values", false}};
+    while (auto answer = transact({{"if", own_key({{"created", created_}})},
+                                   {"then", {{"get", before}}}})) {
+      if (!answer->at("succeeded").get<bool>())
+        return fail({outcome::not_done, "the key of this lock was deleted"});
+      if (items_of(*answer).empty())
+        return true;
+      auto& ahead = items_of(*answer).front();
+      warn_if_ordinary(ahead);
+      if (!await_change(key_of(ahead), answer->at("revision").get<uint64_t>()))
+        break;
+    }
+    return false;
+  }
+
+  void warn_if_ordinary(const json& ahead) {
+    auto key = key_of(ahead);
+    if (!ahead.contains("lease") && std::exchange(named_key_, key) != key)
+      env_.warn(fmt::format(
+        "waiting until the key {} is deleted. It has no lease, but each key "
+        "that begins with {}/ counts as a contender for this lock",
+        key, opts_.subject));
+  }
+
+  bool may_wait_for(const std::string& key) {
+    return env_.now() < wait_until_
+           || fail({outcome::not_done,
+                    fmt::format("the lock was not free within --max-wait: {} "
+                                "is ahead",
+                                key)});
+  }
+
+  /// @returns False to stop waiting. After a failed watch, waiting goes on.
+  bool await_change(const std::string& key, uint64_t after) {
+    if (!may_wait_for(key))
+      return false;
+    auto wanted = opts_;
+    wanted.command = command_t::watch;
+    wanted.subject = key;
+    wanted.from = after + 1;
+    wanted.keys_only = true;
+    auto goes_on = true;
+    auto end = follow(
+      wanted, env_,
+      {.on_change = [](const json&) { return false; },
+       .on_time
+       = [&] { return goes_on = go_on_waiting() && may_wait_for(key); }});
+    if (end.code != outcome::done)
+      env_.pause(renewal_pause);
+    return goes_on;
+  }
+
+  // -- holding ----------------------------------------------------------------
+
+  void hold() {
+    auto has_command = !opts_.program.empty();
+    if (!(has_command ? start_command() : print_key()))
+      return;
+    do {
+      auto event = env_.processes->wait(until(renew_at_));
+      if (event.status || (event.signal != 0 && !has_command)) {
+        end_.status = event.status;
+        return;
+      }
+    } while (keep_lease());
+    end_ = {outcome::unknown,
+            fmt::format("the lock is lost{}: {}",
+                        has_command ? ", so the command was stopped" : "",
+                        end_.problem)};
+    if (has_command)
+      stop_command();
+  }
+
+  bool print_key() {
+    json line{{"key", key_}, {"revision", created_}, {"lease", lease_}};
+    return env_.print(opts_.json ? json_line(line) : escaped(key_) + "\n")
+           || fail({outcome::not_done});
+  }
+
+  bool start_command() {
+    auto error = env_.processes->start(
+      opts_.program, {"KVCTL_LOCK_KEY=" + key_, "KVCTL_LOCK_LEASE=" + lease_,
+                      fmt::format("KVCTL_LOCK_REVISION={}", created_)});
+    return error == 0
+           || fail(
+             {.code = outcome::invalid,
+              .problem = fmt::format("cannot run {}: {}", opts_.program.front(),
+                                     std::generic_category().message(error)),
+              .status = error == ENOENT ? not_found_status
+                                        : not_started_status});
+  }
+
+  /// If the lease could not be renewed, the command is gone before it ends.
+  void stop_command() {
+    auto kill_at = std::min(env_.now(), give_up_at_) + ttl_ / parts_per_ttl;
+    env_.processes->send(SIGTERM);
+    while (env_.now() < kill_at && !env_.processes->wait(until(kill_at)).status)
+      continue;
+    // Also for processes that the command has left behind.
+    env_.processes->send(SIGKILL);
+  }
+
+  options opts_;
+  const environment& env_;
+  /// As the user has set it.
+  milliseconds timeout_;
+  lock_time wait_until_;
+  /// The last key without a lease that the user was told of.
+  std::string named_key_;
+  command_result end_;
+  std::string lease_;
+  milliseconds ttl_{};
+  lock_time renewed_at_ = lock_time::min();
+  lock_time renew_at_;
+  /// Without a renewal by then, the lock counts as lost.
+  lock_time give_up_at_;
+  std::string key_;
+  uint64_t created_ = 0;
+};
+
+} // namespace
+
+command_result lock(const options& opts, const environment& env) {
+  return lock_contender{opts, env}.run();
+}
+
+} // namespace kvctl
