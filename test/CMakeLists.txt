@@ -205,7 +205,11 @@ endforeach()
 caf_raft_add_test_program(store LINK kvnode_etcd kvnode_http kvnode_jobs kvnode_offline
                           caf_raft_test)
 caf_raft_target_allocator(test_store)
-caf_raft_add_test_program(kvctl HEADERS test_headers_json LINK kvctl_lib)
+block()
+  # Its files are short, and their fixtures take longer to compile than they do.
+  set(CAF_RAFT_JOIN_SIZE 48)
+  caf_raft_add_test_program(kvctl HEADERS test_headers_json LINK kvctl_lib)
+endblock()
 # The swarm with rules that count how often they run, for scripts/count-rules.
 # The linker prefers these objects to those of the library. The last one uses the
 # rules that are only headers.

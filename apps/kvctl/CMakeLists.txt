@@ -5,9 +5,7 @@ find_package(OpenSSL 3 REQUIRED)
 
 # Everything but main, for the tests. Links neither CAF nor the library, so that it starts
 # quickly.
-set(main ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
-caf_raft_collect_sources(sources *.cpp */*.cpp)
-list(REMOVE_ITEM sources ${main})
+caf_raft_collect_sources(sources */*.cpp)
 add_library(
   kvctl_lib STATIC
   ${sources} ${PROJECT_SOURCE_DIR}/apps/kvnode/text.cpp
@@ -26,7 +24,7 @@ caf_raft_target_joined(kvctl_lib)
 # kvctl waits for the network, and Asio and CLI11 take minutes to optimize.
 caf_raft_target_quickly_built(kvctl_lib)
 
-add_executable(kvctl ${main})
+add_executable(kvctl main.cpp)
 target_link_libraries(kvctl PRIVATE kvctl_lib)
 set_target_properties(kvctl PROPERTIES
                       RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

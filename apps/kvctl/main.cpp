@@ -1,14 +1,13 @@
-#include "kvctl/commands.hpp"
+#include "kvctl/cli/parser.hpp"
+#include "kvctl/commands/families.hpp"
 #include "kvctl/http/http_client.hpp"
-#include "kvctl/options.hpp"
-#include "kvctl/system/process_control.hpp"
+#include "kvctl/system/input.hpp"
 #include "kvctl/text/encoding.hpp"
 
 #include "kvnode/text.hpp"
 
 #include <fmt/format.h>
 
-#include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,12 +15,9 @@
 #include <csignal>
 #include <cstdlib>
 #include <exception>
-#include <fstream>
 #include <iostream>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <system_error>
 #include <thread>
 #include <variant>
 #include <vector>
@@ -29,13 +25,6 @@
 namespace {
 
 using namespace kvctl;
-
-/// The largest value that any kvnode accepts.
-constexpr size_t max_value = 64 << 20;
-
-std::string last_error() {
-  return std::generic_category().message(errno);
-}
 
 /// Writes everything.
 /// @returns False if that fails; `errno` has the reason.
@@ -63,46 +52,6 @@ bool print(std::string_view text) {
   return false;
 }
 
-/// Reads to the end of a file, but not much more than the largest value.
-/// @returns `nullopt` if that fails; `errno` has the reason.
-std::optional<std::string> read_all(int fd) {
-  std::string result;
-  char chunk[64 << 10];
-  while (result.size() <= max_value) {
-    auto n = ::read(fd, chunk, sizeof(chunk));
-    if (n == 0)
-      break;
-    if (n > 0)
-      result.append(chunk, static_cast<size_t>(n));
-    else if (errno != EINTR)
-      return std::nullopt;
-  }
-  return result;
-}
-
-std::optional<std::string> read_file(const std::string& path) {
-  auto fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0)
-    return std::nullopt;
-  auto result = read_all(fd);
-  auto error = errno;
-  ::close(fd);
-  errno = error;
-  return result;
-}
-
-std::optional<std::string> read_value(const value_source& from) {
-  switch (from.kind) {
-    case value_source::kind_t::text:
-      return from.text;
-    case value_source::kind_t::file:
-      return read_file(from.text);
-    case value_source::kind_t::standard_input:
-      break;
-  }
-  return read_all(STDIN_FILENO);
-}
-
 const char* variable(const char* name) {
   auto* value = std::getenv(name);
   return value == nullptr ? "" : value;
@@ -122,9 +71,7 @@ std::string open_credentials(const options& opts, credentials& to) {
   // It would end the header.
   if (to.token.find_first_of("\r\n") != to.token.npos)
     return "the token has more than one line";
-  auto has_tls = std::any_of(opts.endpoints.begin(), opts.endpoints.end(),
-                             [](auto& x) { return x.has_tls; });
-  if (!has_tls)
+  if (std::ranges::none_of(opts.endpoints, &endpoint::has_tls))
     return {};
   auto files = opts.tls;
   if (files.authority.empty())
@@ -160,49 +107,32 @@ environment make_environment(const credentials& me) {
   result.print = &print;
   result.warn = &complain;
   result.on_terminal = isatty(STDOUT_FILENO) == 1;
+  result.read_stdin = [] { return read_all(STDIN_FILENO); };
+  result.input = &std::cin;
   return result;
 }
 
-command_result run(const options& opts) {
+command_result run(const invocation& x) {
   credentials me;
-  if (auto problem = open_credentials(opts, me); !problem.empty())
+  if (auto problem = open_credentials(x.opts, me); !problem.empty())
     return {outcome::invalid, problem};
-  std::string value;
-  if (opts.command == command_t::put || opts.command == command_t::txn) {
-    auto found = read_value(opts.value);
-    if (!found)
-      return {outcome::invalid,
-              fmt::format("cannot read {}: {}",
-                          opts.value.text.empty() ? "stdin" : opts.value.text,
-                          last_error())};
-    if (found->size() > max_value)
-      return {outcome::invalid, "the value is larger than 64 MiB, the most "
-                                "that kvnode can store"};
-    value = std::move(*found);
-  }
   auto env = make_environment(me);
-  std::ifstream file;
-  env.input = &std::cin;
-  if (opts.command == command_t::import_keys && !opts.value.text.empty()) {
-    file.open(opts.value.text);
-    if (!file)
-      return {outcome::invalid,
-              fmt::format("cannot read {}: {}", opts.value.text, last_error())};
-    env.input = &file;
-  }
-  auto processes = opts.command == command_t::lock ? take_signals() : nullptr;
-  env.processes = processes.get();
-  return run_command(opts, std::move(value), env);
+  std::unique_ptr<process_control> processes;
+  env.take_signals = [&]() -> process_control& {
+    processes = take_signals();
+    return *processes;
+  };
+  return run_command(x.wanted, x.opts, env);
 }
 
 command_result run(const std::vector<std::string>& args) {
-  auto* endpoints = std::getenv("KVCTL_ENDPOINTS");
-  auto parsed = parse_command_line(args, endpoints != nullptr ? endpoints : "");
+  auto parsed = parse_command_line(all_commands(), args,
+                                   variable("KVCTL_ENDPOINTS"));
   if (auto* wanted = std::get_if<text_wanted>(&parsed))
     return {print(wanted->text) ? outcome::done : outcome::not_done};
   if (auto* error = std::get_if<usage_error>(&parsed))
     return {outcome::invalid, error->text};
-  return run(std::get<options>(parsed));
+  return run(std::get<invocation>(parsed));
 }
 
 } // namespace

@@ -1,11 +1,9 @@
 #include "kvctl/client/calls.hpp"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <optional>
-#include <string_view>
 #include <utility>
 
 namespace kvctl {
@@ -53,10 +51,9 @@ bool uses_probes(const options& opts) {
 /// that hangs would cost seconds, and leave the outcome of a change unknown.
 /// @param passed The time that the request has taken so far. A slow endpoint
 ///               gets as much, in case that the quick ones are of no use.
-std::vector<reply> probe(const attempt& next, milliseconds passed,
-                         const options& opts, const environment& env) {
-  auto needs_leader = opts.consistency != "local"
-                      && opts.command != command_t::member_list;
+std::vector<reply> probe(const attempt& next, bool needs_leader,
+                         milliseconds passed, const options& opts,
+                         const environment& env) {
   // Most of the time stays for the request itself.
   auto limit = std::min(next.limits.total / 4, status_limit);
   return env.send_to_all(opts.endpoints,
@@ -88,25 +85,6 @@ std::optional<reply> pass_over(size_t position,
 
 // -- requests -----------------------------------------------------------------
 
-/// The command that shows whether a change was done.
-std::string_view check_after(command_t command) {
-  switch (command) {
-    case command_t::put:
-    case command_t::del:
-    case command_t::txn:
-      return "kvctl get";
-    case command_t::lock:
-    case command_t::lease_revoke:
-      return "kvctl lease show";
-    case command_t::compare:
-      return "kvctl explain";
-    case command_t::leader_move:
-      return "kvctl leader";
-    default:
-      return "kvctl member list";
-  }
-}
-
 /// The errors of all attempts of a request.
 struct history {
   /// The last reason of each endpoint; empty: there is none.
@@ -125,7 +103,7 @@ std::string joined(const std::vector<std::string>& reasons) {
 
 /// Says what went wrong and what would help.
 std::string explain(outcome code, const reply& last, const history& past,
-                    command_t command) {
+                    const request& asked) {
   switch (code) {
     case outcome::done:
       break;
@@ -137,7 +115,7 @@ std::string explain(outcome code, const reply& last, const history& past,
     case outcome::unknown:
       return fmt::format("it may or may not have been done: {}. Check with {} "
                          "before you repeat it",
-                         joined(past.reasons), check_after(command));
+                         joined(past.reasons), asked.check_with);
   }
   return {};
 }
@@ -167,7 +145,7 @@ call_result call(const request& asked, const options& opts,
     auto& to = opts.endpoints[next->endpoint];
     if (probed.empty() && uses_probes(opts)
         && !std::exchange(has_served, false))
-      probed = probe(*next, since(start, env), opts, env);
+      probed = probe(*next, asked.needs_leader, since(start, env), opts, env);
     if (auto reason = pass_over(next->endpoint, probed)) {
       result.answer = std::move(*reason);
     } else {
@@ -187,8 +165,7 @@ call_result call(const request& asked, const options& opts,
       past.advice = result.answer.advice;
   }
   result.end.code = plan.result();
-  result.end.problem = explain(result.end.code, result.answer, past,
-                               opts.command);
+  result.end.problem = explain(result.end.code, result.answer, past, asked);
   return result;
 }
 
@@ -219,10 +196,6 @@ std::vector<reply> send_to_running(const request& asked, milliseconds limit,
 
 call_result ask_revision(const options& opts, const environment& env) {
   return call({.method = "POST", .target = "/txn", .body = "{}"}, opts, env);
-}
-
-uint64_t revision_in(const reply& x) {
-  return nlohmann::json::parse(x.body).at("revision").get<uint64_t>();
 }
 
 command_result print_read(const environment& env, const std::string& text) {

@@ -2,11 +2,11 @@
 
 // Sends the requests of commands: to which endpoints, and how often.
 
-#include "kvctl/commands.hpp"
+#include "kvctl/client/options.hpp"
+#include "kvctl/system/environment.hpp"
 
 #include <chrono>
 #include <cstddef>
-#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -15,6 +15,10 @@ namespace kvctl {
 /// How long to wait for a connection, and for /status, which a member answers
 /// within 400 ms.
 constexpr std::chrono::milliseconds status_limit{2000};
+
+/// How long to wait for other reports: a busy member takes up to its request timeout,
+/// 5 s by default.
+constexpr std::chrono::milliseconds busy_limit{6000};
 
 constexpr auto name_members
   = "Use --endpoints or KVCTL_ENDPOINTS to name running members";
@@ -49,9 +53,6 @@ void move_to_back(std::vector<endpoint>& xs, size_t position);
 /// Runs an empty transaction. If that succeeds, all members know watches and
 /// leases; older ones would ignore the parameters for them.
 call_result ask_revision(const options& opts, const environment& env);
-
-/// Returns the revision in the answer to a transaction.
-uint64_t revision_in(const reply& x);
 
 /// Prints the result of a read, which has failed if it cannot be printed.
 command_result print_read(const environment& env, const std::string& text);

@@ -1,9 +1,10 @@
-#include "kvctl/commands/backup.hpp"
+#include "kvctl/client/calls.hpp"
+#include "kvctl/client/requests.hpp"
+#include "kvctl/commands/families.hpp"
+#include "kvctl/text/output.hpp"
 
 #include "backup_file/backup_file.hpp"
 #include "backup_file/new_file.hpp"
-#include "kvctl/client/calls.hpp"
-#include "kvctl/views.hpp"
 
 #include <fmt/format.h>
 
@@ -34,16 +35,16 @@ std::string backup_text(const backup_file::summary& x, bool as_json) {
 class backup_download {
 public:
   /// @throws std::runtime_error if the file cannot be written.
-  backup_download(const options& opts, const environment& env)
+  backup_download(const std::string& path, const options& opts,
+                  const environment& env)
     : opts_(opts),
       env_(env) {
-    if (opts.subject != "-")
-      file_.emplace(opts.subject);
+    if (path != "-")
+      file_.emplace(path);
   }
 
   /// @returns Nothing if another endpoint may do better.
-  std::optional<command_result> run() {
-    auto asked = make_request(opts_);
+  std::optional<command_result> run(request asked) {
     asked.listen = [this](std::string_view bytes) { return take(bytes); };
     auto last = call(asked, opts_, env_);
     endpoint = last.endpoint;
@@ -106,21 +107,22 @@ private:
   std::optional<command_result> end_;
 };
 
-} // namespace
-
-command_result save_backup(options opts, const environment& env) {
-  if (opts.subject == "-" && env.on_terminal)
+/// The file is replaced only by a whole backup. If a stream breaks, the next endpoint
+/// is asked, unless some of it was printed.
+command_result save_backup(const request& asked, const std::string& path,
+                           options opts, const environment& env) {
+  if (path == "-" && env.on_terminal)
     return {outcome::invalid, "a backup is not text. Name a file, or redirect "
                               "stdout"};
   std::string reasons;
   for (auto left = opts.endpoints.size(); left > 0; --left) {
     std::optional<backup_download> attempt;
     try {
-      attempt.emplace(opts, env);
+      attempt.emplace(path, opts, env);
     } catch (const std::runtime_error& ex) {
       return {outcome::invalid, ex.what()};
     }
-    if (auto end = attempt->run()) {
+    if (auto end = attempt->run(asked)) {
       if (!end->problem.empty())
         end->problem.insert(0, reasons);
       return *end;
@@ -133,18 +135,56 @@ command_result save_backup(options opts, const environment& env) {
   return {outcome::not_done, "not done: " + reasons + "Repeating it is safe"};
 }
 
-command_result verify_backup(const options& opts, const environment& env) {
-  auto is_file = opts.subject != "-";
+command_result verify_backup(const std::string& path, const options& opts,
+                             const environment& env) {
+  auto is_file = path != "-";
   try {
-    auto about = backup_file::read(is_file ? opts.subject : "/dev/stdin",
-                                   nullptr);
+    auto about = backup_file::read(is_file ? path : "/dev/stdin", nullptr);
     return print_read(env, backup_text(about, opts.json));
   } catch (const backup_file::unreadable& ex) {
     if (opts.json)
       env.print(json_line({{"whole", false}, {"problem", ex.what()}}));
     return {outcome::refused,
-            fmt::format("{}: {}", is_file ? opts.subject : "stdin", ex.what())};
+            fmt::format("{}: {}", is_file ? path : "stdin", ex.what())};
   }
+}
+
+void check_backup_file(const arguments& args, const char* name) {
+  if (args.text(name).empty())
+    throw bad_argument{
+      "FILE is missing. Expected backup FILE or backup verify FILE"};
+}
+
+action prepare_backup(const arguments& args) {
+  request asked{.target = "/backup?file"};
+  set_consistency(asked, consistency_in(args));
+  return {std::bind_front(&save_backup, asked, args.text("FILE"))};
+}
+
+action prepare_verify(const arguments& args) {
+  // This option of backup has no effect here, but must be valid.
+  consistency_in(args);
+  return {std::bind_front(&verify_backup, args.text("FILE"))};
+}
+
+} // namespace
+
+command_list backup_commands() {
+  command verify{.name = "verify",
+                 .help = "Say if a backup is whole, and what it has",
+                 .parameters = {argument("FILE", "The backup; -: stdin",
+                                         &check_backup_file)},
+                 .prepare = &prepare_verify};
+  return {
+    {.name = "backup",
+     .help = "Save the whole store as one checked file",
+     .parameters = {optional_argument("FILE", "The file to write; -: stdout",
+                                      &check_backup_file),
+                    option("--consistency", "NAME",
+                           "As for get; local works at a member without "
+                           "a majority [linearizable]")},
+     .prepare = &prepare_backup,
+     .subcommands = {verify}}};
 }
 
 } // namespace kvctl

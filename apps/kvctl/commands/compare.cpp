@@ -1,7 +1,6 @@
-#include "kvctl/commands/compare.hpp"
-
 #include "kvctl/client/calls.hpp"
-#include "kvctl/views.hpp"
+#include "kvctl/commands/families.hpp"
+#include "kvctl/text/output.hpp"
 
 #include <string>
 #include <vector>
@@ -31,13 +30,17 @@ std::string verdict_table(const json& verdict) {
   return table(rows);
 }
 
-} // namespace
-
+/// It is `refused` if the states differ, and `not_done` if too few voters take part.
 command_result compare(const options& opts, const environment& env) {
   // Members of an older release would only call the path invalid.
   if (auto known = ask_revision(opts, env); known.end.code != outcome::done)
     return known.end;
-  auto done = call(make_request(opts), opts, env);
+  // A repetition would let the hashing of a large store begin again.
+  request asked{.method = "POST",
+                .target = "/compare",
+                .effect = effect_t::each,
+                .check_with = "kvctl explain"};
+  auto done = call(asked, opts, env);
   if (done.end.code != outcome::done)
     return done.end;
   auto verdict = json::parse(done.answer.body);
@@ -48,6 +51,19 @@ command_result compare(const options& opts, const environment& env) {
     return printed;
   return {result == "incomplete" ? outcome::not_done : outcome::refused,
           verdict.at("text").get<std::string>()};
+}
+
+action prepare_compare(const arguments&) {
+  return {&compare, effect_t::each};
+}
+
+} // namespace
+
+command_list compare_commands() {
+  return {{.name = "compare",
+           .help = "Have the members compare their states; one that has "
+                   "diverged is rebuilt",
+           .prepare = &prepare_compare}};
 }
 
 } // namespace kvctl

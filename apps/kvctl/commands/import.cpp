@@ -1,13 +1,15 @@
-#include "kvctl/commands/import.hpp"
-
 #include "kvctl/client/calls.hpp"
+#include "kvctl/client/requests.hpp"
+#include "kvctl/commands/families.hpp"
+#include "kvctl/system/input.hpp"
 #include "kvctl/text/encoding.hpp"
-#include "kvctl/views.hpp"
+#include "kvctl/text/output.hpp"
 
 #include "kvnode/text.hpp"
 
 #include <fmt/format.h>
 
+#include <fstream>
 #include <optional>
 #include <string>
 #include <utility>
@@ -46,10 +48,12 @@ std::optional<exported_key> parse_exported(std::string_view line) {
                       !fields.value("lease", json{}).is_null()};
 }
 
+/// Writes one key at a time. It ends at the first failure, and can then be repeated.
 class key_import {
 public:
-  key_import(options opts, const environment& env)
-    : opts_(std::move(opts)),
+  key_import(bool overwrites, options opts, const environment& env)
+    : overwrites_(overwrites),
+      opts_(std::move(opts)),
       env_(env) {
     // nop
   }
@@ -87,9 +91,10 @@ private:
     request put{.method = "PUT",
                 .target = "/kv/" + percent_encoded(found->key),
                 .body = std::move(found->value),
-                .effect = opts_.overwrites ? effect_t::each : effect_t::once};
-    if (!opts_.overwrites)
-      put.headers.emplace_back("If-None-Match", "*");
+                .effect = effect_t::each,
+                .check_with = "kvctl member list"};
+    if (!overwrites_)
+      require_absence(put);
     auto done = call(put, opts_, env_, written_ + existing_ > 0);
     move_to_front(opts_.endpoints, done.endpoint);
     if (done.end.code == outcome::done)
@@ -107,6 +112,7 @@ private:
       existing_, leased_);
   }
 
+  bool overwrites_;
   options opts_;
   const environment& env_;
   uint64_t written_ = 0;
@@ -114,11 +120,31 @@ private:
   uint64_t leased_ = 0;
 };
 
+command_result import_keys(const std::string& path, bool overwrites,
+                           const options& opts, const environment& env) {
+  key_import job{overwrites, opts, env};
+  if (path == "-")
+    return job.run(*env.input);
+  std::ifstream file{path};
+  if (!file)
+    return {outcome::invalid,
+            fmt::format("cannot read {}: {}", path, last_error())};
+  return job.run(file);
+}
+
+action prepare_import(const arguments& args) {
+  return {std::bind_front(&import_keys, args.text("FILE", "-"),
+                          args.is_set("--overwrite"))};
+}
+
 } // namespace
 
-command_result import_keys(options opts, std::istream& from,
-                           const environment& env) {
-  return key_import{std::move(opts), env}.run(from);
+command_list import_commands() {
+  return {{.name = "import",
+           .help = "Put back the keys that kvnode export has printed",
+           .parameters = {{.name = "FILE", .help = "Its output [stdin]"},
+                          flag("--overwrite", "Also replace keys that exist")},
+           .prepare = &prepare_import}};
 }
 
 } // namespace kvctl

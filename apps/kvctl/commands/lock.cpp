@@ -1,11 +1,11 @@
-#include "kvctl/commands/lock.hpp"
-
-#include "kvctl/client/calls.hpp"
-#include "kvctl/commands/watch.hpp"
+#include "kvctl/client/requests.hpp"
+#include "kvctl/client/watcher.hpp"
+#include "kvctl/commands/families.hpp"
 #include "kvctl/text/encoding.hpp"
-#include "kvctl/views.hpp"
+#include "kvctl/text/items.hpp"
 
 #include "kvnode/text.hpp"
+#include "kvnode/units.hpp"
 
 #include <fmt/format.h>
 
@@ -37,14 +37,28 @@ constexpr milliseconds renewal_pause{100};
 constexpr int not_found_status = 127;
 constexpr int not_started_status = 126;
 
-/// One contender for a lock. All its requests can be repeated.
+struct lock_settings {
+  std::string name;
+  /// The command to run, with its arguments; empty: none.
+  std::vector<std::string> program;
+  /// The seconds of the lease.
+  uint64_t ttl = 10;
+  /// None: for ever.
+  std::optional<milliseconds> max_wait{};
+};
+
+/// One contender for a lock. As in etcd, each has a key `NAME/LEASE`, the lease in
+/// hexadecimal, and the oldest key has the lock. All its requests can be repeated.
 class lock_contender {
 public:
-  lock_contender(const options& opts, const environment& env)
-    : opts_(opts),
+  lock_contender(const lock_settings& lock, const options& opts,
+                 const environment& env)
+    : lock_(lock),
+      opts_(opts),
       env_(env),
+      processes_(env.take_signals()),
       timeout_(opts.timeout),
-      wait_until_(opts.max_wait ? env.now() + *opts.max_wait
+      wait_until_(lock.max_wait ? env.now() + *lock.max_wait
                                 : lock_time::max()) {
     // nop
   }
@@ -89,13 +103,13 @@ private:
   }
 
   bool grant() {
-    auto granted = ask(grant_request(opts_.ttl));
+    auto granted = ask(grant_request(lock_.ttl));
     if (granted.end.code != outcome::done)
       return fail(granted.end);
     auto body = json::parse(granted.answer.body);
     lease_ = body.at("id").get<std::string>();
     ttl_ = std::chrono::seconds{body.at("ttl").get<int64_t>()};
-    key_ = fmt::format("{}/{:x}", opts_.subject,
+    key_ = fmt::format("{}/{:x}", lock_.name,
                        kvnode::parse_number(lease_).value_or(0));
     // The request may have taken long, so the lease is of unknown age: it is
     // renewed before the lock is used.
@@ -135,7 +149,7 @@ private:
   // -- waiting ----------------------------------------------------------------
 
   bool go_on_waiting() {
-    if (auto signal = env_.processes->wait({}).signal)
+    if (auto signal = processes_.wait({}).signal)
       return fail({.status = signal_status + signal});
     return keep_lease();
   }
@@ -196,7 +210,7 @@ private:
   /// Waits until there is no older key. Each contender watches only the one
   /// before it, so a release wakes one of them.
   bool await_turn() {
-    json before{{"prefix_base64", kvnode::base64(opts_.subject + "/")},
+    json before{{"prefix_base64", kvnode::base64(lock_.name + "/")},
                 {"max_created", created_ - 1},
                 {"sort", "created"},
                 {"descending", true},
@@ -222,7 +236,7 @@ private:
       env_.warn(fmt::format(
         "waiting until the key {} is deleted. It has no lease, but each key "
         "that begins with {}/ counts as a contender for this lock",
-        key, opts_.subject));
+        key, lock_.name));
   }
 
   bool may_wait_for(const std::string& key) {
@@ -237,14 +251,10 @@ private:
   bool await_change(const std::string& key, uint64_t after) {
     if (!may_wait_for(key))
       return false;
-    auto wanted = opts_;
-    wanted.command = command_t::watch;
-    wanted.subject = key;
-    wanted.from = after + 1;
-    wanted.keys_only = true;
+    watch_query wanted{.key = key, .from = after + 1, .keys_only = true};
     auto goes_on = true;
     auto end = follow(
-      wanted, env_,
+      wanted, opts_, env_,
       {.on_change = [](const json&) { return false; },
        .on_time
        = [&] { return goes_on = go_on_waiting() && may_wait_for(key); }});
@@ -256,11 +266,11 @@ private:
   // -- holding ----------------------------------------------------------------
 
   void hold() {
-    auto has_command = !opts_.program.empty();
+    auto has_command = !lock_.program.empty();
     if (!(has_command ? start_command() : print_key()))
       return;
     do {
-      auto event = env_.processes->wait(until(renew_at_));
+      auto event = processes_.wait(until(renew_at_));
       if (event.status || (event.signal != 0 && !has_command)) {
         end_.status = event.status;
         return;
@@ -281,13 +291,13 @@ private:
   }
 
   bool start_command() {
-    auto error = env_.processes->start(
-      opts_.program, {"KVCTL_LOCK_KEY=" + key_, "KVCTL_LOCK_LEASE=" + lease_,
+    auto error = processes_.start(
+      lock_.program, {"KVCTL_LOCK_KEY=" + key_, "KVCTL_LOCK_LEASE=" + lease_,
                       fmt::format("KVCTL_LOCK_REVISION={}", created_)});
     return error == 0
            || fail(
              {.code = outcome::invalid,
-              .problem = fmt::format("cannot run {}: {}", opts_.program.front(),
+              .problem = fmt::format("cannot run {}: {}", lock_.program.front(),
                                      std::generic_category().message(error)),
               .status = error == ENOENT ? not_found_status
                                         : not_started_status});
@@ -296,15 +306,17 @@ private:
   /// If the lease could not be renewed, the command is gone before it ends.
   void stop_command() {
     auto kill_at = std::min(env_.now(), give_up_at_) + ttl_ / parts_per_ttl;
-    env_.processes->send(SIGTERM);
-    while (env_.now() < kill_at && !env_.processes->wait(until(kill_at)).status)
+    processes_.send(SIGTERM);
+    while (env_.now() < kill_at && !processes_.wait(until(kill_at)).status)
       continue;
     // Also for processes that the command has left behind.
-    env_.processes->send(SIGKILL);
+    processes_.send(SIGKILL);
   }
 
+  const lock_settings& lock_;
   options opts_;
   const environment& env_;
+  process_control& processes_;
   /// As the user has set it.
   milliseconds timeout_;
   lock_time wait_until_;
@@ -321,10 +333,46 @@ private:
   uint64_t created_ = 0;
 };
 
+/// A bare number could be milliseconds, as for --timeout, or seconds, as for --ttl.
+std::chrono::milliseconds parse_max_wait(std::string_view text) {
+  auto time = kvnode::parse_time(text);
+  if (!time || *time > 365 * one_day
+      || kvnode::parse_number(text).value_or(0) > 0)
+    refuse("--max-wait", text, "0, or a time with a unit, such as 30s or 5m");
+  return *time;
+}
+
+action prepare_lock(const arguments& args) {
+  lock_settings wanted{.name = args.text("NAME"), .program = args.program};
+  if (args.has("--ttl"))
+    wanted.ttl = ttl_in(args, "--ttl", /*up_to_a_day=*/true);
+  if (args.has("--max-wait"))
+    wanted.max_wait = parse_max_wait(args.text("--max-wait"));
+  auto run = [wanted](const options& opts, const environment& env) {
+    return lock_contender{wanted, opts, env}.run();
+  };
+  return {run, effect_t::each};
+}
+
 } // namespace
 
-command_result lock(const options& opts, const environment& env) {
-  return lock_contender{opts, env}.run();
+command_list lock_commands() {
+  parameter program{.kind = parameter::kind_t::program,
+                    .name = "COMMAND",
+                    .help = "The command and its arguments, after all options; "
+                            "without one, the lock is held until a signal",
+                    .may_be_empty = true};
+  return {
+    {.name = "lock",
+     .help = "Wait for a lock, and hold it while a command runs",
+     .parameters
+     = {argument("NAME", "The name of the lock", &check_key), program,
+        option("--ttl", "TIME",
+               "How long the lock stays if kvctl dies or is cut off [10s]"),
+        option("--max-wait", "TIME",
+               "Give up if others have the lock for this long: 30s, 5m; "
+               "0: at once [no limit]")},
+     .prepare = &prepare_lock}};
 }
 
 } // namespace kvctl

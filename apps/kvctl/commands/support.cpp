@@ -1,8 +1,7 @@
-#include "kvctl/commands/support.hpp"
-
 #include "kvctl/client/calls.hpp"
+#include "kvctl/commands/families.hpp"
 #include "kvctl/text/encoding.hpp"
-#include "kvctl/views.hpp"
+#include "kvctl/text/output.hpp"
 
 #include "backup_file/new_file.hpp"
 
@@ -20,16 +19,13 @@ namespace kvctl {
 
 namespace {
 
-/// A busy member takes up to its request timeout, 5 s by default.
-constexpr std::chrono::milliseconds support_limit{6000};
-
 // -- the parts of a member ----------------------------------------------------
 
 /// Asks the endpoints without a probe: they have answered before.
 std::vector<reply> ask_reached(const std::vector<endpoint>& to,
                                const request& asked, const options& opts,
                                const environment& env) {
-  auto limit = std::min(support_limit, opts.timeout);
+  auto limit = std::min(busy_limit, opts.timeout);
   return env.send_to_all(to, asked,
                          {std::min(limit, status_limit), limit, limit});
 }
@@ -137,7 +133,7 @@ private:
   void ask_status(const std::vector<endpoint>& at) {
     auto only = opts_;
     only.endpoints = at;
-    auto replies = send_to_running({.target = "/status"}, support_limit, only,
+    auto replies = send_to_running({.target = "/status"}, busy_limit, only,
                                    env_);
     for (size_t i = 0; i < at.size(); ++i) {
       auto status = body_with(replies[i], "role");
@@ -191,7 +187,7 @@ private:
   void note_announced(const json& member, const endpoint& told_by) {
     auto id = std::strtoull(member.value("ID", "").c_str(), nullptr, 10);
     for (const auto& url : member.value("clientURLs", json::array()))
-      if (auto at = parse_url(url.get<std::string>());
+      if (auto at = parse_endpoint(url.get<std::string>());
           at && may_follow(*at, told_by))
         announced_.emplace(id, *at);
   }
@@ -231,26 +227,25 @@ std::string support_problems(const json& member) {
 }
 
 /// Says for each member what the file lacks.
-std::string support_summary(const json& members, const options& opts) {
+std::string support_summary(const json& members, const std::string& path,
+                            const options& opts) {
   std::vector<std::vector<std::string>> rows{{"ID", "ENDPOINT", "MISSING"}};
   auto brief = json::array();
   for (const auto& x : members) {
     const auto& id = x.at("id");
     const auto& at = x.at("endpoint");
     auto problems = support_problems(x);
-    rows.push_back({id.is_null() ? "-" : id.dump(),
-                    at.is_null() ? "-" : at.get<std::string>(),
+    rows.push_back({id.is_null() ? "-" : id.dump(), cell(at),
                     problems.empty() ? "nothing" : problems});
     brief.push_back(
       {{"id", id}, {"endpoint", at}, {"problems", x.at("problems")}});
   }
   return opts.json ? json_line(brief)
-                   : table(rows) + "wrote " + escaped(opts.subject) + "\n";
+                   : table(rows) + "wrote " + escaped(path) + "\n";
 }
 
-} // namespace
-
-command_result collect_support(const options& opts, const environment& env) {
+command_result collect_support(const std::string& path, const options& opts,
+                               const environment& env) {
   support_collector collector{opts, env};
   auto members = collector.run();
   if (!collector.has_reached_any()) {
@@ -266,17 +261,38 @@ command_result collect_support(const options& opts, const environment& env) {
            {"time", fmt::format("{:%FT%TZ}", fmt::gmtime(std::time(nullptr)))},
            {"members", members}};
   auto text = all.dump(1, ' ', true, json::error_handler_t::replace) + "\n";
-  if (opts.subject == "-")
+  if (path == "-")
     return print_read(env, text);
   try {
-    backup_file::new_file file{opts.subject};
+    backup_file::new_file file{path};
     file.write(text);
     file.commit();
   } catch (const std::runtime_error& x) {
     return {outcome::not_done, x.what()};
   }
-  env.print(support_summary(members, opts));
+  env.print(support_summary(members, path, opts));
   return {};
+}
+
+void check_support_file(const arguments& args, const char* name) {
+  if (args.text(name).empty())
+    refuse(name, "", "the name of a file, or -");
+}
+
+action prepare_support(const arguments& args) {
+  return {std::bind_front(&collect_support, args.text("FILE"))};
+}
+
+} // namespace
+
+command_list support_commands() {
+  return {
+    {.name = "support",
+     .help = "Write the logs, status, metrics and options of "
+             "all members to a file, without keys or secrets",
+     .parameters = {argument("FILE", "The file to write, as JSON; - for stdout",
+                             &check_support_file)},
+     .prepare = &prepare_support}};
 }
 
 } // namespace kvctl

@@ -1,123 +1,49 @@
-#include "kvctl/commands/watch.hpp"
-
-#include "kvctl/client/calls.hpp"
-#include "kvctl/http/event_stream.hpp"
-#include "kvctl/store_views.hpp"
-
-#include "kvnode/text.hpp"
+#include "kvctl/client/watcher.hpp"
+#include "kvctl/commands/families.hpp"
+#include "kvctl/text/encoding.hpp"
+#include "kvctl/text/items.hpp"
 
 #include <fmt/format.h>
-
-#include <chrono>
-#include <optional>
 
 namespace kvctl {
 
 namespace {
 
-/// A value of 64 MiB and the one before it have 171 MiB in base64.
-constexpr size_t max_event_bytes = size_t{512} << 20;
-
-/// The pause before a watch goes on after a break.
-constexpr std::chrono::milliseconds resume_pause{100};
-
-/// Reads the streams of one watch.
-class watch_reader {
-public:
-  watch_reader(options& opts, const environment& env, const watcher& to)
-    : opts_(opts),
-      env_(env),
-      to_(to) {
-    // nop
-  }
-
-  /// Reads one stream until it breaks or the watch ends.
-  call_result read() {
-    events_ = {};
-    has_heard = false;
-    auto asked = make_request(opts_);
-    asked.listen = [this](std::string_view bytes) { return take(bytes); };
-    return call(asked, opts_, env_);
-  }
-
-  /// Set when the watch is over.
-  std::optional<command_result> end;
-  /// The last stream had an event.
-  bool has_heard = false;
-
-private:
-  bool take(std::string_view bytes) {
-    events_.append(bytes);
-    while (auto event = events_.next()) {
-      has_heard = true;
-      if (!handle(*event))
-        return false;
-    }
-    if (events_.waiting() > max_event_bytes)
-      end = {outcome::invalid, "the changes of one revision have more than 512 "
-                               "MiB. Use --keys-only"};
-    return !end && go_on_if(to_.on_time());
-  }
-
-  bool handle(const stream_event& x) {
-    auto revision = kvnode::parse_number(x.id).value_or(0);
-    auto is_new = revision >= opts_.from;
-    if (is_new && (x.name == "change" || x.name == "progress"))
-      opts_.from = revision + 1;
-    if (x.name == "change" && is_new)
-      return go_on_if(to_.on_change(json::parse(x.data)));
-    if (x.name == "compacted")
-      end = {outcome::invalid,
-             fmt::format("the changes from revision {} on are not kept any "
-                         "more. List the keys, and watch again",
-                         opts_.from)};
-    return !end;
-  }
-
-  bool go_on_if(bool is_wanted) {
-    if (!is_wanted)
-      end.emplace();
-    return is_wanted;
-  }
-
-  options& opts_;
-  const environment& env_;
-  const watcher& to_;
-  event_stream events_;
-};
-
-} // namespace
-
-command_result follow(options opts, const environment& env, const watcher& to) {
-  watch_reader reader{opts, env, to};
-  auto broken = env.now();
-  while (true) {
-    auto last = reader.read();
-    if (reader.end)
-      return *reader.end;
-    if (last.end.code != outcome::done && last.end.code != outcome::not_done)
-      return last.end;
-    if (reader.has_heard)
-      broken = env.now();
-    if (env.now() - broken >= opts.timeout)
-      return {outcome::not_done, last.end.problem.empty()
-                                   ? "the answer has no events. Check "
-                                     "--endpoints"
-                                   : last.end.problem};
-    if (!to.on_time())
-      return {};
-    move_to_back(opts.endpoints, last.endpoint);
-    env.pause(resume_pause);
-  }
+/// One line for each change of an event, with tabs between the columns.
+std::string change_rows(const json& event) {
+  std::string result;
+  for (auto& x : event.at("changes"))
+    result += fmt::format("{}\t{}\t{}{}{}\n", event.at("revision").dump(),
+                          escaped(x.at("type").get<std::string>()),
+                          escaped(key_of(x)), base64_column(x, "value"),
+                          base64_column(x.value("previous", json{}), "value"));
+  return result;
 }
 
-command_result watch(options opts, const environment& env) {
+/// One line of JSON for each change, with its revision.
+std::string change_lines(const json& event) {
+  std::string result;
+  for (auto& x : event.at("changes")) {
+    json line{{"revision", event.at("revision")}};
+    line.update(x);
+    result += json_line(line);
+  }
+  return result;
+}
+
+uint64_t revision_in(const reply& x) {
+  return json::parse(x.body).at("revision").get<uint64_t>();
+}
+
+/// @param limit How many changes to wait for; zero: all.
+command_result watch(watch_query query, uint64_t limit, const options& opts,
+                     const environment& env) {
   auto present = ask_revision(opts, env);
   if (present.end.code != outcome::done)
     return present.end;
-  if (opts.from == 0)
-    opts.from = revision_in(present.answer) + 1;
-  auto next = opts.from;
+  if (query.from == 0)
+    query.from = revision_in(present.answer) + 1;
+  auto next = query.from;
   uint64_t changes = 0;
   auto is_printed = true;
   auto print = [&](const json& event) {
@@ -125,12 +51,40 @@ command_result watch(options opts, const environment& env) {
     changes += event.at("changes").size();
     is_printed = env.print(opts.json ? change_lines(event)
                                      : change_rows(event));
-    return is_printed && (opts.limit == 0 || changes < opts.limit);
+    return is_printed && (limit == 0 || changes < limit);
   };
-  auto result = follow(opts, env, {.on_change = print});
+  auto result = follow(query, opts, env, {.on_change = print});
   if (result.code == outcome::not_done)
     result.problem += fmt::format("; --from {} goes on from here", next);
   return is_printed ? result : command_result{outcome::not_done};
+}
+
+action prepare_watch(const arguments& args) {
+  auto limit = number_in(args, "--limit");
+  watch_query query{.key = args.text("KEY"),
+                    .is_prefix = args.is_set("--prefix"),
+                    .from = number_in(args, "--from"),
+                    .with_previous = args.is_set("--previous"),
+                    .keys_only = args.is_set("--keys-only")};
+  return {std::bind_front(&watch, query, limit)};
+}
+
+} // namespace
+
+command_list watch_commands() {
+  return {{.name = "watch",
+           .help = "Print the changes of keys as they happen",
+           .parameters
+           = {optional_argument("KEY", "The key", &check_key),
+              flag("--prefix",
+                   "Watch all keys that begin with KEY; without KEY, all keys"),
+              option("--from", "REVISION",
+                     "Begin with the changes of this revision [the next one]"),
+              flag("--previous", "Also print the value before each change"),
+              flag("--keys-only", "Print no values"),
+              option("--limit", "N",
+                     "End with the revision that has the N-th change")},
+           .prepare = &prepare_watch}};
 }
 
 } // namespace kvctl

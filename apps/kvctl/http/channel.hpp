@@ -1,7 +1,5 @@
 #pragma once
 
-#include "kvctl/options.hpp"
-
 #include <openssl/ssl.h>
 
 #include <cstddef>
@@ -11,6 +9,17 @@
 #include <variant>
 
 namespace kvctl {
+
+/// The names of PEM files.
+struct tls_files {
+  /// Who issues the certificates of members; empty: those that the system
+  /// trusts.
+  std::string authority{};
+  /// The certificate of this client; empty: none.
+  std::string certificate{};
+  /// Its key; empty: in the same file.
+  std::string key{};
+};
 
 /// What all connections with TLS need. Can be used by several threads.
 using tls_context = std::shared_ptr<SSL_CTX>;

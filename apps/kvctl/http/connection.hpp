@@ -1,6 +1,6 @@
 #pragma once
 
-#include "kvctl/options.hpp"
+#include "kvctl/http/endpoint.hpp"
 
 #include <netdb.h>
 

@@ -2,9 +2,9 @@
 
 #include "kvctl/http/attempts.hpp"
 #include "kvctl/http/channel.hpp"
+#include "kvctl/http/endpoint.hpp"
 #include "kvctl/http/outcome.hpp"
 #include "kvctl/http/request.hpp"
-#include "kvctl/options.hpp"
 
 #include <functional>
 #include <memory>

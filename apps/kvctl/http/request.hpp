@@ -1,6 +1,6 @@
 #pragma once
 
-#include "kvctl/options.hpp"
+#include "kvctl/http/endpoint.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -28,6 +28,10 @@ struct request {
   std::vector<std::pair<std::string, std::string>> headers = {};
   std::string body = {};
   effect_t effect = effect_t::none;
+  /// If it has an effect: the command that shows the user whether it was done.
+  const char* check_with = "";
+  /// Whether only a member that knows a leader can serve it.
+  bool needs_leader = true;
   /// Whether it only finds out if a member answers. It goes without the token,
   /// and leaves its connection open for the next request.
   bool is_probe = false;
@@ -37,21 +41,9 @@ struct request {
   std::function<bool(std::string_view)> listen = {};
 };
 
-/// Makes the request of a command; for `put` and `txn` without the body, for `list` that
-/// of the first page.
-request make_request(const options& opts);
-
-/// Requests a page of keys.
-/// @param start The first key of the page; empty: the first one of all.
-/// @param limit The maximum number of keys; zero: as many as kvnode returns.
-request page_request(const options& opts, std::string_view start,
-                     uint64_t limit);
-
-request grant_request(uint64_t seconds);
-
-request renew_request(const std::string& lease);
-
-request revoke_request(const std::string& lease);
+/// Appends to the query string.
+/// @param parameter `NAME` or `NAME=VALUE`, encoded.
+void add_query(request& to, const std::string& parameter);
 
 /// Returns a request as it is sent.
 /// @param token Empty: none.

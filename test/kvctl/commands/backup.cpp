@@ -1,5 +1,5 @@
 #include "backup_file/backup_file.hpp"
-#include "kvctl/commands.hpp"
+#include "kvctl/support/command_line.hpp"
 #include "kvctl/support/replies.hpp"
 #include "kvnode/support/temporary_file.hpp"
 
@@ -44,7 +44,7 @@ struct backup_stage {
       return true;
     };
     env.on_terminal = on_terminal;
-    return run_command(parsed(args, "h:1,h:2"), {}, env);
+    return run_line(args, "h:1,h:2", env);
   }
 
   std::string saved() const {
@@ -99,8 +99,7 @@ TEST_CASE("a file that cannot be written is refused before any request") {
   backup_stage x;
   CHECK(x.run({"backup", x.file.name() + "/below"}).code == outcome::invalid);
   CHECK(x.target == "");
-  CHECK(
-    std::holds_alternative<usage_error>(parse_command_line({"backup"}, "")));
+  CHECK(refused({"backup"}).starts_with("FILE is missing"));
 }
 
 TEST_CASE("verify says what a backup has, and whether it is whole") {

@@ -1,5 +1,3 @@
-#include "kvctl/commands/compare.hpp"
-
 #include "kvctl/support/played_store.hpp"
 
 #include <doctest/doctest.h>

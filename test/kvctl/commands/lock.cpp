@@ -1,5 +1,3 @@
-#include "kvctl/commands/lock.hpp"
-
 #include "kvctl/support/played_store.hpp"
 
 #include <doctest/doctest.h>
@@ -57,6 +55,7 @@ struct lock_stage : played_store, process_control {
             std::vector<std::string> variables) override {
     note(
       fmt::format("{} {}", fmt::join(variables, " "), fmt::join(command, " ")));
+    program = command;
     return start_error;
   }
 
@@ -87,6 +86,7 @@ struct lock_stage : played_store, process_control {
   const char* ahead = R"({"key":"n/1","lease":"1"})";
   reply failure = not_sent();
   int start_error = 0;
+  words program;
   std::string events;
   std::vector<milliseconds> renewals;
 };
@@ -193,4 +193,38 @@ TEST_CASE("a command that cannot start has the status that shells give it") {
     CHECK(x.run({"lock", "n", "job"}).starts_with(status));
     CHECK(x.events.ends_with("0 release; "));
   }
+}
+
+TEST_CASE("all that follows the name and options of a lock is its command") {
+  for (auto& [args, program] : std::vector<std::pair<words, words>>{
+         {{"lock", "n"}, {}},
+         {{"lock", "n", "--"}, {}},
+         {{"lock", "n", "ls", "--json", "--x=", "--", "-h"},
+          {"ls", "--json", "--x=", "--", "-h"}},
+         {{"--timeout", "1s", "lock", "--ttl", "5", "n", "-o", "text",
+           "status"},
+          {"status"}},
+         {{"lock", "n", "--ttl=5", "--", "-x"}, {"-x"}},
+         {{"lock", "--", "n", "--", "ls"}, {"--", "ls"}}}) {
+    lock_stage x;
+    x.signal_at = 1s;
+    x.ends_at = 2s;
+    CHECK(x.run(args) == (program.empty() ? "done|n/ff\n|" : "42||"));
+    CHECK(x.program == program);
+    CHECK((program.empty() || x.events.starts_with("0 KVCTL_LOCK_KEY=n/ff ")));
+    CHECK_FALSE(parsed(args).opts.json);
+  }
+  CHECK(refused({"lock", "n", "--tll", "5", "ls"}).find("Did you mean --ttl?")
+        != std::string::npos);
+}
+
+TEST_CASE("a lock asks for a lease of ten seconds by default") {
+  lock_stage x;
+  std::string body;
+  x.serve = [&](const request& asked) {
+    body = asked.body;
+    return refusal(403);
+  };
+  x.run({"lock", "n"});
+  CHECK(body == R"({"ttl":10})");
 }

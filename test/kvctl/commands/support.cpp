@@ -1,6 +1,6 @@
-#include "kvctl/commands/support.hpp"
+#include "kvctl/support/command_line.hpp"
 #include "kvctl/support/replies.hpp"
-#include "kvctl/views.hpp"
+#include "kvctl/text/output.hpp"
 
 #include <doctest/doctest.h>
 
@@ -54,7 +54,7 @@ struct support_fixture {
       printed = text;
       return true;
     };
-    return run_command(parsed({"support", file}, endpoints), {}, env);
+    return run_line({"support", file}, endpoints, env);
   }
 
   /// Returns the id, the endpoint and the problems of each member.

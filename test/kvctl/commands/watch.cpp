@@ -1,6 +1,3 @@
-#include "kvctl/commands/watch.hpp"
-
-#include "kvctl/store_views.hpp"
 #include "kvctl/support/played_store.hpp"
 
 #include <doctest/doctest.h>
@@ -68,47 +65,13 @@ TEST_CASE("a watch that has fallen behind the history ends for good") {
           .starts_with("invalid||the changes from revision 5 on are not kept"));
 }
 
-TEST_CASE("an older member gets no parameter that it would ignore") {
-  for (auto& args :
-       std::vector<std::vector<std::string>>{{"put", "a", "v", "--ttl", "5"},
-                                             {"put", "a", "v", "--lease", "5"},
-                                             {"watch", "a"},
-                                             {"lease", "list"},
-                                             {"lease", "show", "5"}}) {
-    played_store x;
-    x.serve = [](const request&) {
-      auto result = refusal(400);
-      result.body = R"({"error":"bad_request","message":"POST and DELETE on a )"
-                    R"(bare path expect the id of a member"})";
-      return result;
-    };
-    CHECK(x.run(args).ends_with("Update all members"));
-    CHECK(x.asked == std::vector<std::string>{"1 POST /txn"});
-  }
-}
-
 TEST_CASE("each change is one line, whatever its key and values are") {
-  CHECK(change_rows(json::parse(R"({"revision":3,"changes":[
-    {"type":"put","key":"a\tb","value":"Cg==","previous":{"value":"/w=="}},
-    {"type":"delete","key_base64":"Gw=="}]})"))
-        == "3\tput\ta\\tb\t\\n\t\\xff\n3\tdelete\t\\x1b\n");
-}
-
-TEST_CASE("a transaction tells its branch, and is not repeated") {
-  played_store x;
-  x.serve = [](const request&) {
-    return success(R"({"succeeded":false,"revision":9,"results":[
-      {"put":{"version":9}},{"txn":{"succeeded":true,"results":[
-        {"get":{"count":2,"items":[{"key":"a","value":"1\n"},
-                                   {"key":"b","value_base64":"/w=="}]}}]}},
-      {"delete":{"count":1}}]})");
-  };
-  CHECK(x.run({"txn"}, "{}")
-          .starts_with("refused|revision 9: else\n  put: version 9\n"
-                       "  txn: then\n    get: 2 keys\n      a\t1\\n\n"
-                       "      b\t\\xff\n  delete: 1 key\n|"));
-  x.asked.clear();
-  x.serve = [](const request&) { return lost(); };
-  CHECK(x.run({"txn"}, "{}").starts_with("unknown|"));
-  CHECK(x.asked.size() == 1);
+  streaming_store x{{"id: 5\nevent: change\n"
+                     R"(data: {"revision":5,"changes":[)"
+                     R"({"type":"put","key":"a\tb","value":"Cg==",)"
+                     R"("previous":{"value":"/w=="}},)"
+                     R"({"type":"delete","key_base64":"Gw=="}]})"
+                     "\n\n"}};
+  CHECK(x.run({"watch", "--prefix", "--limit", "2"})
+        == "done|5\tput\ta\\tb\t\\n\t\\xff\n5\tdelete\t\\x1b\n|");
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "kvctl/commands.hpp"
+#include "kvctl/support/command_line.hpp"
 #include "kvctl/support/replies.hpp"
 
 #include <fmt/format.h>
@@ -35,10 +35,11 @@ struct played_store {
       return true;
     };
     env.warn = [this](std::string_view text) { warnings.emplace_back(text); };
-    env.processes = processes;
+    env.take_signals = [this]() -> process_control& { return *processes; };
+    env.read_stdin = [&] { return body; };
     std::istringstream input{body};
     env.input = &input;
-    auto end = run_command(parsed(args, "h:1,h:2"), std::move(body), env);
+    auto end = run_line(args, "h:1,h:2", env);
     return fmt::format("{}|{}|{}",
                        end.status ? std::to_string(*end.status)
                                   : std::string{name_of(end.code)},

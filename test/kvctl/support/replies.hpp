@@ -3,15 +3,10 @@
 // Replies as members give them.
 
 #include "kvctl/http/outcome.hpp"
-#include "kvctl/options.hpp"
-
-#include <doctest/doctest.h>
 
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
-#include <vector>
 
 namespace kvctl::testing {
 
@@ -60,14 +55,13 @@ inline std::string_view name_of(outcome x) {
   return "";
 }
 
-/// Parses a command line that must be valid.
-inline options parsed(const std::vector<std::string>& args,
-                      std::string_view usual_endpoints = {}) {
-  auto result = parse_command_line(args, usual_endpoints);
-  if (auto* error = std::get_if<usage_error>(&result))
-    FAIL(error->text);
-  REQUIRE(std::holds_alternative<options>(result));
-  return std::get<options>(result);
+/// What a member says about itself.
+inline reply status_reply(int id, const std::string& role,
+                          const std::string& leader) {
+  return success(R"({"id":)" + std::to_string(id) + R"(,"role":")" + role
+                 + R"(","term":1,"leader":)" + leader
+                 + R"(,"members":[{"id":2,"address":"h:12","voter":true}],)"
+                   R"("peers":[]})");
 }
 
 } // namespace kvctl::testing

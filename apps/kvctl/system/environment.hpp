@@ -1,9 +1,6 @@
 #pragma once
 
 #include "kvctl/http/attempts.hpp"
-#include "kvctl/http/outcome.hpp"
-#include "kvctl/http/request.hpp"
-#include "kvctl/options.hpp"
 #include "kvctl/system/process_control.hpp"
 
 #include <chrono>
@@ -16,7 +13,7 @@
 
 namespace kvctl {
 
-/// The network, the clock and stdout, as the commands use them.
+/// The network, the clock and the process, as the commands use them.
 struct environment {
   /// Sends a request once.
   std::function<reply(const endpoint&, const request&, const time_limits&)>
@@ -34,10 +31,12 @@ struct environment {
   std::function<void(std::string_view)> warn;
   /// Whether stdout is a terminal.
   bool on_terminal = false;
-  /// Only for `lock`.
-  process_control* processes = nullptr;
-  /// Only for `import`.
+  /// Reads stdin at once, like `read_all`.
+  std::function<std::optional<std::string>()> read_stdin;
+  /// The same input, to read it line by line.
   std::istream* input = nullptr;
+  /// Takes over the signals. Call it before the first request.
+  std::function<process_control&()> take_signals;
 };
 
 /// How a command ended.
@@ -48,10 +47,5 @@ struct command_result {
   /// If set, the exit status instead of `code`: that of the command of `lock`.
   std::optional<int> status = {};
 };
-
-/// Runs a command.
-/// @param value The value of `put`, or the transaction of `txn`.
-command_result run_command(const options& opts, std::string value,
-                           const environment& env);
 
 } // namespace kvctl

@@ -1,29 +1,20 @@
-#include "kvctl/options.hpp"
-
-#include "kvctl/support/replies.hpp"
+#include "kvctl/support/stage.hpp"
+#include "kvctl/text/encoding.hpp"
 
 #include <doctest/doctest.h>
 
-#include <string>
-#include <vector>
-
 using namespace kvctl;
-using kvctl::testing::parsed;
+using namespace kvctl::testing;
 using namespace std::chrono_literals;
 
 namespace {
 
-using words = std::vector<std::string>;
-using source = value_source::kind_t;
-
-std::string refused(const words& args, std::string_view usual = {}) {
-  auto result = parse_command_line(args, usual);
-  auto* error = std::get_if<usage_error>(&result);
-  return error != nullptr ? error->text : "";
+options options_of(const words& args, std::string_view endpoints = {}) {
+  return parsed(args, endpoints).opts;
 }
 
 std::string told(const words& args) {
-  auto result = parse_command_line(args, {});
+  auto result = parse_command_line(all_commands(), args, {});
   auto* text = std::get_if<text_wanted>(&result);
   return text != nullptr ? text->text : "";
 }
@@ -38,25 +29,23 @@ std::string endpoints_of(const options& opts) {
 } // namespace
 
 TEST_CASE("the defaults ask a member on this machine at kvnode's port") {
-  auto x = parsed({"get", "a"});
-  CHECK(x.command == command_t::get);
-  CHECK(x.subject == "a");
+  auto x = options_of({"get", "a"});
+  CHECK(sent_by({"get", "a"}) == "GET /kv/a");
   CHECK(endpoints_of(x) == "127.0.0.1:9121 ");
   CHECK(x.timeout == 10s);
-  CHECK(x.consistency == "linearizable");
   CHECK_FALSE(x.json);
 }
 
 TEST_CASE("the scheme of an endpoint says whether it wants TLS") {
-  auto x = parsed({"get", "a", "--endpoints",
-                   "https://db1:1,http://db2:2,db3,https://[::1]"});
+  auto x = options_of({"get", "a", "--endpoints",
+                       "https://db1:1,http://db2:2,db3,https://[::1]"});
   REQUIRE(x.endpoints.size() == 4);
   CHECK(x.endpoints[0] == endpoint{"db1", 1, true});
   CHECK(x.endpoints[1] == endpoint{"db2", 2, false});
   CHECK(x.endpoints[2] == endpoint{"db3", 9121, false});
   CHECK(x.endpoints[3] == endpoint{"::1", 9121, true});
-  x = parsed({"--tls-ca", "ca.crt", "--token-file=t", "get", "a"},
-             "https://db1");
+  x = options_of({"--tls-ca", "ca.crt", "--token-file=t", "get", "a"},
+                 "https://db1");
   CHECK(x.tls.authority == "ca.crt");
   CHECK(x.token_file == "t");
   // Otherwise the token would be sent without encryption.
@@ -66,76 +55,62 @@ TEST_CASE("the scheme of an endpoint says whether it wants TLS") {
 }
 
 TEST_CASE("each command is recognized") {
-  const std::vector<std::pair<words, command_t>> all{
-    {{"get", "a"}, command_t::get},
-    {{"put", "a", "b"}, command_t::put},
-    {{"del", "a"}, command_t::del},
-    {{"list"}, command_t::list},
-    {{"list", "a"}, command_t::list},
-    {{"member", "list"}, command_t::member_list},
-    {{"member", "add", "a:1"}, command_t::member_add},
-    {{"member", "remove", "4"}, command_t::member_remove},
-    {{"member", "remove", "[::1]:9024"}, command_t::member_remove},
-    {{"member", "promote", "4"}, command_t::member_promote},
-    {{"leader"}, command_t::leader},
-    {{"leader", "move"}, command_t::leader_move},
-    {{"leader", "move", "2"}, command_t::leader_move},
-    {{"status"}, command_t::status},
-    {{"explain"}, command_t::explain},
-    {{"health"}, command_t::health},
-    {{"set", "a", "b"}, command_t::put},
-    {{"rm", "a"}, command_t::del},
-    {{"delete", "a"}, command_t::del},
-    {{"ls"}, command_t::list},
-    {{"members"}, command_t::member_list},
-    {{"members", "ls"}, command_t::member_list},
-    {{"member", "rm", "4"}, command_t::member_remove},
-    {{"member", "del", "4"}, command_t::member_remove},
-    {{"endpoint", "health"}, command_t::health},
-    {{"endpoint", "status"}, command_t::status},
+  const std::vector<std::pair<words, std::string>> all{
+    {{"get", "a"}, "GET /kv/a"},
+    {{"put", "a", "b"}, "PUT /kv/a"},
+    {{"del", "a"}, "DELETE /kv/a"},
+    {{"list"}, "GET /kv?"},
+    {{"list", "a"}, "GET /kv?"},
+    {{"member", "list"}, "GET /members"},
+    {{"member", "add", "a:1"}, "POST /members {"},
+    {{"member", "remove", "4"}, "DELETE /members/"},
+    {{"member", "remove", "[::1]:9024"}, "DELETE /members/"},
+    {{"member", "promote", "4"}, "POST /members/4"},
+    {{"leader"}, "GET /status"},
+    {{"leader", "move"}, "POST /leadership"},
+    {{"leader", "move", "2"}, "POST /leadership"},
+    {{"status"}, "GET /status"},
+    {{"explain"}, "GET /explain"},
+    {{"health"}, "GET /health"},
+    {{"set", "a", "b"}, "PUT /kv/a"},
+    {{"rm", "a"}, "DELETE /kv/a"},
+    {{"delete", "a"}, "DELETE /kv/a"},
+    {{"ls"}, "GET /kv?"},
+    {{"members"}, "GET /members"},
+    {{"members", "ls"}, "GET /members"},
+    {{"member", "rm", "4"}, "DELETE /members/"},
+    {{"member", "del", "4"}, "DELETE /members/"},
+    {{"endpoint", "health"}, "GET /health"},
+    {{"endpoint", "status"}, "GET /status"},
   };
   for (auto& x : all) {
     CAPTURE(x.first.back());
-    CHECK(parsed(x.first).command == x.second);
+    CHECK(sent_by(x.first).starts_with(x.second));
   }
 }
 
 TEST_CASE("common options may come before and after the command") {
   for (auto& args : {words{"--json", "--timeout", "500", "get", "a"},
                      words{"get", "--json", "a", "--timeout=500"}}) {
-    auto x = parsed(args);
+    auto x = options_of(args);
     CHECK(x.json);
     CHECK(x.timeout == 500ms);
-    CHECK(x.subject == "a");
+    CHECK(sent_by(args) == "GET /kv/a");
   }
 }
 
 TEST_CASE("endpoints come from the option, else from the environment") {
   auto usual = "http://a:1/, b, [::1]:3";
-  CHECK(endpoints_of(parsed({"status"}, usual)) == "a:1 b:9121 [::1]:3 ");
-  CHECK(endpoints_of(parsed({"status", "--endpoints", "c:4"}, usual))
+  CHECK(endpoints_of(options_of({"status"}, usual)) == "a:1 b:9121 [::1]:3 ");
+  CHECK(endpoints_of(options_of({"status", "--endpoints", "c:4"}, usual))
         == "c:4 ");
-  CHECK(parsed({"status"}, "[::1]:3").endpoints.front().host == "::1");
+  CHECK(options_of({"status"}, "[::1]:3").endpoints.front().host == "::1");
   for (auto bad : {"a:0", "a:65536", "a:x", "a:", ":1", "a,,b", "a,", "::1",
                    "ftp://a:1", "a/b", "a b"}) {
     CAPTURE(bad);
     CHECK(refused({"status"}, bad).starts_with("KVCTL_ENDPOINTS: '"));
     CHECK(refused({"status", "--endpoints", bad}).starts_with("--endpoints: "));
   }
-}
-
-TEST_CASE("a value comes from the command line, a file or stdin") {
-  auto value = [](const words& args) { return parsed(args).value; };
-  CHECK(value({"put", "a", "b"}) == value_source{source::text, "b"});
-  CHECK(value({"put", "a", ""}) == value_source{source::text, ""});
-  CHECK(value({"put", "a", "-5"}) == value_source{source::text, "-5"});
-  CHECK(value({"put", "a", "[1,2]"}) == value_source{source::text, "[1,2]"});
-  CHECK(value({"put", "a", "-"}) == value_source{source::standard_input, ""});
-  CHECK(value({"put", "a", "-f", "-"})
-        == value_source{source::standard_input, ""});
-  CHECK(value({"put", "a", "-f", "b"}) == value_source{source::file, "b"});
-  CHECK(value({"put", "-f", "b", "a"}) == value_source{source::file, "b"});
-  CHECK(refused({"put", "a", "b", "-f", "c"}) != "");
 }
 
 TEST_CASE("an unset variable in a change is refused") {
@@ -151,35 +126,20 @@ TEST_CASE("after -- any key and value stands for itself") {
   for (std::string text :
        {"--json", "-", "--", "-f", "get", "--a=", "--prefix=a", "a"}) {
     CAPTURE(text);
-    auto x = parsed({"put", "--json", "--", text, text});
-    CHECK(x.subject == text);
-    CHECK(x.value == value_source{source::text, text});
-    CHECK(parsed({"get", "--", text}).subject == text);
+    auto x = request_of({"put", "--json", "--", text, text});
+    CHECK(x.target == "/kv/" + percent_encoded(text));
+    CHECK(x.body == text);
+    CHECK(request_of({"get", "--", text}).target == x.target);
   }
 }
 
 TEST_CASE("keys may have the names of commands") {
-  for (std::string name :
-       {"get", "list", "member", "leader", "move", "help", "version", "rm"}) {
-    CHECK(parsed({"get", name}).subject == name);
-    CHECK(parsed({"put", name, name}).value.text == name);
-    CHECK(parsed({"list", name}).subject == name);
+  for (std::string name : {"get", "list", "member", "leader", "move", "help",
+                           "version", "rm", "lock"}) {
+    CHECK(sent_by({"get", name}) == "GET /kv/" + name);
+    CHECK(request_of({"put", name, name}).body == name);
+    CHECK(sent_by({"list", name}).ends_with("&prefix=" + name));
   }
-}
-
-TEST_CASE("a write has one condition at most") {
-  using kind = condition::kind_t;
-  auto only = [](const words& args) { return parsed(args).only; };
-  CHECK(only({"put", "a", "b"}) == condition{});
-  CHECK(only({"put", "a", "b", "--create"}) == condition{kind::absent, 0});
-  CHECK(only({"put", "a", "b", "--if-exists"}) == condition{kind::present, 0});
-  CHECK(only({"put", "a", "b", "--if-version", "7"})
-        == condition{kind::version, 7});
-  CHECK(only({"del", "a", "--if-version=7"}) == condition{kind::version, 7});
-  CHECK(only({"member", "remove", "3", "--if-index", "9"})
-        == condition{kind::version, 9});
-  CHECK(refused({"put", "a", "b", "--create", "--if-version", "7"}) != "");
-  CHECK(refused({"put", "a", "b", "--create", "--if-exists"}) != "");
 }
 
 TEST_CASE("invalid arguments are refused with one line") {
@@ -261,19 +221,18 @@ TEST_CASE("options are understood as other tools spell them") {
   for (auto& args :
        {words{"-o", "json", "status"}, words{"status", "-o=json"},
         words{"status", "--output=json"}, words{"status", "-w", "json"}})
-    CHECK(parsed(args).json);
-  CHECK_FALSE(parsed({"status", "--write-out=table"}).json);
+    CHECK(options_of(args).json);
+  CHECK_FALSE(options_of({"status", "--write-out=table"}).json);
   for (auto& args :
        {words{"get", "--prefix", "a"}, words{"get", "a", "--prefix"},
         words{"get", "--prefix=a"}, words{"ls", "--prefix", "a"}}) {
-    auto x = parsed(args);
-    CHECK(x.command == command_t::list);
-    CHECK(x.subject == "a");
-    CHECK(x.with_values == (args.front() == "get"));
+    CHECK(sent_by(args) == "GET /kv?limit=1000&prefix=a");
+    auto heading = printed_by(args, {success(R"({"items":[],"next":null})")});
+    CHECK(heading.empty() == (args.front() == "get"));
   }
-  CHECK(parsed({"status", "--timeout", "50ms"}).timeout == 50ms);
-  CHECK(parsed({"status", "--timeout", "5s"}).timeout == 5s);
-  CHECK(parsed({"status", "--timeout", "2m"}).timeout == 2min);
+  CHECK(options_of({"status", "--timeout", "50ms"}).timeout == 50ms);
+  CHECK(options_of({"status", "--timeout", "5s"}).timeout == 5s);
+  CHECK(options_of({"status", "--timeout", "2m"}).timeout == 2min);
 }
 
 TEST_CASE("a refusal suggests what may be meant") {
@@ -305,45 +264,4 @@ TEST_CASE("a refusal suggests what may be meant") {
     CHECK(text.find(x.second) != text.npos);
     CHECK(text.find("secret") == text.npos);
   }
-}
-
-TEST_CASE("all that follows the name and options of a lock is its command") {
-  for (auto& [args, program] : std::vector<std::pair<words, words>>{
-         {{"lock", "n"}, {}},
-         {{"lock", "n", "--"}, {}},
-         {{"lock", "n", "ls", "--json", "--x=", "--", "-h"},
-          {"ls", "--json", "--x=", "--", "-h"}},
-         {{"--timeout", "1s", "lock", "--ttl", "5", "n", "-o", "text",
-           "status"},
-          {"status"}},
-         {{"lock", "n", "--ttl=5", "--", "-x"}, {"-x"}},
-         {{"lock", "--", "n", "--", "ls"}, {"--", "ls"}}}) {
-    auto x = parsed(args);
-    CHECK(x.subject == "n");
-    CHECK(x.program == program);
-    CHECK_FALSE(x.json);
-  }
-  CHECK(parsed({"put", "lock", "v"}).value.text == "v");
-  CHECK(refused({"lock", "n", "--tll", "5", "ls"}).find("Did you mean --ttl?")
-        != std::string::npos);
-}
-
-TEST_CASE("the times and ids of leases are checked") {
-  CHECK(parsed({"lock", "n"}).ttl == 10);
-  CHECK(parsed({"lease", "grant", "90"}).ttl == 90);
-  CHECK(parsed({"put", "a", "v", "--ttl", "2h"}).ttl == 7200);
-  CHECK(parsed({"lease", "show", "--", "-7"}).subject == "-7");
-  for (auto& args :
-       std::vector<words>{{"lease"},
-                          {"lease", "grant"},
-                          {"lease", "grant", "0"},
-                          {"lease", "grant", "500ms"},
-                          {"lease", "renew", "694d5765fc71500b"},
-                          {"lock", ""},
-                          {"lock", "n", "--ttl", "25h"},
-                          {"put", "a", "v", "--lease", "0"},
-                          {"put", "a", "v", "--lease", "1", "--ttl", "5"},
-                          {"watch"},
-                          {"watch", "a", "--from", "0"}})
-    CHECK_FALSE(refused(args).empty());
 }

@@ -1,0 +1,25 @@
+#pragma once
+
+#include "kvctl/http/channel.hpp"
+#include "kvctl/http/endpoint.hpp"
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+namespace kvctl {
+
+/// The options that all commands have.
+struct options {
+  /// At least one.
+  std::vector<endpoint> endpoints;
+  std::chrono::milliseconds timeout{10'000};
+  /// Whether `timeout` was given without a unit.
+  bool timeout_lacks_unit = false;
+  bool json = false;
+  tls_files tls;
+  /// The file with the token for kvnode; empty: none was named.
+  std::string token_file;
+};
+
+} // namespace kvctl
