@@ -226,9 +226,20 @@ request put_request(const arguments& args) {
   return result;
 }
 
+bool is_creation(const request& x) {
+  return std::ranges::any_of(x.headers, [](auto& header) {
+    return header.first == "If-None-Match";
+  });
+}
+
 command_result write_key(const request& asked, const options& opts,
                          const environment& env) {
   auto written = call(asked, opts, env);
+  // kvnode speaks of a different version, whatever the condition was.
+  if (written.end.code == outcome::refused && written.answer.version
+      && is_creation(asked))
+    return {outcome::refused, fmt::format("the key already exists (version {})",
+                                          *written.answer.version)};
   // A deleted key has no version.
   if (written.end.code != outcome::done || !written.answer.version)
     return written.end;

@@ -80,6 +80,17 @@ TEST_CASE("a write prints its version") {
         == words{"h:1 PUT /kv/k v", "h:1 PUT /kv/k", "h:1 DELETE /kv/k"});
 }
 
+TEST_CASE("a refused creation says that the key exists") {
+  const words create{"put", "k", "v", "--create"};
+  CHECK(stage{{refusal(412, 7)}}.run(create)
+        == "refused||the key already exists (version 7)");
+  CHECK(stage{{refusal(412, 7)}}.run({"put", "k", "v", "--if-version", "5"})
+        == "refused||the reason (7)");
+  CHECK(stage{{refusal(404)}}.run(create) == "refused||the reason");
+  // The first attempt may have created it.
+  CHECK(stage{{lost(), refusal(412, 7)}}.run(create).starts_with("unknown|"));
+}
+
 TEST_CASE("a write stays done if nobody reads the version") {
   stage x{{success({}, 7), success("v", 7)}};
   x.takes_output = false;
