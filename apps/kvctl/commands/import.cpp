@@ -92,7 +92,7 @@ private:
                 .target = "/kv/" + percent_encoded(found->key),
                 .body = std::move(found->value),
                 .effect = effect_t::each,
-                .check_with = "kvctl member list"};
+                .check_with = "kvctl get"};
     if (!overwrites_)
       require_absence(put);
     auto done = call(put, opts_, env_, written_ + existing_ > 0);

@@ -65,3 +65,10 @@ TEST_CASE("an import fails at the first line that it cannot write") {
     CHECK(end.find("Before it: 2 written") != end.npos);
   }
 }
+
+TEST_CASE("an import whose answer is lost says how to check the key") {
+  played_store x;
+  x.serve = [](const request&) { return lost(); };
+  auto end = x.run({"import", "--overwrite"}, exported);
+  CHECK_MESSAGE(end.find("Check with kvctl get") != end.npos, end);
+}
