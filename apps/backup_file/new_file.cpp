@@ -39,21 +39,23 @@ void flush_name(const std::string& path) {
                             "cannot write " + path};
 }
 
-new_file::new_file(std::string path, mode_t mode) : path_(std::move(path)) {
+new_file::new_file(std::string path, file_settings cfg)
+  : path_(std::move(path)) {
   struct stat found {};
-  if (lstat(path_.c_str(), &found) == 0 && !S_ISREG(found.st_mode))
+  if (lstat(path_.c_str(), &found) == 0 && !S_ISREG(found.st_mode)
+      && !(cfg.replaces_link && S_ISLNK(found.st_mode)))
     throw std::runtime_error{"cannot write " + path_
                              + ": it is not a regular file"};
   if (access(own_descriptors, X_OK) == 0)
     fd_ = open(directory_of(path_).c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC,
-               mode);
+               cfg.mode);
   if (fd_ >= 0)
     return;
   partial_ = path_ + std::string{partial_mark} + "XXXXXX";
   fd_ = mkostemp(partial_.data(), O_CLOEXEC);
   check(fd_ >= 0);
   // Some file systems have no modes.
-  fchmod(fd_, mode);
+  fchmod(fd_, cfg.mode);
 }
 
 new_file::~new_file() {

@@ -12,6 +12,12 @@ namespace backup_file {
 /// @throws std::system_error
 void flush_name(const std::string& path);
 
+struct file_settings {
+  mode_t mode = 0600;
+  /// Whether a symbolic link at the path is replaced instead of refused.
+  bool replaces_link = false;
+};
+
 /// A file that gets its name only when it is whole and durable. All
 /// functions throw `std::runtime_error` with a sentence that names the file.
 ///
@@ -22,7 +28,7 @@ public:
   static constexpr std::string_view partial_mark = ".partial-";
 
   /// Refuses a path that names anything but a regular file.
-  explicit new_file(std::string path, mode_t mode = 0600);
+  explicit new_file(std::string path, file_settings cfg = {});
 
   /// Discards the bytes unless they were committed.
   ~new_file();

@@ -10,6 +10,7 @@
 #include <malloc.h>
 
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
 #include <string>
 #include <string_view>
@@ -69,7 +70,8 @@ int main(int argc, char** argv) {
   try {
     status = run({argv + 1, argv + argc});
   } catch (const text_wanted& wanted) {
-    std::fputs(wanted.what(), stdout);
+    if (std::fputs(wanted.what(), stdout) < 0 || std::fflush(stdout) != 0)
+      status = complain("cannot write the output");
   } catch (const std::exception& ex) {
     status = complain(ex.what());
   }

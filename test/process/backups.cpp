@@ -227,10 +227,18 @@ TEST_CASE("kvctl, curl and etcdctl get the same backup, with TLS and tokens") {
 
   auto part = "kvnode token part --role write --prefix b --add certs/tokens";
   home.output(part + std::string{" >part.token"});
+  CHECK(home.output("stat -c %a part.token").starts_with("600"));
+  CHECK(home.output("umask 22; kvnode token -h >help; stat -c %a help")
+          .starts_with("644"));
   await("the new token", [&] {
     return home.run(kvctl + " --token-file part.token get ballast0") == 0;
   });
   CHECK(home.run(kvctl + " --token-file part.token backup other") == 2);
+  if (installed("/usr/bin/curl"))
+    CHECK(home.output("curl -s --cacert certs/ca.crt -o /dev/null -w "
+                      "'%{http_code}' --oauth2-bearer $(<part.token) "
+                      + url + "/_api/backup")
+          == "403");
   if (installed("/usr/bin/etcdctl"))
     CHECK(home.run("etcdctl --cacert certs/ca.crt --user part:$(<part.token) "
                    "snapshot save other --endpoints "

@@ -14,8 +14,8 @@ namespace {
 /// Replays an archive, and prints its bases, its holes and the wanted entries.
 struct archive_tour {
   uint64_t least_deletes = 10;
-  /// Unless it is empty, the wanted entries are those that change such a key.
-  std::string prefix;
+  /// If set, the wanted entries are those that change such a key.
+  std::optional<std::string> prefix;
   bool has_found_damage = false;
 
   void show(const archived_cluster& from) {
@@ -85,14 +85,14 @@ struct archive_tour {
     uint64_t puts = 0;
     std::string first;
     auto count = [&](const key_change& y) {
-      if (prefix.empty() ? !y.is_delete() : !y.now.key.starts_with(prefix))
+      if (prefix ? !y.now.key.starts_with(*prefix) : !y.is_delete())
         return;
       if (deletes + puts == 0)
         first = y.now.key;
       ++(y.is_delete() ? deletes : puts);
     };
     store.changes().read(x.entry.index(), count, [] { return true; });
-    if (deletes + puts < (prefix.empty() ? least_deletes : 1))
+    if (deletes + puts < (prefix ? 1 : least_deletes))
       return;
     fmt::print("{}  {}  deletes {}{} keys, first '{}'. Before it: --until {}\n",
                exact_time(x.time), x.entry.index().value, deletes,
@@ -111,7 +111,7 @@ int run_archive(const argument_list& args) {
     {"--deletes", number_between(tour.least_deletes, 1, uint64_t{1} << 40),
      "List the entries that delete at least N keys"},
     {.name = "--prefix",
-     .value = any_text(tour.prefix, "TEXT"),
+     .value = {"TEXT", [&](const std::string& x) { tour.prefix = x; }},
      .help = "Instead, list all that change a key which begins with this",
      .excludes = {"--deletes"}},
   };

@@ -64,9 +64,7 @@ void make_directory(const std::string& name) {
 /// new one.
 void replace_file(const std::string& name, const std::string& text,
                   mode_t mode) {
-  if (std::error_code ignored; std::filesystem::is_symlink(name, ignored))
-    std::filesystem::remove(name);
-  backup_file::new_file file{name, mode};
+  backup_file::new_file file{name, {.mode = mode, .replaces_link = true}};
   file.write(text);
   file.commit();
 }

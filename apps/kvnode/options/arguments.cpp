@@ -80,16 +80,18 @@ void add_table(CLI::App& app, const option_table& table) {
 option_list parse_with(CLI::App& app, const argument_list& args) {
   // CLI11 would take the next argument for the value.
   for (auto& x : args)
-    if (x.starts_with("--") && x.find('=') == x.size() - 1)
+    if (x.starts_with("--") && x.ends_with('=')
+        && app.get_option_no_throw(x.substr(0, x.size() - 1)))
       throw invalid_option{x + " has no value. Omit it to use the default"};
   argument_list reversed{args.rbegin(), args.rend()};
   try {
     app.parse(reversed);
-  } catch (const CLI::CallForHelp&) {
-    throw text_wanted{app.help()};
-  } catch (const CLI::CallForVersion& ex) {
-    throw text_wanted{std::string{ex.what()} + "\n"};
   } catch (const CLI::Error& ex) {
+    // These two end the parse with an error of their own, unless a value does so first.
+    if (auto* version = app.get_version_ptr(); version && version->count() > 0)
+      throw text_wanted{"kvnode " CAF_RAFT_VERSION "\n"};
+    if (app.get_help_ptr()->count() > 0)
+      throw text_wanted{app.help()};
     throw invalid_option{std::string{ex.what()} + " (see --help)"};
   }
   option_list result;

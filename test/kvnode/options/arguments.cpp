@@ -63,6 +63,7 @@ TEST_CASE("the help shows the variable's value unless the row has a default") {
   auto help = small_command{}.read({"--help"});
   CHECK(help.find("--wait TIME=90s ") != help.npos);
   CHECK(help.find("--tries N ") != help.npos);
+  CHECK(small_command{}.read({"--tries=0", "--help"}) == help);
 }
 
 TEST_CASE("a mistake is one line that names its option") {

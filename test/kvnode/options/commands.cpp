@@ -75,7 +75,11 @@ TEST_CASE("certs makes certificates that members accept, and renews them") {
   CHECK(is_secret(home.path + "/member-1.key"));
   // The authority stays.
   auto before = caf::raft::read_file(home.path + "/ca.crt");
+  auto link = home.path + "/client.crt";
+  std::filesystem::remove(link);
+  std::filesystem::create_symlink("ca.crt", link);
   run(args);
+  CHECK(!std::filesystem::is_symlink(link));
   auto after = caf::raft::read_file(home.path + "/ca.crt");
   REQUIRE(before);
   REQUIRE(after);

@@ -528,7 +528,8 @@ TEST_CASE(
   for (std::string text :
        {"GET /kv", "PUT /kv/a", "PUT /kv/u/a", "POST /txn", "POST /leases",
         "POST /leases/7", "DELETE /leases/7", "GET /status", "GET /log",
-        "DELETE /members/2", "POST /snapshot", "POST /compare", "GET /health"})
+        "DELETE /members/2", "POST /snapshot", "POST /compare", "GET /health",
+        "POST /support", "POST /leadership"})
     for (auto* token : {"Bearer x", "Bearer r", "Bearer w", "Bearer u"}) {
       auto below = std::string{text}.insert(text.find('/'), api_prefix);
       CHECK_MESSAGE(is_refused(below, token) == is_refused(text, token), text);
