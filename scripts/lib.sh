@@ -87,6 +87,8 @@ copy_sources() {
 program_of() {
   local folder=${1%%:*}
   folder=${folder%/*}
+  # The folders of kvctl share one.
+  [[ $folder != kvctl/* ]] || folder=kvctl
   echo "test_${folder//\//_}"
 }
 
