@@ -10,6 +10,7 @@
 
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -161,6 +162,82 @@ TEST_CASE("watchers of a large delete get it in turns, within the budget") {
         events += found.events_size();
     }
   CHECK(events == 20);
+}
+
+TEST_CASE(
+  "the clean-up of a Lock leaves the key with which its retry has won") {
+  scene x{1};
+  auto voters = x.cluster.running_voters();
+  REQUIRE(x.ask(voters[0], "POST /leases", R"({"ttl":60,"id":"2"})")
+            .starts_with("200"));
+  REQUIRE(x.ask(voters[0], "PUT /kv/job/1").starts_with("20"));
+  pb::NameRequest request;
+  request.set_name("job");
+  request.set_lease(2);
+  std::optional<client_call> first;
+  first.emplace(x.fronts, voters[1], admin_token, true, lock_method, request);
+  x.sim.run_for(100ms);
+  x.sim.pause(voters[1]);
+  client_call retry{x.fronts, voters[0],   admin_token,
+                    true,     lock_method, request};
+  REQUIRE(x.ask(voters[0], "DELETE /kv/job/1").starts_with("20"));
+  x.finish(retry);
+  pb::LockResponse won;
+  REQUIRE(retry.next(won));
+  first.reset();
+  x.sim.resume(voters[1]);
+  x.sim.run_for(1s);
+  CHECK(x.ask(voters[0], "GET /kv/" + won.key()).starts_with("200"));
+}
+
+TEST_CASE("a watcher that pauses gets all events") {
+  scene x{1, {.kept_garbage = 16 << 20, .compares_states = false}};
+  auto at = x.sim.leader();
+  pb::WatchRequest request;
+  request.mutable_create_request()->set_key("large");
+  client_call call{x.fronts, at, admin_token, false, watch_method, request};
+  x.sim.run_for(100ms);
+  // More than its connection holds, so the last ones wait in the history.
+  constexpr auto writes = 12;
+  for (auto i = 0; i < writes; ++i)
+    REQUIRE(x.ask(at, "PUT /kv/large", std::string(128 << 10, 'v'))
+              .starts_with("20"));
+  x.cluster.truth.allow_compaction(x.cluster.truth.newest());
+  pb::RevisionRequest compaction;
+  compaction.set_revision(static_cast<int64_t>(x.cluster.truth.newest().value));
+  client_call compact{x.fronts,       at,        admin_token, true,
+                      compact_method, compaction};
+  x.finish(compact);
+  REQUIRE(x.cluster.process(at)->content->present().compacted
+          == x.cluster.truth.newest());
+  x.sim.run_for(10s);
+  auto events = 0;
+  for (auto end = x.sim.now() + 2s; x.sim.now() < end; x.sim.run_for(1ms)) {
+    call.read();
+    if (pb::WatchResponse found; call.next(found))
+      events += found.events_size();
+  }
+  CHECK(events == writes);
+}
+
+TEST_CASE("a watch with hasleader ends when the leader is lost") {
+  scene x{1};
+  auto voters = x.cluster.running_voters();
+  pb::WatchRequest request;
+  request.mutable_create_request()->set_key("a");
+  std::list<client_call> calls;
+  for (auto is_grpc : {false, true})
+    calls.emplace_back(x.fronts, voters.back(), admin_token, is_grpc,
+                       led_watch_method, request);
+  x.sim.run_for(1s);
+  for (auto& call : calls) {
+    call.read();
+    CHECK(!call.has_ended());
+  }
+  for (auto id : {voters[0], voters[1]})
+    x.sim.crash(id, crash_kind::process);
+  for (auto& call : calls)
+    x.finish(call);
 }
 
 TEST_CASE("the health check of gRPC fails at a member that cannot serve") {

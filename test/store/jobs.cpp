@@ -1,0 +1,159 @@
+// The jobs of a member, in situations that random faults seldom bring about.
+
+#include "kvnode/jobs/scrubber.hpp"
+#include "store/support/comparing_cluster.hpp"
+
+#include <caf/raft/actor.hpp>
+
+#include <doctest/doctest.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+using namespace kvnode;
+using namespace kvnode::testing;
+
+namespace {
+
+using raft::testing::crash_kind;
+
+struct job_scene {
+  /// Restarts a follower, and lets it start a further job.
+  void start_job(const std::function<void(store_process&)>& start) {
+    sim.crash(member, crash_kind::process);
+    members.cluster.on_start = [&](auto, store_process& x) { start(x); };
+    sim.start(member);
+    sim.run_for(500ms);
+    members.cluster.on_start = nullptr;
+  }
+
+  /// Its searches find damage while `is_damaged` says so.
+  void scrub(const std::function<bool()>& is_damaged) {
+    auto search = [is_damaged] {
+      return search_result{std::string{is_damaged() ? "a bad entry" : ""}};
+    };
+    start_job([&](store_process& x) {
+      start_scrubber(x.group, {.pause = 1s,
+                               .search = search,
+                               .tell = [this](bool y) { alert = y; },
+                               .rebuild = [this](auto&) { ++rebuilds; }});
+    });
+  }
+
+  int rebuilds = 0;
+  std::optional<bool> alert;
+  comparing_cluster members{1, 0s};
+  raft::testing::sim_cluster& sim = members.sim;
+  std::vector<raft::server_id> voters = members.cluster.running_voters();
+  raft::server_id member = voters.back();
+};
+
+/// What a `played_group` says, and what it has heard.
+struct group_script {
+  raft::group_event event;
+  raft::errc barrier_result = raft::errc::none;
+  int barriers = 0;
+  bool was_asked_for_leases = false;
+  group_news news{};
+};
+
+/// Stands for the group of a keeper, and ends with the real one.
+class played_group {
+public:
+  using handle = raft::receiver_of<raft::subscribe, raft::submit,
+                                   raft::get_status, raft::stopped>;
+  static constexpr const char* name = "played_group";
+
+  played_group(caf::scheduled_actor* self, std::shared_ptr<group_script> script)
+    : self_(self),
+      script_(std::move(script)) {
+    // nop
+  }
+
+  void on(const raft::subscribe& x) {
+    raft::post(self_, x.who, script_->event);
+  }
+
+  void on(const raft::submit& x) {
+    if (x.kind == raft::request_kind::barrier) {
+      ++script_->barriers;
+      raft::post(self_, x.reply_to,
+                 raft::outcome{.id = x.id, .code = script_->barrier_result});
+    } else if (auto query = decode_any_query(x.payload)) {
+      auto& request = std::get<store_request>(*query);
+      script_->was_asked_for_leases
+        |= std::holds_alternative<due_leases>(request);
+    }
+  }
+
+  void on(const raft::get_status&) {
+    // nop
+  }
+
+  void on(raft::stopped) {
+    self_->quit();
+  }
+
+private:
+  caf::scheduled_actor* self_;
+  std::shared_ptr<group_script> script_;
+};
+
+/// Runs a keeper for some seconds, at a member in the role of a leader.
+/// @param known The leader that clients are told of.
+group_script run_keeper(raft::server_id known, raft::errc barrier_result) {
+  auto script = std::make_shared<group_script>();
+  script->event = {.term = raft::term_t{1},
+                   .role = raft::role_name::leader,
+                   .leader = known,
+                   .commit_index = raft::index_t{1}};
+  script->barrier_result = barrier_result;
+  job_scene x;
+  x.start_job([&](store_process& process) {
+    auto& sys = process.group.home_system();
+    auto group = raft::spawn_at<played_group>(sys, raft::io_thread_if_any(sys),
+                                              script);
+    process.group->attach_functor(
+      [group] { raft::post_from_outside(group, raft::stopped{}); });
+    start_keeper(caf::actor_cast<raft::group_actor>(group),
+                 {.changes = process.content,
+                  .tell = [script](auto& news) { script->news = news; }});
+  });
+  x.sim.run_for(5s);
+  return *script;
+}
+
+} // namespace
+
+TEST_CASE("the time of leases begins only when the leader takes requests") {
+  CHECK(!run_keeper({}, raft::errc::none).was_asked_for_leases);
+  CHECK(run_keeper(raft::server_id{1}, raft::errc::none).was_asked_for_leases);
+}
+
+TEST_CASE("a member has not caught up until a barrier succeeds") {
+  auto late = run_keeper(raft::server_id{1}, raft::errc::no_leader);
+  CHECK(!late.news.has_caught_up);
+  CHECK(late.barriers > 1);
+  CHECK(run_keeper(raft::server_id{1}, raft::errc::none).news.has_caught_up);
+}
+
+TEST_CASE_FIXTURE(job_scene, "damage that a snapshot mends costs no rebuild") {
+  scrub([searches = std::make_shared<int>()] { return ++*searches == 1; });
+  sim.run_for(40s);
+  CHECK(alert == false);
+  CHECK(rebuilds == 0);
+}
+
+TEST_CASE_FIXTURE(job_scene,
+                  "a rebuild waits until the others are a majority") {
+  REQUIRE(voters.size() == 3);
+  scrub([] { return true; });
+  sim.crash(voters[1], crash_kind::process);
+  sim.run_for(30s);
+  CHECK(alert == true);
+  CHECK(rebuilds == 0);
+  sim.start(voters[1]);
+  CHECK(sim.run_until([this] { return rebuilds == 1; }, 2min));
+}
