@@ -208,9 +208,9 @@ TEST_CASE("kvctl uses https and a token") {
     return end->code.value_or(-1);
   };
   auto own = servers.certificates() + "/client";
-  await("the token", [&] { return run("https://", *made, own) == 0; });
+  await("the token", [&] { return run("https://", made, own) == 0; });
   CHECK(run("https://", "kvnode_0", own) == 2);
-  CHECK(run("http://", *made, own) == 2);
-  CHECK(run("https://", *made, "/no/file") == 2);
+  CHECK(run("http://", made, own) == 2);
+  CHECK(run("https://", made, "/no/file") == 2);
   CHECK(servers.client(1).get("/kv/a").body == "b");
 }
