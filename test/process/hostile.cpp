@@ -46,8 +46,20 @@ private:
   std::thread thread_;
 };
 
+/// With the thread sanitizer a member needs eight times the CPU for a burst of large
+/// answers, and on a busy machine would be deposed for that.
+cluster_options options_for_build() {
+  cluster_options result;
+#if defined(__has_feature)
+#  if __has_feature(thread_sanitizer)
+  result.args = {"--election-timeout", "5s"};
+#  endif
+#endif
+  return result;
+}
+
 struct hostile_fixture {
-  cluster servers;
+  cluster servers{options_for_build()};
   std::mt19937_64 random{number_from("CAF_RAFT_SEED", std::random_device{}())};
   std::vector<uint16_t> ports;
   uint64_t term = 0;
