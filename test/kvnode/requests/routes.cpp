@@ -303,7 +303,7 @@ TEST_CASE("below /_api/, no path is a key or a member") {
       {"DELETE /_api/2", "404"},
       {"GET /_api/get/a", "404"},
       {"GET /_api/_api/status", "404"},
-      {"PUT /_api/txn", "405 POST, OPTIONS"},
+      {"PUT /_api/txn", "405 allow POST, OPTIONS"},
       {"PUT /_api", "put _api=v"},
       {"PUT /_apis/a", "put _apis/a=v"},
       {"PUT /kv/_api/a", "put _api/a=v"},
