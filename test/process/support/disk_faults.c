@@ -71,6 +71,10 @@ static int is_durable(int fd) {
   return (fcntl(fd, F_GETFL) & (O_DSYNC | O_SYNC)) != 0;
 }
 
+static int gets_name_later(int fd) {
+  return (fcntl(fd, F_GETFL) & O_TMPFILE) == O_TMPFILE;
+}
+
 static int meets(uint32_t fault) {
   if (__atomic_load_n(&control->fault, __ATOMIC_SEQ_CST) != fault)
     return 0;
@@ -107,7 +111,7 @@ static void open_records(struct known_file* file, int fd) {
   snprintf(records, sizeof(records), "%s.%llu", getenv("CAF_RAFT_DISK_CONTROL"),
            (unsigned long long) file->ino);
   file->records = open(records, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  file->reader = open(path, O_RDONLY | O_CLOEXEC);
+  file->reader = open(link, O_RDONLY | O_CLOEXEC);
   if (file->records < 0 || file->reader < 0
       || (are_of_another(file->records, fd) && ftruncate(file->records, 0) != 0))
     abort();
@@ -137,7 +141,7 @@ static const struct known_file* find_file(int fd, off_t* size) {
   struct stat st;
   int i;
   if (control == NULL || fstat(fd, &st) != 0 || !S_ISREG(st.st_mode)
-      || st.st_nlink == 0)
+      || (st.st_nlink == 0 && !gets_name_later(fd)))
     return NULL;
   *size = st.st_size;
   for (i = 0; i < file_count; ++i)
