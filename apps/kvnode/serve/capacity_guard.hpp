@@ -2,7 +2,7 @@
 
 #include "kvnode/capacity/capacity_watch.hpp"
 
-#include <caf/raft/net/countdown.hpp>
+#include <caf/raft/net/repeated_task.hpp>
 
 #include <memory>
 #include <optional>

@@ -8,7 +8,7 @@
 #include "kvnode/process/disk_search.hpp"
 #include "kvnode/process/rebuild.hpp"
 
-#include <caf/raft/net/countdown.hpp>
+#include <caf/raft/net/repeated_task.hpp>
 #include <caf/raft/net/tls_context.hpp>
 
 #include <fmt/format.h>

@@ -9,7 +9,7 @@
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/store/kv_store.hpp"
 
-#include <caf/raft/net/countdown.hpp>
+#include <caf/raft/net/repeated_task.hpp>
 #include <caf/raft/node.hpp>
 
 #include <memory>

@@ -18,7 +18,7 @@
 #include "kvnode/text.hpp"
 
 #include <caf/raft/actor.hpp>
-#include <caf/raft/net/countdown.hpp>
+#include <caf/raft/net/repeated_task.hpp>
 #include <caf/raft/net/tcp_socket.hpp>
 #include <caf/raft/node.hpp>
 

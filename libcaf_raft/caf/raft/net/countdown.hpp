@@ -1,14 +1,9 @@
 #pragma once
 
-#include "caf/raft/time.hpp"
-
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
-#include <functional>
 #include <mutex>
-#include <thread>
-#include <utility>
 
 namespace caf::raft {
 
@@ -46,30 +41,6 @@ private:
   mutable std::mutex mutex_;
   mutable std::condition_variable done_;
   size_t left_;
-};
-
-/// Calls a function again and again, on a thread of its own, until this object
-/// is destroyed: for work that may block, such as reading files.
-class repeated_task {
-public:
-  /// @param pause The time between two calls, and before the first one.
-  repeated_task(timespan pause, std::function<void()> task)
-    : thread_([this, pause, task = std::move(task)] {
-        while (!ended_.wait_for(pause))
-          task();
-      }) {
-    // nop
-  }
-
-  /// Waits for the end of a call that is in progress.
-  ~repeated_task() {
-    ended_.report();
-    thread_.join();
-  }
-
-private:
-  countdown ended_{1};
-  std::thread thread_;
 };
 
 } // namespace caf::raft

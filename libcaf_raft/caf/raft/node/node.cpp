@@ -6,6 +6,7 @@
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/net/countdown.hpp"
+#include "caf/raft/net/repeated_task.hpp"
 #include "caf/raft/net/tcp_transport.hpp"
 #include "caf/raft/net/tls_context.hpp"
 #include "caf/raft/node/catalog_actor.hpp"

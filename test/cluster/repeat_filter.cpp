@@ -1,4 +1,4 @@
-#include "caf/raft/node/node_actor.hpp"
+#include "caf/raft/cluster/repeat_filter.hpp"
 
 #include <doctest/doctest.h>
 
