@@ -341,18 +341,18 @@ TEST_CASE_FIXTURE(examined_directory,
 TEST_CASE_FIXTURE(
   examined_directory,
   "files are set aside even after a crash, and two sets are kept") {
-  CHECK(finish_setting_aside(dir.path()) == 0);
+  CHECK(finish_setting_aside(dir.path(), before_repair) == 0);
   file::open(dir / "notes", O_WRONLY | O_CREAT);
   for (uint64_t i = 1; i <= 3; ++i) {
     write_entries();
     take_snapshot(100);
     write_distrust(dir.path(), "why");
-    CHECK(finish_setting_aside(dir.path()) == i - 1);
+    CHECK(finish_setting_aside(dir.path(), before_repair) == i - 1);
     CHECK(contains(read_distrust(dir.path()).value(), "why"));
-    begin_setting_aside(dir.path());
     // A process has come so far.
+    fs::create_directory(dir / "damaged.new");
     fs::rename(dir / "log", dir / "damaged.new/log");
-    CHECK(finish_setting_aside(dir.path()) == i);
+    CHECK(finish_setting_aside(dir.path(), before_repair) == i);
     CHECK(!read_distrust(dir.path()));
     CHECK(!fs::exists(dir / "snapshots"));
   }
@@ -361,4 +361,19 @@ TEST_CASE_FIXTURE(
   for (auto* name : {"damaged-2", "damaged-3"})
     CHECK(examine(dir / name, plain_codec()).groups.at(group).summary.last
           == id_of(1, 300));
+}
+
+TEST_CASE_FIXTURE(examined_directory,
+                  "all data that was set aside for a recovery is kept") {
+  CHECK(set_aside(dir.path(), before_recovery).empty());
+  for (auto* name :
+       {"before-recovery-1", "before-recovery-2", "before-recovery-3"}) {
+    write_entries();
+    // An earlier attempt has come so far.
+    fs::create_directory(dir / "damaged.new");
+    fs::rename(dir / "log", dir / "damaged.new/log");
+    CHECK(set_aside(dir.path(), before_recovery) == dir / name);
+  }
+  CHECK(fs::exists(dir / "before-recovery-1/log"));
+  CHECK(finish_setting_aside(dir.path(), before_repair) == 0);
 }

@@ -86,8 +86,6 @@ result_of<std::vector<first_state>> replay_all(examination& from,
 using std::filesystem::directory_iterator;
 using std::filesystem::path;
 
-constexpr std::string_view aside_prefix = "before-recovery-";
-
 uint64_t draw_identity() {
   std::random_device device;
   return (uint64_t{device()} << 32) | device() | 1;
@@ -153,21 +151,6 @@ void write_directory(const path& where, const first_member& cfg,
   *log->bootstrap(identity.cluster, members);
   *log->commit(bases);
   *log->sync();
-}
-
-std::string move_aside(const path& directory) {
-  auto parts = storage::data_files(directory);
-  if (exists(directory / "damaged.new"))
-    parts.insert(parts.begin(), "damaged.new");
-  if (parts.empty())
-    return {};
-  path to;
-  int number = 0;
-  do
-    to = directory / fmt::format("{}{}", aside_prefix, ++number);
-  while (!create_directory(to));
-  storage::move_files(parts, directory, to);
-  return to;
 }
 
 /// If root has written the files, the member's user could not read them.
@@ -292,11 +275,11 @@ found_cluster_as(cluster_id id, const first_member& cfg,
     for (auto& x : directory_iterator{directory})
       if (std::string name = x.path().filename();
           !cfg.sets_aside && name != "LOCK" && name != "lost+found"
-          && !name.starts_with(aside_prefix))
+          && !name.starts_with(storage::before_recovery.prefix))
         return failure{errc::invalid_argument, "it is not empty"};
     write_directory(unfinished, cfg, result, groups);
     give_to_owner_of(directory, unfinished);
-    result.set_aside = move_aside(directory);
+    result.set_aside = storage::set_aside(directory, storage::before_recovery);
     // No member starts with a log whose snapshot is missing.
     storage::move_files({"log", "snapshots"}, unfinished, directory);
     remove_all(unfinished);
@@ -306,8 +289,10 @@ found_cluster_as(cluster_id id, const first_member& cfg,
 }
 
 result_of<std::string> set_aside(const std::string& data_dir) {
-  return storage::guarded(
-    [&] { return move_aside(storage::directory::open(data_dir).path()); });
+  return storage::guarded([&] {
+    auto locked = storage::directory::open(data_dir);
+    return storage::set_aside(locked.path(), storage::before_recovery);
+  });
 }
 
 } // namespace caf::raft::offline

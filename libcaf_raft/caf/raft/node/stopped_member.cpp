@@ -9,8 +9,6 @@
 #include "caf/raft/storage/storage_error.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <fcntl.h>
 #include <filesystem>
@@ -187,18 +185,15 @@ result_of<uint64_t> repair_directory(const node_settings& cfg,
   auto& path = cfg.data_dir;
   auto repair = [&]() -> result_of<uint64_t> {
     auto lock = storage::directory::open(path);
-    auto repairs = storage::finish_setting_aside(path);
+    auto repairs = storage::finish_setting_aside(path, storage::before_repair);
     if (!cfg.repair || !std::filesystem::exists(path + "/log")
         || !needs_repair(cfg, say))
       return repairs;
-    storage::begin_setting_aside(path);
-    repairs = storage::finish_setting_aside(path);
-    say.error(
-      fmt::format("moved all data of this member to {}/damaged-{}. The member "
-                  "gets the data "
-                  "from the others when a majority of them has readmitted it",
-                  path, repairs));
-    return repairs;
+    auto folder = storage::set_aside(path, storage::before_repair);
+    say.error("moved all data of this member to " + folder
+              + ". The member gets the data from the others when a majority of "
+                "them has readmitted it");
+    return repairs + 1;
   };
   return storage::guarded(repair,
                           "cannot use the data directory " + path + ": ");

@@ -57,11 +57,27 @@ std::string read_whole(const std::string& path) {
 }
 
 constexpr auto distrust_file = "DAMAGED";
-constexpr auto unfinished_folder = "/damaged.new";
-constexpr std::string_view folder_prefix = "damaged-";
 
-/// The newest folders stay. The member has got all data again after each older one.
-constexpr uint64_t kept_folders = 2;
+/// Has the files while they are being set aside.
+constexpr auto unfinished_folder = "/damaged.new";
+
+/// Returns the names of the files that hold the data of a member. The log is the last
+/// one: a member that has lost other parts does not take part.
+std::vector<std::string> data_files(const std::string& directory) {
+  std::vector<std::string> result;
+  for (auto& x : fs::directory_iterator{directory})
+    if (x.path().extension() == ".types")
+      result.push_back(x.path().filename());
+  for (auto* name : {distrust_file, "snapshots", "journal", "log"})
+    if (fs::exists(fs::path{directory} / name))
+      result.emplace_back(name);
+  return result;
+}
+
+std::string folder_in(const std::string& directory,
+                      const aside_folders& folders, uint64_t number) {
+  return fmt::format("{}/{}{}", directory, folders.prefix, number);
+}
 
 } // namespace
 
@@ -121,17 +137,6 @@ std::optional<std::string> read_distrust(const std::string& directory) {
   return path.string() + " says: " + read_whole(path).substr(0, 4096);
 }
 
-std::vector<std::string> data_files(const std::string& directory) {
-  std::vector<std::string> result;
-  for (auto& x : fs::directory_iterator{directory})
-    if (x.path().extension() == ".types")
-      result.push_back(x.path().filename());
-  for (auto* name : {distrust_file, "snapshots", "journal", "log"})
-    if (fs::exists(fs::path{directory} / name))
-      result.emplace_back(name);
-  return result;
-}
-
 void move_files(const std::vector<std::string>& names, const std::string& from,
                 const std::string& to) {
   for (auto& x : names)
@@ -140,28 +145,29 @@ void move_files(const std::vector<std::string>& names, const std::string& from,
   sync_directory(from);
 }
 
-void begin_setting_aside(const std::string& directory) {
+std::string set_aside(const std::string& directory, const aside_folders& to) {
+  if (!fs::exists(directory + unfinished_folder)
+      && data_files(directory).empty())
+    return {};
   fs::create_directory(directory + unfinished_folder);
   sync_directory(directory);
+  return folder_in(directory, to, finish_setting_aside(directory, to));
 }
 
-uint64_t finish_setting_aside(const std::string& directory) {
+uint64_t finish_setting_aside(const std::string& directory,
+                              const aside_folders& to) {
   uint64_t newest = 0;
   for (auto& x : fs::directory_iterator{directory})
-    if (std::string name = x.path().filename(); name.starts_with(folder_prefix))
-      newest = std::max<uint64_t>(
-        newest, std::strtoull(&name[folder_prefix.size()], nullptr, 10));
+    if (std::string name = x.path().filename(); name.starts_with(to.prefix))
+      newest = std::max<uint64_t>(newest, std::strtoull(&name[to.prefix.size()],
+                                                        nullptr, 10));
   auto aside = directory + unfinished_folder;
   if (!fs::exists(aside))
     return newest;
-  auto folder = [&](uint64_t number) {
-    return directory + "/" + std::string{folder_prefix}
-           + std::to_string(number);
-  };
   move_files(data_files(directory), directory, aside);
-  if (++newest > kept_folders)
-    fs::remove_all(folder(newest - kept_folders));
-  give_name(aside, folder(newest));
+  if (++newest > to.kept)
+    fs::remove_all(folder_in(directory, to, newest - to.kept));
+  give_name(aside, folder_in(directory, to, newest));
   sync_directory(directory);
   return newest;
 }

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace caf::raft::storage {
@@ -41,30 +42,40 @@ private:
   file lock_;
 };
 
-/// The names of the files that hold the data of a member. The log is the last one: a
-/// member that has lost other parts does not take part. Throws.
-std::vector<std::string> data_files(const std::string& directory);
-
 /// Moves files to another directory, in this order. Durable when this returns. Throws.
 void move_files(const std::vector<std::string>& names, const std::string& from,
                 const std::string& to);
 
-// The next four functions move the files of a damaged data directory into a folder
-// `damaged-N` inside of it (docs/operate/damage.md). They throw.
-
-/// See `offline::distrust`.
+/// See `offline::distrust`. Throws.
 void write_distrust(const std::string& directory, const std::string& reason);
 
-/// Returns the reason of `write_distrust`, if that was called.
+/// Returns the reason of `write_distrust`, if that was called. Throws.
 std::optional<std::string> read_distrust(const std::string& directory);
 
-/// Decides that the files are to be set aside. Durable when this returns.
-void begin_setting_aside(const std::string& directory);
+/// Numbered folders within a data directory that hold its former data.
+struct aside_folders {
+  /// Their names without the number.
+  std::string_view prefix;
+  /// How many of the newest ones stay.
+  uint64_t kept;
+};
 
-/// Carries out that decision if it was made, perhaps by a process that crashed.
-/// The directory must be locked.
-/// @returns The highest N of a folder `damaged-N`; zero if there is none.
-uint64_t finish_setting_aside(const std::string& directory);
+/// The member has got all data again after each older one (docs/operate/damage.md).
+inline constexpr aside_folders before_repair{"damaged-", 2};
+
+/// Only the operator removes these (docs/operate/recovery.md).
+inline constexpr aside_folders before_recovery{"before-recovery-", UINT64_MAX};
+
+/// Moves the data of a locked directory into the next of these folders. Durable when
+/// this returns. Throws.
+/// @returns The path of that folder; empty if there was no data.
+std::string set_aside(const std::string& directory, const aside_folders& to);
+
+/// Finishes a `set_aside` that a crash has interrupted, if there is one. The
+/// directory must be locked. Throws.
+/// @returns The highest number of these folders; zero if there is none.
+uint64_t finish_setting_aside(const std::string& directory,
+                              const aside_folders& to);
 
 /// Compares the types of a group's state machine with the description that is
 /// kept beside its data. Durably replaces that by one that covers both, unless
