@@ -31,7 +31,7 @@ caf_raft_collect_sources(core caf/raft/core/*.cpp caf/raft/core/*/*.cpp)
 caf_raft_collect_sources(cluster caf/raft/cluster/*.cpp)
 caf_raft_collect_sources(storage caf/raft/storage/*.cpp)
 caf_raft_collect_sources(wire caf/raft/wire/*.cpp)
-caf_raft_collect_sources(actors caf/raft/server/*.cpp caf/raft/node/*.cpp
+caf_raft_collect_sources(actors caf/raft/server/*.cpp caf/raft/node/*.cpp caf/raft/offline/*.cpp
                          caf/raft/net/*.cpp caf/raft/remote/*.cpp caf/raft/compat/*.cpp)
 caf_raft_collect_sources(testing caf/raft/testing/*/*.cpp)
 

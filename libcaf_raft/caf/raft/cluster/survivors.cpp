@@ -1,4 +1,4 @@
-#include "caf/raft/stopped_member.hpp"
+#include "caf/raft/offline/survivors.hpp"
 
 #include "caf/raft/catalog.hpp"
 #include "caf/raft/core/membership.hpp"

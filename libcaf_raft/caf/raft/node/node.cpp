@@ -11,10 +11,10 @@
 #include "caf/raft/net/tls_context.hpp"
 #include "caf/raft/node/catalog_actor.hpp"
 #include "caf/raft/node/repair.hpp"
+#include "caf/raft/node/stored_codec.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
-#include "caf/raft/wire/configuration_codec.hpp"
 
 #include <fmt/format.h>
 
@@ -253,8 +253,7 @@ struct node::impl {
     storage::store_settings disk{.directory = cfg.data_dir,
                                  .id = cfg.id,
                                  .incarnation = incarnation_t{rng() | 1},
-                                 .codec = {&wire::encode_configuration,
-                                           &wire::decode_configuration},
+                                 .codec = stored_codec,
                                  .map_size = cfg.map_bytes,
                                  .reserve_bytes = cfg.reserve_bytes,
                                  .journal_bytes = cfg.journal_bytes,

@@ -1,6 +1,8 @@
 #pragma once
 
-#include "caf/raft/node.hpp"
+#include "caf/raft/error.hpp"
+#include "caf/raft/log.hpp"
+#include "caf/raft/node_settings.hpp"
 
 namespace caf::raft::offline {
 

@@ -2,8 +2,9 @@
 
 #include "caf/raft/core/ledger/ledger.hpp"
 #include "caf/raft/data/operation.hpp"
+#include "caf/raft/offline/found_cluster.hpp"
+#include "caf/raft/offline/stopped_member.hpp"
 #include "caf/raft/server/server_setup.hpp"
-#include "caf/raft/stopped_member.hpp"
 
 #include <exception>
 #include <list>

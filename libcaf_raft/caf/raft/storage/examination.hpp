@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/stopped_member.hpp"
+#include "caf/raft/offline/stopped_member.hpp"
 #include "caf/raft/storage/records.hpp"
 
 #include <functional>

@@ -1,0 +1,77 @@
+#include "caf/raft/node/repair.hpp"
+
+#include "caf/raft/cluster/admission.hpp"
+#include "caf/raft/node/stored_codec.hpp"
+#include "caf/raft/storage/directory.hpp"
+#include "caf/raft/storage/examination.hpp"
+#include "caf/raft/storage/storage_error.hpp"
+
+#include <algorithm>
+#include <filesystem>
+
+namespace caf::raft::offline {
+
+namespace {
+
+bool others_can_replace(const storage::examination& found,
+                        const node_settings& cfg) {
+  // If no configuration is readable, only the list of members is left.
+  auto by_list = cfg.members.size() > 2;
+  auto allows = [&](const configuration_ptr& x) {
+    return x ? can_be_readmitted(*x, cfg.id) : by_list;
+  };
+  if (found.groups.empty())
+    return allows(found.owner.initial);
+  return std::ranges::all_of(found.groups, [&](auto& x) {
+    return allows(x.second.summary.members);
+  });
+}
+
+/// @returns Whether the files are to be set aside.
+bool needs_repair(const node_settings& cfg, const logger& say) {
+  auto found = storage::examine(cfg.data_dir, stored_codec);
+  // The directory of another member or cluster is refused when it is opened, and
+  // without a cluster there are no others that have the data.
+  if (auto& owner = found.owner;
+      owner.id
+      && (owner.id != cfg.id || !owner.cluster
+          || (cfg.cluster && owner.cluster != cfg.cluster)))
+    return false;
+  for (auto& x : found.remarks)
+    say.warning(x);
+  if (found.damage.empty())
+    return false;
+  if (!others_can_replace(found, cfg))
+    throw storage::damage(
+      found.damage.front()
+      + ". Nothing was changed: the other members are no majority without this "
+        "one, so they cannot replace its data. Recover the cluster from the "
+        "directories that are left (kvnode recover), or restore a backup");
+  for (auto& x : found.damage)
+    say.error(x);
+  storage::write_distrust(cfg.data_dir, found.damage.front());
+  return true;
+}
+
+} // namespace
+
+result_of<uint64_t> repair_directory(const node_settings& cfg,
+                                     const logger& say) {
+  auto& path = cfg.data_dir;
+  auto repair = [&]() -> result_of<uint64_t> {
+    auto lock = storage::directory::open(path);
+    auto repairs = storage::finish_setting_aside(path, storage::before_repair);
+    if (!cfg.repair || !std::filesystem::exists(path + "/log")
+        || !needs_repair(cfg, say))
+      return repairs;
+    auto folder = storage::set_aside(path, storage::before_repair);
+    say.error("moved all data of this member to " + folder
+              + ". The member gets the data from the others when a majority of "
+                "them has readmitted it");
+    return repairs + 1;
+  };
+  return storage::guarded(repair,
+                          "cannot use the data directory " + path + ": ");
+}
+
+} // namespace caf::raft::offline
