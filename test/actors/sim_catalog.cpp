@@ -6,6 +6,8 @@
 #include "catalog_counter.hpp"
 #include "sim_fixture.hpp"
 
+#include "caf/raft/core/messages.hpp"
+#include "caf/raft/node.hpp"
 #include "caf/raft/node/catalog_actor.hpp"
 #include "seeds.hpp"
 
@@ -77,7 +79,7 @@ public:
         dropped.emplace(id, sim.disk(id).incarnation(), group);
     };
     node->catalog = caf::actor_cast<in_catalog::handle_of<counter>>(
-      spawn_at<in_catalog::keeper>(
+      in_catalog::spawn_catalog_actor(
         node->own.home_system(), placement::scheduled,
         typed_group<in_catalog::table>(node->own), host));
   }

@@ -481,8 +481,8 @@ result_of<actor> node::start_catalog(const in_catalog::options& cfg,
     self->handles.erase(group);
     self->stored_groups.erase(group);
   };
-  return actor_cast<actor>(
-    spawn_at<in_catalog::keeper>(impl_->sys, placement::detached, *own, host));
+  return in_catalog::spawn_catalog_actor(impl_->sys, placement::detached, *own,
+                                         host);
 }
 
 bool node::drain(bool on, timespan limit) {
