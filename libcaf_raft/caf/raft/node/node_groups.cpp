@@ -1,0 +1,205 @@
+#include "caf/raft/data/deadline.hpp"
+#include "caf/raft/detail/type_tree.hpp"
+#include "caf/raft/node/catalog_actor.hpp"
+#include "caf/raft/node/node_impl.hpp"
+#include "caf/raft/storage/directory.hpp"
+#include "caf/raft/storage/journaled_store.hpp"
+#include "caf/raft/storage/snapshot_files.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+// How a node starts the members of groups, for the application and for the catalog.
+
+namespace caf::raft {
+
+namespace {
+
+/// Checks that the versions of a state machine fit each other.
+result_of<done> check_versions(const group_settings& x) {
+  auto versions = x.machine->runnable_versions();
+  if (versions.oldest == 0 || versions.oldest > versions.newest)
+    return failure{errc::invalid_argument,
+                   "the versions of a state machine begin at 1, and the oldest "
+                   "must not be above the newest"};
+  auto types = x.types();
+  auto conflict = detail::type_conflict(types, types,
+                                        detail::types_of::published_group);
+  if (!conflict.empty())
+    return failure{errc::invalid_argument,
+                   "the versions of the state machine do not fit each other: "
+                     + conflict};
+  return done{};
+}
+
+} // namespace
+
+result_of<done> node::impl::check_group_id(group_id group,
+                                           bool is_in_catalog) const {
+  if (!parts)
+    return failure{errc::rejected, "the node is stopped"};
+  if (!group)
+    return failure{errc::invalid_argument, "group id 0 is invalid"};
+  if (groups.count(group) > 0)
+    return failure{errc::invalid_argument,
+                   fmt::format("group {} is already running on this node, or "
+                               "has left it. Restart the node to run it again",
+                               group.value)};
+  auto& stored = stored_groups;
+  // A catalog would delete other groups that have ids from its range.
+  auto first = stored.lower_bound(in_catalog::own_group);
+  if (!is_in_catalog && first != stored.end()
+      && std::min(*first, group) == in_catalog::own_group && *first != group)
+    return failure{errc::invalid_argument,
+                   "beside a catalog, no group may have an id above 10^12"};
+  if (stored.size() >= cfg.max_groups && !stored.contains(group))
+    return failure{errc::rejected,
+                   fmt::format("cannot add group {}: the data directory "
+                               "contains {} groups, and "
+                               "node_settings::max_groups is {}",
+                               group.value, stored.size(), cfg.max_groups)};
+  return done{};
+}
+
+/// Says that commands that a group accepts may never fit on the disk. This is
+/// no error: its commands may all be smaller.
+void node::impl::warn_of_large_commands(size_t max_bytes,
+                                        group_id group) const {
+  auto fits = storage::space_for_records(cfg.reserve_bytes);
+  if (max_bytes > fits)
+    say.warning(fmt::format(
+      "group {} accepts commands of up to {} bytes "
+      "(settings::max_command_bytes), but in the disk space that is reserved "
+      "(node_settings::reserve_bytes) only {} certainly fit. Larger commands "
+      "may be refused with no_space for ever",
+      group.value, max_bytes, fits));
+}
+
+result_of<group_actor> node::spawn_group(const machine_factory& make,
+                                         settings cfg, group_id group) {
+  if (auto ok = detail::may_wait(impl_->sys, "spawn_group"); !ok)
+    return ok.error();
+  std::lock_guard guard{impl_->mutex};
+  auto setup = std::exchange(impl_->from_catalog, {});
+  if (auto ok = validate(cfg); !ok)
+    return ok.error();
+  cfg.election_timeout = std::min(cfg.election_timeout, longest_wait);
+  if (cfg.election_jitter)
+    cfg.election_jitter = std::min(*cfg.election_jitter, longest_wait);
+  if (auto ok = impl_->check_group_id(group, setup.initial != nullptr); !ok)
+    return ok.error();
+  impl_->warn_of_large_commands(cfg.max_command_bytes, group);
+  setup.group = group;
+  setup.cfg = std::move(cfg);
+  setup.machine = make();
+  if (auto ok = check_versions(setup); !ok)
+    return ok.error();
+  auto types = setup.types();
+  auto like = std::exchange(impl_->newest_with_types[types], group);
+  if (auto ok = storage::keep_types(impl_->cfg.data_dir, group, types,
+                                    impl_->stored_groups.contains(group), like);
+      !ok)
+    return ok.error();
+  if (!setup.machine->quick())
+    setup.on_machine_thread =
+      [handle = impl_->handles[group] = std::make_shared<detail::handle_id>()] {
+        detail::note_machine_thread(handle);
+      };
+  setup.machine_use = impl_->watch_closing(setup.machine_use);
+  auto result = impl_->parts->add_group(std::move(setup));
+  impl_->groups.emplace(group, result);
+  impl_->stored_groups.insert(group);
+  return group_actor{result};
+}
+
+result_of<done> node::spawn_with_front(const machine_factory& make,
+                                       settings& cfg, group_id group,
+                                       const machine_facts& facts,
+                                       actor& front) {
+  if (!facts.has_known_messages)
+    return failure{errc::invalid_argument,
+                   "CAF does not know all messages of the state machine: use "
+                   "CAF_RAFT_REGISTER, or call caf::init_global_meta_objects "
+                   "for their type ids before you create an actor system"};
+  if (facts.uses_time && !cfg.wall_clock)
+    cfg.wall_clock = [] { return std::chrono::system_clock::now(); };
+  auto make_guarded = [&] {
+    auto result = make();
+    if (facts.guard_queries != nullptr)
+      facts.guard_queries(
+        *result,
+        warn(group,
+             "a query of the state machine of group {} is not const. If it "
+             "changes the state, as operator[] of a map does, the members "
+             "can differ. Declare it as `query(const T&) const`"));
+    return result;
+  };
+  detail::session_options options{.request_timeout = cfg.request_timeout};
+  auto member = spawn_group(machine_factory{make_guarded}, std::move(cfg),
+                            group);
+  if (!member)
+    return member.error();
+  // A warning of the compiler would be hidden, since it comes from an installed
+  // header; at the call of an application it would end builds with -Werror.
+  if (facts.grows_silently)
+    warn(group, "the state machine of group {} has no snapshots, so its log "
+                "grows without limit. List its "
+                "state in a friend `fields`, or set `static constexpr bool "
+                "snapshots = false` if this is intended");
+  front = detail::spawn_front(*member, options, facts.requests);
+  std::lock_guard guard{impl_->mutex};
+  if (auto i = impl_->handles.find(group); i != impl_->handles.end())
+    *i->second = front.id();
+  return done{};
+}
+
+logger node::warn(group_id group, const char* problem) const {
+  auto result = impl_->say.of_group(group);
+  result.warning(fmt::format(fmt::runtime(problem), group.value));
+  return result;
+}
+
+result_of<actor> node::start_catalog(const in_catalog::options& cfg,
+                                     const detail::group_starter& start) {
+  if (cfg.members == 0)
+    return failure{errc::invalid_argument, "a group needs at least one member"};
+  if (!cfg.groups.skip_entries.empty())
+    return failure{errc::invalid_argument,
+                   "skip_entries would skip these entries in every group"};
+  if (auto ok = validate(cfg.groups); !ok)
+    return ok.error();
+  auto own = spawn_group<in_catalog::table>(cfg.catalog, in_catalog::own_group);
+  if (!own)
+    return own.error();
+  in_catalog::host host{cfg, impl_->parts->actors(), impl_->stored_groups};
+  // A crash may have come between the removal of a log and that of its snapshot.
+  for (auto& [group, x] : storage::list_snapshots(impl_->cfg.data_dir))
+    host.stored.insert(group);
+  host.start = [self = impl_,
+                start](auto group,
+                       group_settings setup) -> result_of<in_catalog::started> {
+    std::lock_guard guard{self->mutex};
+    if (self->has_ended)
+      return failure{errc::rejected, "the node is stopped"};
+    self->from_catalog = std::move(setup);
+    auto result = start(group);
+    self->from_catalog = {};
+    if (result)
+      return in_catalog::started{self->groups.at(group.id), *result};
+    self->say.of_group(group.id).error(result.error().text);
+    return result.error();
+  };
+  host.forget = [self = impl_, on_drop = cfg.on_drop](group_id group) {
+    std::lock_guard guard{self->mutex};
+    if (on_drop && !self->has_ended)
+      on_drop(group);
+    self->groups.erase(group);
+    self->handles.erase(group);
+    self->stored_groups.erase(group);
+  };
+  return in_catalog::spawn_catalog_actor(impl_->sys, placement::detached, *own,
+                                         host);
+}
+
+} // namespace caf::raft

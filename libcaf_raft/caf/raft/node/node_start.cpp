@@ -1,0 +1,249 @@
+#include "caf/raft/assert.hpp"
+#include "caf/raft/cluster/cluster_bootstrap.hpp"
+#include "caf/raft/compat/message_types.hpp"
+#include "caf/raft/net/tcp_transport.hpp"
+#include "caf/raft/node/node_impl.hpp"
+#include "caf/raft/node/repair.hpp"
+#include "caf/raft/node/stored_codec.hpp"
+#include "caf/raft/storage/journaled_store.hpp"
+#include "caf/raft/storage/snapshot_files.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <random>
+
+// From the settings to a running node.
+
+namespace caf::raft {
+
+namespace {
+
+/// Reads the certificate of this member.
+/// @returns Null if there is none.
+result_of<std::shared_ptr<tls_context>>
+open_certificate(const node_settings& cfg, const logger& say) {
+  auto& files = cfg.tls.files;
+  if (files.certificate.empty())
+    return std::shared_ptr<tls_context>{};
+  auto is_used = cfg.tls.peers != tls_mode::off;
+  auto found = tls_context::open(files, is_used ? tls_purpose::members
+                                                : tls_purpose::clients);
+  if (!found || !is_used)
+    return found;
+  auto& address = cfg.members[cfg.id.value - 1];
+  auto problem = identity_problem((*found)->present().names, cfg.id, address);
+  if (problem.empty()) {
+    (*found)->check_next([id = cfg.id, address](auto&, auto& names) {
+      return identity_problem(names, id, address);
+    });
+    return found;
+  }
+  auto text = fmt::format("other members would refuse {}: {}",
+                          files.certificate, problem);
+  if (cfg.tls.peers == tls_mode::required)
+    return failure{errc::invalid_argument, text};
+  say.warning(text);
+  return found;
+}
+
+void warn_of_wildcards(const node_settings& cfg, const logger& say) {
+  if (cfg.members.size() < 2)
+    return;
+  for (auto& x : cfg.members)
+    if (is_wildcard(x))
+      say.warning(
+        fmt::format("{} in the list of members stands for all "
+                    "interfaces: members on other machines cannot "
+                    "connect to it. Expected the address of a machine",
+                    x));
+}
+
+/// Says what follows if a member announces a wildcard; empty for other addresses.
+std::string wildcard_problem(const std::string& address) {
+  if (!is_wildcard(address))
+    return {};
+  return fmt::format(
+    "the list of members (--cluster) has this member at {}, which stands for "
+    "all interfaces: no member on another machine can connect to it. Put "
+    "the address of this machine there, and the wildcard in --listen",
+    address);
+}
+
+/// Keeps the application from waiting on this thread until the end of a scope.
+struct node_thread_scope {
+  ~node_thread_scope() {
+    detail::is_node_thread = before;
+  }
+
+  bool before = std::exchange(detail::is_node_thread, true);
+};
+
+logger logger_of(const node_settings& cfg) {
+  log_line_sink sink = [plain = cfg.log,
+                        with_group = cfg.log_lines](const log_line& x) {
+    node_thread_scope scope;
+    if (with_group)
+      with_group(x);
+    else if (plain)
+      plain(x.level, x.text);
+  };
+  return {std::move(sink), {}};
+}
+
+node_runtime_settings runtime_settings_of(const node_settings& cfg,
+                                          const logger& say, uint64_t seed) {
+  node_runtime_settings result;
+  result.node.initial_members = cfg.members;
+  result.node.address = cfg.members[cfg.id.value - 1];
+  result.node.join = cfg.join;
+  result.node.bootstrap_wait = cfg.bootstrap_wait;
+  result.node.is_listening = false;
+  result.node.expected_cluster = cfg.cluster;
+  result.node.seed = seed;
+  result.node.balance_rate = cfg.balance_rate;
+  result.node.say = say;
+  result.node.place = placement::io_thread;
+  result.blocking_place = placement::detached;
+  result.group_threads = cfg.group_threads;
+  result.machine_threads = cfg.machine_threads;
+  result.server.list_problem
+    = [list = cfg.members, otherwise = wildcard_problem(result.node.address)](
+        const configuration& members) {
+        auto problem = list_problem(list, members);
+        return problem.empty() ? otherwise : problem;
+      };
+  result.server.removed = cfg.on_removed;
+  result.server.fatal = [say, has_log = cfg.log || cfg.log_lines,
+                         die = cfg.on_fatal](const failure& error) {
+    auto text = "this member must stop: " + error.text;
+    say.error(text);
+    if (!has_log)
+      detail::write_last_words("caf_raft: " + text);
+    if (die)
+      die(error);
+    else
+      std::_Exit(EXIT_FAILURE);
+  };
+  return result;
+}
+
+/// Checks that the data directory belongs to the cluster that the settings expect.
+result_of<done> check_cluster(const node_settings& cfg, cluster_id stored) {
+  if (!cfg.cluster || !stored || cfg.cluster == stored)
+    return done{};
+  return failure{errc::wrong_cluster,
+                 fmt::format("the data directory {} belongs to cluster {}, "
+                             "not to {}. Correct the cluster id, or, if "
+                             "that data is not needed, empty the directory",
+                             cfg.data_dir, to_string(stored),
+                             to_string(cfg.cluster))};
+}
+
+} // namespace
+
+result_of<std::unique_ptr<node>> node::start(actor_system& sys,
+                                             node_settings cfg) {
+  if (auto ok = detail::may_wait(sys, "node::start"); !ok)
+    return ok.error();
+  if (!sys.has_middleman())
+    return failure{errc::invalid_argument,
+                   "the actor system has no middleman: call "
+                   "caf::raft::configure on its configuration"};
+  if (!detail::is_message_type<raft::submit>())
+    return failure{errc::invalid_argument,
+                   "CAF does not know the messages of the library: call "
+                   "caf::raft::configure before you create an actor system"};
+  if (auto ok = detail::tidy(cfg); !ok)
+    return ok.error();
+  std::unique_ptr<node> result{new node};
+  auto say = logger_of(cfg);
+  result->impl_.reset(new impl{sys, std::move(cfg), std::move(say)});
+  if (auto ok = result->impl_->start(); !ok)
+    return ok.error();
+  return result;
+}
+
+result_of<done> node::impl::start() {
+  auto certificate = open_certificate(cfg, say);
+  if (!certificate)
+    return certificate.error();
+  auto repairs = offline::repair_directory(cfg, say);
+  if (!repairs)
+    return repairs.error();
+  // The cluster exists, so this member must not help to bootstrap another.
+  cfg.join = cfg.join || *repairs > 0;
+  std::random_device device;
+  auto drawn = (uint64_t{device()} << 32) ^ device();
+  // With a fixed seed, too, each repair needs a new incarnation.
+  std::mt19937_64 rng{cfg.seed != 0 ? cfg.seed + (*repairs << 32) : drawn};
+  storage::store_settings disk{.directory = cfg.data_dir,
+                               .id = cfg.id,
+                               .incarnation = incarnation_t{rng() | 1},
+                               .codec = stored_codec,
+                               .map_size = cfg.map_bytes,
+                               .reserve_bytes = cfg.reserve_bytes,
+                               .journal_bytes = cfg.journal_bytes,
+                               .max_log_bytes = cfg.max_log_bytes};
+  auto store = storage::open_log_store(disk);
+  if (!store)
+    return store.error();
+  if (auto ok = check_cluster(cfg, (*store)->owner().cluster); !ok)
+    return ok;
+  auto snapshots = storage::open_snapshot_files(cfg.data_dir, disk.codec,
+                                                cfg.snapshot_map_bytes);
+  if (!snapshots)
+    return snapshots.error();
+  auto stored = (*store)->groups();
+  stored_groups.insert(stored.begin(), stored.end());
+  // A crash may have left only the snapshot of a group that was being dropped.
+  for (auto& x : storage::list_snapshots(cfg.data_dir))
+    stored_groups.insert(x.first);
+  warn_of_wildcards(cfg, say);
+  return run(std::move(*store), std::move(*snapshots), *certificate, rng());
+}
+
+result_of<done>
+node::impl::run(std::shared_ptr<storage::log_store> store,
+                std::shared_ptr<storage::snapshot_store> snapshots,
+                const std::shared_ptr<tls_context>& certificate,
+                uint64_t seed) {
+  auto runtime = runtime_settings_of(cfg, say, seed);
+  address = cfg.listen.empty() ? runtime.node.address : cfg.listen;
+  if (certificate)
+    watch(certificate, runtime.server);
+  auto tls
+    = std::make_shared<tls_policy>(tls_policy{cfg.tls.peers, certificate});
+  auto net = make_tcp_transport(
+    sys, {.is_listen_address = !cfg.listen.empty(),
+          .is_alone = cfg.members.size() == 1,
+          .say = say,
+          .tls = tls,
+          .on_closed = [left = closed] { left->report(); }});
+  runtime.node.net = net;
+  runtime.node.on_foreign = [to = foreign](const hello& x) { to->add(x); };
+  parts.emplace(sys, watch_closing(std::move(store)), std::move(snapshots),
+                std::move(runtime));
+  // It must not wait for a group of another actor system, either.
+  sys.middleman().backend().post([] { detail::is_node_thread = true; });
+  auto listening = net->listen(address, parts->actors().node);
+  if (!listening) {
+    stop(std::chrono::seconds(1));
+    return listening.error();
+  }
+  address = *listening;
+  return done{};
+}
+
+void node::impl::watch(const std::shared_ptr<tls_context>& certificate,
+                       server_setup& server) {
+  using std::chrono::system_clock;
+  server.certificate = [certificate] {
+    return certificate->status(system_clock::now());
+  };
+  certificate_task.emplace(file_check_interval, [certificate, log = say] {
+    certificate->watch(log, system_clock::now());
+  });
+}
+
+} // namespace caf::raft
