@@ -79,7 +79,8 @@ struct stage {
     env->group = group_id{1};
     env->me = self;
     env->cfg = cfg;
-    env->is_one_of_many = is_one_of_many;
+    if (is_one_of_many)
+      env->limit = {election_limit::few_groups + 1, time_point{}};
     env->disk = log.as<log_actor>();
     env->reader = reader.as<log_reader_actor>();
     env->snapshotter = snapshotter.as<snapshotter_actor>();

@@ -15,12 +15,6 @@ namespace caf::raft {
 
 namespace {
 
-/// So many groups cannot overload a thread with their elections.
-constexpr size_t few_groups = 64;
-
-/// The time between the first elections of two further groups.
-constexpr auto election_pace = std::chrono::microseconds(600);
-
 /// Returns the threads of a pool in turn, and starts each at its first use. The
 /// actor system waits for their ends.
 /// @param otherwise The result if `size` is zero.
@@ -114,12 +108,8 @@ server_actor node_runtime::add_group(group_settings cfg) {
   };
   setup->machine_use = cfg.machine_use;
   setup->seed = rng_();
-  setup->is_one_of_many = ++groups_started_ > few_groups;
-  if (setup->is_one_of_many) {
-    time_point time{sys_.clock().now().time_since_epoch()};
-    setup->turn_at = last_turn_ = std::max(last_turn_ + election_pace, time);
-    setup->elections = elections_;
-  }
+  time_point time{sys_.clock().now().time_since_epoch()};
+  setup->limit = newest_limit_ = newest_limit_.for_next_group(time);
   setup->say = cfg_.node.say.of_group(cfg.group);
   auto result = spawn_at<server_state>(sys_, where, std::move(setup));
   post_from_outside(actors().node, raft::add_group{cfg.group, result, types,

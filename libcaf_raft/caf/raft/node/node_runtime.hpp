@@ -85,10 +85,8 @@ private:
   actor_system& sys_;
   node_runtime_settings cfg_;
   std::mt19937_64 rng_{cfg_.node.seed};
-  size_t groups_started_ = 0;
-  /// See `server_setup::elections`.
-  std::shared_ptr<void> elections_ = std::make_shared<char>();
-  time_point last_turn_{};
+  /// That of the group that was added last.
+  election_limit newest_limit_;
   /// The threads that have started, the one that was used last at the end.
   std::vector<detail::site> group_threads_;
   std::vector<detail::site> machine_threads_;

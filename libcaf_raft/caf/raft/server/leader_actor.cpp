@@ -397,7 +397,7 @@ void leader_state::on_heartbeat_due() {
   falls_asleep_ = is_quiet && core::is_idle(leader_);
   // A busy group needs few rounds, to measure distances and find stalled followers.
   auto since = time - asked_all_at_;
-  auto skips = env_.is_one_of_many
+  auto skips = env_.limit.is_one_of_many()
                && core::skips_heartbeats(leader_, setup_.connected, since,
                                          cfg());
   if (is_quiet ? !falls_asleep_ && since >= cfg().election_timeout : !skips)

@@ -236,23 +236,16 @@ void role_context::hand_off(role_ended ending) {
   notify_server(std::move(ending));
 }
 
-/// A late timer shows that the thread is overloaded. If thousands of groups began
-/// elections then, none would end before its timeout, and all would begin again. The
-/// tolerance grows, so that a lasting overload does not prevent elections.
 bool role_context::postpones(const role_wake& msg) const {
-  auto tolerance = std::chrono::milliseconds(15) + msg.postponed / 64;
-  // Another node may be the slow one. More elections at once would not end in time.
-  constexpr auto most_elections = 128;
-  auto has_room = setup_.election
-                  || env_.elections.use_count() <= most_elections;
-  if (msg.timer != role_timer::election || !env_.is_one_of_many
-      || (now() - msg.due <= tolerance && has_room))
+  if (msg.timer != role_timer::election)
     return false;
-  auto longest = cfg().election_timeout + msg.postponed;
-  auto due = now()
-             + timespan(setup_.draw % static_cast<uint64_t>(longest.count()));
-  set_election_timer(due, msg.postponed + (due - msg.due));
-  return true;
+  // An election that counts already has its place.
+  auto others = setup_.election ? 0 : env_.elections->load();
+  auto later = env_.limit.postpone({msg.due, msg.postponed}, now(), others,
+                                   cfg().election_timeout, setup_.draw);
+  if (later)
+    set_election_timer(later->due, later->postponed);
+  return later.has_value();
 }
 
 void role_context::campaign() {

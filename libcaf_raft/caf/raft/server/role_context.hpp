@@ -42,7 +42,7 @@ struct role_setup {
   uint64_t draw = 0;
   /// Set while this tenure counts as one of `server_setup::elections`. A leader does
   /// until it commits, for an election timeout at most.
-  std::shared_ptr<void> election;
+  std::shared_ptr<running_election> election;
   /// The state of the previous role. Only the new role uses it from now on.
   std::shared_ptr<role_handoff> handoff;
   /// The write that makes the term, and a candidate's vote for itself, durable;
@@ -184,12 +184,11 @@ protected:
   void hand_off(role_ended ending);
 
   void set_election_timer(time_point due, timespan postponed = {}) const {
-    due += std::max(env_.turn_at - now(), timespan{});
+    due += env_.limit.until_turn(now());
     wake_at(self_, due, role_wake{role_timer::election, due, postponed});
   }
 
-  /// Sets an election timer again if the group is one of many, and the timer is late
-  /// or the node holds enough elections.
+  /// Sets an election timer again if the `election_limit` says so.
   /// @returns Whether it did.
   bool postpones(const role_wake& msg) const;
 

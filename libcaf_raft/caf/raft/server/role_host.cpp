@@ -57,9 +57,9 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
   auto answers = [&](server_id id) {
     return id == env_->me.id || others.pulses_pass(id);
   };
-  if (kind_ != core::role_kind::follower && !is_repeated
-      && core::is_quorum(from.state->members(), answers))
-    setup.election = env_->elections.lock();
+  if (env_->limit.is_one_of_many() && kind_ != core::role_kind::follower
+      && !is_repeated && core::is_quorum(from.state->members(), answers))
+    setup.election = std::make_shared<running_election>(env_->elections);
   setup.handoff = std::move(next.from);
   setup.term_write = begun.term_write;
   setup.transfer = next.transfer;

@@ -1,8 +1,10 @@
 #pragma once
 
+#include "caf/raft/cluster/election_limit.hpp"
 #include "caf/raft/data/member_identity.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
+#include "caf/raft/server/running_election.hpp"
 #include "caf/raft/settings.hpp"
 #include "caf/raft/state_machine.hpp"
 
@@ -44,14 +46,10 @@ struct server_setup {
   detail::site applier_place = placement::scheduled;
   detail::site role_place = placement::scheduled;
   uint64_t seed = 0;
-  /// The node had many groups already when this one started.
-  bool is_one_of_many = false;
-  /// Election timeouts count from this time at the earliest, so that groups that
-  /// start together hold their elections one after the other.
-  time_point turn_at{};
-  /// Null for the first groups. The others count their elections on this node by
-  /// its owners (`role_setup::election`).
-  std::weak_ptr<void> elections;
+  election_limit limit{};
+  /// Shared by all groups of the node.
+  std::shared_ptr<election_count> elections
+    = std::make_shared<election_count>();
   /// The address that this member announces to the leader; empty if it
   /// announces none.
   std::string address;
