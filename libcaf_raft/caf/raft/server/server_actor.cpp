@@ -57,8 +57,8 @@ void server_state::turn_ends() {
   propose_if_needed();
   if (!moved_.empty())
     report_moved_members();
-  if (shutdown_)
-    continue_stop();
+  if (shutdown_ && shutdown_->advance(now_, open_.delays_stop(), stored_term_))
+    finish();
   set_timer();
 }
 
@@ -245,7 +245,7 @@ void server_state::dispatch(message& msg) {
     [&](transfer_result& x) {
       // Without an id, it was for the shutdown.
       if (shutdown_ && !x.id && x.code != errc::none && roles_.leads())
-        shutdown_->has_no_successor = true;
+        shutdown_->transfer_failed();
       open_.decided(x);
     },
     [&](change_result& x) { open_.decided(x); },

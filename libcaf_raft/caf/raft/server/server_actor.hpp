@@ -11,6 +11,7 @@
 #include "caf/raft/server/event_subscribers.hpp"
 #include "caf/raft/server/forwarded_commands.hpp"
 #include "caf/raft/server/member_connections.hpp"
+#include "caf/raft/server/member_shutdown.hpp"
 #include "caf/raft/server/role_host.hpp"
 #include "caf/raft/server/server_setup.hpp"
 #include "caf/raft/server/waiting_clients.hpp"
@@ -113,28 +114,6 @@ private:
     log_page page;
     /// The entry after the last one that the page may have.
     index_t end;
-  };
-
-  /// How far the shutdown of this member has come.
-  struct shutdown {
-    /// When it stops at the latest, as requested.
-    time_point limit;
-    /// The same for the wait for acknowledgements; void if it leads again.
-    time_point notice_limit = time_point::max();
-    /// Empty if the member was only removed.
-    std::vector<stop_listener> listeners{};
-    /// This leader steps down without a transfer.
-    bool has_no_successor = false;
-    /// Set once the notice is sent.
-    std::optional<std::set<server_id>> unacknowledged{};
-
-    time_point deadline() const {
-      return std::min(limit, notice_limit);
-    }
-
-    void end_by(time_point when) {
-      notice_limit = std::min(notice_limit, when);
-    }
   };
 
   /// The newest snapshot on this member's disk, and the attempts to take one.
@@ -265,10 +244,7 @@ private:
 
   // -- shutdown (server_shutdown.cpp) -----------------------------------------
 
-  void transfer_before_stop();
-  void continue_stop();
-  bool announce_shutdown();
-  term_t newest_term_left() const;
+  void begin_shutdown(time_point limit);
   void stop_without(server_id id);
   void on_shutdown_notice(const shutdown_notice& msg);
   void finish();
@@ -286,7 +262,7 @@ private:
   /// When the newest timer fires, and its number.
   time_point wake_at_ = time_point::max();
   uint64_t wake_generation_ = 0;
-  std::optional<shutdown> shutdown_;
+  std::optional<member_shutdown> shutdown_;
   /// Empty if the node sends no pulses.
   std::optional<node_pulses> pulses_;
 

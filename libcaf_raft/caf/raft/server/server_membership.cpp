@@ -144,8 +144,7 @@ void server_state::on_removed(index_t at) {
   removed_at_ = at;
   env_.say.warning("this member was removed by the configuration at index "
                    + to_string(at) + " and stops");
-  if (!shutdown_)
-    shutdown_ = shutdown{.limit = now_ + 2 * env_.cfg.election_timeout};
+  begin_shutdown(now_ + 2 * env_.cfg.election_timeout);
 }
 
 /// The server stays, to answer that the member was removed.

@@ -81,7 +81,7 @@ bool server_state::may_sleep(const heartbeat& msg) const {
 
 void server_state::start_role(next_tenure next) {
   if (shutdown_)
-    shutdown_->has_no_successor = false;
+    shutdown_->tenure_begins();
   own_ = {};
   roles_.start(std::move(next), snapshots_.newest, others_, draw());
   // Repeat what earlier roles were told, then deliver what has arrived between
@@ -132,7 +132,7 @@ void server_state::on(const leader_known& msg) {
   votes_.clear();
   elected_at_ = now_;
   if (is_here && shutdown_)
-    transfer_before_stop();
+    shutdown_->transfer_leadership();
   open_.leader_is({msg.leader, roles_.term()});
   if (is_here)
     tell_all_removed();
