@@ -132,9 +132,8 @@ void server_state::on(received& msg) {
   if (msg.connection != 0 && !is_newest_connection(msg))
     return;
   if (msg.types)
-    compare_programs(core::sender_of(msg.body), *msg.types);
-  if (!type_conflicts_.empty()
-      && type_conflicts_.contains(core::sender_of(msg.body)))
+    versions_.compare_programs(core::sender_of(msg.body), *msg.types);
+  if (versions_.ignores(core::sender_of(msg.body)))
     return;
   // Messages keep their order, also those that settle requests: a shutdown
   // notice concerns what was not answered before it.
@@ -154,7 +153,7 @@ bool server_state::is_newest_connection(const received& msg) {
   if (order > 0) {
     open_.connection_lost(from.id);
     if (!msg.types)
-      compare_programs(from, {});
+      versions_.compare_programs(from, {});
   }
   return order >= 0;
 }
@@ -231,7 +230,8 @@ void server_state::dispatch(message& msg) {
     },
     [&](install_snapshot& x) { from_leader(x); },
     [&](propose& x) {
-      if (auto refused = refuse_too_new(x.proposals); !refused.empty())
+      if (auto refused = versions_.refuse_too_new(x.proposals, newest_, now_);
+          !refused.empty())
         others_.send(x.from.id,
                      propose_result{env_.me, roles_.term(), refused});
       forwarded_.add(x, now_);
@@ -279,7 +279,7 @@ void server_state::on(entries_applied& msg) {
   }
   applied_index_ = msg.last;
   if (!msg.answers.empty())
-    applied_term_ = msg.answers.back().entry.term;
+    versions_.applied(msg.answers.back().entry.term);
   note_due(msg.next_due);
   subscriptions_.applied(applied_index_, msg.voids);
   open_.applied(msg.last, std::move(msg.answers));
@@ -289,6 +289,10 @@ void server_state::on(entries_applied& msg) {
   // A snapshot may have arrived before the entries that it covers were applied.
   if (is_snapshot_untold_)
     tell_role_of_snapshot();
+}
+
+void server_state::on(version_changed& msg) {
+  versions_.changed(msg);
 }
 
 void server_state::commit_reached(index_t index) {

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "caf/raft/core/ledger/versions.hpp"
 #include "caf/raft/core/priority.hpp"
 #include "caf/raft/core/requests/open_requests.hpp"
 #include "caf/raft/core/requests/own_proposals.hpp"
@@ -12,6 +11,7 @@
 #include "caf/raft/server/forwarded_commands.hpp"
 #include "caf/raft/server/member_connections.hpp"
 #include "caf/raft/server/member_shutdown.hpp"
+#include "caf/raft/server/member_versions.hpp"
 #include "caf/raft/server/role_host.hpp"
 #include "caf/raft/server/server_setup.hpp"
 #include "caf/raft/server/waiting_clients.hpp"
@@ -185,17 +185,9 @@ private:
   bool may_propose() const;
   void propose_if_needed();
   void propose_own(std::vector<bytes> operations);
+  void hand_over();
   time_point next_proposal_at() const;
   void note_due(std::optional<wall_time> next);
-
-  // -- versions (server_versions.cpp) -----------------------------------------
-
-  void compare_programs(const member_identity& from, const std::string& text);
-  errc check_update(const proposal& x) const;
-  std::vector<proposal_result> refuse_too_new(std::vector<proposal>& xs) const;
-  void propose_switch();
-  void hand_over();
-  machine_version_status describe_versions() const;
 
   // -- snapshots (server_snapshots.cpp) ---------------------------------------
 
@@ -228,7 +220,6 @@ private:
   void read_page(const get_log& msg, const status& bounds);
   void read_more(open_page x, index_t first);
   status status_without_role() const;
-  std::string type_conflict_with(server_id id) const;
   void add_own_part(status& to) const;
   void add_symptoms(symptoms& to) const;
 
@@ -257,6 +248,7 @@ private:
   member_connections others_;
   applier_actor applier_;
   role_host roles_;
+  member_versions versions_{env_, roles_};
   /// The time of the present turn.
   time_point now_{};
   /// When the newest timer fires, and its number.
@@ -295,19 +287,6 @@ private:
   /// when they came. For people.
   std::map<server_id, std::pair<vote_result, time_point>> votes_;
 
-  // -- versions ---------------------------------------------------------------
-
-  /// As the applier has reported it.
-  machine_version_status version_;
-  uint64_t missing_version_ = 0;
-  core::announced_versions announced_{{env_.me, env_.versions}};
-  /// The term of the last applied entry.
-  term_t applied_term_;
-  /// When the present leader became known.
-  time_point elected_at_{};
-  /// `hand_over` does not try again before this time.
-  time_point next_handover_{};
-
   // -- clients ----------------------------------------------------------------
 
   core::open_requests open_;
@@ -334,6 +313,8 @@ private:
   /// again at `look_at_clock_`.
   std::optional<wall_time> next_due_;
   time_point look_at_clock_{};
+  /// `hand_over` does not try again before this time.
+  time_point next_handover_{};
 
   // -- members ----------------------------------------------------------------
 
@@ -343,8 +324,6 @@ private:
   /// incarnation; empty until there is one.
   std::optional<index_t> admitted_at_;
   std::map<server_id, moved_member> moved_;
-  /// Why members are ignored until they connect again, for people.
-  std::map<member_identity, std::string> type_conflicts_;
   /// The index of the configuration that has removed this member.
   std::optional<index_t> removed_at_;
 };

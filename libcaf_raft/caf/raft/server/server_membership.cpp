@@ -23,9 +23,7 @@ void server_state::on(const member_seen& msg) {
   if (msg.address.empty()) {
     // It may come back at another address, or with another program.
     moved_.erase(msg.member.id);
-    std::erase_if(announced_, [&](auto& x) {
-      return x.first.id == msg.member.id && x.first != env_.me;
-    });
+    versions_.forget(msg.member.id);
     return;
   }
   moved_[msg.member.id] = {msg};

@@ -16,13 +16,14 @@ bool server_state::may_propose() const {
 void server_state::propose_if_needed() {
   if (!may_propose())
     return;
-  if (!version_.problem.empty())
+  if (!versions_.problem().empty())
     return hand_over();
-  if (version_.running < env_.versions.newest
+  if (versions_.running() < env_.versions.newest
       && own_.may_begin(now_, applied_index_))
-    propose_switch();
+    if (auto next = versions_.next_switch(*newest_))
+      propose_own({encode_operation({*next})});
   if (!next_due_ || now_ < look_at_clock_
-      || version_.running < env_.versions.oldest
+      || versions_.running() < env_.versions.oldest
       || !own_.may_begin(now_, applied_index_))
     return;
   if (auto wall = wall_now(env_.cfg); *next_due_ > wall) {
@@ -49,10 +50,24 @@ void server_state::propose_own(std::vector<bytes> operations) {
   roles_.tell(std::move(round));
 }
 
+/// For a leader that cannot follow the group. Such a member still campaigns, since
+/// it may be the only one with all entries.
+void server_state::hand_over() {
+  if (now_ < next_handover_)
+    return;
+  auto successors = versions_.successors(*newest_);
+  if (successors.empty())
+    return;
+  constexpr request_id no_client{UINT64_MAX};
+  roles_.tell(request_transfer{env_.me, roles_.term(), no_client,
+                               successors[draw() % successors.size()]});
+  next_handover_ = now_ + 2 * env_.cfg.election_timeout;
+}
+
 time_point server_state::next_proposal_at() const {
   auto result = std::max(own_.pause_end,
                          next_due_ ? look_at_clock_ : time_point{});
-  if (!version_.problem.empty())
+  if (!versions_.problem().empty())
     result = next_handover_;
   return result > now_ && may_propose() ? result : time_point::max();
 }

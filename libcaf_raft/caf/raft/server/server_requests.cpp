@@ -86,7 +86,7 @@ void server_state::accept(waiting_clients::client from, timespan time_left,
     open_.refuse(x, errc::no_leader);
   else if (removed_at_ && !is_about_leader)
     open_.refuse(x, errc::removed);
-  else if (!version_.problem.empty() && !is_about_leader && !is_wish(x.kind))
+  else if (!versions_.problem().empty() && !is_about_leader && !is_wish(x.kind))
     open_.refuse(x, errc::update_pending);
   else if (x.is_operation && !is_client_operation(x.payload))
     open_.refuse(x, errc::invalid_argument);
@@ -141,7 +141,7 @@ void server_state::forward_commands(core::leader_of_term to) {
                                         env_.cfg.max_append_bytes);
     if (commands.empty())
       return;
-    note_results(refuse_too_new(commands));
+    note_results(versions_.refuse_too_new(commands, newest_, now_));
     if (commands.empty())
       continue;
     if (to.leader == env_.me.id)

@@ -76,7 +76,7 @@ uint8_t server_state::offered_priority(index_t commit) {
 bool server_state::may_sleep(const heartbeat& msg) const {
   return msg.sleeps && others_.has_pulses(msg.from)
          && msg.own_priority == env_.cfg.priority && disk_space_.problem.empty()
-         && version_.problem.empty();
+         && versions_.problem().empty();
 }
 
 void server_state::start_role(next_tenure next) {
@@ -130,7 +130,7 @@ void server_state::on(const leader_known& msg) {
     if (auto problem = env_.list_problem(*newest_); !problem.empty())
       env_.say.warning(problem);
   votes_.clear();
-  elected_at_ = now_;
+  versions_.elected(now_);
   if (is_here && shutdown_)
     shutdown_->transfer_leadership();
   open_.leader_is({msg.leader, roles_.term()});

@@ -25,7 +25,8 @@ void server_state::on(const get_status& msg) {
 
 void server_state::on(connections_reported& msg) {
   for (auto& x : msg.connections)
-    if (auto text = type_conflict_with(x.id); x.connected && !text.empty()) {
+    if (auto text = versions_.conflict_with(x.id);
+        x.connected && !text.empty()) {
       x.connected = false;
       x.problem = text;
     }
@@ -61,8 +62,8 @@ void server_state::on(const role_report& msg) {
   value.stages.insert(value.stages.end(), of_log.begin(), of_log.end());
   if (loading_)
     value.waiting_for = "the snapshot is being loaded";
-  if (!version_.problem.empty())
-    value.waiting_for = version_.problem;
+  if (!versions_.problem().empty())
+    value.waiting_for = versions_.problem();
   // A crash may forget terms that are not durable yet, but the reported term
   // must never decrease.
   if (value.term != stored_term_) {
@@ -82,16 +83,8 @@ void server_state::on(const role_report& msg) {
   }
   for (auto id : others_.connected())
     if (!value.leader && value.waiting_for.empty())
-      value.waiting_for = type_conflict_with(id);
+      value.waiting_for = versions_.conflict_with(id);
   report(msg.id, value);
-}
-
-/// @returns Empty if the member is not ignored.
-std::string server_state::type_conflict_with(server_id id) const {
-  for (auto& [member, text] : type_conflicts_)
-    if (member.id == id)
-      return text;
-  return {};
 }
 
 status server_state::status_without_role() const {
@@ -120,7 +113,7 @@ void server_state::add_own_part(status& to) const {
   to.types = env_.types;
   to.version = to_string(this_release);
   to.priority = env_.cfg.priority;
-  to.machine_version = describe_versions();
+  to.machine_version = versions_.describe(newest_);
   to.trouble = disk_space_.problem;
   to.log_free_bytes = disk_space_.free_space;
   to.leader_changes = leader_changes_;
