@@ -21,7 +21,7 @@ server_state::server_state(scheduled_actor* self, server_setup_ptr setup)
     forwarded_(env_, roles_, others_),
     subscribers_(self),
     subscriptions_(self, env_),
-    retention_(draw(), env_.cfg) {
+    snapshots_(self, env_, roles_, applier_, draw()) {
   auto me = actor_cast<server_actor>(self_);
   waiting_for_ = "the log is being read";
   post(self_, env_.disk,
@@ -209,8 +209,8 @@ void server_state::dispatch(message& msg) {
   };
   auto handlers = overloaded{
     [&](append_entries& x) {
-      if (machine_needs_snapshot_ && !x.prev.index)
-        return refuse_machine(index_t{});
+      if (snapshots_.machine_needs_snapshot() && !x.prev.index)
+        return snapshots_.refuse_machine(index_t{});
       from_leader(x);
     },
     [&](heartbeat& x) {
@@ -283,12 +283,28 @@ void server_state::on(entries_applied& msg) {
   note_due(msg.next_due);
   subscriptions_.applied(applied_index_, msg.voids);
   open_.applied(msg.last, std::move(msg.answers));
-  retention_.applied(msg.count, msg.bytes);
-  if (retention_.is_due() || disk_space_.is_short)
-    take_snapshot_if_due();
-  // A snapshot may have arrived before the entries that it covers were applied.
-  if (is_snapshot_untold_)
-    tell_role_of_snapshot();
+  snapshots_.on(msg, now_);
+}
+
+void server_state::on(const snapshot_installed& msg) {
+  snapshots_.installed(*msg.head);
+  commit_reached(msg.head->last.index);
+}
+
+void server_state::on(const snapshot_loaded& msg) {
+  env_.say.info("the state machine has loaded snapshot "
+                + to_string(msg.head->last));
+  applied_index_ = std::max(applied_index_, msg.head->last.index);
+  subscriptions_.applied(applied_index_, msg.voids);
+  open_.applied(msg.head->last.index, {});
+  snapshots_.loaded(*msg.head);
+}
+
+void server_state::on(const damage_found& msg) {
+  // No snapshot can replace entries that are not committed.
+  if (msg.first > std::max(commit_index_, applied_index_))
+    return env_.fail(msg.why);
+  snapshots_.repair(msg, now_);
 }
 
 void server_state::on(version_changed& msg) {
@@ -324,11 +340,6 @@ group_event server_state::event(group_event::kind_t kind) const {
 
 // -- from the node and the log ------------------------------------------------
 
-void server_state::fail(const failure& reason) const {
-  env_.say.error(reason.text);
-  env_.fatal(reason);
-}
-
 void server_state::on(const formed& msg) {
   cluster_ = msg.cluster;
   initial_ = env_.initial ? env_.initial : msg.initial;
@@ -342,13 +353,20 @@ void server_state::on(const not_formed& msg) {
 
 void server_state::on(recovered& msg) {
   if (!msg.log)
-    return fail(msg.log.error());
+    return env_.fail(msg.log.error());
   log_ = std::move(*msg.log);
   if (!initial_)
     waiting_for_ = "waiting to join or bootstrap a cluster";
   begin();
   if (!roles_.is_running())
     report_without_role();
+}
+
+void server_state::on(const snapshot_recovered& msg) {
+  if (!msg.newest)
+    return env_.fail(msg.newest.error());
+  snapshots_.recovered(msg, now_);
+  begin();
 }
 
 void server_state::on(const peer_changed& msg) {
@@ -389,8 +407,7 @@ void server_state::on(const disk_space& msg) {
   // A later role must not take this write for a new one.
   disk_space_.about_to_write = 0;
   roles_.tell(msg);
-  if (msg.is_short && retention_.would_free_space())
-    take_snapshot_if_due();
+  snapshots_.on(msg, now_);
 }
 
 } // namespace caf::raft

@@ -3,7 +3,6 @@
 #include "caf/raft/core/priority.hpp"
 #include "caf/raft/core/requests/open_requests.hpp"
 #include "caf/raft/core/requests/own_proposals.hpp"
-#include "caf/raft/core/retention.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/server/applied_subscriptions.hpp"
@@ -11,6 +10,7 @@
 #include "caf/raft/server/forwarded_commands.hpp"
 #include "caf/raft/server/member_connections.hpp"
 #include "caf/raft/server/member_shutdown.hpp"
+#include "caf/raft/server/member_snapshots.hpp"
 #include "caf/raft/server/member_versions.hpp"
 #include "caf/raft/server/role_host.hpp"
 #include "caf/raft/server/server_setup.hpp"
@@ -58,7 +58,6 @@ public:
   void on(const ask_is_leader& msg);
   void on(const subscribe& msg);
   void on(const subscribe_applied& msg);
-  void on(const request_snapshot& msg);
   void on(const stop_group& msg);
   void on(const confirm_leadership& msg);
 
@@ -78,8 +77,6 @@ public:
   void on(const disk_space& msg);
   void on(const log_read& msg);
   void on(const snapshot_recovered& msg);
-  void on(const snapshot_taken& msg);
-  void on(const chunk_received& msg);
 
   // -- from the role, the applier and itself ----------------------------------
 
@@ -100,9 +97,17 @@ public:
   void on(const snapshot_loaded& msg);
   void on(due_operations& msg);
   void on(version_changed& msg);
-  void on(snapshot_wake);
   void on(forward_waiting);
   void on(wake msg);
+
+  // -- only about snapshots ---------------------------------------------------
+
+  template <core::one_of<request_snapshot, snapshot_wake, snapshot_taken,
+                         chunk_received>
+              T>
+  void on(const T& msg) {
+    snapshots_.on(msg, now_);
+  }
 
 private:
   /// A question about the status, or for a page of the log, whose bounds are in
@@ -114,30 +119,6 @@ private:
     log_page page;
     /// The entry after the last one that the page may have.
     index_t end;
-  };
-
-  /// The newest snapshot on this member's disk, and the attempts to take one.
-  struct own_snapshots {
-    /// The snapshotter has said what the disk had at the start.
-    bool is_recovered = false;
-    /// Null if there is none.
-    snapshot_head_ptr newest;
-    std::optional<time_point> stored_at;
-    /// Set while a snapshot is being taken.
-    std::optional<time_point> begun_at;
-    /// Why the last attempt has failed, and when it is repeated.
-    std::string problem;
-    std::optional<time_point> retry_at;
-    /// The damage that the next snapshot has to replace.
-    std::optional<damage_found> damage;
-    /// Until then, reports of damage may be of what the last one has replaced.
-    time_point ignores_damage_until{};
-    /// The next snapshot that the role is told of replaces the log.
-    bool replaces_log = false;
-    /// Without the size and the age.
-    snapshot_status history;
-    /// The clients that wait for a snapshot, with their deadlines.
-    std::vector<std::pair<request_snapshot, time_point>> waiting;
   };
 
   /// A member has announced another address than the configuration has.
@@ -155,8 +136,6 @@ private:
   void set_timer();
   uint64_t draw();
 
-  /// Logs an error with which this member cannot go on, and reports it.
-  void fail(const failure& reason) const;
   /// When a request has to be answered whose client waits for that long.
   time_point deadline_of(timespan time_left) const;
   bool is_newest_connection(const received& msg);
@@ -188,20 +167,6 @@ private:
   void hand_over();
   time_point next_proposal_at() const;
   void note_due(std::optional<wall_time> next);
-
-  // -- snapshots (server_snapshots.cpp) ---------------------------------------
-
-  /// Gives the state machine its initial state, and adapts the log to it.
-  /// @returns False if the log needs a snapshot that is missing, or if the state
-  ///          machine is ahead of it.
-  bool begin_with_snapshot(role_handoff& first);
-  void refuse_machine(index_t log_end) const;
-  void take_snapshot_if_due();
-  void have_snapshot(const snapshot_head& head);
-  bool note_stored(const snapshot_head& head);
-  void answer_snapshot_requests(outcome result,
-                                time_point up_to = time_point::max());
-  void tell_role_of_snapshot();
 
   // -- tenures and leaders (server_roles.cpp) ---------------------------------
 
@@ -273,12 +238,6 @@ private:
   index_t commit_index_;
   index_t applied_index_;
   core::pace machine_pace_;
-  /// The role was not told of the newest snapshot yet.
-  bool is_snapshot_untold_ = false;
-  /// The state machine is still loading a snapshot.
-  bool loading_ = false;
-  /// The state machine has a state of its own disk, but the log is empty.
-  bool machine_needs_snapshot_ = false;
   bool log_too_old_reported_ = false;
   /// The newest term that had a leader, and how many there were.
   term_t led_term_;
@@ -296,8 +255,7 @@ private:
   bool forward_pending_ = false;
   event_subscribers subscribers_;
   applied_subscriptions subscriptions_;
-  own_snapshots snapshots_;
-  core::retention retention_;
+  member_snapshots snapshots_;
   /// Questions that no role has answered.
   std::map<ticket, question> questions_;
   ticket last_ticket_;

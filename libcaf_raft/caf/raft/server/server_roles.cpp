@@ -22,7 +22,7 @@ bool is_alone(const core::raft_state& state) {
 // -- tenures ------------------------------------------------------------------
 
 void server_state::begin() {
-  if (roles_.is_running() || !log_ || !initial_ || !snapshots_.is_recovered)
+  if (roles_.is_running() || !log_ || !initial_ || !snapshots_.is_recovered())
     return;
   waiting_for_.clear();
   auto first = std::make_shared<role_handoff>();
@@ -44,7 +44,7 @@ void server_state::begin() {
   state.log = core::log_tail{{std::move(*log_), env_.cfg.recent_log_bytes}};
   log_ = storage::recovered_log{};
   stored_term_ = state.term;
-  if (!begin_with_snapshot(*first))
+  if (!snapshots_.begin(*first, subscriptions_))
     return;
   commit_index_ = state.commit_index;
   first->newest = state.log.newest_configuration();
@@ -83,10 +83,10 @@ void server_state::start_role(next_tenure next) {
   if (shutdown_)
     shutdown_->tenure_begins();
   own_ = {};
-  roles_.start(std::move(next), snapshots_.newest, others_, draw());
+  roles_.start(std::move(next), snapshots_.newest(), others_, draw());
   // Repeat what earlier roles were told, then deliver what has arrived between
   // two roles.
-  tell_role_of_snapshot();
+  snapshots_.tell_role();
   roles_.tell(disk_space_);
   if (pulses_)
     roles_.tell(*pulses_);

@@ -61,6 +61,12 @@ struct server_setup {
   std::function<certificate_status()> certificate;
   /// Returns `symptoms::list_problem` for these members; may be null.
   std::function<std::string(const configuration&)> list_problem;
+
+  /// Logs an error with which this member cannot go on, and reports it.
+  void fail(const failure& reason) const {
+    say.error(reason.text);
+    fatal(reason);
+  }
 };
 
 using server_setup_ptr = std::shared_ptr<const server_setup>;

@@ -34,8 +34,7 @@ void server_state::finish() {
   open_.close();
   clients_.answer(open_.take_ended(), committed_);
   forwarded_.refuse_all();
-  answer_snapshot_requests(
-    {.id = {}, .code = errc::rejected, .text = "this member is stopping"});
+  snapshots_.close();
   subscriptions_.close();
   // The last events say that this member is a follower and knows no leader.
   auto was_follower = roles_.kind() == core::role_kind::follower;

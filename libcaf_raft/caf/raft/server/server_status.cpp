@@ -60,7 +60,7 @@ void server_state::on(const role_report& msg) {
   // Those of clients come first.
   auto of_log = std::exchange(value.stages, clients_.stages());
   value.stages.insert(value.stages.end(), of_log.begin(), of_log.end());
-  if (loading_)
+  if (snapshots_.is_loading())
     value.waiting_for = "the snapshot is being loaded";
   if (!versions_.problem().empty())
     value.waiting_for = versions_.problem();
@@ -119,11 +119,7 @@ void server_state::add_own_part(status& to) const {
   to.leader_changes = leader_changes_;
   to.open_requests = open_.size();
   to.open_bytes = open_.size_in_bytes();
-  to.snapshot = snapshots_.history;
-  if (snapshots_.newest)
-    to.snapshot.size = snapshots_.newest->size;
-  if (snapshots_.newest && snapshots_.stored_at)
-    to.snapshot.age = now_ - *snapshots_.stored_at;
+  snapshots_.describe(to, now_);
   if (env_.certificate)
     to.certificate = env_.certificate();
   if (env_.list_problem && to.role == role_name::leader)
@@ -134,14 +130,11 @@ void server_state::add_own_part(status& to) const {
 void server_state::add_symptoms(symptoms& to) const {
   to.election_timeout = env_.cfg.election_timeout;
   to.is_removed = removed_at_.has_value();
-  to.is_loading = loading_;
   for (auto& [id, x] : votes_)
     to.votes.push_back({id, x.first.granted, x.first.reason, now_ - x.second});
   if (auto oldest = open_.oldest())
     to.oldest_request = now_ - *oldest;
   to.query_runs = open_.busy_for(now_);
-  to.takes_snapshot = snapshots_.begun_at.has_value();
-  to.snapshot_problem = snapshots_.problem;
 }
 
 void server_state::report(ticket id, const status& value) {
