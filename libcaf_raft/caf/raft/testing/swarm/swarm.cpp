@@ -30,6 +30,8 @@ namespace {
 
 using std::chrono::seconds;
 
+using service_list = std::vector<std::unique_ptr<swarm_service>>;
+
 constexpr size_t max_check_steps = 1'000'000;
 
 void check_history(const history& xs, swarm_report& report) {
@@ -84,14 +86,14 @@ cluster_settings settings_of(const swarm_plan& plan,
 }
 
 swarm_report report_of(sim_cluster& sim, const swarm_faults& faults,
-                       const swarm_timers& timers) {
+                       const service_list& services) {
   swarm_report result;
   result.trace_hash = sim.trace_hash();
   result.messages = sim.messages_handled();
   result.bytes_sent = sim.traffic().bytes_sent();
   result.bytes_sent_again = sim.traffic().bytes_sent_again();
-  result.timers_by_time = timers.fired_by_time;
-  result.timers_for_clients = timers.fired_for_clients;
+  for (auto& x : services)
+    x->report_to(result);
   result.faults = faults.count();
   for (size_t i = 0; i < fault_kinds; ++i)
     result.faults_by_kind[i] = faults.count(static_cast<fault_kind>(i));
@@ -111,10 +113,26 @@ std::deque<swarm_clients> clients_of(sim_cluster& sim, const swarm_plan& plan,
   return result;
 }
 
+/// Returns the services that the plan uses.
+service_list services_of(sim_cluster& sim, const swarm_plan& plan,
+                         swarm_applications& applications) {
+  service_list result;
+  if (plan.services.reads)
+    result.push_back(
+      std::make_unique<swarm_reads>(sim, plan, applications.remote()));
+  if (plan.services.sessions)
+    result.push_back(std::make_unique<swarm_sessions>(sim, applications, plan));
+  if (plan.services.timers)
+    result.push_back(std::make_unique<swarm_timers>(sim, plan.seed));
+  if (plan.services.drains)
+    result.push_back(std::make_unique<swarm_drains>(sim, plan.seed));
+  return result;
+}
+
 /// Lets the faults happen, repairs them, and gives the cluster a moment to recover.
 void run_faults(sim_cluster& sim, const swarm_plan& plan, timespan duration,
                 swarm_faults& faults, swarm_versions& versions,
-                swarm_timers& timers) {
+                const service_list& services) {
   faults.start();
   if (plan.quiet_between) {
     sim.run_for(duration / 2);
@@ -131,7 +149,8 @@ void run_faults(sim_cluster& sim, const swarm_plan& plan, timespan duration,
   versions.update_all();
   if (faults.can_recover()) {
     swarm_recovery{sim, faults.damaged()}.demand_leaders();
-    timers.faults_are_over();
+    for (auto& x : services)
+      x->faults_are_over();
   }
   sim.run_for(seconds(2));
 }
@@ -140,12 +159,13 @@ void run_faults(sim_cluster& sim, const swarm_plan& plan, timespan duration,
 void demand_chosen_leaders(sim_cluster& sim, const swarm_plan& plan,
                            const swarm_faults& faults,
                            std::deque<swarm_clients>& clients,
-                           swarm_drains& drains, swarm_priorities& priorities) {
+                           const service_list& services,
+                           swarm_priorities& priorities) {
   if (!plan.services.drains && !plan.services.priorities)
     return;
   swarm_recovery{sim, faults.damaged()}.run(clients);
-  if (plan.services.drains && faults.damaged().empty())
-    drains.demand_all();
+  for (auto& x : services)
+    x->demand_leaders(faults.damaged());
   if (plan.services.priorities)
     priorities.demand_all(sim, faults.damaged());
 }
@@ -170,49 +190,38 @@ swarm_report run_in(sim_cluster& sim, swarm_applications& applications,
                     timespan duration) {
   auto begin = sim.now();
   auto clients = clients_of(sim, plan, applications.remote());
-  swarm_reads reads{sim, plan, applications.remote()};
   swarm_faults faults{sim, plan.faults};
   if (plan.began_alone)
     sim.give_addresses(server_id{1}, {sim.address(server_id{1})});
   applications.begin(sim);
-  swarm_sessions sessions{sim, applications, plan};
+  auto services = services_of(sim, plan, applications);
   sim.start_all();
   for (auto& x : clients)
     x.start();
-  reads.start();
-  swarm_timers timers{sim, plan.seed};
-  if (plan.services.timers)
-    timers.start();
-  swarm_drains drains{sim, plan.seed};
-  if (plan.services.drains)
-    drains.start();
-  run_faults(sim, plan, duration, faults, versions, timers);
-  drains.stop();
-  timers.stop();
+  for (auto& x : services)
+    x->start();
+  run_faults(sim, plan, duration, faults, versions, services);
+  for (auto& x : services)
+    x->stop();
   for (auto& x : clients)
     x.stop();
-  reads.stop();
-  sessions.stop();
   auto can_recover = faults.can_recover();
   if (can_recover) {
-    demand_chosen_leaders(sim, plan, faults, clients, drains, priorities);
+    demand_chosen_leaders(sim, plan, faults, clients, services, priorities);
     swarm_recovery recovery{sim, faults.damaged()};
     recovery.run(clients);
     if (faults.damaged().empty())
       versions.demand_switch(faults.sound());
-    sessions.demand_all(faults.sound());
-    if (plan.services.timers)
-      timers.demand_all();
+    for (auto& x : services)
+      x->demand_all(faults.sound());
     applications.demand_all(faults.sound());
     recovery.demand_quick_answers(plan.faults.distance);
     run_ending(sim, plan, faults, machines);
   }
   demand_little_repetition(sim.traffic());
-  auto result = report_of(sim, faults, timers);
+  auto result = report_of(sim, faults, services);
   result.passed = sim.now() - begin;
-  result.reads = reads.counts();
   result.priority_transfers = priorities.transfers();
-  result.sessions = sessions.counts();
   result.lost = can_recover ? 0 : 1;
   for (auto& x : clients)
     check_history(x.operations(), result);

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
-#include <utility>
 
 namespace caf::raft::testing {
 
@@ -23,10 +22,10 @@ void swarm_drains::start() {
 }
 
 void swarm_drains::stop() {
-  if (std::exchange(is_running_, false))
-    for (auto id : sim_.ids())
-      if (sim_.is_up(id))
-        sim_.drain(id, false);
+  is_running_ = false;
+  for (auto id : sim_.ids())
+    if (sim_.is_up(id))
+      sim_.drain(id, false);
 }
 
 void swarm_drains::drain_one() {
@@ -44,9 +43,9 @@ void swarm_drains::drain_one() {
           [this] { drain_one(); });
 }
 
-void swarm_drains::demand_all() {
+void swarm_drains::demand_leaders(const std::set<server_id>& damaged) {
   auto id = sim_.leader(sim_.groups().front());
-  if (!id)
+  if (!id || !damaged.empty())
     return;
   for (auto group : sim_.groups())
     if (newest_members(sim_.disk(id), group).value->voters.size() < 2)

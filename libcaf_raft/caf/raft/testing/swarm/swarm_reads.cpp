@@ -33,7 +33,7 @@ swarm_reads::swarm_reads(sim_cluster& sim, const swarm_plan& plan,
     plan_(plan),
     remote_(remote),
     rng_(plan.seed * 0xe7037ed1a0b428db) {
-  if (!plan.services.reads || rng_() % 4 != 0)
+  if (rng_() % 4 != 0)
     return;
   auto id = sim.ids().back();
   auto own = sim.settings_of(id);
@@ -42,7 +42,7 @@ swarm_reads::swarm_reads(sim_cluster& sim, const swarm_plan& plan,
 }
 
 void swarm_reads::start() {
-  is_running_ = plan_.services.reads;
+  is_running_ = true;
   read_next();
 }
 

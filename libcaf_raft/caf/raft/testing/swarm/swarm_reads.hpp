@@ -1,7 +1,7 @@
 #pragma once
 
 #include "caf/raft/testing/sim_cluster.hpp"
-#include "caf/raft/testing/swarm.hpp"
+#include "caf/raft/testing/swarm/swarm_service.hpp"
 #include "caf/raft/testing/swarm_plan.hpp"
 
 #include <map>
@@ -16,23 +16,20 @@ void plan_leases(swarm_plan& plan);
 
 /// Reads the first group with every `read_as::mode`, and checks each answer against
 /// its demand and its stamp.
-class swarm_reads {
+class swarm_reads : public swarm_service {
 public:
   /// In some runs, gives one member a shorter lease or none.
   /// @param remote A process that is no member; may be null.
-  /// @pre No member has started.
   swarm_reads(sim_cluster& sim, const swarm_plan& plan, sim_remote* remote);
 
-  /// Does nothing without `service_plan::reads`.
-  void start();
+  void start() override;
 
-  void stop() {
+  void stop() override {
     is_running_ = false;
   }
 
-  /// The number of answers of each kind.
-  const read_counts& counts() const {
-    return counts_;
+  void report_to(swarm_report& to) const override {
+    to.reads = counts_;
   }
 
 private:

@@ -286,8 +286,6 @@ private:
 swarm_sessions::swarm_sessions(sim_cluster& sim,
                                swarm_applications& applications,
                                const swarm_plan& plan) {
-  if (!plan.services.sessions)
-    return;
   book_ = std::make_shared<book>(book{&sim, random_source{~plan.seed}});
   sim.rules().watch_commands(group_with_sessions,
                              [x = book_](index_t index, bytes_view command) {
@@ -303,17 +301,15 @@ swarm_sessions::swarm_sessions(sim_cluster& sim,
 }
 
 swarm_sessions::~swarm_sessions() {
-  if (book_)
-    book_->sim = nullptr;
+  book_->sim = nullptr;
 }
 
 void swarm_sessions::stop() {
-  if (book_)
-    book_->is_stopped = true;
+  book_->is_stopped = true;
 }
 
-session_counts swarm_sessions::counts() const {
-  return book_ ? book_->counts : session_counts{};
+void swarm_sessions::report_to(swarm_report& to) const {
+  to.sessions = book_->counts;
 }
 
 /// Sends an operation until it is appended, or the group takes none.
@@ -338,8 +334,6 @@ outcome swarm_sessions::insist(server_id at, const bytes& payload) {
 
 void swarm_sessions::demand_all(const std::vector<server_id>& members) {
   constexpr size_t most_doubts = 5;
-  if (!book_)
-    return;
   auto& sim = *book_->sim;
   auto left = members;
   std::erase_if(left, [&](auto id) { return sim.has_ended(id); });

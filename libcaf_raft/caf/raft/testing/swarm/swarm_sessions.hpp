@@ -1,8 +1,8 @@
 #pragma once
 
 #include "caf/raft/testing/sim_cluster.hpp"
-#include "caf/raft/testing/swarm.hpp"
 #include "caf/raft/testing/swarm/swarm_applications.hpp"
+#include "caf/raft/testing/swarm/swarm_service.hpp"
 
 #include <memory>
 #include <vector>
@@ -20,27 +20,24 @@ namespace caf::raft::testing {
 /// - a command in doubt has an id, and the group knows it while its session lives.
 ///
 /// Does nothing unless the plan has `services.sessions`.
-class swarm_sessions {
+class swarm_sessions : public swarm_service {
 public:
-  /// Construct it after `applications.begin`, and before any member starts.
+  /// Construct it after `applications.begin`.
   swarm_sessions(sim_cluster& sim, swarm_applications& applications,
                  const swarm_plan& plan);
 
-  ~swarm_sessions();
+  ~swarm_sessions() override;
 
   swarm_sessions(const swarm_sessions&) = delete;
   swarm_sessions& operator=(const swarm_sessions&) = delete;
 
   /// The clients close their sessions, and begin nothing new.
-  void stop();
+  void stop() override;
 
   /// Settles what is still in doubt, and repeats a command at every member.
-  /// @param members Those that are up and belong to the group.
-  /// @pre The cluster has recovered.
-  /// @throws swarm_failure, invariant_violated
-  void demand_all(const std::vector<server_id>& members);
+  void demand_all(const std::vector<server_id>& members) override;
 
-  session_counts counts() const;
+  void report_to(swarm_report& to) const override;
 
 private:
   struct book;

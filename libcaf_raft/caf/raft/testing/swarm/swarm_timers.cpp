@@ -53,8 +53,7 @@ void swarm_timers::start() {
 }
 
 void swarm_timers::faults_are_over() {
-  if (is_active_)
-    check_lateness();
+  check_lateness();
 }
 
 void swarm_timers::stop() {
@@ -160,7 +159,7 @@ void swarm_timers::on_command(const entry_info& entry, bytes_view command) {
 }
 
 void swarm_timers::on_fired(const entry_info& entry, const timer& x) {
-  ++(x.client ? fired_for_clients : fired_by_time);
+  ++(x.client ? fired_for_clients_ : fired_by_time_);
   auto due = x.due;
   auto is_there = false;
   if (x.client) {
@@ -222,7 +221,7 @@ void swarm_timers::probe(server_id leader, term_t term, int times,
 
 // -- in a healthy cluster -----------------------------------------------------
 
-void swarm_timers::demand_all() {
+void swarm_timers::demand_all(const std::vector<server_id>&) {
   while (!timers_.empty())
     complete(request_kind::command,
              to_bytes("delete " + timers_.begin()->first));

@@ -2,6 +2,7 @@
 
 #include "caf/raft/data/operation.hpp"
 #include "caf/raft/testing/sim_cluster.hpp"
+#include "caf/raft/testing/swarm/swarm_service.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -15,27 +16,26 @@ namespace caf::raft::testing {
 /// Sets and cancels timers in the sample store of group 1, some of them for clients
 /// that come and go. Follows the applied commands with a model of its own: no timer
 /// fires early, twice, after it was cancelled, or while its client is there.
-class swarm_timers {
+class swarm_timers : public swarm_service {
 public:
   swarm_timers(sim_cluster& sim, uint64_t seed);
 
-  ~swarm_timers();
+  ~swarm_timers() override;
 
-  void start();
+  void start() override;
 
   /// From now on, no timer may be late by more than an election timeout.
-  void faults_are_over();
+  void faults_are_over() override;
 
-  void stop();
+  void stop() override;
 
   /// Checks that a timer fires and that a silent client is noticed. Leaves no timer.
-  /// @pre The cluster has recovered, and `stop` was called.
-  /// @throws swarm_failure, invariant_violated
-  void demand_all();
+  void demand_all(const std::vector<server_id>&) override;
 
-  /// How many timers have fired: by their time, and for their clients.
-  size_t fired_by_time = 0;
-  size_t fired_for_clients = 0;
+  void report_to(swarm_report& to) const override {
+    to.timers_by_time = fired_by_time_;
+    to.timers_for_clients = fired_for_clients_;
+  }
 
 private:
   struct timer {
@@ -76,6 +76,8 @@ private:
   std::map<as_client::session_id, client> clients_;
   /// The session of the client that lives; none between two of them.
   as_client::session_id present_;
+  size_t fired_by_time_ = 0;
+  size_t fired_for_clients_ = 0;
 };
 
 } // namespace caf::raft::testing
