@@ -23,7 +23,8 @@ export default [
     },
   },
   {
-    files: ['eslint.config.js', 'apps/kvnode/console/**', 'test/{console,memory}/**'],
+    files: ['eslint.config.js', 'libcaf_raft/caf/raft/admin/console/**',
+            'apps/kvnode/console/**', 'test/{console,memory}/**'],
     languageOptions: {sourceType: 'module'},
     // tsc knows all names (scripts/check-console).
     rules: {'no-undef': 'off'},

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
-import {allIsWell, findings, whyNotAsked} from '../../apps/kvnode/console/findings.js';
-import {clusterOf, consoleAddress} from '../../apps/kvnode/console/cluster.js';
-import {History} from '../../apps/kvnode/console/measures.js';
+import {allIsWell, findings, whyNotAsked} from '../../libcaf_raft/caf/raft/admin/console/findings.js';
+import {clusterOf, consoleAddress} from '../../libcaf_raft/caf/raft/admin/console/cluster.js';
+import {History} from '../../libcaf_raft/caf/raft/admin/console/measures.js';
 
-/** @import {Contact} from '../../apps/kvnode/console/cluster.js' */
-/** @import {Explained, Peer, Status} from '../../apps/kvnode/console/types.d.ts' */
+/** @import {Contact} from '../../libcaf_raft/caf/raft/admin/console/cluster.js' */
+/** @import {Explained, Peer, Status} from '../../libcaf_raft/caf/raft/admin/console/types.d.ts' */
 
 const now = 100_000;
 const stage = {count: 100, p50: 900, p99: 900, max: 900, sum: 90_000};

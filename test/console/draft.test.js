@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
-import {failure, Refused} from '../../apps/kvnode/console/api.js';
+import {failure, Refused} from '../../libcaf_raft/caf/raft/admin/console/api.js';
 import {Draft, editableBytes} from '../../apps/kvnode/console/draft.js';
-import {textOf, utf8} from '../../apps/kvnode/console/text.js';
+import {textOf, utf8} from '../../libcaf_raft/caf/raft/admin/console/text.js';
 
 /** @param {string | Uint8Array} value */
 const draftOf = value => new Draft(

@@ -5,7 +5,7 @@ import {afterEach, beforeEach, test} from 'node:test';
 
 import {Keys} from '../../apps/kvnode/console/keys.js';
 
-/** @import {Tree} from '../../apps/kvnode/console/types.d.ts' */
+/** @import {Tree} from '../../libcaf_raft/caf/raft/admin/console/types.d.ts' */
 
 const real = {fetch, setTimeout, clearTimeout, performance};
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
 import {findLeases} from '../../apps/kvnode/console/lease_search.js';
-import {textOf, utf8} from '../../apps/kvnode/console/text.js';
+import {textOf, utf8} from '../../libcaf_raft/caf/raft/admin/console/text.js';
 
 /** Searches a store whose first key has lease 1. The others have the keys "z/ID". */
 async function search({keys = 1e6, leases = 2, prefix = '', mayList = true, listBytes = 100}) {

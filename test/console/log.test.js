@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import {after, before, test} from 'node:test';
 
-import {Log} from '../../apps/kvnode/console/log.js';
+import {commandView} from '../../apps/kvnode/console/command_view.js';
+import {Log} from '../../libcaf_raft/caf/raft/admin/console/log.js';
 import {MockCluster} from './mock_cluster.js';
 
-/** @import {Status, Tree} from '../../apps/kvnode/console/types.d.ts' */
+/** @import {Status, Tree} from '../../libcaf_raft/caf/raft/admin/console/types.d.ts' */
 
 const cluster = new MockCluster;
 const {fetch} = globalThis;
@@ -31,7 +32,7 @@ const buttonsOf = x => typeof x === 'string' ? []
 class Reader {
   /** @type {() => void} */
   #changed = () => {};
-  #log = new Log(() => this.#changed());
+  #log = new Log(() => this.#changed(), commandView);
 
   /** Tells the page how far the log is. @param {number} last */
   async follow(last) {

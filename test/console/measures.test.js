@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
-import {between, joined, percentile} from '../../apps/kvnode/console/measures.js';
-import {chartView, pathOf, roundedUp} from '../../apps/kvnode/console/chart.js';
+import {between, joined, percentile} from '../../libcaf_raft/caf/raft/admin/console/measures.js';
+import {chartView, pathOf, roundedUp} from '../../libcaf_raft/caf/raft/admin/console/chart.js';
 
 /** Requests that took 10 us, 20 us and 100 us. */
 const before = {count: 3, p50: 20, p99: 100, max: 100, sum: 130,

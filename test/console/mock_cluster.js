@@ -3,15 +3,15 @@
 //
 //     node test/console/mock_cluster.js [slow]
 
-import {readFileSync} from 'node:fs';
 import {createServer} from 'node:http';
 import {fileURLToPath} from 'node:url';
 
-/** @import {IncomingMessage, Server, ServerResponse} from 'node:http' */
-/** @import {Entry, Explained, Member, Stage} from '../../apps/kvnode/console/types.d.ts' */
-/** @import {StoreStatus} from '../../apps/kvnode/console/store_types.d.ts' */
+import {filesOfKvnode, serveFile} from './console_files.js';
 
-const folder = new URL('../../apps/kvnode/console/', import.meta.url);
+/** @import {IncomingMessage, Server, ServerResponse} from 'node:http' */
+/** @import {Entry, Explained, Member, Stage} from '../../libcaf_raft/caf/raft/admin/console/types.d.ts' */
+/** @import {StoreCommand, StoreStatus} from '../../apps/kvnode/console/store_types.d.ts' */
+
 const clusterId = '0123456789abcdef';
 
 /** Durations as kvnode counts them. */
@@ -81,6 +81,8 @@ export class MockCluster {
   /** By the latin1 text of their bytes, which has the order of the bytes.
    *  @type {Map<string, {value: Buffer, version: number}>} */
   keys = new Map;
+  /** What the application adds to the console. */
+  files = filesOfKvnode;
 
   /** Opens the ports. */
   async start() {
@@ -126,7 +128,7 @@ export class MockCluster {
     return this.log[this.log.length - 1].index;
   }
 
-  /** @param {Omit<Entry, 'index' | 'term'>} entry */
+  /** @param {Omit<Entry, 'index' | 'term'> & {command?: StoreCommand}} entry */
   #append(entry) {
     this.log.push({index: this.last + 1, term: this.term, ...entry});
     this.log.splice(0, this.log.length - 2000);
@@ -211,7 +213,7 @@ export class MockCluster {
     for await (const chunk of request)
       chunks.push(chunk);
     if (url.pathname === '/') {
-      serveFile(url.search.slice(1) || 'page.html', response);
+      serveFile(url.search.slice(1) || 'page.html', this.files, response);
       return;
     }
     if (request.method === 'OPTIONS') {
@@ -334,21 +336,6 @@ export function listPage(keys, url) {
 /** @param {string} encoded */
 const bytesOf = encoded => encoded.replace(
   /%(..)/g, (_, digits) => String.fromCharCode(parseInt(digits, 16)));
-
-/** @type {Record<string, string>} */
-const types = {html: 'text/html; charset=utf-8', css: 'text/css',
-               js: 'text/javascript', svg: 'image/svg+xml'};
-
-/** Serves a file as `console.cpp` does. @param {string} name @param {ServerResponse} to */
-function serveFile(name, to) {
-  const read = (/** @type {string} */ x) => readFileSync(new URL(x, folder), 'utf8');
-  const type = types[name.split('.')[1]];
-  to.setHeader('Content-Type', type);
-  to.setHeader('Content-Security-Policy',
-               read('content_security_policy.txt').trim());
-  to.end(type === types.js ? read(name).replaceAll("from './", "from './?")
-                           : read(name));
-}
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const cluster = new MockCluster;

@@ -44,6 +44,20 @@ test('the first page has the keys, the fill level and the newest backup', async 
   await browser.sees(/5 min ago\s+by member 3.*member 1 has failed/s);
 });
 
+test('advice names the options of kvnode, and a full store is reported once', async () => {
+  for (const member of cluster.members)
+    member.explained = [{code: 'store_full', level: 'error', text: 'The store is full.',
+                         advice: null, members: []}];
+  await visit();
+  await browser.sees(/Member 3\s+follower\s+✓ up to date\s+0\s+\S+\s+\S+ ms\s+0.3.0/);
+  assert.equal((await browser.text()).match(/The store is full/g)?.length, 2, 'and spoken');
+  await browser.choose('Add a member');
+  await browser.type('there:1');
+  await browser.choose('Try…');
+  await browser.choose('Add there:1');
+  await browser.sees('kvnode --id 4 --join --cluster 127.0.0.1:');
+});
+
 test('keys that look like HTML are written, found, changed and deleted as text',
      async () => {
   const key = '<img src=x onerror="document.title=1">';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
-import * as text from '../../apps/kvnode/console/text.js';
+import * as text from '../../libcaf_raft/caf/raft/admin/console/text.js';
 
 const bytes = (/** @type {number[]} */ ...xs) => Uint8Array.from(xs);
 

@@ -1,4 +1,4 @@
-// What the store adds to the console. The pages for the cluster know only this class.
+// The pages for keys, leases and locks, and their dialogs.
 
 import {prefixOfToken} from './key_api.js';
 import {KeyDialog} from './key_dialog.js';
@@ -7,11 +7,10 @@ import {LeasePage} from './lease_page.js';
 import {leases} from './leases.js';
 import {locks} from './locks.js';
 import {PrefixDialog} from './prefix_dialog.js';
-import {storeSummary} from './store_summary.js';
 
 /** @import {Refused} from './api.js' */
 /** @import {Pair} from './store_types.d.ts' */
-/** @import {Child, Status} from './types.d.ts' */
+/** @import {Child} from './types.d.ts' */
 
 export class StorePages {
   #keyDialog;
@@ -48,7 +47,7 @@ export class StorePages {
    * Begins again with the keys of the token, from the next `show` on.
    * @param {Refused | null} refusal Why it may not see the cluster; null if it may.
    */
-  restrict(refusal) {
+  reset(refusal) {
     this.show(null);
     for (const {reading, field} of this.#pages.values()) {
       reading.clear();
@@ -68,14 +67,6 @@ export class StorePages {
   view(place) {
     const page = this.#pages.get(place);
     return page ? [this.#keyDialog.unwritten(), page.view()] : null;
-  }
-
-  /**
-   * The store's part of the first page.
-   * @param {Status[]} all Of the members that answer.
-   */
-  summary(all) {
-    return storeSummary(all);
   }
 
   /** @returns {Child} Null if no dialog is open. */

@@ -1,6 +1,6 @@
 // The types of the pages for the store. Read by the type checker only.
 
-import type {Status} from './types.d.ts';
+import type {Command, Status} from './types.d.ts';
 
 /** What kvnode adds to the status of a member. */
 export interface StoreStatus extends Status {
@@ -8,6 +8,23 @@ export interface StoreStatus extends Status {
   revision?: number | null;
   capacity?: {data_bytes: number; limit: number; full: boolean};
   backup?: {problem: string | null; newest: {age_ms: number; bytes: number} | null} | null;
+}
+
+/** A command in the log. */
+export interface StoreCommand extends Command {
+  op?: 'put' | 'delete' | 'txn' | 'grant' | 'renew' | 'revoke' | 'expire' | 'compact'
+    | 'announce' | 'compare' | 'report' | 'verdict' | 'unknown';
+  key?: string;
+  key_base64?: string;
+  value?: string;
+  value_base64?: string;
+  if_match?: string;
+  if_none_match?: string;
+  ttl?: number;
+  lease?: string;
+  revision?: number;
+  member?: number;
+  result?: string;
 }
 
 /** A key without its value. */

@@ -3,9 +3,9 @@
 import {readLog, Refused} from './api.js';
 import {h} from './dom.js';
 import {table} from './table.js';
-import {byteSize, bytesOf, escaped, number, shortened, utf8} from './text.js';
+import {byteSize, escaped, number, shortened, utf8} from './text.js';
 
-/** @import {Command, Entry, LogPage, Status} from './types.d.ts' */
+/** @import {Child, Command, Entry, LogPage, Status} from './types.d.ts' */
 
 /** How many entries are shown, unless they are large. */
 const pageSize = 50;
@@ -13,36 +13,19 @@ const pageSize = 50;
 const columns = [{title: 'Index', look: 'number'}, {title: 'Term', look: 'number'},
                  {title: 'Entry', look: 'whole'}];
 
-/**
- * @param {string | undefined} text
- * @param {string | undefined} base64
- */
-const shown = (text, base64) => shortened(escaped(
-  text === undefined ? bytesOf(base64 ?? '') : utf8(text.slice(0, 400))), 100);
-
-/** @param {Command} x */
-function commandView(x) {
-  if (x.op === 'unknown')
-    return `a command of another version, ${byteSize(x.size ?? 0)}`;
-  if (x.op === 'compare' || x.op === 'report' || x.op === 'verdict')
-    return [h('b', {}, x.op), x.result ? ` of the comparison: ${x.result}`
-      : x.member ? ` the hash of member ${x.member}` : ' the states of the members'];
-  const detail = x.lease ? `lease ${x.lease}`
-    : x.ttl !== undefined ? `a lease of ${number(x.ttl)} s`
-      : x.revision !== undefined ? `the history before ${number(x.revision)}`
-        : x.member && `where member ${x.member} serves clients`;
-  if (detail)
-    return [h('b', {}, x.op), ` ${detail}`];
-  const condition = x.if_match ? ` if it has version ${x.if_match}`
-    : x.if_none_match ? ' if it does not exist' : '';
-  return [
-    h('b', {}, x.op), ' ', h('code', {}, shown(x.key, x.key_base64)),
-    x.op === 'put' && [' = ', h('code.value', {}, shown(x.value, x.value_base64))],
-    h('span.quiet', {}, condition.replace('version *', 'any version'))];
+/** Shows a command as the application describes it. @param {Command} x */
+function describedCommand({size = 0, text}) {
+  if (text === undefined)
+    return `a command of ${byteSize(size)}`;
+  return [h('code', {}, shortened(escaped(utf8(text)), 200)), ' ',
+          h('span.quiet', {}, byteSize(size))];
 }
 
-/** @param {Entry} x */
-export function entryView({kind, command, members: all}) {
+/**
+ * @param {Entry} x
+ * @param {(x: Command) => Child} commandView
+ */
+function entryView({kind, command, members: all}, commandView) {
   if (kind === 'command' && command)
     return commandView(command);
   if (kind === 'configuration')
@@ -62,9 +45,13 @@ export class Log {
   #asked = 0;
   #isBusy = false;
 
-  /** @param {() => void} changed */
-  constructor(changed) {
+  /**
+   * @param {() => void} changed
+   * @param {(x: Command) => Child} [commandView]
+   */
+  constructor(changed, commandView = describedCommand) {
     this.changed = changed;
+    this.commandView = commandView;
   }
 
   /**
@@ -137,8 +124,8 @@ export class Log {
                          `Not read: ${this.#problem}.`),
       page && table('Entries of the log', columns, entries.map(x => [
         number(x.index), number(x.term),
-        [entryView(x), x.index > page.commit_index
-                       && h('span.tag', {}, 'not committed yet')]])),
+        [entryView(x, this.commandView),
+         x.index > page.commit_index && h('span.tag', {}, 'not committed yet')]])),
       page && this.#pages(page, entries));
   }
 

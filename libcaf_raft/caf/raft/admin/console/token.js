@@ -1,9 +1,10 @@
 // The token that members want from this page, if they want one. The browser forgets it
 // when the tab is closed.
 
+import {advice} from './advice.js';
 import {h} from './dom.js';
 
-const name = 'token of kvnode';
+const name = 'token of the console';
 
 /** @returns {string} */
 function remembered() {
@@ -50,5 +51,5 @@ export function tokenForm(entered) {
   h('input', {id: 'token', name: 'token', type: 'password', required: true,
               autocomplete: 'current-password'}),
   h('button', {}, 'Use it'),
-  h('span.quiet', {}, 'Operators make tokens with ', h('code', {}, 'kvnode token'), '.'));
+  h('span.quiet', {}, advice.tokens));
 }

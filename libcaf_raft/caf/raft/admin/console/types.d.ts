@@ -1,5 +1,8 @@
 // Read by the type checker only.
 
+import type {advice} from './advice.js';
+import type {Refused} from './api.js';
+
 /** An element that is to be drawn. */
 export interface Tree {
   tag: string;
@@ -13,9 +16,46 @@ export interface Tree {
 /** What an element may contain. Lists may be nested; what is empty is left out. */
 export type Child = Tree | string | number | null | undefined | false | Child[];
 
+// -- the application ----------------------------------------------------------
+
+/** What application.js may export. */
+export interface Application {
+  /** The title, unless the status of a member has one. */
+  name?: string;
+  /** Makes its pages. They call `changed` to be drawn again. */
+  pages?(changed: () => void): Pages;
+  /** Its part of the first page, from the members that answer. */
+  summary?(all: Status[]): Child;
+  /** Shows one of its commands in the log. */
+  commandView?(x: Command): Child;
+  /** Whether a finding with this code is about all members, and so is shown once. */
+  isAboutCluster?(code: string): boolean;
+  advice?: Partial<typeof advice>;
+}
+
+/** The pages of an application. */
+export interface Pages {
+  /** Their names. */
+  places: string[];
+  /** Says which page of the console people see; null: none. */
+  show(place: string | null): void;
+  /** Null for the pages of others. */
+  view(place: string): Child;
+  /**
+   * Forgets all that was read, and reads nothing until the next `show`.
+   * @param refusal Why the token may not see the cluster; null if it may.
+   */
+  reset(refusal: Refused | null): void;
+  /** Null if no dialog is open. */
+  dialogView?(): Child;
+  closeDialog?(): void;
+  /** Whether something would be lost if the browser left the console. */
+  hasChanges?: boolean;
+}
+
 // -- answers ------------------------------------------------------------------
 
-// The JSON of kvnode, as the manual describes it. Fields that older members do
+// The JSON of a member, as the manual describes it. Fields that older members do
 // not send are optional.
 
 export interface Member {
@@ -66,6 +106,8 @@ export interface Status {
   peers?: Peer[];
   leader_uptime_ms?: number;
   cluster_id: string | null;
+  /** Absent if the application does not tell its name. */
+  application?: string;
   version?: string;
   waiting_for: string | null;
   trouble: string | null;
@@ -84,20 +126,9 @@ export interface Explained {
 }
 
 export interface Command {
-  op: 'put' | 'delete' | 'txn' | 'grant' | 'renew' | 'revoke' | 'expire' | 'compact'
-    | 'announce' | 'compare' | 'report' | 'verdict' | 'unknown';
-  key?: string;
-  key_base64?: string;
-  value?: string;
-  value_base64?: string;
-  if_match?: string;
-  if_none_match?: string;
   size?: number;
-  ttl?: number;
-  lease?: string;
-  revision?: number;
-  member?: number;
-  result?: string;
+  /** Absent unless the application describes its commands. */
+  text?: string;
 }
 
 export interface Entry {

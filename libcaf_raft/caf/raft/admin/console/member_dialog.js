@@ -1,6 +1,7 @@
 // The details of a member, and the changes of the members. Every change is tried
 // first: the dialog shows what would come out of it.
 
+import {advice} from './advice.js';
 import {changeMembers, moveLeadership, Refused} from './api.js';
 import {field, h} from './dom.js';
 import {whyNotAsked} from './findings.js';
@@ -31,17 +32,6 @@ export function outcome({members: all, losses_survived: spare}, isDone) {
     spare ? `${counted(spare, 'voter')} may fail, and the cluster still serves.`
           : 'If a voter fails, the cluster stops until it is back.',
   ].filter(Boolean).join(' ');
-}
-
-/**
- * Returns how to start a new member, if the list of addresses has no gaps.
- * @param {ChangeResult} result
- */
-export function startCommand({members: all}) {
-  const added = all.at(-1);
-  return added && added.id === all.length
-    ? `kvnode --id ${added.id} --join --cluster ${all.map(x => x.address).join()}`
-    : `kvnode --id ${added?.id} --join --cluster …`;
 }
 
 /** @param {unknown} error */
@@ -243,7 +233,7 @@ export class MemberDialog {
 
   #newMember() {
     return [
-      h('p', {}, 'The address is where it accepts other members, as in --cluster.'),
+      h('p', {}, advice.newAddress),
       this.#form('Address', 'Try…', (address, isLearner) => this.#try(
         `Add ${address}`,
         {method: 'POST', path: 'members', body: {address, voter: !isLearner}},
@@ -264,9 +254,7 @@ export class MemberDialog {
       result && !problem && h('p', {}, outcome(result, step === 'done')),
       !change && step === 'tried' && !problem && h('p', {},
         'Requests wait for a moment meanwhile.'),
-      step === 'done' && plan.adds && result && h('p', {},
-        'Start it, with its own --port and --data-dir: ',
-        h('code', {}, startCommand(result))),
+      step === 'done' && plan.adds && result && h('p', {}, advice.start(result.members)),
       isReady && h('p', {}, h('button.main', {
         onclick: () => this.#carryOut(plan)}, title)));
   }

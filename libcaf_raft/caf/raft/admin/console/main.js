@@ -1,5 +1,7 @@
-// The console of kvnode: asks the members once a second and draws what they say.
+// The console: asks the members once a second and draws what they say.
 
+import {advice} from './advice.js';
+import * as exported from './application.js';
 import {clusterOf} from './cluster.js';
 import {Contacts} from './contacts.js';
 import {button, h, render} from './dom.js';
@@ -8,12 +10,17 @@ import {Log} from './log.js';
 import {History} from './measures.js';
 import {MemberDialog} from './member_dialog.js';
 import {Overview} from './overview.js';
-import {StorePages} from './store_pages.js';
+import {routePages} from './route_pages.js';
 import {capitalized} from './text.js';
 import {forgetToken, tokenForm} from './token.js';
 
 /** @import {Cluster} from './cluster.js' */
 /** @import {Finding} from './member_findings.js' */
+/** @import {Application} from './types.d.ts' */
+
+/** @type {Application} */
+const application = exported;
+Object.assign(advice, application.advice);
 
 /** @param {string} id */
 function element(id) {
@@ -23,6 +30,7 @@ function element(id) {
   return found;
 }
 
+const heading = element('name');
 const nav = element('nav');
 const main = element('main');
 const notice = element('notice');
@@ -36,21 +44,29 @@ const memberDialog = new MemberDialog(draw, {
   set: (id, address) => contacts.correct(id, address),
 });
 const overview = new Overview(draw, id => memberDialog.open(id));
-const store = new StorePages(draw);
-const log = new Log(draw);
+const pages = (application.pages ?? routePages())(draw);
+const log = new Log(draw, application.commandView);
 
 // Members that refuse the token are not silent: nothing is known about them.
 const current = () => clusterOf(
   contacts.needsToken || contacts.forbidden ? new Map : contacts.all, performance.now());
 const homeStatus = () =>
   contacts.all.get(contacts.home ?? 0)?.status ?? null;
+const name = () => homeStatus()?.application ?? application.name ?? 'Console';
+
+/** @param {Cluster} cluster */
+const findingsIn = cluster =>
+  findings(cluster, past, performance.now(), application.isAboutCluster);
 
 // -- drawing ------------------------------------------------------------------
 
-const places = () => contacts.forbidden ? store.places : ['members', ...store.places, 'log'];
+const places = () => contacts.forbidden ? pages.places : ['members', ...pages.places, 'log'];
 
-/** The part of the page that is shown, as its link names it. */
-const place = () => places().find(x => location.hash === `#${x}`) ?? places()[0];
+/** @param {string} place */
+const linkTo = place => `#${encodeURIComponent(place.toLowerCase())}`;
+
+/** The name of the page that is shown; empty if the token is for none. */
+const place = () => places().find(x => location.hash === linkTo(x)) ?? places()[0] ?? '';
 
 /**
  * @param {Cluster} cluster
@@ -61,18 +77,34 @@ function clusterView(cluster, found) {
     return log.view();
   if (cluster.members.length)
     return overview.view(cluster, past, found,
-                         store.summary(cluster.members.flatMap(x => x.status ?? [])));
-  return !contacts.needsToken && h('p.quiet', {}, 'Waiting for an answer of this member…');
+      application.summary?.(cluster.members.flatMap(x => x.status ?? [])));
+  return !contacts.needsToken && !contacts.forbidden
+         && h('p.quiet', {}, 'Waiting for an answer of this member…');
+}
+
+/**
+ * A mistake in the script of an application does not stop the other pages.
+ * @param {Cluster} cluster
+ * @param {Finding[]} found
+ */
+function drawPage(cluster, found) {
+  try {
+    render(main, pages.view(place()) ?? clusterView(cluster, found));
+  } catch (error) {
+    render(main, h('p.problem', {role: 'alert'}, `This page cannot be drawn: ${error}`));
+    reportError(error);
+  }
 }
 
 function draw() {
   const cluster = current();
-  const found = findings(cluster, past, performance.now());
+  const found = findingsIn(cluster);
+  render(heading, name());
   render(nav, places().map(
-    x => h('a', {href: `#${x}`, 'aria-current': x === place() && 'page'}, capitalized(x))));
-  render(main, store.view(place()) ?? clusterView(cluster, found));
+    x => h('a', {href: linkTo(x), 'aria-current': x === place() && 'page'}, capitalized(x))));
+  drawPage(cluster, found);
   render(notice, noticeView());
-  render(dialog, memberDialog.view(cluster, found) ?? store.dialogView());
+  render(dialog, memberDialog.view(cluster, found) ?? pages.dialogView?.());
   if (dialog.childNodes.length && !dialog.open)
     dialog.showModal();
   else if (!dialog.childNodes.length && dialog.open)
@@ -97,10 +129,10 @@ function useToken() {
   applyRights();
 }
 
-/** Shows the pages and the keys that the token is for. */
+/** Shows the pages that the token is for. */
 function applyRights() {
-  store.restrict(contacts.forbidden);
-  showStore();
+  pages.reset(contacts.forbidden);
+  showPage();
   draw();
 }
 
@@ -108,11 +140,11 @@ function applyRights() {
 function lostHome() {
   const others = current().members.filter(x => x.status && x.id !== contacts.home);
   const next = others.find(x => x.leads) ?? others[0];
-  const name = contacts.home === null ? 'The member that serves this page'
+  const home = contacts.home === null ? 'The member that serves this page'
                                       : `Member ${contacts.home}, which serves this page,`;
   return h('p.notice', {},
-    `${name} does not answer. `,
-    next ? ['Keys, the log and changes go on at ',
+    `${home} does not answer. `,
+    next ? [`${advice.needsHome} go on at `,
             h('a', {href: contacts.addressOf(next.id) + location.hash},
               `member ${next.id}`), '.']
          : 'No other member answers here either. This page goes on asking.',
@@ -135,7 +167,7 @@ function speak(found) {
     spoken.textContent = serious.map(x => x.text).join(' ')
                          || 'Nothing is wrong any more.';
   lastSaid = said;
-  document.title = serious.length ? `(${serious.length}) kvnode` : 'kvnode';
+  document.title = serious.length ? `(${serious.length}) ${name()}` : name();
 }
 
 // -- time ---------------------------------------------------------------------
@@ -155,17 +187,17 @@ function tick() {
     contacts.resume();
   const cluster = current();
   past.add(contacts.all, cluster, now);
-  speak(findings(cluster, past, now));
+  speak(findingsIn(cluster));
   if (place() === 'log')
     log.follow(homeStatus());
   draw();
   contacts.ask();
 }
 
-const showStore = () => store.show(document.hidden ? null : place());
+const showPage = () => pages.show(document.hidden ? null : place());
 
 function enter() {
-  showStore();
+  showPage();
   draw();
   main.focus();
 }
@@ -177,21 +209,22 @@ dialog.addEventListener('close', () => {
   if (dialog.open)
     return;
   memberDialog.close();
-  store.closeDialog();
+  pages.closeDialog?.();
 });
 
 // The browser asks before it leaves a page with text that was not written.
 window.addEventListener('beforeunload', event => {
-  if (store.hasChanges)
+  if (pages.hasChanges)
     event.preventDefault();
 });
 
 document.addEventListener('visibilitychange', () => {
   contacts.resume();
-  showStore();
+  showPage();
 });
 
+document.title = name();
 contacts.ask();
 setTimeout(tick, 1000);
-showStore();
+showPage();
 draw();

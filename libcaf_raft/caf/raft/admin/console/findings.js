@@ -1,5 +1,6 @@
 // Says in sentences what is wrong, why, and what helps. Pure functions.
 
+import {advice} from './advice.js';
 import {quorumOf} from './cluster.js';
 import {findingOf, isRefused, isRunning} from './member_findings.js';
 import {capitalized, counted, members, number} from './text.js';
@@ -27,9 +28,10 @@ const named = (id, text) => text.replace(/(t|T)his member/g, (_, first) =>
  * once, and nothing about members that a finding explains already.
  * @param {Cluster} all
  * @param {Finding[]} found
+ * @param {(code: string) => boolean} isAboutCluster
  * @returns {Finding[]}
  */
-function explained(all, found) {
+function explained(all, found, isAboutCluster) {
   const isKnown = (/** @type {number} */ id) => found.some(x => x.member === id);
   const waits = (/** @type {Explained} */ x) =>
     x.code === 'requests_wait' || x.code === 'commit_waits';
@@ -56,7 +58,7 @@ function explained(all, found) {
         return [];
       // All others are about the member that says them.
       const isShared = x.members.length > 0 || x.code === 'change_in_progress'
-        || x.code === 'states_differ' || x.code.startsWith('store_');
+        || isAboutCluster(x.code);
       if (isShared)
         said.add(topic);
       const text = named(id, x.text);
@@ -106,8 +108,7 @@ function withoutLeader(all) {
   const asked = all.members.filter(x => x.status && x.member.voter);
   if (asked.length && asked.every(x => x.explained.some(y => y.code === 'no_majority')))
     return finding('The cluster cannot serve: the voters cannot reach each other.',
-                   'No leader can be elected until they do. If the majority is lost for '
-                   + 'good, kvnode recover makes a new cluster of the others.');
+                   advice.noMajority);
   if (!hasMajority(all, x => x.state === 'up'))
     return finding(
       `No leader is known, and this page cannot ask ${members(
@@ -139,7 +140,7 @@ function unstable(history, now) {
     level: 'slow', member: null, short: 'many elections',
     text: `There were ${number(count)} elections in the last minute.`,
     help: 'Unless leaders were stopped or handed over, processes or machines pause, or '
-          + 'the network loses messages. Then a longer --election-timeout helps.',
+          + `the network loses messages. Then a longer ${advice.electionTimeout} helps.`,
   };
 }
 
@@ -148,13 +149,14 @@ function unstable(history, now) {
  * @param {Cluster} all
  * @param {History} history
  * @param {number} now
+ * @param {(code: string) => boolean} [isAboutCluster] For the codes of the application.
  */
-export function findings(all, history, now) {
+export function findings(all, history, now, isAboutCluster = () => false) {
   const ofMembers = all.members.map(x => findingOf(x, all, history));
   const found = [withoutLeader(all), unstable(history, now), ...ofMembers]
     .filter(x => x !== null);
   const order = Object.values(levels);
-  return [...found, ...explained(all, found)]
+  return [...found, ...explained(all, found, isAboutCluster)]
     .sort((x, y) => order.indexOf(x.level) - order.indexOf(y.level));
 }
 

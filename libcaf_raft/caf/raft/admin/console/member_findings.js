@@ -1,5 +1,6 @@
 // Says what is wrong with one member, why, and what helps. Pure functions.
 
+import {advice} from './advice.js';
 import {quorumOf, says} from './cluster.js';
 import {History, mean, median} from './measures.js';
 import {counted, duration} from './text.js';
@@ -90,8 +91,7 @@ function refused(x, all) {
     return null;
   return about(x, 'bad', 'no connection', `runs, but is not connected: ${x.refusal}.`,
     (/\bTLS\b|certificate/.test(x.refusal ?? '')
-      ? 'All members need valid certificates of an authority that the others trust '
-        + '(--tls-ca), the same --tls-peers, and right clocks.'
+      ? advice.certificates
       : 'Look at its log, its arguments and its data directory.') + spare(all));
 }
 
@@ -101,7 +101,7 @@ function notStarted(x) {
     return null;
   return about(x, 'note', 'has not joined yet',
     `was added, but has not joined yet${x.refusal ? ` (${x.refusal})` : ''}.`,
-    `Start it with --id ${x.id} --join. If it runs, check that the others can reach it `
+    `${advice.join(x.id)} If it runs, check that the others can reach it `
     + `at ${x.member.address}.`);
 }
 
