@@ -57,7 +57,7 @@ class MockMember {
 }
 
 /** An answer that is not 2xx. */
-class Refusal extends Error {
+export class Refusal extends Error {
   /** @param {number} status @param {string} code @param {string} message */
   constructor(status, code, message) {
     super(message);
@@ -226,9 +226,9 @@ export class MockCluster {
     try {
       if (this.token && request.headers.authorization !== `Bearer ${this.token}`)
         throw new Refusal(401, 'unauthorized', 'the token is not valid');
-      const result = this.#route(member, request, url, Buffer.concat(chunks));
       if (url.searchParams.get('cluster') === clusterId)
         response.setHeader('Access-Control-Allow-Origin', '*');
+      const result = this.route(member.id, request, url, Buffer.concat(chunks));
       response.end(JSON.stringify(result));
     } catch (error) {
       const {status, code, message} = /** @type {Refusal} */ (error);
@@ -238,12 +238,15 @@ export class MockCluster {
   }
 
   /**
-   * @param {MockMember} member
+   * Returns the JSON with which a member answers.
+   * @param {number} id
    * @param {IncomingMessage} request
    * @param {URL} url
    * @param {Buffer} body
+   * @returns {any}
    */
-  #route(member, request, url, body) {
+  route(id, request, url, body) {
+    const member = this.members[id - 1];
     const [, part, rest] = url.pathname.split('/');
     if (part === 'status')
       return this.#status(member);
@@ -301,8 +304,8 @@ export class MockCluster {
       x => request.method !== 'DELETE' || x.id !== id);
     const wanted = body.length ? JSON.parse(body.toString()) : {};
     if (request.method === 'POST' && !id)
-      members.push({id: members.length + 1, address: wanted.address, voter: false,
-                    promote: wanted.voter});
+      members.push({id: wanted.id ?? members.length + 1, address: wanted.address,
+                    voter: false, promote: wanted.voter});
     if (members.length < 2)
       throw new Refusal(409, 'rejected', 'the change would lose the majority');
     const index = this.last;

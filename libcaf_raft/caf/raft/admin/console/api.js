@@ -1,8 +1,10 @@
 // Requests to the member that serves this page, and the status of the others.
 
+import {withGroup} from './address.js';
+import {percentEncoded} from './text.js';
 import {authorization} from './token.js';
 
-/** @import {ChangeResult, Explained, LogPage, Status} from './types.d.ts' */
+/** @import {ChangeResult, Explained, GroupPage, LogPage, Status} from './types.d.ts' */
 
 /** Why a request has failed, as a sentence. */
 export class Refused extends Error {
@@ -51,13 +53,29 @@ async function refusal(response) {
                        response.statusText}`.trim()));
 }
 
+/** The group that the console shows; null: the member chooses. @type {string | null} */
+let group = null;
+
+/** @param {string | null} next Its id or its name. */
+export function useGroup(next) {
+  group = next;
+}
+
+export const usedGroup = () => group;
+
 /**
- * Sends a request to the member that serves this page.
+ * Sends a request to the member that serves this page, for the group that is shown.
  * @param {string} path Relative to this page, which may be behind a proxy.
  * @param {RequestInit & {headers?: Record<string, string>}} [how]
  * @param {boolean} [isRead] Whether it changes nothing.
+ * @returns {Promise<Response>}
  */
-export async function ask(path, how = {}, isRead = !how.method) {
+export function ask(path, how = {}, isRead = !how.method) {
+  return askNode(withGroup(path, group), how, isRead);
+}
+
+/** The same without a group. @type {typeof ask} */
+async function askNode(path, how = {}, isRead = !how.method) {
   const response = await fetch(path, {
     cache: 'no-store', signal: AbortSignal.timeout(patience), ...how,
     headers: {...authorization(), ...how.headers},
@@ -82,7 +100,7 @@ export async function ask(path, how = {}, isRead = !how.method) {
 export async function readMember(address, cluster) {
   const read = async (/** @type {string} */ path) => {
     const response = await fetch(
-      address ? `${address}${path}?cluster=${cluster}` : path,
+      withGroup(address ? `${address}${path}?cluster=${cluster}` : path, group),
       {cache: 'no-store', credentials: 'omit', headers: authorization(),
        signal: AbortSignal.timeout(1500)});
     if (!response.ok)
@@ -92,6 +110,18 @@ export async function readMember(address, cluster) {
   const [status, {findings: explained}] = await Promise.all(
     [read('status'), read('explain')]);
   return {status, explained};
+}
+
+/**
+ * Reads a page of the groups that run at this node.
+ * @param {number} from The lowest id.
+ * @param {number} limit
+ * @param {Uint8Array} [prefix] Of their names.
+ * @returns {Promise<GroupPage>}
+ */
+export async function readGroups(from, limit, prefix) {
+  return (await askNode(`_api/groups?limit=${limit}${from ? `&from=${from}` : ''}${
+    prefix?.length ? `&prefix=${percentEncoded(prefix)}` : ''}`)).json();
 }
 
 // -- the log and the members --------------------------------------------------

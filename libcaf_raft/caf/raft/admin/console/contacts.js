@@ -1,7 +1,7 @@
 // Asks all members for their status, each on its own, so that one that hangs does
 // not delay the others.
 
-import {readMember, Refused} from './api.js';
+import {readMember, Refused, useGroup} from './api.js';
 import {consoleAddress, newest} from './cluster.js';
 
 /** @import {Contact} from './cluster.js' */
@@ -31,6 +31,9 @@ export class Contacts {
    *  goes to the audit log. @type {Refused | null} */
   forbidden = null;
 
+  /** Whether it says that the group does not run at its node. */
+  lacksGroup = false;
+
   /** When it answered last, in milliseconds. */
   #homeAt = performance.now();
 
@@ -43,9 +46,11 @@ export class Contacts {
   /**
    * @param {URL} page The address of this page.
    * @param {() => void} refused Called when the token turns out to be `forbidden`.
+   * @param {() => void} met Called when the group turns out to run at the node, or not to.
    */
-  constructor(page, refused) {
+  constructor(page, refused, met) {
     this.refused = refused;
+    this.met = met;
     this.page = page;
   }
 
@@ -71,6 +76,23 @@ export class Contacts {
     this.ask();
   }
 
+  /**
+   * Forgets all members, and asks those of another group.
+   * @param {string | null} group Its id or its name; null: the first one of the node.
+   */
+  useGroup(group) {
+    useGroup(group);
+    this.#forget();
+    this.lacksGroup = false;
+    this.ask();
+  }
+
+  /** Also drops the answers that are on their way. */
+  #forget() {
+    this.all = new Map;
+    this.#open = new Set;
+  }
+
   /** Asks all members that are not being asked already. */
   ask() {
     if (this.forbidden)
@@ -88,28 +110,21 @@ export class Contacts {
    * @param {number | null} id Null: whoever answers.
    */
   async #ask(address, id) {
-    if (this.#open.has(address))
+    const open = this.#open;
+    if (open.has(address))
       return;
-    this.#open.add(address);
+    open.add(address);
     const asked = performance.now();
     try {
-      const {status, explained} = await readMember(address, this.#cluster);
+      const answer = await readMember(address, this.#cluster);
       // Another cluster, or another program, may have taken the port.
-      if (address && status.id !== id)
+      if (address && answer.status.id !== id)
         throw new Error('another member');
-      const last = this.all.get(status.id);
-      const at = performance.now();
-      this.all.set(status.id, {status, explained, at, isUp: true, took: at - asked,
-                               since: last?.isUp ? last.since : at});
-      if (!address) {
-        this.home = status.id;
-        this.needsToken = false;
-        this.#homeAt = performance.now();
-        // Its first answer names the others.
-        if (!last)
-          this.ask();
-      }
+      if (open === this.#open)
+        this.#noteAnswer(answer, asked, !address);
     } catch (error) {
+      if (open !== this.#open)
+        return;
       if (!address && error instanceof Refused && asked >= this.#tokenAt)
         this.#noteRefusal(error);
       const known = id === null ? undefined : this.all.get(id);
@@ -117,11 +132,44 @@ export class Contacts {
       if (known && known.at < asked)
         known.isUp = false;
     }
-    this.#open.delete(address);
+    open.delete(address);
+  }
+
+  /**
+   * @param {Pick<Contact, 'status' | 'explained'>} answer
+   * @param {number} asked When, in milliseconds.
+   * @param {boolean} isHome Whether it is from the member that serves this page.
+   */
+  #noteAnswer({status, explained}, asked, isHome) {
+    const last = this.all.get(status.id);
+    const at = performance.now();
+    this.all.set(status.id, {status, explained, at, isUp: true, took: at - asked,
+                             since: last?.isUp ? last.since : at});
+    if (!isHome)
+      return;
+    this.home = status.id;
+    this.needsToken = this.lacksGroup = false;
+    this.#homeAt = at;
+    if (last)
+      return;
+    // The first group may be another one at other nodes, or here at a later time.
+    useGroup(status.group?.toString() ?? null);
+    // Its first answer names the others.
+    this.ask();
+    this.met();
   }
 
   /** @param {Refused} refusal Of the member that serves this page. */
   #noteRefusal(refusal) {
+    if (refusal.code === 'not_found') {
+      this.#homeAt = performance.now();
+      this.needsToken = false;
+      if (!this.lacksGroup) {
+        this.lacksGroup = true;
+        this.#forget();
+        this.met();
+      }
+    }
     if (refusal.status !== 401 && refusal.status !== 403)
       return;
     this.#homeAt = performance.now();

@@ -1,11 +1,14 @@
 // The console: asks the members once a second and draws what they say.
 
+import {groupIn, leadsTo, linkTo} from './address.js';
 import {advice} from './advice.js';
+import {usedGroup} from './api.js';
 import * as exported from './application.js';
 import {clusterOf} from './cluster.js';
 import {Contacts} from './contacts.js';
 import {button, h, render} from './dom.js';
 import {findings} from './findings.js';
+import {chosenGroup, Groups, missingGroup} from './groups.js';
 import {Log} from './log.js';
 import {History} from './measures.js';
 import {MemberDialog} from './member_dialog.js';
@@ -32,41 +35,71 @@ function element(id) {
 
 const heading = element('name');
 const nav = element('nav');
+const chosen = element('group');
 const main = element('main');
 const notice = element('notice');
 const spoken = element('spoken');
 const dialog = /** @type {HTMLDialogElement} */ (element('dialog'));
 
-const contacts = new Contacts(new URL(location.href), applyRights);
-const past = new History();
+/** The group that the address names. */
+let linked = groupIn(location.hash);
+let name = application.name ?? 'Console';
+let past = new History();
+let log = new Log(draw, application.commandView);
+
+const contacts = new Contacts(new URL(location.href), restart, meet);
 const memberDialog = new MemberDialog(draw, {
   of: id => contacts.addressOf(id),
+  place: () => hasList() ? link('members') : '',
   set: (id, address) => contacts.correct(id, address),
 });
 const overview = new Overview(draw, id => memberDialog.open(id));
 const pages = (application.pages ?? routePages())(draw);
-const log = new Log(draw, application.commandView);
+const groups = new Groups(draw);
 
 // Members that refuse the token are not silent: nothing is known about them.
 const current = () => clusterOf(
   contacts.needsToken || contacts.forbidden ? new Map : contacts.all, performance.now());
 const homeStatus = () =>
   contacts.all.get(contacts.home ?? 0)?.status ?? null;
-const name = () => homeStatus()?.application ?? application.name ?? 'Console';
+const hasGroups = () => homeStatus()?.group !== undefined;
 
 /** @param {Cluster} cluster */
 const findingsIn = cluster =>
   findings(cluster, past, performance.now(), application.isAboutCluster);
 
+/** @param {Finding} x */
+const isSerious = x => x.level !== 'note';
+
 // -- drawing ------------------------------------------------------------------
 
-const places = () => contacts.forbidden ? pages.places : ['members', ...pages.places, 'log'];
+/** A single group needs no list, unless a link leads there. */
+const hasList = () => contacts.lacksGroup || groups.total > 1
+                      || (hasGroups() && leadsTo(location.hash, 'groups'));
 
-/** @param {string} place */
-const linkTo = place => `#${encodeURIComponent(place.toLowerCase())}`;
+const places = () => contacts.forbidden ? pages.places
+  : ['members', ...pages.places, 'log', ...(hasList() ? ['groups'] : [])];
 
 /** The name of the page that is shown; empty if the token is for none. */
-const place = () => places().find(x => location.hash === linkTo(x)) ?? places()[0] ?? '';
+const place = () => places().find(x => leadsTo(location.hash, x)) ?? places()[0] ?? '';
+
+/**
+ * Returns a link to a page for the same group.
+ * @param {string} to
+ */
+const link = to => linkTo(to, linked ?? (groups.total > 1 ? usedGroup() : null));
+
+/**
+ * @param {Cluster} cluster
+ * @param {Finding[]} found
+ */
+function pageView(cluster, found) {
+  if (place() === 'groups')
+    return groups.view();
+  if (contacts.lacksGroup)
+    return missingGroup(usedGroup());
+  return pages.view(place()) ?? clusterView(cluster, found);
+}
 
 /**
  * @param {Cluster} cluster
@@ -89,7 +122,7 @@ function clusterView(cluster, found) {
  */
 function drawPage(cluster, found) {
   try {
-    render(main, pages.view(place()) ?? clusterView(cluster, found));
+    render(main, pageView(cluster, found));
   } catch (error) {
     render(main, h('p.problem', {role: 'alert'}, `This page cannot be drawn: ${error}`));
     reportError(error);
@@ -99,9 +132,13 @@ function drawPage(cluster, found) {
 function draw() {
   const cluster = current();
   const found = findingsIn(cluster);
-  render(heading, name());
+  const status = homeStatus();
+  const serious = found.filter(isSerious).length;
+  document.title = serious ? `(${serious}) ${name}` : name;
+  render(heading, name);
+  render(chosen, status && groups.total > 1 && chosenGroup(status));
   render(nav, places().map(
-    x => h('a', {href: linkTo(x), 'aria-current': x === place() && 'page'}, capitalized(x))));
+    x => h('a', {href: link(x), 'aria-current': x === place() && 'page'}, capitalized(x))));
   drawPage(cluster, found);
   render(notice, noticeView());
   render(dialog, memberDialog.view(cluster, found) ?? pages.dialogView?.());
@@ -126,14 +163,24 @@ function noticeView() {
 /** Asks again, with the new token. */
 function useToken() {
   contacts.useToken();
-  applyRights();
+  restart();
 }
 
-/** Shows the pages that the token is for. */
-function applyRights() {
+/** Lets the pages of the application begin again, with another token or group. */
+function restart() {
   pages.reset(contacts.forbidden);
   showPage();
   draw();
+}
+
+/** Takes over what the node says about a group: its first status, or that it lacks it. */
+function meet() {
+  name = homeStatus()?.application ?? name;
+  if (!hasGroups() && !contacts.lacksGroup)
+    return;
+  groups.count();
+  // The address may name the list, or a page that had no group to read.
+  showPage();
 }
 
 /** Says where to go on when the member that serves this page is gone. */
@@ -145,7 +192,8 @@ function lostHome() {
   return h('p.notice', {},
     `${home} does not answer. `,
     next ? [`${advice.needsHome} go on at `,
-            h('a', {href: contacts.addressOf(next.id) + location.hash},
+            h('a', {href: contacts.addressOf(next.id)
+                          + (hasList() ? link(place()) : location.hash)},
               `member ${next.id}`), '.']
          : 'No other member answers here either. This page goes on asking.',
     location.protocol === 'https:'
@@ -161,13 +209,12 @@ let lastSaid = '';
  * @param {Finding[]} found
  */
 function speak(found) {
-  const serious = found.filter(x => x.level !== 'note');
+  const serious = found.filter(isSerious);
   const said = serious.map(x => `${x.level} ${x.member}`).join();
   if (said !== lastSaid)
     spoken.textContent = serious.map(x => x.text).join(' ')
                          || 'Nothing is wrong any more.';
   lastSaid = said;
-  document.title = serious.length ? `(${serious.length}) ${name()}` : name();
 }
 
 // -- time ---------------------------------------------------------------------
@@ -190,13 +237,33 @@ function tick() {
   speak(findingsIn(cluster));
   if (place() === 'log')
     log.follow(homeStatus());
+  if (hasGroups() || contacts.lacksGroup)
+    groups.count();
   draw();
   contacts.ask();
 }
 
-const showPage = () => pages.show(document.hidden ? null : place());
+function showPage() {
+  const shown = document.hidden ? null : place();
+  pages.show(contacts.lacksGroup ? null : shown);
+  groups.reading.show(shown === 'groups');
+}
+
+/** Forgets all that is known about a group, if the address names another one. */
+function followGroup() {
+  const before = linked;
+  linked = groupIn(location.hash);
+  if (linked === before || linked === usedGroup())
+    return;
+  past = new History();
+  log = new Log(draw, application.commandView);
+  contacts.useGroup(linked);
+  pages.reset(contacts.forbidden);
+  memberDialog.reset();
+}
 
 function enter() {
+  followGroup();
   showPage();
   draw();
   main.focus();
@@ -223,8 +290,7 @@ document.addEventListener('visibilitychange', () => {
   showPage();
 });
 
-document.title = name();
-contacts.ask();
+contacts.useGroup(linked);
 setTimeout(tick, 1000);
 showPage();
 draw();

@@ -61,9 +61,9 @@ export class MemberDialog {
 
   /**
    * @param {() => void} changed
-   * @param {{of: (id: number) => string,
+   * @param {{of: (id: number) => string, place: () => string,
    *          set: (id: number, address: string) => void}} addresses Those of the
-   *   other consoles.
+   *   other consoles. `place` is what a link adds, so that they show the same group.
    */
   constructor(changed, addresses) {
     this.changed = changed;
@@ -80,6 +80,12 @@ export class MemberDialog {
   close() {
     this.#id = undefined;
     this.changed();
+  }
+
+  /** Closes it and forgets what was typed, since that was meant for another group. */
+  reset() {
+    this.#typed.clear();
+    this.close();
   }
 
   /**
@@ -133,7 +139,7 @@ export class MemberDialog {
     return [
       h('div.heading', {}, h('h2', {id: 'dialog-title'}, title),
         h('button', {onclick: () => this.close()}, 'Close')),
-      this.#id === null ? this.#newMember()
+      this.#id === null ? this.#newMember(cluster)
         : shown ? [finding && h(`div.summary.${finding.level}`, {}, explanation(finding)),
                    this.#details(shown), this.#changes(shown)]
           : h('p', {}, 'It is not a member any more.'),
@@ -151,7 +157,8 @@ export class MemberDialog {
       row('Role', `${roleOf(x)}${member.leave ? ', will be removed' : ''}`),
       row('Version', x.version ?? 'not known'),
       row('Address for members', h('code', {}, member.address)),
-      row('Console', address ? h('a', {href: address}, address) : 'this page'),
+      row('Console', address ? h('a', {href: address + this.addresses.place()}, address)
+                             : 'this page'),
       status && [
         row('Term', number(status.term)),
         row('Log', `${number(status.first_index)} to ${number(status.last_index)}`),
@@ -218,28 +225,36 @@ export class MemberDialog {
    * A form for the address of a member.
    * @param {string} label
    * @param {string} button
-   * @param {(address: string, isLearner: boolean) => void} submit
+   * @param {(address: string, form: FormData) => void} submit
    * @param {Child} [more]
    */
   #form(label, button, submit, more) {
     return h('form.row', {onsubmit: (/** @type {SubmitEvent} */ event) => {
       event.preventDefault();
       const form = new FormData(/** @type {HTMLFormElement} */ (event.target));
-      submit(String(form.get('address')).trim(), form.has('learner'));
+      submit(String(form.get('address')).trim(), form);
     }},
     h('label', {for: 'address'}, label),
     this.#addressField('address'), more, h('button', {}, button));
   }
 
-  #newMember() {
+  /** @param {Cluster} cluster */
+  #newMember(cluster) {
+    // In a group, a member has the id of its node. Otherwise it gets the next free one.
+    const needsId = cluster.members.some(x => x.status?.group !== undefined);
+    const add = (/** @type {string} */ address, /** @type {FormData} */ form) => this.#try(
+      `Add ${address}`,
+      {method: 'POST', path: 'members',
+       body: {...(needsId && {id: Number(form.get('node'))}), address,
+              voter: !form.has('learner')}},
+      true);
     return [
       h('p', {}, advice.newAddress),
-      this.#form('Address', 'Try…', (address, isLearner) => this.#try(
-        `Add ${address}`,
-        {method: 'POST', path: 'members', body: {address, voter: !isLearner}},
-        true),
-      h('label', {}, h('input', {type: 'checkbox', name: 'learner'}),
-        ' learner: gets the data, but does not vote')),
+      this.#form('Address', 'Try…', add, [
+        needsId && h('label', {}, 'Id of its node ',
+          h('input.id', {name: 'node', type: 'number', min: '1', required: true})),
+        h('label', {}, h('input', {type: 'checkbox', name: 'learner'}),
+          ' learner: gets the data, but does not vote')]),
     ];
   }
 

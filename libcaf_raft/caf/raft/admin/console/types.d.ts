@@ -42,7 +42,7 @@ export interface Pages {
   /** Null for the pages of others. */
   view(place: string): Child;
   /**
-   * Forgets all that was read, and reads nothing until the next `show`.
+   * Forgets all that was read, since there is another token or group. `show` follows.
    * @param refusal Why the token may not see the cluster; null if it may.
    */
   reset(refusal: Refused | null): void;
@@ -106,8 +106,10 @@ export interface Status {
   peers?: Peer[];
   leader_uptime_ms?: number;
   cluster_id: string | null;
-  /** Absent if the application does not tell its name. */
+  /** These three are absent from the status of kvnode. */
   application?: string;
+  group?: number;
+  group_name?: string | null;
   version?: string;
   waiting_for: string | null;
   trouble: string | null;
@@ -123,6 +125,25 @@ export interface Explained {
   advice: string | null;
   /** Those that it is about; empty: the member that says it, or the cluster. */
   members: number[];
+}
+
+/** A group, as its member at one node sees it. Only `problem` tells of a silent one. */
+export interface Group {
+  id: number;
+  name: string | null;
+  problem: string | null;
+  role?: string;
+  term?: number;
+  leader?: number | null;
+  commit_index?: number;
+  applied_index?: number;
+  voters?: number[];
+}
+
+export interface GroupPage {
+  groups: Group[];
+  total: number;
+  next: number | null;
 }
 
 export interface Command {
