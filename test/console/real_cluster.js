@@ -29,11 +29,13 @@ async function isFree(host, port) {
 /**
  * Returns a port that is free at all addresses, and that the system does not give to
  * outgoing connections.
+ * @param {number[]} [offsets] The ports that must be free, counted from the result.
  */
-async function freePort() {
+export async function freePort(offsets = [0]) {
   for (let attempt = 0; attempt < 1000; ++attempt) {
     const port = 15000 + Math.floor(17000 * Math.random());
-    const free = await Promise.all(hosts.map(x => isFree(x, port)));
+    const free = await Promise.all(
+      hosts.flatMap(x => offsets.map(offset => isFree(x, port + offset))));
     if (free.every(x => x))
       return port;
   }
