@@ -8,9 +8,10 @@ _kvctl_words() {
 }
 
 _kvctl() {
-  local current=${COMP_WORDS[COMP_CWORD]} word words command=("$1")
+  local current=${COMP_WORDS[COMP_CWORD]} word words before='' command=("$1")
   case ${COMP_WORDS[COMP_CWORD - 1]} in
     --consistency) words="linearizable lease at-least: at-most: local" ;;
+    --group) words= ;;
     -o | --output) words="json text" ;;
     -f | --file | --token-file | --tls-ca | --tls-cert | --tls-key)
       mapfile -t COMPREPLY < <(compgen -f -- "$current")
@@ -21,10 +22,13 @@ _kvctl() {
     *)
       words=$(_kvctl_words "${command[@]}")
       for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
-        if [[ $word != -* && $word != help && " $words" == *" $word "* ]]; then
+        # A group may have the name of a command.
+        if [[ $word != -* && $word != help && $before != --group \
+          && " $words" == *" $word "* ]]; then
           command+=("$word")
           words=$(_kvctl_words "${command[@]}")
         fi
+        before=$word
       done
       if [[ ${command[1]-} == backup && $current != -* ]]; then
         compopt -o default

@@ -126,8 +126,8 @@ command_result run(const invocation& x) {
 }
 
 command_result run(const std::vector<std::string>& args) {
-  auto parsed = parse_command_line(all_commands(), args,
-                                   variable("KVCTL_ENDPOINTS"));
+  auto parsed = parse_command_line(
+    all_commands(), args, variable("KVCTL_ENDPOINTS"), variable("KVCTL_GROUP"));
   if (auto* wanted = std::get_if<text_wanted>(&parsed))
     return {print(wanted->text) ? outcome::done : outcome::not_done};
   if (auto* error = std::get_if<usage_error>(&parsed))

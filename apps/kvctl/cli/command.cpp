@@ -27,7 +27,8 @@ command_result with_timeout_hint(command_result x, const options& opts) {
 command_result run_command(const action& wanted, const options& opts,
                            const environment& env) {
   try {
-    return with_timeout_hint(wanted.run(opts, env), opts);
+    return with_timeout_hint(run_about(wanted.subject, wanted.run, opts, env),
+                             opts);
   } catch (const json::exception&) {
     auto is_read = wanted.effect == effect_t::none;
     return {is_read ? outcome::not_done : outcome::unknown,

@@ -4,6 +4,7 @@
 
 #include "kvctl/cli/arguments.hpp"
 #include "kvctl/client/options.hpp"
+#include "kvctl/client/subjects.hpp"
 #include "kvctl/system/environment.hpp"
 
 #include <functional>
@@ -64,9 +65,11 @@ constexpr parameter argument(const char* name, const char* help,
 /// A command whose arguments are checked and bound.
 struct action {
   /// May throw `json::exception` if an answer is not one of kvnode.
-  std::function<command_result(const options&, const environment&)> run;
+  command_function run;
   /// Unless this is `none`, such an answer leaves the outcome unknown.
   effect_t effect = effect_t::none;
+  /// The parser copies it from the command.
+  subject_t subject = subject_t::store;
 };
 
 struct command {
@@ -81,6 +84,7 @@ struct command {
   /// Reads the arguments, without any I/O. Null: a subcommand is required.
   /// @throws bad_argument
   action (*prepare)(const arguments&) = nullptr;
+  subject_t subject = subject_t::store;
   std::vector<command> subcommands{};
 };
 

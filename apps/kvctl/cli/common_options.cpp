@@ -53,6 +53,9 @@ std::vector<parameter> common_parameters() {
     option("--endpoints", "HOST:PORT,...",
            "HTTP addresses of members, tried in turn, with https:// if they "
            "want TLS; by default those in KVCTL_ENDPOINTS, or 127.0.0.1:9121"),
+    option("--group", "ID|NAME",
+           "The group of an application other than kvnode; by default "
+           "KVCTL_GROUP, or the one with the lowest id at each endpoint"),
     option("--timeout", "TIME",
            "How long each request may take, with all its repetitions: 500ms, "
            "5s, 2m, or a number of milliseconds [10s]"),
@@ -90,6 +93,17 @@ options options_in(const arguments& args, std::string_view usual_endpoints) {
                 args.text("--tls-key")};
   result.token_file = args.text("--token-file");
   return result;
+}
+
+std::string group_in(const arguments& args, const command& wanted,
+                     std::string_view usual_group) {
+  if (!args.has("--group"))
+    return std::string{usual_group};
+  if (!takes_group(wanted.subject))
+    throw bad_argument{
+      "--group is only for status, health, explain, member, leader and "
+      "support. kvnode has no groups, and other applications have no keys"};
+  return args.text("--group");
 }
 
 void check_encryption(const options& opts) {

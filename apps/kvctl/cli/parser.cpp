@@ -204,13 +204,16 @@ const command* find_parsed(const CLI::App& app, const command_list& commands) {
 }
 
 invocation make_invocation(const command& wanted, const arguments& args,
-                           std::string_view usual_endpoints) {
+                           std::string_view usual_endpoints,
+                           std::string_view usual_group) {
   for (auto& x : wanted.parameters)
     if (x.check != nullptr)
       x.check(args, x.name);
   invocation result;
   result.opts = options_in(args, usual_endpoints);
+  result.opts.group = group_in(args, wanted, usual_group);
   result.wanted = wanted.prepare(args);
+  result.wanted.subject = wanted.subject;
   check_encryption(result.opts);
   return result;
 }
@@ -219,7 +222,8 @@ invocation make_invocation(const command& wanted, const arguments& args,
 
 std::variant<invocation, text_wanted, usage_error>
 parse_command_line(const command_list& commands, std::vector<std::string> args,
-                   std::string_view usual_endpoints) {
+                   std::string_view usual_endpoints,
+                   std::string_view usual_group) {
   CLI::App app{"kvctl: reads and writes the keys of a kvnode cluster, and "
                "manages its members",
                "kvctl"};
@@ -240,7 +244,7 @@ parse_command_line(const command_list& commands, std::vector<std::string> args,
   try {
     app.parse(reversed);
     if (auto* wanted = find_parsed(app, commands))
-      return make_invocation(*wanted, given, usual_endpoints);
+      return make_invocation(*wanted, given, usual_endpoints, usual_group);
     if (app.got_subcommand("version"))
       return parse_command_line(commands, {"--version"}, {});
     topic.insert(topic.begin(), "--help");

@@ -29,8 +29,10 @@ struct usage_error {
 /// @param usual_endpoints The endpoints that count without `--endpoints`: the
 ///                        value of KVCTL_ENDPOINTS. Empty: a member on this
 ///                        machine, at kvnode's default port.
+/// @param usual_group The same for `--group`: the value of KVCTL_GROUP.
 std::variant<invocation, text_wanted, usage_error>
 parse_command_line(const command_list& commands, std::vector<std::string> args,
-                   std::string_view usual_endpoints);
+                   std::string_view usual_endpoints,
+                   std::string_view usual_group = {});
 
 } // namespace kvctl

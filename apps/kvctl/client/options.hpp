@@ -20,6 +20,8 @@ struct options {
   tls_files tls;
   /// The file with the token for kvnode; empty: none was named.
   std::string token_file;
+  /// An id or a name; empty: each endpoint takes its group with the lowest id.
+  std::string group;
 };
 
 } // namespace kvctl

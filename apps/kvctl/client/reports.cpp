@@ -1,5 +1,7 @@
 #include "kvctl/client/reports.hpp"
 
+#include <set>
+
 namespace kvctl {
 
 std::vector<member_status> ask_all(const options& opts, const environment& env,
@@ -13,6 +15,7 @@ std::vector<member_status> ask_all(const options& opts, const environment& env,
     if (auto code = judge(asked.effect, replies[i]); code != outcome::done) {
       x.problem = reason_of(replies[i]);
       x.is_refused = code == outcome::invalid;
+      x.is_not_found = code == outcome::refused;
       x.has_advice = !replies[i].advice.empty();
       if (x.has_advice)
         x.problem += ". " + replies[i].advice;
@@ -40,6 +43,14 @@ command_result without_status(const std::vector<member_status>& members,
     if (x.has_advice)
       return {outcome::not_done, x.endpoint + ": " + x.problem};
   return {outcome::not_done, std::move(problem)};
+}
+
+bool are_of_several_groups(const std::vector<member_status>& members) {
+  std::set<uint64_t> ids;
+  for (auto& x : members)
+    if (x.status.contains("group"))
+      ids.insert(x.status.at("group").get<uint64_t>());
+  return ids.size() > 1;
 }
 
 std::optional<known_leader>

@@ -35,6 +35,8 @@ struct member_status {
   std::string problem;
   /// Whether it has refused to answer, for example without a valid token.
   bool is_refused = false;
+  /// Whether it has no such report, or no such group.
+  bool is_not_found = false;
   /// Whether `problem` also says what helps.
   bool has_advice = false;
 };
@@ -49,6 +51,12 @@ bool has_status(const member_status& x);
 /// @param problem The error message, unless one of them has a better one.
 command_result without_status(const std::vector<member_status>& members,
                               std::string problem);
+
+/// Whether statuses are about different groups, as they can be without `--group`.
+bool are_of_several_groups(const std::vector<member_status>& members);
+
+constexpr auto name_group = "the endpoints answer for different groups. Name "
+                            "one with --group; kvctl groups lists them";
 
 struct known_leader {
   uint64_t id = 0;

@@ -28,6 +28,8 @@ command_result show_leader(const options& opts, const environment& env) {
   auto until = env.now() + opts.timeout;
   while (true) {
     auto members = ask_all(opts, env);
+    if (are_of_several_groups(members))
+      return {outcome::invalid, name_group};
     if (auto leader = find_leader(members))
       return print_read(env, leader_text(*leader, opts));
     if (std::none_of(members.begin(), members.end(), &has_status))
@@ -73,10 +75,12 @@ command_list leader_commands() {
   command move{.name = "move",
                .help = "Let another member lead",
                .parameters = {id},
-               .prepare = &prepare_leader_move};
+               .prepare = &prepare_leader_move,
+               .subject = subject_t::group};
   return {{.name = "leader",
            .help = "Show which member leads",
            .prepare = &without_arguments<show_leader>,
+           .subject = subject_t::group,
            .subcommands = {move}}};
 }
 

@@ -42,8 +42,9 @@ std::string members_table(const json& members) {
 bool put_leader_first(options& opts, const environment& env) {
   if (opts.endpoints.size() == 1)
     return false;
-  auto leader = find_leader(ask_all(opts, env));
-  if (!leader || !leader->endpoint)
+  auto members = ask_all(opts, env);
+  auto leader = find_leader(members);
+  if (!leader || !leader->endpoint || are_of_several_groups(members))
     return false;
   move_to_front(opts.endpoints, *leader->endpoint);
   return true;
@@ -141,7 +142,8 @@ command_list member_commands() {
   command list{.name = "list",
                .aliases = {"ls"},
                .help = "List the members",
-               .prepare = &without_arguments<list_members>};
+               .prepare = &without_arguments<list_members>,
+               .subject = subject_t::group};
   command add{
     .name = "add",
     .help = "Add a member",
@@ -149,10 +151,12 @@ command_list member_commands() {
     = {argument("HOST:PORT",
                 "Where the member accepts peers, as in kvnode's --cluster",
                 &check_peer_address),
-       option("--id", "N", "Its id [the next free one]"),
+       option("--id", "N",
+              "Its id, in a group that of its node [the next free one]"),
        flag("--learner", "It gets the log, but does not vote"), wait, dry_run,
        if_index},
-    .prepare = &prepare_member_add};
+    .prepare = &prepare_member_add,
+    .subject = subject_t::group};
   command remove{.name = "remove",
                  .aliases = {"delete", "del", "rm"},
                  .help = "Remove a member, which shuts itself down",
@@ -160,16 +164,19 @@ command_list member_commands() {
                  = {argument("MEMBER", "Its id, or its HOST:PORT for peers",
                              &check_id_or_address),
                     dry_run, if_index},
-                 .prepare = &prepare_member_remove};
+                 .prepare = &prepare_member_remove,
+                 .subject = subject_t::group};
   command promote{.name = "promote",
                   .help = "Make a learner a voter once it has caught up",
                   .parameters = {argument("ID", "Its id", &check_member_id),
                                  wait, dry_run, if_index},
-                  .prepare = &prepare_member_promote};
+                  .prepare = &prepare_member_promote,
+                  .subject = subject_t::group};
   return {{.name = "member",
            .aliases = {"members"},
            .help = "Show and change the members",
            .prepare = list.prepare,
+           .subject = subject_t::group,
            .subcommands = {list, add, remove, promote}}};
 }
 

@@ -42,12 +42,12 @@ show_all(const options& opts, const environment& env, const report_kind& kind,
       std::ranges::any_of(members, &has_status)
         ? "not all endpoints are healthy. kvctl explain says what helps"
         : "no endpoint is healthy. kvctl explain says what helps; if the "
-          "majority is lost for good, see kvnode recover");
+          "majority of a kvnode cluster is lost for good, see kvnode recover");
   // Each of them would accept writes.
   if (kind.needs_all && are_of_several_clusters(members))
     return {outcome::not_done,
-            "the endpoints belong to different clusters, "
-            "each with its own keys. kvctl status names them"};
+            "the endpoints belong to different clusters or groups, "
+            "each with its own data. kvctl status names them"};
   if (std::none_of(members.begin(), members.end(), &has_status))
     return without_status(members, fmt::format("no endpoint answered. {}",
                                                name_members));
@@ -61,8 +61,11 @@ std::string note_of(const json& status) {
   for (const auto* field : {"trouble", "waiting_for"})
     if (!status.at(field).is_null())
       return cell(status.at(field));
+  auto is_kvnode = !status.contains("application");
   if (status.at("leader").is_null())
-    return "no leader. If the majority is lost for good, see kvnode recover";
+    return is_kvnode
+             ? "no leader. If the majority is lost for good, see kvnode recover"
+             : "no leader";
   if (is_set(status.value("capacity", json::object()), "full"))
     return "the store is full";
   if (auto backup = status.value("backup", json{});
@@ -70,8 +73,10 @@ std::string note_of(const json& status) {
     return "backups fail: " + cell(backup.at("problem"));
   auto versions = status.value("machine_version", json::object());
   if (!versions.value("held_up_by", json::array()).empty())
-    return "the store stays at version " + versions.at("running").dump()
-           + " for members " + versions.at("held_up_by").dump();
+    return fmt::format("the {} stays at version {} for members {}",
+                       is_kvnode ? "store" : "state machine",
+                       versions.at("running").dump(),
+                       versions.at("held_up_by").dump());
   return {};
 }
 
@@ -114,8 +119,28 @@ std::string clusters_table(const std::vector<member_status>& members) {
   if (std::none_of(rows.begin() + 1, rows.end(), differs))
     return "";
   return "\nThe endpoints belong to different clusters, each with its own "
-         "keys:\n"
+         "data:\n"
          + table(rows);
+}
+
+/// Returns the id of a member's group, and its name if it has one.
+std::string group_cell(const member_status& x) {
+  if (!x.status.contains("group"))
+    return "-";
+  auto name = x.status.value("group_name", json{});
+  auto id = cell(x.status.at("group"));
+  return name.is_null() ? id : fmt::format("{} ({})", id, cell(name));
+}
+
+/// Adds the second column, unless the members are those of kvnode.
+void add_group_column(const std::vector<member_status>& members,
+                      std::vector<std::vector<std::string>>& rows) {
+  if (std::ranges::none_of(members,
+                           [](auto& x) { return x.status.contains("group"); }))
+    return;
+  for (size_t i = 0; i < rows.size(); ++i)
+    rows[i].insert(rows[i].begin() + 1,
+                   i == 0 ? "GROUP" : group_cell(members[i - 1]));
 }
 
 std::string status_text(const std::vector<member_status>& members) {
@@ -124,7 +149,10 @@ std::string status_text(const std::vector<member_status>& members) {
                                               "APPLIED", "VERSION", "NOTE"}};
   for (auto& x : members)
     rows.push_back(status_row(x));
+  add_group_column(members, rows);
   auto result = table(rows);
+  if (are_of_several_groups(members))
+    return fmt::format("{}\nNote: {}\n", result, name_group);
   if (auto mixed = clusters_table(members); !mixed.empty())
     return result + mixed;
   if (auto leader = find_leader(members); leader && leader->endpoint)
@@ -202,22 +230,27 @@ command_list status_commands() {
   return {
     {.name = "status",
      .help = "Show the state of the members at all endpoints",
-     .prepare = &without_arguments<show_status>},
+     .prepare = &without_arguments<show_status>,
+     .subject = subject_t::members},
     {.name = "explain",
      .help = "Say what the members at all endpoints wait for, and what helps",
-     .prepare = &without_arguments<show_explanation>},
+     .prepare = &without_arguments<show_explanation>,
+     .subject = subject_t::members},
     {.name = "health",
      .help = "Fail unless the members at all endpoints can serve",
-     .prepare = &without_arguments<show_health>}};
+     .prepare = &without_arguments<show_health>,
+     .subject = subject_t::members}};
 }
 
 command_list endpoint_commands() {
   command health{.name = "health",
                  .help = "The same as kvctl health",
-                 .prepare = &without_arguments<show_health>};
+                 .prepare = &without_arguments<show_health>,
+                 .subject = subject_t::members};
   command status{.name = "status",
                  .help = "The same as kvctl status",
-                 .prepare = &without_arguments<show_status>};
+                 .prepare = &without_arguments<show_status>,
+                 .subject = subject_t::members};
   return {{.name = "endpoint",
            .help = "The names that etcdctl has for health and status",
            .subcommands = {health, status}}};

@@ -292,7 +292,8 @@ command_list support_commands() {
              "all members to a file, without keys or secrets",
      .parameters = {argument("FILE", "The file to write, as JSON; - for stdout",
                              &check_support_file)},
-     .prepare = &prepare_support}};
+     .prepare = &prepare_support,
+     .subject = subject_t::members}};
 }
 
 } // namespace kvctl

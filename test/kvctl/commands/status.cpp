@@ -158,3 +158,13 @@ TEST_CASE("the status names the members that hold up a version") {
   CHECK(shown("status", {x}).find("stays at version 1 for members [3]")
         != std::string::npos);
 }
+
+TEST_CASE("the status of another application names the group") {
+  CHECK(printed_by({"status"}, {group_status_reply(1, 7), not_sent()})
+        == "ENDPOINT  GROUP  MEMBER  ROLE      TERM  LEADER  COMMITTED  "
+           "APPLIED  VERSION  NOTE\n"
+           "h:1       7 (a)  1       follower  1     2       9          "
+           "8        0.3.0\n"
+           "h:2       -      -       -         -     -       -          "
+           "-        -        refused\n");
+}

@@ -64,4 +64,13 @@ inline reply status_reply(int id, const std::string& role,
                    R"("peers":[]})");
 }
 
+/// What a member of a group of another application than kvnode says. Member 2 leads.
+inline reply group_status_reply(int id, int group) {
+  return success(R"({"application":"counter","id":)" + std::to_string(id)
+                 + R"(,"group":)" + std::to_string(group)
+                 + R"(,"group_name":"a","role":"follower","term":1,"leader":2,)"
+                   R"("commit_index":9,"applied_index":8,"version":"0.3.0",)"
+                   R"("members":[],"waiting_for":null,"trouble":null})");
+}
+
 } // namespace kvctl::testing
