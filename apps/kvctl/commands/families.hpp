@@ -17,6 +17,7 @@ command_list import_commands();
 command_list member_commands();
 command_list leader_commands();
 command_list status_commands();
+command_list group_commands();
 command_list support_commands();
 command_list compare_commands();
 command_list endpoint_commands();
@@ -27,7 +28,7 @@ inline command_list all_commands() {
   for (auto* family :
        {&key_commands, &watch_commands, &txn_commands, &lock_commands,
         &lease_commands, &backup_commands, &import_commands, &member_commands,
-        &leader_commands, &status_commands, &support_commands,
+        &leader_commands, &status_commands, &group_commands, &support_commands,
         &compare_commands, &endpoint_commands})
     for (auto& x : family())
       result.push_back(std::move(x));

@@ -34,6 +34,7 @@ public:
   std::string endpoints = "h:1,h:2";
   /// The last request that was not a probe.
   request last;
+  std::vector<std::string> warnings;
   bool on_terminal = false;
   bool takes_output = true;
   /// How long the endpoints had when all were asked at once.
@@ -99,6 +100,9 @@ private:
     result.print = [this](std::string_view text) {
       printed_ += takes_output ? text : "";
       return takes_output;
+    };
+    result.warn = [this](std::string_view text) {
+      warnings.emplace_back(text);
     };
     result.read_stdin = [] { return "from stdin"; };
     result.on_terminal = on_terminal;
