@@ -19,6 +19,8 @@ project(caf_raft VERSION 0.3.0 LANGUAGES CXX
         DESCRIPTION "Raft consensus as CAF actors")
 
 option(CAF_RAFT_WERROR "Treat warnings as errors" OFF)
+option(CAF_RAFT_ADMIN "Build caf_raft::admin, also if nothing else here needs it"
+       ${PROJECT_IS_TOP_LEVEL})
 option(CAF_RAFT_APPS "Build kvnode, kvctl and raft-scenario" ${PROJECT_IS_TOP_LEVEL})
 option(CAF_RAFT_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
 option(CAF_RAFT_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
@@ -93,7 +95,13 @@ if(CAF_RAFT_SANITIZE)
   add_link_options(${sanitize})
 endif()
 
+if(CAF_RAFT_APPS OR CAF_RAFT_EXAMPLES OR CAF_RAFT_TESTS OR CAF_RAFT_BENCH)
+  set(CAF_RAFT_ADMIN ON)
+endif()
 include(cmake/caf_raft_dependencies.cmake)
+if(CAF_RAFT_ADMIN)
+  caf_raft_find_for_admin(caf_raft_missing)
+endif()
 if(caf_raft_missing)
   message(FATAL_ERROR "libcaf_raft needs packages that were not found: "
                       "${caf_raft_missing} (CONTRIBUTING.md, Dependencies)")

@@ -52,7 +52,7 @@ request_cost cost_between(const thread_usages& before,
                 - (old != before.end() ? old->second.cpu_seconds : 0);
     auto us = 1e6 * used / static_cast<double>(requests);
     auto& part = x.name == "caf.multiplexer" ? result.io
-                 : x.name == "kvnode.http" || x.name == bare_server::thread_name
+                 : x.name == "raft.http" || x.name == bare_server::thread_name
                    ? result.http
                    : result.other;
     part = std::max(part, us);

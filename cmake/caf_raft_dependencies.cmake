@@ -79,3 +79,21 @@ endif()
 
 list(TRANSFORM caf_raft_missing STRIP)
 list(JOIN caf_raft_missing ", " caf_raft_missing)
+
+# Finds what caf_raft::admin needs besides, and appends what is missing to the variable.
+function(caf_raft_find_for_admin variable)
+  set(caf_raft_missing ${${variable}})
+  caf_raft_find(nlohmann_json nlohmann_json::nlohmann_json)
+  pkg_check_modules(CAF_RAFT_NGHTTP2 QUIET IMPORTED_TARGET libnghttp2)
+  # The CMake package of prometheus-cpp also wants what its HTTP client and server need.
+  pkg_check_modules(CAF_RAFT_PROMETHEUS QUIET IMPORTED_TARGET prometheus-cpp-core)
+  if(NOT CAF_RAFT_NGHTTP2_FOUND)
+    list(APPEND caf_raft_missing nghttp2)
+  endif()
+  if(NOT CAF_RAFT_PROMETHEUS_FOUND)
+    list(APPEND caf_raft_missing prometheus-cpp)
+  endif()
+  list(TRANSFORM caf_raft_missing STRIP)
+  list(JOIN caf_raft_missing ", " caf_raft_missing)
+  set(${variable} "${caf_raft_missing}" PARENT_SCOPE)
+endfunction()

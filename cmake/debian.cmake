@@ -24,7 +24,8 @@ install(FILES ${debian}/kvnode.service DESTINATION /usr/lib/systemd/system
 install(CODE "
   if(CMAKE_INSTALL_DO_STRIP)
     execute_process(
-      COMMAND ${CMAKE_STRIP} --strip-debug libcaf_raft.a libcaf_raft_test.a
+      COMMAND ${CMAKE_STRIP} --strip-debug libcaf_raft.a libcaf_raft_admin.a
+              libcaf_raft_test.a
       WORKING_DIRECTORY \$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_LIBDIR}
       COMMAND_ERROR_IS_FATAL ANY)
   endif()" COMPONENT development)
@@ -72,6 +73,9 @@ set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SHLIBDEPS OFF)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS
     "libcaf-dev, libcapnp-dev, libfmt-dev, libisal-dev, liblmdb-dev, libssl-dev, \
 pkg-config")
+# For caf_raft::admin.
+set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_RECOMMENDS
+    "libnghttp2-dev, nlohmann-json3-dev, prometheus-cpp-dev")
 set(CPACK_DEBIAN_DEVELOPMENT_DESCRIPTION
     "Raft consensus as CAF actors, development files
 Headers, libraries, and packages for CMake and pkg-config. With a simulation

@@ -88,6 +88,15 @@ function(caf_raft_target_schema target name)
     ${target} SYSTEM PUBLIC $<BUILD_INTERFACE:${CAPNPC_OUTPUT_DIR}>)
 endfunction()
 
+# Sets the variable to an initializer of a string_view with the content of a file.
+function(caf_raft_literal_of variable file)
+  file(READ ${file} digits HEX)
+  string(LENGTH "${digits}" size)
+  math(EXPR size "${size} / 2")
+  string(REGEX REPLACE "(..)" "\\\\x\\1" bytes "${digits}")
+  set(${variable} "{\"${bytes}\", ${size}}" PARENT_SCOPE)
+endfunction()
+
 # Embeds files in a target: its sources can include "FILE.hpp", which defines the content
 # of FILE as a constant, `embedded::timeline_page_css` for timeline_page.css. The headers
 # are written when CMake configures the project, which it repeats when a file changes.
@@ -97,10 +106,7 @@ function(caf_raft_target_embedded target)
   set(directory ${CMAKE_CURRENT_BINARY_DIR}/embedded)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${ARGN})
   foreach(file ${ARGN})
-    file(READ ${file} digits HEX)
-    string(LENGTH "${digits}" size)
-    math(EXPR size "${size} / 2")
-    string(REGEX REPLACE "(..)" "\\\\x\\1" bytes "${digits}")
+    caf_raft_literal_of(literal ${file})
     cmake_path(GET file FILENAME name)
     string(MAKE_C_IDENTIFIER ${name} constant)
     file(CONFIGURE OUTPUT ${directory}/${name}.hpp @ONLY CONTENT
@@ -110,11 +116,42 @@ function(caf_raft_target_embedded target)
 
 namespace embedded {
 
-constexpr std::string_view ${constant}{\"${bytes}\", ${size}};
+constexpr std::string_view ${constant}${literal};
 
 } // namespace embedded
 ")
   endforeach()
+  target_include_directories(${target} SYSTEM PRIVATE ${directory})
+endfunction()
+
+# Embeds the files of a web page: the sources of the target can include "NAME.hpp", which
+# defines `embedded::NAME` as pairs of a file's name and its content.
+#
+#     caf_raft_target_embedded_list(TARGET NAME FOLDER)
+function(caf_raft_target_embedded_list target name folder)
+  set(directory ${CMAKE_CURRENT_BINARY_DIR}/embedded)
+  file(GLOB files CONFIGURE_DEPENDS ${folder}/*.css ${folder}/*.html ${folder}/*.js
+       ${folder}/*.svg ${folder}/*.txt)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${files})
+  set(rows)
+  foreach(file ${files})
+    caf_raft_literal_of(literal ${file})
+    cmake_path(GET file FILENAME file_name)
+    string(APPEND rows "  {\"${file_name}\", ${literal}},\n")
+  endforeach()
+  file(CONFIGURE OUTPUT ${directory}/${name}.hpp @ONLY CONTENT
+"#pragma once
+
+#include <string_view>
+#include <utility>
+
+namespace embedded {
+
+constexpr std::pair<std::string_view, std::string_view> ${name}[] = {
+${rows}};
+
+} // namespace embedded
+")
   target_include_directories(${target} SYSTEM PRIVATE ${directory})
 endfunction()
 

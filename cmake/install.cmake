@@ -1,6 +1,6 @@
 # Installs the apps, the libraries with their public headers, and packages for CMake and
-# pkg-config. The CMake package defines caf_raft::caf_raft and, for tests,
-# caf_raft::caf_raft_test.
+# pkg-config. The CMake package defines caf_raft::caf_raft, for tests
+# caf_raft::caf_raft_test, and as a component caf_raft::admin.
 include(CMakePackageConfigHelpers)
 if(PROJECT_IS_TOP_LEVEL)
   include(GNUInstallDirs)
@@ -15,6 +15,9 @@ else()
 endif()
 
 set(built caf_raft caf_raft_test)
+if(CAF_RAFT_ADMIN)
+  list(APPEND built caf_raft_admin)
+endif()
 if(TARGET raft-scenario)
   install(TARGETS raft-scenario)
   list(APPEND built raft-scenario)
@@ -62,6 +65,9 @@ install(TARGETS caf_raft caf_raft_test EXPORT caf_raft
         INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 include(cmake/public_headers.cmake)
 caf_raft_public_headers(${PROJECT_SOURCE_DIR}/libcaf_raft headers)
+if(NOT CAF_RAFT_ADMIN)
+  list(FILTER headers EXCLUDE REGEX "^caf/raft/(admin|http)[./]")
+endif()
 foreach(header IN LISTS headers)
   cmake_path(GET header PARENT_PATH directory)
   install(FILES libcaf_raft/${header}
@@ -91,3 +97,12 @@ file(GENERATE OUTPUT ${PROJECT_BINARY_DIR}/caf_raft.pc
      INPUT ${PROJECT_BINARY_DIR}/caf_raft.pc.in)
 install(FILES ${PROJECT_BINARY_DIR}/caf_raft.pc
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+
+if(CAF_RAFT_ADMIN)
+  install(TARGETS caf_raft_admin EXPORT caf_raft_admin)
+  install(EXPORT caf_raft_admin NAMESPACE caf_raft:: DESTINATION ${package}
+          FILE caf_raftAdminTargets.cmake)
+  configure_file(cmake/caf_raft_admin.pc.in caf_raft_admin.pc @ONLY)
+  install(FILES ${PROJECT_BINARY_DIR}/caf_raft_admin.pc
+          DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+endif()

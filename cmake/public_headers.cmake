@@ -1,11 +1,22 @@
 # Sets `result` to the headers that applications can include, relative to `root`: the API
-# in caf/raft/, the documented headers of the simulation, and those that these include.
+# in caf/raft/, those listed here, and those that these include.
 function(caf_raft_public_headers root result)
   file(GLOB pending RELATIVE ${root} CONFIGURE_DEPENDS ${root}/caf/raft/*.hpp)
   foreach(name election_trial history invariants linearizability machine_trial
                run_events same_everywhere sample_store sent_once sim_remote
                swarm_faults swarm_plan swarm_shrink timeline_page)
     list(APPEND pending caf/raft/testing/${name}.hpp)
+  endforeach()
+  # For programs that put a server together themselves, as kvnode does.
+  foreach(name admin/console admin/health admin/json admin/json_views
+               admin/member_changes admin/member_routes admin/operations admin/reporter
+               http/access http/audit http/credentials http/failures http/http_counters
+               http/http_server http/http_settings http/request_fields http/routes
+               http/text http/tls_stream http/tokens http/worker_part
+               offline/version_switch support/certificate_authority support/countdown
+               support/pem support/plain_text support/repeated_task support/tcp_socket
+               support/tls_identity support/watched_files)
+    list(APPEND pending caf/raft/${name}.hpp)
   endforeach()
   # Those of the last release stay, also if no other one includes them.
   list(APPEND pending caf/raft/compat/io_turn.hpp)

@@ -31,8 +31,9 @@ caf_raft_collect_sources(core caf/raft/core/*.cpp caf/raft/core/*/*.cpp)
 caf_raft_collect_sources(cluster caf/raft/cluster/*.cpp)
 caf_raft_collect_sources(storage caf/raft/storage/*.cpp)
 caf_raft_collect_sources(wire caf/raft/wire/*.cpp)
-caf_raft_collect_sources(actors caf/raft/server/*.cpp caf/raft/node/*.cpp caf/raft/offline/*.cpp
-                         caf/raft/net/*.cpp caf/raft/remote/*.cpp caf/raft/compat/*.cpp)
+caf_raft_collect_sources(actors caf/raft/server/*.cpp caf/raft/node/*.cpp
+                         caf/raft/offline/*.cpp caf/raft/net/*.cpp caf/raft/remote/*.cpp
+                         caf/raft/compat/*.cpp caf/raft/support/*.cpp)
 caf_raft_collect_sources(testing caf/raft/testing/*/*.cpp)
 
 caf_raft_add_layer(data SOURCES ${data}
@@ -86,6 +87,30 @@ caf_raft_target_precompiled_by(caf_raft_test caf_raft_actor_headers)
 caf_raft_target_joined(caf_raft_test)
 
 set(libraries caf_raft caf_raft_test)
+
+# The component `admin`: the HTTP server, and the routes for operators.
+if(CAF_RAFT_ADMIN)
+  find_package(Boost 1.74 REQUIRED) # Beast, headers only
+  # By itself, since kvnode's store uses it without CAF.
+  caf_raft_add_layer(text SOURCES caf/raft/http/text.cpp
+                     LINK caf_raft_data Boost::headers CapnProto::kj)
+  caf_raft_collect_sources(admin caf/raft/http/*.cpp caf/raft/admin/*.cpp)
+  list(FILTER admin EXCLUDE REGEX "/http/text.cpp$")
+  add_library(caf_raft_admin ${admin} $<TARGET_OBJECTS:caf_raft_text>)
+  add_library(caf_raft::admin ALIAS caf_raft_admin)
+  set_target_properties(caf_raft_admin PROPERTIES EXPORT_NAME admin)
+  target_link_libraries(
+    caf_raft_admin PUBLIC caf_raft nlohmann_json::nlohmann_json
+    PRIVATE $<BUILD_INTERFACE:Boost::headers> PkgConfig::CAF_RAFT_NGHTTP2
+            PkgConfig::CAF_RAFT_PROMETHEUS)
+  target_compile_definitions(caf_raft_admin PRIVATE CAF_RAFT_VERSION="${PROJECT_VERSION}")
+  caf_raft_target_embedded_list(caf_raft_admin admin_console
+                                ${CMAKE_CURRENT_SOURCE_DIR}/caf/raft/admin/console)
+  caf_raft_target_precompiled_by(caf_raft_admin caf_raft_actor_headers)
+  caf_raft_target_joined(caf_raft_admin)
+  list(APPEND libraries caf_raft_admin)
+endif()
+
 if(CAF_RAFT_DEBIAN)
   # Built by cpack alone. Our programs and find_package use the static library.
   caf_raft_add_library(caf_raft_shared SHARED EXCLUDE_FROM_ALL)

@@ -82,8 +82,8 @@ copy_sources() {
   rm -rf "$staging"
 }
 
-# program_of TEST: prints the program that has a test: test_kvnode_http for
-# kvnode/http/http_parser.
+# program_of TEST: prints the program that has a test: test_kvnode_store for
+# kvnode/store/kv_store.
 program_of() {
   local folder=${1%%:*}
   folder=${folder%/*}

@@ -20,8 +20,9 @@ string(JOIN | threaded_tests
        "actors/(application|catalog|io_turn|real_node|recovery)"
        "actors/net_(cluster|countdown|listener|names|tcp)"
        "storage/(log|log_base|log_with_journal|log_base_with_journal)"
-       "kvnode/(http/.*|store/change_log|store/kv_content|process/program_output)"
-       "process/(backups|comparing|coordination|dialects|restore|.*_on_threads|hostile|shutdown)")
+       "http/event_loop"
+       "kvnode/(server/.*|store/change_log|store/kv_content|process/program_output)"
+       "process/(admin|backups|comparing|coordination|dialects|restore|.*_on_threads|hostile|shutdown)")
 
 add_library(test_main OBJECT main.cpp)
 target_include_directories(test_main PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
@@ -39,7 +40,7 @@ foreach(target test_headers test_headers_json test_headers_caf)
   target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0>)
 endforeach()
 
-# Adds a program for the sources in a folder: test_kvnode_http for kvnode/http/.
+# Adds a program for the sources in a folder: test_kvnode_store for kvnode/store/.
 #
 #     caf_raft_add_test_program(FOLDER [HEADERS PRECOMPILED] LINK LIBRARY...)
 function(caf_raft_add_test_program folder)
@@ -168,22 +169,28 @@ add_library(linted OBJECT EXCLUDE_FROM_ALL compile_errors/optimized.cpp
 target_link_libraries(linted PRIVATE caf_raft_test)
 target_compile_options(linted PRIVATE -UCAF_RAFT_NO_TRANSITIVE_INCLUDES)
 
+caf_raft_add_test_program(http HEADERS test_headers LINK caf_raft_admin)
+caf_raft_add_test_program(admin HEADERS test_headers_json LINK caf_raft_admin)
+
 add_library(kvnode_route_text STATIC kvnode/support/route_text.cpp)
 target_include_directories(kvnode_route_text PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(kvnode_route_text PUBLIC kvnode_requests)
+target_link_libraries(kvnode_route_text PUBLIC kvnode_api_http doctest::doctest)
 target_compile_options(kvnode_route_text PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0>)
 caf_raft_add_test_program(kvnode/store HEADERS test_headers LINK kvnode_store backup_file)
 caf_raft_add_test_program(kvnode/watch HEADERS test_headers LINK kvnode_watch)
-caf_raft_add_test_program(kvnode/requests HEADERS test_headers_json
-                          LINK kvnode_route_text kvnode_archive)
-caf_raft_add_test_program(kvnode/http HEADERS test_headers_caf LINK kvnode_http)
-caf_raft_add_test_program(kvnode/etcd HEADERS test_headers_json
-                          LINK kvnode_etcd kvnode_http kvnode_process kvnode_route_text)
+caf_raft_add_test_program(kvnode/service HEADERS test_headers LINK kvnode_service)
+caf_raft_add_test_program(kvnode/api/http HEADERS test_headers_json
+                          LINK kvnode_route_text kvnode_archive kvnode_process)
+caf_raft_add_test_program(kvnode/api/etcd HEADERS test_headers_json
+                          LINK kvnode_api_etcd kvnode_process kvnode_route_text)
+# The library's server with the routes of kvnode.
+caf_raft_add_test_program(kvnode/server HEADERS test_headers_caf
+                          LINK kvnode_route_text PkgConfig::CAF_RAFT_NGHTTP2)
 caf_raft_add_test_program(kvnode/process HEADERS test_headers LINK kvnode_process)
 caf_raft_add_test_program(kvnode/jobs HEADERS test_headers LINK kvnode_jobs)
 caf_raft_add_test_program(kvnode/options HEADERS test_headers LINK kvnode_commands kvnode_serve)
 caf_raft_add_test_program(kvnode/offline HEADERS test_headers_caf LINK kvnode_offline)
-set(fuzzed kvnode_archive kvnode_etcd kvnode_http)
+set(fuzzed kvnode_archive kvnode_api_etcd)
 caf_raft_add_test_program(kvnode/fuzz LINK ${fuzzed})
 if(CAF_RAFT_SANITIZE MATCHES fuzzer)
   add_executable(kvnode_fuzzer kvnode/libfuzzer.cpp kvnode/fuzz/fuzz_targets.cpp)
@@ -194,15 +201,15 @@ target_sources(linted PRIVATE kvnode/libfuzzer.cpp)
 target_include_directories(linted PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 # The HTTP server must behave the same on the node's thread and on others.
 foreach(name http_limits http_server http_two_steps)
-  add_test(NAME kvnode/http/${name}_on_threads
-           COMMAND test_kvnode_http --source-file=*/test/kvnode/http/${name}.cpp)
+  add_test(NAME kvnode/server/${name}_on_threads
+           COMMAND test_kvnode_server --source-file=*/test/kvnode/server/${name}.cpp)
   set_tests_properties(
-    kvnode/http/${name}_on_threads
+    kvnode/server/${name}_on_threads
     PROPERTIES LABELS unit TIMEOUT 900 ENVIRONMENT KVNODE_TEST_HTTP_THREADS=3
                FAIL_REGULAR_EXPRESSION "test cases: +0 ")
 endforeach()
 # The simulation replaces the clocks of its program, so it has one of its own.
-caf_raft_add_test_program(store LINK kvnode_etcd kvnode_http kvnode_jobs kvnode_offline
+caf_raft_add_test_program(store LINK kvnode_api_etcd kvnode_jobs kvnode_offline
                           caf_raft_test)
 caf_raft_target_allocator(test_store)
 block()
@@ -262,7 +269,7 @@ endif()
 # begin first and the others run beside them.
 if(TARGET kvnode)
   caf_raft_add_test_program(process HEADERS test_headers_json
-                            LINK process_support kvnode_offline)
+                            LINK process_support kvnode_api_http kvnode_offline)
   target_compile_definitions(test_process
                              PRIVATE KVCTL_PATH="$<TARGET_FILE:kvctl>")
   add_dependencies(test_process kvctl)

@@ -10,7 +10,8 @@ add_library(
   kvctl_lib STATIC
   ${sources} ${PROJECT_SOURCE_DIR}/apps/kvnode/text.cpp
   ${PROJECT_SOURCE_DIR}/apps/kvnode/units.cpp
-  ${PROJECT_SOURCE_DIR}/libcaf_raft/caf/raft/net/plain_text.cpp)
+  ${PROJECT_SOURCE_DIR}/libcaf_raft/caf/raft/http/text.cpp
+  ${PROJECT_SOURCE_DIR}/libcaf_raft/caf/raft/support/plain_text.cpp)
 target_include_directories(kvctl_lib PUBLIC ${PROJECT_SOURCE_DIR}/apps
                                             ${PROJECT_SOURCE_DIR}/libcaf_raft)
 target_compile_definitions(

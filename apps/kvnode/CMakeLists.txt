@@ -1,16 +1,12 @@
-find_package(Boost 1.74 REQUIRED) # Beast and Asio, headers only
+find_package(Boost 1.74 REQUIRED) # Headers only
 find_package(CLI11 REQUIRED)
-find_package(nlohmann_json REQUIRED)
 find_package(Protobuf REQUIRED)
-pkg_check_modules(CAF_RAFT_NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
-# The CMake package of prometheus-cpp also wants what its HTTP client and server need.
-pkg_check_modules(CAF_RAFT_PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
 
 # Lets a target use the precompiled headers of the library, those with CAF if it is listed
 # here. That needs -fPIC, without which the second option would be the default.
 function(caf_raft_kvnode_headers target)
   set(owner caf_raft_std_headers)
-  if(target MATCHES "^kvnode_(archive|backup|commands|http|jobs|offline|process|serve)$")
+  if(target MATCHES "^kvnode_(archive|backup|commands|jobs|offline|process|serve)$")
     set(owner caf_raft_actor_headers)
   endif()
   if(CAF_RAFT_PRECOMPILE)
@@ -19,19 +15,20 @@ function(caf_raft_kvnode_headers target)
   endif()
 endfunction()
 
-# Each folder is a library, kvnode_FOLDER, that links only the folders below it.
+# Each folder is a library, such as kvnode_api_http, that links only the folders below it.
 # (scripts/check-layers checks the includes.)
 #
 #     caf_raft_add_kvnode_folder(FOLDER LIBRARY...)
 function(caf_raft_add_kvnode_folder folder)
   caf_raft_collect_sources(sources ${folder}/*.cpp)
+  string(REPLACE / _ folder ${folder})
   add_library(kvnode_${folder} STATIC ${sources})
   target_link_libraries(kvnode_${folder} PUBLIC kvnode_text ${ARGN})
   caf_raft_kvnode_headers(kvnode_${folder})
   caf_raft_target_joined(kvnode_${folder})
 endfunction()
 
-add_library(kvnode_text STATIC text.cpp units.cpp)
+add_library(kvnode_text STATIC text.cpp units.cpp $<TARGET_OBJECTS:caf_raft_text>)
 target_include_directories(kvnode_text PUBLIC ${PROJECT_SOURCE_DIR}/apps)
 target_compile_definitions(kvnode_text PUBLIC CAF_RAFT_VERSION="${PROJECT_VERSION}")
 target_link_libraries(kvnode_text PUBLIC caf_raft_base Boost::headers CapnProto::kj)
@@ -44,17 +41,14 @@ caf_raft_add_kvnode_folder(capacity kvnode_store)
 caf_raft_add_kvnode_folder(jobs kvnode_store caf_raft)
 caf_raft_add_kvnode_folder(backup kvnode_store backup_file caf_raft)
 caf_raft_add_kvnode_folder(archive kvnode_backup)
-caf_raft_add_kvnode_folder(requests kvnode_backup kvnode_capacity kvnode_watch
-                           nlohmann_json::nlohmann_json PkgConfig::CAF_RAFT_PROMETHEUS)
-# The web page at `/`.
-file(GLOB console CONFIGURE_DEPENDS console/*.css console/*.html console/*.js
-     console/*.svg console/*.txt)
-caf_raft_target_embedded(kvnode_requests ${console})
-caf_raft_add_kvnode_folder(http kvnode_requests PkgConfig::CAF_RAFT_NGHTTP2)
-caf_raft_add_kvnode_folder(process kvnode_requests)
+caf_raft_add_kvnode_folder(service kvnode_watch caf_raft_admin)
+caf_raft_add_kvnode_folder(api/http kvnode_backup kvnode_capacity kvnode_service)
+caf_raft_target_embedded_list(kvnode_api_http kvnode_console
+                              ${CMAKE_CURRENT_SOURCE_DIR}/console)
+caf_raft_add_kvnode_folder(process kvnode_store backup_file caf_raft_admin)
 caf_raft_add_kvnode_folder(options kvnode_archive kvnode_process CLI11::CLI11)
 caf_raft_add_kvnode_folder(offline kvnode_archive kvnode_process)
-caf_raft_add_kvnode_folder(commands kvnode_offline kvnode_options)
+caf_raft_add_kvnode_folder(commands kvnode_api_http kvnode_offline kvnode_options)
 
 # etcd's API. Nothing else uses Protocol Buffers.
 set(generated ${PROJECT_BINARY_DIR}/schemas/etcd)
@@ -69,11 +63,11 @@ add_custom_target(kvnode_etcd_schema DEPENDS ${generated}/etcd.pb.h)
 set_source_files_properties(
   ${generated}/etcd.pb.cc PROPERTIES COMPILE_OPTIONS -w
                                      SKIP_UNITY_BUILD_INCLUSION ON)
-caf_raft_add_kvnode_folder(etcd kvnode_requests protobuf::libprotobuf)
-target_sources(kvnode_etcd PRIVATE ${generated}/etcd.pb.cc)
-target_include_directories(kvnode_etcd SYSTEM PUBLIC ${generated})
+caf_raft_add_kvnode_folder(api/etcd kvnode_api_http protobuf::libprotobuf)
+target_sources(kvnode_api_etcd PRIVATE ${generated}/etcd.pb.cc)
+target_include_directories(kvnode_api_etcd SYSTEM PUBLIC ${generated})
 
-caf_raft_add_kvnode_folder(serve kvnode_etcd kvnode_http kvnode_jobs kvnode_options)
+caf_raft_add_kvnode_folder(serve kvnode_api_etcd kvnode_jobs kvnode_options)
 # These leave their work to other folders, and CLI11 takes long to optimize.
 foreach(folder process options offline commands serve)
   caf_raft_target_quickly_built(kvnode_${folder})

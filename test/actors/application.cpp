@@ -19,8 +19,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(application::earlier)
 
 #include "caf/raft/all.hpp"
 #include "caf/raft/compat/metric_registry.hpp"
-#include "caf/raft/net/tcp_socket.hpp"
 #include "caf/raft/remote_group.hpp"
+#include "caf/raft/support/tcp_socket.hpp"
 #include "caf/raft/testing/sim_cluster.hpp"
 #include "net_sockets.hpp"
 #ifdef TEST_CAF_OPENSSL

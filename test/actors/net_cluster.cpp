@@ -1,7 +1,7 @@
 #include "net_support.hpp"
 
-#include "caf/raft/net/tcp_socket.hpp"
 #include "caf/raft/node/node_actor.hpp"
+#include "caf/raft/support/tcp_socket.hpp"
 
 #include <doctest/doctest.h>
 

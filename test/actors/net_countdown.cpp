@@ -1,4 +1,4 @@
-#include "caf/raft/net/countdown.hpp"
+#include "caf/raft/support/countdown.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "caf/raft/net/repeated_task.hpp"
+#include "caf/raft/support/repeated_task.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/net/tcp_socket.hpp"
+#include "caf/raft/support/tcp_socket.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "caf/raft/net/plain_text.hpp"
+#include "caf/raft/support/plain_text.hpp"
 
 #include <doctest/doctest.h>
 

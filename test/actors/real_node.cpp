@@ -2,7 +2,7 @@
 
 #include "caf/raft/all.hpp"
 #include "caf/raft/detail/whole_state.hpp"
-#include "caf/raft/net/tcp_socket.hpp"
+#include "caf/raft/support/tcp_socket.hpp"
 
 #include <caf/all.hpp>
 

@@ -3,7 +3,7 @@
 #include "caf/raft/recovery.hpp"
 
 #include "caf/raft/all.hpp"
-#include "caf/raft/net/tcp_socket.hpp"
+#include "caf/raft/support/tcp_socket.hpp"
 #include "caf/raft/testing/sample_store.hpp"
 #include "scratch_directory.hpp"
 

@@ -1,7 +1,7 @@
-#include "caf/raft/net/tls_context.hpp"
+#include "caf/raft/support/tls_context.hpp"
 
-#include "caf/raft/net/pem.hpp"
-#include "caf/raft/net/tls_session.hpp"
+#include "caf/raft/support/pem.hpp"
+#include "caf/raft/support/tls_session.hpp"
 #include "tls_support.hpp"
 
 #include <doctest/doctest.h>

@@ -1,6 +1,6 @@
-#include "caf/raft/net/tls_identity.hpp"
+#include "caf/raft/support/tls_identity.hpp"
 
-#include "caf/raft/net/pem.hpp"
+#include "caf/raft/support/pem.hpp"
 #include "tls_support.hpp"
 
 #include <doctest/doctest.h>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "caf/raft/net/certificate_authority.hpp"
 #include "caf/raft/net/secure_stream.hpp"
+#include "caf/raft/support/certificate_authority.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,13 +1,13 @@
 // Causes the fault of each alert, and asks Prometheus' own tool whether the alert fires.
 // The members are simulated, since some faults have to last for minutes.
 
+#include "caf/raft/testing/sim_cluster.hpp"
 #include "kvnode/archive/archiver.hpp"
-#include "kvnode/requests/answers.hpp"
-#include "kvnode/requests/damage_counts.hpp"
-#include "kvnode/requests/metrics_text.hpp"
+#include "kvnode/process/damage_counts.hpp"
+#include "kvnode/support/scrape.hpp"
 #include "process/support/testing.hpp"
 
-#include "caf/raft/testing/sim_cluster.hpp"
+#include <caf/raft/http/failures.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -82,7 +82,11 @@ public:
   void write(server_id at, size_t count) {
     auto note = [this, at](const raft::outcome& x) {
       auto is_done = x.code == raft::errc::none;
-      auto status = is_done ? 204u : kvnode::make_answer({}, x).status;
+      auto status = is_done
+                      ? 204u
+                      : kvnode::failure_answer(x.code,
+                                               kvnode::request_effect::changes)
+                          .status;
       ++http[at].answers[{kvnode::http_method::put, status}];
     };
     for (size_t i = 0; i < count; ++i)
@@ -126,7 +130,7 @@ public:
 
   raft::testing::sim_cluster sim;
   /// The simulation has no HTTP server.
-  std::map<server_id, kvnode::http_numbers> http;
+  std::map<server_id, kvnode::testing::member_numbers> http;
   /// When the certificates of all members expire, if they have any.
   std::optional<raft::wall_time> certificates_end;
   /// Is called before each scrape.
@@ -156,7 +160,7 @@ private:
       member->certificate.emplace();
       member->certificate->expires = *certificates_end;
     }
-    std::istringstream text{kvnode::metrics_text(*member, http[id])};
+    std::istringstream text{kvnode::testing::scrape(*member, http[id])};
     for (std::string line; std::getline(text, line);)
       if (auto end = line.rfind(' ');
           !line.starts_with('#') && end != line.npos)
@@ -275,8 +279,8 @@ std::vector<fault> all_faults() {
      },
      6min},
     {"KvnodeDamage",
-     [](auto&) {
-       kvnode::damage_so_far().is_used = true;
+     [](auto& x) {
+       x.http[x.follower()].reporters = {kvnode::damage_reporter()};
        kvnode::damage_so_far().is_damaged = true;
      },
      1min},

@@ -2,7 +2,7 @@
 
 #include "process/support/testing.hpp"
 
-#include "caf/raft/net/tls_context.hpp"
+#include "caf/raft/support/tls_context.hpp"
 #include "kvnode/commands/commands.hpp"
 
 #include <fstream>

@@ -2,7 +2,7 @@
 
 #include "process/support/testing.hpp"
 
-#include "caf/raft/net/certificate_authority.hpp"
+#include "caf/raft/support/certificate_authority.hpp"
 
 #include <sys/socket.h>
 

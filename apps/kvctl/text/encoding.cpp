@@ -2,7 +2,7 @@
 
 #include "kvnode/text.hpp"
 
-#include <caf/raft/net/plain_text.hpp>
+#include <caf/raft/support/plain_text.hpp>
 
 #include <fmt/format.h>
 #include <kj/encoding.h>

@@ -1,6 +1,6 @@
 #include "kvnode/archive/archiver.hpp"
 
-#include <caf/raft/data/announcement.hpp>
+#include <caf/raft/entry_ids.hpp>
 
 #include <algorithm>
 #include <chrono>

@@ -4,8 +4,8 @@
 #include "kvnode/backup/take_backup.hpp"
 
 #include <caf/raft/metrics.hpp>
-#include <caf/raft/net/countdown.hpp>
 #include <caf/raft/settings.hpp>
+#include <caf/raft/support/countdown.hpp>
 
 #include <atomic>
 #include <future>

@@ -4,8 +4,8 @@
 #include "kvnode/backup/backup_directory.hpp"
 
 #include <caf/raft/log.hpp>
-#include <caf/raft/net/countdown.hpp>
 #include <caf/raft/read_mode.hpp>
+#include <caf/raft/support/countdown.hpp>
 
 #include <atomic>
 #include <condition_variable>

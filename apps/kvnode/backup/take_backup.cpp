@@ -1,6 +1,7 @@
 #include "kvnode/backup/take_backup.hpp"
 
 #include "backup_file/new_file.hpp"
+#include "kvnode/group_reply.hpp"
 
 #include <chrono>
 #include <exception>
@@ -18,31 +19,6 @@ constexpr auto cancel_check = std::chrono::milliseconds(50);
 /// How long a backup that has begun waits for a member with too many requests.
 constexpr int max_overload_pauses = std::chrono::seconds(10) / cancel_check;
 
-/// Fulfills a promise with the reply to one request. If the group drops the
-/// request, this actor ends, which breaks the promise.
-template <class Reply>
-class reply_listener {
-public:
-  using handle = raft::receiver_of<Reply>;
-  static constexpr const char* name = "kvnode.backup";
-
-  reply_listener(caf::scheduled_actor* self,
-                 std::shared_ptr<std::promise<Reply>> reply)
-    : self_(self),
-      reply_(std::move(reply)) {
-    // nop
-  }
-
-  void on(const Reply& x) {
-    reply_->set_value(x);
-    self_->quit();
-  }
-
-private:
-  caf::scheduled_actor* self_;
-  std::shared_ptr<std::promise<Reply>> reply_;
-};
-
 /// One backup. Its functions throw a `raft::failure`.
 class backup_run {
 public:
@@ -58,7 +34,8 @@ public:
     mode_ = mode;
     auto index = checked(await(ask_for_piece())).entry.index;
     auto time = std::chrono::system_clock::now().time_since_epoch();
-    auto member = await(ask<raft::status_report>(raft::get_status{})).value;
+    auto member
+      = await(ask_group<raft::status_report>(group_, raft::get_status{})).value;
     // The state is chosen, so the other queries need no other member.
     if (mode.kind != raft::read_as::kind::local)
       mode_ = raft::read_as::at_least{index};
@@ -83,16 +60,6 @@ public:
   }
 
 private:
-  template <class Reply, class Request>
-  std::future<Reply> ask(Request x) {
-    auto reply = std::make_shared<std::promise<Reply>>();
-    auto result = reply->get_future();
-    x.reply_to = raft::spawn_at<reply_listener<Reply>>(
-      group_.home_system(), raft::placement::scheduled, std::move(reply));
-    raft::post_from_outside(group_, std::move(x));
-    return result;
-  }
-
   template <class Reply>
   Reply await(std::future<Reply> asked) const {
     while (!is_cancelled_)
@@ -103,11 +70,11 @@ private:
 
   std::future<raft::outcome> ask_for_piece() {
     auto is_local = mode_.kind == raft::read_as::kind::local;
-    return ask<raft::outcome>(
-      raft::submit{.kind = is_local ? raft::request_kind::local_query
-                                    : raft::request_kind::query,
-                   .payload = export_.query(),
-                   .mode = mode_});
+    return ask_group<raft::outcome>(
+      group_, raft::submit{.kind = is_local ? raft::request_kind::local_query
+                                            : raft::request_kind::query,
+                           .payload = export_.query(),
+                           .mode = mode_});
   }
 
   void await_piece(std::future<raft::outcome> asked) {

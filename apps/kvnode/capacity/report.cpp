@@ -119,13 +119,4 @@ void add_metrics(std::vector<raft::metric>& to, const capacity_report& x) {
       "Loss of free space in the last five minutes.", x.growth.disk);
 }
 
-std::string capacity_json(const capacity_report& x) {
-  return fmt::format(
-    R"({{"data_bytes":{},"history_bytes":{},"limit":{},"full":{},)"
-    R"("max_data":{},"disk_limit":{},"disk_free":{},"memory":{},)"
-    R"("memory_limit":{}}})",
-    x.store.data_bytes, x.store.history_bytes, x.limit(), x.is_full(),
-    x.own.max_data, x.own.by_disk, x.disk.free, x.used_memory, x.usable_memory);
-}
-
 } // namespace kvnode

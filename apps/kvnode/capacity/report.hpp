@@ -48,7 +48,4 @@ std::vector<caf::raft::finding> findings_of(const capacity_report& x);
 
 void add_metrics(std::vector<caf::raft::metric>& to, const capacity_report& x);
 
-/// Returns the object `capacity` of `/status`.
-std::string capacity_json(const capacity_report& x);
-
 } // namespace kvnode

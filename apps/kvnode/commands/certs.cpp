@@ -2,10 +2,10 @@
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/text.hpp"
 
-#include <caf/raft/net/certificate_authority.hpp>
-#include <caf/raft/net/pem.hpp>
-#include <caf/raft/net/watched_files.hpp>
 #include <caf/raft/node_address.hpp>
+#include <caf/raft/support/certificate_authority.hpp>
+#include <caf/raft/support/pem.hpp>
+#include <caf/raft/support/watched_files.hpp>
 
 #include <fmt/format.h>
 

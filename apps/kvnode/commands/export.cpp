@@ -1,11 +1,11 @@
+#include "kvnode/api/http/json_fields.hpp"
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/commands/private_output.hpp"
 #include "kvnode/commands/until_option.hpp"
 #include "kvnode/offline/saved_state.hpp"
 #include "kvnode/process/log_output.hpp"
-#include "kvnode/requests/json_fields.hpp"
 
-#include <caf/raft/data/announcement.hpp>
+#include <caf/raft/entry_ids.hpp>
 
 #include <fmt/format.h>
 

@@ -1,9 +1,10 @@
+#include "kvnode/api/http/command_view.hpp"
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/commands/private_output.hpp"
 #include "kvnode/process/log_output.hpp"
-#include "kvnode/requests/json_views.hpp"
 #include "kvnode/text.hpp"
 
+#include <caf/raft/admin/json_views.hpp>
 #include <caf/raft/stopped_member.hpp>
 
 #include <fmt/format.h>
@@ -68,7 +69,8 @@ raft::result_of<raft::done> print_entries(stopped_member& member,
   auto& group = member.groups.front();
   return member.read_log(group.group, std::max(from, group.base.index + 1),
                          [&](const raft::entry& x) {
-                           return std::puts(entry_json(x).c_str()) >= 0
+                           return std::puts(entry_json(x, command_view).c_str())
+                                    >= 0
                                   && --limit > 0;
                          });
 }

@@ -3,7 +3,7 @@
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/text.hpp"
 
-#include <caf/raft/data/announcement.hpp>
+#include <caf/raft/entry_ids.hpp>
 
 #include <fmt/format.h>
 

@@ -1,10 +1,10 @@
 #include "backup_file/new_file.hpp"
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/commands/private_output.hpp"
-#include "kvnode/requests/tokens.hpp"
 
-#include <caf/raft/net/plain_text.hpp>
-#include <caf/raft/net/watched_files.hpp>
+#include <caf/raft/http/tokens.hpp>
+#include <caf/raft/support/plain_text.hpp>
+#include <caf/raft/support/watched_files.hpp>
 
 #include <fmt/format.h>
 

@@ -48,8 +48,6 @@ struct keeper_alarm {};
 
 } // namespace kvnode
 
-// After the block `kvnode`.
-CAF_BEGIN_TYPE_ID_BLOCK(kvnode_keeper,
-                        caf::raft::first_application_type_id + 50)
+CAF_BEGIN_TYPE_ID_BLOCK(kvnode_keeper, caf::raft::first_application_type_id)
 CAF_RAFT_ADD_MESSAGE(kvnode_keeper, kvnode::keeper_alarm)
 CAF_END_TYPE_ID_BLOCK(kvnode_keeper)

@@ -1,6 +1,6 @@
 #include "kvnode/offline/replayed_store.hpp"
 
-#include <caf/raft/data/operation.hpp>
+#include <caf/raft/offline/version_switch.hpp>
 
 #include <fmt/format.h>
 
@@ -73,14 +73,12 @@ raft::result_of<raft::done> replayed_store::apply(const raft::entry& x) {
 /// Of all operations, only the switch of versions concerns the store: kvnode has
 /// neither sessions nor timers.
 void replayed_store::apply_operation(const raft::entry& x) {
-  auto decoded = raft::decode_operation(x.payload());
-  auto* to = decoded ? std::get_if<raft::op::switch_version>(&decoded->what)
-                     : nullptr;
-  if (!decoded || has_command(*decoded)
-      || (to != nullptr && to->version > store_->runnable_versions().newest))
+  auto found = raft::offline::version_switch_in(x);
+  auto to = found ? *found : std::nullopt;
+  if (!found || (to && to->version > store_->runnable_versions().newest))
     throw std::runtime_error{"it needs a later release of kvnode"};
   // Leaders may repeat a switch.
-  if (to == nullptr || state().history.bounds().has_history)
+  if (!to || state().history.bounds().has_history)
     return;
   if (to->from != 0)
     store_->upgrade_state(

@@ -1,9 +1,9 @@
 #include "kvnode/options/member_values.hpp"
 
-#include "kvnode/requests/access.hpp"
-#include "kvnode/requests/member_routes.hpp"
 #include "kvnode/text.hpp"
 
+#include <caf/raft/admin/member_changes.hpp>
+#include <caf/raft/http/access.hpp>
 #include <caf/raft/node_address.hpp>
 
 #include <fmt/format.h>

@@ -1,7 +1,8 @@
 #include "kvnode/options/option_values.hpp"
 
-#include "kvnode/requests/request_fields.hpp"
 #include "kvnode/text.hpp"
+
+#include <caf/raft/http/request_fields.hpp>
 
 #include <boost/algorithm/string/case_conv.hpp>
 #include <fmt/format.h>

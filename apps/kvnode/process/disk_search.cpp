@@ -1,6 +1,6 @@
 #include "kvnode/process/disk_search.hpp"
 
-#include "kvnode/requests/damage_counts.hpp"
+#include "kvnode/process/damage_counts.hpp"
 
 #include <caf/raft/stopped_member.hpp>
 
@@ -40,7 +40,6 @@ int64_t time_of_last_repair(const std::string& directory) {
 disk_search::disk_search(std::string directory)
   : directory_(std::move(directory)) {
   damage_so_far().last_repair = time_of_last_repair(directory_);
-  damage_so_far().is_used = true;
 }
 
 disk_search::~disk_search() {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include <caf/raft/error.hpp>
-#include <caf/raft/net/countdown.hpp>
+#include <caf/raft/support/countdown.hpp>
 
 #include <atomic>
 #include <future>

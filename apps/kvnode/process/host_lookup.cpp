@@ -1,7 +1,7 @@
 #include "kvnode/process/host_lookup.hpp"
 
-#include <caf/raft/net/tcp_socket.hpp>
 #include <caf/raft/node_address.hpp>
+#include <caf/raft/support/tcp_socket.hpp>
 
 #include <fmt/format.h>
 

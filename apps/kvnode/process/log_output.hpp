@@ -4,8 +4,8 @@
 
 #include "kvnode/process/log_text.hpp"
 #include "kvnode/process/recent_lines.hpp"
-#include "kvnode/requests/audit.hpp"
 
+#include <caf/raft/http/audit.hpp>
 #include <caf/raft/log.hpp>
 
 #include <mutex>

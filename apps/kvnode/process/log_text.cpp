@@ -1,7 +1,8 @@
 #include "kvnode/process/log_text.hpp"
 
-#include "kvnode/requests/audit.hpp"
 #include "kvnode/text.hpp"
+
+#include <caf/raft/http/audit.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

@@ -1,5 +1,8 @@
 #pragma once
 
+#include "kvnode/text.hpp"
+
+#include <caf/raft/http/audit.hpp>
 #include <caf/raft/log.hpp>
 #include <caf/raft/types.hpp>
 
@@ -11,8 +14,6 @@
 namespace kvnode {
 
 namespace raft = caf::raft;
-
-struct audit_line;
 
 enum class log_format : uint8_t { text, json };
 

@@ -3,7 +3,7 @@
 #include "backup_file/new_file.hpp"
 #include "kvnode/text.hpp"
 
-#include <caf/raft/net/watched_files.hpp>
+#include <caf/raft/support/watched_files.hpp>
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>

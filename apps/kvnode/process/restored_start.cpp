@@ -3,7 +3,7 @@
 #include "kvnode/process/founder_choice.hpp"
 #include "kvnode/process/origin_note.hpp"
 
-#include <caf/raft/net/transport.hpp>
+#include <caf/raft/node_settings.hpp>
 #include <caf/raft/stopped_member.hpp>
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #include "kvnode/process/shutdown_delay.hpp"
 
-#include "kvnode/requests/tokens.hpp"
+#include <caf/raft/http/tokens.hpp>
 
 #include <poll.h>
 #include <sys/socket.h>
@@ -31,7 +31,7 @@ raft::tcp_socket socket_for(const std::string& resource,
   auto* rest = std::ranges::copy(std::string_view{"kvnode-shutdown-"},
                                  address.sun_path + 1)
                  .out;
-  std::ranges::copy(hash_of(resource), rest);
+  std::ranges::copy(raft::admin::hash_of(resource), rest);
   raft::tcp_socket result{
     ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
   auto* generic = reinterpret_cast<const sockaddr*>(&address);

@@ -1,10 +1,11 @@
 #include "kvnode/serve/capacity_guard.hpp"
 
 #include "kvnode/capacity/shares.hpp"
-#include "kvnode/http/http_settings.hpp"
 #include "kvnode/options/cli.hpp"
 #include "kvnode/store/answer_budget.hpp"
 #include "kvnode/store/kv_content.hpp"
+
+#include <caf/raft/http/http_settings.hpp>
 
 #include <fmt/format.h>
 
@@ -69,8 +70,6 @@ void fit_to_machine(http_settings& to, const machine_memory& memory,
   // An answer is copied several times, and grows as JSON.
   scale_down(to.max_held_bytes, share / 2, 8 * to.limits.max_body);
   scale_down(to.max_all_waiting_bytes, share / 4);
-  to.answers = std::make_shared<answer_budget>(to.max_held_bytes,
-                                               to.request_timeout);
 }
 
 capacity_guard::capacity_guard(options& opts, http_settings& http,
@@ -93,7 +92,6 @@ capacity_guard::capacity_guard(options& opts, http_settings& http,
   watch_ = std::make_shared<capacity_watch>(
     opts.max_data, memory_to_share(memory),
     [content = std::move(content)] { return content->usage(); });
-  http.routes.capacity = watch_;
   opts.node.max_log_bytes = [watch = watch_] { return watch->max_log_bytes(); };
   auto measure = [watch = watch_, say, disk] {
     for (auto& x : watch->note(std::chrono::steady_clock::now(), disk(),

@@ -1,8 +1,10 @@
 #pragma once
 
 #include "kvnode/capacity/capacity_watch.hpp"
+#include "kvnode/text.hpp"
 
-#include <caf/raft/net/repeated_task.hpp>
+#include <caf/raft/http/http_settings.hpp>
+#include <caf/raft/support/repeated_task.hpp>
 
 #include <memory>
 #include <optional>
@@ -10,7 +12,6 @@
 namespace kvnode {
 
 class kv_content;
-struct http_settings;
 struct options;
 
 /// Sets `max_data` if it was not given, and scales down the log and the buffers.

@@ -1,20 +1,22 @@
 #include "kvnode/serve/job_list.hpp"
 
+#include "kvnode/api/http/reporters.hpp"
 #include "kvnode/archive/archiver.hpp"
 #include "kvnode/backup/backup_service.hpp"
+#include "kvnode/capacity/capacity_watch.hpp"
 #include "kvnode/jobs/comparer.hpp"
 #include "kvnode/jobs/keeper.hpp"
 #include "kvnode/jobs/scrubber.hpp"
+#include "kvnode/process/damage_counts.hpp"
 #include "kvnode/process/disk_search.hpp"
 #include "kvnode/process/rebuild.hpp"
 
-#include <caf/raft/net/repeated_task.hpp>
-#include <caf/raft/net/tls_context.hpp>
+#include <caf/raft/support/repeated_task.hpp>
 
-#include <fmt/format.h>
-
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 #include <utility>
 
 namespace kvnode {
@@ -37,7 +39,7 @@ job keep_leases_and_history(const member_parts& member) {
                 .changes = facts->changes,
                 .tell = tell,
                 .limits = [facts] { return facts->capacity->report().own; }});
-  return {};
+  return {.reports = store_reporter(facts)};
 }
 
 job compare_states(const member_parts& member) {
@@ -56,7 +58,8 @@ job compare_states(const member_parts& member) {
                                 .rebuild = &rebuild_member,
                                 .is_copy = std::filesystem::exists(mark),
                                 .keep_is_copy = keep});
-  return {};
+  return {.reports = comparison_reporter(
+            [x = member.content] { return x->comparisons().news(); })};
 }
 
 job archive_log(const member_parts& member) {
@@ -66,34 +69,28 @@ job archive_log(const member_parts& member) {
     opts.group, opts.node.log_lines);
   if (!archiver)
     return {};
-  member.http.more_metrics = [x = archiver.get()] { return x->metrics(); };
-  return {.state = archiver, .finish = [archiver](raft::timespan limit) {
+  auto add_metrics = [x = archiver.get()](const auto&,
+                                          std::vector<raft::metric>& to) {
+    std::ranges::copy(x->metrics(), std::back_inserter(to));
+  };
+  return {.state = archiver,
+          .reports = {.metrics = add_metrics},
+          .finish = [archiver](raft::timespan limit) {
             archiver->finish(limit);
           }};
 }
 
-/// Reads the files again that have changed. The node reports the certificate,
-/// which is also that of clients.
-void refresh(const client_files& files, const raft::log_line_sink& log) {
-  auto say = [&](raft::log_level level, const std::string& text) {
-    log({level, {}, text});
-  };
-  if (files.certificate)
-    if (auto ok = files.certificate->refresh(); !ok)
-      say(raft::log_level::error, "for clients: " + ok.error().text);
-  if (!files.tokens)
-    return;
-  auto is_new = files.tokens->refresh();
-  if (!is_new)
-    say(raft::log_level::error,
-        is_new.error().text + ". The former tokens stay in use");
-  else if (*is_new)
-    say(raft::log_level::info, fmt::format("there are {} tokens now",
-                                           files.tokens->current()->size()));
+/// The measuring begins before the node, which needs its limits.
+job report_capacity(const member_parts& member) {
+  return {.reports = capacity_reporter(
+            [x = member.facts->capacity] { return x->report(); })};
 }
 
+/// The node reports the certificate, which is also that of clients.
 job watch_client_files(const member_parts& member) {
-  auto look = [&member] { refresh(member.files, member.opts.node.log_lines); };
+  auto look = [&member] {
+    member.files.refresh({member.opts.node.log_lines, ""});
+  };
   return {.state = std::make_shared<raft::repeated_task>(
             raft::file_check_interval, look)};
 }
@@ -106,8 +103,10 @@ job take_backups(const member_parts& member) {
     .member = member.opts.node.id,
     .cluster = [&member] { return raft::cluster_id{member.facts->cluster}; },
     .say = member.opts.node.log_lines});
-  member.http.routes.backups = member.facts->backups = backups.get();
+  member.facts->backups = backups.get();
   return {.state = backups,
+          .reports
+          = backup_reporter([x = backups.get()] { return x->report(); }),
           .wind_down = [backups] { backups->end_schedule(); }};
 }
 
@@ -124,14 +123,16 @@ job scrub_disk(const member_parts& member) {
                                 .tell = &disk_search::note,
                                 .log = {opts.node.log_lines, ""},
                                 .rebuild = rebuild});
-  return {.wind_down = [search] { search->stop(); }};
+  return {.reports = damage_reporter(),
+          .wind_down = [search] { search->stop(); }};
 }
 
 constexpr std::pair<job_start, job (*)(const member_parts&)> all_jobs[] = {
   {job_start::with_group, keep_leases_and_history},
   {job_start::with_group, compare_states},
-  {job_start::when_log_is_read, scrub_disk},
+  {job_start::with_group, report_capacity},
   {job_start::when_log_is_read, take_backups},
+  {job_start::when_log_is_read, scrub_disk},
   {job_start::when_log_is_read, archive_log},
   {job_start::when_log_is_read, watch_client_files},
 };

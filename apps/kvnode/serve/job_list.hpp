@@ -16,15 +16,15 @@ struct member_parts {
   const client_files& files;
   const raft::group_actor& group;
   std::shared_ptr<kv_content> content;
-  std::shared_ptr<etcd::server_facts> facts;
-  /// Jobs start before the HTTP server, and may add to its settings.
-  http_settings& http;
+  std::shared_ptr<server_facts> facts;
 };
 
 /// A running job. An actor that ends with the group needs none of the fields.
 struct job {
   /// Is kept until the member and the HTTP server have stopped.
   std::shared_ptr<void> state{};
+  /// Adds to the status, the findings and the metrics of the member.
+  reporter reports{};
   /// The process was told to stop. The member may serve a little longer.
   std::function<void()> wind_down = [] {};
   /// The member stops next. Must return within the given time.

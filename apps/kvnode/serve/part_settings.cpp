@@ -1,15 +1,13 @@
 #include "kvnode/serve/part_settings.hpp"
 
-#include "kvnode/http/tls_stream.hpp"
 #include "kvnode/options/client_urls.hpp"
 
-#include <boost/algorithm/string/case_conv.hpp>
+#include <caf/raft/http/tls_stream.hpp>
 
 #include <sys/resource.h>
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 namespace kvnode {
 
@@ -25,15 +23,6 @@ size_t raise_file_limit() {
   return setrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_max : soft;
 }
 
-/// Returns the names by which clients know the members: the hosts of `--host`
-/// and `--cluster`.
-std::vector<std::string> known_hosts(const options& opts) {
-  std::vector<std::string> result{boost::to_lower_copy(opts.http_host)};
-  for (auto& x : opts.node.members)
-    result.push_back(boost::to_lower_copy(x.substr(0, x.rfind(':'))));
-  return result;
-}
-
 } // namespace
 
 raft::node::machine_factory
@@ -46,11 +35,11 @@ store_factory(const options& opts, const std::shared_ptr<kv_content>& content,
   };
 }
 
-std::shared_ptr<etcd::server_facts>
+std::shared_ptr<server_facts>
 make_facts(const options& opts, const client_files& files,
            const std::shared_ptr<kv_content>& content,
            const std::string& bound) {
-  auto result = std::make_shared<etcd::server_facts>();
+  auto result = std::make_shared<server_facts>();
   result->member = opts.node.id;
   result->tokens = files.tokens;
   result->progress_interval = opts.watch_progress;
@@ -62,30 +51,19 @@ make_facts(const options& opts, const client_files& files,
   return result;
 }
 
-http_settings
-make_http_settings(const options& opts, const client_files& files,
-                   const std::shared_ptr<kv_content>& content,
-                   const std::shared_ptr<etcd::server_facts>& facts) {
+http_settings make_http_settings(const options& opts, const client_files& files,
+                                 const std::shared_ptr<server_facts>& facts) {
   http_settings result;
-  result.changes = content;
   result.open_grpc = etcd::grpc_methods(facts);
   result.routes.gateway = etcd::gateway_routes(facts);
   result.has_caught_up = [facts] { return facts->has_caught_up.load(); };
   result.has_leader = [facts] { return facts->has_leader.load(); };
   result.threads = opts.http_threads;
-  if (opts.http_threads > 1)
-    result.look_up = [content](std::string_view key, raft::bytes& value) {
-      return content->find(key, value);
-    };
   result.open_stream = make_stream_opener(opts.client_tls, files.certificate);
   result.limits.max_body = opts.max_value;
   result.max_pending_bytes = std::max(result.max_pending_bytes,
                                       8 * opts.max_value);
-  result.routes.history = content;
-  result.routes.comparisons = {content, &content->comparisons()};
-  result.routes.ckite = opts.ckite;
-  result.routes.tokens = files.tokens;
-  result.routes.origins.hosts = known_hosts(opts);
+  result.routes.origins.hosts = known_hosts(opts.http_host, opts.node.members);
   result.routes.origins.is_encrypted = opts.client_tls
                                        == raft::tls_mode::required;
   for (auto& x : opts.origins)
@@ -98,9 +76,23 @@ make_http_settings(const options& opts, const client_files& files,
   return result;
 }
 
-raft::repeated_task connect_log(http_settings& cfg, const options& opts,
-                                log_output& lines) {
-  cfg.routes.support = [&lines, given = opts.given] {
+service_settings
+make_service_settings(const options& opts,
+                      const std::shared_ptr<kv_content>& content,
+                      const http_settings& http) {
+  service_settings result{.changes = content,
+                          .answers = std::make_shared<answer_budget>(
+                            http.max_held_bytes, http.request_timeout)};
+  if (opts.http_threads > 1)
+    result.look_up = [content](std::string_view key, raft::bytes& value) {
+      return content->find(key, value);
+    };
+  return result;
+}
+
+raft::repeated_task connect_log(http_settings& cfg, server_facts& facts,
+                                const options& opts, log_output& lines) {
+  facts.support = [&lines, given = opts.given] {
     return lines.recent().report(given);
   };
   cfg.audit = std::make_shared<audit_log>(

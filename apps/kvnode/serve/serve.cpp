@@ -1,6 +1,7 @@
 #include "kvnode/serve/serve.hpp"
 
-#include "kvnode/http/http_server.hpp"
+#include "kvnode/api/http/route_table.hpp"
+#include "kvnode/group_reply.hpp"
 #include "kvnode/jobs/keeper.hpp"
 #include "kvnode/options/client_files.hpp"
 #include "kvnode/options/exposure.hpp"
@@ -18,9 +19,10 @@
 #include "kvnode/text.hpp"
 
 #include <caf/raft/actor.hpp>
-#include <caf/raft/net/repeated_task.hpp>
-#include <caf/raft/net/tcp_socket.hpp>
+#include <caf/raft/http/http_server.hpp>
 #include <caf/raft/node.hpp>
+#include <caf/raft/support/repeated_task.hpp>
+#include <caf/raft/support/tcp_socket.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -107,69 +109,39 @@ void stop(raft::node& node, http_server& http, raft::timespan passed) {
   http.await_end(http_stop_limit);
 }
 
-/// Fulfills a promise with the answer to one question.
-class status_listener {
-public:
-  using handle = raft::status_receiver;
-  static constexpr const char* name = "kvnode.status_listener";
-
-  status_listener(caf::scheduled_actor* self,
-                  std::shared_ptr<std::promise<raft::status>> answer)
-    : self_(self),
-      answer_(std::move(answer)) {
-    // nop
-  }
-
-  void on(const raft::status_report& msg) {
-    answer_->set_value(msg.value);
-    self_->quit();
-  }
-
-private:
-  caf::scheduled_actor* self_;
-  std::shared_ptr<std::promise<raft::status>> answer_;
-};
-
 /// Asks the member for its status. It answers as soon as it has read and
 /// checked its log. If that is damaged, the process exits meanwhile.
-std::future<raft::status> ask_status(caf::actor_system& sys,
-                                     const raft::group_actor& group) {
-  auto answer = std::make_shared<std::promise<raft::status>>();
-  auto result = answer->get_future();
-  auto me = raft::spawn_at<status_listener>(sys, raft::placement::io_thread,
-                                            answer);
-  raft::post_from_outside(group, raft::get_status{raft::request_id{1}, me});
-  return result;
+std::future<raft::status_report> status_of(const raft::group_actor& group) {
+  return ask_group<raft::status_report>(group, raft::get_status{});
 }
 
 /// Waits until the process has to stop. Meanwhile tells the service manager's
 /// watchdog that the I/O thread answers and that the log makes progress.
 /// @returns The signal.
-int serve(const service_manager& manager, caf::actor_system& sys,
-          const raft::group_actor& group, const sigset_t& signals,
-          bool on_terminal) {
+int serve(const service_manager& manager, const raft::group_actor& group,
+          const sigset_t& signals, bool on_terminal) {
   auto limit = manager.watchdog();
   if (!limit)
     return await_end(signals, on_terminal);
   auto interval = std::chrono::ceil<std::chrono::milliseconds>(*limit / 4);
-  auto asked = ask_status(sys, group);
+  auto asked = status_of(group);
   for (;;) {
     if (auto signal = await_end(signals, on_terminal, interval))
       return signal;
     if (asked.wait_for(0s) != std::future_status::ready)
       continue;
-    if (log_makes_progress(asked.get(), *limit / 2))
+    if (log_makes_progress(asked.get().value, *limit / 2))
       manager.notify("WATCHDOG=1");
-    asked = ask_status(sys, group);
+    asked = status_of(group);
   }
 }
 
 /// Transfers leadership if this member leads. Does not wait for the outcome: if
 /// it fails, the shutdown tries again.
-void hand_over(caf::actor_system& sys, const raft::group_actor& group) {
-  auto asked = ask_status(sys, group);
+void hand_over(const raft::group_actor& group) {
+  auto asked = status_of(group);
   if (asked.wait_for(http_stop_limit) == std::future_status::ready
-      && asked.get().role == raft::role_name::leader)
+      && asked.get().value.role == raft::role_name::leader)
     raft::post_from_outside(group, raft::transfer_leadership{});
 }
 
@@ -224,7 +196,7 @@ void delay_shutdown(const options& opts, const raft::group_actor& group,
              {},
              fmt::format("shutting down in {} ms, or at the next signal",
                          opts.shutdown_delay.count())});
-  hand_over(group.home_system(), group);
+  hand_over(group);
   delay.wait(opts.shutdown_delay);
 }
 
@@ -290,7 +262,8 @@ struct process_parts {
 /// Runs the HTTP server and the jobs until a signal comes, and then stops the member.
 /// @param jobs Those that run already.
 int serve_clients(const process_parts& process, raft::node& node,
-                  const member_parts& member, std::vector<job>& jobs) {
+                  const member_parts& member, http_settings& http_cfg,
+                  std::vector<job>& jobs) {
   auto& opts = process.opts;
   auto& lines = process.lines;
   auto& group = member.group;
@@ -299,12 +272,17 @@ int serve_clients(const process_parts& process, raft::node& node,
   if (auto ok = process.listener.listen(SOMAXCONN); !ok)
     return cannot_serve(process.listener.addresses(), ok.error());
   start_jobs(job_start::when_log_is_read, member, jobs);
-  http_server http{sys, group, member.http, process.listener.release()};
+  operations reports;
+  for (auto& x : jobs)
+    reports.reporters.push_back(x.reports);
+  add_routes(http_cfg.routes, member.facts, std::move(reports), opts.ckite);
+  http_server http{sys, group_front{group}, http_cfg,
+                   process.listener.release()};
   announce_start(describe_member(opts, process.listener.addresses().front(),
                                  node.address()),
                  process.manager, lines);
   log_origin_note(opts.node.data_dir, lines);
-  auto signal = serve(process.manager, sys, group, process.signals,
+  auto signal = serve(process.manager, group, process.signals,
                       process.on_terminal);
   process.delay.begin();
   forbid_restart();
@@ -318,7 +296,7 @@ int serve_clients(const process_parts& process, raft::node& node,
   for (auto& x : jobs)
     x.finish(http_stop_limit);
   stop(node, http, std::chrono::steady_clock::now() - since);
-  member.http.audit->write_counts();
+  http_cfg.audit->write_counts();
   return EXIT_SUCCESS;
 }
 
@@ -328,10 +306,12 @@ int run_member(const process_parts& process) {
   auto content = std::make_shared<kv_content>(kept_for_watches);
   auto facts = make_facts(opts, process.files, content,
                           process.listener.addresses().front());
-  auto http_cfg = make_http_settings(opts, process.files, content, facts);
-  auto refusal_counts = connect_log(http_cfg, opts, process.lines);
+  auto http_cfg = make_http_settings(opts, process.files, facts);
+  auto refusal_counts = connect_log(http_cfg, *facts, opts, process.lines);
   capacity_guard capacity{opts, http_cfg, content, opts.node.log_lines};
   facts->capacity = capacity.watch();
+  auto service = make_service_settings(opts, content, http_cfg);
+  add_store_service(http_cfg, service);
   caf::actor_system_config cfg;
   raft::configure(cfg);
   caf::actor_system sys{cfg};
@@ -342,23 +322,22 @@ int run_member(const process_parts& process) {
   if (!*node)
     return EXIT_SUCCESS;
   auto group = (*node)->spawn_group(
-    store_factory(opts, content, http_cfg.answers), opts.group);
+    store_factory(opts, content, service.answers), opts.group);
   if (!group)
     return complain(group.error().text);
-  member_parts member{opts, process.files, *group, content, facts, http_cfg};
+  member_parts member{opts, process.files, *group, content, facts};
   std::vector<job> jobs;
   start_jobs(job_start::with_group, member, jobs);
-  ask_status(sys, *group).wait();
+  status_of(*group).wait();
   patience.reset();
-  return serve_clients(process, **node, member, jobs);
+  return serve_clients(process, **node, member, http_cfg, jobs);
 }
 
 } // namespace
 
 int serve_member(options opts, const environment& variables,
                  const sigset_t& signals) {
-  raft::init_global_meta_objects<caf::id_block::kvnode,
-                                 caf::id_block::kvnode_keeper>();
+  raft::init_global_meta_objects<caf::id_block::kvnode_keeper>();
   log_output lines{opts.level};
   service_manager manager{variables, getpid()};
   handle_events(opts.node, lines);

@@ -1,7 +1,7 @@
 #pragma once
 
-// The commands, queries and answers of kvnode's state machine, and their
-// encoding. schemas/kv.capnp defines the format.
+// The commands, queries and answers of version 1 of the store, and their encoding
+// (schemas/kv.capnp). Clients of the store do not use them: short_forms.hpp translates.
 
 #include <caf/raft/bytes.hpp>
 #include <caf/raft/error.hpp>

@@ -183,6 +183,8 @@ std::string_view to_string(store_error x) {
     case store_error::result_dropped:
       return "the transaction has run, but its result is lost: the answers to "
              "other requests take too much memory";
+    case store_error::value_too_large:
+      return "the value is too large";
   }
   return "unknown error";
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-// The requests that version 2 of the store adds, and their results: ranges,
-// transactions, leases and history (docs/store/model.md). They mean what they mean in
+// The requests to the store, and their results: ranges, transactions,
+// leases and history (docs/store/model.md). They mean what they mean in
 // etcd. All views point into the encoded bytes, or into the data to encode.
 
 #include "kvnode/store/data_limit.hpp"
@@ -285,6 +285,8 @@ enum class store_error : uint8_t {
   busy,
   /// The same for a command. This is the only error after which it has taken effect.
   result_dropped,
+  /// A value is larger than this member accepts. The store itself never says this.
+  value_too_large,
 };
 
 /// Returns a sentence for people.

@@ -55,11 +55,16 @@ using handle_of = handle<
 
 namespace detail {
 
+/// What the catalog adds to the start of a member.
+struct catalog_start;
+
 /// Starts a member, and returns a message with its `group_of`.
-using group_starter
-  = std::function<result_of<caf::message>(in_catalog::group_info)>;
+using group_starter = std::function<result_of<caf::message>(
+  in_catalog::group_info, catalog_start&)>;
 
 } // namespace detail
+
+class running_groups;
 
 /// A member of another cluster that has tried to connect to a node.
 struct foreign_member {
@@ -113,7 +118,7 @@ public:
     auto make = [] {
       return std::unique_ptr<state_machine>{new typed_machine<Machine>};
     };
-    return spawn_typed<Machine>(make, cfg, group);
+    return spawn_typed<Machine>(make, cfg, group, nullptr);
   }
 
   /// As above, for a typed state machine whose constructor needs arguments.
@@ -122,11 +127,7 @@ public:
   template <returns_typed_machine F>
   auto spawn_group(const F& make, settings cfg = settings{},
                    group_id group = group_id{1}) {
-    using machine = std::invoke_result_t<const F&>;
-    auto make_typed = [&make] {
-      return std::unique_ptr<state_machine>{new typed_machine<machine>(make)};
-    };
-    return spawn_typed<machine>(make_typed, cfg, group);
+    return spawn_made(make, cfg, group, nullptr);
   }
 
   /// Starts this node's part of the catalog: the groups that have names, and come
@@ -138,8 +139,10 @@ public:
     const in_catalog::options& cfg = {},
     std::function<Machine(const in_catalog::group_info&)> make
     = [](const auto&) { return detail::make_default<Machine>(); }) {
-    auto start = [this, cfg, make](auto x) -> result_of<caf::message> {
-      auto group = this->spawn_group([&] { return make(x); }, cfg.groups, x.id);
+    auto start = [this, cfg, make](auto x,
+                                   auto& from) -> result_of<caf::message> {
+      auto own = cfg.groups;
+      auto group = this->spawn_made([&] { return make(x); }, own, x.id, &from);
       if (!group)
         return group.error();
       return make_message(*group);
@@ -170,6 +173,18 @@ public:
   /// name can be resolved.
   const std::string& address() const;
 
+  /// Returns the list of the groups that run on this node (running_groups.hpp), which
+  /// follows their starts and ends.
+  std::shared_ptr<const running_groups> groups() const;
+
+  actor_system& system() const;
+
+  /// The settings with which the node has started.
+  const node_settings& config() const;
+
+  /// Writes to the log of the node.
+  logger log() const;
+
   /// Returns who was refused as a member of another cluster since the last call. Such
   /// a member tries again every second.
   std::vector<foreign_member> take_foreign_members();
@@ -187,10 +202,25 @@ private:
     void (*guard_queries)(state_machine&, const logger&) = nullptr;
   };
 
+  // In these functions, `from` is null unless the catalog starts the member.
+
+  /// @param make Returns the state machine itself.
+  template <class F>
+  result_of<group_of<std::invoke_result_t<const F&>>>
+  spawn_made(const F& make, settings& cfg, group_id group,
+             detail::catalog_start* from) {
+    using machine = std::invoke_result_t<const F&>;
+    auto make_typed = [&make] {
+      return std::unique_ptr<state_machine>{new typed_machine<machine>(make)};
+    };
+    return spawn_typed<machine>(make_typed, cfg, group, from);
+  }
+
   /// @param make Returns a `typed_machine<Machine>`.
   template <class Machine>
-  result_of<group_of<Machine>>
-  spawn_typed(const machine_factory& make, settings& cfg, group_id group) {
+  result_of<group_of<Machine>> spawn_typed(const machine_factory& make,
+                                           settings& cfg, group_id group,
+                                           detail::catalog_start* from) {
     using fit = detail::fit<Machine>;
     machine_facts facts{detail::has_known_messages<Machine>(), fit::uses_time,
                         detail::grows_silently<Machine>,
@@ -200,14 +230,18 @@ private:
         static_cast<typed_machine<Machine>&>(x).guard_queries(say);
       };
     actor front;
-    if (auto ok = spawn_with_front(make, cfg, group, facts, front); !ok)
+    if (auto ok = spawn_with_front(make, cfg, group, from, facts, front); !ok)
       return ok.error();
     return actor_cast<group_of<Machine>>(std::move(front));
   }
 
   result_of<done> spawn_with_front(const machine_factory& make, settings& cfg,
-                                   group_id group, const machine_facts& facts,
-                                   actor& front);
+                                   group_id group, detail::catalog_start* from,
+                                   const machine_facts& facts, actor& front);
+
+  result_of<group_actor> spawn_member(const machine_factory& make, settings cfg,
+                                      group_id group,
+                                      detail::catalog_start* from);
 
   result_of<actor> start_catalog(const in_catalog::options& cfg,
                                  const detail::group_starter& start);

@@ -15,6 +15,10 @@
 
 namespace caf::raft {
 
+/// The longest time for each round trip of a handshake between nodes: that of TCP, that of TLS,
+/// and the hello with its answer. The side that accepts waits for only one.
+inline constexpr timespan handshake_timeout = std::chrono::seconds(2);
+
 /// The identity, the addresses and the storage of a node.
 struct node_settings {
   /// The id of this member: N for the N-th address in `members`.

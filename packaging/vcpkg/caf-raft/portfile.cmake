@@ -9,7 +9,8 @@ vcpkg_cmake_configure(
   SOURCE_PATH "${SOURCE_PATH}"
   OPTIONS
     -DCAF_RAFT_APPS=OFF -DCAF_RAFT_EXAMPLES=OFF -DCAF_RAFT_TESTS=OFF
-    -DCAF_RAFT_BENCH=OFF "-DPKG_CONFIG_EXECUTABLE=${PKGCONFIG}")
+    -DCAF_RAFT_BENCH=OFF -DCAF_RAFT_ADMIN=OFF
+    "-DPKG_CONFIG_EXECUTABLE=${PKGCONFIG}")
 vcpkg_cmake_install()
 vcpkg_cmake_config_fixup(PACKAGE_NAME caf_raft CONFIG_PATH lib/cmake/caf_raft)
 vcpkg_fixup_pkgconfig()

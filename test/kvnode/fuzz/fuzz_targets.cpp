@@ -1,15 +1,16 @@
 #include "kvnode/fuzz/fuzz_targets.hpp"
 
 #include "backup_file/backup_file.hpp"
+#include "kvnode/api/etcd/api.hpp"
+#include "kvnode/api/http/route_table.hpp"
 #include "kvnode/archive/archive_files.hpp"
-#include "kvnode/etcd/api.hpp"
-#include "kvnode/http/grpc_session.hpp"
-#include "kvnode/http/grpc_text.hpp"
-#include "kvnode/http/http_session.hpp"
 #include "kvnode/support/fake_channel.hpp"
 #include "kvnode/watch/watch_hub.hpp"
 
 #include <caf/raft/detail/owned_descriptor.hpp>
+#include <caf/raft/http/grpc_session.hpp>
+#include <caf/raft/http/grpc_text.hpp>
+#include <caf/raft/http/http_session.hpp>
 
 #include <fmt/format.h>
 
@@ -33,11 +34,11 @@ namespace {
 class lone_member final : public http_session::host {
 public:
   explicit lone_member(bool is_grpc) {
-    auto facts = std::make_shared<etcd::server_facts>();
-    facts->changes = cfg_.routes.history = store_.content;
+    auto facts = std::make_shared<server_facts>();
+    facts->changes = store_.content;
     cfg_.open_grpc = etcd::grpc_methods(facts);
     cfg_.routes.gateway = etcd::gateway_routes(facts);
-    cfg_.routes.ckite = true;
+    add_routes(cfg_.routes, facts, {}, true);
     if (is_grpc)
       session_ = &grpc_.emplace(cfg_, all_, all_.of(0), *this);
     else
@@ -66,36 +67,22 @@ private:
   void turn() {
     for (auto& reply : std::exchange(replies_, {}))
       reply();
-    hub_.turn(time_, false);
+    thread_.watches().turn(time_, false);
     while (session_->go_on())
       session_->sent(session_->unsent().size());
     session_->end_turn();
   }
 
-  std::optional<raft::outcome> run(plan::step& request) {
-    if (auto* one = std::get_if<ask_key>(&request))
-      request = ask_store{one->kind, encode(query{.key = one->key})};
-    auto* asked = std::get_if<ask_store>(&request);
+  void ask(raft::request_id id, raft::group_id, group_request& request,
+           raft::timespan) override {
+    auto* asked = std::get_if<ask_machine>(&request);
     if (asked == nullptr)
-      return std::nullopt;
+      return;
     has_asked_ = true;
-    return raft::outcome{.id = {},
-                         .answer = store_.run(asked->kind, asked->payload)};
-  }
-
-  void ask(raft::request_id id, plan::step& request, raft::timespan) override {
-    if (auto x = run(request))
-      replies_.emplace_back([this, id, x] { http_->on(id, *x); });
-  }
-
-  void ask_for_call(raft::request_id id, plan::step& request,
-                    raft::timespan) override {
-    if (auto x = run(request))
-      replies_.emplace_back([this, id, x] { session_->calls().on(id, *x); });
-  }
-
-  void ask_metrics(raft::request_id, const raft::status&) override {
-    // nop
+    raft::outcome reply{.id = {},
+                        .answer = store_.run(asked->kind, asked->payload)};
+    replies_.emplace_back(
+      [this, id, reply] { session_->calls().on(id, reply); });
   }
 
   raft::time_point now() const override {
@@ -110,14 +97,14 @@ private:
     // nop
   }
 
-  watch_hub& watches() override {
-    return hub_;
+  server_view server() override {
+    return {cfg_, all_, thread_.server().part};
   }
 
   direct_store store_;
   http_settings cfg_;
   http_statistics all_{1};
-  watch_hub hub_{store_.content, [] {}};
+  fake_thread thread_{{.changes = store_.content}};
   raft::time_point time_{std::chrono::hours(1)};
   std::vector<std::function<void()>> replies_;
   bool has_asked_ = false;

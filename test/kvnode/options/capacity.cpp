@@ -1,9 +1,11 @@
 #include "kvnode/capacity/capacity_watch.hpp"
 #include "kvnode/capacity/machine.hpp"
 #include "kvnode/capacity/shares.hpp"
-#include "kvnode/http/http_settings.hpp"
 #include "kvnode/options/cli.hpp"
 #include "kvnode/serve/capacity_guard.hpp"
+#include "kvnode/store/kv_requests.hpp"
+
+#include <caf/raft/http/http_settings.hpp>
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 
 #include "kvnode/commands/commands.hpp"
 
-#include <caf/raft/net/pem.hpp>
+#include <caf/raft/support/pem.hpp>
 
 #include <doctest/doctest.h>
 

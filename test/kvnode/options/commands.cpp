@@ -1,11 +1,11 @@
 #include "kvnode/commands/commands.hpp"
 
 #include "kvnode/commands/private_output.hpp"
-#include "kvnode/requests/tokens.hpp"
 #include "kvnode/support/saved_text.hpp"
 #include "kvnode/support/temporary_file.hpp"
 
-#include <caf/raft/net/tls_context.hpp>
+#include <caf/raft/http/tokens.hpp>
+#include <caf/raft/support/tls_context.hpp>
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,9 @@
 #pragma once
 
-#include "kvnode/requests/call.hpp"
+#include "kvnode/service/store_service.hpp"
 #include "kvnode/store/kv_store.hpp"
+
+#include <caf/raft/http/http_counters.hpp>
 
 #include <deque>
 #include <functional>
@@ -36,12 +38,50 @@ struct direct_store {
   raft::term_t term{1};
 };
 
+/// A thread of a server that does nothing by itself.
+class fake_thread final : public worker_part::host {
+public:
+  explicit fake_thread(service_settings x = {})
+    : service_(std::move(x), *this) {
+    // nop
+  }
+
+  server_view server() override {
+    return {cfg_, statistics_, &service_};
+  }
+
+  watch_hub& watches() {
+    return service_.watches();
+  }
+
+private:
+  void deliver(const raft::outcome&) override {
+    // nop
+  }
+
+  void repeat(raft::batched_request) override {
+    // nop
+  }
+
+  bool may_wait(raft::request_id) override {
+    return false;
+  }
+
+  void wake() override {
+    // nop
+  }
+
+  http_settings cfg_;
+  http_statistics statistics_{1};
+  store_service service_;
+};
+
 /// Records what a call sends, and answers its requests at `settle`.
 class fake_channel final : public call_channel {
 public:
-  explicit fake_channel(direct_store& to, watch_hub* watches = nullptr)
+  explicit fake_channel(direct_store& to, fake_thread* thread = nullptr)
     : to_(to),
-      watches_(watches) {
+      thread_(thread != nullptr ? *thread : own_thread_) {
     // nop
   }
 
@@ -77,39 +117,25 @@ public:
     end_text = text;
   }
 
-  void ask(raft::request_kind kind, raft::bytes payload,
-           const raft::read_as::mode&,
-           std::function<void(const raft::outcome&)> then) override {
+  void request(group_request&& what, reply_handler&& then,
+               raft::group_id) override {
     asked_.emplace_back([=, this] {
-      raft::outcome result;
-      result.code = failure;
-      auto is_local = kind == raft::request_kind::local_query;
-      if (is_local && own_copy != nullptr)
-        result = {.id = {}, .answer = own_copy->run(kind, payload)};
-      else if (failure == raft::errc::none)
-        result.answer = to_.run(kind, payload);
-      result.entry = {to_.term, to_.last};
-      if (!end && then)
-        then(result);
+      if (auto* tell = std::get_if<status_handler>(&then))
+        return (*tell)(&report.value);
+      auto* x = std::get_if<ask_machine>(&what);
+      auto result
+        = run(x != nullptr ? *x : ask_machine{raft::request_kind::barrier, {}});
+      if (auto& tell = std::get<outcome_handler>(then); !end && tell)
+        tell(result);
     });
-  }
-
-  void
-  ask_status(std::function<void(const raft::status_report&)> then) override {
-    asked_.emplace_back([=, this] { then(report); });
-  }
-
-  void ask_to_lead(raft::server_id,
-                   std::function<void(const raft::outcome&)> then) override {
-    ask(raft::request_kind::barrier, {}, {}, std::move(then));
   }
 
   void set_alarm(raft::timespan after) override {
     alarm = after;
   }
 
-  watch_hub& watches() override {
-    return *watches_;
+  server_view server() override {
+    return thread_.server();
   }
 
   // Set by tests.
@@ -127,8 +153,20 @@ public:
   std::optional<raft::timespan> alarm;
 
 private:
+  raft::outcome run(const ask_machine& x) {
+    raft::outcome result;
+    result.code = failure;
+    if (x.kind == raft::request_kind::local_query && own_copy != nullptr)
+      result = {.id = {}, .answer = own_copy->run(x.kind, x.payload)};
+    else if (failure == raft::errc::none)
+      result.answer = to_.run(x.kind, x.payload);
+    result.entry = {to_.term, to_.last};
+    return result;
+  }
+
   direct_store& to_;
-  watch_hub* watches_;
+  fake_thread own_thread_;
+  fake_thread& thread_;
   std::deque<std::function<void()>> asked_;
 };
 

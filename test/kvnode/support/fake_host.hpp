@@ -1,7 +1,8 @@
 #pragma once
 
-#include "kvnode/http/http_session.hpp"
-#include "kvnode/watch/watch_hub.hpp"
+#include "kvnode/text.hpp"
+
+#include <caf/raft/http/http_session.hpp>
 
 #include <chrono>
 #include <deque>
@@ -16,7 +17,7 @@ namespace kvnode::testing {
 
 struct asked_request {
   raft::request_id id;
-  plan::step what;
+  group_request what;
   raft::timespan time_left{};
 };
 
@@ -93,9 +94,10 @@ public:
     return std::make_unique<recording_call>(calls.back(), channel);
   }
 
+  http_settings cfg;
+  http_statistics all{1};
   raft::time_point time{std::chrono::hours(1)};
   std::vector<asked_request> asked;
-  std::vector<raft::request_id> asked_metrics;
   std::deque<call_record> calls;
   bool is_changed = false;
   /// For the next calls.
@@ -110,29 +112,18 @@ private:
     return time;
   }
 
-  void ask(raft::request_id id, plan::step& request,
+  void ask(raft::request_id id, raft::group_id, group_request& request,
            raft::timespan time_left) override {
     asked.push_back({id, std::move(request), time_left});
-  }
-
-  void ask_metrics(raft::request_id id, const raft::status&) override {
-    asked_metrics.push_back(id);
-  }
-
-  void ask_for_call(raft::request_id id, plan::step& request,
-                    raft::timespan time_left) override {
-    ask(id, request, time_left);
   }
 
   void changed() override {
     is_changed = true;
   }
 
-  watch_hub& watches() override {
-    return hub_;
+  server_view server() override {
+    return {cfg, all};
   }
-
-  watch_hub hub_{nullptr, nullptr};
 };
 
 } // namespace kvnode::testing

@@ -1,6 +1,8 @@
 #pragma once
 
-#include "kvnode/http/grpc_text.hpp"
+#include "kvnode/text.hpp"
+
+#include <caf/raft/http/grpc_text.hpp>
 
 #include <doctest/doctest.h>
 

@@ -1,13 +1,15 @@
 #include "kvnode/support/route_text.hpp"
 
+#include "kvnode/api/http/key_fields.hpp"
+#include "kvnode/api/http/reporters.hpp"
 #include "kvnode/store/kv_codec.hpp"
 
 #include <doctest/doctest.h>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <array>
-#include <map>
 #include <memory>
 
 namespace kvnode::testing {
@@ -32,8 +34,7 @@ std::string describe(const condition& x) {
   return "?";
 }
 
-template <class Read>
-std::string copy_of(const Read& x) {
+std::string copy_of(const ask_machine& x) {
   namespace read_as = caf::raft::read_as;
   if (x.kind == caf::raft::request_kind::local_query)
     return "local ";
@@ -44,7 +45,7 @@ std::string copy_of(const Read& x) {
   return x.mode.kind == read_as::kind::lease ? "lease " : "";
 }
 
-std::string describe(const ask_store& x) {
+std::string describe(const ask_machine& x) {
   if (x.kind == caf::raft::request_kind::command) {
     auto cmd = decode_command(x.payload);
     REQUIRE(cmd);
@@ -55,12 +56,16 @@ std::string describe(const ask_store& x) {
   }
   auto asked = decode_query(x.payload);
   REQUIRE(asked);
+  if (asked->op == query::op_t::get)
+    return fmt::format("{}get {}", copy_of(x), asked->key);
+  // No key is before the first one with the prefix.
+  auto is_first = asked->start == first_of_prefix(asked->prefix);
   return fmt::format("{}list {}* from {} limit {}", copy_of(x), asked->prefix,
-                     asked->start, asked->limit);
+                     is_first ? "" : asked->start, asked->limit);
 }
 
-std::string describe(const ask_key& x) {
-  return fmt::format("{}get {}", copy_of(x), x.key);
+std::string describe(const ask_work&) {
+  return "work";
 }
 
 std::string describe(const http_answer& x) {
@@ -101,81 +106,127 @@ std::string describe(const ask_change& x) {
   return result;
 }
 
-/// "1 or 2 or any"
-std::string describe(const entity_tags& x) {
-  std::string result = x.any ? "any" : "";
-  for (auto version : x.versions)
-    result += (result.empty() ? "" : " or ") + std::to_string(version);
-  return result.empty() ? "never" : result;
+/// A member that leads, with a committed configuration at this index.
+raft::status status_with(uint64_t index,
+                         std::vector<raft::member> members = {}) {
+  raft::status result;
+  result.leader = raft::server_id{1};
+  result.commit_index = raft::index_t{index};
+  raft::configuration all;
+  all.members = std::move(members);
+  result.members = {result.commit_index,
+                    std::make_shared<raft::configuration>(std::move(all))};
+  return result;
 }
 
-http_method method(std::string_view x) {
-  static const std::map<std::string_view, http_method> all{
-    {"GET", http_method::get},    {"HEAD", http_method::head},
-    {"PUT", http_method::put},    {"POST", http_method::post},
-    {"DELETE", http_method::del}, {"OPTIONS", http_method::options},
+/// Tries some versions: " if 1 or 2", " unless any".
+template <class ReplyAt>
+std::string conditions_of(const plan& x, const std::vector<uint64_t>& versions,
+                          ReplyAt reply_at) {
+  std::vector<uint64_t> accepted;
+  std::vector<uint64_t> known;
+  for (auto version : versions) {
+    auto status = played_call{x}.reply(reply_at(version)).result().status;
+    if (status != 412)
+      accepted.push_back(version);
+    if (status == 304)
+      known.push_back(version);
+  }
+  auto list = [&](const std::vector<uint64_t>& xs) {
+    return xs == versions ? "any"
+           : xs.empty()   ? "never"
+                          : fmt::format("{}", fmt::join(xs, " or "));
   };
-  auto i = all.find(x);
-  return i == all.end() ? http_method::other : i->second;
+  return (accepted == versions ? "" : " if " + list(accepted))
+         + (known.empty() ? "" : " unless " + list(known));
+}
+
+/// Tells the routes that read the status apart by their answers.
+std::string describe_status(const plan& x) {
+  auto answer = played_call{x}.reply(status_with(99)).result();
+  if (answer.content == http_answer::content_t::metrics)
+    return "metrics";
+  for (auto [field, name] : {std::pair{R"("health")", "health"},
+                             {R"("live")", "live"},
+                             {R"("findings")", "explanation"},
+                             {R"("role")", "status"}})
+    if (answer.text.find(field) != answer.text.npos)
+      return name;
+  return "members" + conditions_of(x, {0, 1, 99}, [](uint64_t i) {
+           return status_with(i);
+         });
+}
+
+/// Returns what the call does next. Makes a change of the members, to see its answer.
+std::string describe(played_call& x) {
+  if (x.given)
+    return describe(*x.given);
+  auto result = std::visit([](auto& y) { return describe(y); },
+                           x.asked.front().what);
+  if (std::holds_alternative<ask_change>(x.asked.front().what)
+      && x.reply(raft::members_changed{}).result().status == 204)
+    result += " plain";
+  return result;
+}
+
+template <class Reply>
+std::string second_steps(const plan& x, const Reply& one, const Reply& other) {
+  return fmt::format(": {}; {}", describe(played_call{x}.reply(one)),
+                     describe(played_call{x}.reply(other)));
 }
 
 } // namespace
 
-std::string describe(const plan& x) {
-  auto result = std::visit([](auto& y) { return describe(y); }, x.first);
-  if (std::holds_alternative<ask_status>(x.first)) {
-    if (x.then.kind == answer_kind::members)
-      result = "members";
-    if (x.then.kind == answer_kind::health)
-      result = "health";
-    if (x.then.kind == answer_kind::live)
-      result = "live";
-    if (x.then.kind == answer_kind::explanation)
-      result = "explanation";
-  }
-  if (x.then.kind == answer_kind::plain_change)
-    result += " plain";
-  if (x.then.only)
-    result += " if " + describe(*x.then.only);
-  if (x.then.known.any || !x.then.known.versions.empty())
-    result += " unless " + describe(x.then.known);
-  // The second step if the key does not exist, and if it has version 2.
-  if (x.then.next)
-    result += fmt::format(": {}; {}", describe(x.then.next({})),
-                          describe(x.then.next(version_t{2})));
-  // The second step without members, and with member 1 at 0.0.0.0:1.
-  if (x.then.next_by_status) {
-    caf::raft::status current;
-    auto without_members = describe(x.then.next_by_status(current));
-    caf::raft::configuration members;
-    members.members.push_back({caf::raft::server_id{1}, "0.0.0.0:1", {}});
-    current.members.value
-      = std::make_shared<caf::raft::configuration>(std::move(members));
-    result += fmt::format(": {}; {}", without_members,
-                          describe(x.then.next_by_status(current)));
-  }
+std::shared_ptr<server_facts> usual_facts() {
+  auto result = std::make_shared<server_facts>();
+  result->has_caught_up = true;
+  result->max_value = SIZE_MAX;
   return result;
 }
 
-http_request request_from(std::string_view text, std::string_view body) {
-  http_request request;
-  for (std::string_view name : {" If-None-Match: ", " If-Match: "}) {
-    if (auto at = text.find(name); at != text.npos) {
-      auto value = text.substr(at + name.size());
-      (name == " If-Match: " ? request.if_match : request.if_none_match)
-        = value;
-      text = text.substr(0, at);
-    }
-  }
-  auto space = text.find(' ');
-  request.method = method(text.substr(0, space));
-  request.target = text.substr(space + 1);
-  request.body = body;
-  return request;
+route_options routes_for(const std::shared_ptr<server_facts>& facts,
+                         bool ckite) {
+  operations reports{.reporters = {store_reporter(facts)}};
+  if (facts->comparisons)
+    reports.reporters.push_back(
+      comparison_reporter([x = facts->comparisons] { return x->news(); }));
+  route_options result;
+  add_routes(result, facts, std::move(reports), ckite);
+  return result;
+}
+
+const route_options& usual_routes(bool ckite) {
+  static const route_options both[] = {routes_for(),
+                                       routes_for(usual_facts(), true)};
+  return both[ckite ? 1 : 0];
+}
+
+raft::outcome key_found(uint64_t version) {
+  auto kind = version == 0 ? answer::kind_t::not_found : answer::kind_t::found;
+  return {.id = {}, .answer = encode(answer{kind, version_t{version}})};
+}
+
+std::string describe(const plan& x) {
+  played_call first{x};
+  auto result = describe(first);
+  // The second step without members, and with member 1 at 0.0.0.0:1.
+  if (result == "status" && x.may_write)
+    return result
+           + second_steps(x, raft::status{},
+                          status_with(1,
+                                      {{raft::server_id{1}, "0.0.0.0:1", {}}}));
+  if (result == "status")
+    return describe_status(x);
+  if (result.find("get ") == result.npos)
+    return result;
+  // The second step if the key does not exist, and if it has version 2.
+  return result
+         + (x.may_write ? second_steps(x, key_found(0), key_found(2))
+                        : conditions_of(x, {1, 2, 12, 99}, key_found));
 }
 
 plan routed(std::string_view text, std::string_view body, bool ckite) {
-  return route(request_from(text, body), {ckite});
+  return route(request_from(text, body), usual_routes(ckite));
 }
 
 void check(const std::vector<row>& rows, std::string_view body, bool ckite) {

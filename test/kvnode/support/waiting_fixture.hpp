@@ -14,7 +14,7 @@ namespace kvnode::testing {
 /// A store, a hub, and calls that wait for changes.
 struct waiting_fixture {
   struct client {
-    client(direct_store& store, watch_hub& hub) : channel(store, &hub) {
+    client(direct_store& store, fake_thread& thread) : channel(store, &thread) {
       // nop
     }
 
@@ -23,7 +23,7 @@ struct waiting_fixture {
   };
 
   client& connect() {
-    return clients.emplace_back(store, hub);
+    return clients.emplace_back(store, thread);
   }
 
   /// Answers all requests and sends all events, also those that these cause.
@@ -53,7 +53,9 @@ struct waiting_fixture {
 
   direct_store store;
   raft::time_point now{std::chrono::hours(1)};
-  watch_hub hub{store.content, [] {}, {.per_connection = 8}};
+  fake_thread thread{
+    {.changes = store.content, .watches = {.per_connection = 8}}};
+  watch_hub& hub = thread.watches();
   std::deque<client> clients;
 };
 

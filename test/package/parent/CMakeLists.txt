@@ -19,7 +19,7 @@ foreach(name IN LISTS names)
 endforeach()
 
 add_subdirectory(${SOURCE_DIR} caf_raft)
-add_executable(app EXCLUDE_FROM_ALL ${SOURCE_DIR}/examples/counter/main.cpp)
+add_executable(app EXCLUDE_FROM_ALL ${SOURCE_DIR}/examples/tested_counter/main.cpp)
 target_link_libraries(app PRIVATE caf_raft::caf_raft caf_raft::caf_raft_test)
 
 set(leaks)

@@ -1,6 +1,6 @@
 #include "process/support/cluster.hpp"
 
-#include "caf/raft/net/tls_context.hpp"
+#include "caf/raft/support/tls_context.hpp"
 
 #include "kvnode/commands/commands.hpp"
 

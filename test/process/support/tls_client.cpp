@@ -1,6 +1,6 @@
 #include "process/support/tls_client.hpp"
 
-#include "caf/raft/net/tls_context.hpp"
+#include "caf/raft/support/tls_context.hpp"
 
 #include "process/support/socket.hpp"
 

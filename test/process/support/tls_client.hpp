@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/net/tls_session.hpp"
+#include "caf/raft/support/tls_session.hpp"
 
 #include "process/support/waiting.hpp"
 

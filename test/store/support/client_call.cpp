@@ -1,6 +1,6 @@
 #include "store/support/client_call.hpp"
 
-#include "kvnode/etcd/json_mapping.hpp"
+#include "kvnode/api/etcd/json_mapping.hpp"
 
 #include <fmt/format.h>
 

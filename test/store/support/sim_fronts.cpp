@@ -1,14 +1,16 @@
 #include "store/support/sim_fronts.hpp"
 
-#include "kvnode/etcd/api.hpp"
-#include "kvnode/http/grpc_session.hpp"
-#include "kvnode/http/http_session.hpp"
-#include "kvnode/http/http_worker.hpp"
+#include "kvnode/api/etcd/api.hpp"
+#include "kvnode/api/http/reporters.hpp"
+#include "kvnode/api/http/route_table.hpp"
+
+#include <caf/raft/http/group_requests.hpp>
+#include <caf/raft/http/grpc_session.hpp>
+#include <caf/raft/http/http_session.hpp>
 
 #include <fmt/format.h>
 
-#include <functional>
-#include <list>
+#include <map>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -34,37 +36,38 @@ token_list all_tokens() {
 
 } // namespace
 
-/// What the connections of one process share.
-class sim_fronts::member {
+/// Stands for `http_worker`.
+class sim_fronts::member final : private group_requests::owner {
 public:
   member(store_cluster& cluster, raft::server_id id, size_t max_held_bytes)
     : cluster(cluster),
       id(id),
-      process(cluster.process(id)),
-      content(cluster.process(id)->content) {
+      process(cluster.process(id)) {
+    auto content = process.lock()->content;
     facts->member = id;
     facts->changes = content;
-    facts->tokens = cfg.routes.tokens
-      = std::make_shared<token_file>(all_tokens());
+    facts->tokens = std::make_shared<token_file>(all_tokens());
     facts->progress_interval = std::chrono::seconds(1);
     cfg.open_grpc = etcd::grpc_methods(facts);
     cfg.routes.gateway = etcd::gateway_routes(facts);
-    cfg.routes.history = content;
+    add_routes(cfg.routes, facts, {.reporters = {store_reporter(facts)}},
+               false);
     cfg.has_caught_up = [this] { return facts->has_caught_up.load(); };
     cfg.has_leader = [this] { return facts->has_leader.load(); };
     cfg.request_timeout = std::chrono::seconds(2);
     cfg.stall_timeout = std::chrono::seconds(3);
     cfg.max_held_bytes = max_held_bytes;
-    cfg.answers = process.lock()->answers
+    service_settings service{.changes = content};
+    service.answers = process.lock()->answers
       = std::make_shared<answer_budget>(max_held_bytes, cfg.request_timeout);
-    cfg.answers->count_unread(
-      [this]() -> size_t { return statistics.unread_bytes; });
-    reads_.emplace(cfg.answers, [this](raft::request_id x) {
-      return asked_.at(x).may_wait();
-    });
-    hub.emplace(
-      content, [this] { next_for_hub_ = {}; },
-      limits_of_watches(cfg, statistics));
+    // As with `--http-threads 2`.
+    if (id.value % 2 == 0)
+      service.look_up = [content](std::string_view key, raft::bytes& value) {
+        return content->find(key, value);
+      };
+    add_store_service(cfg, service);
+    requests.emplace(cfg, statistics,
+                     static_cast<group_requests::owner&>(*this));
   }
 
   member(const member&) = delete;
@@ -76,65 +79,59 @@ public:
     return !process.expired() && serves(cluster, id);
   }
 
-  /// Calls `then` in a later turn.
-  void send(ask_store asked, raft::timespan time_left,
-            std::function<void(const raft::outcome&)> then,
-            std::function<bool()> may_wait = {}) {
-    // The simulation counts commands by their bytes, and must not take one of the
-    // keeper's for a repetition.
-    if (asked.kind == raft::request_kind::command)
-      asked.payload.resize(asked.payload.size() + 8);
-    raft::batched_request request{.id = ++last_id_,
-                                  .kind = asked.kind,
-                                  .payload = std::move(asked.payload),
-                                  .time_left = time_left,
-                                  .mode = asked.mode};
-    asked_.emplace(request.id,
-                   open_request{std::move(then), std::move(may_wait)});
-    reads_->sent(request, cluster.sim.now());
-    submit(std::move(request));
+  raft::time_point now() const override {
+    return cluster.sim.now();
   }
+
+  void add(std::shared_ptr<sim_socket> socket, bool is_grpc);
 
   void turn();
 
   store_cluster& cluster;
   raft::server_id id;
   std::weak_ptr<store_process> process;
-  std::shared_ptr<kv_content> content;
-  std::shared_ptr<etcd::server_facts> facts
-    = std::make_shared<etcd::server_facts>();
+  std::shared_ptr<server_facts> facts = std::make_shared<server_facts>();
   http_settings cfg;
   http_statistics statistics{1};
-  std::optional<watch_hub> hub;
-  std::list<connection> connections;
+  std::optional<group_requests> requests;
   /// The calls of a process that has ended have no last words.
   bool has_ended = false;
 
 private:
-  using reply_list = std::vector<raft::outcome>;
-
-  struct open_request {
-    std::function<void(const raft::outcome&)> then;
-    /// Only for reads.
-    std::function<bool()> may_wait;
+  struct reply_list {
+    std::vector<raft::outcome> outcomes;
+    std::vector<raft::status_report> reports;
   };
 
-  void submit(raft::batched_request x);
+  call_table* calls_of(uint64_t number) override;
+  void send(raft::group_id, std::vector<raft::batched_request> batch) override;
+  void send(raft::group_id, raft::request_id number, group_request& what,
+            raft::timespan) override;
+
+  void wake() override {
+    next_for_service_ = {};
+  }
+
   void give_replies();
   void check_memory();
 
-  raft::request_id last_id_{};
-  std::map<raft::request_id, open_request> asked_;
-  std::optional<waiting_reads> reads_;
+  std::map<uint64_t, connection> connections_;
+  uint64_t last_connection_ = 0;
+  /// A read that is repeated keeps its id.
+  raft::request_id last_sent_{};
   std::shared_ptr<reply_list> replies_ = std::make_shared<reply_list>();
-  raft::time_point next_for_hub_{};
+  raft::time_point next_for_service_{};
+  /// The present outcome has left the service.
+  bool is_delivered_ = false;
 };
 
 /// Stands for `http_connection`.
 class sim_fronts::connection final : public http_session::host {
 public:
-  connection(member& owner, std::shared_ptr<sim_socket> socket, bool is_grpc)
+  connection(member& owner, uint64_t number, std::shared_ptr<sim_socket> socket,
+             bool is_grpc)
     : owner_(owner),
+      number_(number),
       socket_(std::move(socket)) {
     auto& all = owner.statistics;
     if (is_grpc)
@@ -182,6 +179,10 @@ public:
     return !session_->unsent().empty();
   }
 
+  call_table& calls() {
+    return session_->calls();
+  }
+
 private:
   raft::time_point now() const override {
     return owner_.cluster.sim.now();
@@ -191,84 +192,31 @@ private:
     return now();
   }
 
-  void ask(raft::request_id id, plan::step& request,
+  void ask(raft::request_id id, raft::group_id group, group_request& request,
            raft::timespan time_left) override {
-    if (std::holds_alternative<ask_status>(request))
-      return fetch_status([this, id](auto& x) {
-        http_->on(id, raft::status_report{id, x});
-      });
-    auto may_wait = [this, id] { return http_->may_wait(id); };
-    submit(request, time_left, may_wait, [this, id](auto& x) {
-      http_->on(id, x);
-      return true;
-    });
-  }
-
-  void ask_for_call(raft::request_id id, plan::step& request,
-                    raft::timespan time_left) override {
-    if (std::holds_alternative<ask_status>(request))
-      return fetch_status([this, id](auto& x) {
-        session_->calls().on(id, raft::status_report{id, x});
-      });
-    auto may_wait = [this, id] { return session_->calls().awaits(id); };
-    submit(request, time_left, may_wait,
-           [this, id](auto& x) { return session_->calls().on(id, x); });
-  }
-
-  void ask_metrics(raft::request_id, const raft::status&) override {
-    owner_.cluster.complain("no client asks for metrics");
+    if (owner_.has_ended)
+      return;
+    if (auto* x = std::get_if<ask_machine>(&request); x != nullptr && x->undo)
+      x->undo = [&seen = owner_.cluster.seen,
+                 undo = x->undo](const raft::outcome& y) {
+        auto command = undo(y);
+        seen["request undone"] += command.empty() ? 0 : 1;
+        return command;
+      };
+    owner_.requests->ask(number_, id, group, request, time_left);
   }
 
   void changed() override {
     is_changed_ = true;
   }
 
-  watch_hub& watches() override {
-    return *owner_.hub;
-  }
-
-  void fetch_status(const std::function<void(const raft::status&)>& give) {
-    auto then = [self = std::weak_ptr{alive_}, give](const raft::status& x) {
-      if (auto to = self.lock()) {
-        give(x);
-        (*to)->changed();
-      }
-    };
-    owner_.cluster.sim.ask_status(owner_.id, only_group, then, true);
-  }
-
-  void submit(plan::step& request, raft::timespan time_left,
-              const std::function<bool()>& may_wait,
-              std::function<bool(const raft::outcome&)> then) {
-    if (owner_.has_ended)
-      return;
-    if (auto* one = std::get_if<ask_key>(&request))
-      request = ask_store{one->kind, encode(query{.key = one->key}), one->mode};
-    auto& asked = std::get<ask_store>(request);
-    auto undo = std::move(asked.undo);
-    owner_.send(
-      std::move(asked), time_left,
-      [&owner = owner_, self = std::weak_ptr{alive_}, then = std::move(then),
-       undo](const raft::outcome& x) {
-        auto to = self.lock();
-        if (to)
-          (*to)->changed();
-        if ((to && then(x)) || !undo)
-          return;
-        if (auto command = undo(x); !command.empty()) {
-          ++owner.cluster.seen["request undone"];
-          owner.send({.payload = std::move(command)}, owner.cfg.request_timeout,
-                     [](auto&) {});
-        }
-      },
-      [self = std::weak_ptr{alive_}, may_wait] {
-        return !self.expired() && may_wait();
-      });
+  server_view server() override {
+    return owner_.requests->server();
   }
 
   member& owner_;
+  uint64_t number_;
   std::shared_ptr<sim_socket> socket_;
-  std::shared_ptr<connection*> alive_ = std::make_shared<connection*>(this);
   raft::time_point alarm_ = raft::time_point::max();
   bool is_changed_ = true;
   protocol_session* session_ = nullptr;
@@ -279,35 +227,66 @@ private:
 
 sim_fronts::member::~member() {
   has_ended = true;
-  connections.clear();
-  cfg.answers->count_unread(nullptr);
+  connections_.clear();
 }
 
-void sim_fronts::member::submit(raft::batched_request x) {
-  auto on_outcome = [to = std::weak_ptr{replies_},
-                     number = x.id](const raft::outcome& reply) {
+void sim_fronts::member::add(std::shared_ptr<sim_socket> socket, bool is_grpc) {
+  ++last_connection_;
+  connections_.try_emplace(last_connection_, *this, last_connection_,
+                           std::move(socket), is_grpc);
+}
+
+call_table* sim_fronts::member::calls_of(uint64_t number) {
+  is_delivered_ = true;
+  auto found = connections_.find(number);
+  return found == connections_.end() ? nullptr : &found->second.calls();
+}
+
+void sim_fronts::member::send(raft::group_id,
+                              std::vector<raft::batched_request> batch) {
+  for (auto& x : batch) {
+    if (x.id <= last_sent_)
+      ++cluster.seen["read repeated"];
+    last_sent_ = std::max(last_sent_, x.id);
+    // The simulation counts commands by their bytes, and must not take one of the
+    // keeper's for a repetition.
+    if (x.kind == raft::request_kind::command)
+      x.payload.resize(x.payload.size() + 8);
+    auto keep = [to = std::weak_ptr{replies_},
+                 number = x.id](const raft::outcome& reply) {
+      if (auto replies = to.lock())
+        replies->outcomes.emplace_back(reply).id = number;
+    };
+    cluster.sim.submit(id, only_group, x.kind, std::move(x.payload),
+                       x.time_left, keep, x.mode);
+  }
+}
+
+void sim_fronts::member::send(raft::group_id, raft::request_id number,
+                              group_request& what, raft::timespan) {
+  if (!std::holds_alternative<ask_status>(what))
+    return cluster.complain("clients ask only the store, and for the status");
+  auto keep = [to = std::weak_ptr{replies_}, number](const raft::status& x) {
     if (auto replies = to.lock())
-      replies->emplace_back(reply).id = number;
+      replies->reports.push_back({number, x});
   };
-  cluster.sim.submit(id, only_group, x.kind, std::move(x.payload), x.time_left,
-                     on_outcome, x.mode);
+  cluster.sim.ask_status(id, only_group, keep, true);
 }
 
 void sim_fronts::member::give_replies() {
-  for (auto& x : std::exchange(*replies_, {})) {
-    if (reads_->hold(x))
+  auto arrived = std::exchange(*replies_, {});
+  for (auto& x : arrived.outcomes) {
+    is_delivered_ = false;
+    requests->on_batched(x);
+    // Only the outcome of a command has a term.
+    if (!is_delivered_ && x.code == raft::errc::none && !x.entry.term)
       ++cluster.seen["read waits for memory"];
-    else
-      asked_.extract(x.id).mapped().then(x);
-    cfg.answers->give_back(x.answer.size());
   }
-  std::vector<raft::batched_request> again;
-  for (auto& x : reads_->turn(cluster.sim.now(), again))
-    asked_.extract(x.id).mapped().then(x);
-  for (auto& x : again) {
-    ++cluster.seen["read repeated"];
-    submit(std::move(x));
-  }
+  for (auto& x : arrived.reports)
+    requests->on(x);
+  // A read that has to wait needs a turn.
+  if (!arrived.outcomes.empty())
+    wake();
 }
 
 void sim_fronts::member::turn() {
@@ -316,26 +295,26 @@ void sim_fronts::member::turn() {
   facts->has_leader = news.has_leader;
   facts->has_caught_up = news.has_caught_up;
   give_replies();
-  for (auto& x : connections)
+  for (auto& [number, x] : connections_)
     x.take_events();
-  if (auto now = cluster.sim.now(); next_for_hub_ <= now) {
-    next_for_hub_ = raft::time_point::max();
-    auto wanted = hub->turn(now, cluster.draw(2) == 0);
-    next_for_hub_ = std::min(next_for_hub_, wanted);
+  if (next_for_service_ <= now()) {
+    next_for_service_ = raft::time_point::max();
+    auto wanted = requests->server().part->turn(now(), cluster.draw(2) == 0);
+    next_for_service_ = std::min(next_for_service_, wanted);
   }
   check_memory();
-  for (auto i = connections.begin(); i != connections.end();)
-    i = i->end_turn() ? std::next(i) : connections.erase(i);
+  for (auto i = connections_.begin(); i != connections_.end();)
+    i = i->second.end_turn() ? std::next(i) : connections_.erase(i);
+  requests->flush();
 }
 
-/// One batch of events may pass the budget, and each client may have small answers.
+/// One batch of events, of twice its size, may pass the budget, and each client may have small answers.
 void sim_fronts::member::check_memory() {
   size_t unread = statistics.unread_bytes;
   if (unread > cfg.max_held_bytes)
     ++cluster.seen["turn without memory"];
-  auto limit = cfg.max_held_bytes
-               + limits_of_watches(cfg, statistics).revision_bytes
-               + 2 * guaranteed_bytes * connections.size();
+  auto limit = 3 * cfg.max_held_bytes
+               + 2 * guaranteed_bytes * connections_.size();
   if (unread > limit)
     cluster.complain(
       fmt::format("member {} holds {} bytes for its clients, and may hold {}",
@@ -363,7 +342,7 @@ std::shared_ptr<sim_socket> sim_fronts::connect(raft::server_id id,
                                                 bool is_grpc) {
   auto result = std::make_shared<sim_socket>();
   if (auto* to = find(id))
-    to->connections.emplace_back(*to, result, is_grpc);
+    to->add(result, is_grpc);
   else
     result->is_closed = true;
   return result;

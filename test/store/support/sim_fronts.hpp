@@ -1,6 +1,5 @@
 #pragma once
 
-#include "kvnode/http/http_settings.hpp"
 #include "store/support/store_cluster.hpp"
 
 #include <cstddef>
@@ -27,7 +26,7 @@ struct sim_socket {
 };
 
 /// The fronts of all members of a simulated cluster: the real sessions of HTTP/1.1 and
-/// gRPC, our routes, etcd's methods and the hub of watches. Only the sockets and the
+/// gRPC, our routes, etcd's methods and the service behind both. Only the sockets and the
 /// worker, which gives them their turns, are replaced.
 ///
 /// Checks in each turn that unread answers stay within their budget.

@@ -1,6 +1,6 @@
 #include "caf/raft/node_address.hpp"
 
-#include "caf/raft/net/tcp_socket.hpp"
+#include "caf/raft/support/tcp_socket.hpp"
 #include "caf/raft/wire/frame.hpp"
 
 #include <fmt/format.h>

@@ -3,9 +3,9 @@
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/interfaces/actors.hpp"
-#include "caf/raft/net/tls_context.hpp"
-#include "caf/raft/net/tls_session.hpp"
 #include "caf/raft/net/transport.hpp"
+#include "caf/raft/support/tls_context.hpp"
+#include "caf/raft/support/tls_session.hpp"
 #include "caf/raft/tls.hpp"
 #include "caf/raft/wire/frame.hpp"
 

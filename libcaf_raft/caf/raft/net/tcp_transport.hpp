@@ -3,8 +3,8 @@
 #include "caf/raft/log.hpp"
 #include "caf/raft/net/resolver_actor.hpp"
 #include "caf/raft/net/secure_stream.hpp"
-#include "caf/raft/net/tcp_socket.hpp"
 #include "caf/raft/net/transport.hpp"
+#include "caf/raft/support/tcp_socket.hpp"
 
 #include <chrono>
 #include <functional>

@@ -4,6 +4,7 @@
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/interfaces/actors.hpp"
+#include "caf/raft/node_settings.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/wire/frame.hpp"
 
@@ -13,10 +14,6 @@
 #include <string>
 
 namespace caf::raft {
-
-/// The longest time for each round trip of a handshake: that of TCP, that of TLS,
-/// and the hello with its answer. The side that accepts waits for only one.
-inline constexpr timespan handshake_timeout = std::chrono::seconds(2);
 
 /// The timers of a connection. A `wake` has one of them as its generation.
 enum connection_timer : uint64_t {

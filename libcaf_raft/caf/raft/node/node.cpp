@@ -33,6 +33,7 @@ bool node::impl::stop(timespan limit) {
     parts->stop(stop_listener{});
   }
   groups.clear();
+  running->clear();
   parts.reset();
   return closed->wait_until(deadline) && in_order;
 }
@@ -68,6 +69,22 @@ bool node::stop(timespan limit) {
 
 const std::string& node::address() const {
   return impl_->address;
+}
+
+std::shared_ptr<const running_groups> node::groups() const {
+  return impl_->running;
+}
+
+actor_system& node::system() const {
+  return impl_->sys;
+}
+
+const node_settings& node::config() const {
+  return impl_->cfg;
+}
+
+logger node::log() const {
+  return impl_->say;
 }
 
 std::vector<foreign_member> node::take_foreign_members() {

@@ -14,6 +14,11 @@
 
 namespace caf::raft {
 
+struct detail::catalog_start {
+  std::string name;
+  group_settings setup;
+};
+
 namespace {
 
 /// Checks that the versions of a state machine fit each other.
@@ -31,6 +36,16 @@ result_of<done> check_versions(const group_settings& x) {
                    "the versions of the state machine do not fit each other: "
                      + conflict};
   return done{};
+}
+
+/// Lists a member until it ends.
+void list_while_it_runs(const std::shared_ptr<running_groups>& all,
+                        const running_group& x) {
+  all->add(x);
+  x.member->attach_functor([list = std::weak_ptr{all}, id = x.id] {
+    if (auto found = list.lock())
+      found->remove(id);
+  });
 }
 
 } // namespace
@@ -78,10 +93,16 @@ void node::impl::warn_of_large_commands(size_t max_bytes,
 
 result_of<group_actor> node::spawn_group(const machine_factory& make,
                                          settings cfg, group_id group) {
+  return spawn_member(make, std::move(cfg), group, nullptr);
+}
+
+result_of<group_actor> node::spawn_member(const machine_factory& make,
+                                          settings cfg, group_id group,
+                                          detail::catalog_start* from) {
   if (auto ok = detail::may_wait(impl_->sys, "spawn_group"); !ok)
     return ok.error();
   std::lock_guard guard{impl_->mutex};
-  auto setup = std::exchange(impl_->from_catalog, {});
+  auto setup = from != nullptr ? std::move(from->setup) : group_settings{};
   if (auto ok = validate(cfg); !ok)
     return ok.error();
   cfg.election_timeout = std::min(cfg.election_timeout, longest_wait);
@@ -110,13 +131,15 @@ result_of<group_actor> node::spawn_group(const machine_factory& make,
   auto result = impl_->parts->add_group(std::move(setup));
   impl_->groups.emplace(group, result);
   impl_->stored_groups.insert(group);
+  list_while_it_runs(impl_->running,
+                     {group, from != nullptr ? from->name : "", result});
   return group_actor{result};
 }
 
-result_of<done> node::spawn_with_front(const machine_factory& make,
-                                       settings& cfg, group_id group,
-                                       const machine_facts& facts,
-                                       actor& front) {
+result_of<done>
+node::spawn_with_front(const machine_factory& make, settings& cfg,
+                       group_id group, detail::catalog_start* from,
+                       const machine_facts& facts, actor& front) {
   if (!facts.has_known_messages)
     return failure{errc::invalid_argument,
                    "CAF does not know all messages of the state machine: use "
@@ -136,8 +159,7 @@ result_of<done> node::spawn_with_front(const machine_factory& make,
     return result;
   };
   detail::session_options options{.request_timeout = cfg.request_timeout};
-  auto member = spawn_group(machine_factory{make_guarded}, std::move(cfg),
-                            group);
+  auto member = spawn_member(make_guarded, std::move(cfg), group, from);
   if (!member)
     return member.error();
   // A warning of the compiler would be hidden, since it comes from an installed
@@ -182,9 +204,8 @@ result_of<actor> node::start_catalog(const in_catalog::options& cfg,
     std::lock_guard guard{self->mutex};
     if (self->has_ended)
       return failure{errc::rejected, "the node is stopped"};
-    self->from_catalog = std::move(setup);
-    auto result = start(group);
-    self->from_catalog = {};
+    detail::catalog_start from{group.name, std::move(setup)};
+    auto result = start(group, from);
     if (result)
       return in_catalog::started{self->groups.at(group.id), *result};
     self->say.of_group(group.id).error(result.error().text);

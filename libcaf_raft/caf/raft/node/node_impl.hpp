@@ -1,10 +1,11 @@
 #pragma once
 
-#include "caf/raft/net/countdown.hpp"
-#include "caf/raft/net/repeated_task.hpp"
-#include "caf/raft/net/tls_context.hpp"
 #include "caf/raft/node.hpp"
 #include "caf/raft/node/node_runtime.hpp"
+#include "caf/raft/running_groups.hpp"
+#include "caf/raft/support/countdown.hpp"
+#include "caf/raft/support/repeated_task.hpp"
+#include "caf/raft/support/tls_context.hpp"
 
 #include <map>
 #include <mutex>
@@ -43,13 +44,11 @@ struct node::impl {
   node_settings cfg;
   logger say;
   std::string address{};
-  /// Guards the members below, which the actor of the catalog uses, too. That
-  /// actor holds it while it calls `spawn_group`.
+  /// Guards the members below, which the actor of the catalog uses, too. Recursive, since
+  /// functions of the application run under it, and may call the node.
   std::recursive_mutex mutex{};
   /// Whether the `node` is destroyed or stopped.
   bool has_ended = false;
-  /// The settings that the catalog adds to its present call of `spawn_group`.
-  group_settings from_catalog{};
   std::optional<node_runtime> parts{};
   std::map<group_id, server_actor> groups{};
   /// The typed handles of state machines that have a thread of their own.
@@ -65,6 +64,8 @@ struct node::impl {
   std::shared_ptr<countdown> closed = std::make_shared<countdown>();
   std::shared_ptr<foreign_members> foreign
     = std::make_shared<foreign_members>();
+  /// Has a lock of its own, which is never held for long.
+  std::shared_ptr<running_groups> running = std::make_shared<running_groups>();
 
   /// Opens the certificate and the directory, and starts the actors.
   result_of<done> start();

@@ -2,9 +2,9 @@
 
 #include "caf/raft/data/announcement.hpp"
 #include "caf/raft/detail/type_tree.hpp"
-#include "caf/raft/net/tcp_socket.hpp"
 #include "caf/raft/server/applier_actor.hpp"
 #include "caf/raft/storage/storage_error.hpp"
+#include "caf/raft/support/tcp_socket.hpp"
 
 #include <fmt/format.h>
 

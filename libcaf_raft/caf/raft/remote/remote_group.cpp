@@ -3,9 +3,9 @@
 #include "caf/raft/compat/middleman.hpp"
 #include "caf/raft/compat/unsent_data.hpp"
 #include "caf/raft/net/resolver_actor.hpp"
-#include "caf/raft/net/tcp_socket.hpp"
 #include "caf/raft/remote/remote_client.hpp"
 #include "caf/raft/remote/remote_gateway.hpp"
+#include "caf/raft/support/tcp_socket.hpp"
 
 #include <caf/io/middleman.hpp>
 #include <caf/send.hpp>

@@ -1,0 +1,22 @@
+#pragma once
+
+// etcd's API, version 3, for the HTTP server (docs/store/etcd.md).
+
+#include "kvnode/api/etcd/rpc.hpp"
+
+#include <caf/raft/http/routes.hpp>
+
+#include <functional>
+#include <memory>
+#include <optional>
+
+namespace kvnode::etcd {
+
+/// Returns the value for `http_settings::open_grpc`. It must outlive its calls.
+grpc_opener grpc_methods(std::shared_ptr<const server_facts> facts);
+
+/// Returns the value for `route_options::gateway`. It must outlive its calls.
+std::function<std::optional<plan>(const http_request&)>
+gateway_routes(std::shared_ptr<const server_facts> facts);
+
+} // namespace kvnode::etcd

@@ -1,0 +1,194 @@
+#include "kvnode/api/etcd/rpc.hpp"
+
+#include "kvnode/api/etcd/json_mapping.hpp"
+
+#include <caf/raft/http/audit.hpp>
+
+#include <algorithm>
+
+namespace kvnode::etcd {
+
+namespace {
+
+/// An election takes less, so clients stay with a member during one.
+constexpr int max_ticks_without_leader = 6;
+
+} // namespace
+
+rpc::rpc(rpc_start start) : start_(std::move(start)) {
+  // nop
+}
+
+// -- events -------------------------------------------------------------------
+
+void rpc::on_message(std::string_view bytes) {
+  if (std::exchange(has_request_, true) && !start_.takes_stream)
+    return;
+  if (start_.is_stream && (start_.needs_leader || start_.token))
+    keep_alarm();
+  if (start_.is_json)
+    take_objects(bytes);
+  else
+    on_request(bytes);
+}
+
+void rpc::take_objects(std::string_view body) {
+  auto object = take_json(body);
+  if (object.empty() && !start_.takes_stream)
+    object = "{}";
+  for (; !object.empty() && !has_failed_; object = take_json(body)) {
+    on_request(object);
+    if (!start_.takes_stream)
+      return;
+  }
+  if (!has_failed_)
+    on_end_of_input();
+}
+
+void rpc::on_end_of_input() {
+  if (!has_request_)
+    fail({grpc_code::internal, "the call has no request"});
+}
+
+void rpc::start_ticks() {
+  wants_ticks_ = true;
+  keep_alarm();
+}
+
+void rpc::keep_alarm() {
+  if (!std::exchange(has_alarm_, true))
+    start_.channel.set_alarm(tick);
+}
+
+void rpc::on_alarm() {
+  if (start_.token) {
+    auto all = start_.facts.tokens->current();
+    if (std::find(all->begin(), all->end(), *start_.token) == all->end())
+      return fail(invalid_token());
+  }
+  if (!start_.needs_leader || start_.facts.has_leader)
+    ticks_without_leader_ = 0;
+  else if (++ticks_without_leader_ >= max_ticks_without_leader)
+    return fail(error_of(raft::errc::no_leader));
+  start_.channel.set_alarm(tick);
+  if (wants_ticks_)
+    on_tick();
+}
+
+void rpc::on_stop() {
+  if (start_.is_stream || wants_ticks_)
+    fail(error_of(raft::errc::removed));
+}
+
+// -- messages -----------------------------------------------------------------
+
+bool rpc::parse(std::string_view bytes, google::protobuf::Message& to) {
+  if (start_.is_json) {
+    auto ok = from_json(bytes, to);
+    if (!ok)
+      fail({grpc_code::invalid_argument, ok.error().text});
+    return static_cast<bool>(ok);
+  }
+  if (to.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+    return true;
+  fail({grpc_code::internal, "grpc: error unmarshalling request"});
+  return false;
+}
+
+void rpc::reply(const google::protobuf::Message& x) {
+  auto& to = start_.channel;
+  auto is_first = !std::exchange(has_replied_, true);
+  if (!start_.is_json) {
+    to.send(x.SerializeAsString());
+    if (!start_.is_stream)
+      to.finish(grpc_code::ok, {});
+  } else if (start_.is_stream) {
+    if (is_first)
+      to.begin_stream("application/json");
+    to.send(R"({"result":)", to_json(x) + "}\n");
+  } else {
+    to.answer(json_answer(to_json(x)));
+  }
+}
+
+void rpc::fail(const rpc_error& x) {
+  auto& to = start_.channel;
+  if (std::exchange(has_failed_, true))
+    return;
+  if (!x.refusal.empty())
+    audit_refusal(x.refusal);
+  if (start_.is_json && !has_replied_)
+    return to.answer(json_error(x, start_.is_stream));
+  if (start_.is_json)
+    to.send(json_error(x, start_.is_stream).body(), "\n");
+  to.finish(x.code, x.text);
+}
+
+void rpc::audit(std::string action) const {
+  start_.channel.audit(
+    audit_action(std::move(action), start_.token ? start_.token->name : ""));
+}
+
+void rpc::audit_refusal(std::string_view reason) const {
+  start_.channel.audit(
+    raft::admin::audit_refusal(std::string{start_.method},
+                               start_.token ? start_.token->name : "", reason));
+}
+
+void rpc::fill(pb::ResponseHeader& to, version_t revision) const {
+  to.set_cluster_id(start_.facts.cluster);
+  to.set_member_id(start_.facts.member.value);
+  to.set_revision(static_cast<int64_t>(revision.value));
+  to.set_raft_term(start_.facts.term);
+}
+
+void fill_record(pb::KeyValue& to, const key_record& from) {
+  to.set_key(from.key.data(), from.key.size());
+  to.set_create_revision(static_cast<int64_t>(from.created.value));
+  to.set_mod_revision(static_cast<int64_t>(from.modified.value));
+  to.set_version(static_cast<int64_t>(from.writes));
+  if (!from.value.empty())
+    to.set_value(from.value.data(), from.value.size());
+  to.set_lease(from.lease);
+}
+
+// -- rights -------------------------------------------------------------------
+
+bool rpc::may(key_range keys, bool writes) const {
+  return may_use({start_.role, start_.prefix}, keys, writes);
+}
+
+// -- the store ----------------------------------------------------------------
+
+void rpc::ask(const store_request& request, receiver then,
+              const request_options& how) {
+  auto admitted = admit(start_.facts, {start_.role, start_.prefix}, request,
+                        how);
+  if (admitted.refusal != store_error::none)
+    return fail(error_of(admitted.refusal));
+  send(std::move(admitted), std::move(then));
+}
+
+void rpc::send(admitted_request request, receiver then) {
+  std::shared_ptr<admitted_request> again;
+  if (request.kind == raft::request_kind::local_query) {
+    again = std::make_shared<admitted_request>(request);
+    again->kind = raft::request_kind::query;
+    again->mode = {};
+  }
+  auto take = [this, again,
+               then = std::move(then)](const store_reply& x) mutable {
+    // Another member may have answered with this revision already.
+    if (again
+        && (x.code == raft::errc::no_leader
+            || x.result.error == store_error::future_revision))
+      return send(std::move(*again), std::move(then));
+    if (x.code != raft::errc::none)
+      return fail(error_of(x.code, x.text));
+    if (then)
+      then(x.result);
+  };
+  ask_store(start_.channel, std::move(request), std::move(take));
+}
+
+} // namespace kvnode::etcd

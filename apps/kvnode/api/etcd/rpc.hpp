@@ -1,0 +1,154 @@
+#pragma once
+
+// The base of all methods of etcd's API, for gRPC and JSON (docs/store/etcd.md).
+
+#include "etcd.pb.h"
+#include "kvnode/service/store_service.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace kvnode::etcd {
+
+struct rpc_error {
+  grpc_code code = grpc_code::unknown;
+  std::string text{};
+  /// If the error refuses a token: the reason for the audit log.
+  std::string_view refusal{};
+};
+
+/// Returns the error with etcd's text.
+rpc_error error_of(store_error x);
+
+/// The same for a request that the group has not answered.
+rpc_error error_of(raft::errc x, std::string_view reason = {});
+
+/// The error for a token that is not in the file, or no longer.
+rpc_error invalid_token();
+
+/// Returns an error as the JSON gateway answers it.
+http_answer json_error(const rpc_error& x, bool is_stream);
+
+/// Everything that a method is opened with.
+struct rpc_start {
+  call_channel& channel;
+  const server_facts& facts;
+  bool is_json = false;
+  /// The method answers with a stream.
+  bool is_stream = false;
+  bool needs_leader = false;
+  /// The rights of the client's token. The role is already checked.
+  token_role role = token_role::admin;
+  std::string prefix{};
+  /// The client may send more than one request.
+  bool takes_stream = is_stream;
+  /// Null if the client needs none.
+  std::shared_ptr<const token_entry> token{};
+  /// The path of the method, for the audit log.
+  std::string_view method{};
+};
+
+/// The base of all methods. It gives `on_request` each message, or each object of
+/// a JSON body. It ends a stream, or a call with ticks, when the member stops, has
+/// no leader although the client has asked for one, or the token is withdrawn. It
+/// uses the channel's alarm.
+class rpc : public call {
+public:
+  explicit rpc(rpc_start start);
+
+  void on_message(std::string_view bytes) final;
+  void on_end_of_input() override;
+  void on_alarm() final;
+  void on_stop() override;
+
+  bool is_from_stranger() const final {
+    return start_.facts.tokens != nullptr && start_.token == nullptr;
+  }
+
+  const rpc_start& start() const {
+    return start_;
+  }
+
+  /// @returns False, and has failed the call, if the request is not valid.
+  bool parse(std::string_view bytes, google::protobuf::Message& to);
+
+  /// Sends an answer, which ends the call unless it is a stream.
+  void reply(const google::protobuf::Message& x);
+
+  /// Ends the call.
+  void fail(const rpc_error& x);
+
+  /// Logs that the client has asked for this, and later how the call has ended.
+  void audit(std::string action) const;
+
+  /// Logs that the client's token was refused. `fail` does that by itself.
+  void audit_refusal(std::string_view reason) const;
+
+  void fill(pb::ResponseHeader& to, version_t revision) const;
+
+  /// Says if the client's token allows that.
+  bool may(key_range keys, bool writes) const;
+
+  /// Sends a request to the store. Fails the call if the token does not allow it,
+  /// or if the group gives no result. If this member cannot answer a `local` read,
+  /// or lacks its revision, the read is repeated as a linearizable one.
+  /// @param then Gets the result, also one with an error. May be null.
+  void ask(const store_request& request,
+           std::function<void(const store_result&)> then,
+           const request_options& how = {});
+
+  /// Answers with the result of a request, or fails with its error.
+  /// @param complete Fills in the `Response`, except for its header.
+  template <class Response, class Complete>
+  void reply_after(const store_request& request, Complete complete,
+                   const request_options& how = {}) {
+    auto then = [this, complete](const store_result& result) {
+      if (result.error != store_error::none)
+        return fail(error_of(result.error));
+      Response response;
+      fill(*response.mutable_header(), result.revision);
+      complete(response, result);
+      reply(response);
+    };
+    ask(request, std::move(then), how);
+  }
+
+protected:
+  virtual void on_request(std::string_view bytes) = 0;
+
+  /// Is called every `tick` after `start_ticks`.
+  virtual void on_tick() {
+    // nop
+  }
+
+  static constexpr auto tick = std::chrono::milliseconds(500);
+
+  void start_ticks();
+
+  rpc_start start_;
+
+private:
+  using receiver = std::function<void(const store_result&)>;
+
+  void take_objects(std::string_view body);
+  void keep_alarm();
+  void send(admitted_request request, receiver then);
+
+  bool has_request_ = false;
+  bool has_replied_ = false;
+  bool has_failed_ = false;
+  bool has_alarm_ = false;
+  bool wants_ticks_ = false;
+  int ticks_without_leader_ = 0;
+};
+
+void fill_record(pb::KeyValue& to, const key_record& from);
+
+} // namespace kvnode::etcd

@@ -1,0 +1,65 @@
+#include "kvnode/api/etcd/waiting_methods.hpp"
+#include "kvnode/api/http/backup_route.hpp"
+
+#include <utility>
+
+namespace kvnode::etcd {
+
+namespace {
+
+/// Only encodes answers, since the backup needs the channel's alarm.
+class snapshot_replies final : public rpc {
+public:
+  using rpc::rpc;
+
+private:
+  void on_request(std::string_view) override {
+    // nop
+  }
+};
+
+class snapshot_call final : public backup_call {
+public:
+  explicit snapshot_call(rpc_start start)
+    : backup_call(start.channel, *start.facts.backups,
+                  start.token ? start.token->name : ""),
+      replies_(std::move(start)) {
+    // nop
+  }
+
+  void on_message(std::string_view) override {
+    if (std::exchange(has_request_, true))
+      return;
+    if (replies_.start().prefix.empty())
+      begin({});
+    else
+      replies_.fail(error_of(store_error::denied));
+  }
+
+  void on_end_of_input() override {
+    if (!has_request_)
+      replies_.on_end_of_input();
+  }
+
+private:
+  void send(std::string_view bytes) override {
+    pb::SnapshotResponse response;
+    response.set_blob(bytes.data(), bytes.size());
+    replies_.reply(response);
+  }
+
+  void fail(const raft::failure& reason) override {
+    replies_.fail({grpc_code::unavailable, "no backup: " + reason.text});
+  }
+
+  snapshot_replies replies_;
+  bool has_request_ = false;
+};
+
+} // namespace
+
+std::unique_ptr<call> open_snapshot(rpc_start start) {
+  return std::make_unique<snapshot_call>(std::move(start));
+}
+
+} // namespace kvnode::etcd

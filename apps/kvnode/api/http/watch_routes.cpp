@@ -1,0 +1,248 @@
+#include "kvnode/api/http/watch_routes.hpp"
+
+#include "kvnode/api/http/json_fields.hpp"
+#include "kvnode/api/http/key_fields.hpp"
+#include "kvnode/api/http/store_plan.hpp"
+
+#include <caf/raft/http/failures.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace kvnode {
+
+namespace {
+
+/// Also keeps proxies from closing the connection.
+constexpr auto progress_period = std::chrono::seconds(5);
+
+void set_record(json& to, const key_record& from, const watch_topic& topic) {
+  set_text(to, "key", from.key);
+  if (from.writes == 0) {
+    to["version"] = from.modified.value;
+    return;
+  }
+  if (topic.wants_values)
+    to["value"] = base64(from.value);
+  set_numbers(to, from);
+}
+
+void encode_change(std::string& to, const key_change& x,
+                   const watch_topic& topic) {
+  json view{{"type", x.is_delete() ? "delete" : "put"}};
+  set_record(view, x.now, topic);
+  if (topic.wants_previous && x.before.writes != 0)
+    set_record(view["previous"], x.before, topic);
+  to += dump(view);
+}
+
+/// The right to a watch, which may be withdrawn while it lasts.
+struct watch_permit {
+  bool holds() {
+    if (file == nullptr)
+      return true;
+    auto tokens = file->current();
+    if (tokens == accepted_by)
+      return true;
+    http_request request;
+    request.authorization = authorization;
+    auto allowed = check_token(request, token_role::read, tokens.get());
+    if (allowed.refusal
+        || !may_use(rights_of(allowed.token), {key, end}, false))
+      return false;
+    accepted_by = std::move(tokens);
+    return true;
+  }
+
+  /// Null: everyone may do everything.
+  const token_file* file = nullptr;
+  std::string authorization{};
+  /// As in `key_range`.
+  std::string key{};
+  std::string end{};
+  std::shared_ptr<const token_list> accepted_by{};
+};
+
+class event_stream final : public call, private watch_sink {
+public:
+  /// @param first Zero: after now.
+  event_stream(call_channel& channel, watch_topic topic, version_t first,
+               watch_permit permit)
+    : channel_(channel),
+      topic_(std::move(topic)),
+      first_(first),
+      permit_(std::move(permit)) {
+    // nop
+  }
+
+  void on_message(std::string_view) override {
+    if (first_ && watches_of(channel_).present().has_history)
+      return begin();
+    // "Now" is after all writes that any member has answered.
+    after_barrier([this](const raft::outcome& x) {
+      if (x.code == raft::errc::none)
+        return begin();
+      channel_.answer(failure_answer(x.code, request_effect::reads, x.text));
+    });
+  }
+
+  void on_room() override {
+    if (watch_)
+      watch_->resume();
+  }
+
+  /// A member that is cut off would seem to have no news, so it ends the stream.
+  void on_alarm() override {
+    if (!permit_.holds())
+      return on_stop();
+    if (!std::exchange(is_quiet_, true) || !has_room())
+      return channel_.set_alarm(progress_period);
+    after_barrier([this](const raft::outcome& x) {
+      if (x.code != raft::errc::none)
+        return on_stop();
+      auto revision = std::max(watch_->reached(), first_ - 1).value;
+      channel_.send(fmt::format("id: {0}\nevent: progress\n"
+                                "data: {{\"revision\":{0}}}\n\n",
+                                revision));
+      channel_.set_alarm(progress_period);
+    });
+  }
+
+  void on_stop() override {
+    if (watch_)
+      channel_.finish(grpc_code::unavailable, {});
+    else
+      channel_.answer(error_answer(503, "stopping", "the member is stopping"));
+  }
+
+private:
+  void after_barrier(std::function<void(const raft::outcome&)> then) {
+    channel_.ask(raft::request_kind::barrier, {}, {}, std::move(then));
+  }
+
+  void begin() {
+    auto& hub = watches_of(channel_);
+    auto present = hub.present();
+    if (!present.has_history)
+      return channel_.answer(store_refusal(store_error::not_switched));
+    if (!first_)
+      first_ = present.newest + 1;
+    if (first_ < present.compacted)
+      return channel_.answer(error_answer(
+        410, "compacted",
+        fmt::format("the history begins at revision {}; read the keys again",
+                    present.compacted.value)));
+    watch_ = hub.add(std::move(topic_), first_, *this, channel_.connection());
+    if (!watch_)
+      return channel_.answer(
+        error_answer(503, "overloaded", "too many watches"));
+    channel_.begin_stream("text/event-stream");
+    // With this id, a client that is cut off before any change misses nothing.
+    channel_.send(
+      fmt::format("id: {}\nevent: ready\ndata: {{\"revision\":{}}}\n\n",
+                  first_.value - 1, present.newest.value));
+    channel_.set_alarm(progress_period);
+  }
+
+  bool has_room() const override {
+    return channel_.has_room();
+  }
+
+  void on_events(event_batch events) override {
+    if (!permit_.holds())
+      return on_stop();
+    is_quiet_ = false;
+    constexpr size_t for_frames = 128;
+    std::string text;
+    text.reserve(bytes_of(events).size() + events.size() + for_frames);
+    for (auto i = events.begin(); i != events.end();) {
+      auto revision = i->revision;
+      append_format(text,
+                    "id: {0}\nevent: change\n"
+                    "data: {{\"revision\":{0},\"changes\":[",
+                    revision.value);
+      for (; i != events.end() && i->revision == revision; ++i)
+        text.append(i->bytes) += ',';
+      text.back() = ']';
+      text += "}\n\n";
+    }
+    channel_.send(text);
+  }
+
+  void on_compacted(version_t oldest) override {
+    channel_.send(fmt::format(
+      "event: compacted\ndata: {{\"compacted\":{}}}\n\n", oldest.value));
+    channel_.finish(grpc_code::out_of_range, {});
+  }
+
+  call_channel& channel_;
+  watch_topic topic_;
+  version_t first_;
+  watch_permit permit_;
+  /// No change was sent since the last alarm.
+  bool is_quiet_ = true;
+  std::unique_ptr<watch> watch_;
+};
+
+raft::failure invalid_watch(std::string text) {
+  return {raft::errc::invalid_argument, std::move(text)};
+}
+
+raft::result_of<watch_topic> parse_topic(const query_string& from) {
+  auto key = from.find("key");
+  auto prefix = from.find("prefix");
+  auto values = from.find("values").value_or("true");
+  if (key && prefix)
+    return invalid_watch("key and prefix cannot be combined");
+  if (key && key->empty())
+    return invalid_watch("the key is empty");
+  if (values != "true" && values != "false")
+    return invalid_watch("values: expected true or false");
+  return watch_topic{
+    .key = std::string{key.value_or(prefix.value_or(""))},
+    .end = key ? "" : end_of_prefix(prefix.value_or("")),
+    .encode = encode_change,
+    .wants_previous = from.find("previous").value_or("false") != "false",
+    .wants_values = values == "true",
+  };
+}
+
+/// A browser that connects again repeats the URL, so the header comes first.
+raft::result_of<uint64_t> parse_first_revision(const kv_request& x) {
+  if (x.request.last_event_id.value_or("").empty())
+    return parse_number(x.query, "from", 0);
+  auto last = parse_number(*x.request.last_event_id);
+  if (!last || *last == UINT64_MAX)
+    return invalid_watch("Last-Event-ID: expected a revision");
+  return *last + 1;
+}
+
+} // namespace
+
+plan watch_keys(const kv_request& x) {
+  auto topic = parse_topic(x.query);
+  if (!topic)
+    return bad_request(topic.error().text);
+  auto first = parse_first_revision(x);
+  if (!first)
+    return bad_request(first.error().text);
+  if (!may_use(rights_of(x.token), {topic->key, topic->end}, false))
+    return refuse_keys(x.prefix());
+  if (x.request.method == http_method::head)
+    return http_answer{};
+  watch_permit permit{x.options.tokens.get(),
+                      std::string{x.request.authorization.value_or("")},
+                      topic->key, topic->end};
+  plan result;
+  result.open = [topic = *topic, first = version_t{*first},
+                 permit](call_channel& to) {
+    return std::make_unique<event_stream>(to, topic, first, permit);
+  };
+  result.may_be_large = true;
+  return result;
+}
+
+} // namespace kvnode

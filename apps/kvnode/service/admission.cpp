@@ -1,0 +1,73 @@
+#include "kvnode/service/admission.hpp"
+
+#include "kvnode/store/short_forms.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace kvnode {
+
+namespace {
+
+size_t largest_value(const transaction& x) {
+  size_t result = 0;
+  for (auto* branch : {&x.success, &x.failure})
+    for (auto& part : *branch) {
+      if (auto* put = std::get_if<put_key>(&part))
+        result = std::max(result, put->value.size());
+      else if (auto* nested = std::get_if<transaction>(&part))
+        result = std::max(result, largest_value(*nested));
+    }
+  return result;
+}
+
+/// An invalid request needs no entry in the log.
+store_error refusal_of(const server_facts& facts, const store_rights& client,
+                       const store_request& request) {
+  if (auto* x = std::get_if<transaction>(&request)) {
+    if (auto error = check(*x); error != store_error::none)
+      return error;
+    if (largest_value(*x) > facts.max_value)
+      return store_error::value_too_large;
+  }
+  return may_send(client, request) ? store_error::none : store_error::denied;
+}
+
+/// @returns False if the transaction has no short form.
+bool shorten(const transaction& x, admitted_request& to) {
+  if (auto key = only_key_read(x)) {
+    to.form = admitted_request::form_t::key;
+    to.key = *key;
+  } else if (auto payload = to.writes() ? short_write(x) : short_page(x)) {
+    to.form = admitted_request::form_t::brief;
+    to.payload = std::move(*payload);
+  }
+  return to.form != admitted_request::form_t::full;
+}
+
+} // namespace
+
+admitted_request admit(const server_facts& facts, const store_rights& client,
+                       const store_request& request,
+                       const request_options& how) {
+  admitted_request result{.refusal = refusal_of(facts, client, request),
+                          .kind = kind_of(request)};
+  if (result.refusal != store_error::none)
+    return result;
+  if (!result.writes()) {
+    result.mode = how.mode;
+    if (how.mode.kind == raft::read_as::kind::local)
+      result.kind = raft::request_kind::local_query;
+  }
+  if (auto* x = std::get_if<transaction>(&request);
+      x && how.is_brief && shorten(*x, result))
+    return result;
+  if (facts.has_history())
+    result.payload = encode_for(client, request, *facts.changes);
+  else
+    result.refusal = store_error::not_switched;
+  return result;
+}
+
+} // namespace kvnode

@@ -1,0 +1,146 @@
+#include "kvnode/service/store_service.hpp"
+
+#include "kvnode/store/short_forms.hpp"
+
+#include <caf/raft/assert.hpp>
+#include <caf/raft/http/http_counters.hpp>
+
+#include <algorithm>
+#include <vector>
+
+namespace kvnode {
+
+namespace {
+
+static_assert(answer_budget::large == large_answer_bytes);
+
+/// Reads of longer keys go to the group, which counts their memory while they wait.
+constexpr size_t max_looked_up_key = 256;
+
+/// The largest buffer that is kept for the next value.
+constexpr size_t max_kept_value = 64 << 10;
+
+bool has_memory(server_view x) {
+  return x.statistics.unread_bytes <= x.cfg.max_held_bytes;
+}
+
+} // namespace
+
+void add_store_service(http_settings& to, const service_settings& cfg) {
+  to.large_reads_wait = cfg.answers != nullptr;
+  to.make_part = [cfg](worker_part::host& owner) {
+    return std::make_unique<store_service>(cfg, owner);
+  };
+}
+
+store_service::store_service(service_settings cfg, worker_part::host& owner)
+  : cfg_(std::move(cfg)),
+    owner_(owner),
+    waiting_reads_(cfg_.answers, [&owner](raft::request_id id) {
+      return owner.may_wait(id);
+    }) {
+  auto server = owner.server();
+  // Events count as unread answers.
+  cfg_.watches.revision_bytes = 2 * server.cfg.max_held_bytes;
+  cfg_.watches.has_memory = [server] { return has_memory(server); };
+  if (cfg_.changes)
+    watches_.emplace(
+      cfg_.changes, [&owner] { owner.wake(); }, cfg_.watches);
+  if (cfg_.answers)
+    cfg_.answers->count_unread(
+      [&all = server.statistics] { return all.unread_bytes.load(); });
+  found_.result.transaction = {.succeeded = true, .parts = {part_result{}}};
+}
+
+store_service::~store_service() {
+  if (cfg_.answers)
+    cfg_.answers->count_unread(nullptr);
+}
+
+watch_hub& store_service::watches() {
+  CAF_RAFT_ASSERT(watches_.has_value());
+  return *watches_;
+}
+
+// -- keys ---------------------------------------------------------------------
+
+bool store_service::can_look_up(const admitted_request& x) {
+  using enum raft::read_as::kind;
+  return x.form == admitted_request::form_t::key && cfg_.look_up
+         && (x.mode.kind == linearizable || x.mode.kind == lease)
+         && x.key.size() <= max_looked_up_key;
+}
+
+const store_reply* store_service::look_up(std::string_view key,
+                                          const raft::outcome& barrier) {
+  auto& records = found_.result.transaction.parts.front().records;
+  records.clear();
+  found_.code = barrier.code;
+  found_.text = barrier.text;
+  found_.stamp = barrier.stamp;
+  if (barrier.code != raft::errc::none)
+    return &found_;
+  if (value_.capacity() > max_kept_value)
+    value_ = raft::bytes{};
+  if (auto version = cfg_.look_up(key, value_)) {
+    if (value_.size() >= answer_budget::large && cfg_.answers
+        && !cfg_.answers->has_room(now_))
+      return nullptr;
+    records.push_back({.value = raft::as_text(value_), .modified = version});
+    // The key may have been written since the barrier.
+    found_.stamp.index = std::max(found_.stamp.index, version);
+  }
+  return &found_;
+}
+
+// -- turns --------------------------------------------------------------------
+
+void store_service::sent(const raft::batched_request& x, raft::time_point now) {
+  waiting_reads_.sent(x, now);
+}
+
+void store_service::receive(const raft::outcome& x) {
+  if (waiting_reads_.hold(x))
+    return;
+  owner_.deliver(x);
+  if (x.answer.size() >= answer_budget::large && cfg_.answers)
+    cfg_.answers->give_back(x.answer.size());
+}
+
+raft::time_point store_service::turn(raft::time_point now, bool is_busy) {
+  now_ = now;
+  std::vector<raft::batched_request> again;
+  for (auto& x : waiting_reads_.turn(now, again))
+    owner_.deliver(x);
+  for (auto& x : again)
+    owner_.repeat(std::move(x));
+  return std::min(waiting_reads_.next_turn(now),
+                  watches_ ? watches_->turn(now, is_busy)
+                           : raft::time_point::max());
+}
+
+void store_service::took(raft::timespan time) {
+  if (watches_)
+    watches_->took(time);
+}
+
+// -- requests and replies -----------------------------------------------------
+
+raft::bytes take_payload(admitted_request& x) {
+  return x.form == admitted_request::form_t::key ? short_read(x.key)
+                                                 : std::move(x.payload);
+}
+
+store_reply reply_of(const raft::outcome& x, admitted_request::form_t form) {
+  if (x.code != raft::errc::none)
+    return {x.code, x.text};
+  auto result = form == admitted_request::form_t::full
+                  ? decode_result(x.answer)
+                  : decode_brief_result(x.answer);
+  if (!result)
+    return {raft::errc::storage_failed,
+            "the answer of the store cannot be read"};
+  return {.stamp = x.stamp, .result = std::move(*result)};
+}
+
+} // namespace kvnode

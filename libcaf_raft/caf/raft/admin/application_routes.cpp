@@ -1,0 +1,185 @@
+#include "caf/raft/admin/application_routes.hpp"
+
+#include "caf/raft/admin/group_choice.hpp"
+#include "caf/raft/admin/json.hpp"
+#include "caf/raft/admin/operations.hpp"
+#include "caf/raft/http/failures.hpp"
+#include "caf/raft/http/request_fields.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <exception>
+#include <utility>
+
+namespace caf::raft::admin {
+
+namespace {
+
+http_answer answer_of(const application_route& route,
+                      const application_request& x) {
+  try {
+    auto result = route.handle(x);
+    if (result.status < 200 || result.status > 599)
+      return error_answer(500, "internal",
+                          "the route has answered with an invalid status");
+    // It may point into the request.
+    result.text = std::string{result.body()};
+    result.view = {};
+    return result;
+  } catch (const std::exception& ex) {
+    return error_answer(500, "internal", ex.what());
+  } catch (...) {
+    return error_answer(500, "internal", "the route has failed");
+  }
+}
+
+plan plan_for(const application_route& route, const routed_request& x,
+              const running_groups& groups) {
+  auto rest = percent_decoded(x.rest);
+  if (!rest)
+    return bad_request(bad_encoding);
+  auto group = chosen_group(x, groups);
+  if (!group && x.query.find("group"))
+    return no_such_group(x);
+  struct exchange {
+    application_request request;
+    http_answer answer{};
+  };
+  auto work = std::make_shared<exchange>(exchange{
+    {x.request.method, std::move(*rest), x.query, std::string{x.request.body},
+     x.token != nullptr ? x.token->name : "", group ? group->id : group_id{}}});
+  auto effect = routing::reading.has(x.request.method)
+                  ? request_effect::reads
+                  : request_effect::changes;
+  auto result = plan_read([&route, work, effect](call_channel& to) {
+    auto run = [&route, work] {
+      work->answer = answer_of(route, work->request);
+    };
+    to.ask(ask_work{run, true}, [&to, work, effect](const outcome& y) {
+      if (y.code == errc::none)
+        to.answer(work->answer);
+      else
+        to.answer(failure_answer(y.code, effect));
+    });
+  });
+  result.may_write = effect == request_effect::changes;
+  result.runs_alone = result.may_write;
+  result.may_be_large = true;
+  result.kept_bytes = x.request.body.size();
+  result.needs_body = true;
+  // A route for everyone gets a large body only from a client with a token.
+  if (x.token == nullptr && x.options.tokens)
+    result.has_token = !check_token(x.request, token_role::read,
+                                    x.options.tokens->current().get())
+                          .refusal;
+  return result;
+}
+
+/// A mistake in a report must not end the application, least of all on every node that an
+/// operator looks at.
+template <class... Args>
+void guard(std::function<void(Args...)>& report, const logger& say) {
+  if (!report)
+    return;
+  report = [inner = std::move(report), say](Args... xs) {
+    try {
+      inner(xs...);
+    } catch (const std::exception& ex) {
+      say.error(std::string{"a reporter has failed: "} + ex.what());
+    } catch (...) {
+      say.error("a reporter has failed");
+    }
+  };
+}
+
+json described(const server_settings& cfg, group_id group, bytes_view payload,
+               size_t max_value) {
+  json result{{"size", payload.size()}};
+  try {
+    result["text"] = cfg.describe_command(group, payload).substr(0, max_value);
+  } catch (...) {
+    result["text"] = "(cannot be described)";
+  }
+  return result;
+}
+
+operations operations_of(const server_settings& cfg,
+                         const std::shared_ptr<const running_groups>& groups,
+                         const logger& say) {
+  auto name_them = [&cfg, groups](const status& member, json& to) {
+    auto group = groups->find(member.group);
+    to["application"] = cfg.name;
+    to["group"] = member.group.value;
+    to["group_name"] = text_or_null(group ? group->name : "");
+  };
+  operations result{.reporters = cfg.reporters, .groups = groups};
+  for (auto& x : result.reporters) {
+    guard(x.status, say);
+    guard(x.findings, say);
+    guard(x.metrics, say);
+    guard(x.health, say);
+  }
+  result.reporters.push_back({.status = name_them});
+  result.viewer_of = [&cfg](group_id group) -> command_viewer {
+    if (!cfg.describe_command || group == in_catalog::own_group)
+      return nullptr;
+    return [&cfg, group](bytes_view payload, size_t max_value) {
+      return described(cfg, group, payload, max_value);
+    };
+  };
+  return result;
+}
+
+/// Says what is wrong with a route; empty if nothing is.
+std::string problem_of(const application_route& x, const route_rows& before) {
+  if (x.path.size() < 2 || !x.path.starts_with('/')
+      || x.path.find('?') != x.path.npos || below_api(x.path))
+    return "expected a path such as /total, without /_api/";
+  if (!x.handle)
+    return "it has no function";
+  if (std::ranges::any_of(before, [&](auto& y) { return y.fits(x.path); }))
+    return "an earlier route has this path";
+  return {};
+}
+
+failure invalid_setting(std::string_view what, std::string_view name,
+                        std::string_view problem) {
+  return {errc::invalid_argument,
+          fmt::format("{} '{}': {}", what, name, problem)};
+}
+
+} // namespace
+
+result_of<route_options>
+routes_of(const server_settings& cfg,
+          const std::shared_ptr<const running_groups>& groups,
+          const logger& say) {
+  route_options result;
+  result.rows = operation_routes(
+    std::make_shared<operations>(operations_of(cfg, groups, say)));
+  for (auto& x : cfg.routes) {
+    if (auto problem = problem_of(x, result.rows); !problem.empty())
+      return invalid_setting("the route", x.path, problem);
+    result.rows.push_back(
+      {x.path, x.methods, x.roles, [&x, groups](const routed_request& y) {
+         return plan_for(x, y, *groups);
+       }});
+  }
+  for (auto& [name, content] : cfg.console)
+    if (!name.ends_with(".js") && !name.ends_with(".css")
+        && !name.ends_with(".svg"))
+      return invalid_setting("the console's file", name,
+                             "expected .js, .css or .svg");
+  result.other_rows = result.rows;
+  result.other_rows.push_back(console_route(cfg.console));
+  for (auto& x : cfg.allowed_origins) {
+    auto origin = x == "*" ? x : normalized_origin(x);
+    if (!origin)
+      return invalid_setting("the origin", x, "expected http[s]://HOST[:PORT]");
+    result.origins.allowed.push_back(allow_origin(*origin));
+  }
+  return result;
+}
+
+} // namespace caf::raft::admin

@@ -1,0 +1,112 @@
+#include "caf/raft/admin/health.hpp"
+
+#include "caf/raft/admin/json.hpp"
+#include "caf/raft/http/tokens.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <chrono>
+#include <ctime>
+
+namespace caf::raft::admin {
+
+namespace {
+
+/// Returns "2026-01-31T12:00:00Z".
+std::string utc_text(wall_time x) {
+  auto seconds
+    = std::chrono::duration_cast<std::chrono::seconds>(x.time_since_epoch());
+  time_t time = seconds.count();
+  std::tm parts{};
+  gmtime_r(&time, &parts);
+  char text[32];
+  return {text, std::strftime(text, sizeof(text), "%FT%TZ", &parts)};
+}
+
+/// For people who check by hand that it is renewed.
+json certificate_view(const status& member) {
+  if (!member.certificate)
+    return nullptr;
+  auto& x = *member.certificate;
+  return {{"expires", utc_text(x.expires)},
+          {"days_left", x.left / std::chrono::hours(24)}};
+}
+
+std::optional<ailment> ailment_of_member(const status& x) {
+  // A single slow write must not take all members out of a load balancer.
+  constexpr int timeouts_for_disk = 3;
+  if (!x.waiting_for.empty())
+    return ailment{"no_leader", x.waiting_for};
+  if (!x.trouble.empty())
+    return ailment{"trouble", x.trouble};
+  if (x.symptoms.log_waits > timeouts_for_disk * x.symptoms.election_timeout)
+    return ailment{"disk_stuck", "the disk of this member stores nothing"};
+  if (!x.leader)
+    return ailment{"no_leader", "this member knows no leader"};
+  if (x.symptoms.is_leader_unreachable)
+    return ailment{"leader_unreachable",
+                   fmt::format("this member cannot reach the leader, member {}",
+                               x.leader.value)};
+  return std::nullopt;
+}
+
+/// Enough to tell clusters apart. The id itself is for those with a token.
+std::string tag_of_cluster(cluster_id x) {
+  auto hash = hash_of(raft::to_string(x));
+  return fmt::format("{:02x}", fmt::join(hash.begin(), hash.begin() + 4, ""));
+}
+
+json healthy_view(const status& member, std::span<const reporter> reporters) {
+  json result{{"status", "ok"}, {"leader", member.leader.value}};
+  if (member.cluster)
+    result["cluster_tag"] = tag_of_cluster(member.cluster);
+  if (!member.symptoms.list_problem.empty())
+    result["warning"] = member.symptoms.list_problem;
+  std::vector<finding> findings;
+  for (auto& x : reporters)
+    if (x.findings)
+      x.findings(member, findings);
+  // Anyone may ask, and the texts have sizes and paths.
+  for (auto& x : findings)
+    result["findings"].push_back(x.code);
+  return result;
+}
+
+} // namespace
+
+std::optional<ailment> ailment_of(const status& member,
+                                  std::span<const reporter> more) {
+  auto result = ailment_of_member(member);
+  for (auto& x : more)
+    if (x.health)
+      x.health(member, result);
+  return result;
+}
+
+http_answer health_answer(const status* member, const health_check& check) {
+  std::optional<ailment> verdict;
+  if (member == nullptr)
+    verdict = {"timeout", "no answer in time; nothing was done"};
+  else if (check.is_stopping)
+    verdict = {"stopping", "this member is shutting down"};
+  else
+    verdict = ailment_of(*member, check.reporters);
+  auto view = verdict
+                ? json{{"error", verdict->code}, {"message", verdict->text}}
+                : healthy_view(*member, check.reporters);
+  // The field that clients of etcd look at.
+  view["health"] = verdict ? "false" : "true";
+  // Also with an error: that it has expired may be why there is no leader.
+  if (check.is_verbose && member != nullptr)
+    view["certificate"] = certificate_view(*member);
+  auto result = json_answer(dump(view));
+  result.status = verdict ? 503 : 200;
+  return result;
+}
+
+http_answer live_answer() {
+  return json_answer(R"({"status":"live"})");
+}
+
+} // namespace caf::raft::admin

@@ -1,0 +1,31 @@
+#pragma once
+
+#include "caf/raft/admin/reporter.hpp"
+#include "caf/raft/http/http_message.hpp"
+
+#include <optional>
+#include <span>
+
+namespace caf::raft::admin {
+
+/// Returns why a member should get no requests; `nullopt` if it is healthy.
+std::optional<ailment> ailment_of(const status& member,
+                                  std::span<const reporter> more = {});
+
+/// The facts of a health check besides the status.
+struct health_check {
+  std::span<const reporter> reporters{};
+  /// The member is about to shut down.
+  bool is_stopping = false;
+  /// Whether to tell when the certificate expires.
+  bool is_verbose = false;
+};
+
+/// Answers `/health` and `/readyz`.
+/// @param member Null if it has not answered in time.
+http_answer health_answer(const status* member, const health_check& check = {});
+
+/// Answers `/livez`.
+http_answer live_answer();
+
+} // namespace caf::raft::admin

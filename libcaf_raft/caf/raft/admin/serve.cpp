@@ -1,0 +1,179 @@
+#include "caf/raft/admin.hpp"
+
+#include "caf/raft/admin/application_routes.hpp"
+#include "caf/raft/http/audit.hpp"
+#include "caf/raft/http/credentials.hpp"
+#include "caf/raft/http/http_server.hpp"
+#include "caf/raft/http/tls_stream.hpp"
+#include "caf/raft/support/repeated_task.hpp"
+
+#include <fmt/format.h>
+
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <utility>
+
+namespace caf::raft::admin {
+
+namespace {
+
+/// An open port, or a token that could not be withdrawn, must not go unnoticed.
+logger log_of(const node& x) {
+  if (x.config().log || x.config().log_lines)
+    return x.log();
+  log_line_sink to_stderr = [](const log_line& line) {
+    if (line.level == log_level::warning || line.level == log_level::error)
+      fmt::print(stderr, "caf_raft: {}\n", on_one_line(line.text));
+  };
+  return {to_stderr, {}};
+}
+
+result_of<client_files> open_files(const server_settings& cfg,
+                                   const logger& say) {
+  client_files result;
+  auto& tls = cfg.tls;
+  if (!tls.certificate.empty() || !tls.key.empty() || !tls.authority.empty()) {
+    auto found = open_for_clients(tls);
+    if (!found)
+      return found.error();
+    result.certificate = *found;
+  }
+  if (!cfg.tokens.empty()) {
+    auto found = token_file::open(cfg.tokens);
+    if (!found)
+      return found.error();
+    result.tokens = *found;
+    for (auto& x : result.tokens->left_out())
+      say.error(cfg.tokens + ", " + x);
+  }
+  return result;
+}
+
+result_of<tcp_listener> listen_as(const server_settings& cfg) {
+  auto is_ipv6 = cfg.host.find(':') != cfg.host.npos
+                 && !cfg.host.starts_with('[');
+  auto address = is_ipv6 ? fmt::format("[{}]:{}", cfg.host, cfg.port)
+                         : fmt::format("{}:{}", cfg.host, cfg.port);
+  auto refuse = [&](const failure& x) {
+    return failure{x.code,
+                   fmt::format("cannot serve HTTP on {}: {}", address, x.text)};
+  };
+  auto found = look_up_address(address);
+  if (!found)
+    return refuse(found.error());
+  auto result = tcp_listener::bind(*found);
+  if (!result)
+    return refuse(result.error());
+  if (auto ok = result->listen(SOMAXCONN); !ok)
+    return refuse(ok.error());
+  return result;
+}
+
+bool is_for_this_machine(const std::string& address) {
+  return address.starts_with("127.") || address.starts_with("[::1]:");
+}
+
+/// Operators and monitoring need little, and the memory and the files of the process
+/// belong to the application.
+http_settings modest_settings() {
+  http_settings result;
+  result.max_on_io_thread = 0;
+  result.max_connections = 256;
+  result.max_held_bytes = result.max_pending_bytes = 32 << 20;
+  result.max_all_waiting_bytes = 8 << 20;
+  return result;
+}
+
+class running_server final : public server {
+public:
+  explicit running_server(server_settings cfg) : cfg_(std::move(cfg)) {
+    // nop
+  }
+
+  ~running_server() override {
+    if (!http_)
+      return;
+    constexpr auto limit = std::chrono::milliseconds(500);
+    http_->finish();
+    if (!http_->await_end(limit)) {
+      http_->finish();
+      http_->await_end(limit);
+    }
+    http_.reset();
+    audit_->write_counts();
+  }
+
+  result_of<done> start(node& of) {
+    auto say = log_of(of);
+    auto groups = of.groups();
+    auto routes = routes_of(cfg_, groups, say);
+    if (!routes)
+      return routes.error();
+    auto files = open_files(cfg_, say);
+    if (!files)
+      return files.error();
+    auto listener = listen_as(cfg_);
+    if (!listener)
+      return listener.error();
+    address_ = listener->addresses().front();
+    if (!files->tokens && cfg_.tls.authority.empty()
+        && !std::ranges::all_of(listener->addresses(), is_for_this_machine))
+      say.warning(fmt::format(
+        "everyone who can connect to {} may read the log and change the "
+        "members. Set server_settings::tokens",
+        address_));
+    audit_ = std::make_shared<audit_log>(
+      [say](const audit_line& x) { say.info(text_of(x)); });
+    auto http = modest_settings();
+    http.routes = std::move(*routes);
+    http.routes.tokens = files->tokens;
+    http.routes.origins.hosts = known_hosts(cfg_.host, of.config().members);
+    http.routes.origins.is_encrypted = files->certificate != nullptr;
+    http.open_stream = make_stream_opener(
+      files->certificate ? tls_mode::required : tls_mode::off,
+      files->certificate);
+    http.audit = audit_;
+    auto find = [groups](group_id id) {
+      auto found = groups->find(id);
+      return found ? group_front{found->member} : group_front{};
+    };
+    http_.emplace(of.system(), group_finder{find}, http, listener->release());
+    refusal_counts_.emplace(audit_log::interval,
+                            [this] { audit_->write_counts(); });
+    if (files->certificate || files->tokens)
+      file_checks_.emplace(file_check_interval,
+                           [say, x = *files] { x.refresh(say); });
+    return done{};
+  }
+
+  const std::string& address() const override {
+    return address_;
+  }
+
+  void announce_shutdown() override {
+    http_->announce_shutdown();
+  }
+
+private:
+  /// The routes refer to it.
+  server_settings cfg_;
+  std::string address_;
+  std::shared_ptr<audit_log> audit_;
+  std::optional<http_server> http_;
+  std::optional<repeated_task> refusal_counts_;
+  std::optional<repeated_task> file_checks_;
+};
+
+} // namespace
+
+result_of<std::unique_ptr<server>> serve(node& of, server_settings cfg) {
+  auto result = std::make_unique<running_server>(std::move(cfg));
+  if (auto ok = result->start(of); !ok)
+    return ok.error();
+  return std::unique_ptr<server>{std::move(result)};
+}
+
+} // namespace caf::raft::admin

@@ -1,0 +1,265 @@
+#include "caf/raft/http/http_worker.hpp"
+
+#include "caf/raft/actor.hpp"
+
+#include <utility>
+#include <variant>
+
+namespace caf::raft::admin {
+
+namespace {
+
+/// Enough to receive a large value with few system calls.
+constexpr size_t buffer_size = 64 << 10;
+
+/// See `ask_work::may_block`.
+constexpr size_t max_blocking_work = 64;
+
+constexpr auto group_has_ended
+  = "this node has no member of the group; nothing was done";
+
+/// Runs a function when it starts.
+class work_runner {
+public:
+  using handle = stop_listener;
+  static constexpr const char* name = "raft.http_work";
+
+  work_runner(scheduled_actor* self, const std::function<void()>& run)
+    : self_(self) {
+    run();
+  }
+
+  void on(const stopped&) {
+    self_->quit();
+  }
+
+private:
+  scheduled_actor* self_;
+};
+
+} // namespace
+
+http_worker::http_worker(http_environment& env, size_t number,
+                         bool is_on_io_thread)
+  : env_(env),
+    tally_(env.statistics.of(number)),
+    is_on_io_thread_(is_on_io_thread),
+    requests_(env.cfg, env.statistics, *this),
+    buffer_(buffer_size) {
+  // nop
+}
+
+http_worker::~http_worker() {
+  // Calls use the other members until they are destroyed.
+  connections_.clear();
+  loop_.forget(part_alarm_);
+}
+
+// -- turns --------------------------------------------------------------------
+
+void http_worker::run() {
+  auto start = event_loop::now();
+  while (!is_stopped_) {
+    turn(true);
+    auto next = pacing_.next_turn(start);
+    if (!std::exchange(expects_more_, false))
+      rest_until(next);
+    start = event_loop::now();
+  }
+}
+
+/// Answers requests, but takes no new ones.
+void http_worker::rest_until(time_point end) {
+  while (!is_stopped_ && loop_.run_tasks_until(end))
+    end_turn();
+}
+
+void http_worker::turn(bool waits) {
+  if (loop_.turn(waits))
+    expect_more();
+  end_turn();
+}
+
+void http_worker::changed(http_connection& x) {
+  if (!std::exchange(x.is_changed, true))
+    changed_.push_back(&x);
+}
+
+void http_worker::end_turn() {
+  // The group can begin while we send answers.
+  requests_.flush();
+  look_at_clock();
+  if (auto* part = server().part)
+    serve_with(*part);
+  else
+    serve_changed();
+  requests_.flush();
+  if (is_finishing_ && connections_.empty() && !std::exchange(has_ended_, true))
+    env_.ended.report();
+}
+
+void http_worker::serve_with(worker_part& part) {
+  auto start = now_;
+  auto requests = tally_.requests.load();
+  auto is_busy = std::exchange(requests_seen_, requests) != requests;
+  loop_.set_alarm(part_alarm_, part.turn(start, is_busy));
+  serve_changed();
+  part.took(event_loop::now() - start);
+}
+
+void http_worker::serve_changed() {
+  // A call may change other connections, which are then appended.
+  for (size_t i = 0; i < changed_.size(); ++i) {
+    auto& x = *changed_[i];
+    x.end_turn();
+    x.is_changed = false;
+    if (!x.is_closed())
+      continue;
+    connections_.erase(x.number());
+    --tally_.connections;
+  }
+  changed_.clear();
+}
+
+// -- connections --------------------------------------------------------------
+
+void http_worker::add(uint64_t number, tcp_socket socket, bool refuse) {
+  auto& added = serve(number, env_.cfg.open_stream(std::move(socket)));
+  if (refuse)
+    added.refuse(error_answer(503, "overloaded", "too many connections"));
+}
+
+http_connection& http_worker::serve(uint64_t number,
+                                    std::unique_ptr<http_stream> stream) {
+  look_at_clock();
+  auto& added = connections_[number];
+  added = std::make_unique<http_connection>(*this, number, std::move(stream));
+  changed(*added);
+  return *added;
+}
+
+void http_worker::hand_over(uint64_t number,
+                            std::unique_ptr<http_stream>& stream,
+                            std::string arrived) {
+  if (!is_on_io_thread_ || !env_.other_worker || is_finishing_)
+    return;
+  loop_.unwatch(stream->fd());
+  auto& to = *env_.other_worker();
+  ++to.tally_.connections;
+  // A task must be copyable.
+  auto moved
+    = std::make_shared<std::unique_ptr<http_stream>>(std::move(stream));
+  to.post([&to, number, moved, arrived = std::move(arrived)] {
+    auto& added = to.serve(number, std::move(*moved));
+    added.begin_http2(arrived);
+    if (to.is_finishing_)
+      added.finish();
+  });
+}
+
+void http_worker::finish() {
+  look_at_clock();
+  auto is_second = std::exchange(is_finishing_, true);
+  for (auto& [number, x] : connections_)
+    if (is_second)
+      x->finish_now();
+    else
+      x->finish();
+  end_turn();
+  if (!is_second)
+    env_.taken.report();
+}
+
+// -- requests and replies -----------------------------------------------------
+
+void http_worker::ask(http_connection& from, request_id id, group_id group,
+                      group_request& request, timespan time_left) {
+  if (!is_on_io_thread_)
+    pacing_.asked(from.pace);
+  requests_.ask(from.number(), id, group, request, time_left);
+}
+
+call_table* http_worker::calls_of(uint64_t connection) {
+  auto found = connections_.find(connection);
+  return found == connections_.end() ? nullptr : &found->second->calls();
+}
+
+void http_worker::send(group_id to, std::vector<batched_request> batch) {
+  if (auto group = env_.find_group(to))
+    return post_from_outside(group, submit_batch{std::move(batch), replies_});
+  outcome_batch refusals;
+  for (auto& x : batch)
+    refusals.outcomes.push_back(
+      {.id = x.id, .code = errc::removed, .text = group_has_ended});
+  post_from_outside(replies_, std::move(refusals));
+}
+
+void http_worker::send(group_id to, request_id id, group_request& what,
+                       timespan time_left) {
+  if (auto* work = std::get_if<ask_work>(&what))
+    return start_work(id, std::move(*work));
+  auto group = env_.find_group(to);
+  if (!group)
+    return post_from_outside(replies_, outcome{.id = id,
+                                               .code = errc::removed,
+                                               .text = group_has_ended});
+  auto send = [&](auto msg) { post_from_outside(group, std::move(msg)); };
+  if (auto* state = std::get_if<ask_status>(&what))
+    send(get_status{id, replies_, state->connections});
+  else if (auto* page = std::get_if<ask_log>(&what))
+    send(get_log{id, page->from, page->limit, replies_});
+  else if (auto* leadership = std::get_if<ask_leadership>(&what))
+    send(transfer_leadership{id, leadership->to, time_left, replies_});
+  else if (std::holds_alternative<ask_snapshot>(what))
+    send(request_snapshot{id, time_left, replies_});
+  else if (auto* members = std::get_if<ask_change>(&what))
+    send(change_members{id, std::move(members->change),
+                        members->wait_for_voters, time_left, replies_});
+}
+
+void http_worker::start_work(request_id id, ask_work work) {
+  auto may_block = work.may_block;
+  if (may_block && ++env_.blocking > max_blocking_work) {
+    --env_.blocking;
+    return post_from_outside(replies_,
+                             outcome{.id = id, .code = errc::overloaded});
+  }
+  env_.worked.expect_another();
+  auto run = [&env = env_, id, to = replies_, work = std::move(work)] {
+    work.run();
+    post_from_outside(to, outcome{.id = id});
+    env.blocking -= work.may_block ? 1 : 0;
+    env.worked.report();
+  };
+  auto where = may_block ? placement::detached : placement::scheduled;
+  post_from_outside(spawn_at<work_runner>(env_.system, where,
+                                          std::function<void()>{run}),
+                    stopped{});
+}
+
+/// Each task is followed by the end of a turn.
+void http_worker::wake() {
+  post([] {});
+}
+
+// -- replies of the group -----------------------------------------------------
+
+http_replies_state::http_replies_state(caf::scheduled_actor* self,
+                                       http_worker* worker,
+                                       std::shared_ptr<countdown> over)
+  : self_(self),
+    worker_(*worker),
+    over_(std::move(over)) {
+  if (!worker_.is_on_io_thread())
+    return;
+  worker_.begin(caf::actor_cast<http_replies_actor>(self_));
+  watch_.emplace(self_->system(), worker_.loop().descriptor(),
+                 [worker] { worker->turn(false); });
+}
+
+http_replies_state::~http_replies_state() {
+  watch_.reset();
+  over_->report();
+}
+
+} // namespace caf::raft::admin

@@ -1,0 +1,71 @@
+#pragma once
+
+// Encodings of text in URLs, headers and JSON.
+
+#include "caf/raft/read_mode.hpp"
+
+#include <fmt/core.h>
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace caf::raft::admin {
+
+/// Decodes percent-encoding.
+/// @returns `nullopt` if a `%` is not followed by two hexadecimal digits.
+std::optional<std::string> percent_decoded(std::string_view xs);
+
+/// The part of a URL after the `?`, encoded like an HTML form: `+` is a space.
+class query_string {
+public:
+  /// @returns `nullopt` if the encoding is invalid.
+  static std::optional<query_string> parse(std::string_view xs);
+
+  /// Returns the first value of a parameter; an empty one, not `nullopt`, if
+  /// the parameter has no value.
+  std::optional<std::string_view> find(std::string_view name) const;
+
+private:
+  std::vector<std::pair<std::string, std::string>> parameters_;
+};
+
+/// Parses an unsigned decimal number; `nullopt` if `xs` has anything else.
+std::optional<uint64_t> parse_number(std::string_view xs);
+
+/// Returns `linearizable`, `lease`, `at-least`, `at-most` or `local`.
+std::string_view consistency_name(read_as::kind x);
+
+/// Removes white space at both ends.
+std::string_view trimmed(std::string_view xs);
+
+/// Whether this is a valid value of the Host header: HOST or HOST:PORT, with
+/// IPv6 in brackets, or empty (RFC 9112, 3.2).
+bool is_host(std::string_view xs);
+
+/// Whether these bytes are valid UTF-8, as JSON strings must be.
+bool is_utf8(std::string_view xs);
+
+/// Returns the text with escapes for control characters and for bytes that are
+/// not UTF-8. Whatever it contains, it stays on one line and cannot control a
+/// terminal.
+std::string on_one_line(std::string_view xs);
+
+std::string base64(std::string_view xs);
+
+/// Accepts only the standard alphabet with padding, and line ends.
+std::optional<std::string> base64_decoded(std::string_view xs);
+
+void append_vformat(std::string& to, fmt::string_view format,
+                    fmt::format_args args);
+
+/// As `fmt::format_to`, which compiles all of {fmt} again in each source file.
+template <class... Ts>
+void append_format(std::string& to, fmt::format_string<Ts...> format,
+                   Ts&&... xs) {
+  append_vformat(to, format, fmt::make_format_args(xs...));
+}
+
+} // namespace caf::raft::admin

@@ -1,0 +1,213 @@
+#include "caf/raft/http/tls_stream.hpp"
+
+#include "caf/raft/support/openssl_ptr.hpp"
+
+#include <sys/socket.h>
+
+#include <cerrno>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <utility>
+
+namespace caf::raft::admin {
+
+namespace {
+
+/// The first byte of a connection with TLS: the type of a handshake record.
+constexpr char first_byte_of_tls = 0x16;
+
+/// The largest content of a record.
+constexpr size_t max_record = 16 << 10;
+
+/// Chooses among the protocols that a client offers (ALPN). Browsers and curl
+/// offer both, and need HTTP/1.1; clients of gRPC offer only HTTP/2.
+int choose_offered(SSL*, const unsigned char** chosen, unsigned char* size,
+                   const unsigned char* offered, unsigned offered_size, void*) {
+  static constexpr unsigned char ours[] = "\x08http/1.1\x02h2";
+  unsigned char* found = nullptr;
+  if (SSL_select_next_proto(&found, size, ours, sizeof(ours) - 1, offered,
+                            offered_size)
+      != OPENSSL_NPN_NEGOTIATED)
+    return SSL_TLSEXT_ERR_NOACK;
+  *chosen = found;
+  return SSL_TLSEXT_ERR_OK;
+}
+
+/// Adds ALPN to each certificate before the first connection uses it.
+class negotiating_context {
+public:
+  explicit negotiating_context(std::shared_ptr<tls_context> certificate)
+    : certificate_(std::move(certificate)) {
+    // nop
+  }
+
+  std::shared_ptr<SSL_CTX> current() {
+    std::lock_guard guard{mutex_};
+    if (auto next = certificate_->current(); next != prepared_) {
+      SSL_CTX_set_alpn_select_cb(next.get(), choose_offered, nullptr);
+      prepared_ = std::move(next);
+    }
+    return prepared_;
+  }
+
+private:
+  std::shared_ptr<tls_context> certificate_;
+  std::mutex mutex_;
+  std::shared_ptr<SSL_CTX> prepared_;
+};
+
+class tls_stream final : public http_stream {
+public:
+  tls_stream(tcp_socket socket, tls_mode mode,
+             std::shared_ptr<negotiating_context> certificate)
+    : carrier_(open_plain_stream(std::move(socket))),
+      mode_(mode),
+      certificate_(std::move(certificate)),
+      is_in_handshake_(mode == tls_mode::required) {
+    // nop
+  }
+
+  int fd() const override {
+    return carrier_->fd();
+  }
+
+  transfer read(std::span<char> to) override {
+    if (certificate_)
+      if (auto result = choose(); result != state::done)
+        return {result, 0};
+    if (!session_)
+      return carrier_->read(to);
+    auto result = decrypt(to);
+    // Only once: OpenSSL also counts an update of the keys as a handshake.
+    if (is_in_handshake_)
+      is_in_handshake_ = result.bytes == 0
+                         && SSL_is_init_finished(session_.get()) != 1;
+    return result;
+  }
+
+  transfer write(std::string_view bytes) override {
+    if (certificate_)
+      return {state::awaits_input, 0};
+    return session_ ? encrypt(bytes) : carrier_->write(bytes);
+  }
+
+  void finish() override {
+    ERR_clear_error();
+    if (session_ && SSL_is_init_finished(session_.get()) == 1)
+      SSL_shutdown(session_.get());
+    carrier_->finish();
+  }
+
+  bool is_in_handshake() const override {
+    return is_in_handshake_;
+  }
+
+private:
+  using state = transfer::state_t;
+
+  /// Decides by the first byte whether the connection uses TLS.
+  /// @returns `done` when that is decided.
+  state choose() {
+    char first = 0;
+    auto n = ::recv(fd(), &first, 1, MSG_PEEK | MSG_DONTWAIT);
+    if (n == 0) {
+      // It will never begin with TLS, so `write` must not wait for that.
+      certificate_ = nullptr;
+      return state::ended;
+    }
+    if (n < 0)
+      return errno == EAGAIN || errno == EINTR ? state::awaits_input
+                                               : state::broken;
+    auto certificate = std::exchange(certificate_, nullptr);
+    is_in_handshake_ = first == first_byte_of_tls;
+    if (is_in_handshake_)
+      return begin_session(*certificate) ? state::done : state::broken;
+    return mode_ == tls_mode::required ? state::not_encrypted : state::done;
+  }
+
+  bool begin_session(negotiating_context& certificate) {
+    session_.reset(SSL_new(certificate.current().get()));
+    if (!session_ || SSL_set_fd(session_.get(), fd()) != 1)
+      return false;
+    SSL_set_accept_state(session_.get());
+    SSL_set_mode(session_.get(), SSL_MODE_ENABLE_PARTIAL_WRITE
+                                   | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+    // Many clients just close the connection. A request says how long it is, so
+    // nobody else can cut it off unnoticed.
+    SSL_set_options(session_.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);
+    return true;
+  }
+
+  transfer decrypt(std::span<char> to) {
+    size_t total = 0;
+    size_t size = max_record;
+    // A full record is followed by another one. What OpenSSL has received must
+    // not stay there: the event loop knows only what the kernel has.
+    while (size == max_record && to.size() - total >= max_record) {
+      // A successful handshake may leave errors, which `reason` would find.
+      ERR_clear_error();
+      if (SSL_read_ex(session_.get(), to.data() + total, max_record, &size)
+          != 1)
+        return {reason(), total};
+      total += size;
+    }
+    return {state::done, total};
+  }
+
+  transfer encrypt(std::string_view bytes) {
+    ERR_clear_error();
+    size_t size = 0;
+    if (SSL_write_ex(session_.get(), bytes.data(), bytes.size(), &size) != 1) {
+      auto result = reason();
+      // OpenSSL says so if writing fails after the client has finished sending.
+      return {result == state::ended ? state::broken : result, 0};
+    }
+    written_ += size;
+    if (written_ >= tls_bytes_per_key) {
+      SSL_key_update(session_.get(), SSL_KEY_UPDATE_NOT_REQUESTED);
+      written_ = 0;
+    }
+    return {state::done, size};
+  }
+
+  /// Returns why the last call has not read or written anything.
+  state reason() const {
+    switch (SSL_get_error(session_.get(), 0)) {
+      case SSL_ERROR_WANT_READ:
+        return state::awaits_input;
+      case SSL_ERROR_WANT_WRITE:
+        return state::awaits_output;
+      case SSL_ERROR_ZERO_RETURN:
+        return state::ended;
+      default:
+        return state::broken;
+    }
+  }
+
+  /// Owns the socket, and is the stream of a client without TLS.
+  std::unique_ptr<http_stream> carrier_;
+  tls_mode mode_;
+  /// Null when `choose` has decided.
+  std::shared_ptr<negotiating_context> certificate_;
+  bool is_in_handshake_;
+  /// Null without TLS.
+  openssl_ptr<SSL> session_;
+  /// How much was encrypted with the present key.
+  uint64_t written_ = 0;
+};
+
+} // namespace
+
+stream_opener make_stream_opener(tls_mode mode,
+                                 std::shared_ptr<tls_context> certificate) {
+  if (mode == tls_mode::off)
+    return &open_plain_stream;
+  auto context = std::make_shared<negotiating_context>(std::move(certificate));
+  return [mode, context](tcp_socket socket) {
+    return std::make_unique<tls_stream>(std::move(socket), mode, context);
+  };
+}
+
+} // namespace caf::raft::admin

@@ -1,0 +1,65 @@
+#include "caf/raft/running_groups.hpp"
+
+#include <utility>
+
+namespace caf::raft {
+
+std::vector<running_group> running_groups::all() const {
+  std::lock_guard guard{mutex_};
+  std::vector<running_group> result;
+  result.reserve(all_.size());
+  for (auto& [id, x] : all_)
+    result.push_back(x);
+  return result;
+}
+
+size_t running_groups::size() const {
+  std::lock_guard guard{mutex_};
+  return all_.size();
+}
+
+std::optional<running_group> running_groups::first() const {
+  std::lock_guard guard{mutex_};
+  if (all_.empty())
+    return std::nullopt;
+  return all_.begin()->second;
+}
+
+std::optional<running_group> running_groups::find(group_id id) const {
+  std::lock_guard guard{mutex_};
+  auto i = all_.find(id);
+  if (i == all_.end())
+    return std::nullopt;
+  return i->second;
+}
+
+std::optional<running_group> running_groups::find(std::string_view name) const {
+  std::lock_guard guard{mutex_};
+  for (auto& [id, x] : all_)
+    if (!name.empty() && x.name == name)
+      return x;
+  return std::nullopt;
+}
+
+void running_groups::add(running_group x) {
+  std::lock_guard guard{mutex_};
+  auto id = x.id;
+  all_.emplace(id, std::move(x));
+}
+
+// The last handle of an actor may end it, which calls `remove`. So handles are released
+// without the lock.
+
+void running_groups::remove(group_id id) {
+  std::unique_lock guard{mutex_};
+  auto removed = all_.extract(id);
+  guard.unlock();
+}
+
+void running_groups::clear() {
+  std::unique_lock guard{mutex_};
+  auto removed = std::exchange(all_, {});
+  guard.unlock();
+}
+
+} // namespace caf::raft

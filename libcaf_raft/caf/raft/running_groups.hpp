@@ -1,0 +1,51 @@
+#pragma once
+
+#include "caf/raft/client.hpp"
+
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace caf::raft {
+
+/// A group that has a member on this node.
+struct running_group {
+  group_id id;
+  /// Its name in the catalog; empty for other groups.
+  std::string name{};
+  group_actor member{};
+};
+
+/// The groups of a node, from their start to their end (`node::groups`). Any thread may
+/// use it, and no function waits for a group. It is empty once the node has stopped.
+class running_groups {
+public:
+  /// In the order of their ids.
+  std::vector<running_group> all() const;
+
+  size_t size() const;
+
+  /// Returns the one with the lowest id.
+  std::optional<running_group> first() const;
+
+  std::optional<running_group> find(group_id id) const;
+
+  std::optional<running_group> find(std::string_view name) const;
+
+  // For the node.
+
+  void add(running_group x);
+
+  void remove(group_id id);
+
+  void clear();
+
+private:
+  mutable std::mutex mutex_;
+  std::map<group_id, running_group> all_;
+};
+
+} // namespace caf::raft

@@ -1,0 +1,488 @@
+#include "kvnode/api/etcd/api.hpp"
+#include "kvnode/support/fake_channel.hpp"
+
+#include <doctest/doctest.h>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <memory>
+#include <string>
+#include <vector>
+
+using namespace kvnode;
+using namespace kvnode::testing;
+using namespace std::literals;
+
+namespace {
+
+namespace pb = etcd::pb;
+
+struct switch_only final : change_source {
+  bounds present() const override {
+    return {.newest = version_t{1},
+            .has_history = is_switched,
+            .takes_senders = takes_senders};
+  }
+
+  progress read(version_t first, const std::function<void(const key_change&)>&,
+                const std::function<bool()>&) const override {
+    return {.next = first};
+  }
+
+  void wake_after(const void*, version_t, std::function<void()>) override {
+    // nop
+  }
+
+  bool is_switched = true;
+  bool takes_senders = false;
+};
+
+/// A request to the gateway, and the status and the body of its answer. In that,
+/// `@N` stands for a header with revision N, and `!CODE TEXT` for an error.
+struct exchange {
+  std::string_view path;
+  std::string_view body;
+  std::string_view answer;
+};
+
+struct api_fixture {
+  api_fixture() {
+    facts->member = raft::server_id{2};
+    facts->cluster = 9;
+    facts->term = 3;
+    facts->has_leader = true;
+    facts->changes = history;
+    options.gateway = etcd::gateway_routes(facts);
+    options.fallback = {"/", routing::any_method, routing::for_all, [](auto&) {
+                          return plan{text_answer("not for the gateway")};
+                        }};
+    renew_channel();
+  }
+
+  void renew_channel() {
+    running.reset();
+    channel = std::make_unique<fake_channel>(store);
+    channel->failure = failure;
+    channel->own_copy = own_copy;
+    channel->report.value = status;
+  }
+
+  /// Each token is its own name.
+  void require_tokens(token_list all) {
+    for (auto& x : all)
+      x.hash = hash_of(x.name);
+    options.tokens = facts->tokens = std::make_shared<token_file>(all);
+  }
+
+  std::string send(http_request request) {
+    renew_channel();
+    if (!token.empty())
+      request.authorization = token;
+    auto todo = route(request, options);
+    if (todo.answer) {
+      channel->answer(*todo.answer);
+    } else {
+      running = todo.open(*channel);
+      if (running)
+        running->on_message(request.body);
+      channel->settle();
+    }
+    return fmt::format("{} {}", channel->status, fmt::join(channel->sent, ""));
+  }
+
+  static http_request request_for(http_method method, std::string_view target,
+                                  std::string_view body = {}) {
+    http_request result;
+    result.method = method;
+    result.target = target;
+    result.body = body;
+    return result;
+  }
+
+  std::string post(std::string_view path, std::string_view body) {
+    return send(
+      request_for(http_method::post, fmt::format("/v3/{}", path), body));
+  }
+
+  std::string get(std::string_view target) {
+    return send(request_for(http_method::get, target));
+  }
+
+  static std::string expanded(std::string_view text) {
+    if (auto mark = text.find('!'); mark != text.npos) {
+      auto gap = text.find(' ', mark);
+      return fmt::format(R"({0}{{"error":"{1}","message":"{1}","code":{2}}})",
+                         text.substr(0, mark),
+                         "etcdserver: "s.append(text.substr(gap + 1)),
+                         text.substr(mark + 1, gap - mark - 1));
+    }
+    std::string result;
+    for (size_t i = 0; i < text.size(); ++i)
+      result += text[i] != '@'
+                  ? std::string(1, text[i])
+                  : fmt::format(R"("header":{{"cluster_id":"9","member_id":)"
+                                R"("2","revision":"{}","raft_term":"3"}})",
+                                text[++i]);
+    return result;
+  }
+
+  void expect(const std::vector<exchange>& all) {
+    for (const auto& x : all) {
+      CAPTURE(x.path);
+      CAPTURE(x.body);
+      CHECK(post(x.path, x.body) == expanded(x.answer));
+    }
+  }
+
+  void open(std::string_view path, bool needs_leader = false) {
+    renew_channel();
+    running = methods({path, token, needs_leader}, *channel);
+  }
+
+  void deliver(const google::protobuf::Message& x) {
+    running->on_message(x.SerializeAsString());
+  }
+
+  direct_store store;
+  std::shared_ptr<switch_only> history = std::make_shared<switch_only>();
+  std::shared_ptr<server_facts> facts = std::make_shared<server_facts>();
+  grpc_opener methods = etcd::grpc_methods(facts);
+  route_options options;
+  std::unique_ptr<fake_channel> channel;
+  std::unique_ptr<call> running;
+  // For the next request.
+  std::string token;
+  raft::errc failure = raft::errc::none;
+  direct_store* own_copy = nullptr;
+  raft::status status;
+};
+
+constexpr auto denied = "403 !7 permission denied";
+constexpr auto keep_alive = "/etcdserverpb.Lease/LeaseKeepAlive";
+
+} // namespace
+
+// The answers in these tables are those of etcd 3.4.23, but for their revisions. In
+// base64, "YQ==" is "a", "Yg==" is "b", and so on.
+
+// clang-format off
+TEST_CASE_FIXTURE(api_fixture, "the gateway answers about keys as etcd does") {
+  expect({
+    {"kv/range", R"({"key":"YQ=="})", "200 {@1}"},
+    {"kv/range", "", "400 !3 key is not provided"},
+    {"kv/put", R"({"key":"YQ==","value":"+/+/"})", "200 {@2}"},
+    {"kv/put", R"({"key":"YQ==","value":"Mg==","prevKv":true,"x":["}"]} more)",
+     R"(200 {@3,"prev_kv":{"key":"YQ==","create_revision":"2","mod_revision":"2","version":"1","value":"+/+/"}})"},
+    {"kv/put", R"({"key":"Yg==","prev_kv":true,"lease":null})", "200 {@4}"},
+    {"kv/range", R"({"key":"AA==","range_end":"AA==","limit":"1","sort_order":"DESCEND","sort_target":1})",
+     R"(200 {@4,"kvs":[{"key":"YQ==","create_revision":"2","mod_revision":"3","version":"2","value":"Mg=="}],"more":true,"count":"2"})"},
+    {"kv/range", R"({"key":"AA==","range_end":"AA==","max_mod_revision":-1})", R"(200 {@4,"count":"2"})"},
+    {"kv/txn", R"({"compare":[{"key":"YQ==","target":"VALUE","value":"Mg=="}],"success":[
+       {"request_range":{"key":"Yg==","count_only":true}},{"requestPut":{"key":"Yw=="}},
+       {"request_txn":{"success":[{"request_delete_range":{"key":"Yg=="}}]}}]})",
+     R"(200 {@5,"succeeded":true,"responses":[{"response_range":{"header":{"revision":"4"},"count":"1"}},)"
+     R"({"response_put":{"header":{"revision":"5"}}},{"response_txn":{"header":{},"succeeded":true,"responses":)"
+     R"([{"response_delete_range":{"header":{"revision":"5"},"deleted":"1"}}]}}]})"},
+    {"kv/txn", R"({"compare":[{"key":"YQ==","target":"MOD","result":"LESS","mod_revision":3}],"failure":[{"request_txn":{}}]})",
+     R"(200 {@5,"responses":[{"response_txn":{"header":{},"succeeded":true}}]})"},
+    {"kv/txn", R"({"success":[{}]})", "400 !3 key not found"},
+    {"kv/txn", R"({"success":[{"request_put":{"key":"YQ=="}},{"request_put":{"key":"YQ=="}}]})",
+     "400 !3 duplicate key given in txn request"},
+    {"kv/deleterange", R"({"key":"Yw==","prev_kv":true})",
+     R"(200 {@6,"deleted":"1","prev_kvs":[{"key":"Yw==","create_revision":"5","mod_revision":"5","version":"1"}]})"},
+    {"kv/deleterange", R"({"key":"Yw=="})", "200 {@6}"},
+    {"kv/put", R"({"key":"eg==","ignore_value":true})", "400 !3 key not found"},
+    {"kv/put", R"({"key":"YQ==","lease":5})", "404 !5 requested lease not found"},
+    {"kv/compaction", R"({"revision":3})", "200 {@6}"},
+    {"kv/range", R"({"key":"YQ==","revision":2})", "400 !11 mvcc: required revision has been compacted"},
+    {"kv/range", R"({"key":"YQ==","revision":99})", "400 !11 mvcc: required revision is a future revision"},
+    {"maintenance/alarm", R"({"action":"GET"})", "200 {}"},
+    {"auth/authenticate", R"({"name":"a"})", "412 !9 authentication is not enabled"},
+    {"nothing", "{}", "404 Not Found\n"},
+  });
+}
+
+TEST_CASE_FIXTURE(api_fixture, "the gateway answers about leases as etcd does") {
+  expect({
+    {"lease/grant", R"({"TTL":100,"ID":7})", R"(200 {@1,"ID":"7","TTL":"100"})"},
+    {"lease/grant", R"({"TTL":"50","ID":"-8"})", R"(200 {@1,"ID":"-8","TTL":"50"})"},
+    {"lease/grant", R"({"TTL":100,"ID":7})", "412 !9 lease already exists"},
+    {"lease/grant", R"({"TTL":9000000001})", "400 !11 too large lease TTL"},
+    {"lease/timetolive", R"({"ID":6})", R"(200 {@1,"ID":"6","TTL":"-1"})"},
+    {"lease/keepalive", R"({"ID":7} {"ID":6}{"ID":-8})",
+     R"(200 {"result":{@1,"ID":"7","TTL":"100"}})" "\n" R"({"result":{@1,"ID":"6"}})" "\n"
+     R"({"result":{@1,"ID":"-8","TTL":"50"}})" "\n"},
+    {"lease/keepalive", "", "200 "},
+    {"kv/lease/revoke", R"({"ID":-8})", "200 {@1}"},
+    {"lease/revoke", R"({"ID":-8})", "404 !5 requested lease not found"},
+    {"lease/leases", "", R"(200 {@1,"leases":[{"ID":"7"}]})"},
+  });
+}
+
+TEST_CASE_FIXTURE(api_fixture, "a body of countless renewals starts few of them") {
+  std::string body;
+  for (auto i = 0; i <= 100'000; ++i)
+    body += "{}";
+  auto before = store.last;
+  CHECK(post("lease/keepalive", body).starts_with("429 "));
+  CHECK(store.last - before == 256);
+}
+
+TEST_CASE_FIXTURE(api_fixture, "a token holds for all that a request touches") {
+  require_tokens({{"all", token_role::write}, {"reader", token_role::read},
+                  {"a", token_role::admin, {}, "a"}});
+  expect({
+    {"kv/range", R"({"key":"YQ=="})", "400 !3 user name is empty"},
+    {"lease/grant", "{}", "400 !3 user name is empty"},
+    {"maintenance/status", "{}", "400 !3 user name is empty"},
+    {"auth/authenticate", R"({"name":"all","password":"a"})", "400 !3 authentication failed, invalid user ID or password"},
+    {"auth/authenticate", R"({"name":"a","password":"a"})", R"(200 {@1,"token":"a"})"},
+  });
+  token = "other";
+  expect({{"kv/range", R"({"key":"YQ=="})", "401 !16 invalid auth token"}});
+  token = "Bearer all";
+  post("lease/grant", R"({"TTL":100,"ID":7})");
+  expect({
+    {"kv/put", R"({"key":"Yg==","lease":7})", "200 {@3}"},
+    {"maintenance/transfer-leadership", R"({"targetID":1})", denied},
+  });
+  token = "reader";
+  expect({
+    {"kv/txn", R"({"success":[{"request_range":{"key":"YQ=="}}]})",
+     R"(200 {@3,"succeeded":true,"responses":[{"response_range":{"header":{"revision":"3"}}}]})"},
+    {"kv/txn", R"({"failure":[{"request_put":{"key":"YQ=="}}]})", denied},
+    {"lease/revoke", R"({"ID":7})", denied},
+  });
+  token = "a";
+  history->takes_senders = true;
+  expect({
+    {"kv/range", R"({"key":"YQ==","range_end":"Yg=="})", "200 {@3}"},
+    {"kv/range", R"({"key":"YQ==","range_end":"YgA="})", denied},
+    {"kv/range", R"({"key":"YQ==","range_end":"AA=="})", denied},
+    {"kv/deleterange", R"({"key":"Yg=="})", denied},
+    {"kv/txn", R"({"compare":[{"key":"Yg=="},{"key":"YQ=="}]})", denied},
+    {"kv/txn", R"({"failure":[{"request_txn":{"success":[{"request_range":{"key":"Yg=="}}]}}]})", denied},
+    {"kv/txn", R"({"success":[{"request_txn":{"success":[{"request_put":{"key":"YQ==","lease":7}}]}}]})", denied},
+    {"lease/leases", "", denied},
+    {"kv/compaction", R"({"revision":2})", denied},
+    {"maintenance/hash", "", denied},
+    {"maintenance/transfer-leadership", R"({"targetID":1})", denied},
+    {"lease/grant", R"({"TTL":100,"ID":8})", R"(200 {@3,"ID":"8","TTL":"100"})"},
+    {"kv/put", R"({"key":"YQ==","lease":8})", "200 {@6}"},
+    {"kv/put", R"({"key":"YQ==","lease":6})", "404 !5 requested lease not found"},
+    {"lease/revoke", R"({"ID":7})", denied},
+    {"lease/revoke", R"({"ID":8})", "200 {@9}"},
+  });
+  CHECK(post("lease/timetolive", R"({"ID":7,"keys":true})").find("keys") == std::string::npos);
+}
+// clang-format on
+
+TEST_CASE_FIXTURE(api_fixture, "the deepest transaction gets a whole answer") {
+  auto nest = [](const std::string& x) {
+    return R"({"success":[{"request_txn":)" + x + "}]}";
+  };
+  std::string deep = R"({"success":[{"request_put":{"key":"YQ=="}},)"
+                     R"({"request_range":{"key":"YQ=="}}]})";
+  for (int i = 0; i < 30; ++i)
+    deep = nest(deep);
+  CHECK(post("kv/txn", deep).find(R"("count":"1")") != deep.npos);
+  CHECK(post("kv/txn", nest(deep)).find("too deeply") != deep.npos);
+}
+
+TEST_CASE_FIXTURE(api_fixture, "the gateway refuses values of another type") {
+  CHECK(post("kv/txn", R"({"success":{}})").starts_with("400 "));
+  for (const auto* field :
+       {R"("limit":2.0)", R"("limit":9223372036854775808)", R"("limit":"1x")",
+        R"("keys_only":"true")", R"("range_end":"YQ")", R"("range_end":"-_-_")",
+        R"("sort_order":"descend")", R"("sort_target":9)", R"("limit":)"}) {
+    CAPTURE(field);
+    auto answer = post("kv/range", R"({"key":"YQ==",)"s + field + "}");
+    CHECK(answer.ends_with(R"("code":3})"));
+  }
+}
+
+TEST_CASE_FIXTURE(api_fixture, "many small parts are refused early") {
+  auto parts = [&](size_t count) {
+    return post(
+      "kv/txn",
+      fmt::format(R"({{"success":[{}]}})",
+                  fmt::join(std::vector<std::string>(count, "{}"), ",")));
+  };
+  CHECK(parts(129) == expanded("400 !3 too many operations in txn request"));
+  CHECK(parts(60'000).find("too many elements") != std::string::npos);
+  auto commas = R"({"key":"YQ==","x":"\")" + std::string(200'000, ',') + "\"}";
+  CHECK(post("kv/range", commas) == expanded("200 {@1}"));
+}
+
+TEST_CASE_FIXTURE(api_fixture, "failures of the group have etcd's texts") {
+  using raft::errc;
+  for (auto [code, text] :
+       {std::pair{errc::no_leader, "503 !14 no leader"},
+        {errc::outcome_unknown, "503 !14 request timed out"},
+        {errc::storage_failed, "503 !14 request timed out"},
+        {errc::removed, "503 !14 server stopped"},
+        {errc::overloaded, "429 !8 too many requests"},
+        {errc::no_space, "429 !8 mvcc: database space exceeded"},
+        {errc::too_large, "400 !3 request is too large"}}) {
+    failure = code;
+    expect({{"kv/put", R"({"key":"YQ=="})", text}});
+  }
+  failure = errc::no_leader;
+  expect(
+    {{"lease/keepalive", R"({"ID":1})",
+      R"(503 {"error":{"grpc_code":14,"http_code":503,"message":)"
+      R"("etcdserver: no leader","http_status":"Service Unavailable"}})"}});
+  facts->max_value = 2;
+  expect({{"kv/put", R"({"key":"YQ==","value":"YWJj"})",
+           "400 !3 request is too large"}});
+}
+
+TEST_CASE_FIXTURE(api_fixture,
+                  "a serializable read asks the leader only for the future") {
+  direct_store lagging;
+  own_copy = &lagging;
+  post("kv/put", R"({"key":"Yg=="})");
+  expect({{"kv/range", R"({"key":"YQ==","serializable":true})", "200 {@1}"},
+          {"kv/range", R"({"key":"YQ=="})", "200 {@2}"},
+          {"kv/range", R"({"key":"YQ==","serializable":true,"revision":2})",
+           "200 {@2}"}});
+}
+
+TEST_CASE_FIXTURE(api_fixture, "a call waits for the switch of the store") {
+  history->is_switched = false;
+  CHECK(post("kv/put", R"({"key":"YQ=="})") == "0 ");
+  running->on_alarm();
+  channel->settle();
+  CHECK(store.last.value == 1);
+  SUBCASE("and is served after it") {
+    history->is_switched = true;
+    running->on_alarm();
+    channel->settle();
+    CHECK("200 " + channel->sent.at(0) == expanded("200 {@2}"));
+  }
+  SUBCASE("but not for long") {
+    for (int i = 0; i < 200 && !channel->end; ++i)
+      running->on_alarm();
+    channel->settle();
+    CHECK(channel->status == 503);
+    CHECK(store.last.value == 1);
+  }
+}
+
+TEST_CASE_FIXTURE(api_fixture, "members and status need no leader") {
+  store.run(raft::request_kind::command,
+            encode_request(member_card{raft::server_id{2}, "<two>",
+                                       "http://a:1,http://b:1"}));
+  own_copy = &store;
+  failure = raft::errc::no_leader;
+  status.members.value
+    = std::make_shared<raft::configuration>(raft::configuration{
+      {{raft::server_id{2}, "a:2", {}}, {raft::server_id{3}, "c:2", {}}},
+      {raft::server_id{2}}});
+  CHECK(post("cluster/member/list", "")
+          .ends_with(R"("members":[{"ID":"2","name":"\u003ctwo\u003e",)"
+                     R"("peerURLs":["http://a:2"],"clientURLs":["http://a:1",)"
+                     R"("http://b:1"]},{"ID":"3","peerURLs":["http://c:2"],)"
+                     R"("isLearner":true}]})"));
+  CHECK(post("maintenance/status", "").find(R"(["etcdserver: no leader"])")
+        != std::string::npos);
+  CHECK(post("cluster/member/add", "").starts_with("501 "));
+  // Patroni needs only the URLs for clients.
+  require_tokens({{"all", token_role::admin}});
+  auto list = post("cluster/member/list", "");
+  CHECK(list.find("clientURLs") != list.npos);
+  CHECK(list.find("peerURLs") == list.npos);
+}
+
+TEST_CASE_FIXTURE(api_fixture, "a call of gRPC gets one message and a status") {
+  open("/etcdserverpb.KV/Nothing");
+  CHECK(running == nullptr);
+  pb::PutRequest request;
+  request.set_key("a");
+  open("/etcdserverpb.KV/Put");
+  deliver(request);
+  deliver(request);
+  channel->settle();
+  CHECK(channel->end == grpc_code::ok);
+  pb::PutResponse response;
+  REQUIRE(response.ParseFromString(channel->sent.at(0)));
+  CHECK(response.header().revision() == 2);
+  CHECK(store.last.value == 2);
+  open("/etcdserverpb.KV/Put");
+  running->on_message("\xff");
+  CHECK(channel->end == grpc_code::internal);
+  open("/etcdserverpb.KV/Put");
+  running->on_end_of_input();
+  CHECK(channel->end == grpc_code::internal);
+  facts->has_leader = false;
+  open("/etcdserverpb.KV/Put", true);
+  deliver(request);
+  CHECK(channel->end_text == "etcdserver: no leader");
+}
+
+TEST_CASE_FIXTURE(api_fixture, "a stream ends when its premises do") {
+  require_tokens({{"all", token_role::write}});
+  open("/etcdserverpb.Auth/Authenticate");
+  CHECK(running->is_from_stranger());
+  token = "all";
+  open(keep_alive, true);
+  CHECK_FALSE(running->is_from_stranger());
+  deliver(pb::LeaseRequest{});
+  channel->settle();
+  REQUIRE(channel->alarm);
+  facts->has_leader = false;
+  running->on_alarm();
+  REQUIRE(!channel->end);
+  SUBCASE("the member stays without a leader") {
+    for (int i = 0; i < 5; ++i)
+      running->on_alarm();
+    CHECK(channel->end_text == "etcdserver: no leader");
+  }
+  SUBCASE("the token has other rights") {
+    require_tokens({{"all", token_role::read}});
+    running->on_alarm();
+    CHECK(channel->end == grpc_code::unauthenticated);
+  }
+  SUBCASE("the member stops") {
+    running->on_stop();
+    CHECK(channel->end_text == "etcdserver: server stopped");
+  }
+}
+
+TEST_CASE_FIXTURE(api_fixture, "keys keep the paths that are also etcd's") {
+  auto version = R"(200 {"etcdserver":"3.5.13","etcdcluster":"3.5.0"})"s;
+  CHECK(get("/version") == version);
+  CHECK(get("/v3/kv/range") == "405 Method Not Allowed\n");
+  CHECK(get("/v3/other") == "200 not for the gateway");
+  CHECK(send(request_for(http_method::put, "/v3/kv/put"))
+        == "200 not for the gateway");
+  own_copy = &store;
+  failure = raft::errc::no_leader;
+  CHECK(get("/version") == version);
+  store.run(raft::request_kind::command,
+            encode(command{.key = "version", .value = raft::as_bytes("7"sv)}));
+  CHECK(get("/version").starts_with("503 "));
+  failure = raft::errc::none;
+  CHECK(get("/version") == "200 7");
+  CHECK(get("/version?revision=1").starts_with("404 "));
+  auto of_patroni = request_for(http_method::get, "/version");
+  of_patroni.user_agent = "Patroni/3.0.2 Python/3.11.2 Linux";
+  CHECK(send(of_patroni) == version);
+  require_tokens({{"all", token_role::read}, {"a", token_role::read, {}, "a"}});
+  CHECK(get("/version") == version);
+  token = "Bearer a";
+  CHECK(get("/version") == version);
+  token = "Bearer all";
+  CHECK(get("/version") == "200 7");
+}
+
+TEST_CASE_FIXTURE(api_fixture, "foreign pages cannot use the gateway") {
+  auto request = request_for(http_method::post, "/v3alpha/kv/put",
+                             R"({"key":"YQ=="})");
+  request.host = "localhost:1";
+  request.origin = "http://localhost:2";
+  CHECK(send(request).starts_with("403 "));
+  request.origin = "http://localhost:1";
+  CHECK(send(request) == expanded("200 {@2}"));
+}
