@@ -144,6 +144,8 @@ TEST_CASE("kvctl shows and changes the group of any application") {
     CHECK(json_at(client, "/health")["health"] == "true");
   CHECK(contains(x.kvctl({"status"}), "leader"));
   CHECK(contains(x.kvctl({"explain"}), "EXPLANATION"));
+  CHECK(clients[0].post("/members", R"({"address":"a:1"})").status == 400);
+  CHECK(clients[0].post("/members/a:1").status == 400);
   x.kvctl({"leader", "move", "2"});
   CHECK(*raft::ask(groups[1], raft::is_leader{}));
   x.kvctl({"member", "remove", "3"});
@@ -234,6 +236,7 @@ TEST_CASE("an application adds routes, findings, metrics and pages") {
   };
   more.metrics = [](auto&, auto& to) {
     to.push_back(admin::single_metric("orders", "Open.", 4));
+    to.push_back(admin::single_metric("old orders", "Late.", 1));
   };
   more.health = [](auto&, auto& verdict) {
     verdict = admin::ailment{"cold", "the cache is cold"};
@@ -244,6 +247,7 @@ TEST_CASE("an application adds routes, findings, metrics and pages") {
   CHECK(client.post("/add/a%20b", "2").body == "a b 1 7");
   CHECK(client.post("/_api/add/", "1").body == " 1 8");
   CHECK(client.post("/add/", "no number").status == 500);
+  CHECK(x.has_logged("the route /add/ has failed"));
   CHECK(client.post("/add/?group=2", "1").status == 404);
   CHECK(client.get("/add/").status == 405);
   CHECK(client.get("/kv/a").status == 404);
@@ -252,11 +256,18 @@ TEST_CASE("an application adds routes, findings, metrics and pages") {
   CHECK(status["mood"] == "good");
   CHECK(status["last_log"]["command"]["text"] == "add");
   CHECK(json_at(client, "/explain")["findings"].back()["code"] == "backlog");
-  CHECK(contains(client.get("/metrics").body, "\norders 4\n"));
+  auto metrics = client.get("/metrics").body;
+  CHECK(contains(metrics, "\norders 4\n"));
+  CHECK(!contains(metrics, "old orders"));
+  CHECK(x.has_logged("the metric 'old orders' is left out"));
   await("the verdict",
         [&] { return contains(client.get("/health").body, "\"cold\""); });
   CHECK(client.get("/?application.js").body == "import {h} from './?dom.js';");
   CHECK(client.get("/?main.js").status == 200);
+  // Among several groups, a change is about none unless it names one.
+  x.start(2);
+  CHECK(client.post("/add/", "0").body == " 0 8");
+  CHECK(client.post("/add/?group=2", "0").body == " 2 8");
 }
 
 TEST_CASE(

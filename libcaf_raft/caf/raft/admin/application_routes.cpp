@@ -7,6 +7,7 @@
 #include "caf/raft/http/request_fields.hpp"
 
 #include <fmt/format.h>
+#include <prometheus/check_names.h>
 
 #include <algorithm>
 #include <exception>
@@ -17,31 +18,40 @@ namespace caf::raft::admin {
 namespace {
 
 http_answer answer_of(const application_route& route,
-                      const application_request& x) {
+                      const application_request& x, const logger& say) {
+  auto fail = [&](std::string_view why) {
+    say.error(fmt::format("the route {} has failed: {}", route.path, why));
+    return error_answer(500, "internal", why);
+  };
   try {
     auto result = route.handle(x);
     if (result.status < 200 || result.status > 599)
-      return error_answer(500, "internal",
-                          "the route has answered with an invalid status");
+      return fail("its answer has an invalid status");
     // It may point into the request.
     result.text = std::string{result.body()};
     result.view = {};
     return result;
   } catch (const std::exception& ex) {
-    return error_answer(500, "internal", ex.what());
+    return fail(ex.what());
   } catch (...) {
-    return error_answer(500, "internal", "the route has failed");
+    return fail("an unknown exception");
   }
 }
 
 plan plan_for(const application_route& route, const routed_request& x,
-              const running_groups& groups) {
+              const running_groups& groups, const logger& say) {
   auto rest = percent_decoded(x.rest);
   if (!rest)
     return bad_request(bad_encoding);
   auto group = chosen_group(x, groups);
   if (!group && x.query.find("group"))
     return no_such_group(x);
+  auto effect = routing::reading.has(x.request.method)
+                  ? request_effect::reads
+                  : request_effect::changes;
+  // The route may be about the node, so it is not refused.
+  if (effect == request_effect::changes && is_ambiguous(x, groups))
+    group.reset();
   struct exchange {
     application_request request;
     http_answer answer{};
@@ -49,12 +59,9 @@ plan plan_for(const application_route& route, const routed_request& x,
   auto work = std::make_shared<exchange>(exchange{
     {x.request.method, std::move(*rest), x.query, std::string{x.request.body},
      x.token != nullptr ? x.token->name : "", group ? group->id : group_id{}}});
-  auto effect = routing::reading.has(x.request.method)
-                  ? request_effect::reads
-                  : request_effect::changes;
-  auto result = plan_read([&route, work, effect](call_channel& to) {
-    auto run = [&route, work] {
-      work->answer = answer_of(route, work->request);
+  auto result = plan_read([&route, work, effect, say](call_channel& to) {
+    auto run = [&route, work, say] {
+      work->answer = answer_of(route, work->request, say);
     };
     to.ask(ask_work{run, true}, [&to, work, effect](const outcome& y) {
       if (y.code == errc::none)
@@ -93,6 +100,28 @@ void guard(std::function<void(Args...)>& report, const logger& say) {
   };
 }
 
+bool has_valid_names(const metric& x) {
+  for (auto& sample : x.samples)
+    for (auto& [name, value] : sample.labels)
+      if (!prometheus::CheckLabelName(name))
+        return false;
+  return prometheus::CheckMetricName(std::string{x.name});
+}
+
+/// Prometheus would refuse all metrics for one invalid name.
+reporter check_of_names(const logger& say) {
+  return {.metrics = [say](auto&, std::vector<metric>& all) {
+    std::erase_if(all, [&](const metric& x) {
+      if (has_valid_names(x))
+        return false;
+      say.error(fmt::format(
+        "the metric '{}' is left out: its name, or that of a label, is invalid",
+        x.name));
+      return true;
+    });
+  }};
+}
+
 json described(const server_settings& cfg, group_id group, bytes_view payload,
                size_t max_value) {
   json result{{"size", payload.size()}};
@@ -120,6 +149,7 @@ operations operations_of(const server_settings& cfg,
     guard(x.metrics, say);
     guard(x.health, say);
   }
+  result.reporters.push_back(check_of_names(say));
   result.reporters.push_back({.status = name_them});
   result.viewer_of = [&cfg](group_id group) -> command_viewer {
     if (!cfg.describe_command || group == in_catalog::own_group)
@@ -139,7 +169,7 @@ std::string problem_of(const application_route& x, const route_rows& before) {
   if (!x.handle)
     return "it has no function";
   if (std::ranges::any_of(before, [&](auto& y) { return y.fits(x.path); }))
-    return "an earlier route has this path";
+    return "an earlier route, or one of the server itself, has this path";
   return {};
 }
 
@@ -162,8 +192,8 @@ routes_of(const server_settings& cfg,
     if (auto problem = problem_of(x, result.rows); !problem.empty())
       return invalid_setting("the route", x.path, problem);
     result.rows.push_back(
-      {x.path, x.methods, x.roles, [&x, groups](const routed_request& y) {
-         return plan_for(x, y, *groups);
+      {x.path, x.methods, x.roles, [&x, groups, say](const routed_request& y) {
+         return plan_for(x, y, *groups, say);
        }});
   }
   for (auto& [name, content] : cfg.console)

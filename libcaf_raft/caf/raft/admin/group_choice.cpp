@@ -15,6 +15,10 @@ std::optional<running_group> chosen_group(const routed_request& x,
   return id ? all.find(group_id{*id}) : all.find(*name);
 }
 
+bool is_ambiguous(const routed_request& x, const running_groups& all) {
+  return !x.query.find("group") && all.size() > 1;
+}
+
 http_answer no_such_group(const routed_request& x) {
   if (auto name = x.query.find("group"))
     return error_answer(404, "not_found",
@@ -28,7 +32,7 @@ plan for_chosen_group(plan todo, const routed_request& x,
   auto group = chosen_group(x, all);
   if (!group)
     return no_such_group(x);
-  if (todo.may_write && !x.query.find("group") && all.size() > 1)
+  if (todo.may_write && is_ambiguous(x, all))
     return bad_request(
       "this node runs several groups; nothing was done. Name one with "
       "?group=, or with kvctl's --group");

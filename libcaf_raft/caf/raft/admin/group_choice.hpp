@@ -13,6 +13,9 @@ namespace caf::raft::admin {
 std::optional<running_group> chosen_group(const routed_request& x,
                                           const running_groups& all);
 
+/// Whether the request names no group although there are several.
+bool is_ambiguous(const routed_request& x, const running_groups& all);
+
 /// Answers a request for which there is no `chosen_group`.
 http_answer no_such_group(const routed_request& x);
 

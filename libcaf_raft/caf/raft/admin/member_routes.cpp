@@ -123,6 +123,18 @@ plan plan_action(group_request what, std::string action, Show show) {
   return result;
 }
 
+/// In a group, a member has the id of its node, which the next free one need not be.
+result_of<ask_change> with_ids(result_of<ask_change> wanted,
+                               const operations& of) {
+  auto lacks_id = [](const wanted_member& x) { return !x.id; };
+  if (wanted && of.groups
+      && std::ranges::any_of(wanted->change.members, lacks_id))
+    return failure{errc::invalid_argument,
+                   "a member of a group needs the id of its node: give the "
+                   "field id, or kvctl's --id"};
+  return wanted;
+}
+
 } // namespace
 
 plan plan_members(result_of<ask_change> wanted, change_reply reply) {
@@ -137,20 +149,22 @@ plan plan_members(result_of<ask_change> wanted, change_reply reply) {
   return result;
 }
 
-plan change_members_route(const routed_request& x, const operations&) {
-  return plan_members(x.request.method == http_method::post
-                        ? parse_new_member(x.request, x.query)
-                        : parse_all_members(x.request, x.query));
+plan change_members_route(const routed_request& x, const operations& of) {
+  return plan_members(with_ids(x.request.method == http_method::post
+                                 ? parse_new_member(x.request, x.query)
+                                 : parse_all_members(x.request, x.query),
+                               of));
 }
 
-plan one_member_route(const routed_request& x, const operations&) {
+plan one_member_route(const routed_request& x, const operations& of) {
   auto name = percent_decoded(x.rest);
   if (!name)
     return bad_request(bad_encoding);
   if (x.request.method == http_method::del)
     return plan_members(parse_removal(x.request, *name, x.query));
   if (name->find(':') != name->npos)
-    return plan_members(parse_new_address(x.request, *name, x.query));
+    return plan_members(
+      with_ids(parse_new_address(x.request, *name, x.query), of));
   return plan_members(parse_member_change(x.request, *name, x.query));
 }
 
