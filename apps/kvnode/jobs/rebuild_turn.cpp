@@ -5,7 +5,8 @@
 
 namespace kvnode {
 
-bool is_dispensable(const caf::raft::status& member) {
+bool is_dispensable(const caf::raft::status& member,
+                    caf::raft::index_t needed) {
   auto& members = member.members.value;
   if (!member.leader || member.symptoms.is_leader_unreachable || !members
       || !members->outgoing.empty()
@@ -17,7 +18,7 @@ bool is_dispensable(const caf::raft::status& member) {
     return std::ranges::any_of(member.peers, [&](auto& x) {
       return x.id == id
              && (x.last_ack > member.symptoms.election_timeout
-                 || x.state == "snapshot");
+                 || x.state == "snapshot" || x.match_index < needed);
     });
   };
   size_t others = 0;
@@ -34,7 +35,10 @@ bool rebuild_turn::has_come(const caf::raft::status& member,
     since_.reset();
     return false;
   }
-  since_ = since_.value_or(now);
+  if (!since_) {
+    since_ = now;
+    committed_ = member.commit_index;
+  }
   // In this time, the leader takes the vote from a member that has left before.
   auto notice = 2 * member.symptoms.election_timeout + std::chrono::seconds(1);
   // Members with other election timeouts must still agree on whose turn it is.
@@ -44,7 +48,7 @@ bool rebuild_turn::has_come(const caf::raft::status& member,
   auto whose = voters[static_cast<size_t>(time / turn) % voters.size()];
   return std::ranges::count(voters, member.id) == 0
          || (now - *since_ >= notice && whose == member.id
-             && time % turn < turn / 4);
+             && time % turn < turn / 4 && is_dispensable(member, committed_));
 }
 
 } // namespace kvnode

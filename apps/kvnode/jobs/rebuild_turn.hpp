@@ -19,11 +19,16 @@ public:
 private:
   /// Since when the cluster could do without this member.
   std::optional<caf::raft::wall_time> since_;
+  /// The commit index at that time.
+  caf::raft::index_t committed_;
 };
 
 /// Whether there is a leader, the members are not changing, and the other voters
 /// that this member is connected to are a majority. A leader counts only those that
 /// answer it and need no snapshot.
-bool is_dispensable(const caf::raft::status& member);
+/// @param needed They must also have stored this entry: a member whose disk hangs still
+///               answers heartbeats.
+bool is_dispensable(const caf::raft::status& member,
+                    caf::raft::index_t needed = {});
 
 } // namespace kvnode
