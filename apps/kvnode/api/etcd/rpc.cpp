@@ -117,6 +117,8 @@ void rpc::fail(const rpc_error& x) {
     return;
   if (!x.refusal.empty())
     audit_refusal(x.refusal);
+  if (audit_ && x.is_outcome_unknown)
+    audit_->end(raft::admin::audit_outcome::unknown, x.text);
   if (start_.is_json && !has_replied_)
     return to.answer(json_error(x, start_.is_stream));
   if (start_.is_json)
@@ -124,9 +126,10 @@ void rpc::fail(const rpc_error& x) {
   to.finish(x.code, x.text);
 }
 
-void rpc::audit(std::string action) const {
-  start_.channel.audit(
-    audit_action(std::move(action), start_.token ? start_.token->name : ""));
+void rpc::audit(std::string action) {
+  audit_ = audit_action(std::move(action),
+                        start_.token ? start_.token->name : "");
+  start_.channel.audit(audit_);
 }
 
 void rpc::audit_refusal(std::string_view reason) const {

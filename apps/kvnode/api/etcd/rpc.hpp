@@ -22,6 +22,8 @@ struct rpc_error {
   std::string text{};
   /// If the error refuses a token: the reason for the audit log.
   std::string_view refusal{};
+  /// The request may have taken effect. etcd's API has no code for that.
+  bool is_outcome_unknown = false;
 };
 
 /// Returns the error with etcd's text.
@@ -86,7 +88,7 @@ public:
   void fail(const rpc_error& x);
 
   /// Logs that the client has asked for this, and later how the call has ended.
-  void audit(std::string action) const;
+  void audit(std::string action);
 
   /// Logs that the client's token was refused. `fail` does that by itself.
   void audit_refusal(std::string_view reason) const;
@@ -141,6 +143,8 @@ private:
   void keep_alarm();
   void send(admitted_request request, receiver then);
 
+  /// Null before `audit`.
+  std::shared_ptr<raft::admin::audit_entry> audit_;
   bool has_request_ = false;
   bool has_replied_ = false;
   bool has_failed_ = false;

@@ -125,7 +125,9 @@ rpc_error error_of(raft::errc x, std::string_view reason) {
     case errc::machine_failed:
       break;
   }
-  return as_etcd(unavailable, "request timed out");
+  auto result = as_etcd(unavailable, "request timed out");
+  result.is_outcome_unknown = true;
+  return result;
 }
 
 rpc_error invalid_token() {

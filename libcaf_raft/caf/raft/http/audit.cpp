@@ -25,18 +25,13 @@ std::string audited_member_with_role(const wanted_member& x) {
   return audited_member(x) + (x.voter ? "" : " as a learner");
 }
 
-/// Returns the message of an error, also of one of etcd's gateway.
+/// Returns the message of an error.
 std::string audited_message(const http_answer& x) {
   auto body = nlohmann::json::parse(x.body(), nullptr, false);
   auto found = body.find("message");
   return found != body.end() && found->is_string()
            ? found->get<std::string>()
            : fmt::format("HTTP status {}", x.status);
-}
-
-/// etcd's API has no code for an unknown outcome, only this text.
-bool is_etcd_timeout(std::string_view text) {
-  return text.ends_with("request timed out");
 }
 
 } // namespace
@@ -159,17 +154,14 @@ void audit_entry::end(const http_answer& answer) {
     return;
   if (answer.status < 300)
     return end(audit_outcome::done, {});
-  auto reason = audited_message(answer);
-  auto is_open = answer.status == 504 || is_etcd_timeout(reason);
-  end(is_open ? audit_outcome::unknown : audit_outcome::failed,
-      std::move(reason));
+  end(answer.status == 504 ? audit_outcome::unknown : audit_outcome::failed,
+      audited_message(answer));
 }
 
 void audit_entry::end(grpc_code code, std::string_view text) {
   if (code == grpc_code::ok)
     return end(audit_outcome::done, {});
-  end(is_etcd_timeout(text) ? audit_outcome::unknown : audit_outcome::failed,
-      std::string{text});
+  end(audit_outcome::failed, std::string{text});
 }
 
 void audit_entry::end(audit_outcome outcome, std::string reason) {

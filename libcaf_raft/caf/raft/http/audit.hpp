@@ -130,10 +130,9 @@ public:
 
   void end(const http_answer& answer);
   void end(grpc_code code, std::string_view text);
-
-private:
   void end(audit_outcome outcome, std::string reason);
 
+private:
   audit_line line_;
   /// Set between `begin` and `end`.
   std::shared_ptr<audit_log> to_;
