@@ -268,16 +268,17 @@ checked_token check_client(const server_facts& facts, const method& wanted,
     return {};
   if (boost::istarts_with(token, scheme))
     token = trimmed(token.substr(scheme.size()));
-  if (token.empty())
-    return {.refusal = rpc_error{grpc_code::invalid_argument,
-                                 "etcdserver: user name is empty",
-                                 token_is_missing}};
   auto all = facts.tokens->current();
-  const auto* found = find_token(*all, token);
+  auto allowed = check_token(token, needed, all.get());
+  const auto* found = allowed.token;
   if (found == nullptr)
-    return {.refusal = invalid_token()};
+    return {.refusal = token.empty()
+                         ? rpc_error{grpc_code::invalid_argument,
+                                     "etcdserver: user name is empty",
+                                     token_is_missing}
+                         : invalid_token()};
   // A token with a prefix is for these keys only, whatever its role.
-  if (found->role < needed || (needed == admin && !found->prefix.empty()))
+  if (allowed.refusal || (needed == admin && !found->prefix.empty()))
     return {.token = {all, found}, .refusal = error_of(store_error::denied)};
   return {.token = {all, found}};
 }

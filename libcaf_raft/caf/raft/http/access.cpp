@@ -52,9 +52,13 @@ std::string name_in(std::string_view host) {
 
 permission check_token(const http_request& from, token_role needed,
                        const token_list* tokens) {
+  return check_token(tokens ? token_in(from) : "", needed, tokens);
+}
+
+permission check_token(std::string_view token, token_role needed,
+                       const token_list* tokens) {
   if (tokens == nullptr || needed == token_role::none)
     return {};
-  auto token = token_in(from);
   if (token.empty())
     return {.refusal
             = unauthorized("this needs a token: Authorization: Bearer TOKEN"),

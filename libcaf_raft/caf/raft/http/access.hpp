@@ -29,6 +29,10 @@ struct permission {
 permission check_token(const http_request& from, token_role needed,
                        const token_list* tokens);
 
+/// The same for a token that came in another way; empty if there is none.
+permission check_token(std::string_view token, token_role needed,
+                       const token_list* tokens);
+
 /// The answer to a request with a token of a lower role.
 http_answer refuse_role(const token_entry& token, token_role needed);
 
