@@ -237,6 +237,7 @@ TEST_CASE("an application adds routes, findings, metrics and pages") {
   more.metrics = [](auto&, auto& to) {
     to.push_back(admin::single_metric("orders", "Open.", 4));
     to.push_back(admin::single_metric("old orders", "Late.", 1));
+    to.push_back(admin::single_metric("orders", "Again.", 5));
   };
   more.health = [](auto&, auto& verdict) {
     verdict = admin::ailment{"cold", "the cache is cold"};
@@ -259,6 +260,7 @@ TEST_CASE("an application adds routes, findings, metrics and pages") {
   auto metrics = client.get("/metrics").body;
   CHECK(contains(metrics, "\norders 4\n"));
   CHECK(!contains(metrics, "old orders"));
+  CHECK(!contains(metrics, "\norders 5\n"));
   CHECK(x.has_logged("the metric 'old orders' is left out"));
   await("the verdict",
         [&] { return contains(client.get("/health").body, "\"cold\""); });

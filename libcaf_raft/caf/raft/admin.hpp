@@ -26,7 +26,7 @@ struct application_request {
   /// The name of the client's token; empty if it has needed none.
   std::string token;
   /// The group that the parameter `group` names, or else the first one. None if the node
-  /// runs no group, or runs several and the method is neither GET nor HEAD.
+  /// runs no group, or if a method other than GET and HEAD names none of several.
   group_id group;
 };
 

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <exception>
+#include <set>
 #include <utility>
 
 namespace caf::raft::admin {
@@ -103,20 +104,24 @@ void guard(std::function<void(Args...)>& report, const logger& say) {
 bool has_valid_names(const metric& x) {
   for (auto& sample : x.samples)
     for (auto& [name, value] : sample.labels)
-      if (!prometheus::CheckLabelName(name))
+      // Not `CheckLabelName`, whose arguments differ between versions.
+      if (!prometheus::CheckMetricName(name) || name.find(':') != name.npos)
         return false;
   return prometheus::CheckMetricName(std::string{x.name});
 }
 
-/// Prometheus would refuse all metrics for one invalid name.
+/// Prometheus would refuse all metrics for one name that is invalid or repeated.
 reporter check_of_names(const logger& say) {
   return {.metrics = [say](auto&, std::vector<metric>& all) {
+    std::set<std::string> names;
     std::erase_if(all, [&](const metric& x) {
-      if (has_valid_names(x))
+      auto is_valid = has_valid_names(x);
+      if (is_valid && names.emplace(x.name).second)
         return false;
-      say.error(fmt::format(
-        "the metric '{}' is left out: its name, or that of a label, is invalid",
-        x.name));
+      say.error(fmt::format("the metric '{}' is left out: {}", x.name,
+                            is_valid
+                              ? "another one has its name"
+                              : "its name, or that of a label, is invalid"));
       return true;
     });
   }};
