@@ -3,6 +3,7 @@
 #include "caf/raft/admin/json.hpp"
 #include "caf/raft/http/tokens.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -15,13 +16,8 @@ namespace {
 
 /// Returns "2026-01-31T12:00:00Z".
 std::string utc_text(wall_time x) {
-  auto seconds
-    = std::chrono::duration_cast<std::chrono::seconds>(x.time_since_epoch());
-  time_t time = seconds.count();
-  std::tm parts{};
-  gmtime_r(&time, &parts);
-  char text[32];
-  return {text, std::strftime(text, sizeof(text), "%FT%TZ", &parts)};
+  auto seconds = std::chrono::floor<std::chrono::seconds>(x.time_since_epoch());
+  return fmt::format("{:%FT%TZ}", fmt::gmtime(seconds.count()));
 }
 
 /// For people who check by hand that it is renewed.

@@ -13,26 +13,6 @@ namespace {
 
 // -- the metrics of the HTTP server -------------------------------------------
 
-std::string_view label_of(http_method method) {
-  switch (method) {
-    case http_method::get:
-      return "GET";
-    case http_method::head:
-      return "HEAD";
-    case http_method::put:
-      return "PUT";
-    case http_method::post:
-      return "POST";
-    case http_method::del:
-      return "DELETE";
-    case http_method::options:
-      return "OPTIONS";
-    case http_method::other:
-      return "other";
-  }
-  return "other";
-}
-
 metric build_info() {
   return {"_build_info",
           "1; the label names the version of the program.",
@@ -54,7 +34,7 @@ metric request_counts(answer_counts from) {
                 {}};
   for (auto& [key, count] : from) {
     auto& sample = result.samples.emplace_back();
-    sample.labels = {{"method", std::string{label_of(key.first)}},
+    sample.labels = {{"method", std::string{name_of(key.first)}},
                      {"code", std::to_string(key.second)}};
     sample.value = static_cast<double>(count);
   }

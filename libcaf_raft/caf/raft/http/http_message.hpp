@@ -25,6 +25,12 @@ constexpr std::optional<std::string_view> below_api(std::string_view path) {
 
 enum class http_method : uint8_t { get, head, put, post, del, options, other };
 
+constexpr std::string_view name_of(http_method x) {
+  constexpr std::string_view names[] = {"GET",    "HEAD",    "PUT",  "POST",
+                                        "DELETE", "OPTIONS", "other"};
+  return names[static_cast<size_t>(x)];
+}
+
 /// The entity tags of If-Match or If-None-Match that can be ours.
 struct entity_tags {
   /// `*`

@@ -56,14 +56,12 @@ plan preflight(const routing::methods& allowed, const query_string& query,
 /// path, which may have a key or a value.
 plan refuse_token(http_answer answer, const route_row& found,
                   http_method method, const permission& client) {
-  constexpr std::string_view names[] = {"GET",    "HEAD",    "PUT", "POST",
-                                        "DELETE", "OPTIONS", "?"};
   plan result{std::move(answer)};
-  result.audit = audit_refusal(
-    fmt::format("{} {}{}", names[static_cast<size_t>(method)], found.path,
-                found.path.ends_with('/') ? "*" : ""),
-    client.token != nullptr ? client.token->name : "",
-    client.refusal ? client.reason : token_lacks_rights);
+  result.audit
+    = audit_refusal(fmt::format("{} {}{}", name_of(method), found.path,
+                                found.path.ends_with('/') ? "*" : ""),
+                    client.token != nullptr ? client.token->name : "",
+                    client.refusal ? client.reason : token_lacks_rights);
   return result;
 }
 
