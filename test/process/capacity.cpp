@@ -183,3 +183,22 @@ TEST_CASE("deletes work on a full disk, also after a restart") {
   for (int i = 10; i < 20; ++i)
     CHECK(servers.client(1).remove(fmt::format("/kv/{}", i)).status == 204);
 }
+
+TEST_CASE("large results at one member leave room for those of the others") {
+  // An answer that does not arrive counts for this time.
+  cluster servers{{.args = {"--request-timeout", "10m"}}};
+  servers.start_all();
+  const std::string value(1'000'000, 'v');
+  write_until_done(servers, "large", value);
+  auto gets_result = [&](size_t id, int number) {
+    auto body = fmt::format(
+      R"({{"then":[{{"delete":{{"key":"{}"}}}},{{"get":{{"key":"large"}}}}]}})",
+      number);
+    return servers.client(id).post("/txn", body).body.size() > value.size();
+  };
+  // More than the largest budget.
+  for (auto i = 0; i < 280; ++i)
+    await("a result", [&] { return gets_result(1, i); });
+  CHECK(read_until_answered(servers, 2, "large").body.size() == value.size());
+  await("a result at the other", [&] { return gets_result(2, 0); });
+}

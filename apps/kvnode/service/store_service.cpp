@@ -97,11 +97,17 @@ const store_reply* store_service::look_up(std::string_view key,
 
 void store_service::sent(const raft::batched_request& x, raft::time_point now) {
   waiting_reads_.sent(x, now);
+  // The commands of version 1 have small results.
+  if (x.kind == raft::request_kind::command && cfg_.answers
+      && version_of_command(x.payload) > 1)
+    commands_.emplace(x.id, cfg_.answers->begin_command(x.payload));
 }
 
 void store_service::receive(const raft::outcome& x) {
   if (waiting_reads_.hold(x))
     return;
+  if (auto command = commands_.extract(x.id))
+    cfg_.answers->end_command(command.mapped());
   owner_.deliver(x);
   if (x.answer.size() >= answer_budget::large && cfg_.answers)
     cfg_.answers->give_back(x.answer.size());
@@ -140,7 +146,8 @@ store_reply reply_of(const raft::outcome& x, admitted_request::form_t form) {
   if (!result)
     return {raft::errc::storage_failed,
             "the answer of the store cannot be read"};
-  return {.stamp = x.stamp, .result = std::move(*result)};
+  return {
+    .stamp = x.stamp, .entry = x.entry.index, .result = std::move(*result)};
 }
 
 } // namespace kvnode

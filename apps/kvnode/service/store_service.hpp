@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 
 namespace kvnode {
@@ -42,6 +43,8 @@ struct store_reply {
   raft::errc code = raft::errc::none;
   std::string_view text{};
   raft::read_as::stamp stamp{};
+  /// The index of a command in the log.
+  raft::index_t entry{};
   /// Points into memory that is valid until the handler returns.
   store_result result{};
 };
@@ -84,6 +87,8 @@ private:
   worker_part::host& owner_;
   std::optional<watch_hub> watches_;
   waiting_reads waiting_reads_;
+  /// The results of `answer_budget::begin_command`.
+  std::unordered_map<raft::request_id, size_t> commands_;
   /// That of the last turn.
   raft::time_point now_{};
   /// Of the last lookup. They keep their memory.

@@ -1,9 +1,37 @@
 #include "kvnode/store/answer_budget.hpp"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 namespace kvnode {
+
+namespace {
+
+size_t hash_of_command(caf::raft::bytes_view payload) {
+  return std::hash<std::string_view>{}(caf::raft::as_text(payload));
+}
+
+} // namespace
+
+size_t answer_budget::begin_command(caf::raft::bytes_view payload) {
+  auto hash = hash_of_command(payload);
+  std::lock_guard guard{mutex_};
+  ++commands_[hash];
+  return hash;
+}
+
+void answer_budget::end_command(size_t hash) {
+  std::lock_guard guard{mutex_};
+  if (--commands_.at(hash) == 0)
+    commands_.erase(hash);
+}
+
+bool answer_budget::is_awaited(caf::raft::bytes_view payload) {
+  auto hash = hash_of_command(payload);
+  std::lock_guard guard{mutex_};
+  return commands_.contains(hash);
+}
 
 bool answer_budget::take(size_t size, caf::raft::request_kind kind,
                          caf::raft::time_point now) {

@@ -8,6 +8,7 @@
 #include <deque>
 #include <functional>
 #include <mutex>
+#include <unordered_map>
 
 namespace kvnode {
 
@@ -20,12 +21,23 @@ public:
   static constexpr size_t large = 8 << 10;
 
   /// @param lifetime The time after which an answer counts as gone. That of a late
-  ///                 request, or of another member's, never reaches a client here.
+  ///                 request never reaches its client.
   answer_budget(size_t limit, caf::raft::timespan lifetime)
     : limit_(limit),
       lifetime_(lifetime) {
     // nop
   }
+
+  // Every member applies each command, but only that of its client needs the result.
+
+  /// A client of this member has sent a command.
+  /// @returns The argument for `end_command`.
+  size_t begin_command(caf::raft::bytes_view payload);
+
+  void end_command(size_t hash);
+
+  /// Returns whether a client of this member may be waiting for this command.
+  bool is_awaited(caf::raft::bytes_view payload);
 
   /// Counts a large answer, unless the others have reached the limit. Commands have
   /// twice the limit, since they have taken effect and cannot be repeated.
@@ -68,6 +80,8 @@ private:
   /// Oldest first.
   std::deque<taken> underway_;
   size_t sum_ = 0;
+  /// The number of open commands, by their hash.
+  std::unordered_map<size_t, size_t> commands_;
 };
 
 } // namespace kvnode

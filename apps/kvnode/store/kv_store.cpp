@@ -69,7 +69,7 @@ raft::bytes kv_store::apply_entry(const raft::entry_info& entry,
   auto result
     = cmd != nullptr
         ? encode(write(*cmd, entry.index))
-        : serve(std::get<store_request>(*any),
+        : serve(std::get<store_request>(*any), payload,
                 {entry, sender_of(payload, raft::request_kind::command)});
   content_->publish_usage();
   return result;
@@ -85,14 +85,15 @@ raft::bytes kv_store::query(raft::bytes_view payload) {
   if (auto* asked = std::get_if<kvnode::query>(&*any)) {
     auto result = asked->op == query::op_t::get ? content_->get(asked->key)
                                                 : encode(list(*asked));
-    if (!may_give(result, raft::request_kind::query))
+    if (!may_give(result, payload, raft::request_kind::query))
       return encode(answer{.kind = answer::kind_t::busy});
     return result;
   }
   auto& request = std::get<store_request>(*any);
   if (kind_of(request) == raft::request_kind::command)
     return {};
-  return serve(request, {{}, sender_of(payload, raft::request_kind::query)});
+  return serve(request, payload,
+               {{}, sender_of(payload, raft::request_kind::query)});
 }
 
 std::unique_ptr<raft::state_view> kv_store::view() {
@@ -115,10 +116,13 @@ bool kv_store::refuses_growth(uint64_t added, uint64_t removed) {
   return true;
 }
 
-bool kv_store::may_give(const raft::bytes& answer,
+bool kv_store::may_give(const raft::bytes& answer, raft::bytes_view payload,
                         raft::request_kind kind) const {
-  return answer.size() < answer_budget::large || !answers_
-         || answers_->take(answer.size(), kind, clock_());
+  if (answer.size() < answer_budget::large || !answers_)
+    return true;
+  if (kind == raft::request_kind::command && !answers_->is_awaited(payload))
+    return false;
+  return answers_->take(answer.size(), kind, clock_());
 }
 
 // -- version 1 ----------------------------------------------------------------
@@ -193,7 +197,8 @@ void kv_store::enter_version(uint64_t version) {
 
 // -- version 2 ----------------------------------------------------------------
 
-raft::bytes kv_store::serve(const store_request& x, const origin& entry) {
+raft::bytes kv_store::serve(const store_request& x, raft::bytes_view payload,
+                            const origin& entry) {
   auto& bounds = state().history.bounds();
   auto result = bounds.has_history
                   ? std::visit([&](auto& y) { return on(y, entry); }, x)
@@ -202,8 +207,9 @@ raft::bytes kv_store::serve(const store_request& x, const origin& entry) {
   result.compacted = bounds.compacted;
   auto encoded = encode_result(result);
   auto is_command = static_cast<bool>(entry.index);
-  if (may_give(encoded, is_command ? raft::request_kind::command
-                                   : raft::request_kind::query))
+  if (may_give(encoded, payload,
+               is_command ? raft::request_kind::command
+                          : raft::request_kind::query))
     return encoded;
   return encode_result(
     {.error = is_command ? store_error::result_dropped : store_error::busy,

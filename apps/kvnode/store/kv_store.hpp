@@ -90,9 +90,11 @@ private:
 
   answer write(const command& cmd, raft::index_t index);
   answer list(const kvnode::query& wanted) const;
-  raft::bytes serve(const store_request& x, const origin& entry);
+  raft::bytes serve(const store_request& x, raft::bytes_view payload,
+                    const origin& entry);
   bool refuses_growth(uint64_t added, uint64_t removed = 0);
-  bool may_give(const raft::bytes& answer, raft::request_kind kind) const;
+  bool may_give(const raft::bytes& answer, raft::bytes_view payload,
+                raft::request_kind kind) const;
   void see_term(raft::term_t term);
   void end_lease(lease_id id, raft::index_t index);
 

@@ -4,7 +4,6 @@
 #include "kvnode/api/http/store_plan.hpp"
 
 #include <caf/raft/http/audit.hpp>
-#include <caf/raft/http/failures.hpp>
 
 #include <chrono>
 #include <memory>
@@ -16,21 +15,21 @@ namespace {
 /// Waits for the verdict of its own comparison, or of a later one that has replaced it.
 class comparison_call final : public call {
 public:
-  comparison_call(call_channel& channel, const comparison_table& table)
+  comparison_call(call_channel& channel, admitted_request request,
+                  const comparison_table& table)
     : channel_(channel),
+      request_(std::move(request)),
       table_(table) {
     // nop
   }
 
   void on_message(std::string_view) override {
-    channel_.ask(raft::request_kind::command, encode_request(compare_states{}),
-                 {}, [this](const raft::outcome& x) {
-                   if (x.code != raft::errc::none)
-                     return channel_.answer(
-                       failure_answer(x.code, request_effect::changes, x.text));
-                   entry_ = x.entry.index;
-                   on_alarm();
-                 });
+    ask_store(channel_, request_, [this](const store_reply& x) {
+      if (has_failed(x))
+        return channel_.answer(store_failure(x, request_.kind));
+      entry_ = x.entry;
+      on_alarm();
+    });
   }
 
   void on_alarm() override {
@@ -56,6 +55,7 @@ private:
   static constexpr std::chrono::minutes most_time{10};
 
   call_channel& channel_;
+  admitted_request request_;
   const comparison_table& table_;
   raft::index_t entry_{};
   int64_t looks_ = 0;
@@ -64,11 +64,14 @@ private:
 /// Begins a comparison, and answers with its verdict.
 plan compare_members(const kv_request& x) {
   auto* table = x.facts.comparisons.get();
-  if (table == nullptr || !x.facts.has_history())
+  if (table == nullptr)
     return store_refusal(store_error::not_switched);
+  store_step step{x.facts, x.token, compare_states{}, {}};
+  if (step.refusal)
+    return *step.refusal;
   plan result;
-  result.open = [table](call_channel& channel) {
-    return std::make_unique<comparison_call>(channel, *table);
+  result.open = [table, request = step.request](call_channel& channel) {
+    return std::make_unique<comparison_call>(channel, request, *table);
   };
   result.may_write = true;
   result.audit = audit_action("compare the states");

@@ -205,12 +205,30 @@ TEST_CASE("large answers share one budget") {
     CHECK(status_of_get(kv, "large") == 200);
   }
   SUBCASE("commands have more room, and take effect without it") {
+    auto run_own = [&](const transaction_part& x) {
+      budget->begin_command(encode_request(transaction{.success = {x}}));
+      return kv.run(x).error;
+    };
     CHECK(
-      kv.run(put_key{.key = "large", .value = value, .wants_previous = true})
-        .error
+      run_own(put_key{.key = "large", .value = value, .wants_previous = true})
       == store_error::none);
-    CHECK(kv.run(delete_keys{{"large"}, true}).error
-          == store_error::result_dropped);
+    CHECK(run_own(delete_keys{{"large"}, true}) == store_error::result_dropped);
     CHECK(status_of_get(kv, "large") == 404);
   }
+}
+
+TEST_CASE("results for the clients of other members take none of the budget") {
+  store_fixture kv;
+  auto budget = std::make_shared<answer_budget>(25'000, 5s);
+  kv.store.limit_answers(budget);
+  std::string value(20'000, 'v');
+  const transaction swap{
+    .success
+    = {put_key{.key = "large", .value = value, .wants_previous = true}}};
+  budget->end_command(budget->begin_command(encode_request(swap)));
+  for (auto i = 0; i < 10; ++i)
+    kv.ask(swap);
+  CHECK(status_of_get(kv, "large") == 200);
+  budget->begin_command(encode_request(swap));
+  CHECK(kv.ask(swap).error == store_error::none);
 }
