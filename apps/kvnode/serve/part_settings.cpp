@@ -77,16 +77,14 @@ http_settings make_http_settings(const options& opts, const client_files& files,
 }
 
 service_settings
-make_service_settings(const options& opts,
-                      const std::shared_ptr<kv_content>& content,
+make_service_settings(const std::shared_ptr<kv_content>& content,
                       const http_settings& http) {
   service_settings result{.changes = content,
                           .answers = std::make_shared<answer_budget>(
                             http.max_held_bytes, http.request_timeout)};
-  if (opts.http_threads > 1)
-    result.look_up = [content](std::string_view key, raft::bytes& value) {
-      return content->find(key, value);
-    };
+  result.look_up = [content](std::string_view key, raft::bytes& value) {
+    return content->find(key, value);
+  };
   return result;
 }
 

@@ -33,8 +33,7 @@ http_settings make_http_settings(const options& opts, const client_files& files,
 
 /// @param http With its final limits.
 service_settings
-make_service_settings(const options& opts,
-                      const std::shared_ptr<kv_content>& content,
+make_service_settings(const std::shared_ptr<kv_content>& content,
                       const http_settings& http);
 
 /// Connects the HTTP server with the log. Refusals are counted and logged until

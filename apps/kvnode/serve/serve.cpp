@@ -310,7 +310,7 @@ int run_member(const process_parts& process) {
   auto refusal_counts = connect_log(http_cfg, *facts, opts, process.lines);
   capacity_guard capacity{opts, http_cfg, content, opts.node.log_lines};
   facts->capacity = capacity.watch();
-  auto service = make_service_settings(opts, content, http_cfg);
+  auto service = make_service_settings(content, http_cfg);
   add_store_service(http_cfg, service);
   caf::actor_system_config cfg;
   raft::configure(cfg);

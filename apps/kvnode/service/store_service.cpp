@@ -82,7 +82,15 @@ const store_reply* store_service::look_up(std::string_view key,
     return &found_;
   if (value_.capacity() > max_kept_value)
     value_ = raft::bytes{};
-  if (auto version = cfg_.look_up(key, value_)) {
+  auto version = cfg_.look_up(key, value_);
+  if (!version && cfg_.changes) {
+    // The key may have been deleted since the barrier. The stamp must not be newer than
+    // the answer, so it is taken first.
+    found_.stamp.index = std::max(found_.stamp.index,
+                                  cfg_.changes->present().newest);
+    version = cfg_.look_up(key, value_);
+  }
+  if (version) {
     if (value_.size() >= answer_budget::large && cfg_.answers
         && !cfg_.answers->has_room(now_))
       return nullptr;

@@ -21,7 +21,7 @@ http_settings looking_up(const std::shared_ptr<kv_content>& content) {
   auto look_up = [content](std::string_view key, raft::bytes& value) {
     return content->find(key, value);
   };
-  add_store_service(result, {.look_up = look_up});
+  add_store_service(result, {.changes = content, .look_up = look_up});
   return result;
 }
 
@@ -149,4 +149,20 @@ TEST_CASE("a read of a long key waits at the group, which counts its memory") {
   auto client = server.http.connect();
   client.send(request("GET", "/kv/" + std::string(1000, 'k')));
   CHECK(server.http.await_held(1)[0].kind == raft::request_kind::query);
+}
+
+TEST_CASE(
+  "a key that is deleted after the barrier has the stamp of that entry") {
+  reading_server server;
+  server.store.enter_version(2);
+  server.put(1, "a", "old");
+  auto client = server.http.connect();
+  client.send(request("GET", "/kv/a?consistency=linearizable"));
+  auto held = server.http.await_held(1);
+  server.store.apply(raft::index_t{2},
+                     encode(command{command::op_t::del, "a", {}, {}}));
+  server.answer(held[0], raft::errc::none);
+  auto found = client.answer();
+  CHECK(found.starts_with("HTTP/1.1 404 "));
+  CHECK(found.find("Raft-Index: 2\r\n") != std::string::npos);
 }

@@ -60,7 +60,7 @@ public:
     service_settings service{.changes = content};
     service.answers = process.lock()->answers
       = std::make_shared<answer_budget>(max_held_bytes, cfg.request_timeout);
-    // As with `--http-threads 2`.
+    // The others ask the store, as all do for long keys.
     if (id.value % 2 == 0)
       service.look_up = [content](std::string_view key, raft::bytes& value) {
         return content->find(key, value);

@@ -45,8 +45,9 @@ public:
     ~owner() = default;
   };
 
-  /// Further barriers are sent one by one, so that the group can refuse them.
-  static constexpr size_t max_sharing = 16'384;
+  /// Further barriers are sent one by one, so that the group can refuse them. That bounds
+  /// the memory of the small answers that follow.
+  static constexpr size_t max_sharing = 1024;
 
   group_requests(const http_settings& cfg, const http_statistics& all,
                  owner& to);
