@@ -34,6 +34,8 @@ client_list clients_of(store_cluster& cluster, sim_fronts& fronts) {
   result.push_back(make_tenants(cluster, fronts, 4'000'000));
   for (auto* prefix : {"keys/", "keys/", "keys/", "k", "keys/1", "lock/"})
     result.push_back(make_watcher(cluster, fronts, prefix));
+  result.push_back(make_event_reader(cluster, fronts));
+  result.push_back(make_prober(cluster, fronts));
   return result;
 }
 

@@ -93,6 +93,15 @@ void client_call::read_http() {
   }
 }
 
+std::string client_call::next_event() {
+  auto end = body_.find("\n\n");
+  if (status_ != 200 || end == body_.npos)
+    return {};
+  auto result = body_.substr(0, end + 1);
+  body_.erase(0, end + 2);
+  return result;
+}
+
 bool client_call::next(google::protobuf::Message& to) {
   to.Clear();
   if (grpc_) {

@@ -67,6 +67,9 @@ public:
   /// Takes the next answer of etcd's API, if there is one that is no error.
   bool next(google::protobuf::Message& to);
 
+  /// Takes the next server-sent event; empty if none is complete.
+  std::string next_event();
+
   /// Nothing more will arrive.
   bool has_ended() const {
     return has_ended_;

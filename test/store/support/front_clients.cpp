@@ -43,6 +43,13 @@ void front_client::call(std::string_view target, std::string_view body,
        });
 }
 
+void front_client::follow(std::string_view target, raft::timespan limit,
+                          std::function<void(client_call&)> then) {
+  open(std::make_unique<client_call>(fronts_, choose_member(), token_, target,
+                                     ""),
+       limit, [this, then = std::move(then)] { then(*call_); });
+}
+
 raft::timespan front_client::up_to(raft::timespan longest) {
   return longest * static_cast<int64_t>(1 + cluster_.draw(1000)) / 1000;
 }

@@ -70,6 +70,11 @@ protected:
   void call(std::string_view target, std::string_view body,
             std::function<void(const client_call&)> then);
 
+  /// The same for a stream.
+  /// @param then Is called in each turn.
+  void follow(std::string_view target, raft::timespan limit,
+              std::function<void(client_call&)> then);
+
   /// Returns a time of up to `longest`.
   raft::timespan up_to(raft::timespan longest);
 
@@ -113,6 +118,14 @@ std::unique_ptr<front_client> make_lister(store_cluster& cluster,
 /// last header.
 std::unique_ptr<front_client>
 make_watcher(store_cluster& cluster, sim_fronts& fronts, std::string prefix);
+
+/// Watches the keys below `keys/` by server-sent events, and resumes after the last id.
+std::unique_ptr<front_client> make_event_reader(store_cluster& cluster,
+                                                sim_fronts& fronts);
+
+/// Asks for `/health`, as a load balancer does.
+std::unique_ptr<front_client> make_prober(store_cluster& cluster,
+                                          sim_fronts& fronts);
 
 /// Takes one lock again and again, by Lock or Campaign, each time with a new lease.
 /// @param first_lease It uses a million ids from this one on.

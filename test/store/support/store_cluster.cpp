@@ -219,10 +219,11 @@ store_cluster::settings_for(uint64_t seed, history_limits limits,
   result.application = [this, limits](raft::server_id id, raft::group_id,
                                       const raft::group_actor& group) {
     starting_->group = group;
+    starting_->needed = truth.newest();
     starting_->urls = fmt::format("http://start-{}:1", ++starts_);
     auto tell = [this, id, content = starting_->content,
                  self = std::weak_ptr{starting_},
-                 needed = truth.newest()](const group_news& x) {
+                 needed = starting_->needed](const group_news& x) {
       if (auto process = self.lock())
         process->news = x;
       if (x.has_caught_up && content->present().newest < needed)

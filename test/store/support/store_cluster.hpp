@@ -37,6 +37,8 @@ struct store_process {
   std::shared_ptr<kv_content> content;
   /// That of its fronts, for queries; may be null.
   std::shared_ptr<answer_budget> answers;
+  /// The newest revision of the cluster when it started.
+  version_t needed;
   /// The last news of its keeper.
   group_news news;
   /// When the hub wants its next turn.
