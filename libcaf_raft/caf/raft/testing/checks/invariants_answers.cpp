@@ -77,10 +77,12 @@ void invariants::on_queried(group_id id, server_id member,
   input.add_query(seen.query);
   auto& view = groups_[id].members[member];
   view.state = seen.after;
-  // Counted from the end, which is near.
-  auto later = std::distance(input.commands.upper_bound(view.applied),
-                             input.commands.end());
-  view.commands_in_state = input.commands.size() - static_cast<size_t>(later);
+  if (view.state) {
+    // Counted from the end, which is near unless the member is far behind.
+    auto later = std::distance(input.commands.upper_bound(view.applied),
+                               input.commands.end());
+    view.commands_in_state = input.commands.size() - static_cast<size_t>(later);
+  }
   if (seen.before != seen.after)
     complain(fmt::format("a query changes the state of member {}: only this "
                          "member runs it, so the members differ from then on. "
