@@ -3,8 +3,8 @@
 //
 //     counter [--serve] [DIRECTORY [ADDRESS ADDRESS ADDRESS]]
 //
-// With --serve, it runs until its input ends. Each node has a console, metrics and
-// health checks, at a port 100 above its own.
+// Each node has a console, metrics and health checks: at the ports 9121 to 9123, or at free
+// ones if addresses are given. With --serve, the program runs until its input ends.
 
 #include "caf/raft/admin.hpp"
 #include "caf/raft/all.hpp"
@@ -71,19 +71,12 @@ int main(int argc, char** argv) {
     }
     nodes.push_back(std::move(*started));
     groups.push_back(*nodes.back()->spawn_group<counter>());
-    if (!serves)
-      continue;
-    auto peers = nodes.back()->address();
-    auto port = static_cast<uint16_t>(
-      std::stoi(peers.substr(peers.rfind(':') + 1)) + 100);
+    uint16_t port = argc == 5 ? 0 : 9120 + id;
     auto admin = caf::raft::admin::serve(*nodes.back(),
                                          {.name = "counter", .port = port});
-    if (!admin) {
-      fmt::print(stderr, "{}\n", admin.error().text);
-      return 1;
-    }
-    fmt::print("console of member {}: http://{}\n", id, (*admin)->address());
-    admins.push_back(std::move(*admin));
+    admins.push_back(std::move(admin).value());
+    fmt::print("console of member {}: http://{}\n", id,
+               admins.back()->address());
   }
   fmt::print("added 5: {}\n", *caf::raft::ask(groups[0], add{5}));
   fmt::print("member 3 reads {}\n", *caf::raft::ask(groups[2], total{}));

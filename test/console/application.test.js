@@ -25,8 +25,7 @@ let counter;
 let browser;
 
 before(async () => {
-  // The console of each node is 100 above its port for peers.
-  const port = await freePort([0, 1, 2, 100, 101, 102]);
+  const port = await freePort([0, 1, 2]);
   const started = spawn(
     program, ['--serve', folder, ...[0, 1, 2].map(i => `127.0.0.1:${port + i}`)],
     {stdio: ['pipe', 'pipe', 'inherit']});
