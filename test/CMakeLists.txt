@@ -18,11 +18,12 @@ endif()
 # (scripts/check-threads).
 string(JOIN | threaded_tests
        "actors/(application|catalog|io_turn|real_node|recovery)"
-       "actors/net_(cluster|countdown|listener|names|tcp)"
+       "actors/net_(cluster|countdown|listener|names|repeated_task|tcp)"
        "storage/(log|log_base|log_with_journal|log_base_with_journal)"
        "http/event_loop"
        "kvnode/(server/.*|store/change_log|store/kv_content|process/program_output)"
-       "process/(admin|backups|comparing|coordination|dialects|restore|.*_on_threads|hostile|shutdown)")
+       "process/(admin|backups|comparing|coordination|damage|dialects|encryption)"
+       "process/(restore|.*_on_threads|hostile|shutdown)")
 
 add_library(test_main OBJECT main.cpp)
 target_include_directories(test_main PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
