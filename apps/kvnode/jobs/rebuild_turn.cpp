@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace kvnode {
 
@@ -35,9 +36,10 @@ bool rebuild_turn::has_come(const caf::raft::status& member,
     since_.reset();
     return false;
   }
-  if (!since_) {
-    since_ = now;
-    committed_ = member.commit_index;
+  since_ = since_.value_or(now);
+  if (std::chrono::abs(now - noted_at_) >= member.symptoms.election_timeout) {
+    noted_at_ = now;
+    committed_ = std::exchange(noted_, member.commit_index);
   }
   // In this time, the leader takes the vote from a member that has left before.
   auto notice = 2 * member.symptoms.election_timeout + std::chrono::seconds(1);

@@ -19,8 +19,12 @@ public:
 private:
   /// Since when the cluster could do without this member.
   std::optional<caf::raft::wall_time> since_;
-  /// The commit index at that time.
+  /// The commit index of one or two election timeouts ago. Under load, a follower that
+  /// works well still lacks the newest entries.
   caf::raft::index_t committed_;
+  /// Its next value.
+  caf::raft::index_t noted_;
+  caf::raft::wall_time noted_at_{};
 };
 
 /// Whether there is a leader, the members are not changing, and the other voters

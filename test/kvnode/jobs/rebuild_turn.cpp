@@ -78,20 +78,21 @@ TEST_CASE("two damaged members never leave within two election timeouts") {
 
 TEST_CASE("a damaged leader stays while the disk of a follower hangs") {
   auto leader = healthy(1);
-  leader.commit_index = index_t{10};
-  leader.peers = {{server_id{2}, index_t{10}, {}, "replicate"},
-                  {server_id{3}, index_t{9}, {}, "replicate"}};
-  kvnode::rebuild_turn turn;
-  timespan now{};
-  auto leaves_within_a_minute = [&] {
-    for (auto end = now + 1min; now < end; now += 50ms)
+  leader.peers = {{server_id{2}, {}, {}, "replicate"},
+                  {server_id{3}, {}, {}, "replicate"}};
+  auto leaves = [&](timespan hangs_after) {
+    kvnode::rebuild_turn turn;
+    for (timespan now = 0s; now < 1min; now += 50ms) {
+      if (now < hangs_after)
+        leader.peers[1].match_index = leader.commit_index;
+      leader.peers[0].match_index = ++leader.commit_index;
       if (turn.has_come(leader, wall_time{now}))
         return true;
+    }
     return false;
   };
-  CHECK(!leaves_within_a_minute());
-  // Under load, one follower is always a little behind.
-  leader.commit_index = leader.peers[0].match_index = index_t{20};
-  leader.peers[1].match_index = index_t{19};
-  CHECK(leaves_within_a_minute());
+  CHECK(!leaves(0s));
+  // Its turn comes after 18 s.
+  CHECK(!leaves(15s));
+  CHECK(leaves(1min));
 }
