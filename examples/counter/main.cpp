@@ -3,8 +3,8 @@
 //
 //     counter [--serve] [DIRECTORY [ADDRESS ADDRESS ADDRESS]]
 //
-// Each node has a console, metrics and health checks: at the ports 9121 to 9123, or at free
-// ones if addresses are given. With --serve, the program runs until its input ends.
+// Each node has a console, metrics and health checks. With --serve, the program runs until
+// its input ends, and their ports are 9121 to 9123 unless addresses are given.
 
 #include "caf/raft/admin.hpp"
 #include "caf/raft/all.hpp"
@@ -71,7 +71,7 @@ int main(int argc, char** argv) {
     }
     nodes.push_back(std::move(*started));
     groups.push_back(*nodes.back()->spawn_group<counter>());
-    uint16_t port = argc == 5 ? 0 : 9120 + id;
+    uint16_t port = serves && argc != 5 ? 9120 + id : 0;
     auto admin = caf::raft::admin::serve(*nodes.back(),
                                          {.name = "counter", .port = port});
     admins.push_back(std::move(admin).value());
