@@ -3,8 +3,8 @@
 //
 //     counter [--serve] [DIRECTORY [ADDRESS ADDRESS ADDRESS]]
 //
-// Each node has a console, metrics and health checks. With --serve, the program runs until
-// its input ends, and their ports are 9121 to 9123 unless addresses are given.
+// With --serve, it runs until its input ends. Each node has a console, metrics and
+// health checks, at a port 100 above its own.
 
 #include "caf/raft/admin.hpp"
 #include "caf/raft/all.hpp"
@@ -71,12 +71,19 @@ int main(int argc, char** argv) {
     }
     nodes.push_back(std::move(*started));
     groups.push_back(*nodes.back()->spawn_group<counter>());
-    uint16_t port = serves && argc != 5 ? 9120 + id : 0;
+    if (!serves)
+      continue;
+    auto peers = nodes.back()->address();
+    auto port = static_cast<uint16_t>(
+      std::stoi(peers.substr(peers.rfind(':') + 1)) + 100);
     auto admin = caf::raft::admin::serve(*nodes.back(),
                                          {.name = "counter", .port = port});
-    admins.push_back(std::move(admin).value());
-    fmt::print("console of member {}: http://{}\n", id,
-               admins.back()->address());
+    if (!admin) {
+      fmt::print(stderr, "{}\n", admin.error().text);
+      return 1;
+    }
+    fmt::print("console of member {}: http://{}\n", id, (*admin)->address());
+    admins.push_back(std::move(*admin));
   }
   fmt::print("added 5: {}\n", *caf::raft::ask(groups[0], add{5}));
   fmt::print("member 3 reads {}\n", *caf::raft::ask(groups[2], total{}));

@@ -25,7 +25,8 @@ let counter;
 let browser;
 
 before(async () => {
-  const port = await freePort([0, 1, 2]);
+  // The console of each node is 100 above its port for peers.
+  const port = await freePort([0, 1, 2, 100, 101, 102]);
   const started = spawn(
     program, ['--serve', folder, ...[0, 1, 2].map(i => `127.0.0.1:${port + i}`)],
     {stdio: ['pipe', 'pipe', 'inherit']});
