@@ -91,6 +91,10 @@ if(CAF_RAFT_SANITIZE)
   # use, whenever it spawns a function. Using such a reference crashes anyway.
   set(sanitize -fsanitize=${CAF_RAFT_SANITIZE} -fno-sanitize=null
       -fno-sanitize-recover=all -fno-omit-frame-pointer)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
+    # clang 14 cannot compile a coroutine with this check.
+    list(APPEND sanitize -fno-sanitize=function)
+  endif()
   add_compile_options(${sanitize})
   add_link_options(${sanitize})
 endif()

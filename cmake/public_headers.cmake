@@ -3,7 +3,7 @@
 function(caf_raft_public_headers root result)
   file(GLOB pending RELATIVE ${root} CONFIGURE_DEPENDS ${root}/caf/raft/*.hpp)
   foreach(name election_trial history invariants linearizability machine_trial
-               run_events same_everywhere sample_store sent_once sim_remote
+               run_events same_everywhere sample_store sent_once sim_catalog sim_remote
                swarm_faults swarm_plan swarm_shrink timeline_page)
     list(APPEND pending caf/raft/testing/${name}.hpp)
   endforeach()
@@ -13,7 +13,8 @@ function(caf_raft_public_headers root result)
                http/access http/audit http/credentials http/failures http/http_counters
                http/http_server http/http_settings http/request_fields http/routes
                http/text http/tls_stream http/tokens http/worker_part
-               offline/version_switch support/certificate_authority support/countdown
+               backup/new_file offline/version_switch
+               support/certificate_authority support/countdown
                support/pem support/plain_text support/repeated_task support/tcp_socket
                support/tls_identity support/watched_files)
     list(APPEND pending caf/raft/${name}.hpp)

@@ -44,3 +44,13 @@ foreach(main ${mains})
     set_tests_properties(example/${name} PROPERTIES LABELS unit TIMEOUT 120)
   endif()
 endforeach()
+
+# The broker needs several processes. test/console/broker.test.js runs them.
+foreach(part node client)
+  add_executable(broker-${part} broker/${part}.cpp)
+  caf_raft_target_precompiled_by(broker-${part} example_headers)
+  set_target_properties(broker-${part} PROPERTIES
+                        RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+endforeach()
+target_link_libraries(broker-node PRIVATE caf_raft::admin)
+target_link_libraries(broker-client PRIVATE caf_raft)

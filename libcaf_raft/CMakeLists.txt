@@ -26,14 +26,14 @@ function(caf_raft_add_layer name)
 endfunction()
 
 caf_raft_collect_sources(data caf/raft/*.cpp caf/raft/data/*.cpp
-                         caf/raft/detail/*.cpp)
+                         caf/raft/detail/*.cpp caf/raft/backup/*.cpp)
 caf_raft_collect_sources(core caf/raft/core/*.cpp caf/raft/core/*/*.cpp)
 caf_raft_collect_sources(cluster caf/raft/cluster/*.cpp)
 caf_raft_collect_sources(storage caf/raft/storage/*.cpp)
 caf_raft_collect_sources(wire caf/raft/wire/*.cpp)
 caf_raft_collect_sources(actors caf/raft/server/*.cpp caf/raft/node/*.cpp
                          caf/raft/offline/*.cpp caf/raft/net/*.cpp caf/raft/remote/*.cpp
-                         caf/raft/compat/*.cpp caf/raft/support/*.cpp)
+                         caf/raft/compat/*.cpp caf/raft/support/*.cpp caf/raft/catalog/*.cpp)
 caf_raft_collect_sources(testing caf/raft/testing/*/*.cpp)
 
 caf_raft_add_layer(data SOURCES ${data}

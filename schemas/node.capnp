@@ -19,6 +19,7 @@ struct NodeMessage {
     bootstrapped @5 :Bootstrapped;
     machineTypes @6 :MachineTypes;
     pulse @7 :Pulse;
+    relayedText @8 :RelayedText;
   }
 }
 
@@ -170,4 +171,17 @@ struct Pulse {
 
   leads @1 :UInt64;
   # How many groups the sender leads.
+}
+
+struct RelayedText {
+  # A message between a handle at one node and a member at another. Only for nodes
+  # with 0.3.0 or later.
+
+  handle @0 :UInt64;
+  # Identifies the handle at its node. The answer repeats it.
+
+  isAnswer @1 :Bool;
+
+  content @2 :Data;
+  # In the format of data/remote_protocol.hpp.
 }

@@ -81,6 +81,10 @@ struct Envelope {
 
   isFull @28 :Bool;
   # With the answer to a heartbeat: the follower's disk is full.
+
+  joined @29 :UInt64;
+  # In a group of the catalog: the index of the configuration with which the sender
+  # has joined it. Together with the handshake, it gives the sender's incarnation.
 }
 
 struct RequestVote {

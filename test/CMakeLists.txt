@@ -108,6 +108,10 @@ endforeach()
 caf_raft_add_test_program(wire HEADERS test_headers LINK caf_raft_wire caf_raft_data)
 caf_raft_add_test_program(actors HEADERS test_headers_caf LINK caf_raft_test)
 caf_raft_target_allocator(test_actors)
+# The linker keeps the first copy of each template. That of a test is not optimized, and
+# would slow down the simulations, so the libraries come first.
+target_link_options(test_actors PRIVATE
+  "LINKER:--whole-archive,$<TARGET_FILE:caf_raft_test>,$<TARGET_FILE:caf_raft>,--no-whole-archive")
 if(TARGET CAF::openssl)
   target_link_libraries(test_actors PRIVATE CAF::openssl)
   # Not __has_include, which may find the header of another CAF.
@@ -163,6 +167,10 @@ foreach(name groups catalog)
 endforeach()
 set_tests_properties(released/structs released/groups released/catalog
                      PROPERTIES LABELS unit TIMEOUT 300)
+
+# For scripts/check-broker.
+add_executable(broker_load EXCLUDE_FROM_ALL broker/load.cpp)
+target_link_libraries(broker_load PRIVATE caf_raft)
 
 # Others compile these. The target is for the linter.
 add_library(linted OBJECT EXCLUDE_FROM_ALL compile_errors/optimized.cpp

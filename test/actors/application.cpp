@@ -706,12 +706,13 @@ TEST_CASE("the end of a client waits until the middleman has connected") {
     handshake = middleman->make_response_promise();
   });
   REQUIRE(ask(*group, leave{}));
-  // The actor system waits for this actor, which ignores an empty text.
-  REQUIRE(
-    caf::raft::detail::await_answer(dialer, caf::make_message(std::string{})));
-  middleman->receive([](caf::get_atom, const caf::node_id& x) {
-    return caf::make_message(x, std::string{}, uint16_t{0});
-  });
+  // The actor system waits for this actor.
+  middleman->monitor(dialer);
+  middleman->receive(
+    [](caf::get_atom, const caf::node_id& x) {
+      return caf::make_message(x, std::string{}, uint16_t{0});
+    },
+    [](const caf::down_msg&) { FAIL_CHECK("it has not waited"); });
   middleman->wait_for(dialer);
 }
 

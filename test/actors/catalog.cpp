@@ -7,8 +7,10 @@
 
 #include "../../examples/free_address.hpp"
 
+#include "caf/raft/backup.hpp"
 #include "caf/raft/node/repair.hpp"
 #include "caf/raft/recovery.hpp"
+#include "caf/raft/remote_catalog.hpp"
 
 #include <doctest/doctest.h>
 
@@ -41,6 +43,13 @@ bool eventually(F holds) {
     if (std::chrono::steady_clock::now() > deadline)
       return false;
   return true;
+}
+
+template <class Request>
+auto until_done(const in_catalog::handle_of<counter>& to, const Request& x) {
+  auto result = ask(to, x);
+  eventually([&] { return result || (result = ask(to, x)); });
+  return std::move(result).value();
 }
 
 /// Three initial nodes, and the places for two more.
@@ -188,14 +197,13 @@ TEST_CASE_FIXTURE(cluster, "a group is removed with its data, also at a node "
   CHECK(dropped.size() == 3);
 }
 
-TEST_CASE_FIXTURE(cluster, "a group moves to a node that has joined, and not "
+TEST_CASE_FIXTURE(cluster, "a group moves to a node that has joined, and "
                            "back") {
   start({1, 2, 3});
   auto a = *ask(at[1], in_catalog::create{"a"});
   CHECK(count(1, "a", 5) == 5);
   join(4);
-  check_refused(ask(at[4], in_catalog::open{"a"}), errc::rejected, "no member");
-  CHECK(ask(at[2], in_catalog::create{"b"})->nodes == ids({1, 2, 4}));
+  CHECK(count(4, "a", 0) == 5);
   CHECK(ask(at[2], in_catalog::create{"c", ids({4})})->nodes == ids({4}));
   CHECK(count(4, "c", 2) == 2);
   auto group = *ask(at[2], in_catalog::open{"a"});
@@ -203,11 +211,116 @@ TEST_CASE_FIXTURE(cluster, "a group moves to a node that has joined, and not "
   CHECK(is_dropped(1, a.id));
   CHECK(ask(at[1], in_catalog::list{"a"})->at(0).nodes == ids({2, 3, 4}));
   CHECK(count(4, "a", 1) == 6);
-  check_refused(ask(at[1], in_catalog::open{"a"}), errc::rejected, "no member");
+  CHECK(count(1, "a", 1) == 7);
+  REQUIRE(eventually([&] { return bool{ask(group, move_to({1, 2, 3}))}; }));
+  CHECK(is_dropped(4, a.id));
+  CHECK(count(1, "a", 1) == 8);
+}
+
+TEST_CASE_FIXTURE(cluster,
+                  "another process finds a group by its name, wherever "
+                  "it moves") {
+  start({1, 2, 3});
+  uint16_t port = 0;
+  for (uint64_t id : {1, 2, 3})
+    port = *publish_catalog(at[id], 0, "127.0.0.1");
+  config other_cfg;
+  caf::actor_system other{other_cfg};
+  remote_catalog<counter> catalog{other, {"127.0.0.1:" + std::to_string(port)}};
+  auto a = until_done(*catalog, in_catalog::create{"a", ids({1})});
+  auto group = until_done(*catalog, in_catalog::open{"a"});
+  CHECK(*ask(group, as_client::once{.within = 60s}, add{2}) == 2);
+  until_done(*catalog, in_catalog::move_group{"a", ids({2})});
+  REQUIRE(is_dropped(1, a.id));
+  CHECK(*ask(group, as_client::once{.within = 60s}, add{2}) == 4);
+  check_refused(ask(*catalog, in_catalog::recover_here{"a"}), errc::rejected,
+                "of a node");
+  until_done(*catalog, in_catalog::remove{"a"});
+  REQUIRE(is_dropped(2, a.id));
+  check_refused(ask(group, as_client::once{.within = 60s}, add{2}),
+                errc::rejected, "nothing was done");
+}
+
+TEST_CASE_FIXTURE(cluster, "a halted group starts again while its nodes run") {
+  options.halt_failed_groups = true;
+  start({1, 2, 3});
+  ask(at[1], in_catalog::create{"a"}).value();
+  CHECK(count(1, "a", 5) == 5);
+  auto group = *ask(at[1], in_catalog::open{"a"});
   CHECK(eventually([&] {
-    auto back = ask(group, move_to({1, 2, 3}));
-    return back.error().text.find("member 1 was removed") != std::string::npos;
+    return ask(group, as_client::once{.within = 500ms}, add{-1}).error().code
+           == errc::machine_failed;
   }));
+  // Each attempt may have left an entry.
+  CHECK(eventually([&] {
+    auto plan = until_done(at[2], in_catalog::get_overview{});
+    for (auto& x : plan.problems)
+      std::ignore = ask(at[2], in_catalog::mend_group{x.name, x.entry});
+    auto sum = ask(group, as_client::once{.within = 2s}, add{0});
+    return sum && *sum == 5;
+  }));
+}
+
+TEST_CASE_FIXTURE(cluster,
+                  "a catalog without a majority is salvaged, and a backup "
+                  "adds the groups that are lost") {
+  auto backup = base.path + "/backup";
+  auto salvaged = base.path + "/salvaged";
+  start({1, 2, 3});
+  for (uint64_t id : {1, 3}) {
+    ask(at[1], in_catalog::create{std::to_string(id), ids({id})}).value();
+    CHECK(count(3, std::to_string(id), 5) == 5);
+  }
+  REQUIRE(eventually([&] { return bool{in_backup::save(*nodes[2], backup)}; }));
+  CHECK(count(3, "3", 1) == 6);
+  nodes.erase(3);
+  // A backup that lacks a group leaves the earlier one alone.
+  REQUIRE(eventually([&] {
+    return !until_done(at[2], in_catalog::get_overview{}).problems.empty();
+  }));
+  check_refused(in_backup::save(*nodes[2], backup), errc::rejected,
+                ".incomplete");
+  check_refused(in_backup::salvage<counter>({directory(3)}, salvaged),
+                errc::rejected, "still answers");
+  nodes.clear();
+  check_refused(in_backup::salvage<counter>({directory(2), directory(3)},
+                                            salvaged),
+                errc::rejected, "are a majority");
+  CHECK(
+    in_backup::salvage<counter>({directory(3)}, salvaged)
+      ->text.find("1 are whole, 0 may lack their last writes, and 1 are lost")
+    != std::string::npos);
+  for (uint64_t id : {1, 2, 3})
+    fs::remove_all(directory(id));
+  start({1, 2, 3});
+  until_done(at[1], in_catalog::get_overview{});
+  for (auto& path : {salvaged, backup})
+    REQUIRE(
+      eventually([&] { return bool{in_backup::restore(*nodes[1], path)}; }));
+  nodes.clear();
+  start({1, 2, 3});
+  CHECK(count(3, "1", 0) == 5);
+  CHECK(count(3, "3", 0) == 6);
+}
+
+TEST_CASE_FIXTURE(cluster,
+                  "groups outside of a catalog are restored as a new cluster") {
+  auto backup = base.path + "/backup";
+  node_settings me{.members = {addresses[0].text()},
+                   .data_dir = directory(1),
+                   .bootstrap_wait = {}};
+  auto add_five = [&] {
+    nodes[1] = node::start(sys, me).value();
+    return *ask(*nodes[1]->spawn_group<counter>(options.groups, group_id{7}),
+                as_client::once{}, add{5});
+  };
+  CHECK(add_five() == 5);
+  CHECK(in_backup::save(*nodes[1], backup)->at(0).id == group_id{7});
+  CHECK(!in_backup::save(*nodes[1], base.path + "/no/such/folder"));
+  nodes.clear();
+  me.data_dir = directory(2);
+  in_backup::found_cluster({me.data_dir, me.id, me.members}, backup).value();
+  CHECK(add_five() == 10);
 }
 
 TEST_CASE_FIXTURE(cluster, "a node that has lost its directory gets its groups "

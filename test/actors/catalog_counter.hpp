@@ -2,6 +2,8 @@
 
 #include "caf/raft/all.hpp"
 
+#include <stdexcept>
+
 /// The state machine of the groups in the tests of the catalog.
 namespace catalog_test {
 
@@ -16,6 +18,8 @@ struct counter {
   static constexpr bool snapshots = true;
 
   int64_t apply(caf::raft::index_t, const add& x) {
+    if (x.amount < 0)
+      throw std::domain_error{"negative"};
     return sum += x.amount;
   }
 

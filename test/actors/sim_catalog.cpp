@@ -1,402 +1,491 @@
 // Compiled alone, since it registers a state machine.
 //
-// The catalog on five simulated nodes, under faults. The invariants of Raft are checked
-// for its groups, too.
+// Scenes of the catalog on simulated nodes. sim_sharded.cpp has its swarm.
 
-#include "catalog_counter.hpp"
-#include "sim_fixture.hpp"
+#include "scratch_directory.hpp"
+#include "tally.hpp"
 
-#include "caf/raft/core/messages.hpp"
-#include "caf/raft/node.hpp"
-#include "caf/raft/node/catalog_actor.hpp"
-#include "seeds.hpp"
-
-#include <doctest/doctest.h>
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
-#include <tuple>
-
-namespace catalog_test {
+namespace sharded_test {
 
 namespace {
 
-using namespace caf::raft;
-using namespace caf::raft::testing;
-using namespace std::chrono_literals;
+using in_catalog::create;
+using in_catalog::move_group;
 
-using in_catalog::group_info;
-using in_catalog::own_group;
-
-/// Sends one request, and passes on the answer, or null after an error.
-template <class Answer>
-struct one_request {
-  using handle = receiver_of<stopped>;
-  static constexpr const char* name = "test.request";
-
-  one_request(caf::scheduled_actor* self, const caf::actor& to,
-              const caf::message& request,
-              const std::function<void(const Answer*)>& then) {
-    auto id = self->new_request_id(caf::message_priority::normal);
-    self->add_multiplexed_response_handler(
-      id.response_id(),
-      caf::behavior{[then](const Answer& x) { then(&x); },
-                    [then](const caf::error&) { then(nullptr); }});
-    to->enqueue(caf::raft::detail::parcel_from(self->ctrl(), id, request),
-                self->context());
+/// Has the group "a" on nodes 1 to 3, with the sum 1.
+struct with_group : sharded_cluster {
+  explicit with_group(in_catalog::options cfg = {}, uint64_t seed = 1)
+    : sharded_cluster(std::move(cfg), 5, seed) {
+    REQUIRE(*use(1, "a", add{}) == 1);
+    sim.run_for(1s);
   }
 
-  void on(stopped) {
+  void move_to(const std::vector<uint64_t>& nodes, uint64_t at = 5) {
+    call(at, move_group{"a", ids(nodes)}).value();
+    settle(at);
+    REQUIRE(nodes_of("a", at) == ids(nodes));
+  }
+
+  std::vector<server_id> nodes_of(const std::string& name, uint64_t at = 5) {
+    return call(at, in_catalog::list{name})->at(0).nodes;
+  }
+
+  void crash(std::initializer_list<uint64_t> nodes) {
+    for (auto x : nodes)
+      sim.crash(server_id{x}, crash_kind::power);
+  }
+
+  group_id id = call(1, create{"a"})->id;
+};
+
+/// Opens "a" once, and adds one whenever the test asks for it.
+struct kept_handle {
+  kept_handle(sharded_cluster& in, uint64_t at, door by) : sim(in.sim) {
+    in.all.spawn<tally>(
+      server_id{at},
+      [to = state](caf::scheduled_actor* self, const catalog_handle& catalog) {
+        return serve(self, catalog, to);
+      },
+      by);
+  }
+
+  result_of<int64_t> add_one() const {
+    state->reset();
+    REQUIRE(sim.run_until([this] { return state->has_value(); }, 20s));
+    return **state;
+  }
+
+  using answer = std::optional<result_of<int64_t>>;
+
+  static task<> serve(caf::scheduled_actor* self, catalog_handle catalog,
+                      std::shared_ptr<answer> to) {
+    const in_catalog::open which{"a"};
+    const add one;
+    auto group = co_await in_actor::request(catalog, which);
+    for (;;) {
+      co_await in_actor::sleep_for(self, 1s);
+      if (!*to)
+        *to = co_await in_actor::request(*group, one);
+    }
+  }
+
+  sim_cluster& sim;
+  std::shared_ptr<answer> state = std::make_shared<answer>(0);
+};
+
+task<> use_once([[maybe_unused]] caf::scheduled_actor* self,
+                catalog_handle catalog, int count) {
+  for (auto i = 0; i < count; ++i) {
+    const in_catalog::open which{std::to_string(i)};
+    auto group = co_await in_actor::request(catalog, which);
+    auto sum = co_await in_actor::request(*group, total{});
+    CHECK(sum);
+  }
+}
+
+struct member_watcher {
+  using handle
+    = receiver_of<in_catalog::member_started, in_catalog::member_ended>;
+  static constexpr const char* name = "test.watcher";
+
+  member_watcher(caf::scheduled_actor*, std::string* to) : heard(to) {
     // nop
   }
+
+  void on(const in_catalog::member_started& x) const {
+    *heard += "+" + x.group.name;
+  }
+
+  void on(const in_catalog::member_ended& x) const {
+    *heard += "-" + x.name;
+  }
+
+  std::string* heard;
 };
 
-class catalog_run {
-public:
-  /// @param snapshot_entries Of the catalog's own group; zero: it has no snapshots.
-  catalog_run(uint64_t seed, uint64_t snapshot_entries)
-    : sim(settings_for(seed, snapshot_entries)) {
-    for (auto id : sim.ids())
-      start(id);
-  }
+task<> watch(std::string* to, caf::scheduled_actor* self,
+             catalog_handle catalog) {
+  in_catalog::watch_members request{
+    spawn_at<member_watcher>(self->system(), placement::scheduled, to)};
+  std::ignore = co_await in_actor::request(catalog, request);
+  co_await in_actor::sleep_for(self, 1h);
+}
 
-  void start(server_id id) {
-    if (sim.is_up(id))
-      return;
-    sim.start(id);
-    auto node = processes_.at(id).lock();
-    std::weak_ptr alive = node;
-    in_catalog::host host{{}, sim.runtime(id).actors(), stored(id)};
-    host.start
-      = [=, this](const group_info& group,
-                  group_settings setup) -> result_of<in_catalog::started> {
-      if (alive.expired())
-        return failure{errc::rejected, "crashed"};
-      return start_member(id, group.id, std::move(setup));
-    };
-    host.forget = [=, this](group_id group) {
-      if (!alive.expired())
-        dropped.emplace(id, sim.disk(id).incarnation(), group);
-    };
-    node->catalog = caf::actor_cast<in_catalog::handle_of<counter>>(
-      in_catalog::spawn_catalog_actor(
-        node->own.home_system(), placement::scheduled,
-        typed_group<in_catalog::table>(node->own), host));
-  }
-
-  /// Sends a request to the catalog of a node. Calls `then` only after a success.
-  template <class Request, class F>
-  void send(server_id at, const Request& x, F then) {
-    if (auto node = processes_.at(at).lock())
-      send(at, node->catalog, x, then);
-  }
-
-  /// Returns the answer of the catalog, after as many attempts as needed.
-  template <class Request>
-  auto call(server_id at, const Request& x) {
-    using answer
-      = caf::raft::detail::answer_to<in_catalog::handle_of<counter>, Request>;
-    auto result = std::make_shared<std::optional<answer>>();
-    for (auto i = 0; i < 5 && !*result; ++i) {
-      send(at, x, [result](const answer& y) { *result = y; });
-      sim.run_until([&] { return result->has_value(); }, 6s);
-    }
-    REQUIRE(result->has_value());
-    return **result;
-  }
-
-  /// Adds one to the counter of a group. Its sum never falls below one that was seen.
-  void count(server_id at, const std::string& name) {
-    send(at, in_catalog::open{name}, [=, this](const group_of<counter>& group) {
-      send(at, group, get_state{}, [=, this](const status& x) {
-        send(at, group, add{1},
-             [this, id = x.group, seen = sums[x.group]](int64_t sum) {
-               if (sum <= seen)
-                 sim.rules().complain("a counter has lost a command");
-               sums[id] = std::max(sums[id], sum);
-             });
-      });
-    });
-  }
-
-  void move(server_id at, const std::string& name,
-            const std::vector<server_id>& to) {
-    change wanted{.kind = change_kind::set};
-    for (auto id : to)
-      wanted.members.push_back({id, sim_cluster::address(id)});
-    send(at, in_catalog::open{name}, [=, this](const group_of<counter>& group) {
-      send(at, group, wanted, [this](auto&) { ++moves; });
-    });
-  }
-
-  /// Lets clients work beside one fault, which ends afterwards.
-  void run_round() {
-    for (auto i = 0; i < 20; ++i)
-      sim.at(sim.now() + up_to(4s), [this] { send_any(); });
-    sim.run_for(up_to(2s));
-    begin_fault();
-    sim.run_for(up_to(4s));
-    sim.network().mend_all();
-    for (auto id : sim.ids()) {
-      sim.release_disk(id);
-      start(id);
-    }
-    sim.run_for(up_to(3s));
-  }
-
-  /// Checks that all moves have ended, that each group serves at all its nodes, and
-  /// that no other data is left.
-  void check_settled() {
-    sim.run_for(15s);
-    std::map<server_id, std::set<group_id>> expected;
-    for (auto& x : call(server_id{1}, in_catalog::list{})) {
-      CAPTURE(x.name);
-      CHECK(x.nodes.size() == 3);
-      for (auto id : x.nodes) {
-        expected[id].insert(x.id);
-        CHECK(newest_members(sim.disk(id), x.id).value->voters == x.nodes);
-        count(id, x.name);
-        CHECK(sim.run_until(
-          [&, before = sums[x.id]] { return sums[x.id] > before; }, 5s));
-      }
-    }
-    for (auto id : sim.ids())
-      CHECK(stored(id) == expected[id]);
-  }
-
-  void check_asleep() {
-    sim.run_for(5s);
-    sent.clear();
-    sim.run_for(3s);
-    CHECK_MESSAGE(sent.empty(), fmt::format("{}", sent));
-  }
-
-  /// The groups of the catalog that have a log on the disk of a node.
-  std::set<group_id> stored(server_id id) {
-    auto result = started_;
-    std::erase_if(result, [&](auto x) { return !sim.disk(id).find(x); });
-    return result;
-  }
-
-  std::set<std::tuple<server_id, incarnation_t, group_id>> dropped;
-  std::map<group_id, int64_t> sums;
-  size_t moves = 0;
-  /// The number of messages within the groups of the catalog, by their names.
-  std::map<std::string, size_t> sent;
-
-private:
-  /// Lives as long as the process of a node.
-  struct process {
-    group_actor own;
-    in_catalog::handle_of<counter> catalog{};
-  };
-
-  cluster_settings settings_for(uint64_t seed, uint64_t snapshot_entries) {
-    auto result = seeded(seed);
-    result.members = 5;
-    result.groups = {own_group};
-    result.group.snapshot_entries = snapshot_entries;
-    result.use<in_catalog::table>();
-    result.events = [this](const run_event& x) {
-      if (auto* y = std::get_if<message_sent>(&x.what);
-          y && y->group != own_group)
-        ++sent[core::name_of(y->body)];
-    };
-    result.application = [this](server_id id, group_id, const group_actor& x) {
-      auto node = std::make_shared<process>(process{x});
-      processes_[id] = node;
-      return node;
-    };
-    return result;
-  }
-
-  in_catalog::started start_member(server_id id, group_id group,
-                                   group_settings setup) {
-    if (dropped.contains({id, sim.disk(id).incarnation(), group}))
-      sim.rules().complain(fmt::format("node {} starts a member of group {} "
-                                       "that it has dropped",
-                                       id.value, group.value));
-    started_.insert(group);
-    sim.disk(id).set_initial(group, setup.initial);
-    setup.group = group;
-    setup.cfg.snapshot_entries = 8;
-    setup.machine = std::make_unique<typed_machine<counter>>();
-    group_actor x = sim.runtime(id).add_group(std::move(setup));
-    return {x, caf::make_message(typed_group<counter>(x))};
-  }
-
-  template <class Handle, class Request, class F>
-  void send(server_id at, const Handle& to, const Request& x, F then) {
-    using answer = caf::raft::detail::answer_to<Handle, Request>;
-    std::function on_answer = [then, node = processes_[at]](const answer* y) {
-      if (y != nullptr && !node.expired())
-        then(*y);
-    };
-    spawn_at<one_request<answer>>(to.home_system(), placement::scheduled,
-                                  caf::actor_cast<caf::actor>(to),
-                                  caf::make_message(x), on_answer);
-  }
-
-  void send_any() {
-    auto at = any_node();
-    auto name = std::to_string(sim.rng()() % 6);
-    auto choice = sim.rng()() % 12;
-    if (choice < 3)
-      return send(at, in_catalog::create{name}, [](auto&) {});
-    if (choice < 4)
-      return send(at, in_catalog::remove{name}, [](auto&) {});
-    if (choice < 8)
-      return count(at, name);
-    std::set<server_id> nodes;
-    while (nodes.size() < 3)
-      nodes.insert(any_node());
-    move(at, name, {nodes.begin(), nodes.end()});
-  }
-
-  void begin_fault() {
-    auto x = any_node();
-    switch (sim.rng()() % 5) {
-      case 0:
-        return sim.crash(x, crash_kind::process);
-      case 1:
-        for (auto id : std::set{x, any_node()})
-          sim.crash(id, crash_kind::power);
-        return;
-      case 2:
-        for (auto id : sim.ids())
-          sim.crash(id, crash_kind::power);
-        return;
-      case 3:
-        return sim.stall_disk(x);
-      default:
-        for (auto id : sim.ids())
-          sim.network().cut(x, id);
-    }
-  }
-
-  timespan up_to(timespan limit) {
-    return limit * static_cast<int64_t>(sim.rng()() % 1000) / 1000;
-  }
-
-  server_id any_node() {
-    return server_id{sim.rng()() % 5 + 1};
-  }
-
-  std::map<server_id, std::weak_ptr<process>> processes_;
-  std::set<group_id> started_;
-
-public:
-  /// Last, since its actors use the other members until they end.
-  sim_cluster sim;
-};
-
-std::vector<server_id> nodes(const std::vector<uint64_t>& xs) {
-  return {xs.begin(), xs.end()};
+template <class T>
+void check_refused(const result_of<T>& x, errc code, const std::string& part) {
+  REQUIRE(!x);
+  CAPTURE(x.error().text);
+  CHECK(x.error().code == code);
+  CHECK(x.error().text.find(part) != std::string::npos);
 }
 
 } // namespace
 
-TEST_CASE("groups are created, moved and removed under faults") {
-  seed_range seeds{"catalog", 2};
-  size_t moves = 0;
-  seeds.run([&](uint64_t seed) {
-    catalog_run run{seed, seed % 2 == 0 ? 4U : 0U};
-    for (auto round = 0; round < 8; ++round)
-      run.run_round();
-    run.check_settled();
-    run.check_asleep();
-    CHECK(!run.dropped.empty());
-    moves += run.moves;
-  });
-  if (seeds.is_representative())
-    CHECK(moves > seeds.size());
-}
+// -- members ------------------------------------------------------------------
 
 TEST_CASE("a move ends although all nodes crash at any of its steps") {
-  for (uint64_t messages = 0; messages < 1200; messages += 200) {
+  for (uint64_t messages = 0; messages < 2400; messages += 300) {
     CAPTURE(messages);
-    catalog_run run{messages + 1, 0};
-    run.call(server_id{5}, in_catalog::create{"a"});
-    run.sim.run_for(1s);
-    run.move(server_id{1}, "a", nodes({3, 4, 5}));
-    REQUIRE(run.sim.run_until([&] { return run.moves == 1; }, 5s));
-    run.sim.after(messages, [&] {
-      for (auto id : run.sim.ids())
-        run.sim.crash(id, crash_kind::power);
-    });
-    REQUIRE(
-      run.sim.run_until([&] { return !run.sim.is_up(server_id{1}); }, 60s));
-    for (auto id : run.sim.ids())
-      run.start(id);
-    run.check_settled();
-    CHECK(run.call(server_id{1}, in_catalog::list{}).at(0).nodes
-          == nodes({3, 4, 5}));
+    with_group it{{}, messages + 1};
+    it.call(1, move_group{"a", ids({3, 4, 5})}).value();
+    it.sim.after(messages, [&] { it.crash({1, 2, 3, 4, 5}); });
+    REQUIRE(it.sim.run_until([&] { return !it.sim.is_up(server_id{1}); }, 60s));
+    it.sim.start_all();
+    it.settle();
+    it.check_disks();
+    CHECK(it.nodes_of("a") == ids({3, 4, 5}));
+    CHECK(*it.use(1, "a", add{}) == 2);
   }
 }
 
-TEST_CASE("the members of a removed group stop without elections") {
-  catalog_run run{1, 0};
-  run.call(server_id{1}, in_catalog::create{"a"});
-  run.sim.run_for(1s);
-  run.sim.crash(server_id{3}, crash_kind::power);
-  run.sim.run_for(10s);
-  run.sent.clear();
-  run.call(server_id{1}, in_catalog::remove{"a"});
-  run.sim.run_for(100ms);
-  CHECK(run.dropped.size() == 2);
-  CHECK(run.sent["request_vote"] <= 2);
+TEST_CASE_FIXTURE(with_group, "the members of a removed group stop at once") {
+  crash({3});
+  sim.run_for(10s);
+  call(1, in_catalog::remove{"a"}).value();
+  sim.run_for(100ms);
+  CHECK(all.dropped_members() == 2);
 }
 
-TEST_CASE("a node that restarts does not start a group that it has dropped") {
-  catalog_run run{1, 0};
-  run.call(server_id{1}, in_catalog::create{"a"});
-  run.sim.run_for(1s);
-  run.call(server_id{1}, in_catalog::remove{"a"});
-  REQUIRE(run.sim.run_until([&] { return run.dropped.size() == 3; }, 5s));
-  run.sim.crash(server_id{2}, crash_kind::process);
-  run.start(server_id{2});
+TEST_CASE_FIXTURE(with_group,
+                  "a node that restarts does not start a group that "
+                  "it has dropped") {
+  call(1, in_catalog::remove{"a"}).value();
+  REQUIRE(sim.run_until([&] { return all.dropped_members() == 3; }, 5s));
+  restart(server_id{2});
   // The log of the catalog still has the command that created the group.
-  CHECK(run.call(server_id{2}, in_catalog::list{}).empty());
-  run.check_settled();
+  CHECK(call(2, in_catalog::list{})->empty());
+  check_disks();
 }
 
 TEST_CASE("a simulated catalog leaves its thread free to stop real nodes") {
-  catalog_run{1, 0}.call(server_id{1}, in_catalog::list{});
+  sharded_cluster{}.call(1, in_catalog::list{}).value();
   caf::actor_system_config cfg;
   caf::actor_system sys{cfg};
   CHECK(
     caf::raft::detail::may_wait(sys, "stop", caf::raft::detail::all_groups));
 }
 
-TEST_CASE("a new group commits without waiting for an election timeout") {
-  catalog_run run{1, 0};
-  auto group = run.call(server_id{1}, in_catalog::create{"a"}).id;
-  run.count(server_id{1}, "a");
-  CHECK(run.sim.run_until([&] { return run.sums[group] == 1; }, 200ms));
+TEST_CASE_FIXTURE(
+  with_group, "a new group commits without waiting for an election timeout") {
+  auto begin = sim.now();
+  CHECK(*use(call(1, create{"b"})->nodes[0].value, "b", add{}) == 1);
+  CHECK(sim.now() - begin < 250ms);
 }
 
-TEST_CASE("a node with an empty directory does not count in its groups until "
-          "they have readmitted it") {
-  catalog_run run{1, 0};
-  auto group = run.call(server_id{1}, in_catalog::create{"a"}).id;
-  run.sim.run_for(1s);
-  // Only nodes 1 and 2 have the first command, and then only node 1.
-  run.sim.crash(server_id{3}, crash_kind::power);
-  run.sim.run_for(5s);
-  run.count(server_id{1}, "a");
-  REQUIRE(run.sim.run_until([&] { return run.sums[group] == 1; }, 5s));
-  run.sim.crash(server_id{1}, crash_kind::power);
-  run.sim.crash(server_id{2}, crash_kind::power);
-  run.sim.wipe(server_id{2});
-  run.start(server_id{2});
-  run.start(server_id{3});
-  run.call(server_id{2}, in_catalog::list{});
-  run.count(server_id{3}, "a");
-  run.sim.run_for(10s);
-  CHECK(run.sim.disk(server_id{3}).find(group)->log.size() <= 1);
-  run.start(server_id{1});
-  run.check_settled();
-  CHECK(run.call(server_id{2}, get_members{}).voters.size() == 5);
+TEST_CASE_FIXTURE(with_group,
+                  "a node with an empty directory does not count in "
+                  "its groups until they have readmitted it") {
+  // Only nodes 1 and 2 have the second command, and then only node 1.
+  crash({3});
+  sim.run_for(5s);
+  REQUIRE(*use(1, "a", add{}) == 2);
+  crash({1, 2});
+  sim.wipe(server_id{2});
+  sim.start(server_id{2});
+  sim.start(server_id{3});
+  call(2, in_catalog::list{}).value();
+  CHECK(!use(3, "a", total{}));
+  sim.start(server_id{1});
+  sim.run_for(15s);
+  check_disks();
+  CHECK(*use(2, "a", total{}) == 2);
+  CHECK(call(2, get_members{})->voters.size() == 5);
 }
 
-} // namespace catalog_test
+// -- returns ------------------------------------------------------------------
+
+TEST_CASE_FIXTURE(with_group, "a group returns to its nodes again and again") {
+  for (auto i = 0; i < 3; ++i) {
+    move_to({3, 4, 5});
+    move_to({1, 2, 3});
+  }
+  crash({3});
+  sim.run_for(3s);
+  CHECK(*use(1, "a", add{}) == 2);
+}
+
+TEST_CASE_FIXTURE(with_group, "a member that has returned does not vote in the "
+                              "place of the former one") {
+  crash({2});
+  move_to({3, 4, 5});
+  REQUIRE(*use(5, "a", add{}) == 2);
+  move_to({1, 3, 4});
+  auto& disk = sim.disk(server_id{1});
+  CHECK(disk.identity_in(id).incarnation != disk.incarnation());
+  sim.start(server_id{2});
+  check_disks();
+}
+
+TEST_CASE_FIXTURE(with_group, "a member that has missed a return votes for the "
+                              "member that has returned") {
+  move_to({2, 3, 4});
+  sim.run_for(1s);
+  crash({2});
+  move_to({1, 2, 3});
+  crash({3});
+  sim.start(server_id{2});
+  sim.run_for(10s);
+  CHECK(*use(1, "a", add{}) == 2);
+}
+
+TEST_CASE_FIXTURE(with_group, "a move that was given up uses up no node") {
+  sim.stall_disk(server_id{4});
+  call(1, move_group{"a", ids({2, 3, 4})}).value();
+  sim.run_for(5s);
+  REQUIRE(nodes_of("a") == ids({1, 2, 3, 4}));
+  move_to({1, 2, 3});
+  sim.release_disk(server_id{4});
+  move_to({2, 3, 4});
+  CHECK(*use(4, "a", add{}) == 2);
+}
+
+// -- handles ------------------------------------------------------------------
+
+TEST_CASE("a handle follows its group, and says when that is removed") {
+  for (auto by : {door::node, door::client}) {
+    with_group it;
+    it.move_to({1});
+    kept_handle handle{it, 1, by};
+    int64_t sum = 1;
+    for (uint64_t node : {1, 4, 5, 1, 2}) {
+      it.move_to({node});
+      CHECK(*handle.add_one() == ++sum);
+    }
+    it.call(2, in_catalog::remove{"a"}).value();
+    it.call(2, create{"a"}).value();
+    it.sim.run_for(1s);
+    check_refused(handle.add_one(), errc::rejected,
+                  by == door::client ? "was removed" : "has ended");
+  }
+}
+
+TEST_CASE_FIXTURE(sharded_cluster, "idle handles cause no messages") {
+  constexpr auto count = 30;
+  for (auto i = 0; i < count; ++i)
+    call(1, create{std::to_string(i)}).value();
+  auto idle_messages = [&] {
+    sim.run_for(15s);
+    auto before = sim.messages_handled();
+    sent = 0;
+    sim.run_for(10s);
+    CHECK(sent == 0);
+    return sim.messages_handled() - before;
+  };
+  auto without = idle_messages();
+  for (auto by : {door::node, door::client})
+    all.spawn<tally>(
+      server_id{5},
+      [](caf::scheduled_actor* self, const catalog_handle& catalog) {
+        return use_once(self, catalog, count);
+      },
+      by);
+  CHECK(idle_messages() < without + without / 50);
+}
+
+TEST_CASE("an application hears when members start and end on its node") {
+  std::string heard;
+  with_group it;
+  it.all.spawn<tally>(server_id{1}, std::bind_front(&watch, &heard));
+  it.move_to({2, 3, 4});
+  it.move_to({1, 2, 3});
+  it.call(1, in_catalog::remove{"a"}).value();
+  it.sim.run_for(1s);
+  CHECK(heard == "+a-a+a-a");
+}
+
+// -- placement ----------------------------------------------------------------
+
+TEST_CASE_FIXTURE(with_group, "nothing moves by itself unless the application "
+                              "asks for that") {
+  crash({1});
+  sim.run_for(60s);
+  CHECK(nodes_of("a") == ids({1, 2, 3}));
+  CHECK(call(2, create{"b"})->nodes == ids({2, 4, 5}));
+}
+
+TEST_CASE("a lost node is replaced after its time, and gets its share again") {
+  with_group it{{.placement = {.replace_after = 20s, .rebalance = true}}};
+  for (auto* name : {"b", "c", "d", "e"})
+    it.call(1, create{name}).value();
+  it.crash({1});
+  it.sim.run_for(18s);
+  CHECK(it.nodes_of("a") == ids({1, 2, 3}));
+  it.sim.run_for(6s);
+  CHECK(it.settle(2).nodes.at(0).members == 0);
+  it.sim.start(server_id{1});
+  auto plan = it.settle(2);
+  for (auto& x : plan.nodes)
+    CHECK(x.members == 3);
+  it.check_disks();
+}
+
+TEST_CASE("a move copies the log and the snapshot no faster than it may") {
+  for (uint64_t entries : {0, 4}) {
+    with_group it{
+      {.groups = {.max_append_bytes = 100'000, .snapshot_entries = entries},
+       .placement = {.move_bytes_per_second = 100'000}}};
+    for (auto i = 0; i < 12; ++i)
+      it.use(1, "a", add{1, std::string(80'000, 'x')}).value();
+    auto begin = it.sim.now();
+    it.move_to({1, 2, 3, 4});
+    CHECK(it.sim.now() - begin > 7s);
+    CHECK(it.sim.now() - begin < 15s);
+  }
+}
+
+// -- state machines -----------------------------------------------------------
+
+TEST_CASE("a command that throws halts only its group, until it is skipped") {
+  with_group it{{.halt_failed_groups = true}};
+  it.call(1, create{"b", ids({1, 2, 3})}).value();
+  check_refused(it.call(1, in_catalog::mend_group{"a"}), errc::rejected,
+                "not halted");
+  CHECK(!it.use(1, "a", add{-7}));
+  check_refused(it.use(5, "a", total{}), errc::machine_failed, "halted");
+  check_refused(it.use(1, "a", local{}, total{}), errc::machine_failed,
+                "halted");
+  CHECK(*it.use(1, "b", add{}) == 1);
+  auto problem = it.settle().problems.at(0);
+  CHECK(problem.name == "a");
+  CHECK(problem.text.ends_with("negative"));
+  // Trying again does not help here.
+  it.call(4, in_catalog::mend_group{"a"}).value();
+  it.sim.run_for(10s);
+  CHECK(it.settle().problems.at(0).entry == problem.entry);
+  check_refused(it.call(4,
+                        in_catalog::mend_group{"a", {term_t{1}, index_t{2}}}),
+                errc::rejected, "has not halted at");
+  it.call(4, in_catalog::mend_group{"a", problem.entry}).value();
+  it.sim.run_for(5s);
+  CHECK(*it.use(2, "a", add{}) == 2);
+  it.move_to({3, 4, 5});
+  CHECK(*it.use(5, "a", local{}, total{}) == 2);
+  CHECK(it.settle().problems.empty());
+}
+
+TEST_CASE_FIXTURE(with_group,
+                  "a new group begins at the newest version that all "
+                  "its members run") {
+  for (auto node : ids({1, 2, 3}))
+    update(node);
+  sim.run_for(5s);
+  auto newer = call(1, create{"b", ids({1, 2, 3})})->id;
+  // No switch could come, since that needs all members.
+  crash({(newer.value + 1) % 3 + 1});
+  call(5, create{"c", ids({4, 5})}).value();
+  sim.run_for(3s);
+  for (auto* name : {"b", "c"})
+    use(5, name, add{}).value();
+  CHECK(*use(5, "b", first_version{}) == 2);
+  CHECK(*use(5, "c", first_version{}) == 1);
+  check_refused(call(5, move_group{"b", ids({4})}), errc::rejected, "version");
+}
+
+TEST_CASE_FIXTURE(with_group,
+                  "a quiet group needs an old version until that is "
+                  "dropped") {
+  check_refused(call(1, in_catalog::drop_versions{2}), errc::update_pending,
+                "does not run version 2");
+  for (auto node : sim.ids())
+    update(node);
+  sim.run_for(20s);
+  CHECK(settle().oldest_version == 1);
+  call(1, in_catalog::drop_versions{2}).value();
+  sim.run_for(5s);
+  REQUIRE(settle().oldest_version == 2);
+  for (auto node : sim.ids())
+    update(node);
+  settle();
+  move_to({3, 4, 5});
+  CHECK(*use(5, "a", add{}) == 2);
+}
+
+// -- backups and recovery -----------------------------------------------------
+
+TEST_CASE(
+  "a backup has what was acknowledged, and names the groups that it lacks") {
+  scratch_directory home;
+  auto path = home.path + "/backup";
+  with_group it{{.halt_failed_groups = true}};
+  it.all.save(server_id{5}, path).value();
+  it.use(1, "a", add{1, std::string(600'000, 'x')}).value();
+  it.call(1, create{"halted"}).value();
+  CHECK(!it.use(1, "halted", add{-1}));
+  CHECK(it.all.save(server_id{5}, path)->at(1).problem != "");
+  sharded_cluster other{{}, 3};
+  other.settle();
+  auto report = *other.all.restore(server_id{2}, path);
+  CHECK(report.restored == std::vector<std::string>{"a"});
+  CHECK(report.left_out.at(0).name == "halted");
+  other.settle();
+  other.sim.crash(server_id{2}, crash_kind::power);
+  other.sim.run_for(5s);
+  CHECK(*other.use(1, "a", add{}) == 3);
+  CHECK(other.all.restore(server_id{1}, path)->kept.size() == 1);
+  CHECK(*other.use(1, "a", total{}) == 3);
+}
+
+TEST_CASE("a restore that is cut short leaves the old group or the new one") {
+  scratch_directory home;
+  auto path = home.path + "/backup";
+  std::set<int64_t> sums;
+  for (uint64_t messages = 50; messages < 900; messages += 70) {
+    CAPTURE(messages);
+    with_group it{{}, messages};
+    it.all.save(server_id{1}, path).value();
+    it.use(1, "a", add{}).value();
+    it.sim.after(messages, [&] { it.crash({1}); });
+    std::ignore = it.all.restore(server_id{1}, path, {.replace = true});
+    it.sim.run_for(5s);
+    it.sim.start_all();
+    it.settle();
+    sums.insert(*it.use(2, "a", total{}));
+  }
+  CHECK(sums == std::set<int64_t>{1, 2});
+}
+
+TEST_CASE_FIXTURE(with_group,
+                  "a group without a majority is recovered from the "
+                  "member that is left") {
+  check_refused(call(1, in_catalog::recover_here{"a"}), errc::rejected,
+                "has a majority");
+  all.ask_group<tally>(server_id{1}, "a", make_snapshot{}).value();
+  use(1, "a", add{}).value();
+  crash({2, 3});
+  // Now it does not know that its last entry is committed.
+  restart(server_id{1});
+  sim.run_for(10s);
+  CHECK(settle().problems.at(0).kind == in_catalog::problem_kind::no_majority);
+  check_refused(call(4, in_catalog::recover_here{"a"}), errc::rejected,
+                "no member");
+  CHECK(call(1, in_catalog::recover_here{"a", true})->find("may be missing")
+        != std::string::npos);
+  CHECK(nodes_of("a") == ids({1, 2, 3}));
+  call(1, in_catalog::recover_here{"a"}).value();
+  CHECK(settle().problems.empty());
+  CHECK(nodes_of("a") == ids({1, 4, 5}));
+  sim.start_all();
+  check_disks();
+  CHECK(*use(2, "a", add{}) == 3);
+}
+
+TEST_CASE_FIXTURE(with_group,
+                  "a member that is only cut off does not replace its group") {
+  for (auto other : ids({2, 3}))
+    sim.network().cut(server_id{1}, other);
+  sim.run_for(10s);
+  CHECK(!call(1, in_catalog::recover_here{"a"}));
+  CHECK(call(4, in_catalog::list{})->at(0).id == id);
+}
+
+TEST_CASE("a halted group is recovered up to the entry that has halted it") {
+  with_group it{{.halt_failed_groups = true}};
+  CHECK(!it.use(1, "a", add{-7}));
+  it.crash({2, 3});
+  it.settle();
+  it.sim.run_for(5s);
+  it.call(1, in_catalog::recover_here{"a"}).value();
+  CHECK(*it.use(1, "a", add{}) == 2);
+}
+
+} // namespace sharded_test

@@ -1,6 +1,7 @@
 // Classes that are not valid state machines. Each must cause one error with the
 // text above it; test/compile_errors.cmake compiles this file and checks that.
 
+#include "caf/raft/next_version.hpp"
 #include "caf/raft/timers.hpp"
 #include "caf/raft/typed_machine.hpp"
 
@@ -283,6 +284,22 @@ struct with_misnamed_timers : counter<> {
   in_machine::timers<with_misnamed_timers> alarms;
 };
 
+// -- next versions ------------------------------------------------------------
+
+struct saved_whole : counter<> {
+  bytes save() const {
+    return {};
+  }
+
+  void load(bytes_view) {
+  }
+};
+
+// error: a next_version with members or constructors needs its own save() and load()
+struct with_unsaved_member : in_machine::next_version<saved_whole> {
+  int64_t more = 0;
+};
+
 // -- requests -----------------------------------------------------------------
 
 // error: this type is not one of the commands of the state machine
@@ -311,4 +328,5 @@ template void
 make<with_private_save, with_other_view, with_member_fields, with_save_alone,
      with_changing_save, with_state_that_is_not_copied, plain_and_not_copied>();
 template void make<plain, without_snapshots, with_own_disk>();
-template void make<without_upgrade, with_gap, with_other_version>();
+template void
+make<without_upgrade, with_gap, with_other_version, with_unsaved_member>();

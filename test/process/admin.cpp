@@ -381,6 +381,8 @@ TEST_CASE("a server takes tokens and a certificate") {
     CHECK(stranger.get(target).status == 401);
     CHECK(as("tenant").get(target).status == 403);
   }
+  CHECK(as("reader").get("/catalog/backup").status == 403);
+  CHECK(as("reader").post("/catalog/restore", "").status == 403);
   CHECK(as("reader").get("/echo").body == "reader");
   CHECK(as("reader").post("/echo", "!").status == 403);
   CHECK(x.has_logged("audit: POST /echo, token 'reader'"));
@@ -412,4 +414,37 @@ TEST_CASE("invalid settings are refused with a sentence") {
     CHECK_MESSAGE(contains(refused.error().text, row.second),
                   refused.error().text);
   }
+}
+
+TEST_CASE("kvctl shows a catalog, saves it, and restores a group") {
+  application x;
+  auto catalog = *x.nodes[0]->spawn_catalog<counter>({x.timing, x.timing});
+  auto client = x.serve();
+  auto count = [&] {
+    return *raft::ask(*raft::ask(catalog, raft::in_catalog::open{"a b"}),
+                      add{1});
+  };
+  REQUIRE(raft::ask(catalog, raft::in_catalog::create{"a b"}));
+  CHECK(count() == 1);
+  await("the plan", [&] { return json_at(client, "/catalog")["groups"] == 1; });
+  CHECK(contains(x.kvctl({"catalog"}), "groups: 1;"));
+  CHECK(contains(client.get("/metrics").body, "raft_catalog_groups 1"));
+  for (auto* command : {"backup", "verify"})
+    CHECK(contains(x.kvctl({"catalog", command, "saved"}), "groups: 1"));
+  CHECK(count() == 2);
+  CHECK(contains(x.kvctl({"catalog", "restore", "saved"}), "kept: 1"));
+  CHECK(count() == 3);
+  x.kvctl({"catalog", "restore", "saved", "a b", "--replace"});
+  CHECK(count() == 2);
+  x.kvctl({"catalog", "retire", "1"});
+  CHECK(x.has_logged("audit: POST /_api/catalog/retire?node=1"));
+  await("the finding", [&] {
+    return contains(client.get("/explain").body, "group_without_place");
+  });
+  for (auto* route : {"add", "retire?node=x", "move?nodes=1,x", "mend?skip=1",
+                      "drop-versions", "restore"})
+    CHECK(client.post(std::string{"/catalog/"} + route, "").status == 400);
+  for (auto* route :
+       {"move?name=b", "mend?name=a%20b", "recover?name=a%20b&yes"})
+    CHECK(client.post(std::string{"/catalog/"} + route, "").status == 409);
 }

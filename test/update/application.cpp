@@ -5,7 +5,8 @@
 //     application client ADDRESS...
 //
 // Both run until SIGTERM. Each thread of the client sends its numbers in order, and
-// repeats one until it is answered. So a gap is a lost command.
+// repeats one until it is answered. So a gap is a lost command. Each member does the same
+// for the groups of a catalog, which it keeps creating.
 
 #include "caf/raft/all.hpp"
 #include "caf/raft/remote_group.hpp"
@@ -18,6 +19,8 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <fstream>
+#include <iterator>
 #include <map>
 #include <string>
 #include <thread>
@@ -109,14 +112,49 @@ void await_stop() {
   sigwait(&stop_signal, &which);
 }
 
+using catalog_handle = raft::in_catalog::handle_of<tally>;
+
+/// Sends the next number to each group in turn, and creates one in each round.
+void use_catalog(const std::stop_token& stop, const catalog_handle& catalog,
+                 int64_t sender, const std::string& notes) {
+  constexpr size_t most_new_groups = 10;
+  std::ifstream earlier{notes};
+  std::vector<int64_t> seen{std::istream_iterator<int64_t>{earlier}, {}};
+  for (auto limit = seen.size() + most_new_groups; !stop.stop_requested();) {
+    if (seen.size() < limit
+        && raft::ask(catalog,
+                     raft::in_catalog::create{std::to_string(seen.size())}))
+      seen.push_back(0);
+    for (size_t i = 0; i < seen.size() && !stop.stop_requested(); ++i) {
+      auto group = raft::ask(catalog,
+                             raft::in_catalog::open{std::to_string(i)});
+      auto answer = group ? raft::ask(*group, next{sender, seen[i] + 1})
+                          : group.error();
+      if (answer && std::exchange(seen[i], answer->last) >= answer->last) {
+        fmt::print(stderr, "group {} has lost a command\n", i);
+        std::_Exit(1);
+      }
+    }
+#ifdef VERSION_2
+    std::ignore = raft::ask(catalog, raft::in_catalog::drop_versions{2});
+    if (auto plan = raft::ask(catalog, raft::in_catalog::get_overview{});
+        plan && plan->oldest_version == 2)
+      fmt::print(stderr, "none of {} groups needs version 1\n", plan->groups);
+#endif
+  }
+  std::ofstream later{notes};
+  for (auto x : seen)
+    later << x << '\n';
+}
+
 /// Prints its total at the end.
 int member(caf::actor_system& sys, const std::vector<std::string>& args) {
   raft::node_settings me;
   me.id = raft::server_id{std::stoul(args.at(0))};
   me.data_dir = args.at(1);
   me.members = {args.begin() + 3, args.end()};
-  me.log = [](raft::log_level, std::string_view line) {
-    fmt::print(stderr, "{}\n", line);
+  me.log_lines = [](const raft::log_line& x) {
+    fmt::print(stderr, "group {}: {}\n", x.group.value, x.text);
   };
   raft::settings cfg;
   cfg.snapshot_entries = 1000;
@@ -124,7 +162,10 @@ int member(caf::actor_system& sys, const std::vector<std::string>& args) {
   auto group = (*node)->spawn_group<tally>(cfg);
   auto port = static_cast<uint16_t>(std::stoul(args.at(2)));
   raft::publish_group(*group, port, "127.0.0.1").value();
+  std::jthread user{use_catalog, *(*node)->spawn_catalog<tally>(),
+                    static_cast<int64_t>(me.id.value), me.data_dir + ".seen"};
   await_stop();
+  user = {};
   auto sum = raft::ask(*group, total{});
   fmt::print("{}\n", sum ? *sum : -1);
   return (*node)->stop(std::chrono::seconds(10)) ? 0 : 1;

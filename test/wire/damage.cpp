@@ -54,8 +54,8 @@ bool survives(frame_type type, const body& content) {
         FAIL("not invalid_argument");
       return false;
     }
-    auto again
-      = sample::decode_group(body{encode(result->group, result->body)});
+    auto again = sample::decode_group(
+      body{encode(result->group, result->body, result->joined)});
     if (!again || !same(again->body, result->body))
       FAIL("not well-formed");
     return true;

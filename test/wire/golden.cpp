@@ -17,12 +17,13 @@ TEST_CASE("the encoding of a heartbeat does not change") {
   heartbeat msg{{},         term_t{2},  tenure_id{3},    round_t{4},
                 index_t{5}, index_t{6}, incarnation_t{7}};
   CHECK(hex(encode(group_id{1}, msg)->view())
-        == "5241465458000000\n"
-           "0102e8be3366699d\n"
-           "000000000a000000\n"
-           "0000000002000100\n"
+        == "5241465460000000\n"
+           "0102baa5be51c78f\n"
+           "000000000b000000\n"
+           "0000000003000100\n"
            "0100000000000000\n"
            "0400000000000000\n"
+           "0000000000000000\n"
            "0000000006000000\n"
            "0200000000000000\n"
            "0300000000000000\n"
@@ -30,6 +31,27 @@ TEST_CASE("the encoding of a heartbeat does not change") {
            "0500000000000000\n"
            "0600000000000000\n"
            "0700000000000000\n");
+}
+
+TEST_CASE(
+  "a heartbeat of 0.2.0 is read, and comes from the node's first member") {
+  // The bytes above without the word for `joined`.
+  std::array<uint64_t, 11> words{0x0000000a00000000,
+                                 0x0001000200000000,
+                                 1,
+                                 4,
+                                 0x0000000600000000,
+                                 2,
+                                 3,
+                                 4,
+                                 5,
+                                 6,
+                                 7};
+  auto result = sample::decode_group(body{std::as_bytes(std::span{words})});
+  REQUIRE(result);
+  CHECK(
+    same(result->body, heartbeat{peer, term_t{2}, tenure_id{3}, round_t{4},
+                                 index_t{5}, index_t{6}, incarnation_t{7}}));
 }
 
 TEST_CASE("the encodings of a part and of a mark do not change") {
@@ -107,12 +129,13 @@ TEST_CASE("the encoding of an append_entries with entries does not change") {
                  entry::make(index_t{11}, term_t{3}, entry_kind::command,
                              as_bytes("hello"))};
   CHECK(hex(encode(group_id{1}, msg)->view())
-        == "52414654a0000000\n"
-           "01028b5bce54f6d6\n"
-           "0000000013000000\n"
-           "0000000002000100\n"
+        == "52414654a8000000\n"
+           "01029223b73d71ee\n"
+           "0000000014000000\n"
+           "0000000003000100\n"
            "0100000000000000\n"
            "0200000000000000\n"
+           "0000000000000000\n"
            "0000000005000100\n"
            "0300000000000000\n"
            "bb00000000000000\n"

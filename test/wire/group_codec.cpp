@@ -302,6 +302,17 @@ TEST_CASE(
   body plain{encode(group, x)};
   x.priority = 255;
   CHECK(std::get<heartbeat_result>(decoded(encode(group, x))) == x);
-  // As with 0.1.0: the table, the root, three words of the envelope, and the fields.
-  CHECK(plain.words() == 1 + 1 + 3 + 3);
+  // The table, the root, four words of the envelope, and the fields.
+  CHECK(plain.words() == 1 + 1 + 4 + 3);
+}
+
+TEST_CASE(
+  "each message of a member that has joined later has another incarnation") {
+  for (auto& x : group_messages()) {
+    auto result = sample::decode_group(body{encode(group, x, index_t{9})});
+    auto from = std::visit([](auto& y) { return y.from; }, result->body);
+    CHECK(result->joined == index_t{9});
+    CHECK(from.id == peer.id);
+    CHECK(from.incarnation != peer.incarnation);
+  }
 }

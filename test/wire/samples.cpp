@@ -285,6 +285,7 @@ std::vector<node_message> node_messages() {
               std::vector(wire::max_initial_members, longest_address)},
     bootstrapped{peer, cluster, small_configuration()},
     bootstrapped{peer, cluster, large},
+    relayed_text{7, true, {"a\0b", 3}},
     machine_types{group_id{7}, "machine counter\n commands\n"},
     bootstrapped{peer, cluster, small_configuration(), large},
   };

@@ -4,7 +4,7 @@
 #include "kvctl/text/output.hpp"
 
 #include "backup_file/backup_file.hpp"
-#include "backup_file/new_file.hpp"
+#include <caf/raft/backup/new_file.hpp>
 
 #include <fmt/format.h>
 
@@ -101,7 +101,7 @@ private:
   const options& opts_;
   const environment& env_;
   /// Empty for stdout.
-  std::optional<backup_file::new_file> file_;
+  std::optional<caf::raft::in_backup::new_file> file_;
   backup_file::reader reader_{nullptr};
   bool has_printed_ = false;
   std::optional<command_result> end_;

@@ -18,6 +18,9 @@ command_list member_commands();
 command_list leader_commands();
 command_list status_commands();
 command_list group_commands();
+command_list catalog_commands();
+/// The subcommands of `catalog` that have a file.
+command_list catalog_backup_commands();
 command_list support_commands();
 command_list compare_commands();
 command_list endpoint_commands();
@@ -28,8 +31,8 @@ inline command_list all_commands() {
   for (auto* family :
        {&key_commands, &watch_commands, &txn_commands, &lock_commands,
         &lease_commands, &backup_commands, &import_commands, &member_commands,
-        &leader_commands, &status_commands, &group_commands, &support_commands,
-        &compare_commands, &endpoint_commands})
+        &leader_commands, &status_commands, &group_commands, &catalog_commands,
+        &support_commands, &compare_commands, &endpoint_commands})
     for (auto& x : family())
       result.push_back(std::move(x));
   return result;

@@ -3,7 +3,7 @@
 #include "kvctl/text/encoding.hpp"
 #include "kvctl/text/output.hpp"
 
-#include "backup_file/new_file.hpp"
+#include <caf/raft/backup/new_file.hpp>
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -264,7 +264,7 @@ command_result collect_support(const std::string& path, const options& opts,
   if (path == "-")
     return print_read(env, text);
   try {
-    backup_file::new_file file{path};
+    caf::raft::in_backup::new_file file{path};
     file.write(text);
     file.commit();
   } catch (const std::runtime_error& x) {

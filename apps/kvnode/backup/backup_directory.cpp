@@ -1,7 +1,7 @@
 #include "kvnode/backup/backup_directory.hpp"
 
 #include "backup_file/backup_file.hpp"
-#include "backup_file/new_file.hpp"
+#include <caf/raft/backup/new_file.hpp>
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -91,7 +91,7 @@ void backup_directory::prepare() const {
   }
   std::error_code ignored;
   for (auto& x : names())
-    if (auto mark = x.find(backup_file::new_file::partial_mark);
+    if (auto mark = x.find(caf::raft::in_backup::new_file::partial_mark);
         mark != x.npos && time_in(x.substr(0, mark)))
       std::filesystem::remove(std::filesystem::path{path_} / x, ignored);
 }

@@ -1,7 +1,7 @@
 #include "kvnode/backup/take_backup.hpp"
 
-#include "backup_file/new_file.hpp"
 #include "kvnode/group_reply.hpp"
+#include <caf/raft/backup/new_file.hpp>
 
 #include <chrono>
 #include <exception>
@@ -128,7 +128,7 @@ raft::result_of<backup_file::summary>
 save_backup(const backup_source& from, const raft::read_as::mode& mode,
             const std::string& path, const std::atomic<bool>& is_cancelled) {
   try {
-    backup_file::new_file file{path};
+    caf::raft::in_backup::new_file file{path};
     auto result = take_backup(
       from, mode, [&](std::string_view x) { file.write(x); }, is_cancelled);
     if (result)

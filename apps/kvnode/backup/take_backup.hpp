@@ -29,7 +29,7 @@ raft::result_of<backup_file::summary>
 take_backup(const backup_source& from, const raft::read_as::mode& mode,
             const backup_file::sink& to, const std::atomic<bool>& is_cancelled);
 
-/// Writes a backup as a `backup_file::new_file`: after a failure, nothing has changed.
+/// Writes a backup as a `caf::raft::in_backup::new_file`: after a failure, nothing has changed.
 raft::result_of<backup_file::summary>
 save_backup(const backup_source& from, const raft::read_as::mode& mode,
             const std::string& path, const std::atomic<bool>& is_cancelled);

@@ -1,6 +1,6 @@
-#include "backup_file/new_file.hpp"
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/text.hpp"
+#include <caf/raft/backup/new_file.hpp>
 
 #include <caf/raft/node_address.hpp>
 #include <caf/raft/support/certificate_authority.hpp>
@@ -57,14 +57,15 @@ void make_directory(const std::string& name) {
   std::error_code code;
   for (auto& part : std::filesystem::path{name})
     if (std::filesystem::create_directory(path /= part, code))
-      backup_file::flush_name(path);
+      caf::raft::in_backup::flush_name(path);
 }
 
 /// A member that reads the file at the same time sees all of the old one or all of the
 /// new one.
 void replace_file(const std::string& name, const std::string& text,
                   mode_t mode) {
-  backup_file::new_file file{name, {.mode = mode, .replaces_link = true}};
+  caf::raft::in_backup::new_file file{name,
+                                      {.mode = mode, .replaces_link = true}};
   file.write(text);
   file.commit();
 }

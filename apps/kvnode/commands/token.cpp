@@ -1,6 +1,6 @@
-#include "backup_file/new_file.hpp"
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/commands/private_output.hpp"
+#include <caf/raft/backup/new_file.hpp>
 
 #include <caf/raft/http/tokens.hpp>
 #include <caf/raft/support/plain_text.hpp>
@@ -50,7 +50,7 @@ void append_durably(const std::string& name, std::string_view text) {
   if (fd < 0 || ::close(fd) != 0 || !ok)
     throw std::system_error{errno, std::generic_category(),
                             "cannot write " + name};
-  backup_file::flush_name(name);
+  caf::raft::in_backup::flush_name(name);
 }
 
 /// Appends a line to a file of tokens, which need not exist.

@@ -1,7 +1,7 @@
 #include "kvnode/process/origin_note.hpp"
 
-#include "backup_file/new_file.hpp"
 #include "kvnode/text.hpp"
+#include <caf/raft/backup/new_file.hpp>
 
 #include <caf/raft/support/watched_files.hpp>
 
@@ -46,7 +46,7 @@ std::string command_of_process() {
 } // namespace
 
 void write_for_member(const std::string& path, std::string_view text) {
-  backup_file::new_file note{path};
+  caf::raft::in_backup::new_file note{path};
   note.write(text);
   note.commit();
   // The member's user could not read a file of root.

@@ -1,7 +1,7 @@
 #pragma once
 
-// Includes everything that an application needs. Only the use of a group from
-// other processes has headers of its own, remote_group.hpp and remote_tls.hpp.
+// Includes what most applications need. Clients in other processes (remote_*.hpp),
+// coroutines (task.hpp), backups and the component `admin` have headers of their own.
 
 #include "caf/raft/compat/feed_flow.hpp"
 #include "caf/raft/explain.hpp"
@@ -10,6 +10,7 @@
 #include "caf/raft/group.hpp"
 #include "caf/raft/machine_version.hpp"
 #include "caf/raft/metrics.hpp"
+#include "caf/raft/next_version.hpp"
 #include "caf/raft/node.hpp"
 #include "caf/raft/once.hpp"
 #include "caf/raft/read_mode.hpp"

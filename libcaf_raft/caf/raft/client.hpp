@@ -3,6 +3,7 @@
 // Messages between the member of a group and its clients.
 
 #include "caf/raft/actor.hpp"
+#include "caf/raft/catalog.hpp"
 #include "caf/raft/client_membership.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/read_mode.hpp"
@@ -185,6 +186,16 @@ struct feed_ended {
 };
 
 } // namespace as_client
+
+namespace in_catalog {
+
+/// To the catalog of a node: tells an actor of the members that run there, and of each
+/// later start and end. Keep its handle, as for `subscribe`.
+struct watch_members {
+  receiver_of<member_started, member_ended> who;
+};
+
+} // namespace in_catalog
 
 /// The member has left the group on this node.
 struct stopped {};

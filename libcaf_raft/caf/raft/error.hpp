@@ -47,7 +47,8 @@ enum class errc : uint8_t {
   /// Not executed: it needs a release or a version of the state machine that a
   /// member does not run yet. Retrying helps when all are updated.
   update_pending,
-  /// The state machine has thrown an exception. Only for `on_fatal`.
+  /// The state machine has thrown an exception. For `on_fatal`, and for requests to a
+  /// group that is halted, which are not executed.
   machine_failed,
 };
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/catalog_overview.hpp"
 #include "caf/raft/log.hpp"
 #include "caf/raft/status.hpp"
 #include "caf/raft/types.hpp"
@@ -34,5 +35,8 @@ struct finding {
 ///             unreachable members are missing from the result.
 /// @returns The findings, causes before effects; empty if nothing waits.
 std::vector<finding> explain(const status& from);
+
+/// Explains which nodes and groups of a catalog need attention, and why groups move.
+std::vector<finding> explain_catalog(const in_catalog::overview& from);
 
 } // namespace caf::raft

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/detail/bindings.hpp"
 #include "caf/raft/types.hpp"
 
 #include <cstdint>
@@ -68,6 +69,16 @@ struct machine_version_status {
   /// The members that are known not to follow the group any more: they cannot run
   /// its version, or their library is too old for its log.
   std::vector<server_id> left_behind{};
+  /// The `problem` is that the state machine has thrown
+  /// (`in_catalog::options::halt_failed_groups`).
+  bool is_halted = false;
+  /// The entry whose command has made it throw, if it was one.
+  entry_id failed_entry{};
+
+  CAF_RAFT_ALL_MEMBERS(running, since, problem, oldest, newest, held_up_by,
+                       left_behind, is_halted, failed_entry)
 };
 
 } // namespace caf::raft
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::machine_version_status, 7)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/catalog_handle.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/group.hpp"
 #include "caf/raft/log.hpp"
@@ -40,27 +41,10 @@ concept returns_typed_machine
   = std::is_class_v<std::invoke_result_t<const F&>> && !std::is_convertible_v<
     std::invoke_result_t<const F&>, std::unique_ptr<state_machine>>;
 
-namespace in_catalog {
-
-/// The handle of a catalog whose groups replicate `Machine` (catalog.hpp). The
-/// members of the catalog itself are the nodes that can have groups.
-template <class Machine>
-using handle_of = handle<
-  caf::result<group_info>(create), caf::result<group_of<Machine>>(open),
-  caf::result<std::vector<group_info>>(list), caf::result<group_info>(remove),
-  caf::result<configuration>(get_members), caf::result<configuration>(change),
-  caf::result<status>(get_state)>;
-
-} // namespace in_catalog
-
 namespace detail {
 
 /// What the catalog adds to the start of a member.
 struct catalog_start;
-
-/// Starts a member, and returns a message with its `group_of`.
-using group_starter = std::function<result_of<caf::message>(
-  in_catalog::group_info, catalog_start&)>;
 
 } // namespace detail
 
@@ -118,7 +102,7 @@ public:
     auto make = [] {
       return std::unique_ptr<state_machine>{new typed_machine<Machine>};
     };
-    return spawn_typed<Machine>(make, cfg, group, nullptr);
+    return spawn_typed<Machine>(make, cfg, group);
   }
 
   /// As above, for a typed state machine whose constructor needs arguments.
@@ -127,7 +111,11 @@ public:
   template <returns_typed_machine F>
   auto spawn_group(const F& make, settings cfg = settings{},
                    group_id group = group_id{1}) {
-    return spawn_made(make, cfg, group, nullptr);
+    using machine = std::invoke_result_t<const F&>;
+    auto make_typed = [&make] {
+      return std::unique_ptr<state_machine>{new typed_machine<machine>(make)};
+    };
+    return spawn_typed<machine>(make_typed, cfg, group);
   }
 
   /// Starts this node's part of the catalog: the groups that have names, and come
@@ -139,15 +127,9 @@ public:
     const in_catalog::options& cfg = {},
     std::function<Machine(const in_catalog::group_info&)> make
     = [](const auto&) { return detail::make_default<Machine>(); }) {
-    auto start = [this, cfg, make](auto x,
-                                   auto& from) -> result_of<caf::message> {
-      auto own = cfg.groups;
-      auto group = this->spawn_made([&] { return make(x); }, own, x.id, &from);
-      if (!group)
-        return group.error();
-      return make_message(*group);
-    };
-    auto result = start_catalog(cfg, start);
+    auto result = start_catalog(cfg, detail::catalog_factory_of(make),
+                                facts_of<Machine>(),
+                                detail::catalog_types_of<Machine>());
     if (!result)
       return result.error();
     return actor_cast<in_catalog::handle_of<Machine>>(*result);
@@ -202,25 +184,8 @@ private:
     void (*guard_queries)(state_machine&, const logger&) = nullptr;
   };
 
-  // In these functions, `from` is null unless the catalog starts the member.
-
-  /// @param make Returns the state machine itself.
-  template <class F>
-  result_of<group_of<std::invoke_result_t<const F&>>>
-  spawn_made(const F& make, settings& cfg, group_id group,
-             detail::catalog_start* from) {
-    using machine = std::invoke_result_t<const F&>;
-    auto make_typed = [&make] {
-      return std::unique_ptr<state_machine>{new typed_machine<machine>(make)};
-    };
-    return spawn_typed<machine>(make_typed, cfg, group, from);
-  }
-
-  /// @param make Returns a `typed_machine<Machine>`.
   template <class Machine>
-  result_of<group_of<Machine>> spawn_typed(const machine_factory& make,
-                                           settings& cfg, group_id group,
-                                           detail::catalog_start* from) {
+  static machine_facts facts_of() {
     using fit = detail::fit<Machine>;
     machine_facts facts{detail::has_known_messages<Machine>(), fit::uses_time,
                         detail::grows_silently<Machine>,
@@ -229,11 +194,22 @@ private:
       facts.guard_queries = [](state_machine& x, const logger& say) {
         static_cast<typed_machine<Machine>&>(x).guard_queries(say);
       };
+    return facts;
+  }
+
+  /// @param make Returns a `typed_machine<Machine>`.
+  template <class Machine>
+  result_of<group_of<Machine>>
+  spawn_typed(const machine_factory& make, settings& cfg, group_id group) {
     actor front;
-    if (auto ok = spawn_with_front(make, cfg, group, from, facts, front); !ok)
+    if (auto ok = spawn_with_front(make, cfg, group, nullptr,
+                                   facts_of<Machine>(), front);
+        !ok)
       return ok.error();
     return actor_cast<group_of<Machine>>(std::move(front));
   }
+
+  // In these functions, `from` is null unless the catalog starts the member.
 
   result_of<done> spawn_with_front(const machine_factory& make, settings& cfg,
                                    group_id group, detail::catalog_start* from,
@@ -244,7 +220,9 @@ private:
                                       detail::catalog_start* from);
 
   result_of<actor> start_catalog(const in_catalog::options& cfg,
-                                 const detail::group_starter& start);
+                                 const detail::catalog_factory& make,
+                                 const machine_facts& facts,
+                                 const detail::catalog_types& types);
 
   /// Logs a problem, with the id of the group in place of `{}`.
   /// @returns The log of the group.

@@ -107,6 +107,8 @@ group_actor spawn_remote_client(actor_system& sys,
 /// `outcome_unknown` only if their time is up. Members whose state machine has other types get no
 /// requests; if there are no others, the result is `invalid_argument`.
 ///
+/// An idle handle sends nothing, and all handles of a process share their connections.
+///
 /// Besides commands and queries, the handle takes `get_members`, `get_state`
 /// (without indexes), `is_leader` (never), `leave` (ends the connections),
 /// `subscribe` (changes of the leader), `subscribe_applied` and the feeds of

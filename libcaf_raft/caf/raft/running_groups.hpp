@@ -35,17 +35,30 @@ public:
 
   std::optional<running_group> find(std::string_view name) const;
 
+  /// Returns the `in_catalog::any_handle` of the node; none if it has no catalog.
+  actor catalog() const;
+
+  /// Returns the plan as this node has last seen it; null if it has seen none.
+  std::shared_ptr<const in_catalog::overview> overview() const;
+
   // For the node.
+
+  void set_catalog(actor x);
+
+  void set_overview(std::shared_ptr<const in_catalog::overview> x);
 
   void add(running_group x);
 
-  void remove(group_id id);
+  /// @param member If set, a later member of the group stays.
+  void remove(group_id id, actor_id member = 0);
 
   void clear();
 
 private:
   mutable std::mutex mutex_;
   std::map<group_id, running_group> all_;
+  actor catalog_;
+  std::shared_ptr<const in_catalog::overview> overview_;
 };
 
 } // namespace caf::raft

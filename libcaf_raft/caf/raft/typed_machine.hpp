@@ -238,6 +238,15 @@ public:
     return runnable();
   }
 
+  /// The same without an object.
+  static in_machine::versions runnable() {
+    if constexpr (has_previous)
+      return {previous_type::runnable().oldest, number,
+              &version_of_request<true>, &version_of_request<false>};
+    else
+      return {number, number};
+  }
+
   void upgrade_state([[maybe_unused]] const entry_info& entry) override {
     if constexpr (has_previous) {
       auto& old = previous_.value();
@@ -313,14 +322,6 @@ private:
   static constexpr bool has_previous = detail::has_previous<Machine>;
 
   using previous_type = typed_machine<detail::previous_of<Machine>>;
-
-  static in_machine::versions runnable() {
-    if constexpr (has_previous)
-      return {previous_type::runnable().oldest, number,
-              &version_of_request<true>, &version_of_request<false>};
-    else
-      return {number, number};
-  }
 
   template <bool IsCommand>
   static uint64_t version_of_request([[maybe_unused]] bytes_view encoded) {

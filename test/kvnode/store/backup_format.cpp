@@ -1,7 +1,7 @@
 #include "backup_file/backup_file.hpp"
-#include "backup_file/new_file.hpp"
 #include "kvnode/support/store_fixture.hpp"
 #include "kvnode/support/temporary_file.hpp"
+#include <caf/raft/backup/new_file.hpp>
 
 #include <openssl/sha.h>
 
@@ -150,10 +150,10 @@ TEST_CASE("a new file replaces the old one only when it is committed") {
   namespace fs = std::filesystem;
   temporary_file old{"old"};
   {
-    backup_file::new_file dropped{old.name()};
+    caf::raft::in_backup::new_file dropped{old.name()};
     dropped.write("dropped");
   }
-  backup_file::new_file file{old.name()};
+  caf::raft::in_backup::new_file file{old.name()};
   file.write("ne");
   file.write("w");
   CHECK(text_in(old.name()) == "old");
@@ -161,6 +161,7 @@ TEST_CASE("a new file replaces the old one only when it is committed") {
   CHECK(text_in(old.name()) == "new");
   CHECK(fs::status(old.name()).permissions()
         == (fs::perms::owner_read | fs::perms::owner_write));
-  CHECK_THROWS(backup_file::new_file{old.name() + "/below"});
-  CHECK_THROWS(backup_file::new_file{fs::path{old.name()}.parent_path()});
+  CHECK_THROWS(caf::raft::in_backup::new_file{old.name() + "/below"});
+  CHECK_THROWS(
+    caf::raft::in_backup::new_file{fs::path{old.name()}.parent_path()});
 }

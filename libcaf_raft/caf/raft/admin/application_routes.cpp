@@ -1,8 +1,11 @@
 #include "caf/raft/admin/application_routes.hpp"
 
+#include "caf/raft/admin/catalog_routes.hpp"
+#include "caf/raft/admin/catalog_views.hpp"
 #include "caf/raft/admin/group_choice.hpp"
 #include "caf/raft/admin/json.hpp"
 #include "caf/raft/admin/operations.hpp"
+#include "caf/raft/http/audit.hpp"
 #include "caf/raft/http/failures.hpp"
 #include "caf/raft/http/request_fields.hpp"
 
@@ -154,6 +157,7 @@ operations operations_of(const server_settings& cfg,
     guard(x.metrics, say);
     guard(x.health, say);
   }
+  result.reporters.insert(result.reporters.begin(), catalog_reporter(groups));
   result.reporters.push_back(check_of_names(say));
   result.reporters.push_back({.status = name_them});
   result.viewer_of = [&cfg](group_id group) -> command_viewer {
@@ -164,6 +168,21 @@ operations operations_of(const server_settings& cfg,
     };
   };
   return result;
+}
+
+void add_catalog_routes(route_rows& to, const groups_ptr& groups,
+                        const logger& say) {
+  std::ranges::move(catalog_reads(groups), std::back_inserter(to));
+  for (auto& route : catalog_changes(groups)) {
+    auto x = std::make_shared<application_route>(std::move(route));
+    to.push_back({x->path, x->methods, x->roles,
+                  [x, groups, say](const routed_request& y) {
+                    auto result = plan_for(*x, y, *groups, say);
+                    result.audit
+                      = audit_action("POST " + std::string{y.request.target});
+                    return result;
+                  }});
+  }
 }
 
 /// Says what is wrong with a route; empty if nothing is.
@@ -193,6 +212,7 @@ routes_of(const server_settings& cfg,
   route_options result;
   result.rows = operation_routes(
     std::make_shared<operations>(operations_of(cfg, groups, say)));
+  add_catalog_routes(result.rows, groups, say);
   for (auto& x : cfg.routes) {
     if (auto problem = problem_of(x, result.rows); !problem.empty())
       return invalid_setting("the route", x.path, problem);

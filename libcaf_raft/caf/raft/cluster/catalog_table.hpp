@@ -1,135 +1,223 @@
 #pragma once
 
-#include "caf/raft/catalog.hpp"
-#include "caf/raft/core/membership.hpp"
-#include "caf/raft/list.hpp"
+#include "caf/raft/cluster/catalog_table_v1.hpp"
+#include "caf/raft/next_version.hpp"
 
-#include <algorithm>
-#include <map>
+#include <set>
 
-// The replicated state of the catalog. It decides which groups exist, and with which
-// members they begin. From then on each group decides on its own members, and the
-// catalog only records what the group has committed. So if a record has named a node
-// and names it no more, the group does not need that node and never returns to it.
+// The replicated state of the catalog. Beside the records of version 1, it has the state
+// of the nodes and what the groups are to become.
 //
-// The types in this file are stored: add members only at their end.
+// The types in this file are stored. A change of them needs another version.
 
 namespace caf::raft::in_catalog {
 
-/// The catalog's knowledge of one group; it has no members if there is no such group.
-/// As a command, it reports a configuration that the group has committed.
-struct record {
-  std::string name{};
-  group_id id{};
-  /// The newest committed configuration that was reported, and its index.
-  configuration members{};
-  index_t members_at{};
-  /// All members start with this configuration, also those that are added later.
-  configuration initial{};
+/// A node's own description.
+struct node_profile {
+  std::string zone{};
+  /// Where other processes reach its members; empty if they cannot.
+  std::string client_address{};
+  /// The versions of the state machine that it runs; zero before it has registered.
+  uint64_t oldest = 0;
+  uint64_t newest = 0;
 
-  group_info info() const {
-    return {name, id, core::others(members, server_id{})};
-  }
+  bool operator==(const node_profile&) const = default;
 };
 
-/// Adds a group with the `count` candidates that have the fewest groups, unless the
-/// name is taken.
-struct add_record {
+/// A node as the catalog's leader sees it.
+struct node_contact {
+  std::string address{};
+  node_health health = node_health::up;
+
+  bool operator==(const node_contact&) const = default;
+};
+
+struct node_record {
+  node_profile profile{};
+  node_contact contact{};
+  bool is_retiring = false;
+  /// The group that the node is restoring. It keeps its data, although no record has it.
+  group_id reserved{};
+};
+
+/// The state machine of one member.
+struct machine_state {
+  uint64_t running = 1;
+  /// The oldest version that its snapshot and its log may need.
+  uint64_t needed = 1;
+  /// Why it applies nothing; empty if it does.
+  std::string problem{};
+  bool is_halted = false;
+  entry_id failed_entry{};
+
+  bool operator==(const machine_state&) const = default;
+};
+
+struct member_details {
+  /// See `identity_in_group`.
+  index_t joined{};
+  machine_state machine{};
+};
+
+/// The part of a group's record that version 1 does not have.
+struct group_details {
+  /// Has the same ids as `record::members`.
+  std::map<server_id, member_details> members{};
+  /// The nodes that it moves to, in order; empty if it does not move.
+  std::vector<server_id> wanted{};
+  move_reason reason = move_reason::requested;
+  /// The number of voters that it is to grow to; zero once it has had them.
+  uint64_t grows_to = 0;
+  /// The application has chosen its nodes.
+  bool is_pinned = false;
+  uint64_t first_version = 1;
+  std::set<entry_id> skipped{};
+  /// How often it was mended. Its members start again each time.
+  uint64_t mended = 0;
+};
+
+// -- commands and queries -----------------------------------------------------
+
+/// Takes the place of `add_record`.
+struct create_group {
   std::string name;
   std::vector<member> candidates;
-  size_t count = 0;
+  /// The group gets all candidates.
+  bool is_pinned = false;
+  /// Fails with `overloaded` if the catalog has yet to hear from a candidate.
+  bool can_wait = false;
 };
 
-struct last_command {};
+/// Returns a new id for a group that this node restores.
+struct reserve_id {
+  server_id node;
+};
 
-struct whole_table {};
+/// Lists a group whose state its only member has stored under the reserved id.
+struct add_restored {
+  std::string name;
+  group_id id;
+  member first;
+  /// How many voters it is to get.
+  uint64_t voters = 0;
+  uint64_t version = 1;
+  /// The group that has the name so far, and is removed; may be none.
+  group_id replaces{};
+};
 
-/// The state machine. Each command returns the group that it concerns, as it is then.
-struct table {
-  using commands = raft::list<add_record, record, remove>;
-  using queries = raft::list<list, last_command, whole_table>;
-  static constexpr bool snapshots = true;
+struct register_node {
+  server_id id;
+  node_profile profile;
+};
 
-  group_info apply(index_t index, add_record x) {
-    last = index;
-    auto& group = records[x.name];
-    if (group.id)
-      return group.info();
-    std::ranges::stable_sort(x.candidates, {},
-                             [this](const member& y) { return load[y.id]; });
-    x.candidates.resize(std::min(x.count, x.candidates.size()));
-    group = {x.name, own_group + index.value};
-    group.initial = core::bootstrap_configuration(x.candidates);
-    return set_members(group, group.initial);
-  }
+/// From the leader: all nodes, and its options.
+struct update_nodes {
+  std::map<server_id, node_contact> all;
+  placement_rules rules;
+  uint64_t group_size = 0;
 
-  /// A report may be late: the group has changed again, or another has its name.
-  group_info apply(index_t index, const record& x) {
-    last = index;
-    if (auto now = at(x.name); now.id != x.id || now.members_at >= x.members_at)
-      return now.info();
-    records[x.name].members_at = x.members_at;
-    return set_members(records[x.name], x.members);
-  }
+  bool operator==(const update_nodes&) const = default;
+};
 
-  group_info apply(index_t index, const remove& x) {
-    last = index;
-    auto found = records.extract(x.name);
-    return found ? set_members(found.mapped(), {}) : group_info{};
-  }
+struct begin_moves {
+  /// The `table::plans` of the state that they were planned for.
+  uint64_t plans = 0;
+  std::vector<group_move> moves;
+};
 
-  std::vector<group_info> query(const list& x) const {
-    std::vector<group_info> result;
-    for (auto i = records.lower_bound(x.prefix);
-         i != records.end() && i->first.starts_with(x.prefix); ++i)
-      result.push_back(i->second.info());
-    return result;
-  }
+struct report_machine {
+  std::string name;
+  group_id id;
+  server_id node;
+  /// Both as the member was started.
+  index_t joined;
+  uint64_t mended = 0;
+  machine_state machine;
+};
 
-  uint64_t query(last_command) const {
-    return last.value;
-  }
+/// The answer to all of these commands.
+struct verdict {
+  group_info group{};
+  errc code = errc::none;
+  std::string text{};
+};
+
+/// Returns the `location` of a group.
+struct find_group {
+  std::string name;
+};
+
+struct location {
+  /// Its id is zero if there is no such group.
+  group_info group;
+  /// The `client_address` of all nodes that have one.
+  std::map<server_id, std::string> addresses;
+};
+
+/// The state machine. It also serves as the copy of a `table_v1`, whose rules it follows
+/// until `upgrade`.
+struct table
+  : in_machine::next_version<
+      table_v1,
+      raft::list<create_group, reserve_id, add_restored, register_node,
+                 update_nodes, begin_moves, report_machine, move_group,
+                 retire_node, mend_group, drop_versions>,
+      raft::list<find_group, get_overview>> {
+  void upgrade(const entry_info& entry, table_v1& old);
+
+  group_info apply(index_t index, const add_record& x);
+  group_info apply(index_t index, const record& x);
+  group_info apply(index_t index, const remove& x);
+  verdict apply(index_t index, const create_group& x);
+  verdict apply(index_t index, const reserve_id& x);
+  verdict apply(index_t index, const add_restored& x);
+  verdict apply(index_t index, const register_node& x);
+  verdict apply(index_t index, const update_nodes& x);
+  verdict apply(index_t index, const begin_moves& x);
+  verdict apply(index_t index, const report_machine& x);
+  verdict apply(index_t index, const move_group& x);
+  verdict apply(index_t index, const retire_node& x);
+  verdict apply(index_t index, const mend_group& x);
+  verdict apply(index_t index, const drop_versions& x);
+
+  using table_v1::query;
+  location query(const find_group& x) const;
+  overview query(get_overview) const;
 
   table query(whole_table) const {
     return *this;
   }
 
-  record at(const std::string& name) const {
-    return records.contains(name) ? records.at(name) : record{};
+  /// Returns empty details if there are none.
+  const group_details& details_of(const std::string& name) const;
+  member_details details_of(const std::string& name, server_id node) const;
+
+  /// A node that the catalog does not have is down, or lost if nodes can be.
+  const node_record& node_at(server_id id) const;
+
+  bool is_upgraded = false;
+  std::map<std::string, group_details> details;
+  std::map<server_id, node_record> nodes;
+  placement_rules rules;
+  /// `options::members`; zero until the leader has told it.
+  uint64_t group_size = 0;
+  /// Counts the commands that make plans obsolete.
+  uint64_t plans = 0;
+  /// From `drop_versions`.
+  uint64_t least_version = 1;
+
+  /// Begins like version 1, since both answer `whole_table`.
+  template <class Archive>
+  friend void fields(Archive& ar, table& x) {
+    ar(x.records, x.load, x.last, x.is_upgraded, x.details, x.nodes, x.rules,
+       x.group_size, x.plans, x.least_version);
   }
 
-  group_info set_members(record& group, const configuration& members) {
-    for (auto& x : group.members.members)
-      --load[x.id];
-    for (auto& x : members.members)
-      ++load[x.id];
-    group.members = members;
-    return group.info();
-  }
-
-  std::map<std::string, record> records;
-  /// How many groups each node has a member of.
-  std::map<server_id, int64_t> load;
-  /// The index of the last command.
-  index_t last;
+private:
+  verdict add(const std::string& name, group_id id, std::vector<member> members,
+              group_details more);
+  void note_members(const record& group);
+  std::string why_not_skipped(const mend_group& x) const;
 };
-
-/// Returns the command that creates a group.
-/// @param nodes The configuration of `own_group`.
-/// @param count `options::members`
-inline result_of<add_record> plan(const create& x, const configuration& nodes,
-                                  size_t count) {
-  if (x.name.empty() || x.name.size() > 255)
-    return failure{errc::invalid_argument, "a name has 1 to 255 bytes"};
-  add_record result{x.name, {}, x.nodes.empty() ? count : x.nodes.size()};
-  for (auto& y : nodes.members)
-    if (y.incarnation
-        && (x.nodes.empty() || std::ranges::count(x.nodes, y.id) > 0))
-      result.candidates.push_back({y.id, y.address, y.incarnation});
-  if (result.candidates.size() < std::max<size_t>(x.nodes.size(), 1))
-    return failure{errc::rejected,
-                   "a node is named twice, or has not joined the catalog"};
-  return result;
-}
 
 } // namespace caf::raft::in_catalog

@@ -187,6 +187,11 @@ void outside(const status& x, findings& to) {
               "has to be added there, too. One that lost its directory waits "
               "for a leader; if most voters lost theirs, there can be none, "
               "and a new cluster is needed.");
+  else if (x.machine_version.is_halted)
+    to.add("halted", error, "This member is halted: {}.",
+           x.machine_version.problem)
+      .advise(
+        "Correct the program, or skip the entry with kvctl catalog mend.");
   else if (!x.machine_version.problem.empty())
     to.add("cannot_follow", error,
            "This member stores the log, but does not apply it: {}.",

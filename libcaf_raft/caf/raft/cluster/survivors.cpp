@@ -65,7 +65,26 @@ group_findings compare_copies(std::vector<group_copy> all) {
   return result;
 }
 
+/// Entries are of no use without the state before them.
+bool is_usable(const stored_group& x) {
+  return x.members && !x.lacks_snapshot && (x.last.index || x.damage.empty());
+}
+
 } // namespace
+
+std::optional<group_findings>
+compare_group(const survivor_list& survivors, group_id group,
+              const std::map<server_id, index_t>& joined) {
+  std::vector<group_copy> all;
+  for (size_t i = 0; i < survivors.size(); ++i) {
+    auto& x = *survivors[i];
+    auto since = joined.contains(x.id) ? joined.at(x.id) : index_t{};
+    auto y = std::ranges::find(x.groups, group, &stored_group::group);
+    if (x.cluster && y != x.groups.end() && is_usable(*y))
+      all.push_back({i, identity_in_group({x.id, x.incarnation}, since), &*y});
+  }
+  return all.empty() ? std::nullopt : std::optional{compare_copies(all)};
+}
 
 result_of<findings> compare_survivors(const survivor_list& survivors) {
   findings result;
@@ -85,8 +104,7 @@ result_of<findings> compare_survivors(const survivor_list& survivors) {
       result.known = {std::max(result.known.term, y.term),
                       std::max({result.known.index, y.last.index, y.written})};
       auto& usable = copies[y.group];
-      // Entries are of no use without the state before them.
-      if (y.members && !y.lacks_snapshot && (y.last.index || y.damage.empty()))
+      if (is_usable(y))
         usable.push_back({i, {x.id, x.incarnation}, &y});
     }
   }
@@ -107,8 +125,8 @@ result_of<findings> compare_survivors(const survivor_list& survivors) {
     result.refusal = "these directories are a majority. Start their members: "
                      "the cluster goes on and loses nothing";
   else if (copies.contains(in_catalog::own_group))
-    result.refusal = "a cluster with a catalog cannot be recovered: its nodes "
-                     "would delete the groups that it lists elsewhere";
+    result.refusal = "a cluster with a catalog is recovered group by group, "
+                     "with in_backup::salvage";
   return result;
 }
 

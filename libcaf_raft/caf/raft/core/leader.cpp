@@ -130,7 +130,7 @@ std::optional<append_range> next_append(leader& self, peer_record& peer,
                                         time_point now, const settings& cfg) {
   auto& to = peer.progress;
   auto& log = self.state.log;
-  if (peer.reading || !to.has_window(cfg))
+  if (peer.reading || now < peer.paused_until || !to.has_window(cfg))
     return std::nullopt;
   auto first = to.next_index();
   auto end = end_of_sendable(self);

@@ -81,6 +81,8 @@ struct peer_record {
   bool drains = false;
   /// Its last answer said that its disk is full.
   bool is_full = false;
+  /// It gets no entries or chunks before this time (`pace_move`).
+  time_point paused_until = time_point::min();
 };
 
 /// The state of one leadership.
@@ -125,6 +127,8 @@ struct leader {
   bool has_released_pledges = false;
   /// This node sends pulses, so heartbeats let followers sleep (sleep.hpp).
   bool has_pulses = false;
+  /// As in `joined_members`.
+  std::optional<index_t> recorded;
 };
 
 /// Starts a leadership: probes all members after our last entry, and appends a

@@ -47,6 +47,16 @@ result_of<done> check_quorum(const leader& self, const configuration& next,
   });
 }
 
+/// Returns the newest configuration, in which the ids that return do not count as removed.
+configuration with_returns(const leader& self, const change& request) {
+  auto result = self.state.members();
+  if (self.recorded
+      && (request.kind == change_kind::add || request.kind == change_kind::set))
+    for (auto& x : request.members)
+      std::erase(result.removed, x.id);
+  return result;
+}
+
 } // namespace
 
 result_of<change_begun> begin_change(const leader& self, const change& request,
@@ -61,10 +71,14 @@ result_of<change_begun> begin_change(const leader& self, const change& request,
                    fmt::format("the members have changed: their newest "
                                "configuration is at index {}, not {}",
                                newest.index.value, request.only_at->value)};
-  auto target = target_of(*newest.value, request);
+  auto from = with_returns(self, request);
+  if (from != *newest.value && self.recorded < newest.index)
+    return failure{errc::no_leader,
+                   "the catalog does not know the members yet"};
+  auto target = target_of(from, request);
   if (!target)
     return target.error();
-  auto next = step_towards(*newest.value, *target);
+  auto next = step_towards(from, *target);
   if (auto ok = validate(next); !ok)
     return ok.error();
   if (auto ok = check_quorum(self, next, now, cfg); !ok)
@@ -181,6 +195,15 @@ std::optional<configuration> next_configuration(leader& self, time_point now,
   if (next == conf || !check_quorum(self, next, now, cfg))
     return std::nullopt;
   return next;
+}
+
+void pace_move(const leader& self, peer_record& to, index_t first, size_t size,
+               size_t rate, time_point now) {
+  auto& newest = self.state.log.newest_configuration();
+  auto* known = find_member(*newest.value, to.id);
+  if (rate > 0 && first < newest.index && known != nullptr && known->promote)
+    to.paused_until
+      = now + timespan{static_cast<timespan::rep>(size * 1'000'000'000 / rate)};
 }
 
 // -- the log ------------------------------------------------------------------

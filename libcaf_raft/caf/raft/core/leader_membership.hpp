@@ -46,6 +46,13 @@ bool is_settled(const leader& self);
 std::optional<configuration> next_configuration(leader& self, time_point now,
                                                 const settings& cfg);
 
+/// Limits the bandwidth for a learner that catches up, after `size` bytes were sent to
+/// it. Entries that are newer than the learner do not count, or it might never catch up.
+/// @param first The first of these entries; zero for a snapshot.
+/// @param rate  In bytes per second; zero: no limit.
+void pace_move(const leader& self, peer_record& to, index_t first, size_t size,
+               size_t rate, time_point now);
+
 /// Appends a configuration, which takes effect at once (§4.1). From then on its
 /// members get entries; removed members get them until they know of their
 /// removal.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/data/snapshot_part.hpp"
 #include "caf/raft/types.hpp"
 
 #include <optional>
@@ -21,6 +22,8 @@ struct feed_request {
   bool wants_members = false;
   /// Makes this a linearizable query, with the answer and the index of one.
   std::optional<bytes> query{};
+  /// Asks for a part of a snapshot instead.
+  std::optional<snapshot_request> snapshot{};
 };
 
 struct feed_answer {

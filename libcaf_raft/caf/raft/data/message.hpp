@@ -248,6 +248,10 @@ using message
 struct envelope {
   group_id group;
   message body;
+  /// As for `identity_in_group`, which has made the sender in `body`.
+  index_t joined{};
+
+  CAF_RAFT_ALL_MEMBERS(group, body, joined)
 };
 
 // -- between nodes ------------------------------------------------------------
@@ -371,9 +375,18 @@ struct pulse {
   uint64_t leads = 0;
 };
 
+/// A message between a handle at one node and a member at another
+/// (data/remote_protocol.hpp). Nodes with 0.2.0 do not know it.
+struct relayed_text {
+  /// Identifies the handle at its node. The answer repeats it.
+  uint64_t handle = 0;
+  bool is_answer = false;
+  std::string text;
+};
+
 using node_message
   = std::variant<hello, welcome, refusal, introduce, introduction_answer,
-                 bootstrapped, machine_types, pulse>;
+                 bootstrapped, machine_types, pulse, relayed_text>;
 
 template <class T, class Variant>
 constexpr bool is_kind_in = false;
@@ -390,6 +403,8 @@ bool operator==(const T& x, const T& y) {
 }
 
 } // namespace caf::raft
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::envelope, 2)
 
 // Programs for 0.2.0 may rely on this. Our own build does without.
 #ifndef CAF_RAFT_NO_TRANSITIVE_INCLUDES

@@ -39,6 +39,9 @@ struct remote_request {
   bool wants_types = false;
   /// With `query`, unless it is linearizable.
   std::optional<read_as::mode> mode{};
+  /// For a group of the catalog. Both must fit, since a restored cluster has other ids.
+  group_id group{};
+  std::string name{};
 };
 
 struct remote_answer {

@@ -234,6 +234,21 @@ concept has_own_disk = requires(T& x) {
   x.applied_index();
 };
 
+template <class Function, class Class>
+std::type_identity<Class> class_of(Function Class::*);
+
+template <class Machine, auto Function>
+concept inherits
+  = !std::same_as<typename decltype(detail::class_of(Function))::type, Machine>;
+
+/// A `next_version` with new members, of which the snapshots of its base know nothing.
+template <class T>
+concept saves_only_its_base = requires(T& x) {
+  { x.inherited() } -> std::same_as<previous_of<T>&>;
+  requires inherits<T, &T::save> || inherits<T, &T::view>;
+  requires !std::is_aggregate_v<T> || count_members<T>() > 1;
+};
+
 /// Tells which of the `machine_rules` a class meets.
 template <class Machine, class Commands = typename lists_of<Machine>::commands,
           class Queries = typename lists_of<Machine>::queries>
@@ -338,6 +353,9 @@ private:
   static_assert(!detail::has_previous<Machine> || detail::continues<Machine>,
                 "a version has the number after that of the previous one, and "
                 "begins its lists with the commands and queries of that one");
+  static_assert(!detail::saves_only_its_base<Machine>,
+                "a next_version with members or constructors needs its own "
+                "save() and load(), or view() and loader()");
   static_assert(fit::saves_constantly,
                 "save() must be const and return caf::raft::bytes");
   static_assert(!(has_save<Machine> && has_view<Machine>),

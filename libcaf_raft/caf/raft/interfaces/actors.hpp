@@ -136,6 +136,8 @@ struct bootstrap_cluster {
 struct drop_group {
   group_id group;
   stop_listener reply_to;
+  /// For the log actor: it only forgets the group's actors, so that others can start.
+  bool keeps_data = false;
 };
 
 /// Stops the log actor once all writes that it has received are durable.
@@ -271,7 +273,8 @@ using role_actor = receiver_of<
   // from the server
   append_commands, await_commit, read_index, request_transfer, request_change,
   commit_known, member_seen, report_role, disk_space, peer_changed, new_peers,
-  pulse_changed, node_pulses, snapshot_stored, chunk_received, end_role,
+  pulse_changed, node_pulses, snapshot_stored, chunk_received, members_recorded,
+  end_role,
   // from the log (or an earlier role), its reader, the snapshotter and itself
   log_stored, log_read, chunk_read, role_wake>;
 
@@ -309,6 +312,8 @@ using server_actor = receiver_of<
   // from the node and the connections
   formed, not_formed, received, peer_changed, new_peers, member_seen,
   pulse_changed, node_pulses, connections_reported,
+  // from the catalog
+  members_recorded,
   // from the log and its reader
   recovered, term_stored, disk_space, log_read,
   // from the snapshotter
@@ -432,6 +437,24 @@ struct configuration_known {
   placed_configuration committed;
 };
 
+/// The version of a member's state machine has changed, or the oldest one that it needs,
+/// or it has halted.
+struct machine_changed {
+  group_id group;
+};
+
+using catalog_listener = receiver_of<configuration_known, machine_changed>;
+
+/// The nodes with which `relayed_text` can be exchanged.
+struct relay_peers {
+  peer_table peers;
+};
+
+/// From now on, this actor gets the `relayed_text` of other nodes.
+struct use_relay {
+  receiver_of<relay_peers, node_message_received> relay;
+};
+
 /// From the role of a leader, whenever the content changes.
 struct leadership_known {
   role_actor leader;
@@ -450,7 +473,7 @@ using node_actor
   = receiver_of<hello_received, node_message_received, incoming_closed,
                 peer_link_changed, add_group, remove_group, configuration_known,
                 report_connections, cluster_bootstrapped, listening, pulse_due,
-                leadership_known, drain_node, wake, stop>;
+                leadership_known, drain_node, use_relay, wake, stop>;
 
 /// To the acceptor: accepts connections for a node at this address instead of
 /// the previous one.
@@ -465,11 +488,47 @@ struct listen_at {
 
 // -- processes that are no members --------------------------------------------
 
+/// A message of a remote client, and the way back to it.
+struct routed_text {
+  std::string text;
+  std::function<void(scheduled_actor* self, std::string answer)> reply;
+};
+
 /// Answers the messages of remote clients (data/remote_protocol.hpp).
 using remote_gateway_actor
-  = receiver_of<std::string, outcome, status_report, stopped>;
+  = receiver_of<std::string, routed_text, outcome, status_report, stopped>;
 
-using group_router_actor = receiver_of<std::string, gateway_changed>;
+using group_router_actor
+  = receiver_of<std::string, routed_text, gateway_changed>;
+
+/// Asks the catalog for a `group_located`.
+struct locate_group {
+  group_id group;
+};
+
+/// The addresses of a group's members, as the catalog knows them.
+struct group_located {
+  std::vector<std::string> addresses;
+};
+
+/// A member of the group has started in this process, or is about to end.
+struct local_member_changed {
+  /// None if it ends.
+  group_actor member;
+  /// False while it joins or leaves.
+  bool serves = false;
+};
+
+/// The catalog has ended, or has removed the group. The client ends with its local
+/// member, or at once if it has none.
+struct close_client {
+  bool is_removed = false;
+};
+
+/// From a client to itself.
+struct local_member_ended {
+  actor_id member = 0;
+};
 
 /// Stands in for a server. So it has the interface of `group_actor`, too.
 using remote_client_actor = receiver_of<
@@ -479,8 +538,10 @@ using remote_client_actor = receiver_of<
   subscribe_applied, submit_batch,
   // from gateways and the dialer
   std::string, remote_found, remote_lost,
+  // from the catalog
+  group_located, local_member_changed, close_client,
   // from itself
-  wake>;
+  local_member_ended, wake>;
 
 } // namespace caf::raft
 
@@ -491,16 +552,29 @@ using remote_client_actor = receiver_of<
 namespace caf::raft::detail {
 
 /// For actors whose handles are defined beside their code.
-using other_actors = receiver_of<name_resolved, listen_at, stop_accepting,
-                                 node_is_elsewhere, give_way, work_ended>;
+using other_actors
+  = receiver_of<name_resolved, listen_at, stop_accepting, node_is_elsewhere,
+                give_way, work_ended, machine_changed, relay_peers,
+                locate_group, dial_remote>;
+
+template <class... Ts, class T>
+std::conditional_t<(__is_same(T, Ts) || ...), list<Ts...>, list<Ts..., T>>
+operator|(list<Ts...>, list<T>);
+
+template <class... Ts>
+decltype((list<>{} | ... | list<Ts>{})) each_once(list<Ts...>);
+
+/// Each place in a block takes a type id, of which the library has few.
+template <class List>
+using distinct = decltype(detail::each_once(List{}));
 
 struct actor_messages
-  : message_block<
-      id_block::caf_raft::end,
-      messages_to<server_actor, role_actor, applier_actor, log_actor,
-                  log_reader_actor, snapshotter_actor, node_actor, peer_actor,
-                  resolver_actor, incoming_connection_actor,
-                  remote_client_actor, group_router_actor, other_actors>> {};
+  : message_block<id_block::caf_raft::end,
+                  distinct<messages_to<
+                    server_actor, role_actor, applier_actor, log_actor,
+                    log_reader_actor, snapshotter_actor, node_actor, peer_actor,
+                    resolver_actor, incoming_connection_actor,
+                    remote_client_actor, group_router_actor, other_actors>>> {};
 
 static_assert(actor_messages::end <= first_machine_type_id);
 

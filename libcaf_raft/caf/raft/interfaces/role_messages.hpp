@@ -127,6 +127,14 @@ struct received {
   /// The description of the sender's state machine, if this is the first message
   /// of the group after it; otherwise null.
   std::shared_ptr<const std::string> types{};
+  /// As in `envelope`.
+  index_t joined{};
+};
+
+/// The catalog has recorded the configuration at this index (core/joined_members.hpp).
+struct members_recorded {
+  index_t index;
+  std::vector<std::pair<server_id, index_t>> joined{};
 };
 
 /// The state that one role passes to the next.

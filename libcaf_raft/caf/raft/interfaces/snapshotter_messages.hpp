@@ -115,7 +115,8 @@ struct receive_chunk {
   uint64_t question = 0;
 };
 
-/// Reads a chunk of exactly this snapshot.
+/// Reads a chunk of exactly this snapshot. Without a head, it asks only for that of the
+/// newest one, which is null in the answer if there is none.
 struct read_chunk {
   group_id group;
   snapshot_head_ptr head;

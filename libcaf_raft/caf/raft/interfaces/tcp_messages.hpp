@@ -104,6 +104,8 @@ struct gateway_changed {
   group_id group;
   actor gateway;
   bool has_ended = false;
+  /// The name of the group in the catalog.
+  std::string name{};
 };
 
 } // namespace caf::raft

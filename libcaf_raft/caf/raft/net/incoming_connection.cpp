@@ -131,9 +131,12 @@ void incoming_connection::on_message(envelope& msg) {
   auto i = routes_->servers.find(msg.group);
   if (i == routes_->servers.end())
     return;
-  received result{std::move(msg.body), number_};
-  if (auto types = types_.extract(msg.group))
-    result.types = std::move(types.mapped());
+  received result{std::move(msg.body), number_, nullptr, msg.joined};
+  // A connection outlives the members at both of its ends.
+  std::pair members{msg.joined, i->second.id()};
+  if (auto j = types_.find(msg.group);
+      j != types_.end() && std::exchange(j->second.told, members) != members)
+    result.types = j->second.text;
   post(self_, i->second, std::move(result));
 }
 
@@ -151,10 +154,15 @@ void incoming_connection::on_message(node_message& msg) {
 }
 
 void incoming_connection::keep(machine_types& msg) {
+  auto& known = types_[msg.group];
+  if (known.text)
+    type_bytes_ -= std::max(known.text->size(), least_type_bytes);
   type_bytes_ += std::max(msg.description.size(), least_type_bytes);
   if (type_bytes_ > max_type_bytes)
     return malformed("the descriptions of types are too large");
-  types_[msg.group] = std::make_shared<std::string>(std::move(msg.description));
+  if (!newest_types_ || *newest_types_ != msg.description)
+    newest_types_ = std::make_shared<std::string>(std::move(msg.description));
+  known = {newest_types_};
 }
 
 // -- the end ------------------------------------------------------------------

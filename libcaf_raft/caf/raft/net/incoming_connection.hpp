@@ -88,10 +88,18 @@ private:
   cluster_id cluster_;
   route_table_ptr routes_;
   uint64_t number_ = 0;
-  /// Descriptions that wait for the first message of their group that has a
-  /// route, and the size of all that have arrived.
-  std::map<group_id, std::shared_ptr<const std::string>> types_;
+
+  /// The description of a group's state machine at the sender.
+  struct description {
+    std::shared_ptr<const std::string> text;
+    /// The sender (`envelope::joined`) and the server of the last message that had it.
+    std::pair<index_t, actor_id> told{};
+  };
+
+  std::map<group_id, description> types_;
   size_t type_bytes_ = 0;
+  /// Groups with equal descriptions share one.
+  std::shared_ptr<const std::string> newest_types_;
 };
 
 } // namespace caf::raft

@@ -111,7 +111,7 @@ public:
 
   void on(const drop_group& msg) {
     receipts_.push_back({msg.group, {}, {}, {}, msg.reply_to});
-    queue_.push_back({msg.group, {}, {}, {}, {}, {}, /* drops */ true});
+    queue_.push_back({msg.group, {}, {}, {}, {}, {}, !msg.keeps_data});
     drain_soon();
   }
 

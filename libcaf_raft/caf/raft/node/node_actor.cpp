@@ -15,6 +15,8 @@ namespace {
 /// members, and few enough to limit the cost of unknown nodes.
 constexpr size_t max_peers = 128;
 
+constexpr library_release first_release_with_relay{3'000};
+
 } // namespace
 
 node_state::node_state(scheduled_actor* self, node_setup env)
@@ -75,7 +77,10 @@ void node_state::admit(const hello_received& msg) {
     if (is_replaced(x))
       post(self_, x.connection, stop{});
   std::erase_if(inbound_, is_replaced);
+  // Twice, since answers may be lost with the earlier connection.
+  tell_relay();
   inbound_.push_back({sender, msg.connection});
+  tell_relay();
   auto routes = is_ours(sender) ? routes_ : nullptr;
   welcome answer{wire::protocol_version, env_.cluster, env_.id,
                  env_.incarnation};
@@ -123,6 +128,7 @@ void node_state::on(const incoming_closed& msg) {
   if (i == inbound_.end())
     return;
   inbound_.erase(i);
+  tell_relay();
   auto is_gone = !inbound_ids().contains(msg.from.id);
   if (is_gone)
     tell_servers(member_seen{.member = msg.from});
@@ -306,6 +312,24 @@ void node_state::tell_links() {
     if (connected_.count(id) == 0)
       tell_servers(peer_changed{.id = id, .connected = true});
   connected_ = std::move(connected);
+  tell_relay();
+}
+
+void node_state::on(const use_relay& msg) {
+  relay_ = msg.relay;
+  tell_relay();
+}
+
+/// A request and its answer take different connections, so both must be there.
+void node_state::tell_relay() {
+  if (!relay_)
+    return;
+  auto usable = peers_.table();
+  std::erase_if(usable, [this, heard = inbound_ids()](auto& x) {
+    return !heard.contains(x.first)
+           || peers_.release_of(x.first) < first_release_with_relay;
+  });
+  post(self_, relay_, relay_peers{std::move(usable)});
 }
 
 // -- identity -----------------------------------------------------------------

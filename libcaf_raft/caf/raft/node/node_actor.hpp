@@ -85,6 +85,7 @@ public:
   void on(pulse_due);
   void on(const leadership_known& msg);
   void on(const drain_node& msg);
+  void on(const use_relay& msg);
   void on(wake msg);
 
 private:
@@ -99,6 +100,7 @@ private:
   void keep_peers();
   void tell_peers();
   void tell_links();
+  void tell_relay();
 
   template <class T>
   void tell_servers(const T& msg) {
@@ -191,6 +193,8 @@ private:
   std::map<role_actor, core::succession> led_;
   time_point next_balance_{};
   drain_node drain_;
+  /// None without a catalog.
+  decltype(use_relay::relay) relay_;
   std::string told_waiting_for_;
   /// Set while this node is an initial member without a cluster.
   std::optional<cluster_bootstrap> bootstrap_;

@@ -19,6 +19,8 @@ void node_state::on(const node_message_received& msg) {
     on(msg.cluster, *x);
   else if (std::holds_alternative<pulse>(msg.body))
     on_pulse(msg);
+  else if (is_formed() && msg.cluster == env_.cluster)
+    post(self_, relay_, msg);
 }
 
 void node_state::on(cluster_id theirs, const introduce& msg) {

@@ -1,6 +1,6 @@
+#include "caf/raft/catalog/catalog_actor.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/detail/type_tree.hpp"
-#include "caf/raft/node/catalog_actor.hpp"
 #include "caf/raft/node/node_impl.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
@@ -42,10 +42,11 @@ result_of<done> check_versions(const group_settings& x) {
 void list_while_it_runs(const std::shared_ptr<running_groups>& all,
                         const running_group& x) {
   all->add(x);
-  x.member->attach_functor([list = std::weak_ptr{all}, id = x.id] {
-    if (auto found = list.lock())
-      found->remove(id);
-  });
+  x.member->attach_functor(
+    [list = std::weak_ptr{all}, id = x.id, member = x.member.id()] {
+      if (auto found = list.lock())
+        found->remove(id, member);
+    });
 }
 
 } // namespace
@@ -183,41 +184,56 @@ logger node::warn(group_id group, const char* problem) const {
 }
 
 result_of<actor> node::start_catalog(const in_catalog::options& cfg,
-                                     const detail::group_starter& start) {
-  if (cfg.members == 0)
-    return failure{errc::invalid_argument, "a group needs at least one member"};
-  if (!cfg.groups.skip_entries.empty())
-    return failure{errc::invalid_argument,
-                   "skip_entries would skip these entries in every group"};
-  if (auto ok = validate(cfg.groups); !ok)
+                                     const detail::catalog_factory& make,
+                                     const machine_facts& facts,
+                                     const detail::catalog_types& types) {
+  if (auto ok = in_catalog::check_options(cfg); !ok)
     return ok.error();
   auto own = spawn_group<in_catalog::table>(cfg.catalog, in_catalog::own_group);
   if (!own)
     return own.error();
-  in_catalog::host host{cfg, impl_->parts->actors(), impl_->stored_groups};
+  in_catalog::host host{cfg,
+                        impl_->parts->actors(),
+                        impl_->stored_groups,
+                        types,
+                        make,
+                        impl_->running,
+                        in_catalog::start_relay(impl_->parts->actors(),
+                                                impl_->parts->draw())};
+  host.actors.say = impl_->say;
   // A crash may have come between the removal of a log and that of its snapshot.
   for (auto& [group, x] : storage::list_snapshots(impl_->cfg.data_dir))
     host.stored.insert(group);
-  host.start = [self = impl_,
-                start](auto group,
-                       group_settings setup) -> result_of<in_catalog::started> {
+  host.start
+    = [=, this, self = impl_](
+        const in_catalog::member_order& x) -> result_of<in_catalog::started> {
     std::lock_guard guard{self->mutex};
     if (self->has_ended)
       return failure{errc::rejected, "the node is stopped"};
-    detail::catalog_start from{group.name, std::move(setup)};
-    auto result = start(group, from);
-    if (result)
-      return in_catalog::started{self->groups.at(group.id), *result};
-    self->say.of_group(group.id).error(result.error().text);
-    return result.error();
+    auto id = x.group.id;
+    detail::catalog_start from{
+      x.group.name,
+      {.machine_use = x.use, .initial = x.initial, .from_catalog = x.setup}};
+    auto own_cfg = x.cfg;
+    actor front;
+    auto ok = spawn_with_front([&] { return make(x.group); }, own_cfg, id,
+                               &from, facts, front);
+    if (!ok)
+      return ok.error();
+    auto i = self->handles.find(id);
+    return in_catalog::started{self->groups.at(id),
+                               actor_cast<published_group>(front),
+                               i == self->handles.end() ? nullptr : i->second};
   };
-  host.forget = [self = impl_, on_drop = cfg.on_drop](group_id group) {
+  host.forget = [self = impl_, on_drop = cfg.on_drop](group_id group,
+                                                      bool keeps_data) {
     std::lock_guard guard{self->mutex};
-    if (on_drop && !self->has_ended)
+    if (on_drop && !self->has_ended && !keeps_data)
       on_drop(group);
     self->groups.erase(group);
     self->handles.erase(group);
-    self->stored_groups.erase(group);
+    if (!keeps_data)
+      self->stored_groups.erase(group);
   };
   return in_catalog::spawn_catalog_actor(impl_->sys, placement::detached, *own,
                                          host);

@@ -84,6 +84,11 @@ public:
 
   std::set<server_id> connected() const;
 
+  /// None without a connection.
+  library_release release_of(server_id id) const {
+    return peers_.at(id).link.release;
+  }
+
   /// Returns the state of all connections, for people.
   std::vector<connection_status> describe() const;
 

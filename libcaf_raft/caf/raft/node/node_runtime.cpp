@@ -79,7 +79,8 @@ server_actor node_runtime::add_group(group_settings cfg) {
   setup->group = cfg.group;
   setup->cfg = cfg.cfg;
   setup->initial = cfg.initial;
-  setup->catalog = cfg.catalog;
+  static_cast<catalog_setup&>(*setup) = cfg.from_catalog;
+  setup->me = identity_in_group(setup->me, setup->joined);
   if (cfg.initial)
     setup->list_problem = nullptr;
   if (!cfg.cfg.wall_clock && cfg.machine->table_of_timers() != nullptr)
@@ -87,6 +88,8 @@ server_actor node_runtime::add_group(group_settings cfg) {
   wire::fit_batches(setup->cfg);
   setup->types = cfg.types();
   setup->versions = cfg.machine->runnable_versions();
+  setup->versions.oldest = std::max(setup->versions.oldest,
+                                    setup->first_version);
   setup->skipped
     = parse_entry_ids(cfg.cfg.skip_entries).value_or(std::set<entry_id>{});
   auto types

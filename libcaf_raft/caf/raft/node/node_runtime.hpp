@@ -46,9 +46,7 @@ struct group_settings {
   /// stored with the first term, and must be the same at all members. A node that
   /// it does not name waits until it is added.
   configuration_ptr initial{};
-  /// Set if the group is in a catalog: gets the configurations that the member learns
-  /// of. Such a group holds its first election at once, since a client waits for it.
-  receiver_of<configuration_known> catalog{};
+  catalog_setup from_catalog{};
 
   /// Returns the description of the machine's types, if they are checked.
   std::string types() const {
@@ -79,6 +77,11 @@ public:
   /// Has the handles of the log, its reader, the snapshotter and the node actor.
   const server_setup& actors() const {
     return cfg_.server;
+  }
+
+  /// Returns a random number from the seed of the node.
+  uint64_t draw() {
+    return rng_();
   }
 
 private:

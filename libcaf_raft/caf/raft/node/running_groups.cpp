@@ -41,22 +41,45 @@ std::optional<running_group> running_groups::find(std::string_view name) const {
   return std::nullopt;
 }
 
+actor running_groups::catalog() const {
+  std::lock_guard guard{mutex_};
+  return catalog_;
+}
+
+std::shared_ptr<const in_catalog::overview> running_groups::overview() const {
+  std::lock_guard guard{mutex_};
+  return overview_;
+}
+
+void running_groups::set_catalog(actor x) {
+  std::lock_guard guard{mutex_};
+  std::swap(catalog_, x);
+}
+
+void running_groups::set_overview(
+  std::shared_ptr<const in_catalog::overview> x) {
+  std::lock_guard guard{mutex_};
+  std::swap(overview_, x);
+}
+
 void running_groups::add(running_group x) {
   std::lock_guard guard{mutex_};
-  auto id = x.id;
-  all_.emplace(id, std::move(x));
+  std::swap(all_[x.id], x);
 }
 
 // The last handle of an actor may end it, which calls `remove`. So handles are released
 // without the lock.
 
-void running_groups::remove(group_id id) {
+void running_groups::remove(group_id id, actor_id member) {
   std::unique_lock guard{mutex_};
+  if (member != 0 && all_.contains(id) && all_.at(id).member.id() != member)
+    return;
   auto removed = all_.extract(id);
   guard.unlock();
 }
 
 void running_groups::clear() {
+  set_catalog({});
   std::unique_lock guard{mutex_};
   auto removed = std::exchange(all_, {});
   guard.unlock();

@@ -143,6 +143,8 @@ public:
   // -- reading a snapshot -----------------------------------------------------
 
   void on(const read_chunk& msg) {
+    if (!msg.head)
+      return tell_newest(msg);
     auto from = reader(msg.group, *msg.head);
     auto content = from ? (*from)->read(msg.number) : from.error();
     // A sender can write the snapshot again; an applier needs this one.
@@ -220,6 +222,15 @@ private:
     state.taking.reset();
     free_soon();
     post(self_, state.server, snapshot_taken{std::move(result)});
+  }
+
+  void tell_newest(const read_chunk& msg) {
+    chunk_read result;
+    if (auto newest = store_->newest(msg.group); newest && *newest) {
+      result.head = std::make_shared<snapshot_head>((*newest)->head());
+      (void) reader(msg.group, *result.head);
+    }
+    post(self_, msg.reply_to, std::move(result));
   }
 
   bool is_newest(group_id id, const snapshot_head& head) {

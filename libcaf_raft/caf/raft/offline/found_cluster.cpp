@@ -1,8 +1,8 @@
 #include "caf/raft/offline/found_cluster.hpp"
 
-#include "caf/raft/core/ledger/ledger.hpp"
 #include "caf/raft/node/stored_codec.hpp"
 #include "caf/raft/node_address.hpp"
+#include "caf/raft/offline/replayed_group.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
@@ -43,17 +43,10 @@ configuration first_members(const first_member& cfg, incarnation_t own) {
 
 void write_snapshot(storage::snapshot_store& to, snapshot_head head,
                     const first_state& x) {
-  auto ledger = core::load_ledger(x.ledger).value();
-  ledger.is_used = ledger.is_used || x.version > 1 || !x.skipped.empty();
-  if (std::exchange(ledger.version, x.version) != x.version)
-    ledger.version_since = head.last.index;
-  ledger.skipped.insert(x.skipped.begin(), x.skipped.end());
-  auto content = core::save(ledger);
+  auto content = ledger_of(x, head.last.index);
   head.ledger_size = content.size();
   head.time = x.time;
-  auto view = x.machine->view();
-  if (!view)
-    throw storage::unusable("the state machine needs snapshots for this");
+  auto view = view_of_state(x);
   *to.take(x.group, head);
   for (auto more = true; more || !content.empty();) {
     while (more && content.size() < snapshot_chunk_bytes)

@@ -1,42 +1,14 @@
 #include "caf/raft/offline/recovery.hpp"
 
-#include "caf/raft/data/announcement.hpp"
-#include "caf/raft/detail/type_tree.hpp"
-#include "caf/raft/server/applier_actor.hpp"
+#include "caf/raft/entry_ids.hpp"
+#include "caf/raft/offline/replayed_group.hpp"
 #include "caf/raft/storage/storage_error.hpp"
-#include "caf/raft/support/tcp_socket.hpp"
-
-#include <fmt/format.h>
-
-#include <fstream>
-#include <future>
 
 // Dereferencing a failure throws it, and `storage::guarded` returns it again.
 
 namespace caf::raft::offline {
 
 namespace {
-
-/// @returns A refusal that names the members that still answer; empty if none does.
-std::string still_running(const findings& found,
-                          const std::set<server_id>& lost) {
-  constexpr int patience_ms = 2000;
-  std::map<std::string, std::future<result_of<std::vector<std::string>>>> tried;
-  for (auto& group : found.groups)
-    for (auto& x : group.kept.members->members)
-      if (!lost.contains(x.id))
-        tried[fmt::format("member {} at {}", x.id.value, x.address)]
-          = std::async(std::launch::async, find_open_address, patience_ms,
-                       x.address);
-  std::string result;
-  for (auto& [name, answers] : tried)
-    if (answers.get())
-      result += name + " still answers. ";
-  if (!result.empty())
-    result += "A member that runs may complete a majority, or know more. Stop "
-              "it, and add its directory if it has one of this cluster";
-  return result;
-}
 
 first_state replay_group(examination& from, const group_findings& found,
                          const group_programs& groups) {
@@ -46,20 +18,10 @@ first_state replay_group(examination& from, const group_findings& found,
                             + to_string(group));
   auto& [make, cfg] = groups.at(group);
   auto machine = make();
-  std::ifstream file{
-    fmt::format("{}/{}.types", from.directories[found.best], group.value)};
-  std::string types{std::istreambuf_iterator{file}, {}};
-  auto conflict = detail::type_conflict(machine->describe_types(), types,
-                                        detail::types_of::stored_data);
-  if (cfg.check_types && !conflict.empty())
-    throw storage::unusable("the state machine does not fit: " + conflict);
-  auto env = std::make_shared<server_setup>();
-  env->group = group;
-  env->make_machine = [&] { return std::move(machine); };
-  env->fatal = &throw_failure;
-  env->skipped = parse_entry_ids(cfg.skip_entries).value();
-  return applier_state{nullptr, env, {}}.replay(*from.survivors[found.best],
-                                                found.kept);
+  if (cfg.check_types)
+    check_stored_types(from.directories[found.best], group, *machine);
+  return replay(*from.survivors[found.best], found.kept, std::move(machine),
+                parse_entry_ids(cfg.skip_entries).value());
 }
 
 result_of<std::vector<first_state>> replay_all(examination& from,

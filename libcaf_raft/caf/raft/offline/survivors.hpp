@@ -4,7 +4,9 @@
 
 #include "caf/raft/offline/stopped_member.hpp"
 
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -43,5 +45,11 @@ struct findings {
 /// Compares the directories that are left. It cannot tell if one is an old copy.
 /// @returns `invalid_argument` if they are of different clusters, or of none.
 result_of<findings> compare_survivors(const survivor_list& survivors);
+
+/// Compares the copies of one group; none if no directory has a usable one.
+/// @param joined For a group of the catalog: the index at which each member has joined it.
+std::optional<group_findings>
+compare_group(const survivor_list& survivors, group_id group,
+              const std::map<server_id, index_t>& joined = {});
 
 } // namespace caf::raft::offline

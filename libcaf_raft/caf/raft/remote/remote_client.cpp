@@ -1,12 +1,14 @@
 #include "caf/raft/remote/remote_client.hpp"
 
 #include "caf/raft/cluster/listening.hpp"
+#include "caf/raft/core/requests/look_schedule.hpp"
 #include "caf/raft/core/requests/remote_requests.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/data/release.hpp"
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/feed.hpp"
 #include "caf/raft/node_address.hpp"
+#include "caf/raft/remote/local_member.hpp"
 #include "caf/raft/remote/remote_gateway.hpp"
 #include "caf/raft/server/event_subscribers.hpp"
 #include "caf/raft/server/waiting_clients.hpp"
@@ -30,13 +32,26 @@ public:
 
   remote_client_state(scheduled_actor* self, remote_dialer dial,
                       const std::vector<std::string>& addresses,
-                      std::string types)
+                      std::string types, named_group group)
     : self_(self),
       dial_(std::move(dial)),
-      types_(std::move(types)) {
+      types_(std::move(types)),
+      group_(std::move(group)) {
     for (auto& x : addresses)
       endpoint_at(x).is_given = true;
+    if (!group_.id)
+      looks_.want_all();
     send_requests();
+  }
+
+  template <class T>
+  void take(T& msg) {
+    using type = std::remove_const_t<T>;
+    if constexpr (detail::takes<group_actor, T> //
+                  && !list<subscribe, subscribe_applied, stop_group>::has<type>)
+      if (local_.take(msg))
+        return;
+    on(msg);
   }
 
   // -- from clients -----------------------------------------------------------
@@ -53,22 +68,23 @@ public:
   }
 
   void on(const get_status& msg) {
-    status result;
-    result.term = term_;
-    result.leader = leader_;
-    result.members.value = members_;
-    result.machine_version = versions_;
-    result.waiting_for = no_member_text;
-    result.symptoms.is_remote = true;
-    if (msg.connections)
-      for (auto& [address, x] : endpoints_)
-        result.symptoms.connections.push_back(
-          {server_id{}, address, x.gateway && x.problem.empty(), x.problem});
-    post(self_, msg.reply_to, status_report{msg.id, std::move(result)});
+    auto time = now(self_);
+    if (looks_.is_outdated(time))
+      questions_due_ = time + core::look_schedule::interval;
+    if (time < questions_due_)
+      questions_.push_back(msg);
+    else
+      report(msg);
+    looks_.want_all();
+    send_requests();
   }
 
   void on(const subscribe& msg) {
+    if (local_.take(msg))
+      return subscribers_.add(msg);
+    forget_silent_leader();
     subscribers_.add(msg, event());
+    send_requests();
   }
 
   void on(const subscribe_applied& msg) {
@@ -78,11 +94,36 @@ public:
   }
 
   void on(const stop_group& msg) {
-    requests_.expire(time_point::max());
-    answer_clients();
-    know_leader(server_id{});
-    post(self_, msg.reply_to, stopped{});
-    self_->quit();
+    stop_listener_ = msg.reply_to;
+    stop_group order{msg.time_left, {}};
+    local_.take(order);
+    on(close_client{});
+  }
+
+  // -- from the catalog -------------------------------------------------------
+
+  void on(const group_located& msg) {
+    keep_endpoints({msg.addresses.begin(), msg.addresses.end()});
+  }
+
+  void on(const local_member_changed& msg) {
+    if (local_.change(msg))
+      for (auto& x : subscribers_.alive())
+        post(self_, msg.member, subscribe{x});
+  }
+
+  void on(local_member_ended msg) {
+    // Its last event has said that there is no leader.
+    leader_ = {};
+    if (local_.end(msg) && !closed_)
+      closed_.emplace();
+    send_requests();
+    end_if_closed();
+  }
+
+  void on(close_client msg) {
+    closed_ = msg;
+    end_if_closed();
   }
 
   // -- requests that need a member --------------------------------------------
@@ -117,10 +158,13 @@ public:
     remote_answer x;
     if (!from_remote_text(text, x))
       return;
-    if (x.kind == remote_kind::look)
+    if (x.kind == remote_kind::look) {
       on_look(x);
-    else
+    } else {
+      if (x.code == errc::no_leader || x.code == errc::removed)
+        looks_.doubt_leader();
       requests_.answered(std::move(x), now(self_));
+    }
     send_requests();
   }
 
@@ -143,8 +187,9 @@ public:
     x.pause = timespan{};
     x.gateway = actor_cast<strong_actor_ptr>(msg.gateway);
     msg.gateway->attach_functor(
-      [to = actor_cast<handle>(self_), address = msg.address] {
-        post_from_outside(to, remote_lost{address});
+      [me = std::weak_ptr{me_}, address = msg.address] {
+        if (auto to = me.lock())
+          post_from_outside(*to, remote_lost{address});
       });
     look_at(x);
   }
@@ -155,6 +200,10 @@ public:
       i->second.problem = "the connection was lost";
     }
     requests_.lost(msg.address);
+    looks_.does_not_lead(msg.address);
+    // Members may be replaced one by one, and no catalog would tell.
+    if (group_.name.empty())
+      looks_.want_all();
     send_requests();
   }
 
@@ -164,17 +213,11 @@ public:
     armed_for_ = time_point::max();
     auto time = now(self_);
     requests_.expire(time);
-    if (time - leader_named_at_ >= core::remote_requests::max_silence)
-      know_leader(server_id{});
-    if (time >= next_look_)
-      look_at_members(time);
+    forget_silent_leader();
     send_requests();
   }
 
 private:
-  /// How often members are looked at.
-  static constexpr timespan look_interval = std::chrono::milliseconds(500);
-
   /// The pause after a failure to connect; doubled each time.
   static constexpr timespan first_pause = std::chrono::milliseconds(400);
   static constexpr timespan longest_pause = std::chrono::seconds(5);
@@ -199,6 +242,8 @@ private:
     timespan pause{};
     /// The application has named this address.
     bool is_given = false;
+    /// The last list of the members has it.
+    bool is_listed = false;
   };
 
   /// Answers a request that needs a member.
@@ -211,6 +256,41 @@ private:
     post(self_, msg.reply_to, std::move(result));
   }
 
+  void report(const get_status& msg) {
+    forget_silent_leader();
+    status result;
+    result.group = group_.id;
+    result.term = term_;
+    result.leader = leader_;
+    result.members.value = members_;
+    result.machine_version = versions_;
+    result.waiting_for = no_member_text;
+    result.symptoms.is_remote = true;
+    if (msg.connections)
+      for (auto& [address, x] : endpoints_)
+        result.symptoms.connections.push_back(
+          {server_id{}, address, x.gateway && x.problem.empty(), x.problem});
+    post(self_, msg.reply_to, status_report{msg.id, std::move(result)});
+  }
+
+  void answer_questions() {
+    questions_due_ = time_point::min();
+    for (auto& x : std::exchange(questions_, {}))
+      report(x);
+  }
+
+  /// The typed handle takes the end of this actor to mean that all answers have come.
+  void end_if_closed() {
+    if (!closed_ || local_.may_answer())
+      return;
+    requests_.expire(time_point::max());
+    answer_clients();
+    know_leader(server_id{});
+    answer_questions();
+    post(self_, stop_listener_, stopped{});
+    self_->quit();
+  }
+
   // -- members ----------------------------------------------------------------
 
   /// Adds the endpoint if it is new.
@@ -221,29 +301,52 @@ private:
     return result;
   }
 
+  bool is_used() const {
+    return !requests_.empty() || !questions_.empty()
+           || (!local_.may_answer() && !subscribers_.alive().empty());
+  }
+
   void look_at_members(time_point time) {
-    next_look_ = time + look_interval;
-    for (auto& [address, x] : endpoints_) {
-      if (x.gateway)
-        look_at(x);
-      else if (time >= x.next_dial && !std::exchange(x.is_dialed, true))
-        dial_({address, actor_cast<handle>(self_)});
-    }
+    if (time >= questions_due_)
+      answer_questions();
+    auto leader = looks_.begin(time);
+    if (leader.empty())
+      post(self_, group_.catalog, locate_group{group_.id});
+    for (auto& [address, x] : endpoints_)
+      if (leader.empty() ? !group_.id || x.is_listed || x.is_given
+                         : address == leader)
+        reach(address, x);
+  }
+
+  void reach(const std::string& address, endpoint& x) {
+    if (x.gateway)
+      look_at(x);
+    else if (now(self_) >= x.next_dial && !std::exchange(x.is_dialed, true))
+      dial_({address, actor_cast<handle>(self_)});
   }
 
   void look_at(const endpoint& x) {
-    remote_request question{.id = x.look_id, .wants_types = !x.has_answered};
-    post_as_sender(self_, x.gateway, to_remote_text(question));
+    send(x, {.id = x.look_id, .wants_types = !x.has_answered});
+  }
+
+  void send(const endpoint& to, remote_request x) {
+    x.group = group_.id;
+    x.name = group_.name;
+    post_as_sender(self_, to.gateway, to_remote_text(x));
   }
 
   void on_look(const remote_answer& x) {
     auto i = std::ranges::find_if(endpoints_, [&](auto& y) {
       return y.second.look_id == x.id;
     });
-    // An error tells nothing about the member: its group has just ended.
-    if (i == endpoints_.end() || !i->second.gateway || x.code != errc::none)
+    if (i == endpoints_.end() || !i->second.gateway)
       return;
     auto& [address, from] = *i;
+    if (!x.leads)
+      looks_.does_not_lead(address);
+    // An error tells nothing about its program: the group has ended there.
+    if (x.code != errc::none)
+      return requests_.seen(address, {}, now(self_));
     if (!std::exchange(from.has_answered, true))
       from.problem = why_unfit(x);
     if (!from.problem.empty())
@@ -259,9 +362,12 @@ private:
     // A member that is cut off knows no leader while the others have one.
     if (x.leader != 0 || is_newer || !requests_.has_leader(time))
       know_leader(server_id{x.leader});
-    if (x.leads)
-      versions_ = x.versions.value_or(machine_version_status{});
     know_members(address, x.content);
+    if (!x.leads)
+      return;
+    looks_.leads(address);
+    versions_ = x.versions.value_or(machine_version_status{});
+    answer_questions();
   }
 
   /// Returns why a member gets no requests, as a sentence without its subject;
@@ -274,8 +380,13 @@ private:
     return conflict.empty() ? conflict : "has other types: " + conflict;
   }
 
+  void forget_silent_leader() {
+    if (now(self_) - leader_named_at_ >= core::remote_requests::max_silence)
+      know_leader(server_id{});
+  }
+
   void know_leader(server_id leader) {
-    if (std::exchange(leader_, leader) != leader)
+    if (std::exchange(leader_, leader) != leader && !local_.may_answer())
       subscribers_.publish(event());
   }
 
@@ -284,13 +395,13 @@ private:
             index_t{}};
   }
 
-  /// Adds the members of this configuration to the known endpoints, and forgets
-  /// those that the application has not named and that are gone.
   void know_members(const std::string& told_by, bytes_view members) {
     auto found = wire::decode_configuration(members);
     if (!found)
       return;
     members_ = *found;
+    if (group_.id)
+      return;
     auto port = told_by.substr(told_by.rfind(':'));
     std::set<std::string> present;
     for (auto& x : members_->members) {
@@ -300,12 +411,21 @@ private:
       if (!is_wildcard(address) && !is_elsewhere)
         present.insert(address);
     }
-    for (auto& x : present)
-      endpoint_at(x);
-    std::erase_if(endpoints_, [&](auto& kvp) {
-      auto& [address, x] = kvp;
-      return !x.is_given && !x.gateway && !x.is_dialed
-             && !present.contains(address);
+    keep_endpoints(present);
+  }
+
+  /// Adds these endpoints, and forgets those that the application has not named and
+  /// that are gone.
+  void keep_endpoints(const std::set<std::string>& present) {
+    for (auto& address : present)
+      if (auto& x = endpoint_at(address);
+          !x.is_listed && !x.is_given && (!group_.id || is_used()))
+        reach(address, x);
+    for (auto& [address, x] : endpoints_)
+      x.is_listed = present.contains(address);
+    std::erase_if(endpoints_, [](auto& kvp) {
+      auto& x = kvp.second;
+      return !x.is_given && !x.gateway && !x.is_dialed && !x.is_listed;
     });
   }
 
@@ -324,17 +444,19 @@ private:
     if (x.mode.kind != read_as::kind::linearizable)
       content.mode = x.mode;
     requests_.add(client, std::move(content),
-                  deadline_of(now(self_), x.time_left, remote_request_timeout));
+                  deadline_of(now(self_), x.time_left, group_.request_timeout));
   }
 
   /// Sends what can be sent, answers what has ended, and sets the timer.
   void send_requests() {
+    auto time = now(self_);
+    if (time >= looks_.due(is_used()))
+      look_at_members(time);
     refuse_if_no_member_fits();
-    for (auto& x : requests_.take(now(self_)))
-      post_as_sender(self_, endpoints_.at(x.to).gateway,
-                     to_remote_text(x.content));
+    for (auto& x : requests_.take(time))
+      send(endpoints_.at(x.to), std::move(x.content));
     answer_clients();
-    auto next = std::min(next_look_, requests_.next_deadline());
+    auto next = std::min(looks_.due(is_used()), requests_.next_deadline());
     if (armed_for_ <= next)
       return;
     armed_for_ = next;
@@ -356,9 +478,14 @@ private:
 
   void answer_clients() {
     auto ended = requests_.take_ended();
-    for (auto& x : ended)
-      if (x.code == errc::no_leader)
-        x.text = why_no_leader();
+    auto is_removed = closed_ && closed_->is_removed;
+    for (auto& x : ended) {
+      if (x.code != errc::no_leader)
+        continue;
+      x.code = is_removed ? errc::rejected : x.code;
+      x.text = is_removed ? "the group was removed; nothing was done"
+                          : why_no_leader();
+    }
     clients_.answer(std::move(ended), {});
   }
 
@@ -372,13 +499,23 @@ private:
   }
 
   scheduled_actor* self_;
+  /// A connection outlives its clients, and must not keep their memory.
+  std::shared_ptr<handle> me_
+    = std::make_shared<handle>(actor_cast<handle>(self_));
   remote_dialer dial_;
   std::string types_;
+  named_group group_;
+  local_member local_{self_};
+  std::optional<close_client> closed_;
+  stop_listener stop_listener_;
   std::map<std::string, endpoint> endpoints_;
   uint64_t last_look_id_ = 0;
   core::remote_requests requests_;
   waiting_clients clients_{self_};
-  time_point next_look_ = now(self_);
+  core::look_schedule looks_;
+  /// They have come while this client was idle, and wait for one round of looks.
+  std::vector<get_status> questions_;
+  time_point questions_due_ = time_point::min();
   time_point armed_for_ = time_point::max();
   uint64_t wake_generation_ = 0;
   // The state of the group, as the newest answer has told it.
@@ -394,11 +531,13 @@ private:
 
 } // namespace
 
-remote_client_actor
-spawn_remote_client(actor_system& sys, placement where, remote_dialer dial,
-                    std::vector<std::string> addresses, std::string types) {
+remote_client_actor spawn_remote_client(actor_system& sys, placement where,
+                                        remote_dialer dial,
+                                        std::vector<std::string> addresses,
+                                        std::string types, named_group group) {
   return spawn_at<remote_client_state>(sys, where, std::move(dial),
-                                       std::move(addresses), std::move(types));
+                                       std::move(addresses), std::move(types),
+                                       std::move(group));
 }
 
 } // namespace caf::raft

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/interfaces/actors.hpp"
+#include "caf/raft/remote_group.hpp"
 
 #include <functional>
 #include <string>
@@ -11,16 +12,26 @@ namespace caf::raft {
 /// Begins an attempt to connect, which ends with one `remote_found`.
 using remote_dialer = std::function<void(const dial_remote&)>;
 
+/// For the client of a group in a catalog, which tells it where the members are.
+struct named_group {
+  group_id id{};
+  std::string name{};
+  /// Is asked whenever the client searches for the leader; may be none.
+  receiver_of<locate_group> catalog{};
+  timespan request_timeout = remote_request_timeout;
+};
+
 /// Spawns an actor that stands in for the member of a group in a process that is
 /// none: keeps the connections to the members, and sends them the requests of
 /// this process (core/requests/remote_requests).
 ///
-/// It connects to the given addresses, and to the members that these name, at
-/// the same port. So it finds a cluster again whose members have moved one by
-/// one.
+/// It connects to the given addresses. Without a catalog, it also connects to the
+/// members that these name, at the same port. So it finds a cluster again whose members
+/// have moved one by one.
 /// @param types The description of the state machine that this process has.
 remote_client_actor
 spawn_remote_client(actor_system& sys, placement where, remote_dialer dial,
-                    std::vector<std::string> addresses, std::string types = {});
+                    std::vector<std::string> addresses, std::string types = {},
+                    named_group group = {});
 
 } // namespace caf::raft

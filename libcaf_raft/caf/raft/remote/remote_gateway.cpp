@@ -19,6 +19,14 @@ namespace {
 /// The group of clients that name none.
 constexpr group_id unnamed_group{1};
 
+/// Adds the way back to the actor that has sent a message.
+routed_text from_sender(scheduled_actor* self, std::string& text) {
+  return {std::move(text), [client = self->current_sender()](
+                             scheduled_actor* from, std::string answer) {
+            post_as_sender(from, client, std::move(answer));
+          }};
+}
+
 class remote_gateway_state {
 public:
   using handle = remote_gateway_actor;
@@ -32,13 +40,17 @@ public:
       [me = actor_cast<handle>(self)] { post_from_outside(me, stopped{}); });
   }
 
-  void on(const std::string& text) {
+  void on(std::string& text) {
+    on(from_sender(self_, text));
+  }
+
+  void on(const routed_text& msg) {
     remote_request x;
-    if (!from_remote_text(text, x) || x.kind > remote_kind::operation)
+    if (!from_remote_text(msg.text, x) || x.kind > remote_kind::operation)
       return;
     auto id = ++last_;
     auto payload = std::exchange(x.payload, {});
-    open_[id] = {x, self_->current_sender()};
+    open_[id] = {x, msg.reply};
     auto me = actor_cast<handle>(self_);
     if (x.kind == remote_kind::look)
       return post(self_, group_, get_status{id, me});
@@ -87,20 +99,21 @@ private:
     auto asked = open_.extract(id);
     if (!asked)
       return;
-    auto& [request, sender] = asked.mapped();
+    auto& [request, reply] = asked.mapped();
     x.id = request.id;
     x.kind = request.kind;
     if (!request.wants_types)
       x.types.clear();
     if (x.kind != remote_kind::query && x.kind != remote_kind::local_query)
       x.stamp.reset();
-    post_as_sender(self_, sender, to_remote_text(x));
+    reply(self_, to_remote_text(x));
   }
 
   scheduled_actor* self_;
   published_group group_;
-  /// The requests of other processes without their payloads, and their senders.
-  std::map<request_id, std::pair<remote_request, strong_actor_ptr>> open_;
+  /// The requests of other processes without their payloads, and the ways back.
+  std::map<request_id, std::pair<remote_request, decltype(routed_text::reply)>>
+    open_;
   request_id last_;
 };
 
@@ -116,50 +129,57 @@ public:
   }
 
   ~group_router_state() {
-    for (auto& [group, gateway] : gateways_)
-      anon_send_exit(gateway, exit_reason::user_shutdown);
+    for (auto& [group, x] : gateways_)
+      anon_send_exit(x.gateway, exit_reason::user_shutdown);
   }
 
   void on(const gateway_changed& msg) {
-    auto before = gateway_of(msg.group);
+    auto before = gateway_of(msg.group, msg.name);
     if (!msg.has_ended) {
       anon_send_exit(before, exit_reason::user_shutdown);
-      gateways_[msg.group] = msg.gateway;
+      gateways_[msg.group] = msg;
     } else if (before == msg.gateway) {
       gateways_.erase(msg.group);
     }
   }
 
-  void on(const std::string& text) {
+  void on(std::string& text) {
+    auto msg = from_sender(self_, text);
+    on(msg);
+  }
+
+  void on(routed_text& msg) {
     remote_request x;
     auto& client = self_->current_sender();
-    if (!client || !from_remote_text(text, x))
+    if (!from_remote_text(msg.text, x))
       return;
     auto is_look = x.kind == remote_kind::look;
-    auto is_question = is_look && x.id == group_question;
-    auto group = unnamed_group;
+    auto is_question = client && is_look && x.id == group_question;
+    auto group = x.group ? x.group : unnamed_group;
     if (is_question && !from_fields(x.payload, group.value))
       return;
-    auto gateway = actor_cast<strong_actor_ptr>(gateway_of(group));
+    auto gateway = actor_cast<strong_actor_ptr>(gateway_of(group, x.name));
     remote_answer answer{.id = x.id, .kind = x.kind};
     if (gateway && is_question) {
       answer.index = group.value;
       send_as(gateway, client, to_remote_text(answer));
     } else if (gateway) {
-      send_as(client, gateway, text);
-    } else if (is_question || !is_look) {
-      // Any answer to a look would say that the types of the group fit.
+      post(self_, actor_cast<remote_gateway_actor>(gateway), std::move(msg));
+    } else if (is_question || !is_look || x.group) {
+      // To a client with 0.2.0, any answer to a look would say that the types fit.
       answer.code = errc::no_leader;
       answer.text = "group " + to_string(group)
                     + " is not published at this port";
-      post_as_sender(self_, client, to_remote_text(answer));
+      msg.reply(self_, to_remote_text(answer));
     }
   }
 
 private:
-  actor gateway_of(group_id group) const {
+  actor gateway_of(group_id group, const std::string& group_name) const {
     auto i = gateways_.find(group);
-    return i == gateways_.end() ? actor{} : i->second;
+    return i != gateways_.end() && i->second.name == group_name
+             ? i->second.gateway
+             : actor{};
   }
 
   void send_as(const strong_actor_ptr& from, const strong_actor_ptr& to,
@@ -169,7 +189,7 @@ private:
   }
 
   scheduled_actor* self_;
-  std::map<group_id, actor> gateways_;
+  std::map<group_id, gateway_changed> gateways_;
 };
 
 /// Blocks until the member has read its log.
@@ -207,7 +227,7 @@ result_of<port_for_groups> port_for_groups::open(actor_system& sys,
     return ok.error();
   auto x = std::make_shared<impl>();
   x->middleman = by(sys);
-  x->router = spawn_at<group_router_state>(sys, placement::io_thread);
+  x->router = spawn_group_router(sys);
   auto opened = publish_actor(x->middleman, actor_cast<actor>(x->router), port,
                               interface);
   if (!opened)
@@ -238,6 +258,10 @@ port_for_groups::publish(const published_group& group) const {
                                               .has_ended = true});
   });
   return id;
+}
+
+group_router_actor spawn_group_router(actor_system& sys) {
+  return spawn_at<group_router_state>(sys, io_thread_if_any(sys));
 }
 
 remote_gateway_actor spawn_remote_gateway(const published_group& group,

@@ -9,8 +9,8 @@
 // How a client finds its group at a port that serves several (`port_for_groups`).
 //
 // It asks once for each connection, and the group's gateway is the sender of the
-// answer. From then on it talks to that gateway, as if it were published alone:
-// no request names a group, so none can reach another one.
+// answer. From then on it talks to that gateway, as if it were published alone.
+// The groups of a catalog come and go, so their clients name them in each request.
 
 namespace caf::raft {
 
@@ -29,5 +29,8 @@ inline constexpr std::array remote_kinds{
 /// with the group.
 remote_gateway_actor spawn_remote_gateway(const published_group& group,
                                           placement where);
+
+/// Spawns an actor that passes requests to the gateways of several groups.
+group_router_actor spawn_group_router(actor_system& sys);
 
 } // namespace caf::raft

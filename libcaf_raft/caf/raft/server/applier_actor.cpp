@@ -33,7 +33,10 @@ applier_state::applier_state(scheduled_actor* self, server_setup_ptr setup,
   : self_(self),
     setup_(std::move(setup)),
     server_(std::move(server)) {
-  // nop
+  if (env_.first_version > versions_.oldest) {
+    versions_.oldest = env_.first_version;
+    machine_->enter_version(env_.first_version);
+  }
 }
 
 void applier_state::on(apply_entries& msg) {
@@ -75,7 +78,7 @@ void applier_state::on(run_queries& msg) {
       && (!problem_.empty()
           || std::max(ledger_.version, versions_.oldest) < versions_.newest);
   for (auto& x : msg.queries)
-    if (may_be_upgraded || (x.local && !may_read_locally_))
+    if (is_halted_ || may_be_upgraded || (x.local && !may_read_locally_))
       result.answers.push_back(query_answer{.id = x.id, .too_early = true});
     else
       result.answers.push_back(answer(x));
@@ -141,6 +144,8 @@ void applier_state::work() {
          && backlog_.front().index() == applied_.index + 1
          && can_apply(backlog_.front())) {
     apply(backlog_.front(), report);
+    if (is_halted_)
+      break;
     drop_applied();
     answer_bytes += report.answers.back().answer.size();
     is_interrupted_ = report.count >= max_entries_per_turn
@@ -150,7 +155,7 @@ void applier_state::work() {
   report.last = started_ ? applied_.index : index_t{};
   viewing_.applied_bytes += report.bytes;
   report.voids = std::exchange(new_voids_, {});
-  report.next_due = started_ ? next_due() : std::nullopt;
+  report.next_due = started_ && !is_halted_ ? next_due() : std::nullopt;
   // A snapshot changes it without an entry.
   auto is_due_new = std::exchange(told_due_, report.next_due)
                     != report.next_due;
@@ -177,6 +182,8 @@ void applier_state::apply(const entry& entry, entries_applied& report) {
                                 entry.payload());
   else if (entry.kind() == entry_kind::operation)
     apply_operation(entry, result);
+  if (is_halted_)
+    return;
   if (!env_.skipped.empty())
     note_skipped(entry, result);
   if (auto time = entry.time())
@@ -201,11 +208,8 @@ bytes applier_state::run_command(entry_info entry, bytes_view command) {
   entry.version = ledger_.version;
   if (auto error
       = thrown_by([&] { answer = machine_->apply_entry(entry, command); }))
-    fail("the state machine failed at entry " + to_string(entry.index),
-         fmt::format("{}. If this happens at every start, correct the program, "
-                     "or start all members with settings::skip_entries "
-                     "(--skip-entries) set to {}",
-                     *error, to_string(id)));
+    fail("the state machine failed at entry " + to_string(entry.index), *error,
+         id);
   return answer;
 }
 
@@ -217,9 +221,30 @@ void applier_state::drop_applied() {
   }
 }
 
-void applier_state::fail(const std::string& problem,
-                         const std::string& reason) const {
-  env_.fatal({errc::machine_failed, problem + ": " + reason});
+void applier_state::fail(const std::string& problem, const std::string& reason,
+                         entry_id command) {
+  auto text = problem + ": " + reason;
+  if (!env_.halts) {
+    if (command.index)
+      text += ". If this happens at every start, correct the program, or start "
+              + (env_.catalog
+                   ? "all nodes with in_catalog::options::halt_failed_groups"
+                   : "all members with settings::skip_entries (--skip-entries) "
+                     "set to "
+                       + to_string(command));
+    return env_.fatal({errc::machine_failed, text});
+  }
+  is_halted_ = true;
+  problem_ = text;
+  loading_ = {};
+  abandon_view();
+  env_.say.error("this member is halted: " + text);
+  post(self_, server_,
+       version_changed{{.running = ledger_.version,
+                        .since = ledger_.version_since,
+                        .problem = text,
+                        .is_halted = true,
+                        .failed_entry = command}});
 }
 
 } // namespace caf::raft

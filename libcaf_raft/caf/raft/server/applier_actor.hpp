@@ -71,8 +71,10 @@ private:
   void apply(const entry& entry, entries_applied& report);
   bytes run_command(entry_info entry, bytes_view command);
   void drop_applied();
-  /// Stops the process with `machine_failed`.
-  void fail(const std::string& problem, const std::string& reason) const;
+  /// Stops the process with `machine_failed`, or halts this member.
+  /// @param command The entry whose command has failed, if it was one.
+  void fail(const std::string& problem, const std::string& reason,
+            entry_id command = {});
 
   // -- operations (applier_operations.cpp) ------------------------------------
 
@@ -138,6 +140,8 @@ private:
   in_machine::versions versions_ = machine_->runnable_versions();
   /// Why no more entries are applied, for people; empty if they are.
   std::string problem_;
+  /// The machine has thrown, so its state must not be used any more.
+  bool is_halted_ = false;
   /// The last applied entry.
   entry_id applied_;
   /// The latest time in the log up to there.

@@ -54,7 +54,7 @@ void applier_state::on(const start_applying& msg) {
 void applier_state::on(const load_snapshot& msg) {
   // This may replace a snapshot that is still being loaded: nothing of it is
   // visible yet.
-  if (msg.head->last.index > applied_.index)
+  if (msg.head->last.index > applied_.index && !is_halted_)
     load(msg.head, true);
 }
 
@@ -174,6 +174,8 @@ applier_state::replay(offline::stopped_member& from,
     enter_version();
   }
   *from.read_log(env_.group, head.last.index + 1, [&](const entry& x) {
+    if (x.index() > stored.last.index)
+      return false;
     if (entries_applied ignored; problem_.empty() && can_apply(x))
       apply(x, ignored);
     return problem_.empty();

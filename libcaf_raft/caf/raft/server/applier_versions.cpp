@@ -36,9 +36,10 @@ void applier_state::apply(const op::switch_version& x, operation_call& call) {
   ledger_.version_since = call.entry.index;
   if (x.from != 0 && call.entry.index > known_to_machine_)
     if (auto error = thrown_by([&] { machine_->upgrade_state(call.entry); }))
-      fail(fmt::format("the upgrade of the state machine to version {} failed",
-                       x.version),
-           *error);
+      return fail(
+        fmt::format("the upgrade of the state machine to version {} failed",
+                    x.version),
+        *error);
   enter_version();
 }
 

@@ -13,6 +13,12 @@ public:
     // nop
   }
 
+  /// Adds a subscriber without telling it anything.
+  void add(const subscribe& msg) {
+    std::erase_if(all_, [](const weak_actor_ptr& x) { return !x.lock(); });
+    all_.push_back(actor_cast<weak_actor_ptr>(msg.who));
+  }
+
   /// @param now The present state, which is sent as one event of each kind.
   void add(const subscribe& msg, group_event now) {
     all_.push_back(actor_cast<weak_actor_ptr>(msg.who));
@@ -30,6 +36,15 @@ public:
         post(self_, actor_cast<subscriber_actor>(subscriber), event);
       return !subscriber;
     });
+  }
+
+  /// Returns those that have not ended.
+  std::vector<subscriber_actor> alive() const {
+    std::vector<subscriber_actor> result;
+    for (auto& x : all_)
+      if (auto subscriber = x.lock())
+        result.push_back(actor_cast<subscriber_actor>(subscriber));
+    return result;
   }
 
 private:

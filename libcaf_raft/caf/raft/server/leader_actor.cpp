@@ -158,6 +158,7 @@ void leader_state::replicate(core::peer_record& peer, time_point time) {
   wake_by(core::next_append_at(leader_, peer, cfg()), time);
   if (peer.progress.state() == core::progress::state_t::snapshot)
     send_snapshot(peer);
+  wake_by(peer.paused_until, time);
 }
 
 void leader_state::send_entries(core::peer_record& peer,
@@ -173,9 +174,12 @@ void leader_state::send_entries(core::peer_record& peer,
       || x.commit != commit) {
     append_entries head{own.me, own.term, own.tenure, range.prev, commit, {}};
     x = {range.prev, last, commit,
-         wire::encode_append(own.group, head, content)};
+         wire::encode_append(own.group, head, content, env_.joined)};
   }
   send(peer.id, send_frame{x.frame, lane::entries});
+  if (!is_settled_)
+    core::pace_move(leader_, peer, range.first, size_in_bytes(content),
+                    env_.move_bytes_per_second, now());
 }
 
 void leader_state::on(const log_read& msg) {

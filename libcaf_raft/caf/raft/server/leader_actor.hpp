@@ -41,6 +41,10 @@ public:
   void on(const pulse_changed& msg);
   void on(node_pulses msg);
 
+  void on(const members_recorded& msg) {
+    leader_.recorded = msg.index;
+  }
+
   void on(const timeout_now&) {
     // A leader need not campaign.
   }

@@ -1,3 +1,4 @@
+#include "caf/raft/core/leader_membership.hpp"
 #include "caf/raft/core/snapshots.hpp"
 #include "caf/raft/server/leader_actor.hpp"
 
@@ -35,9 +36,15 @@ void leader_state::send_snapshot(core::peer_record& peer) {
   if (auto question = to.next_question(time, cfg()))
     send_chunk(peer.id, *head, head->chunks(), nullptr, *question);
   chunk_receiver me = actor_cast<role_actor>(self_);
-  while (auto number = to.next_chunk(time, cfg()))
+  while (time >= peer.paused_until) {
+    auto number = to.next_chunk(time, cfg());
+    if (!number)
+      break;
     post(self_, env_.snapshotter,
          read_chunk{leader_.state.group, head, *number, me, peer.id});
+    core::pace_move(leader_, peer, index_t{}, head->size_of_chunk(*number),
+                    env_.move_bytes_per_second, time);
+  }
   wake_by(to.due(cfg()), time);
 }
 

@@ -15,7 +15,7 @@ void member_connections::changed(const peer_changed& msg) {
 void member_connections::send(server_id to, const message& msg) const {
   if (auto i = peers_.find(to); i != peers_.end())
     post(self_, i->second,
-         send_frame{wire::encode(group_, msg), core::lane_of(msg)});
+         send_frame{wire::encode(group_, msg, joined_), core::lane_of(msg)});
 }
 
 bool member_connections::has_pulses(const member_identity& x) const {

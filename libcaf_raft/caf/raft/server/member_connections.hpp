@@ -14,9 +14,10 @@ namespace caf::raft {
 /// The connections between a group's member and the others.
 class member_connections {
 public:
-  member_connections(scheduled_actor* self, group_id group)
+  member_connections(scheduled_actor* self, group_id group, index_t joined)
     : self_(self),
-      group_(group) {
+      group_(group),
+      joined_(joined) {
     // nop
   }
 
@@ -83,6 +84,7 @@ public:
 private:
   scheduled_actor* self_;
   group_id group_;
+  index_t joined_;
   peer_table peers_;
   std::set<server_id> connected_;
   std::map<member_identity, uint64_t> spoke_on_;

@@ -48,6 +48,10 @@ public:
     return version_.problem;
   }
 
+  bool is_halted() const {
+    return version_.is_halted;
+  }
+
   machine_version_status describe(const configuration_ptr& members) const;
 
   // -- other members ----------------------------------------------------------

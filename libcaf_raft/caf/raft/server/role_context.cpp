@@ -107,7 +107,8 @@ void role_context::on(end_role) {
 // -- messages -----------------------------------------------------------------
 
 void role_context::send(server_id to, const message& msg) const {
-  send(to, send_frame{wire::encode(env_.group, msg), core::lane_of(msg)});
+  send(to, send_frame{wire::encode(env_.group, msg, env_.joined),
+                      core::lane_of(msg)});
 }
 
 void role_context::send(server_id to, send_frame msg) const {

@@ -100,7 +100,7 @@ public:
   template <core::one_of<vote_result, append_result, heartbeat_result,
                          install_result, log_read, chunk_read, chunk_received,
                          commit_known, await_commit, member_seen, peer_changed,
-                         pulse_changed, node_pulses>
+                         pulse_changed, node_pulses, members_recorded>
               T>
   void on(const T&) const {
     // nop

@@ -12,7 +12,7 @@ namespace caf::raft {
 server_state::server_state(scheduled_actor* self, server_setup_ptr setup)
   : self_(self),
     setup_(std::move(setup)),
-    others_(self, env_.group),
+    others_(self, env_.group, env_.joined),
     applier_(spawn_at<applier_state>(self->system(), env_.applier_place, setup_,
                                      actor_cast<server_actor>(self))),
     roles_(self, setup_, applier_, tenure_id{draw()}),
@@ -23,6 +23,7 @@ server_state::server_state(scheduled_actor* self, server_setup_ptr setup)
     subscriptions_(self, env_),
     snapshots_(self, env_, roles_, applier_, draw()) {
   auto me = actor_cast<server_actor>(self_);
+  joined_.note(env_.me.id, env_.joined);
   waiting_for_ = "the log is being read";
   post(self_, env_.disk,
        recover_group{env_.group, env_.cfg.recent_log_bytes, me});
@@ -128,12 +129,15 @@ overloaded(Fs...) -> overloaded<Fs...>;
 
 void server_state::on(received& msg) {
   if (auto* notice = std::get_if<removal_notice>(&msg.body))
-    return on_removed(notice->index);
+    on_removed(notice->index);
   if (msg.connection != 0 && !is_newest_connection(msg))
     return;
   if (msg.types)
     versions_.compare_programs(core::sender_of(msg.body), *msg.types);
-  if (versions_.ignores(core::sender_of(msg.body)))
+  if (versions_.ignores(core::sender_of(msg.body))
+      || std::holds_alternative<removal_notice>(msg.body))
+    return;
+  if (env_.catalog && !admits_sender(msg))
     return;
   // Messages keep their order, also those that settle requests: a shutdown
   // notice concerns what was not answered before it.
@@ -160,7 +164,8 @@ bool server_state::is_newest_connection(const received& msg) {
 
 bool server_state::was_removed(server_id id) const {
   return committed_.value != nullptr && !core::is_joint(*committed_.value)
-         && core::is_removed(*committed_.value, id);
+         && core::is_removed(*committed_.value, id)
+         && joined_.is_meant(id, committed_.index);
 }
 
 void server_state::on_peer_message(message& msg) {
@@ -309,6 +314,13 @@ void server_state::on(const damage_found& msg) {
 
 void server_state::on(version_changed& msg) {
   versions_.changed(msg);
+  post(self_, env_.catalog, machine_changed{env_.group});
+}
+
+void server_state::on(const snapshot_taken& msg) {
+  snapshots_.on(msg, now_);
+  if (versions_.running() > env_.versions.oldest)
+    post(self_, env_.catalog, machine_changed{env_.group});
 }
 
 void server_state::commit_reached(index_t index) {

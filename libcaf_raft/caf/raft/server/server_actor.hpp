@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/core/joined_members.hpp"
 #include "caf/raft/core/priority.hpp"
 #include "caf/raft/core/requests/open_requests.hpp"
 #include "caf/raft/core/requests/own_proposals.hpp"
@@ -71,6 +72,7 @@ public:
   void on(const pulse_changed& msg);
   void on(node_pulses msg);
   void on(const member_seen& msg);
+  void on(const members_recorded& msg);
   void on(connections_reported& msg);
   void on(recovered& msg);
   void on(const term_stored& msg);
@@ -102,9 +104,9 @@ public:
 
   // -- only about snapshots ---------------------------------------------------
 
-  template <core::one_of<request_snapshot, snapshot_wake, snapshot_taken,
-                         chunk_received>
-              T>
+  void on(const snapshot_taken& msg);
+
+  template <core::one_of<request_snapshot, snapshot_wake, chunk_received> T>
   void on(const T& msg) {
     snapshots_.on(msg, now_);
   }
@@ -182,6 +184,7 @@ private:
   void ask_for_report(question x);
   void report(ticket id, const status& value);
   void report_without_role();
+  void report_end();
   void read_page(const get_log& msg, const status& bounds);
   void read_more(open_page x, index_t first);
   status status_without_role() const;
@@ -190,6 +193,8 @@ private:
 
   // -- members (server_membership.cpp) ----------------------------------------
 
+  bool admits_sender(const received& msg);
+  member_seen in_this_group(member_seen node) const;
   void compare_addresses();
   void report_moved_members();
   time_point next_move_report_at() const;
@@ -258,6 +263,8 @@ private:
   member_snapshots snapshots_;
   /// Questions that no role has answered.
   std::map<ticket, question> questions_;
+  /// Questions that wait for the connections of the node, in order.
+  std::vector<get_status> at_node_;
   ticket last_ticket_;
   /// Pages that wait for their entries, by the ids of the reads.
   std::map<log_read_id, open_page> pages_;
@@ -278,6 +285,8 @@ private:
 
   placed_configuration committed_;
   configuration_ptr newest_;
+  index_t newest_at_;
+  core::joined_members joined_;
   /// The index of the first known committed configuration that names this
   /// incarnation; empty until there is one.
   std::optional<index_t> admitted_at_;

@@ -1,4 +1,5 @@
 #include "caf/raft/core/membership.hpp"
+#include "caf/raft/core/messages.hpp"
 #include "caf/raft/server/server_actor.hpp"
 
 #include <utility>
@@ -6,6 +7,38 @@
 // Changes of the members, and how a removed member is told and stops.
 
 namespace caf::raft {
+
+// -- members that return (core/joined_members.hpp) ----------------------------
+
+void server_state::on(const members_recorded& msg) {
+  joined_.recorded = msg.index;
+  for (auto [id, joined] : msg.joined)
+    joined_.note(id, joined);
+  roles_.tell(msg);
+}
+
+/// A leader admits a member by its answers to heartbeats.
+/// @returns False if the role must not get this message.
+bool server_state::admits_sender(const received& msg) {
+  auto from = core::sender_of(msg.body);
+  joined_.note(from.id, msg.joined);
+  if (!std::holds_alternative<heartbeat_result>(msg.body) || !newest_)
+    return true;
+  auto* known = core::find_member(*newest_, from.id);
+  if (known == nullptr || known->incarnation == from.incarnation)
+    return true;
+  if (!joined_.may_admit(from.id, msg.joined, newest_at_))
+    return false;
+  // The catalog vouches for it, so the leader need not watch it for a while.
+  if (joined_.recorded && !known->incarnation)
+    roles_.tell(member_seen{from, known->address, true});
+  return true;
+}
+
+member_seen server_state::in_this_group(member_seen node) const {
+  node.member = identity_in_group(node.member, joined_.of(node.member.id));
+  return node;
+}
 
 // -- new addresses ------------------------------------------------------------
 
@@ -19,7 +52,7 @@ constexpr timespan doubt_of_address = std::chrono::seconds(10);
 
 void server_state::on(const member_seen& msg) {
   if (msg.unformed)
-    return roles_.tell(msg);
+    return roles_.tell(in_this_group(msg));
   if (msg.address.empty()) {
     // It may come back at another address, or with another program.
     moved_.erase(msg.member.id);
@@ -30,7 +63,7 @@ void server_state::on(const member_seen& msg) {
   compare_addresses();
   // The member may have learned of its cluster after its connection was made.
   tell_removed(msg.member.id);
-  roles_.tell(msg);
+  roles_.tell(in_this_group(msg));
 }
 
 /// Forgets the members whose addresses are in the committed configuration.
@@ -57,12 +90,13 @@ void server_state::report_moved_members() {
   if (!leader || !committed_.value)
     return;
   for (auto& [id, x] : moved_) {
-    if (now_ < x.next || !core::names(*committed_.value, x.seen.member))
+    auto member = identity_in_group(x.seen.member, joined_.of(id));
+    if (now_ < x.next || !core::names(*committed_.value, member))
       continue;
     // The leader may refuse: it changes one thing at a time.
     x.next = now_ + env_.cfg.election_timeout;
     if (leader == env_.me.id) {
-      roles_.tell(x.seen);
+      roles_.tell(in_this_group(x.seen));
       continue;
     }
     // Refused if the leader knows a newer configuration: that may have a newer
@@ -89,6 +123,7 @@ void server_state::on(const members_known& msg) {
   auto is_new = committed_.value != msg.committed.value;
   committed_ = msg.committed;
   newest_ = msg.newest.value;
+  newest_at_ = msg.newest.index;
   if (!admitted_at_ && committed_.value
       && core::names(*committed_.value, env_.me))
     admitted_at_ = committed_.index;
@@ -137,11 +172,12 @@ void server_state::tell_all_removed() {
 /// Stops as after `stop_group`: accepted requests are answered. A leader
 /// transfers leadership by itself.
 void server_state::on_removed(index_t at) {
-  if (removed_at_)
+  if (removed_at_ || !joined_.is_meant(env_.me.id, at))
     return;
   removed_at_ = at;
-  env_.say.warning("this member was removed by the configuration at index "
-                   + to_string(at) + " and stops");
+  env_.say.say(env_.catalog ? log_level::info : log_level::warning,
+               "this member was removed by the configuration at index "
+                 + to_string(at) + " and stops");
   begin_shutdown(now_ + 2 * env_.cfg.election_timeout);
 }
 

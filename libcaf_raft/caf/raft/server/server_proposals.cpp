@@ -61,7 +61,9 @@ void server_state::hand_over() {
   constexpr request_id no_client{UINT64_MAX};
   roles_.tell(request_transfer{env_.me, roles_.term(), no_client,
                                successors[draw() % successors.size()]});
-  next_handover_ = now_ + 2 * env_.cfg.election_timeout;
+  // Most likely, all members of a halted group are halted.
+  auto pause = versions_.is_halted() ? 30 : 2;
+  next_handover_ = now_ + pause * env_.cfg.election_timeout;
 }
 
 time_point server_state::next_proposal_at() const {

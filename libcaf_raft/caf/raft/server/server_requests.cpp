@@ -2,6 +2,7 @@
 #include "caf/raft/data/operation.hpp"
 #include "caf/raft/server/role_context.hpp"
 #include "caf/raft/server/server_actor.hpp"
+#include "caf/raft/server/snapshot_export.hpp"
 
 #include <utility>
 
@@ -33,6 +34,8 @@ core::new_request work_of(Request& x, uint64_t source) {
 
 void server_state::on(submit& msg) {
   if (msg.kind == request_kind::feed) {
+    if (export_snapshot(self_, setup_, msg))
+      return;
     auto query = subscriptions_.add(msg, ++last_read_, now_);
     if (!query)
       return;
@@ -85,9 +88,11 @@ void server_state::accept(waiting_clients::client from, timespan time_left,
       && (!roles_.leads() || roles_.is_ending()))
     open_.refuse(x, errc::no_leader);
   else if (removed_at_ && !is_about_leader)
-    open_.refuse(x, errc::removed);
+    // A handle of the catalog turns to the other members.
+    open_.refuse(x, env_.catalog ? errc::no_leader : errc::removed);
   else if (!versions_.problem().empty() && !is_about_leader && !is_wish(x.kind))
-    open_.refuse(x, errc::update_pending);
+    open_.refuse(x, versions_.is_halted() ? errc::machine_failed
+                                          : errc::update_pending);
   else if (x.is_operation && !is_client_operation(x.payload))
     open_.refuse(x, errc::invalid_argument);
   else
@@ -185,7 +190,9 @@ void server_state::note_appended(const std::vector<appended_command>& xs) {
 
 void server_state::on(queries_answered& msg) {
   for (auto& x : msg.answers)
-    if (x.too_early)
+    if (versions_.is_halted())
+      open_.answered(x.id, errc::machine_failed, bytes{}, {});
+    else if (x.too_early)
       open_.answered(x.id, errc::no_leader, bytes{},
                      "no leader has confirmed the state of this member since "
                      "it started");

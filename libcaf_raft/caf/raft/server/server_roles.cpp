@@ -90,6 +90,8 @@ void server_state::start_role(next_tenure next) {
   roles_.tell(disk_space_);
   if (pulses_)
     roles_.tell(*pulses_);
+  if (joined_.recorded)
+    roles_.tell(members_recorded{*joined_.recorded});
   for (auto& [id, unused] : questions_)
     roles_.tell(report_role{id});
   if (!env_.address.empty())

@@ -17,17 +17,30 @@ namespace caf::raft {
 
 using machine_factory = std::function<std::unique_ptr<state_machine>()>;
 
+/// The further settings of a member whose group is in a catalog.
+struct catalog_setup {
+  /// Gets the news of the member. Its group holds the first election at once, since a
+  /// client waits for it.
+  catalog_listener catalog{};
+  /// See `identity_in_group`.
+  index_t joined{};
+  /// The group begins with this version of the state machine, or a later one.
+  uint64_t first_version = 1;
+  /// A state machine that throws halts this member instead of the process.
+  bool halts = false;
+  /// See `core::pace_move`.
+  size_t move_bytes_per_second = 0;
+};
+
 /// The settings of a group's member and the actors that it works with. Its server,
 /// its roles and its applier share one, which never changes.
-struct server_setup {
+struct server_setup : catalog_setup {
   group_id group;
   settings cfg;
   /// The identity of this member.
   member_identity me;
   /// Replaces the initial configuration of the cluster; may be null.
   configuration_ptr initial;
-  /// As in `group_settings`.
-  receiver_of<configuration_known> catalog;
   log_actor disk;
   log_reader_actor reader;
   snapshotter_actor snapshotter;

@@ -49,6 +49,8 @@ void server_state::finish() {
   shutdown_.reset();
   if (listeners.empty())
     return end_as_removed();
+  if (env_.catalog)
+    report_end();
   post(self_, applier_, stop{});
   post(self_, env_.node, remove_group{env_.group});
   for (auto& x : listeners)

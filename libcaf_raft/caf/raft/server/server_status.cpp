@@ -19,11 +19,13 @@ constexpr size_t max_page_bytes = 4 << 20;
 void server_state::on(const get_status& msg) {
   if (!msg.connections)
     return ask_for_report(connections_reported{msg, {}});
+  at_node_.push_back(msg);
   connections_receiver me = actor_cast<server_actor>(self_);
   post(self_, env_.node, report_connections{msg, me});
 }
 
 void server_state::on(connections_reported& msg) {
+  at_node_.erase(at_node_.begin());
   for (auto& x : msg.connections)
     if (auto text = versions_.conflict_with(x.id);
         x.connected && !text.empty()) {
@@ -50,6 +52,20 @@ void server_state::ask_for_report(question x) {
 void server_state::report_without_role() {
   while (!questions_.empty())
     report(questions_.begin()->first, status_without_role());
+}
+
+/// Answers the last questions, for a handle that outlives this member.
+void server_state::report_end() {
+  auto last = status_without_role();
+  last.term = stored_term_;
+  last.members = {newest_at_, newest_};
+  last.waiting_for = "this member has stopped";
+  for (auto& x : at_node_)
+    post(self_, x.reply_to, status_report{x.id, last});
+  for (auto& [id, x] : questions_)
+    if (auto* asked = std::get_if<connections_reported>(&x))
+      post(self_, asked->question.reply_to,
+           status_report{asked->question.id, last});
 }
 
 void server_state::on(const role_report& msg) {

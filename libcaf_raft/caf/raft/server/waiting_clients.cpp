@@ -40,6 +40,8 @@ constexpr reason reasons_of_work[]{
                     "another member accepts; nothing was done"},
   {errc::session_ended, "the session has ended, or has forgotten this number; "
                         "this attempt was not executed"},
+  {errc::machine_failed,
+   "the group is halted, since its state machine has failed; nothing was done"},
   {errc::update_pending, "this or another member of the group is not updated "
                          "yet; nothing was done"}};
 

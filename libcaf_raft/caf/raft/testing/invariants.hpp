@@ -155,6 +155,14 @@ public:
                      const bytes& answer_of_x, server_id y,
                      const bytes& answer_of_y);
 
+  /// A catalog starts a member, perhaps after another one of this group on this disk.
+  void on_member_started(group_id id, const sim_disk& disk);
+
+  /// The members of this group drop their data while others still run.
+  void on_group_removed(group_id id) {
+    groups_[id].is_removed = true;
+  }
+
   /// The state machine of a member begins with the commands up to `last`, from a
   /// disk of its own.
   void on_kept(group_id id, server_id member, index_t last);
@@ -318,6 +326,7 @@ private:
   };
 
   struct group_view {
+    bool is_removed = false;
     std::map<uint64_t, connection_view> connections;
     std::map<server_id, acknowledgement> acknowledged_by;
     std::map<term_t, server_id> leaders;

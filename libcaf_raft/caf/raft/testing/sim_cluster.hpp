@@ -410,6 +410,8 @@ public:
   }
 
 private:
+  friend class sim_catalog;
+
   struct member {
     member(server_id id, incarnation_t incarnation) : disk(id, incarnation) {
       // nop

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/data/log_write.hpp"
+#include "caf/raft/data/member_identity.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/testing/sim_snapshots.hpp"
 #include "caf/raft/testing/sim_system.hpp"
@@ -154,6 +155,17 @@ public:
     return incarnation_;
   }
 
+  /// The identity of its member of a group.
+  member_identity identity_in(group_id group) const {
+    auto i = joined_.find(group);
+    return identity_in_group({id_, incarnation_},
+                             i == joined_.end() ? index_t{} : i->second);
+  }
+
+  void set_joined(group_id group, index_t joined) {
+    joined_[group] = joined;
+  }
+
   /// Unset until the member belongs to a cluster.
   cluster_id cluster() const {
     return cluster_;
@@ -243,6 +255,7 @@ private:
   cluster_id cluster_;
   configuration_ptr initial_;
   std::map<group_id, configuration_ptr> own_initials_;
+  std::map<group_id, index_t> joined_;
   std::map<group_id, group_log> groups_;
   /// The same without the unsafe commit.
   std::map<group_id, group_log> durable_;

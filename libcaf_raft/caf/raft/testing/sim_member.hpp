@@ -147,6 +147,10 @@ public:
 
   const group_actor& group(group_id id) const;
 
+  /// Returns a state machine that reports to the listener, for a group of a catalog.
+  std::unique_ptr<state_machine>
+  watch(group_id group, const node::machine_factory& make, bool may_throw);
+
   // Answers go to the listener.
 
   void submit(group_id to, request_id id, request_kind kind, bytes payload,

@@ -12,7 +12,8 @@ namespace caf::raft::wire {
 
 /// Encodes a message of a group as one frame, which can be sent to any number
 /// of peers.
-frame_ptr encode(group_id group, const message& msg);
+/// @param joined As in `envelope`.
+frame_ptr encode(group_id group, const message& msg, index_t joined = {});
 
 /// Encodes an `append_entries` without copying its entries first, to send a
 /// batch to all peers that need the same entries.
@@ -20,7 +21,7 @@ frame_ptr encode(group_id group, const message& msg);
 /// @param xs   The entries after `head.prev`, in order and without a gap.
 /// @note Copies each record once.
 frame_ptr encode_append(group_id group, const append_entries& head,
-                        std::span<const entry> xs);
+                        std::span<const entry> xs, index_t joined = {});
 
 /// Encodes a message between nodes.
 frame_ptr encode(const node_message& msg);

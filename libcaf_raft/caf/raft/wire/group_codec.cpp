@@ -324,7 +324,7 @@ void fit_batches(settings& xs) {
 // -- frames -------------------------------------------------------------------
 
 frame_ptr encode_append(group_id group, const append_entries& head,
-                        std::span<const entry> xs) {
+                        std::span<const entry> xs, index_t joined) {
   // The table, the pointer to the root, two structs, the pointers to records.
   auto front = table_words + 1 + capnp::sizeInWords<Envelope>()
                + capnp::sizeInWords<schema::AppendEntries>() + xs.size();
@@ -334,6 +334,7 @@ frame_ptr encode_append(group_id group, const append_entries& head,
     back += words_of_bytes(x.record().size());
   auto fill = [&](envelope_builder root) {
     root.setGroup(group.value);
+    root.setJoined(joined.value);
     auto to = root.initAppendEntries();
     copy_fields(to, head);
     auto records = to.initEntries(xs.size());
@@ -345,11 +346,12 @@ frame_ptr encode_append(group_id group, const append_entries& head,
   return build_frame<Envelope>(frame_type::group, front + back, fill, back);
 }
 
-frame_ptr encode(group_id group, const message& msg) {
+frame_ptr encode(group_id group, const message& msg, index_t joined) {
   if (auto* x = std::get_if<append_entries>(&msg))
-    return encode_append(group, *x, x->entries);
+    return encode_append(group, *x, x->entries, joined);
   auto fill = [&](envelope_builder root) {
     root.setGroup(group.value);
+    root.setJoined(joined.value);
     if (auto* x = std::get_if<heartbeat>(&msg))
       root.setUnheard(x->unheard);
     if (auto* x = std::get_if<heartbeat_result>(&msg))
@@ -377,7 +379,8 @@ result_of<envelope> decode_group(member_identity sender, bytes_view body,
                                  const std::shared_ptr<const void>& owner) {
   origin in{body.size(), owner};
   return read_message<Envelope>(body, [&](envelope_reader root) {
-    envelope result{.group = group_id{root.getGroup()}, .body = {}};
+    envelope result{group_id{root.getGroup()}, {}, index_t{root.getJoined()}};
+    sender = identity_in_group(sender, result.joined);
     read_union<group_kinds>(root, sender, result.body, [&](auto from, auto& x) {
       if constexpr (requires { x.pledge; })
         x.pledge = std::chrono::milliseconds(root.getPledgeMillis());

@@ -25,6 +25,7 @@ constexpr std::tuple node_kinds{
   &node_builder::initBootstrapped,
   &node_builder::initMachineTypes,
   &node_builder::initPulse,
+  &node_builder::initRelayedText,
 };
 
 static_assert(same(refusal_reason::version, wire_reason::VERSION)
@@ -147,6 +148,18 @@ void write(schema::Pulse::Builder to, const pulse& msg) {
 
 void read(schema::Pulse::Reader from, pulse& msg) {
   msg = {from.getHears(), from.getLeads()};
+}
+
+void write(schema::RelayedText::Builder to, const relayed_text& msg) {
+  to.setHandle(msg.handle);
+  to.setIsAnswer(msg.is_answer);
+  to.setContent(data_of(as_bytes(msg.text)));
+}
+
+void read(schema::RelayedText::Reader from, relayed_text& msg) {
+  require(from.hasContent(), "a relayed message without content");
+  auto text = from.getContent().asChars();
+  msg = {from.getHandle(), from.getIsAnswer(), {text.begin(), text.size()}};
 }
 
 } // namespace

@@ -124,6 +124,9 @@ export async function readGroups(from, limit, prefix) {
     prefix?.length ? `&prefix=${percentEncoded(prefix)}` : ''}`)).json();
 }
 
+/** @returns {Promise<import('./types.d.ts').CatalogPlan>} */
+export const readCatalog = async () => (await askNode('_api/catalog?limit=50')).json();
+
 // -- the log and the members --------------------------------------------------
 
 /**

@@ -25,7 +25,7 @@ const columns = [
 ];
 
 /** Names may contain anything. @param {string | null | undefined} name */
-const nameView = name =>
+export const nameView = name =>
   name ? [' ', h('code', {}, shortened(escaped(utf8(name)), 60))] : null;
 
 /** @param {Group} x */

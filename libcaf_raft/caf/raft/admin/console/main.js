@@ -4,6 +4,7 @@ import {groupIn, leadsTo, linkTo} from './address.js';
 import {advice} from './advice.js';
 import {usedGroup} from './api.js';
 import * as exported from './application.js';
+import {Catalog} from './catalog.js';
 import {clusterOf} from './cluster.js';
 import {Contacts} from './contacts.js';
 import {button, h, render} from './dom.js';
@@ -56,6 +57,7 @@ const memberDialog = new MemberDialog(draw, {
 const overview = new Overview(draw, id => memberDialog.open(id));
 const pages = (application.pages ?? routePages())(draw);
 const groups = new Groups(draw);
+const catalog = new Catalog(draw);
 
 // Members that refuse the token are not silent: nothing is known about them.
 const current = () => clusterOf(
@@ -78,7 +80,8 @@ const hasList = () => contacts.lacksGroup || groups.total > 1
                       || (hasGroups() && leadsTo(location.hash, 'groups'));
 
 const places = () => contacts.forbidden ? pages.places
-  : ['members', ...pages.places, 'log', ...(hasList() ? ['groups'] : [])];
+  : ['members', ...pages.places, 'log', ...(hasList() ? ['groups'] : []),
+     ...(homeStatus()?.has_catalog ? ['catalog'] : [])];
 
 /** The name of the page that is shown; empty if the token is for none. */
 const place = () => places().find(x => leadsTo(location.hash, x)) ?? places()[0] ?? '';
@@ -96,6 +99,8 @@ const link = to => linkTo(to, linked ?? (groups.total > 1 ? usedGroup() : null))
 function pageView(cluster, found) {
   if (place() === 'groups')
     return groups.view();
+  if (place() === 'catalog')
+    return catalog.view();
   if (contacts.lacksGroup)
     return missingGroup(usedGroup());
   return pages.view(place()) ?? clusterView(cluster, found);
@@ -247,6 +252,7 @@ function showPage() {
   const shown = document.hidden ? null : place();
   pages.show(contacts.lacksGroup ? null : shown);
   groups.reading.show(shown === 'groups');
+  catalog.reading.show(shown === 'catalog');
 }
 
 /** Forgets all that is known about a group, if the address names another one. */

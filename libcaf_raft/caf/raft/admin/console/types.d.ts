@@ -106,7 +106,8 @@ export interface Status {
   peers?: Peer[];
   leader_uptime_ms?: number;
   cluster_id: string | null;
-  /** These three are absent from the status of kvnode. */
+  /** These four are absent from the status of kvnode. */
+  has_catalog?: boolean;
   application?: string;
   group?: number;
   group_name?: string | null;
@@ -144,6 +145,43 @@ export interface GroupPage {
   groups: Group[];
   total: number;
   next: number | null;
+}
+
+export interface CatalogNode {
+  id: number;
+  address: string;
+  zone: string | null;
+  health: 'up' | 'down' | 'lost';
+  retiring: boolean;
+  members: number;
+  oldest_version: number;
+  newest_version: number;
+}
+
+export interface GroupMove {
+  name: string;
+  from: number[];
+  to: number[];
+  reason: string;
+}
+
+export interface GroupProblem {
+  name: string;
+  kind: string;
+  text: string;
+  entry: string | null;
+}
+
+export interface CatalogPlan {
+  nodes: CatalogNode[];
+  groups: number;
+  paused: boolean;
+  moves: GroupMove[];
+  moves_total: number;
+  planned: GroupMove[];
+  planned_total: number;
+  problems: GroupProblem[];
+  problems_total: number;
 }
 
 export interface Command {

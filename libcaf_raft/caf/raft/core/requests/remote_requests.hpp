@@ -66,6 +66,10 @@ public:
   /// @param client Identifies the client in the result.
   void add(size_t client, remote_request content, time_point deadline);
 
+  bool empty() const {
+    return open_.empty();
+  }
+
   /// Takes the requests that can be sent now.
   std::vector<order> take(time_point now);
 

@@ -108,6 +108,12 @@ void invariants::on_opened(const sim_disk& disk) {
   }
 }
 
+void invariants::on_member_started(group_id id, const sim_disk& disk) {
+  auto& view = groups_[id].members[disk.id()];
+  view.votes = std::exchange(view, {}).votes;
+  view.stored = disk.durable_state(id);
+}
+
 void invariants::on_store(const sim_disk& disk, const log_write& write) {
   auto& group = groups_[write.group];
   if (write.state)

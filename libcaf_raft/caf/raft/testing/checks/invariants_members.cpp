@@ -64,7 +64,7 @@ placed_configuration newest_members(const sim_disk& disk, group_id group) {
 bool invariants::is_stored_by(server_id id, group_id group,
                               const configuration& conf, entry_id entry) const {
   auto i = disks_.find(id);
-  return i != disks_.end() && core::names(conf, {id, i->second->incarnation()})
+  return i != disks_.end() && core::names(conf, i->second->identity_in(group))
          && has_durable(*i->second, group, entry);
 }
 
@@ -106,7 +106,8 @@ void invariants::check_members(group_view& group, const sim_disk& disk,
                   return is_stored_by(id, write.group, *before.value, last);
                 });
     };
-    if (is_new && last.index && !any_wiped() && !is_committed())
+    if (is_new && last.index && !any_wiped() && !group.is_removed
+        && !is_committed())
       complain(
         fmt::format("configuration {} is appended before {} is committed",
                     to_string(x.id()), to_string(last)));
@@ -141,7 +142,7 @@ void invariants::check_electorate(const group_view& group, term_t term,
     return;
   auto voted = [&](server_id voter) {
     if (voter == leader)
-      return core::names(*conf, {voter, disk->second->incarnation()});
+      return core::names(*conf, disk->second->identity_in(id));
     auto view = group.members.find(voter);
     auto* member = core::find_member(*conf, voter);
     if (view == group.members.end() || member == nullptr)

@@ -101,6 +101,8 @@ struct onlooker {
   std::shared_ptr<process_listener*> owner;
   server_id member;
   group_id group;
+  /// A command that throws is no violation, and does not count as applied.
+  bool may_throw = false;
 };
 
 class watched_loader : public state_loader {
@@ -162,10 +164,14 @@ public:
   bytes apply_entry(const entry_info& entry, bytes_view command) override {
     if (onlooker_.has_crashed())
       return {};
-    onlooker_.on_applied(entry, command);
+    if (!onlooker_.may_throw)
+      onlooker_.on_applied(entry, command);
     bytes result;
     auto apply = [&] { return machine_->apply_entry(entry, command); };
-    if (auto why = thrown_by([&] { result = watch(apply); })) {
+    if (onlooker_.may_throw) {
+      result = watch(apply);
+      onlooker_.on_applied(entry, command);
+    } else if (auto why = thrown_by([&] { result = watch(apply); })) {
       onlooker_.on_thrown(entry.index, *why);
       throw std::runtime_error(*why);
     }
@@ -326,6 +332,13 @@ void sim_process::start_group(group_id id, sim_disk& disk,
     simulated_time shown{sys_.now(), sys_.wall_clock()};
     applications_.push_back(cfg.application(member_, id, groups_[id]));
   }
+}
+
+std::unique_ptr<state_machine>
+sim_process::watch(group_id group, const node::machine_factory& make,
+                   bool may_throw) {
+  return std::make_unique<watched_machine>(
+    make, onlooker{link_, member_, group, may_throw}, runtime_->draw(), false);
 }
 
 sim_process::~sim_process() {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace backup_file {
+namespace caf::raft::in_backup {
 
 /// Makes the name of a file or directory durable.
 /// @throws std::system_error
@@ -41,6 +41,12 @@ public:
   /// Replaces the file that has the path, if any.
   void commit();
 
+  /// Lets the file get another name in the same directory.
+  /// @returns Its new path.
+  const std::string& add_suffix(std::string_view suffix) {
+    return path_ += suffix;
+  }
+
   uint64_t size() const {
     return size_;
   }
@@ -57,4 +63,4 @@ private:
   uint64_t flushed_ = 0;
 };
 
-} // namespace backup_file
+} // namespace caf::raft::in_backup

@@ -1,4 +1,4 @@
-#include "backup_file/new_file.hpp"
+#include "caf/raft/backup/new_file.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -11,7 +11,7 @@
 #include <system_error>
 #include <utility>
 
-namespace backup_file {
+namespace caf::raft::in_backup {
 
 namespace {
 
@@ -101,4 +101,4 @@ void new_file::check(bool is_ok) const {
                             "cannot write " + path_};
 }
 
-} // namespace backup_file
+} // namespace caf::raft::in_backup

@@ -1,0 +1,164 @@
+#include "kvctl/client/calls.hpp"
+#include "kvctl/commands/families.hpp"
+#include "kvctl/text/output.hpp"
+
+#include <caf/raft/backup/new_file.hpp>
+#include <caf/raft/backup/restore_steps.hpp>
+
+#include <fmt/format.h>
+
+#include <stdexcept>
+
+namespace kvctl {
+
+namespace {
+
+namespace in_backup = caf::raft::in_backup;
+
+/// Prints the counts, and the groups that are left out. These make the command fail, so
+/// that no script takes a part for all.
+command_result
+report_groups(json counts, const std::vector<in_backup::saved_group>& left_out,
+              const options& opts, const environment& env) {
+  std::string text;
+  for (auto& [name, count] : counts.items())
+    text += fmt::format("{}: {}\n", name, cell(count));
+  std::vector<std::vector<std::string>> rows{{"LEFT OUT", "WHY"}};
+  auto& list = counts["left_out"] = json::array();
+  for (auto& x : left_out) {
+    auto name = x.name.empty() ? std::to_string(x.id.value) : x.name;
+    rows.push_back({name, x.problem});
+    list.push_back({{"name", name}, {"problem", x.problem}});
+  }
+  env.print(opts.json ? json_line(counts)
+                      : text + (left_out.empty() ? "" : table(rows)));
+  if (left_out.empty())
+    return {};
+  return {outcome::refused,
+          fmt::format("done, except for {} of the groups", left_out.size())};
+}
+
+command_result report_contents(const in_backup::contents& all,
+                               const options& opts, const environment& env) {
+  std::vector<in_backup::saved_group> left_out;
+  uint64_t size = 0;
+  for (auto& x : all) {
+    size += x.state.size;
+    if (!x.problem.empty())
+      left_out.push_back(x);
+  }
+  return report_groups({{"groups", all.size() - left_out.size()},
+                        {"bytes", size}},
+                       left_out, opts, env);
+}
+
+command_result save_groups(const std::string& path, const options& opts,
+                           const environment& env) try {
+  in_backup::new_file file{path};
+  in_backup::checker whole;
+  std::string problem;
+  request asked{.target = "/_api/catalog/backup"};
+  asked.listen = [&](std::string_view piece) {
+    try {
+      whole.add(piece).value();
+      file.write(piece);
+    } catch (const std::runtime_error& ex) {
+      problem = ex.what();
+    }
+    return problem.empty();
+  };
+  if (auto sent = call(asked, opts, env); sent.end.code != outcome::done)
+    return sent.end;
+  if (!problem.empty())
+    return {outcome::not_done, problem};
+  auto groups = whole.finish().value();
+  auto kept = in_backup::commit_backup(file, groups);
+  auto result = report_contents(groups, opts, env);
+  if (!kept)
+    result.problem = kept.error().text;
+  return result;
+} catch (const std::runtime_error& ex) {
+  return {outcome::not_done, ex.what()};
+}
+
+command_result verify_groups(const std::string& path, const options& opts,
+                             const environment& env) {
+  auto file = in_backup::backup_reader::open(path);
+  if (!file)
+    return {outcome::refused, file.error().text};
+  return report_contents(file->groups(), opts, env);
+}
+
+command_result restore_groups(const std::string& path,
+                              const in_backup::restore_options& wanted,
+                              options opts, const environment& env) {
+  request asked{.method = "POST",
+                .target = "/_api/catalog/restore",
+                .effect = effect_t::each,
+                .check_with = "kvctl groups"};
+  if (wanted.replace)
+    add_query(asked, "replace");
+  auto code = outcome::invalid;
+  auto send = [&](std::string record) -> caf::raft::result_of<bool> {
+    asked.body = std::move(record);
+    auto sent = call(asked, opts, env);
+    if (sent.end.code != outcome::done) {
+      code = sent.end.code;
+      return caf::raft::failure{caf::raft::errc::rejected, sent.end.problem};
+    }
+    // All parts of a group must reach one node.
+    opts.endpoints = {opts.endpoints[sent.endpoint]};
+    return json::parse(sent.answer.body).at("taken").get<bool>();
+  };
+  auto result = in_backup::send_groups(path, wanted.only, send);
+  if (!result)
+    return {code, result.error().text};
+  if (!wanted.only.empty() && !result->kept.empty())
+    return {outcome::refused, "the group exists. Add --replace to replace it"};
+  if (!result->kept.empty())
+    env.warn(fmt::format("groups that exist were not restored, such as {:?}. "
+                         "They may be newer than the backup",
+                         result->kept.front()));
+  if (!result->restored.empty())
+    env.warn("each group has only one copy until its move has ended: see kvctl "
+             "catalog");
+  return report_groups({{"restored", result->restored.size()},
+                        {"kept", result->kept.size()}},
+                       result->left_out, opts, env);
+}
+
+template <auto Run>
+action with_file(const arguments& args) {
+  return {std::bind_front(Run, args.text("FILE"))};
+}
+
+action prepare_restore_groups(const arguments& args) {
+  in_backup::restore_options wanted{args.text("NAME"),
+                                    args.is_set("--replace")};
+  return {std::bind_front(&restore_groups, args.text("FILE"), wanted),
+          effect_t::each};
+}
+
+} // namespace
+
+command_list catalog_backup_commands() {
+  parameter file{.name = "FILE", .help = "The backup", .is_required = true};
+  return {
+    {.name = "backup",
+     .help = "Save all groups of an application, also one without a catalog",
+     .parameters = {file},
+     .prepare = &with_file<save_groups>},
+    {.name = "verify",
+     .help = "Say if such a backup is whole",
+     .parameters = {file},
+     .prepare = &with_file<verify_groups>},
+    {.name = "restore",
+     .help = "Add the groups of a backup to the catalog",
+     .parameters = {file,
+                    {.name = "NAME", .help = "Only this group [all]"},
+                    flag("--replace", "Replace groups that exist, instead of "
+                                      "keeping them")},
+     .prepare = &prepare_restore_groups}};
+}
+
+} // namespace kvctl

@@ -1,0 +1,229 @@
+#include "caf/raft/admin/catalog_routes.hpp"
+
+#include "caf/raft/admin/catalog_views.hpp"
+#include "caf/raft/backup.hpp"
+#include "caf/raft/entry_ids.hpp"
+#include "caf/raft/http/audit.hpp"
+#include "caf/raft/http/failures.hpp"
+#include "caf/raft/http/request_fields.hpp"
+
+#include <sstream>
+
+namespace caf::raft::admin {
+
+namespace {
+
+http_answer without_catalog() {
+  return error_answer(404, "not_found", "this node has no catalog");
+}
+
+// -- changes ------------------------------------------------------------------
+
+struct catalog_call {
+  const application_request& request;
+  const running_groups& groups;
+  in_catalog::any_handle catalog;
+
+  std::string text(std::string_view parameter) const {
+    return std::string{request.query.find(parameter).value_or("")};
+  }
+
+  /// Sends a request whose answer says nothing new.
+  template <class Request>
+  result_of<json> send(const Request& x) const {
+    if (auto ok = ask(catalog, x); !ok)
+      return ok.error();
+    return json::object();
+  }
+
+  /// `?replace=false` must not replace anything.
+  bool is_set(std::string_view flag) const {
+    auto value = request.query.find(flag);
+    return value && *value != "false" && *value != "0";
+  }
+};
+
+failure expected_parameter(const char* form) {
+  return {errc::invalid_argument, std::string{"expected ?"} + form};
+}
+
+result_of<json> add_node(const catalog_call& x) {
+  auto address = parse_address(x.text("address"));
+  if (!address)
+    return address.error();
+  auto members = ask(x.catalog,
+                     change{.members = {{{}, *address, !x.is_set("learner")}}});
+  if (!members)
+    return members.error();
+  for (auto& y : members->members)
+    if (y.address == *address)
+      return json{{"id", y.id.value}};
+  return failure{errc::rejected, "the node was removed again"};
+}
+
+result_of<json> retire_node(const catalog_call& x) {
+  auto id = parse_number(x.text("node"));
+  if (!id)
+    return expected_parameter("node=ID");
+  return x.send(in_catalog::retire_node{server_id{*id}, x.is_set("cancel")});
+}
+
+result_of<json> move_group(const catalog_call& x) {
+  in_catalog::move_group wanted{x.text("name")};
+  std::istringstream nodes{x.text("nodes")};
+  for (std::string word; std::getline(nodes, word, ',');) {
+    auto id = parse_number(word);
+    if (!id)
+      return expected_parameter("nodes=ID,ID,ID");
+    wanted.nodes.emplace_back(*id);
+  }
+  return x.send(wanted);
+}
+
+result_of<json> mend_group(const catalog_call& x) {
+  auto skipped = parse_entry_ids(x.text("skip"));
+  if (!skipped || skipped->size() > 1)
+    return expected_parameter("skip=INDEX@TERM");
+  return x.send(in_catalog::mend_group{
+    x.text("name"), skipped->empty() ? entry_id{} : *skipped->begin()});
+}
+
+result_of<json> drop_versions(const catalog_call& x) {
+  auto version = parse_number(x.text("below"));
+  if (!version)
+    return expected_parameter("below=VERSION");
+  return x.send(in_catalog::drop_versions{*version});
+}
+
+result_of<json> recover_group(const catalog_call& x) {
+  auto is_meant = x.is_set("yes");
+  auto evidence = ask(x.catalog,
+                      in_catalog::recover_here{x.text("name"), !is_meant});
+  if (!evidence)
+    return evidence.error();
+  return json{{"evidence", *evidence}, {"recovered", is_meant}};
+}
+
+result_of<json> restore_group(const catalog_call& x) {
+  auto is_taken = in_backup::restore_record(x.groups, x.request.body,
+                                            x.is_set("replace"));
+  if (!is_taken)
+    return is_taken.error();
+  return json{{"taken", *is_taken}};
+}
+
+// -- reads --------------------------------------------------------------------
+
+/// Sends a backup as fast as its client reads it.
+class backup_call : public call {
+public:
+  backup_call(call_channel& to, actor_system& sys, const running_groups& of)
+    : to_(to),
+      source_(sys, of) {
+    // nop
+  }
+
+  void on_message(std::string_view) override {
+    on_alarm();
+  }
+
+  void on_alarm() override {
+    if (has_begun_ && !to_.has_room())
+      return;
+    auto piece = source_.read();
+    if (!piece)
+      return fail(piece.error());
+    if (!piece->empty()) {
+      if (!std::exchange(has_begun_, true))
+        to_.begin_stream("application/octet-stream");
+      to_.send(*piece);
+    }
+    if (source_.has_ended())
+      to_.finish(grpc_code::ok, {});
+    else
+      to_.set_alarm(std::chrono::milliseconds(5));
+  }
+
+  void on_room() override {
+    on_alarm();
+  }
+
+  void on_stop() override {
+    fail({errc::no_leader, "this node is stopping"});
+  }
+
+private:
+  void fail(const failure& why) {
+    if (has_begun_)
+      to_.break_off();
+    else
+      to_.answer(failure_answer(why.code, request_effect::reads, why.text));
+  }
+
+  call_channel& to_;
+  in_backup::stream source_;
+  bool has_begun_ = false;
+};
+
+plan backup_route(const groups_ptr& of, const routed_request&) {
+  auto any = of->first();
+  if (!any)
+    return error_answer(503, "no_group", "this node runs no group");
+  plan result;
+  result.open = [of, &sys = any->member.home_system()](call_channel& to) {
+    return std::make_unique<backup_call>(to, sys, *of);
+  };
+  result.audit = audit_action("take a backup");
+  result.may_be_large = true;
+  return result;
+}
+
+/// Answers from the copy of this node, so that it works without a majority.
+plan overview_route(const groups_ptr& of, const routed_request& x) {
+  if (!of->catalog())
+    return without_catalog();
+  auto limit = parse_number(x.query, "limit", 100);
+  if (!limit)
+    return bad_request(limit.error().text);
+  auto known = of->overview();
+  if (!known)
+    return failure_answer(errc::no_leader, request_effect::reads,
+                          "this node has no plan yet: the catalog has no "
+                          "majority, or a node runs 0.2.0");
+  return json_answer(dump(overview_json(*known, *limit)));
+}
+
+} // namespace
+
+std::vector<application_route> catalog_changes(const groups_ptr& of) {
+  auto row = [&of](const char* path,
+                   result_of<json> (*serve)(const catalog_call&)) {
+    auto handle = [of, serve](const application_request& x) {
+      auto catalog = actor_cast<in_catalog::any_handle>(of->catalog());
+      if (!catalog)
+        return without_catalog();
+      auto result = serve({x, *of, catalog});
+      return result
+               ? json_answer(dump(*result))
+               : failure_answer(result.error().code, request_effect::changes,
+                                result.error().text);
+    };
+    return application_route{path, routing::posting, routing::admins, handle};
+  };
+  return {row("/catalog/add", add_node),
+          row("/catalog/retire", retire_node),
+          row("/catalog/move", move_group),
+          row("/catalog/mend", mend_group),
+          row("/catalog/drop-versions", drop_versions),
+          row("/catalog/recover", recover_group),
+          row("/catalog/restore", restore_group)};
+}
+
+route_rows catalog_reads(const groups_ptr& of) {
+  using namespace routing;
+  return {{"/catalog", reading, readers, std::bind_front(overview_route, of)},
+          {"/catalog/backup", getting, admins,
+           std::bind_front(backup_route, of)}};
+}
+
+} // namespace caf::raft::admin

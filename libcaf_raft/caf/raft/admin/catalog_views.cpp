@@ -1,0 +1,98 @@
+#include "caf/raft/admin/catalog_views.hpp"
+
+namespace caf::raft::admin {
+
+namespace {
+
+json item_json(server_id x) {
+  return x.value;
+}
+
+json item_json(const in_catalog::node_info& x) {
+  return {{"id", x.id.value},
+          {"address", x.address},
+          {"zone", text_or_null(x.zone)},
+          {"health", to_string(x.health)},
+          {"retiring", x.is_retiring},
+          {"members", x.members},
+          {"oldest_version", x.oldest_version},
+          {"newest_version", x.newest_version}};
+}
+
+json item_json(const in_catalog::group_problem& x) {
+  return {{"name", x.name},
+          {"kind", to_string(x.kind)},
+          {"text", x.text},
+          {"entry",
+           text_or_null(x.entry.index ? raft::to_string(x.entry) : "")}};
+}
+
+json item_json(const in_catalog::group_move& x);
+
+template <class T>
+json items_json(const std::vector<T>& xs, size_t limit = SIZE_MAX) {
+  auto result = json::array();
+  for (auto& x : std::span{xs}.first(std::min(limit, xs.size())))
+    result.push_back(item_json(x));
+  return result;
+}
+
+json item_json(const in_catalog::group_move& x) {
+  return {{"name", x.name},
+          {"from", items_json(x.from)},
+          {"to", items_json(x.to)},
+          {"reason", to_string(x.reason)}};
+}
+
+void add_catalog_metrics(const in_catalog::overview& x,
+                         std::vector<metric>& to) {
+  auto add = [&](const char* name, const char* help, auto value) {
+    to.push_back(single_metric(name, help, static_cast<double>(value)));
+  };
+  add("raft_catalog_groups", "The groups in the catalog.", x.groups);
+  add("raft_catalog_moves", "The moves that are under way or planned.",
+      x.moves.size() + x.planned.size());
+  add("raft_catalog_problems",
+      "The groups that are halted, or lack a majority or a place.",
+      x.problems.size());
+}
+
+} // namespace
+
+json overview_json(const in_catalog::overview& x, size_t limit) {
+  return {{"nodes", items_json(x.nodes)},
+          {"groups", x.groups},
+          {"oldest_version", x.oldest_version},
+          {"paused", x.is_paused},
+          {"moves", items_json(x.moves, limit)},
+          {"moves_total", x.moves.size()},
+          {"planned", items_json(x.planned, limit)},
+          {"planned_total", x.planned.size()},
+          {"problems", items_json(x.problems, limit)},
+          {"problems_total", x.problems.size()}};
+}
+
+reporter catalog_reporter(const std::shared_ptr<const running_groups>& of) {
+  reporter result;
+  result.status = [of](const status&, json& to) {
+    to["has_catalog"] = static_cast<bool>(of->catalog());
+  };
+  result.findings = [of](const status& member, std::vector<finding>& to) {
+    if (member.group != in_catalog::own_group)
+      return;
+    for (auto& x : to)
+      if (x.code == "no_majority")
+        x.advice = "Start the nodes that are down. If most of them are lost "
+                   "for good, stop the others, and give their directories to "
+                   "in_backup::salvage (docs/library/backups.md).";
+    if (auto known = of->overview())
+      std::ranges::move(explain_catalog(*known), std::back_inserter(to));
+  };
+  result.metrics = [of](auto&, std::vector<metric>& to) {
+    if (auto known = of->overview())
+      add_catalog_metrics(*known, to);
+  };
+  return result;
+}
+
+} // namespace caf::raft::admin

@@ -1,0 +1,182 @@
+#include "caf/raft/backup.hpp"
+#include "caf/raft/catalog/catalog_messages.hpp"
+#include "caf/raft/server/snapshot_export.hpp"
+
+#include <condition_variable>
+#include <mutex>
+
+namespace caf::raft::in_backup {
+
+/// Passes the bytes from the actor to the reader.
+struct stream::buffer {
+  std::mutex mutex;
+  std::condition_variable changed;
+  std::string unread;
+  /// Set when no more bytes follow.
+  std::optional<result_of<done>> end;
+  /// Only the reader uses it.
+  receiver_of<stop> source;
+};
+
+namespace {
+
+using in_actor::task;
+
+/// Fetches the snapshots of all groups, one after the other.
+class backup_source_state {
+public:
+  using handle = receiver_of<wake, stop>;
+  static constexpr const char* name = "raft.backup_source";
+
+  backup_source_state(scheduled_actor* owner,
+                      std::shared_ptr<stream::buffer> to, const actor& catalog,
+                      std::vector<running_group> local)
+    : self(owner),
+      to_(std::move(to)),
+      catalog_(actor_cast<in_catalog::node_handle>(catalog)),
+      local_(std::move(local)) {
+    post_self(self, wake{});
+  }
+
+  void on(wake) {
+    run();
+  }
+
+  void on(stop) {
+    self->quit();
+  }
+
+  scheduled_actor* self;
+
+private:
+  static constexpr size_t max_unread = 2 << 20;
+
+  /// A group begins again when its snapshot is out of reach, as after an election.
+  static constexpr int max_attempts = 4;
+
+  task<> run() {
+    auto result = co_await save_all();
+    std::lock_guard guard{to_->mutex};
+    if (result)
+      to_->unread += file_.finish();
+    to_->end = result;
+    to_->changed.notify_all();
+  }
+
+  task<result_of<done>> save_all() {
+    result_of<in_catalog::backup_sources> sources
+      = in_catalog::backup_sources{};
+    if (catalog_)
+      sources = co_await in_actor::request(catalog_,
+                                           in_catalog::get_backup_sources{});
+    else if (local_.empty())
+      co_return failure{errc::rejected, "this node runs no group"};
+    if (!sources)
+      co_return sources.error();
+    for (auto& x : local_)
+      if (!catalog_ || x.id < in_catalog::own_group)
+        sources->all.emplace_back(saved_group{.id = x.id}, x.member);
+    for (auto& x : sources->all) {
+      auto ok = co_await save_or_name(x.first, x.second);
+      if (!ok)
+        co_return ok;
+    }
+    co_return done{};
+  }
+
+  /// Fails only if the catalog does, since all further groups would then.
+  task<result_of<done>> save_or_name(saved_group group, group_actor from) {
+    auto before = parts_;
+    for (auto attempt = 1; group.problem.empty(); ++attempt) {
+      auto ok = co_await save(group, from);
+      if (ok)
+        co_return ok;
+      if (attempt == max_attempts)
+        group.problem = std::string{to_string(ok.error().code)} + ": "
+                        + ok.error().text;
+    }
+    if (!group.name.empty()) {
+      in_catalog::list question{group.name};
+      auto listed = co_await in_actor::request(catalog_, question);
+      if (!listed)
+        co_return listed.error();
+      auto is_removed = listed->empty() || listed->front().name != group.name;
+      if (is_removed && parts_ == before)
+        co_return done{};
+    }
+    write({group});
+    co_return done{};
+  }
+
+  task<result_of<done>> save(saved_group group, group_actor from) {
+    snapshot_request wanted;
+    while (!wanted.of || wanted.number < wanted.of->parts()) {
+      while (is_far_ahead())
+        co_await in_actor::sleep_for(self, std::chrono::milliseconds(5));
+      auto next = co_await fetch_snapshot_part(self, from, wanted);
+      if (!next)
+        co_return next.error();
+      wanted.at_least = next->at_least;
+      wanted.of = next->of;
+      if (wanted.of) {
+        group.state = *wanted.of;
+        write({group, wanted.number++, std::move(next->chunk)});
+      } else if (now(self) > last_progress_ + std::chrono::minutes(10)) {
+        co_return failure{errc::overloaded, "its snapshot takes too long"};
+      }
+    }
+    co_return done{};
+  }
+
+  bool is_far_ahead() const {
+    std::lock_guard guard{to_->mutex};
+    return to_->unread.size() >= max_unread;
+  }
+
+  void write(const part& x) {
+    ++parts_;
+    last_progress_ = now(self);
+    auto piece = file_.add(x);
+    std::lock_guard guard{to_->mutex};
+    to_->unread += piece;
+    to_->changed.notify_all();
+  }
+
+  std::shared_ptr<stream::buffer> to_;
+  /// None if the node has no catalog.
+  in_catalog::node_handle catalog_;
+  std::vector<running_group> local_;
+  writer file_;
+  uint64_t parts_ = 0;
+  time_point last_progress_ = now(self);
+};
+
+} // namespace
+
+stream::stream(actor_system& sys, const running_groups& of)
+  : buffer_(std::make_shared<buffer>()) {
+  buffer_->source = spawn_at<backup_source_state>(
+    sys, placement::scheduled, buffer_, of.catalog(), of.all());
+}
+
+stream::~stream() {
+  post_from_outside(std::exchange(buffer_->source, nullptr), stop{});
+}
+
+result_of<std::string> stream::read(timespan patience) {
+  auto& x = *buffer_;
+  std::unique_lock guard{x.mutex};
+  if (patience > timespan{})
+    x.changed.wait_for(guard, patience,
+                       [&] { return x.end || !x.unread.empty(); });
+  if (x.end && !*x.end)
+    return x.end->error();
+  return std::exchange(x.unread, {});
+}
+
+bool stream::has_ended() const {
+  std::lock_guard guard{buffer_->mutex};
+  return buffer_->end && *buffer_->end && buffer_->unread.empty();
+}
+
+} // namespace caf::raft::in_backup

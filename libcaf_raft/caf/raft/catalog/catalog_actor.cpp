@@ -1,0 +1,218 @@
+#include "caf/raft/catalog/catalog_actor.hpp"
+
+#include "caf/raft/catalog/group_restorer.hpp"
+#include "caf/raft/catalog/member_duties.hpp"
+#include "caf/raft/catalog/placement_job.hpp"
+#include "caf/raft/cluster/placement.hpp"
+#include "caf/raft/feed.hpp"
+#include "caf/raft/remote/remote_gateway.hpp"
+
+#include <caf/send.hpp>
+
+namespace caf::raft::in_catalog {
+
+namespace {
+
+/// Returns the names of the groups that a command may change.
+template <class Command>
+std::vector<std::string> names_in(const Command& x) {
+  std::vector<std::string> result;
+  if constexpr (requires { x.name; })
+    result.push_back(x.name);
+  else if constexpr (requires { x.moves; })
+    for (auto& y : x.moves)
+      result.push_back(y.name);
+  return result;
+}
+
+/// Keeps the copy of the catalog, and passes its changes and the requests to its parts.
+class catalog_state : public catalog_copy {
+public:
+  /// Clients have a `handle_of`: their requests are answered by promises.
+  using handle = receiver_of<
+    create, open, list, remove, get_members, change, get_state, move_group,
+    retire_node, mend_group, drop_versions, get_overview, recover_here,
+    watch_members, get_client_door, advertise, get_backup_sources, restore_part,
+    // from the catalog's own group
+    table, applied_command, as_client::feed_ended,
+    // from members and handles
+    configuration_known, machine_changed, remove_group, locate_group>;
+  static constexpr const char* name = "raft.catalog";
+
+  catalog_state(scheduled_actor* owner, group_of<table> group, host of)
+    : catalog_copy(owner, std::move(group), std::move(of)) {
+    // In the simulation, the thread belongs to the test and outlives this actor.
+    if (self->getf(abstract_actor::is_detached_flag))
+      detail::note_machine_thread(
+        std::make_shared<detail::handle_id>(self->id()));
+    own->attach_functor([kept_alive = actor_cast<handle>(self)] { /* nop */ });
+    auto gateway = spawn_remote_gateway(own, io_thread_if_any(self->system()));
+    post(self, router_, gateway_changed{own_group, actor_cast<actor>(gateway)});
+    auto decode = [](as_client::applied_state, bytes_view x) {
+      table copy;
+      return from_fields(x, copy) ? detail::message_with(std::move(copy))
+                                  : caf::message{};
+    };
+    auto query = typed_machine<table>::encode_query(whole_table{});
+    detail::start_feed(own, self->ctrl(),
+                       {.state_query = query, .state_message = decode});
+  }
+
+  // -- requests ---------------------------------------------------------------
+
+  using catalog_requests::on;
+
+  void on(const open& x) {
+    answer_with(self, open_group(x.name));
+  }
+
+  void on(const watch_members& x) {
+    members_.add_watcher(x);
+  }
+
+  void on(const recover_here& x) {
+    answer_with(self, restorer_.recover(x));
+  }
+
+  void on(restore_part& x) {
+    answer_with(self, restorer_.restore(std::move(x)));
+  }
+
+  void on(get_backup_sources) {
+    answer_with(self, list_sources());
+  }
+
+  void on(get_client_door) {
+    pending_answer{self}.give<client_door>(
+      client_door{router_, node.actors.address});
+  }
+
+  void on(const advertise& x) {
+    placement_.set_client_address(x.client_address);
+  }
+
+  // -- following the catalog --------------------------------------------------
+
+  /// The first state, or one that replaces commands that this node has missed.
+  void on(table& msg) {
+    state = std::move(msg);
+    members_.follow_all();
+    look_at_machines();
+    if (state.is_upgraded)
+      placement_.run();
+    wake_waiting();
+  }
+
+  void on(const applied_command& msg) {
+    std::map<group_id, std::string> changed{{state.node_at(me()).reserved, {}}};
+    auto least_version = state.least_version;
+    visit_command<table>(msg, [&](const auto& x) {
+      auto names = names_in(x);
+      add_ids(changed, names);
+      state.apply(msg.entry.index(), x);
+      add_ids(changed, names);
+    });
+    changed.erase(group_id{});
+    for (auto& [id, group] : changed) {
+      members_.follow(id, group);
+      duties_.follow(id);
+    }
+    if (least_version != state.least_version)
+      look_at_machines();
+    wake_waiting();
+  }
+
+  void on(const as_client::feed_ended&) {
+    anon_send_exit(router_, exit_reason::user_shutdown);
+    self->quit();
+  }
+
+  // -- from members and handles -----------------------------------------------
+
+  void on(const configuration_known& x) {
+    duties_.on(x);
+  }
+
+  void on(const machine_changed& x) {
+    duties_.on(x);
+  }
+
+  void on(const remove_group& x) {
+    members_.ended(x.group);
+  }
+
+  void on(locate_group) {
+    // The handles of a node are told of each change.
+  }
+
+private:
+  void add_ids(std::map<group_id, std::string>& to,
+               const std::vector<std::string>& names) const {
+    for (auto& x : names)
+      if (auto i = state.records.find(x); i != state.records.end())
+        to[i->second.id] = x;
+  }
+
+  void look_at_machines() {
+    for (auto& [group, x] : state.records)
+      duties_.on(machine_changed{x.id});
+  }
+
+  task<result_of<caf::message>> open_group(std::string group) {
+    auto ok = co_await catch_up();
+    if (!ok)
+      co_return ok.error();
+    co_return members_.open(group);
+  }
+
+  task<result_of<backup_sources>> list_sources() {
+    auto ok = co_await catch_up();
+    if (!ok)
+      co_return ok.error();
+    backup_sources result;
+    for (auto& [group, x] : state.records) {
+      auto saved = saved_group_of(state, x);
+      // Waiting for each such group would hold up the others for long.
+      if (state.group_size > 0 && !has_majority(state, x.members))
+        saved.problem = "most of its nodes are not up";
+      result.all.emplace_back(saved, members_.handles_of(x).client);
+    }
+    co_return result;
+  }
+
+  group_router_actor router_ = node.others.router;
+  local_members members_{*this};
+  member_duties duties_{*this, members_};
+  placement_job placement_{*this};
+  group_restorer restorer_{*this, members_};
+};
+
+} // namespace
+
+result_of<done> check_options(const options& cfg) {
+  auto refuse = [](const char* text) {
+    return failure{errc::invalid_argument, text};
+  };
+  if (cfg.members == 0)
+    return refuse("a group needs at least one member");
+  if (!cfg.groups.skip_entries.empty())
+    return refuse("skip_entries would skip these entries in every group. Set "
+                  "halt_failed_groups, and send mend_group");
+  if (cfg.placement.replace_after < timespan{})
+    return refuse("replace_after must not be negative");
+  if (cfg.placement.max_moves == 0)
+    return refuse("max_moves must be at least 1");
+  if (cfg.zone.size() > 255)
+    return refuse("the name of a zone has at most 255 bytes");
+  return validate(cfg.groups);
+}
+
+actor spawn_catalog_actor(actor_system& sys, placement where,
+                          const group_of<table>& own, const host& node) {
+  auto result
+    = actor_cast<actor>(spawn_at<catalog_state>(sys, where, own, node));
+  node.running->set_catalog(result);
+  return result;
+}
+
+} // namespace caf::raft::in_catalog

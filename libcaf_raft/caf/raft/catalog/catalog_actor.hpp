@@ -1,0 +1,53 @@
+#pragma once
+
+#include "caf/raft/catalog/catalog_messages.hpp"
+#include "caf/raft/catalog/relay.hpp"
+#include "caf/raft/running_groups.hpp"
+#include "caf/raft/server/server_setup.hpp"
+
+namespace caf::raft::in_catalog {
+
+/// How to start a member; see `group_settings`.
+struct member_order {
+  group_info group;
+  settings cfg;
+  std::shared_ptr<void> use;
+  configuration_ptr initial;
+  catalog_setup setup;
+};
+
+struct started {
+  server_actor member;
+  /// A `group_of` that ends with the member.
+  published_group front;
+  /// The handle that its state machine must not wait for; may be null.
+  std::shared_ptr<detail::handle_id> own_handle{};
+};
+
+/// The parts of a node that its catalog actor uses.
+struct host {
+  options cfg;
+  /// `node_runtime::actors`, with the log of the node.
+  server_setup actors;
+  /// The groups that have data in the directory.
+  std::set<group_id> stored;
+  detail::catalog_types types;
+  detail::catalog_factory make;
+  /// Gets the actor and its overviews.
+  std::shared_ptr<running_groups> running;
+  /// Ends with the actor.
+  relay others;
+  std::function<result_of<started>(const member_order&)> start{};
+  /// Called when a member has ended, before its data is deleted.
+  std::function<void(group_id, bool keeps_data)> forget{};
+};
+
+result_of<done> check_options(const options& cfg);
+
+/// Spawns the actor that answers the messages of catalog.hpp, and runs the members of
+/// this node that the catalog lists. It may block.
+/// @param own This node's member of `own_group`. The actor lives as long as it.
+actor spawn_catalog_actor(actor_system& sys, placement where,
+                          const group_of<table>& own, const host& node);
+
+} // namespace caf::raft::in_catalog

@@ -1,0 +1,131 @@
+#include "caf/raft/catalog/catalog_client.hpp"
+
+#include "caf/raft/catalog/catalog_requests.hpp"
+#include "caf/raft/catalog/open_groups.hpp"
+
+#include <set>
+
+namespace caf::raft::in_catalog {
+
+namespace {
+
+/// Keeps no copy of the catalog: it asks where a group is when the group's handle does not
+/// find the leader. So it sends nothing while its handles are idle.
+class catalog_client_state : public catalog_requests {
+public:
+  using handle
+    = receiver_of<create, open, list, remove, get_members, change, get_state,
+                  move_group, retire_node, mend_group, drop_versions,
+                  get_overview, recover_here, watch_members, get_client_door,
+                  locate_group, leave>;
+  static constexpr const char* name = "raft.catalog_client";
+
+  catalog_client_state(scheduled_actor* owner,
+                       std::vector<std::string> addresses, remote_dialer dial,
+                       const detail::catalog_types& types,
+                       std::string description)
+    : catalog_requests(owner, {}, options{}.members),
+      client_(spawn_remote_client(
+        owner->system(), io_thread_if_any(owner->system()), dial,
+        std::move(addresses), {}, {own_group, {}, actor_cast<handle>(owner)})),
+      groups_({owner,
+               std::move(dial),
+               types,
+               {remote_request_timeout, /* covers_all_commands */ true},
+               std::move(description)}) {
+    own = typed_group<table>(client_);
+  }
+
+  using catalog_requests::on;
+
+  void on(const open& x) {
+    answer_with(self, open_group(x.name));
+  }
+
+  void on(const recover_here&) {
+    refuse_without_node();
+  }
+
+  void on(const watch_members&) {
+    refuse_without_node();
+  }
+
+  void on(get_client_door) {
+    refuse_without_node();
+  }
+
+  void on(locate_group x) {
+    auto* known = groups_.find(x.group);
+    if ((known != nullptr || x.group == own_group)
+        && locating_.insert(x.group).second)
+      locate(x.group, known != nullptr ? known->name : "");
+  }
+
+  void on(leave) {
+    post(self, client_, close_client{});
+    self->quit();
+  }
+
+private:
+  void refuse_without_node() {
+    pending_answer{self}.refuse(
+      {errc::rejected, "this request needs the catalog of a node"});
+  }
+
+  /// Each answer also tells the addresses of all nodes.
+  task<result_of<location>> find(std::string group) {
+    find_group question{std::move(group)};
+    auto result = co_await in_actor::request(own, question);
+    if (result) {
+      group_located nodes;
+      for (auto& [id, x] : result->addresses)
+        nodes.addresses.push_back(x);
+      post(self, client_, std::move(nodes));
+    }
+    co_return result;
+  }
+
+  static std::vector<std::string> addresses_in(const location& x) {
+    std::vector<std::string> result;
+    for (auto id : x.group.nodes)
+      if (x.addresses.contains(id))
+        result.push_back(x.addresses.at(id));
+    return result;
+  }
+
+  task<result_of<caf::message>> open_group(std::string group) {
+    auto found = co_await find(std::move(group));
+    if (!found)
+      co_return found.error();
+    if (!found->group.id)
+      co_return failure{errc::rejected, "there is no group of this name"};
+    co_return groups_.handle_of(
+      groups_.open(found->group, addresses_in(*found)));
+  }
+
+  task<> locate(group_id id, std::string group) {
+    auto found = co_await find(std::move(group));
+    locating_.erase(id);
+    if (found && found->group.id != id)
+      groups_.close_removed(id);
+    else if (found)
+      groups_.open(found->group, addresses_in(*found));
+  }
+
+  /// Stands in for a member of `own_group`.
+  remote_client_actor client_;
+  open_groups groups_;
+  std::set<group_id> locating_;
+};
+
+} // namespace
+
+actor spawn_catalog_client(actor_system& sys, const remote_dialer& dial,
+                           const std::vector<std::string>& addresses,
+                           const detail::catalog_types& types,
+                           const std::string& description) {
+  return actor_cast<actor>(spawn_at<catalog_client_state>(
+    sys, io_thread_if_any(sys), addresses, dial, types, description));
+}
+
+} // namespace caf::raft::in_catalog

@@ -1,0 +1,42 @@
+#pragma once
+
+#include "caf/raft/catalog/catalog_actor.hpp"
+#include "caf/raft/catalog/catalog_requests.hpp"
+
+#include <map>
+
+namespace caf::raft::in_catalog {
+
+/// A node's copy of the catalog, which all parts of its actor share.
+///
+/// It begins with a linearizable read and only moves forward. So it is never older than one
+/// by which an earlier run has dropped a member, and that member is not started again:
+/// without its votes and entries, it must not count.
+class catalog_copy : public catalog_requests {
+public:
+  catalog_copy(scheduled_actor* owner, group_of<table> group, host of)
+    : catalog_requests(owner, std::move(group), of.cfg.members),
+      node(std::move(of)) {
+    // nop
+  }
+
+  /// Waits until the copy has all commands that were committed before the call.
+  task<result_of<done>> catch_up();
+
+  server_id me() const {
+    return node.actors.me.id;
+  }
+
+  const host node;
+  table state;
+
+protected:
+  /// Call it when `state` has changed.
+  void wake_waiting();
+
+private:
+  /// The responses that tasks await, by the index that the copy must reach.
+  std::multimap<uint64_t, message_id> waiting_;
+};
+
+} // namespace caf::raft::in_catalog

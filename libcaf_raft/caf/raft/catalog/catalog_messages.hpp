@@ -1,0 +1,63 @@
+#pragma once
+
+#include "caf/raft/backup/format.hpp"
+#include "caf/raft/catalog_handle.hpp"
+#include "caf/raft/cluster/catalog_table.hpp"
+#include "caf/raft/interfaces/actors.hpp"
+
+// The library's own requests to the catalog of a node.
+
+namespace caf::raft::in_catalog {
+
+/// Returns the `client_door`.
+struct get_client_door {};
+
+struct client_door {
+  /// Serves the clients of all groups. It ends with the catalog.
+  group_router_actor router;
+  std::string raft_address;
+};
+
+struct advertise {
+  std::string client_address;
+};
+
+/// Returns the `backup_sources`.
+struct get_backup_sources {};
+
+struct backup_sources {
+  std::vector<std::pair<in_backup::saved_group, group_actor>> all;
+};
+
+/// Returns the description of a group for a backup, without its state.
+inline in_backup::saved_group saved_group_of(const table& state,
+                                             const record& x) {
+  return {x.name, x.id,
+          std::max<uint64_t>(x.members.voters.size(),
+                             state.details_of(x.name).grows_to)};
+}
+
+/// Returns as an `in_backup::record_sender`.
+struct restore_part {
+  std::string record;
+  bool replace = false;
+};
+
+using node_handle = handle_with<caf::result<client_door>(get_client_door),
+                                caf::result<void>(advertise),
+                                caf::result<backup_sources>(get_backup_sources),
+                                caf::result<bool>(restore_part)>;
+
+struct own_messages
+  : detail::message_block<
+      detail::actor_messages::end,
+      detail::distinct<detail::joined<
+        detail::registered_messages<table>,
+        raft::list<get_client_door, client_door, advertise, get_backup_sources,
+                   backup_sources, restore_part>>>> {};
+
+static_assert(own_messages::end <= detail::first_machine_type_id);
+
+} // namespace caf::raft::in_catalog
+
+CAF_RAFT_NUMBER_MESSAGES(raft::in_catalog::own_messages)

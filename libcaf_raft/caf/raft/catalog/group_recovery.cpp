@@ -1,0 +1,187 @@
+#include "caf/raft/catalog/group_restorer.hpp"
+#include "caf/raft/cluster/placement.hpp"
+#include "caf/raft/core/quorum.hpp"
+#include "caf/raft/offline/replayed_group.hpp"
+#include "caf/raft/server/awaited_reply.hpp"
+#include "caf/raft/server/snapshot_export.hpp"
+
+#include <fmt/format.h>
+
+// Recovers one group while the catalog runs: replays the snapshot and the log of this
+// node's member, and restores the result in place of the group.
+
+namespace caf::raft::in_catalog {
+
+/// The data of a member that runs, in memory.
+class group_restorer::copied_member : public offline::stopped_member {
+public:
+  explicit copied_member(scheduled_actor* owner) : self(owner) {
+    // nop
+  }
+
+  task<result_of<done>> copy_snapshot(group_actor from) {
+    snapshot_request wanted{.at_least = index_t{}};
+    for (; !wanted.of || wanted.number < wanted.of->parts(); ++wanted.number) {
+      auto part = co_await fetch_snapshot_part(self, from, wanted);
+      if (!part)
+        co_return part.error();
+      if (!part->of)
+        co_return done{};
+      wanted.of = part->of;
+      content_.insert(content_.end(), part->chunk.begin(), part->chunk.end());
+    }
+    auto ledger = bytes_view{content_}.first(wanted.of->ledger_size);
+    kept.ledger = {ledger.begin(), ledger.end()};
+    kept.snapshot = kept.last = wanted.of->last;
+    kept.time = wanted.of->time;
+    co_return done{};
+  }
+
+  task<result_of<done>> copy_log(group_actor from) {
+    for (;;) {
+      auto next = kept.last.index + 1;
+      awaited_reply<log_page> reply{self};
+      post(self, from, get_log{{}, next, UINT64_MAX, reply.address()});
+      auto page = co_await reply.get();
+      if (!page)
+        co_return page.error();
+      if (next > page->last_index)
+        co_return done{};
+      if (page->content.empty() || page->content.front().index() != next)
+        co_return failure{errc::rejected, "cannot read the log: " + page->text};
+      log_.insert(log_.end(), page->content.begin(), page->content.end());
+      kept.last = log_.back().id();
+    }
+  }
+
+  result_of<done>
+  read_log(group_id, index_t,
+           const std::function<bool(const entry&)>& each) override {
+    std::ignore = std::ranges::all_of(log_, each);
+    return done{};
+  }
+
+  result_of<done>
+  read_snapshot(group_id,
+                const std::function<void(bytes_view)>& each) override {
+    each(bytes_view{content_}.subspan(kept.ledger.size()));
+    return done{};
+  }
+
+  scheduled_actor* self;
+  offline::stored_group kept;
+
+private:
+  bytes content_;
+  entries log_;
+};
+
+namespace {
+
+bool can_live(const table& state, const record& x, const configuration& nodes) {
+  return core::is_quorum(x.members, [&](server_id id) {
+    auto* node = core::find_member(nodes, id);
+    return node != nullptr && is_up(state, id)
+           && core::names(
+             x.members, identity_in_group({id, node->incarnation},
+                                          state.details_of(x.name, id).joined));
+  });
+}
+
+std::string evidence_at(const table& state, const status& own, entry_id last) {
+  auto& members = *own.members.value;
+  offline::group_findings found;
+  found.kept.last = last;
+  std::string others;
+  for (auto& x : members.members)
+    if (x.id != own.id && is_up(state, x.id))
+      others += fmt::format(" Node {} is up, and may know more: compare with a "
+                            "dry run there.",
+                            x.id.value);
+    else if (x.id != own.id && core::is_voter(members, x.id))
+      found.lost.push_back(x.id);
+  return offline::evidence_of(found, own.id) + others;
+}
+
+} // namespace
+
+/// A member without a leader may only be cut off, so the catalog has to agree: most voters
+/// are not up, or are up with another directory.
+task<result_of<done>> group_restorer::check_minority(record x) {
+  auto nodes = co_await in_actor::request(catalog_.own, get_members{});
+  if (!nodes)
+    co_return nodes.error();
+  if (can_live(catalog_.state, x, *nodes))
+    co_return failure{errc::rejected,
+                      "the group has a majority on nodes that are up"};
+  co_return done{};
+}
+
+task<result_of<std::string>> group_restorer::recover(recover_here request) {
+  auto ok = co_await catalog_.catch_up();
+  if (!ok)
+    co_return ok.error();
+  auto x = catalog_.state.at(request.name);
+  if (members_.find(x.id) == nullptr)
+    co_return failure{errc::rejected,
+                      "this node has no member of such a group"};
+  group_actor member = members_.find(x.id)->member;
+  ok = co_await check_minority(x);
+  if (!ok)
+    co_return ok.error();
+  auto own = co_await fetch_status(self, member);
+  if (!own)
+    co_return own.error();
+  if (own->leader)
+    co_return failure{errc::rejected, "the group has a leader"};
+  if (!own->members.value || !core::is_voter(*own->members.value, own->id)
+      || !core::names(*own->members.value, {own->id, own->incarnation}))
+    co_return failure{errc::rejected, "the member at this node is no voter, so "
+                                      "it may lack much. Restore a backup"};
+  copied_member copy{self};
+  ok = co_await copy.copy_snapshot(member);
+  if (ok)
+    ok = co_await copy.copy_log(member);
+  if (!ok)
+    co_return ok.error();
+  auto halt = offline::end_before(
+    copy.kept, catalog_.state.details_of(x.name, own->id).machine.failed_entry);
+  auto evidence = evidence_at(catalog_.state, *own, copy.kept.last) + halt;
+  if (request.dry_run)
+    co_return evidence;
+  if (std::exchange(is_busy_, true))
+    co_return busy();
+  ok = co_await rebuild(x, copy);
+  is_busy_ = false;
+  if (!ok)
+    co_return ok.error();
+  catalog_.node.actors.say.of_group(x.id).warning("recovered: " + evidence);
+  co_return evidence;
+}
+
+task<result_of<done>> group_restorer::rebuild(record x, copied_member& from) {
+  auto ok = co_await reserve(x.name, x.id);
+  if (!ok)
+    co_return ok;
+  std::vector<in_backup::part> parts;
+  try {
+    auto& skipped = catalog_.state.details_of(x.name).skipped;
+    parts = offline::parts_of(
+      offline::replay(from, from.kept, make_machine(), skipped),
+      saved_group_of(catalog_.state, x), from.kept.last);
+  } catch (const std::exception& ex) {
+    co_return failure{errc::rejected, ex.what()};
+  }
+  // The replay may have taken long.
+  ok = co_await catalog_.catch_up();
+  if (ok)
+    ok = co_await check_minority(x);
+  if (ok)
+    ok = begin(parts.front().group);
+  for (auto& part : parts)
+    if (ok)
+      ok = co_await store(std::move(part));
+  co_return ok;
+}
+
+} // namespace caf::raft::in_catalog

@@ -1,0 +1,152 @@
+#include "caf/raft/catalog/group_restorer.hpp"
+
+#include "caf/raft/detail/type_tree.hpp"
+#include "caf/raft/offline/found_cluster.hpp"
+#include "caf/raft/server/awaited_reply.hpp"
+
+#include <fmt/format.h>
+
+namespace caf::raft::in_catalog {
+
+task<result_of<bool>> group_restorer::restore(restore_part request) {
+  auto x = in_backup::decode(request.record);
+  if (!x)
+    co_return x.error();
+  if (x->group.name.empty() || !x->group.problem.empty())
+    co_return failure{errc::invalid_argument,
+                      "this record has no group of a catalog"};
+  if (std::exchange(is_busy_, true))
+    co_return busy();
+  auto result = co_await take(std::move(*x), request.replace);
+  is_busy_ = false;
+  co_return result;
+}
+
+task<result_of<bool>> group_restorer::take(in_backup::part x, bool replace) {
+  result_of<done> ok = done{};
+  if (x.number == 0) {
+    ok = co_await catalog_.catch_up();
+    auto present = catalog_.state.at(x.group.name).id;
+    if (ok && present && !replace)
+      co_return false;
+    if (ok)
+      ok = co_await reserve(x.group.name, present);
+    if (ok)
+      ok = begin(x.group);
+  }
+  if (ok)
+    ok = co_await store(std::move(x));
+  if (!ok)
+    co_return ok.error();
+  co_return true;
+}
+
+task<result_of<done>> group_restorer::reserve(std::string name,
+                                              group_id replaces) {
+  auto& node = catalog_.node.actors;
+  next_ = {};
+  reserve_id command{node.me.id};
+  auto reserved = co_await catalog_.commit(command);
+  if (!reserved)
+    co_return reserved.error();
+  next_.command = {.name = std::move(name),
+                   .id = reserved->id,
+                   .first = {node.me.id, node.address, node.me.incarnation},
+                   .replaces = replaces};
+  auto result = co_await catalog_.catch_up();
+  // From now on the application may have files for it.
+  members_.hold(reserved->id);
+  co_return result;
+}
+
+std::unique_ptr<state_machine> group_restorer::make_machine() const {
+  auto& x = next_.command;
+  return catalog_.node.make({x.name, x.id, {x.first.id}});
+}
+
+result_of<done> group_restorer::begin(const in_backup::saved_group& x) {
+  auto& node = catalog_.node;
+  if (!node.types.versions.has(x.state.version))
+    return failure{errc::invalid_argument,
+                   fmt::format("this program does not run version {} of the "
+                               "state machine",
+                               x.state.version)};
+  auto conflict = detail::type_conflict(make_machine()->describe_types(),
+                                        x.state.types,
+                                        detail::types_of::stored_data);
+  if (node.cfg.groups.check_types && !conflict.empty())
+    return failure{errc::invalid_argument,
+                   "the state machine does not fit: " + conflict};
+  // Indexes and terms serve as fencing tokens, so they must not repeat lost ones.
+  auto first = offline::first_entry({.data_dir = {},
+                                     .members = {},
+                                     .known = x.state.last,
+                                     .now = wall_now(node.cfg.groups)});
+  if (!first)
+    return first.error();
+  auto head = x.state.head();
+  head.last = *first;
+  head.members = std::make_shared<configuration>(
+    core::bootstrap_configuration({next_.command.first}));
+  next_.head = std::make_shared<snapshot_head>(head);
+  next_.saved = x;
+  next_.command.voters = x.voters;
+  next_.command.version = x.state.version;
+  return done{};
+}
+
+task<result_of<done>> group_restorer::store(in_backup::part x) {
+  auto id = next_.command.id;
+  auto is_last = x.number + 1 == x.group.state.parts();
+  auto is_begun = next_.head && next_.saved == x.group;
+  // The client repeats a request whose answer was lost.
+  if (is_begun && catalog_.state.at(x.group.name).id == id)
+    co_return done{};
+  if (!is_begun || catalog_.state.node_at(catalog_.me()).reserved != id)
+    co_return failure{errc::rejected, "the restore was interrupted. Repeat it"};
+  auto in_use = members_.hold(id);
+  auto& snapshotter = catalog_.node.actors.snapshotter;
+  if (x.number > next_.stored)
+    co_return failure{errc::invalid_argument, "a record is missing"};
+  if (x.number == next_.stored) {
+    awaited_reply<chunk_received, snapshot_recovered, snapshot_taken> reply{
+      self};
+    chunk_ptr chunk;
+    if (!x.chunk.empty())
+      chunk = std::make_shared<bytes>(std::move(x.chunk));
+    post(self, snapshotter, recover_snapshot{id, reply.address()});
+    post(self, snapshotter, receive_chunk{id, next_.head, x.number, chunk});
+    auto result = co_await reply.get();
+    if (!result || result->code != errc::none) {
+      next_.head = nullptr;
+      co_return failure{errc::no_space,
+                        "the state cannot be stored; the node's log says why"};
+    }
+    ++next_.stored;
+    if (is_last)
+      co_await begin_log();
+  }
+  if (!is_last)
+    co_return done{};
+  auto listed = co_await catalog_.commit(next_.command);
+  if (!listed)
+    co_return listed.error();
+  co_return done{};
+}
+
+/// Stores a log that begins after the snapshot, and leaves it to the member.
+task<> group_restorer::begin_log() {
+  auto id = next_.command.id;
+  auto& head = *next_.head;
+  auto& disk = catalog_.node.actors.disk;
+  log_write first{
+    id,        write_id{1}, hard_state{head.last.term, {}},
+    index_t{}, entries{},   log_base{head.last, head.members, {}}};
+  post(self, disk, raft::store{std::move(first), now(self)});
+  awaited_reply<stopped> reply{self};
+  post(self, disk, drop_group{id, reply.address(), /* keeps_data */ true});
+  // It fails only if the node has stopped, and the catalog with it.
+  std::ignore = co_await reply.get();
+}
+
+} // namespace caf::raft::in_catalog

@@ -1,0 +1,58 @@
+#pragma once
+
+#include "caf/raft/catalog/local_members.hpp"
+
+namespace caf::raft::in_catalog {
+
+/// Makes a new group of a saved state, one at a time. The state is stored at this node under
+/// a reserved id, and only then does one command give it the name. So a crash loses neither
+/// the new group nor the one that it replaces.
+class group_restorer {
+public:
+  group_restorer(catalog_copy& catalog, local_members& members)
+    : self(catalog.self),
+      catalog_(catalog),
+      members_(members) {
+    // nop
+  }
+
+  task<result_of<bool>> restore(restore_part request);
+
+  /// In group_recovery.cpp.
+  task<result_of<std::string>> recover(recover_here request);
+
+  scheduled_actor* self;
+
+private:
+  class copied_member;
+
+  /// The group that is being stored.
+  struct unfinished {
+    add_restored command;
+    in_backup::saved_group saved{};
+    snapshot_head_ptr head{};
+    /// The number of parts that are on the disk.
+    uint64_t stored = 0;
+  };
+
+  task<result_of<bool>> take(in_backup::part x, bool replace);
+  task<result_of<done>> reserve(std::string name, group_id replaces);
+  result_of<done> begin(const in_backup::saved_group& x);
+  task<result_of<done>> store(in_backup::part x);
+  task<> begin_log();
+  task<result_of<done>> check_minority(record x);
+  task<result_of<done>> rebuild(record x, copied_member& from);
+  /// Returns an empty state machine for the unfinished group.
+  std::unique_ptr<state_machine> make_machine() const;
+
+  static failure busy() {
+    return {errc::overloaded, "this node is restoring another group"};
+  }
+
+  catalog_copy& catalog_;
+  local_members& members_;
+  bool is_busy_ = false;
+  unfinished next_;
+};
+
+} // namespace caf::raft::in_catalog

@@ -1,0 +1,249 @@
+#include "caf/raft/catalog/local_members.hpp"
+
+#include "caf/raft/entry_ids.hpp"
+#include "caf/raft/remote/remote_gateway.hpp"
+#include "caf/raft/server/awaited_reply.hpp"
+
+#include <fmt/format.h>
+
+namespace caf::raft::in_catalog {
+
+namespace {
+
+/// Returns whether a member has the state of its group, and is to keep it.
+bool serves_clients(const record& x, const group_details& details,
+                    const member_identity& who) {
+  auto* listed = core::find_member(x.members, who.id);
+  return core::names(x.members, who) && !listed->promote && !listed->leave
+         && std::ranges::count(x.members.removed, who.id) == 0
+         && (details.wanted.empty()
+             || std::ranges::count(details.wanted, who.id) > 0);
+}
+
+} // namespace
+
+local_members::local_members(catalog_copy& catalog)
+  : self(catalog.self),
+    catalog_(catalog),
+    router_(catalog.node.others.router),
+    handles_({self,
+              catalog.node.others.dial,
+              catalog.node.types,
+              {catalog.node.cfg.groups.request_timeout}}) {
+  for (auto id : catalog.node.stored)
+    if (id > own_group)
+      local(id);
+}
+
+// -- following the catalog ----------------------------------------------------
+
+void local_members::follow(group_id id, const std::string& name) {
+  auto& state = catalog_.state;
+  auto me = catalog_.me();
+  auto* x = listed(id, name);
+  if (x == nullptr)
+    handles_.close_removed(id);
+  if (x == nullptr || core::find_member(x->members, me) == nullptr) {
+    if (all_.contains(id) && id != state.node_at(me).reserved)
+      end(id, false, x == nullptr);
+  } else if (auto& own = local(id); own.use && !own.member) {
+    start(own, *x);
+  } else if (own.use) {
+    auto is_same = own.member->joined == state.details_of(name, me).joined;
+    if (!is_same || own.member->mended != state.details_of(name).mended)
+      end(id, is_same, false);
+    else
+      tell_recorded(*own.member, *x);
+  }
+  if (x != nullptr && all_.contains(id))
+    all_.at(id).name = name;
+  if (x != nullptr && handles_.find(id) != nullptr)
+    handles_of(*x);
+}
+
+void local_members::follow_all() {
+  std::map<group_id, std::string> names;
+  for (auto& [id, x] : all_)
+    names[id];
+  for (auto id : handles_.ids())
+    names[id];
+  for (auto& [name, x] : catalog_.state.records)
+    names[x.id] = name;
+  for (auto& [id, name] : names)
+    follow(id, name);
+}
+
+const record* local_members::listed(group_id id,
+                                    const std::string& name) const {
+  auto& all = catalog_.state.records;
+  auto i = all.find(name);
+  return i != all.end() && i->second.id == id ? &i->second : nullptr;
+}
+
+local_members::local_group& local_members::local(group_id id) {
+  auto release = [id, to = actor_cast<receiver_of<remove_group>>(self)](void*) {
+    post_from_outside(to, remove_group{id});
+  };
+  auto [i, is_new] = all_.try_emplace(id);
+  if (is_new)
+    i->second.use = {this, release};
+  return i->second;
+}
+
+const local_members::running* local_members::find(group_id id) const {
+  auto i = all_.find(id);
+  if (i == all_.end() || !i->second.use || !i->second.member)
+    return nullptr;
+  return &*i->second.member;
+}
+
+// -- starts and ends ----------------------------------------------------------
+
+void local_members::start(local_group& own, const record& x) {
+  auto& node = catalog_.node;
+  auto& details = catalog_.state.details_of(x.name);
+  auto joined = catalog_.state.details_of(x.name, catalog_.me()).joined;
+  member_order order{x.info(),
+                     node.cfg.groups,
+                     own.use,
+                     std::make_shared<configuration>(x.initial),
+                     {actor_cast<catalog_listener>(self), joined,
+                      details.first_version, node.cfg.halt_failed_groups,
+                      node.cfg.placement.move_bytes_per_second}};
+  order.cfg.skip_entries = raft::to_string(details.skipped);
+  // As a leader, it would begin the group with an older version than the others expect.
+  auto result
+    = details.first_version <= node.types.versions.newest
+        ? node.start(order)
+        : failure{errc::update_pending,
+                  fmt::format("the group needs version {} of the state machine",
+                              details.first_version)};
+  if (!result) {
+    if (own.member.error() != result.error())
+      node.actors.say.of_group(x.id).error(result.error().text);
+    own.member = result.error();
+    auto machine = catalog_.state.details_of(x.name, catalog_.me()).machine;
+    auto text = "its member cannot start: " + result.error().text;
+    if (catalog_.state.is_upgraded
+        && std::exchange(machine.problem, text) != text)
+      catalog_.commit(report_machine{x.name, x.id, catalog_.me(), joined,
+                                     details.mended, machine});
+    return;
+  }
+  auto gateway = actor_cast<actor>(
+    spawn_remote_gateway(result->front, io_thread_if_any(self->system())));
+  own.member = running{*result, x.name, joined, details.mended, gateway};
+  post(self, router_, gateway_changed{x.id, gateway, false, x.name});
+  tell_recorded(*own.member, x);
+  tell_watchers(member_started{order.group});
+}
+
+void local_members::tell_recorded(running& to, const record& x) const {
+  if (!catalog_.state.is_upgraded
+      || std::exchange(to.recorded, x.members_at) == x.members_at)
+    return;
+  members_recorded news{x.members_at};
+  for (auto& [id, y] : catalog_.state.details_of(x.name).members)
+    news.joined.emplace_back(id, y.joined);
+  post(self, to.member, std::move(news));
+}
+
+task<> local_members::end(group_id id, bool keeps_data, bool is_removed) {
+  auto& own = all_.at(id);
+  own.keeps_data = keeps_data;
+  if (!std::exchange(own.use, nullptr) || !own.member)
+    co_return;
+  auto member = own.member->member;
+  post(self, router_, gateway_changed{id, own.member->gateway, true, own.name});
+  // Requests that reach the member after its end would get no answer.
+  if (auto* open = handles_.find(id)) {
+    local_member_changed none;
+    std::ignore = co_await in_actor::request(open->client, none);
+  }
+  // A group that is removed has no member left to transfer leadership to.
+  auto limit = is_removed ? timespan{}
+                          : catalog_.node.cfg.groups.election_timeout;
+  post(self, member, stop_group{limit, {}});
+}
+
+task<> local_members::ended(group_id id) {
+  auto& node = catalog_.node;
+  auto& own = all_.at(id);
+  auto keeps_data = own.keeps_data;
+  if (own.member)
+    tell_watchers(member_ended{own.name, id});
+  node.forget(id, keeps_data);
+  awaited_reply<stopped> log{self};
+  post(self, node.actors.disk, drop_group{id, log.address(), keeps_data});
+  auto is_done = co_await log.get();
+  if (is_done && !keeps_data) {
+    awaited_reply<stopped> snapshots{self};
+    post(self, node.actors.snapshotter, drop_group{id, snapshots.address()});
+    is_done = co_await snapshots.get();
+  }
+  // Otherwise the node has stopped.
+  if (!is_done)
+    co_return;
+  auto name = own.name;
+  all_.erase(id);
+  if (keeps_data)
+    local(id);
+  if (keeps_data || listed(id, name) != nullptr)
+    follow(id, name);
+}
+
+// -- the application ----------------------------------------------------------
+
+const open_groups::group& local_members::handles_of(const record& x) {
+  auto group = x.info();
+  std::vector<std::string> addresses;
+  std::ranges::transform(group.nodes, std::back_inserter(addresses),
+                         &relay_address);
+  auto& result = handles_.open(group, std::move(addresses));
+  if (auto* own = find(x.id)) {
+    auto me = identity_in_group(catalog_.node.actors.me, own->joined);
+    auto serves = serves_clients(x, catalog_.state.details_of(x.name), me);
+    post(self, result.client, local_member_changed{own->member, serves});
+    if (own->own_handle)
+      *own->own_handle = result.front.id();
+  }
+  return result;
+}
+
+result_of<caf::message> local_members::open(const std::string& name) {
+  auto x = catalog_.state.at(name);
+  if (!x.id)
+    return failure{errc::rejected, "there is no group of this name"};
+  // Nodes with 0.2.0 take no relayed requests.
+  if (!catalog_.state.is_upgraded
+      && core::find_member(x.members, catalog_.me()) == nullptr)
+    return failure{
+      errc::rejected,
+      "this node has no member of it, and not all nodes are updated yet"};
+  // A member that could not start tries again.
+  follow(x.id, name);
+  if (auto i = all_.find(x.id);
+      i != all_.end() && i->second.use && !i->second.member)
+    return i->second.member.error();
+  return handles_.handle_of(handles_of(x));
+}
+
+void local_members::add_watcher(const watch_members& msg) {
+  watchers_.push_back(actor_cast<weak_actor_ptr>(msg.who));
+  for (auto& [id, x] : all_)
+    if (x.member)
+      post(
+        self, msg.who,
+        member_started{{x.name, id, catalog_.state.at(x.name).info().nodes}});
+}
+
+template <class Event>
+void local_members::tell_watchers(const Event& x) {
+  std::erase_if(watchers_, [&](const weak_actor_ptr& watcher) {
+    auto to = actor_cast<receiver_of<Event>>(watcher.lock());
+    post(self, to, x);
+    return !to;
+  });
+}
+
+} // namespace caf::raft::in_catalog

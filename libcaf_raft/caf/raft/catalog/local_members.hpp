@@ -1,0 +1,82 @@
+#pragma once
+
+#include "caf/raft/catalog/catalog_copy.hpp"
+#include "caf/raft/catalog/open_groups.hpp"
+
+namespace caf::raft::in_catalog {
+
+/// Starts, stops and drops the members of this node as the catalog says, and connects them
+/// with the handles here and the clients elsewhere.
+class local_members {
+public:
+  /// A member that runs.
+  struct running : started {
+    std::string name;
+    /// As it was started.
+    index_t joined;
+    uint64_t mended = 0;
+    actor gateway{};
+    /// The configuration of its last `members_recorded`.
+    std::optional<index_t> recorded{};
+  };
+
+  explicit local_members(catalog_copy& catalog);
+
+  /// Acts on a change of a group.
+  /// @param name Its name, if the catalog may list it.
+  void follow(group_id id, const std::string& name);
+
+  /// The same for all groups, when the copy was replaced.
+  void follow_all();
+
+  /// Returns the handles of a group that the catalog lists.
+  const open_groups::group& handles_of(const record& x);
+
+  /// Returns the answer to `open`.
+  result_of<caf::message> open(const std::string& name);
+
+  /// Returns null if no member of the group runs here.
+  const running* find(group_id id) const;
+
+  /// Keeps the data of a group that the node restores, at least until the result is released.
+  std::shared_ptr<void> hold(group_id id) {
+    return local(id).use;
+  }
+
+  /// The actors of a member have ended.
+  task<> ended(group_id id);
+
+  void add_watcher(const watch_members& msg);
+
+  scheduled_actor* self;
+
+private:
+  /// A group that has data on this node.
+  struct local_group {
+    /// Shared with the actors of the member. The last owner sends `remove_group`. Null
+    /// while the member ends.
+    std::shared_ptr<void> use;
+    std::string name;
+    result_of<running> member = failure{};
+    /// It ends only to start again.
+    bool keeps_data = false;
+  };
+
+  local_group& local(group_id id);
+  /// Returns null unless the catalog has this group under this name.
+  const record* listed(group_id id, const std::string& name) const;
+  void start(local_group& own, const record& x);
+  task<> end(group_id id, bool keeps_data, bool is_removed);
+  void tell_recorded(running& to, const record& x) const;
+
+  template <class Event>
+  void tell_watchers(const Event& x);
+
+  catalog_copy& catalog_;
+  group_router_actor router_;
+  open_groups handles_;
+  std::map<group_id, local_group> all_;
+  std::vector<weak_actor_ptr> watchers_;
+};
+
+} // namespace caf::raft::in_catalog

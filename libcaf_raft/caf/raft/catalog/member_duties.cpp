@@ -1,0 +1,168 @@
+#include "caf/raft/catalog/member_duties.hpp"
+
+#include "caf/raft/cluster/placement.hpp"
+#include "caf/raft/server/awaited_reply.hpp"
+#include "caf/raft/server/snapshot_export.hpp"
+
+namespace caf::raft::in_catalog {
+
+namespace {
+
+/// How many members take a snapshot at a time to drop old versions.
+constexpr size_t max_snapshots_at_once = 8;
+
+/// The text of an exception may be of any size.
+constexpr size_t max_problem_bytes = 1024;
+
+/// Versions only rise, although a member that replays its log shows older ones.
+machine_state machine_state_of(const status& x, const machine_state& known) {
+  auto& own = x.machine_version;
+  machine_state result{std::max(own.running, known.running), known.needed};
+  if (x.first_index > own.since)
+    result.needed = std::max(result.needed, own.running);
+  // It has got here without the older ones.
+  if (own.running >= own.oldest && own.problem.empty())
+    result.needed = std::max(result.needed, own.oldest);
+  result.problem = own.problem.substr(0, max_problem_bytes);
+  result.is_halted = own.is_halted;
+  result.failed_entry = own.failed_entry;
+  return result;
+}
+
+} // namespace
+
+void member_duties::on(const configuration_known& msg) {
+  auto& known = busy_[msg.group].committed;
+  if (msg.committed.index > known.index)
+    known = msg.committed;
+  follow(msg.group);
+}
+
+void member_duties::on(machine_changed msg) {
+  busy_[msg.group].has_machine_news = true;
+  follow(msg.group);
+}
+
+void member_duties::follow(group_id id) {
+  if (auto* own = members_.find(id)) {
+    auto& state = catalog_.state;
+    auto known = state.details_of(own->name, catalog_.me()).machine;
+    if (!known.problem.empty() || known.needed < state.least_version)
+      busy_[id].has_machine_news = true;
+    push_machine(id);
+    push_members(id);
+  }
+  forget_if_idle(id);
+}
+
+void member_duties::forget_if_idle(group_id id) {
+  if (auto i = busy_.find(id); i != busy_.end() && !i->second.pushes_members
+                               && !i->second.pushes_machine)
+    busy_.erase(i);
+}
+
+task<> member_duties::pause(bool is_long) {
+  auto& cfg = catalog_.node.cfg.catalog;
+  return in_actor::sleep_for(self, is_long ? cfg.election_timeout
+                                           : cfg.heartbeat_interval);
+}
+
+// -- configurations -----------------------------------------------------------
+
+task<> member_duties::push_members(group_id id) {
+  if (std::exchange(busy_[id].pushes_members, true))
+    co_return;
+  for (auto has_work = true; has_work;)
+    has_work = co_await push_members_once(id);
+  busy_[id].pushes_members = false;
+  forget_if_idle(id);
+}
+
+/// @returns False if there was nothing to do.
+task<bool> member_duties::push_members_once(group_id id) {
+  auto* own = members_.find(id);
+  if (own == nullptr)
+    co_return false;
+  auto listed = catalog_.state.at(own->name);
+  auto& known = busy_[id].committed;
+  if (known.index > listed.members_at) {
+    record report{listed.name, id, *known.value, known.index};
+    auto ok = co_await in_actor::request(catalog_.own, report);
+    if (!ok)
+      co_await pause(true);
+    else if (known.index == report.members_at)
+      known = {};
+    co_return true;
+  }
+  auto wanted = change_for(catalog_.state, listed);
+  if (!wanted)
+    co_return false;
+  awaited_reply<members_changed> reply{self};
+  post(self, own->member,
+       change_members{.what = *wanted, .reply_to = reply.address()});
+  auto result = co_await reply.get();
+  // It is refused if another member was faster.
+  auto is_stuck = !result || result->index <= listed.members_at;
+  if (known.index <= listed.members_at)
+    co_await pause(is_stuck);
+  co_return true;
+}
+
+// -- state machines -----------------------------------------------------------
+
+task<> member_duties::push_machine(group_id id) {
+  auto& x = busy_[id];
+  if (!x.has_machine_news || std::exchange(x.pushes_machine, true))
+    co_return;
+  while (std::exchange(x.has_machine_news, false)) {
+    auto is_done = co_await push_machine_once(id);
+    if (!is_done) {
+      x.has_machine_news = true;
+      co_await pause(true);
+    }
+  }
+  x.pushes_machine = false;
+  forget_if_idle(id);
+}
+
+/// @returns False if it has to be tried again.
+task<bool> member_duties::push_machine_once(group_id id) {
+  auto& state = catalog_.state;
+  if (members_.find(id) == nullptr || !state.is_upgraded)
+    co_return true;
+  auto own = *members_.find(id);
+  group_actor member = own.member;
+  auto found = co_await fetch_status(self, member);
+  if (!found)
+    co_return true;
+  auto known = state.details_of(own.name, catalog_.me()).machine;
+  report_machine report{own.name,      id,
+                        catalog_.me(), own.joined,
+                        own.mended,    machine_state_of(*found, known)};
+  // Look again in any case: an earlier report may still be on its way.
+  if (report.machine != known) {
+    std::ignore = co_await catalog_.commit(report);
+    co_return false;
+  }
+  auto& version = found->machine_version;
+  if (known.needed >= state.least_version
+      || version.running < state.least_version || !version.problem.empty())
+    co_return true;
+  auto has_snapshots = co_await replace_log(member);
+  co_return !has_snapshots;
+}
+
+/// @returns False if the member refuses snapshots.
+task<bool> member_duties::replace_log(group_actor member) {
+  while (snapshots_ >= max_snapshots_at_once)
+    co_await pause(false);
+  ++snapshots_;
+  awaited_reply<outcome> reply{self};
+  post(self, member,
+       request_snapshot{.reply_to = reply.address(), .replaces_log = true});
+  auto result = co_await reply.get();
+  --snapshots_;
+  co_return !result || result->code != errc::rejected;
+}
+
+} // namespace caf::raft::in_catalog

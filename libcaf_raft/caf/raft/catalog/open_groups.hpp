@@ -1,0 +1,60 @@
+#pragma once
+
+#include "caf/raft/catalog/catalog_messages.hpp"
+#include "caf/raft/remote/remote_client.hpp"
+
+#include <map>
+
+namespace caf::raft::in_catalog {
+
+/// The handles that a catalog has given out in this process, one for each group. They end
+/// with this object.
+class open_groups {
+public:
+  struct setup {
+    /// Answers `locate_group`.
+    scheduled_actor* self;
+    remote_dialer dial;
+    detail::catalog_types types;
+    detail::session_options sessions;
+    /// Is compared with the types of the members; may be empty.
+    std::string description{};
+  };
+
+  struct group {
+    std::string name;
+    remote_client_actor client;
+    /// The `group_of`.
+    actor front;
+  };
+
+  explicit open_groups(setup env) : env_(std::move(env)) {
+    // nop
+  }
+
+  open_groups(const open_groups&) = delete;
+  open_groups& operator=(const open_groups&) = delete;
+
+  ~open_groups();
+
+  /// Spawns the actors of a group unless they run, and tells them its addresses.
+  const group& open(const group_info& x, std::vector<std::string> addresses);
+
+  /// Returns null if the group is not open.
+  const group* find(group_id id) const;
+
+  std::vector<group_id> ids() const;
+
+  void close_removed(group_id id);
+
+  /// Returns the answer to `in_catalog::open`.
+  caf::message handle_of(const group& x) const {
+    return env_.types.typed_handle(x.front);
+  }
+
+private:
+  setup env_;
+  std::map<group_id, group> all_;
+};
+
+} // namespace caf::raft::in_catalog

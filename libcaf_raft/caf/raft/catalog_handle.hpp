@@ -1,0 +1,61 @@
+#pragma once
+
+#include "caf/raft/catalog.hpp"
+#include "caf/raft/group.hpp"
+
+namespace caf::raft::in_catalog {
+
+/// The requests that do not depend on the state machine, and further ones.
+template <class... More>
+using handle_with = handle<
+  caf::result<group_info>(create), caf::result<std::vector<group_info>>(list),
+  caf::result<group_info>(remove), caf::result<configuration>(get_members),
+  caf::result<configuration>(change), caf::result<status>(get_state),
+  caf::result<group_info>(move_group), caf::result<void>(retire_node),
+  caf::result<group_info>(mend_group), caf::result<void>(drop_versions),
+  caf::result<overview>(get_overview), caf::result<std::string>(recover_here),
+  caf::result<void>(watch_members), More...>;
+
+/// The handle of a catalog whose groups replicate `Machine` (catalog.hpp). The
+/// members of the catalog itself are the nodes that can have groups.
+template <class Machine>
+using handle_of = handle_with<caf::result<group_of<Machine>>(open)>;
+
+/// Each `handle_of` converts to it.
+using any_handle = handle_with<>;
+
+} // namespace caf::raft::in_catalog
+
+namespace caf::raft::detail {
+
+/// The type of a catalog's state machines, for code that is no template.
+struct catalog_types {
+  machine_requests requests;
+  in_machine::versions versions;
+  bool uses_time;
+  /// Returns the answer to `open`.
+  caf::message (*typed_handle)(const actor& front);
+};
+
+template <class Machine>
+catalog_types catalog_types_of() {
+  return {requests_of<Machine>(), typed_machine<Machine>::runnable(),
+          fit<Machine>::uses_time, [](const actor& x) {
+            return make_message(actor_cast<group_of<Machine>>(x));
+          }};
+}
+
+/// Makes the state machine of a group.
+using catalog_factory = std::function<std::unique_ptr<state_machine>(
+  const in_catalog::group_info&)>;
+
+template <class Machine>
+catalog_factory catalog_factory_of(
+  const std::function<Machine(const in_catalog::group_info&)>& make) {
+  return [make](const in_catalog::group_info& x) {
+    return std::unique_ptr<state_machine>{
+      new typed_machine<Machine>([&] { return make(x); })};
+  };
+}
+
+} // namespace caf::raft::detail

@@ -1,0 +1,460 @@
+#include "caf/raft/cluster/placement.hpp"
+
+#include "caf/raft/core/quorum.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <tuple>
+
+namespace caf::raft::in_catalog {
+
+namespace {
+
+using node_list = std::vector<server_id>;
+
+bool has_node(const node_list& xs, server_id id) {
+  return std::ranges::find(xs, id) != xs.end();
+}
+
+bool is_to_be_left(const table& state, server_id id) {
+  auto& node = state.node_at(id);
+  return node.is_retiring || node.contact.health == node_health::lost;
+}
+
+/// Returns whether a member is a learner that is to stay one.
+bool only_learns(const configuration& conf, server_id id) {
+  return core::is_learner(conf, id) && !core::find_member(conf, id)->promote;
+}
+
+/// Returns the nodes that a group will have when its present change has ended.
+node_list future_nodes(const configuration& conf) {
+  node_list result;
+  for (auto& x : conf.members)
+    if (!x.leave && !has_node(conf.removed, x.id))
+      result.push_back(x.id);
+  return result;
+}
+
+/// Returns how many of these voters are in the zone that has the majority of a group with
+/// `size` voters; zero if no zone has it.
+size_t crowding(const table& state, const node_list& voters, size_t size) {
+  for (auto x : voters) {
+    auto& zone = state.node_at(x).profile.zone;
+    auto count = static_cast<size_t>(std::ranges::count_if(voters, [&](auto y) {
+      return !zone.empty() && state.node_at(y).profile.zone == zone;
+    }));
+    if (count > 1 && count > size / 2)
+      return count;
+  }
+  return 0;
+}
+
+/// Returns whether a group waits for a new member that does not run.
+bool cannot_join(const table& state, const record& x, server_id id) {
+  if (!core::is_learner(x.members, id))
+    return false;
+  auto machine = state.details_of(x.name, id).machine;
+  return !machine.problem.empty() && !machine.is_halted;
+}
+
+node_list with_node(node_list xs, server_id id) {
+  xs.push_back(id);
+  return xs;
+}
+
+/// Visits the groups once for each reason to move, and counts each planned move as done.
+class planner {
+public:
+  explicit planner(const table& state) : state_(state) {
+    // nop
+  }
+
+  overview run() {
+    describe_nodes();
+    for (auto& [name, x] : state_.records)
+      look_at(x);
+    for (auto step : {&planner::repair, &planner::spread, &planner::even_out})
+      std::erase_if(movable_, [&](const group& x) { return (this->*step)(x); });
+    std::ranges::stable_sort(result_.planned, {}, &group_move::reason);
+    result_.groups = state_.records.size();
+    return std::move(result_);
+  }
+
+private:
+  /// A group that has a majority, and no move under way.
+  struct group {
+    const record* listed;
+    const group_details* details;
+    node_list voters{};
+    node_list learners{};
+  };
+
+  void describe_nodes() {
+    size_t up = 0;
+    size_t missing = 0;
+    for (auto& [id, x] : state_.nodes) {
+      auto members = state_.load.contains(id) ? state_.load.at(id) : 0;
+      result_.nodes.push_back(
+        {id, x.contact.address, x.profile.zone, x.contact.health, x.is_retiring,
+         static_cast<uint64_t>(members), x.profile.oldest, x.profile.newest});
+      // Nodes that were replaced, or that an operator has given up, are no news.
+      if (is_up(state_, id))
+        ++up;
+      else if (members > 0 && !x.is_retiring)
+        ++missing;
+    }
+    result_.is_paused = missing > 0 && missing >= up;
+  }
+
+  void look_at(const record& x) {
+    auto& details = state_.details_of(x.name);
+    auto nodes = details.wanted.empty() ? future_nodes(x.members)
+                                        : details.wanted;
+    for (auto id : nodes)
+      ++load_[id];
+    note_machines(x, details);
+    if (!details.wanted.empty())
+      result_.moves.push_back(
+        {x.name, present_nodes(x.members), details.wanted, details.reason});
+    if (!has_majority(state_, x.members))
+      return note_minority(x);
+    if (!details.wanted.empty())
+      return give_up_if_stuck(x, details);
+    auto& movable = movable_.emplace_back(group{&x, &details});
+    for (auto id : nodes)
+      (only_learns(x.members, id) ? movable.learners : movable.voters)
+        .push_back(id);
+  }
+
+  void note_machines(const record& x, const group_details& details) {
+    auto& oldest = result_.oldest_version;
+    oldest = std::min(oldest == 0 ? UINT64_MAX : oldest,
+                      oldest_needed(details));
+    for (auto& [id, y] : details.members)
+      if (cannot_join(state_, x, id))
+        unfit_.insert(id);
+    for (auto& [id, y] : details.members)
+      if (!y.machine.problem.empty())
+        return result_.problems.push_back(
+          {x.name,
+           y.machine.is_halted ? problem_kind::halted
+                               : problem_kind::cannot_run,
+           fmt::format("at node {}, {}", id.value, y.machine.problem),
+           y.machine.failed_entry});
+  }
+
+  void note_minority(const record& x) {
+    std::vector<uint64_t> left;
+    for (auto id : present_nodes(x.members))
+      if (is_up(state_, id))
+        left.push_back(id.value);
+    result_.problems.push_back(
+      {x.name, problem_kind::no_majority,
+       left.empty() ? "none of its nodes is up"
+                    : fmt::format("it is left with node {}",
+                                  fmt::join(left, " and node "))});
+  }
+
+  /// A group that moves needs all its new members, and a majority among the wanted ones.
+  void give_up_if_stuck(const record& x, const group_details& details) {
+    auto present = present_nodes(x.members);
+    auto is_urgent = std::ranges::any_of(present, [this](server_id id) {
+      return state_.node_at(id).contact.health == node_health::lost;
+    });
+    auto is_patient = details.reason == move_reason::requested && !is_urgent;
+    auto blocks = [&](server_id id) {
+      if (core::is_voter(x.members, id) || only_learns(x.members, id))
+        return false;
+      if (is_to_be_left(state_, id))
+        return true;
+      return !has_node(present, id)
+             && (is_up(state_, id) ? is_urgent && cannot_join(state_, x, id)
+                                   : !is_patient);
+    };
+    auto back = present;
+    std::erase_if(back, blocks);
+    auto has_quorum = has_majority(state_,
+                                   {.members = {}, .voters = details.wanted});
+    if (back == details.wanted
+        || (std::ranges::none_of(details.wanted, blocks)
+            && (has_quorum || is_patient)))
+      return;
+    result_.planned.push_back({x.name, present, back, move_reason::given_up});
+  }
+
+  // Each of the three steps returns whether it is done with the group.
+
+  /// Replaces the members on nodes that are lost or retire, and adds those that are missing.
+  bool repair(const group& x) {
+    auto next = x;
+    auto reason = move_reason::too_few_members;
+    auto has_no_place = false;
+    for (auto id : future_nodes(x.listed->members)) {
+      if (!is_to_be_left(state_, id))
+        continue;
+      if (reason != move_reason::lost_node)
+        reason = is_up(state_, id) ? move_reason::retiring_node
+                                   : move_reason::lost_node;
+      if (std::erase(next.learners, id) == 0 && !replace(next, id))
+        has_no_place = true;
+    }
+    while (next.voters.size() < x.details->grows_to)
+      if (auto to = best_node(x, next.voters, x.details->grows_to))
+        next.voters.push_back(to);
+      else
+        break;
+    // All restored groups begin on one node.
+    if (x.voters.size() == 1 && next.voters.size() > 1)
+      lighten(next, x.voters.front());
+    if (has_no_place)
+      result_.problems.push_back(
+        {x.listed->name, problem_kind::no_place,
+         "no further node is up and runs its version"});
+    if (next.voters == x.voters && next.learners == x.learners)
+      return has_no_place || !may_move_freely(x);
+    return plan(next, reason);
+  }
+
+  bool spread(const group& x) {
+    auto before = crowding_of(x);
+    if (before > 0 && is_automatic(state_.rules))
+      for (auto id : fullest_first(x.voters))
+        if (auto next = x; replace(next, id) && crowding_of(next) < before)
+          return plan(next, move_reason::zones);
+    return false;
+  }
+
+  bool even_out(const group& x) {
+    if (state_.rules.rebalance)
+      for (auto id : fullest_first(x.voters))
+        if (auto next = x; lighten(next, id))
+          return plan(next, move_reason::balance);
+    return false;
+  }
+
+  bool may_move_freely(const group& x) const {
+    auto is_well = [this](auto& y) {
+      return is_up(state_, y.first) && y.second.machine.problem.empty();
+    };
+    return !x.details->is_pinned && is_at_rest(x.listed->members)
+           && std::ranges::all_of(x.details->members, is_well);
+  }
+
+  /// Replaces a voter if that makes the nodes more even, and the zones no worse.
+  bool lighten(group& x, server_id from) {
+    auto next = x;
+    if (!replace(next, from) || load_[next.voters.back()] + 2 > load_[from]
+        || crowding_of(next) > crowding_of(x))
+      return false;
+    x = std::move(next);
+    return true;
+  }
+
+  /// Replaces a voter by a last one on the best other node, if there is any.
+  bool replace(group& x, server_id from) {
+    auto others = x.voters;
+    if (std::erase(others, from) == 0)
+      return false;
+    auto to = best_node(x, others, x.voters.size());
+    if (to)
+      x.voters = with_node(others, to);
+    return static_cast<bool>(to);
+  }
+
+  server_id best_node(const group& x, const node_list& others, size_t size) {
+    std::tuple<size_t, int64_t, server_id> best{SIZE_MAX, 0, server_id{}};
+    for (auto& [id, node] : state_.nodes)
+      if (!has_node(others, id) && !x.details->members.contains(id)
+          && !unfit_.contains(id) && can_take(state_, id, *x.details))
+        best = std::min(best, {crowding(state_, with_node(others, id), size),
+                               load_[id], id});
+    return std::get<server_id>(best);
+  }
+
+  size_t crowding_of(const group& x) const {
+    return crowding(state_, x.voters, x.voters.size());
+  }
+
+  node_list fullest_first(node_list xs) {
+    std::ranges::stable_sort(xs, {}, [this](auto id) { return -load_[id]; });
+    return xs;
+  }
+
+  /// @returns True.
+  bool plan(const group& next, move_reason reason) {
+    auto& members = next.listed->members;
+    auto to = next.voters;
+    to.insert(to.end(), next.learners.begin(), next.learners.end());
+    std::ranges::sort(to);
+    for (auto id : future_nodes(members))
+      --load_[id];
+    for (auto id : to)
+      ++load_[id];
+    result_.planned.push_back(
+      {next.listed->name, present_nodes(members), std::move(to), reason});
+    return true;
+  }
+
+  const table& state_;
+  /// The members of each node after all moves.
+  std::map<server_id, int64_t> load_;
+  /// The nodes with a new member that does not run get no further ones.
+  std::set<server_id> unfit_;
+  std::vector<group> movable_;
+  overview result_;
+};
+
+/// A new leader has heard nobody yet, so it leaves nodes as they are for a while.
+node_health health_of(const peer_status& x, node_health before,
+                      const options& cfg) {
+  if (x.last_ack < cfg.catalog.election_timeout)
+    return x.match_index ? node_health::up : before;
+  auto limit = cfg.placement.replace_after;
+  auto is_lost = limit > timespan{}
+                 && (x.last_ack >= limit || before == node_health::lost);
+  return is_lost ? node_health::lost : node_health::down;
+}
+
+} // namespace
+
+// -- rules of the table -------------------------------------------------------
+
+bool is_up(const table& state, server_id node) {
+  return state.node_at(node).contact.health == node_health::up;
+}
+
+bool has_majority(const table& state, const configuration& members) {
+  return core::is_quorum(members,
+                         [&](server_id id) { return is_up(state, id); });
+}
+
+bool is_at_rest(const configuration& members) {
+  return !core::is_joint(members)
+         && std::ranges::none_of(members.members, [](const member& x) {
+              return x.promote || x.leave;
+            });
+}
+
+node_list present_nodes(const configuration& members) {
+  node_list result;
+  for (auto& x : members.members)
+    if (!x.promote || x.returns)
+      result.push_back(x.id);
+  return result;
+}
+
+uint64_t oldest_needed(const group_details& group) {
+  auto result = group.members.empty() ? group.first_version : UINT64_MAX;
+  for (auto& [id, x] : group.members)
+    result = std::min(result, x.machine.needed);
+  return result;
+}
+
+bool can_take(const table& state, server_id node, const group_details& group) {
+  // The group switches to a version that all members run before they report it.
+  auto common = UINT64_MAX;
+  auto running = group.first_version;
+  for (auto& [id, x] : group.members) {
+    common = std::min(common, state.node_at(id).profile.newest);
+    running = std::max(running, x.machine.running);
+  }
+  auto& runs = state.node_at(node).profile;
+  return is_up(state, node) && !is_to_be_left(state, node)
+         && runs.newest >= std::max(running, common)
+         && runs.oldest <= oldest_needed(group);
+}
+
+std::vector<member> first_members(const table& state,
+                                  std::vector<member> candidates) {
+  std::erase_if(candidates, [&](auto& x) {
+    return !state.nodes.contains(x.id) || is_to_be_left(state, x.id);
+  });
+  auto size = std::min<size_t>(state.group_size, candidates.size());
+  std::vector<member> result;
+  node_list chosen;
+  while (result.size() < size) {
+    auto best = std::ranges::min_element(candidates, {}, [&](const member& x) {
+      return std::tuple{!is_up(state, x.id),
+                        crowding(state, with_node(chosen, x.id), size),
+                        state.load.contains(x.id) ? state.load.at(x.id) : 0};
+    });
+    chosen.push_back(best->id);
+    result.push_back(*best);
+    candidates.erase(best);
+  }
+  return result;
+}
+
+// -- the plan -----------------------------------------------------------------
+
+overview plan_placement(const table& state) {
+  return planner{state}.run();
+}
+
+begin_moves next_moves(const table& state, const overview& plan) {
+  begin_moves result{state.plans, {}};
+  if (plan.is_paused)
+    return result;
+  // A move that waits for nodes copies nothing, and must not hold up the others.
+  size_t busy = 0;
+  for (auto& x : plan.moves) {
+    auto& group = state.records.at(x.name);
+    auto is_stuck = [&](server_id id) { return cannot_join(state, group, id); };
+    if (x.reason != move_reason::requested && has_majority(state, group.members)
+        && std::ranges::none_of(x.to, is_stuck))
+      ++busy;
+  }
+  for (auto& x : plan.planned)
+    if (x.reason == move_reason::given_up || busy++ < state.rules.max_moves)
+      result.moves.push_back(x);
+  return result;
+}
+
+std::optional<change> change_for(const table& state, const record& group) {
+  auto& wanted = state.details_of(group.name).wanted;
+  auto& conf = group.members;
+  if (wanted.empty() || core::is_joint(conf) || future_nodes(conf) == wanted)
+    return std::nullopt;
+  change result{.kind = change_kind::set, .only_at = group.members_at};
+  for (auto id : wanted)
+    if (auto* known = core::find_member(conf, id))
+      result.members.push_back(
+        {id, {}, known->leave || !only_learns(conf, id)});
+    else
+      result.members.push_back({id, state.node_at(id).contact.address});
+  return result;
+}
+
+std::optional<update_nodes>
+news_of_nodes(const table& state, const status& leader, const options& cfg) {
+  update_nodes known{{}, state.rules, state.group_size};
+  for (auto& [id, x] : state.nodes)
+    known.all[id] = x.contact;
+  update_nodes result{{}, cfg.placement, cfg.members};
+  for (auto& x : leader.members.value->members)
+    result.all[x.id] = {x.address};
+  for (auto& x : leader.peers)
+    if (auto i = result.all.find(x.id); i != result.all.end())
+      i->second.health = health_of(
+        x, known.all.contains(x.id) ? known.all[x.id].health : node_health::up,
+        cfg);
+  return result == known ? std::nullopt : std::optional{result};
+}
+
+std::optional<change> change_of_nodes(const overview& plan,
+                                      const configuration& nodes) {
+  for (auto& x : plan.nodes) {
+    auto comes = [&](auto& y) { return has_node(y.to, x.id); };
+    if (x.members > 0 || std::ranges::any_of(plan.moves, comes))
+      continue;
+    if (x.is_retiring)
+      return change{change_kind::remove, {{x.id, {}}}};
+    if (x.health == node_health::lost && has_node(nodes.voters, x.id)
+        && nodes.voters.size() % 2 == 0)
+      return change{change_kind::demote, {{x.id, {}}}};
+  }
+  return std::nullopt;
+}
+
+} // namespace caf::raft::in_catalog

@@ -1,0 +1,152 @@
+#include "caf/raft/backup.hpp"
+#include "caf/raft/backup/new_file.hpp"
+#include "caf/raft/catalog/catalog_messages.hpp"
+#include "caf/raft/offline/replayed_group.hpp"
+#include "caf/raft/server/applier_actor.hpp"
+
+#include <fmt/format.h>
+
+namespace caf::raft::in_backup {
+
+namespace {
+
+/// All functions throw `std::runtime_error`.
+class salvager {
+public:
+  salvager(const std::vector<std::string>& directories,
+           const detail::catalog_factory& make)
+    : directories_(directories),
+      make_(make) {
+    std::set<cluster_id> clusters;
+    for (auto& x : directories) {
+      auto& opened
+        = *survivors_.emplace_back(offline::stopped_member::open(x).value());
+      if (opened.cluster)
+        clusters.insert(opened.cluster);
+      text_ += fmt::format("{}: node {}\n", x, opened.id.value);
+      for (auto& damage : opened.damage)
+        text_ += fmt::format("  damaged: {}\n", damage);
+    }
+    if (clusters.size() > 1)
+      throw std::runtime_error{"the directories belong to different clusters"};
+  }
+
+  void read_catalog(const std::set<server_id>& lost) {
+    using machine = typed_machine<in_catalog::table>;
+    auto found = offline::compare_group(survivors_, in_catalog::own_group);
+    if (!found)
+      throw std::runtime_error{"no directory has a usable catalog"};
+    if (found->can_live)
+      throw std::runtime_error{
+        "these directories are a majority of the catalog. Start their nodes: "
+        "kvctl catalog then names the groups that need a recovery"};
+    if (auto text = offline::still_running({{}, {*found}}, lost); !text.empty())
+      throw std::runtime_error{text};
+    auto& best = *survivors_[found->best];
+    auto state = offline::replay(best, found->kept, std::make_unique<machine>(),
+                                 {});
+    auto question = machine::encode_query(in_catalog::whole_table{});
+    if (!from_fields(state.machine->query(question), catalog_))
+      throw std::runtime_error{"the catalog cannot be read"};
+    text_ += "The catalog: " + offline::evidence_of(*found, best.id) + "\n";
+  }
+
+  salvage_report write(const std::string& path) {
+    std::map<group_id, saved_group> all;
+    for (auto& x : survivors_)
+      for (auto& y : x->groups)
+        if (y.group < in_catalog::own_group)
+          all[y.group].id = y.group;
+    for (auto& [name, x] : catalog_.records)
+      all[x.id] = in_catalog::saved_group_of(catalog_, x);
+    new_file file{path};
+    writer format;
+    for (auto& [id, group] : all)
+      for (auto& x : parts_or_problem(group))
+        file.write(format.add(x));
+    file.write(format.finish());
+    file.commit();
+    return {backup_reader::open(path)->groups(),
+            text_ + next_steps(all.size(), path)};
+  }
+
+private:
+  std::vector<part> parts_or_problem(saved_group group) {
+    text_ += group.name.empty() ? fmt::format("Group {}: ", group.id.value)
+                                : fmt::format("Group {:?}: ", group.name);
+    std::vector<part> result;
+    auto error = thrown_by([&] { result = replay_best(group); });
+    if (!error)
+      return result;
+    ++lost_;
+    group.problem = *error;
+    text_ += fmt::format("Lost: {:?}.\n", *error);
+    return {{group}};
+  }
+
+  std::vector<part> replay_best(const saved_group& group) {
+    auto& details = catalog_.details_of(group.name);
+    std::map<server_id, index_t> joined;
+    for (auto& [id, x] : details.members)
+      joined[id] = x.joined;
+    auto found = offline::compare_group(survivors_, group.id, joined);
+    if (!found || (!found->kept.last.index && !found->is_complete))
+      throw std::runtime_error{"no directory has a usable copy"};
+    // The copy is that of a member that the group has left behind.
+    if (found->kept.last.index < catalog_.at(group.name).members_at)
+      found->is_complete = false;
+    auto& best = *survivors_[found->best];
+    auto halt = offline::end_before(
+      found->kept,
+      catalog_.details_of(group.name, best.id).machine.failed_entry);
+    auto machine = make_({group.name, group.id, {best.id}});
+    offline::check_stored_types(directories_[found->best], group.id, *machine);
+    auto result = offline::parts_of(
+      offline::replay(best, found->kept, std::move(machine), details.skipped),
+      group, found->kept.last);
+    whole_ += found->is_complete ? 1 : 0;
+    text_ += offline::evidence_of(*found, best.id) + halt + "\n";
+    return result;
+  }
+
+  std::string next_steps(size_t groups, const std::string& path) const {
+    auto result = fmt::format(
+      "\nOf {} groups, {} are whole, {} may lack their last writes, and {} are "
+      "lost.\nThe last entries of a group may be writes that were never "
+      "acknowledged.\n\n"
+      "1. Keep the old directories aside, and start a new cluster with empty "
+      "ones.\n"
+      "2. Restore the groups there:\n"
+      "       kvctl catalog restore {:?}\n",
+      groups, whole_, groups - whole_ - lost_, lost_, path);
+    if (lost_ > 0)
+      result += "3. Add the lost groups from your last backup. The others stay "
+                "as they are:\n"
+                "       kvctl catalog restore BACKUP\n";
+    return result + "Start the clients only after that.\n";
+  }
+
+  const std::vector<std::string>& directories_;
+  const detail::catalog_factory& make_;
+  offline::survivor_list survivors_;
+  in_catalog::table catalog_;
+  std::string text_;
+  size_t whole_ = 0;
+  size_t lost_ = 0;
+};
+
+} // namespace
+
+result_of<salvage_report>
+salvage(const std::vector<std::string>& directories, const std::string& path,
+        const detail::catalog_factory& make, const std::set<server_id>& lost) {
+  try {
+    salvager work{directories, make};
+    work.read_catalog(lost);
+    return work.write(path);
+  } catch (const std::exception& ex) {
+    return failure{errc::rejected, ex.what()};
+  }
+}
+
+} // namespace caf::raft::in_backup

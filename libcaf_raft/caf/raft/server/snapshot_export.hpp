@@ -1,0 +1,28 @@
+#pragma once
+
+#include "caf/raft/data/snapshot_part.hpp"
+#include "caf/raft/server/server_setup.hpp"
+#include "caf/raft/task.hpp"
+
+// Both ends of a `snapshot_request`.
+
+namespace caf::raft {
+
+/// Lets a server answer a `request_kind::feed`, if that asks for a snapshot.
+/// @returns Whether it does.
+bool export_snapshot(scheduled_actor* server, const server_setup_ptr& env,
+                     const submit& msg);
+
+/// Asks a member, or a client that stands in for one.
+in_actor::task<result_of<snapshot_part>>
+fetch_snapshot_part(scheduled_actor* self, group_actor from,
+                    snapshot_request wanted);
+
+/// Returns the last entry that a member has applied once it has all that is acknowledged.
+in_actor::task<result_of<index_t>>
+pass_barrier(scheduled_actor* self, group_actor member, timespan time_left);
+
+in_actor::task<result_of<status>> fetch_status(scheduled_actor* self,
+                                               group_actor member);
+
+} // namespace caf::raft

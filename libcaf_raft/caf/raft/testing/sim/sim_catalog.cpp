@@ -1,0 +1,247 @@
+#include "caf/raft/testing/sim_catalog.hpp"
+
+#include "caf/raft/catalog/catalog_actor.hpp"
+#include "caf/raft/catalog/catalog_client.hpp"
+#include "caf/raft/node/node_runtime.hpp"
+#include "caf/raft/testing/checks/checked_table.hpp"
+
+#include <fmt/format.h>
+
+namespace caf::raft::testing {
+
+namespace {
+
+/// Runs one task, and ends with it.
+struct task_host {
+  using handle = receiver_of<wake>;
+  static constexpr const char* name = "sim.task";
+
+  task_host(scheduled_actor* owner,
+            std::function<in_actor::task<>(scheduled_actor*)> begin)
+    : self(owner),
+      work(std::move(begin)) {
+    post_self(self, wake{});
+  }
+
+  void on(wake) const {
+    work(self);
+  }
+
+  scheduled_actor* self;
+  std::function<in_actor::task<>(scheduled_actor*)> work;
+};
+
+} // namespace
+
+/// Lives as long as the process of a node.
+struct sim_catalog::process : std::enable_shared_from_this<process> {
+  process(sim_catalog& of, server_id node, group_actor member)
+    : owner(of),
+      id(node),
+      own(std::move(member)),
+      program(of.programs_(node)) {
+    // nop
+  }
+
+  ~process() {
+    running->clear();
+  }
+
+  void start_catalog() {
+    auto& runtime = sim.runtime(id);
+    auto others = in_catalog::start_relay(runtime.actors(), runtime.draw());
+    in_catalog::host host{program.options, runtime.actors(), {},
+                          program.types,   program.make,     running,
+                          others};
+    for (auto& [group, log] : sim.disk(id).groups())
+      host.stored.insert(group);
+    host.actors.say = logger{sim.cfg_.log, to_string(id) + " "};
+    // The actors of a process that has crashed still empty their mailboxes.
+    host.start
+      = [alive = weak_from_this()](
+          const in_catalog::member_order& x) -> result_of<in_catalog::started> {
+      if (auto node = alive.lock();
+          node && !node->sim.is_shutting_down(node->id))
+        return node->start_member(x);
+      return failure{errc::rejected, "the node is stopped"};
+    };
+    host.forget = [alive = weak_from_this()](group_id group, bool keeps_data) {
+      if (auto node = alive.lock(); node && !keeps_data)
+        node->drop(group);
+    };
+    auto& sys = own.home_system();
+    catalog = in_catalog::spawn_catalog_actor(
+      sys, placement::scheduled, typed_group<in_catalog::table>(own), host);
+    post_from_outside(actor_cast<in_catalog::node_handle>(catalog),
+                      in_catalog::advertise{in_catalog::relay_address(id)});
+    client = in_catalog::spawn_catalog_client(
+      sys, others.dial, {in_catalog::relay_address(id)}, program.types, {});
+  }
+
+  in_catalog::started start_member(const in_catalog::member_order& x) {
+    auto group = x.group.id;
+    auto& disk = sim.disk(id);
+    disk.set_initial(group, x.initial);
+    disk.set_joined(group, x.setup.joined);
+    if (owner.dropped_.contains({group, disk.identity_in(group)}))
+      sim.rules().complain(
+        fmt::format("node {} starts a member of group {} that it has dropped",
+                    id.value, group.value));
+    sim.rules().on_member_started(group, disk);
+    group_settings setup{.group = group,
+                         .cfg = x.cfg,
+                         .machine_use = x.use,
+                         .initial = x.initial,
+                         .from_catalog = x.setup};
+    if (program.types.uses_time)
+      setup.cfg.wall_clock = [] { return std::chrono::system_clock::now(); };
+    setup.machine = sim.process(id).watch(
+      group, [&] { return program.make(x.group); }, x.setup.halts);
+    if (auto last = setup.machine->applied_index())
+      sim.rules().on_kept(group, id, last);
+    auto member = sim.runtime(id).add_group(std::move(setup));
+    return {member, actor_cast<published_group>(raft::detail::spawn_front(
+                      member, {}, program.types.requests))};
+  }
+
+  void drop(group_id group) {
+    owner.dropped_.emplace(group, sim.disk(id).identity_in(group));
+    if (program.options.on_drop)
+      program.options.on_drop(group);
+  }
+
+  sim_catalog& owner;
+  sim_cluster& sim = owner.sim_;
+  server_id id;
+  /// The member of the catalog's own group.
+  group_actor own;
+  catalog_program program;
+  std::shared_ptr<running_groups> running = std::make_shared<running_groups>();
+  actor catalog;
+  actor client;
+  std::optional<in_backup::stream> backup;
+};
+
+sim_catalog::sim_catalog(cluster_settings cfg, program_choice programs)
+  : programs_(std::move(programs)),
+    sim_(with_catalog(std::move(cfg))) {
+  sim_.start_all();
+}
+
+sim_catalog::sim_catalog(cluster_settings cfg, const catalog_program& program)
+  : sim_catalog(std::move(cfg), [program](server_id) { return program; }) {
+  // nop
+}
+
+cluster_settings sim_catalog::with_catalog(cluster_settings cfg) {
+  cfg.groups = {in_catalog::own_group};
+  cfg.probe = {};
+  cfg.make_machine = [this] { return make_checked_table(sim_.rules()); };
+  cfg.change_settings = [this](server_id id, sim_release, settings& x) {
+    auto options = programs_(id).options;
+    in_catalog::check_options(options).value();
+    x = options.catalog;
+  };
+  cfg.application = [this](server_id id, group_id, const group_actor& own) {
+    auto result = std::make_shared<process>(*this, id, own);
+    processes_[id] = result;
+    // The cluster does not have the process yet.
+    sim_.at(sim_.now(), [this, id] { process_of(id); });
+    return result;
+  };
+  return cfg;
+}
+
+sim_catalog::process* sim_catalog::process_of(server_id id) {
+  auto* result = processes_[id].lock().get();
+  if (result != nullptr && !result->catalog)
+    result->start_catalog();
+  return result;
+}
+
+void sim_catalog::spawn_task(server_id at, door by, const task_maker& make) {
+  auto* node = process_of(at);
+  if (node == nullptr)
+    return;
+  auto catalog = by == door::node ? node->catalog : node->client;
+  spawn_at<task_host>(catalog.home_system(), placement::scheduled,
+                      std::function{[make, catalog](scheduled_actor* self) {
+                        return make(self, catalog);
+                      }});
+}
+
+result_of<done>
+sim_catalog::run_while_up(server_id at, const std::function<bool()>& is_done) {
+  auto node = processes_[at];
+  if (!sim_.run_until([&] { return node.expired() || is_done(); },
+                      std::chrono::minutes(10)))
+    return failure{errc::outcome_unknown, "there was no answer"};
+  if (node.expired())
+    return failure{errc::outcome_unknown, "the node is down"};
+  return done{};
+}
+
+result_of<server_id> sim_catalog::add_node(server_id at) {
+  auto id = sim_.ids().back() + 1;
+  sim_.add_member(id);
+  sim_.start(id);
+  auto added = ask(at, change{.members = {{id, sim_cluster::address(id)}}});
+  if (!added)
+    return added.error();
+  return id;
+}
+
+result_of<in_catalog::overview> sim_catalog::settle(server_id at,
+                                                    timespan limit) {
+  auto is_in_flux = [this](const in_catalog::node_info& x) {
+    auto seems_up = x.health == in_catalog::node_health::up;
+    return x.is_retiring || seems_up != sim_.is_up(x.id)
+           || (seems_up && x.newest_version == 0);
+  };
+  failure last{errc::overloaded, "a node is joining or leaving"};
+  for (auto end = sim_.now() + limit; sim_.now() < end;) {
+    sim_.run_for(std::chrono::milliseconds(500));
+    auto x = ask(at, in_catalog::get_overview{});
+    if (!x)
+      last = x.error();
+    else if (auto& moves = x->moves.empty() ? x->planned : x->moves;
+             !moves.empty())
+      last.text = fmt::format("group {} has yet to move", moves.front().name);
+    else if (std::ranges::none_of(x->nodes, is_in_flux))
+      return x;
+  }
+  return last;
+}
+
+result_of<in_backup::contents> sim_catalog::save(server_id at,
+                                                 const std::string& path) {
+  auto* node = process_of(at);
+  if (node != nullptr)
+    node->backup.emplace(node->own.home_system(), *node->running);
+  std::ofstream file{path, std::ios::binary};
+  result_of<std::string> piece = std::string{};
+  auto ok = run_while_up(at, [&] {
+    piece = node->backup->read();
+    if (piece && !piece->empty())
+      file << *piece;
+    return !piece || node->backup->has_ended();
+  });
+  if (!ok || !piece)
+    return ok ? piece.error() : ok.error();
+  file.close();
+  auto whole = in_backup::backup_reader::open(path);
+  if (!whole)
+    return whole.error();
+  return whole->groups();
+}
+
+result_of<in_backup::restore_report>
+sim_catalog::restore(server_id at, const std::string& path,
+                     const in_backup::restore_options& cfg) {
+  return in_backup::send_groups(path, cfg.only, [&](std::string record) {
+    return ask_as<in_catalog::node_handle>(
+      at, in_catalog::restore_part{std::move(record), cfg.replace}, door::node);
+  });
+}
+
+} // namespace caf::raft::testing

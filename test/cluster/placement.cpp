@@ -1,0 +1,303 @@
+#include "caf/raft/cluster/placement.hpp"
+
+#include "caf/raft/explain.hpp"
+
+#include <doctest/doctest.h>
+#include <fmt/format.h>
+
+using namespace caf::raft;
+using namespace std::chrono_literals;
+
+using in_catalog::node_health;
+
+namespace {
+
+/// Nodes are written as digits.
+std::string digits_of(const std::vector<server_id>& xs) {
+  std::string result;
+  for (auto x : xs)
+    result += to_string(x);
+  return result;
+}
+
+std::vector<member> members_at(std::string_view digits) {
+  std::vector<member> result;
+  for (auto x : digits)
+    result.push_back({server_id(x - '0'), {x}, incarnation_t{1}});
+  return result;
+}
+
+struct placed {
+  /// @param zones A letter for each node, or a dash for none.
+  explicit placed(std::string_view zones = "-----") {
+    in_catalog::table_v1 old;
+    state.upgrade({}, old);
+    state.group_size = 3;
+    state.rules = {.replace_after = 1s, .rebalance = true};
+    for (auto zone : zones) {
+      all += std::to_string(all.size() + 1);
+      node(all.size()).profile
+        = {zone == '-' ? "" : std::string{zone}, {}, 1, 1};
+    }
+  }
+
+  in_catalog::node_record& node(uint64_t id) {
+    return state.nodes[server_id{id}];
+  }
+
+  void set_health(std::string_view nodes, node_health x) {
+    for (auto& y : members_at(nodes))
+      state.nodes[y.id].contact.health = x;
+  }
+
+  /// Groups are named 0, 1, and so on.
+  std::string create(std::string_view among) {
+    in_catalog::create_group x{std::to_string(state.records.size()),
+                               members_at(among)};
+    return digits_of(state.apply(++last, x).group.nodes);
+  }
+
+  std::string next() const {
+    std::string result;
+    for (auto& x : next_moves(state, plan_placement(state)).moves)
+      result += fmt::format("{}>{} {};", digits_of(x.from), digits_of(x.to),
+                            to_string(x.reason));
+    return result;
+  }
+
+  void begin() {
+    state.apply(++last, next_moves(state, plan_placement(state)));
+  }
+
+  void report(const std::string& name, const configuration& members) {
+    ++last;
+    state.apply(last,
+                in_catalog::record{name, state.at(name).id, members, last});
+  }
+
+  /// @returns The number of moves.
+  size_t settle() {
+    size_t result = 0;
+    while (!next().empty()) {
+      begin();
+      for (auto& x : plan_placement(state).moves) {
+        REQUIRE(++result < 1000);
+        report(x.name,
+               core::bootstrap_configuration(members_at(digits_of(x.to))));
+      }
+    }
+    return result;
+  }
+
+  std::optional<change> change_of_catalog(std::string_view voters) const {
+    return change_of_nodes(plan_placement(state),
+                           core::bootstrap_configuration(members_at(voters)));
+  }
+
+  std::string findings() const {
+    std::string result;
+    for (auto& x : explain_catalog(plan_placement(state)))
+      result += std::string{x.code} + " ";
+    return result;
+  }
+
+  in_catalog::table state;
+  index_t last;
+  std::string all;
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(
+  placed, "a new group goes to nodes that are up, if there are enough") {
+  set_health("1", node_health::down);
+  CHECK(create(all) == "234");
+  CHECK(create("123") == "123");
+  node(5).is_retiring = true;
+  CHECK(create("345") == "34");
+}
+
+TEST_CASE("a new group has no majority in one zone if that can be avoided") {
+  for (auto [zones, expected] : {std::pair{"aabbc", "135"},
+                                 {"aaa--", "145"},
+                                 {"aaaab", "125"},
+                                 {"aaaaa", "123"}}) {
+    placed it{zones};
+    CHECK(it.create(it.all) == expected);
+  }
+}
+
+TEST_CASE(
+  "a group leaves a zone that has its majority, and balance keeps to that") {
+  placed it{"aabbc"};
+  it.create("123");
+  CHECK(it.next() == "123>235 zones;");
+  for (auto i = 0; i < 9; ++i)
+    it.create("135");
+  it.settle();
+  for (auto& x : plan_placement(it.state).nodes)
+    CHECK(x.members == (x.zone == "c" ? 10 : 5));
+}
+
+TEST_CASE_FIXTURE(placed, "new nodes get their share with no needless move") {
+  for (auto i = 0; i < 50; ++i)
+    create("123");
+  CHECK(settle() == 60);
+  for (auto& x : plan_placement(state).nodes)
+    CHECK(x.members == 30);
+}
+
+TEST_CASE_FIXTURE(placed,
+                  "balance leaves a group alone that is pinned or not whole") {
+  create("123");
+  create("123");
+  REQUIRE(next() != "");
+  SUBCASE("pinned") {
+    state.details["0"].is_pinned = state.details["1"].is_pinned = true;
+  }
+  SUBCASE("a node is down") {
+    set_health("3", node_health::down);
+  }
+  CHECK(next() == "");
+}
+
+TEST_CASE_FIXTURE(
+  placed, "lost nodes come first, and only so many groups move at a time") {
+  state.rules = {.replace_after = 1s, .max_moves = 1};
+  create("234");
+  create("134");
+  node(2).is_retiring = true;
+  set_health("1", node_health::lost);
+  CHECK(next() == "134>345 lost_node;");
+  CHECK(findings() == "node_missing node_retiring groups_move ");
+  auto outdated = next_moves(state, plan_placement(state));
+  begin();
+  CHECK(state.apply(++last, outdated).code == errc::rejected);
+  CHECK(next() == "");
+  report("1", core::bootstrap_configuration(members_at("345")));
+  CHECK(!change_of_catalog(all));
+  CHECK(settle() == 1);
+  CHECK(change_of_catalog(all)
+        == change{change_kind::remove, {{server_id{2}, {}}}});
+}
+
+TEST_CASE_FIXTURE(placed,
+                  "a group without a majority is named, and does not move") {
+  create("123");
+  set_health("12", node_health::lost);
+  CHECK(next() == "");
+  CHECK(findings() == "node_missing node_missing group_without_majority ");
+}
+
+TEST_CASE("no move begins while half of the nodes seem lost") {
+  placed it{"------"};
+  for (auto* nodes : {"145", "245", "345"})
+    it.create(nodes);
+  it.set_health("123", node_health::lost);
+  CHECK(it.next() == "");
+  it.node(1).is_retiring = true;
+  CHECK(it.settle() == 3);
+}
+
+TEST_CASE_FIXTURE(placed,
+                  "a group only moves to a node that runs its versions") {
+  create("123");
+  node(1).is_retiring = true;
+  for (uint64_t id : {1, 2, 3, 5})
+    node(id).profile.newest = 2;
+  CHECK(next() == "123>235 retiring_node;");
+  node(5).profile.oldest = 2;
+  CHECK(next() == "");
+  CHECK(findings() == "node_retiring group_without_place ");
+}
+
+TEST_CASE_FIXTURE(placed, "a move to a node that has failed is given up") {
+  create("123");
+  node(1).is_retiring = true;
+  begin();
+  CHECK(change_for(state, state.at("0"))->members.back().id == server_id{4});
+  auto moving = state.at("0").members;
+  moving.members.front().leave = true;
+  moving.members.push_back({server_id{4}, "4", {}, true});
+  report("0", moving);
+  CHECK(!change_for(state, state.at("0")));
+  set_health("4", node_health::down);
+  CHECK(next() == "123>123 given_up;");
+  begin();
+  report("0", state.at("0").initial);
+  CHECK(next() == "123>235 retiring_node;");
+}
+
+TEST_CASE_FIXTURE(
+  placed, "a new leader keeps the health of a node until it knows better") {
+  using enum node_health;
+  status leader;
+  leader.members.value = std::make_shared<configuration>(
+    core::bootstrap_configuration(members_at("12")));
+  in_catalog::options cfg{.placement = {.replace_after = 10s}};
+  for (auto [before, has_answered, silence, after] :
+       {std::tuple{lost, false, 0s, lost},
+        {lost, false, 2s, lost},
+        {lost, true, 0s, up},
+        {up, false, 0s, up},
+        {up, true, 2s, down},
+        {down, true, 10s, lost}}) {
+    set_health("2", before);
+    leader.peers = {{server_id{2}, index_t(has_answered), {}, {}, silence}};
+    CHECK(news_of_nodes(state, leader, cfg)->all.at(server_id{2}).health
+          == after);
+  }
+}
+
+TEST_CASE_FIXTURE(
+  placed, "a node that cannot start its members holds up no other move") {
+  state.rules = {.max_moves = 1};
+  create("123");
+  create("123");
+  node(1).is_retiring = true;
+  begin();
+  auto moving = state.at("0").members;
+  moving.members.push_back({server_id{4}, "4", {}, true});
+  report("0", moving);
+  CHECK(next() == "");
+  state.details["0"].members[server_id{4}].machine.problem = "too many groups";
+  CHECK(next() == "123>235 retiring_node;");
+  CHECK(findings() == "node_retiring member_cannot_run groups_move ");
+}
+
+TEST_CASE_FIXTURE(
+  placed, "a requested move that can get no majority gives way to a repair") {
+  create("123");
+  state.apply(++last,
+              in_catalog::move_group{"0", {server_id{2}, server_id{3}}});
+  set_health("3", node_health::lost);
+  begin();
+  CHECK(next() == "123>124 lost_node;");
+}
+
+TEST_CASE_FIXTURE(
+  placed, "a group that begins beside a retiring node gets its size later") {
+  state.rules = {};
+  node(3).is_retiring = true;
+  CHECK(create("123") == "12");
+  CHECK(next() == "12>124 too_few_members;");
+}
+
+TEST_CASE_FIXTURE(placed,
+                  "a member with a new directory may need old versions again") {
+  create("123");
+  state.details["0"].members[server_id{1}].machine = {2, 2};
+  auto members = state.at("0").members;
+  ++members.members.front().incarnation;
+  report("0", members);
+  CHECK(state.details_of("0", server_id{1}).machine.needed == 1);
+}
+
+TEST_CASE_FIXTURE(
+  placed, "a lost node loses its vote in the catalog if that costs nothing") {
+  set_health("1", node_health::lost);
+  CHECK(!change_of_catalog("123"));
+  CHECK(change_of_catalog("1234")
+        == change{change_kind::demote, {{server_id{1}, {}}}});
+  CHECK(!change_of_catalog("2345"));
+}

@@ -1,0 +1,88 @@
+#include "caf/raft/next_version.hpp"
+
+#include "caf/raft/detail/type_tree.hpp"
+#include "caf/raft/typed_machine.hpp"
+
+#include <doctest/doctest.h>
+
+using namespace caf::raft;
+
+namespace {
+
+struct add {
+  int64_t amount = 0;
+};
+
+struct reset {};
+
+struct count_resets {};
+
+struct first {
+  using commands = list<add>;
+  using queries = list<>;
+  static constexpr bool snapshots = true;
+
+  int64_t apply(index_t, add x) {
+    return sum += x.amount;
+  }
+
+  int64_t sum = 0;
+};
+
+struct second : in_machine::next_version<first, list<reset>> {
+  using first::apply;
+
+  int64_t apply(index_t, reset) {
+    return std::exchange(sum, 0);
+  }
+};
+
+struct third : in_machine::next_version<second, list<>, list<count_resets>> {
+  using second::apply;
+
+  int64_t apply(index_t index, reset x) {
+    ++resets;
+    return second::apply(index, x);
+  }
+
+  int64_t query(count_resets) const {
+    return resets;
+  }
+
+  template <class Archive>
+  friend void fields(Archive& ar, third& x) {
+    ar(x.inherited(), x.resets);
+  }
+
+  int64_t resets = 0;
+};
+
+} // namespace
+
+TEST_CASE(
+  "a next version has the requests and the state of the one before it") {
+  using machine = typed_machine<third>;
+  machine it;
+  CHECK(machine::runnable().oldest == 1);
+  CHECK(machine::runnable().of_command(machine::encode_command(reset{})) == 2);
+  CHECK(machine::runnable().of_query(machine::encode_query(count_resets{}))
+        == 3);
+  CHECK(detail::type_conflict(it.describe_types(),
+                              typed_machine<second>{}.describe_types(),
+                              detail::types_of::stored_data)
+        == "");
+  it.apply(index_t{1}, machine::encode_command(add{5}));
+  for (uint64_t version : {2, 3}) {
+    entry_info entry;
+    entry.version = version;
+    it.upgrade_state(entry);
+    it.enter_version(version);
+  }
+  CHECK(it.machine().sum == 5);
+  it.apply(index_t{4}, machine::encode_command(reset{}));
+  it.apply(index_t{5}, machine::encode_command(add{2}));
+  third loaded;
+  REQUIRE(from_fields(to_fields(it.machine()), loaded));
+  CHECK(loaded.sum == 2);
+  CHECK(loaded.resets == 1);
+}
