@@ -3,6 +3,7 @@
 // The catalog on nodes with real directories and connections, in this process.
 
 #include "catalog_counter.hpp"
+#include "refusals.hpp"
 #include "scratch_directory.hpp"
 
 #include "../../examples/free_address.hpp"
@@ -152,14 +153,6 @@ struct cluster {
   std::map<uint64_t, std::unique_ptr<node>> nodes;
 };
 
-template <class T>
-void check_refused(const result_of<T>& x, errc code, const std::string& part) {
-  REQUIRE(!x);
-  CAPTURE(x.error().text);
-  CHECK(x.error().code == code);
-  CHECK(x.error().text.find(part) != std::string::npos);
-}
-
 } // namespace
 
 TEST_CASE_FIXTURE(cluster, "a group is removed with its data, also at a node "
@@ -282,18 +275,29 @@ TEST_CASE_FIXTURE(cluster,
                 ".incomplete");
   check_refused(in_backup::salvage<counter>({directory(3)}, salvaged),
                 errc::rejected, "still answers");
+  check_refused(ask(at[2], in_catalog::recover_here{"3"}), errc::rejected,
+                "one of the nodes 3");
+  // Without a majority, a node does not show its last plan as the present one.
+  CHECK(eventually([&] { return nodes[2]->groups()->overview() != nullptr; }));
+  nodes.erase(1);
+  CHECK(eventually([&] { return nodes[2]->groups()->overview() == nullptr; }));
   nodes.clear();
+  check_refused(in_backup::salvage<counter>({directory(3)}, backup),
+                errc::rejected, "Name a new file");
   check_refused(in_backup::salvage<counter>({directory(2), directory(3)},
                                             salvaged),
                 errc::rejected, "are a majority");
-  CHECK(
-    in_backup::salvage<counter>({directory(3)}, salvaged)
-      ->text.find("1 are whole, 0 may lack their last writes, and 1 are lost")
-    != std::string::npos);
+  auto report = *in_backup::salvage<counter>({directory(3)}, salvaged);
+  for (auto* part :
+       {"1 are whole, 0 may lack their last writes, and 1 are lost",
+        "The catalog may lack its last changes"})
+    CHECK(report.text.find(part) != std::string::npos);
   for (uint64_t id : {1, 2, 3})
     fs::remove_all(directory(id));
   start({1, 2, 3});
   until_done(at[1], in_catalog::get_overview{});
+  // A scheduled backup may run before the groups are restored.
+  CHECK(!in_backup::save(*nodes[1], backup));
   for (auto& path : {salvaged, backup})
     REQUIRE(
       eventually([&] { return bool{in_backup::restore(*nodes[1], path)}; }));

@@ -2,6 +2,7 @@
 //
 // Scenes of the catalog on simulated nodes. sim_sharded.cpp has its swarm.
 
+#include "refusals.hpp"
 #include "scratch_directory.hpp"
 #include "tally.hpp"
 
@@ -111,12 +112,11 @@ task<> watch(std::string* to, caf::scheduled_actor* self,
   co_await in_actor::sleep_for(self, 1h);
 }
 
-template <class T>
-void check_refused(const result_of<T>& x, errc code, const std::string& part) {
-  REQUIRE(!x);
-  CAPTURE(x.error().text);
-  CHECK(x.error().code == code);
-  CHECK(x.error().text.find(part) != std::string::npos);
+task<> demote([[maybe_unused]] caf::scheduled_actor* self,
+              catalog_handle catalog, server_id node, int* count) {
+  change wanted{change_kind::demote, {{node, {}}}};
+  auto result = co_await in_actor::request(catalog, wanted);
+  *count += result ? 1 : 0;
 }
 
 } // namespace
@@ -486,6 +486,16 @@ TEST_CASE("a halted group is recovered up to the entry that has halted it") {
   it.sim.run_for(5s);
   it.call(1, in_catalog::recover_here{"a"}).value();
   CHECK(*it.use(1, "a", add{}) == 2);
+}
+
+TEST_CASE_FIXTURE(with_group, "a change of the nodes waits for another one") {
+  auto demoted = 0;
+  for (auto id : ids({4, 5}))
+    all.spawn<tally>(id, [id, &demoted](auto* self, const auto& catalog) {
+      return demote(self, catalog, id, &demoted);
+    });
+  sim.run_for(5s);
+  CHECK(demoted == 2);
 }
 
 } // namespace sharded_test

@@ -65,7 +65,7 @@ public:
   stream(const stream&) = delete;
   stream& operator=(const stream&) = delete;
 
-  /// Returns the next bytes; none if there are none within `patience`.
+  /// Returns the next bytes, or an empty string after waiting for `patience`.
   result_of<std::string> read(timespan patience = {});
 
   /// Returns whether all bytes were read.

@@ -28,7 +28,7 @@ using any_handle = handle_with<>;
 
 namespace caf::raft::detail {
 
-/// The type of a catalog's state machines, for code that is no template.
+/// The type of a catalog's state machines, for code that is not a template.
 struct catalog_types {
   machine_requests requests;
   in_machine::versions versions;

@@ -38,7 +38,7 @@ public:
   /// Returns the `in_catalog::any_handle` of the node; none if it has no catalog.
   actor catalog() const;
 
-  /// Returns the plan as this node has last seen it; null if it has seen none.
+  /// Returns the plan as this node sees it; null while the catalog has no leader.
   std::shared_ptr<const in_catalog::overview> overview() const;
 
   // For the node.

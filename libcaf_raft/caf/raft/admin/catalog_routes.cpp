@@ -178,7 +178,7 @@ plan backup_route(const groups_ptr& of, const routed_request&) {
   return result;
 }
 
-/// Answers from the copy of this node, so that it works without a majority.
+/// Answers from the copy of this node, so that it never waits.
 plan overview_route(const groups_ptr& of, const routed_request& x) {
   if (!of->catalog())
     return without_catalog();
@@ -188,7 +188,7 @@ plan overview_route(const groups_ptr& of, const routed_request& x) {
   auto known = of->overview();
   if (!known)
     return failure_answer(errc::no_leader, request_effect::reads,
-                          "this node has no plan yet: the catalog has no "
+                          "this node has no plan: the catalog has no "
                           "majority, or a node runs 0.2.0");
   return json_answer(dump(overview_json(*known, *limit)));
 }

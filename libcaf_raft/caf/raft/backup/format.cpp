@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <cerrno>
+#include <filesystem>
 #include <system_error>
 
 namespace caf::raft::in_backup {
@@ -136,6 +137,10 @@ result_of<contents> checker::finish() const {
 }
 
 result_of<done> commit_backup(new_file& file, const contents& groups) {
+  if (groups.empty() && std::filesystem::exists(file.path()))
+    return failure{errc::rejected,
+                   fmt::format("there are no groups, so {} stays as it is",
+                               file.path())};
   auto is_missing = [](auto& x) { return !x.problem.empty(); };
   result_of<done> result = done{};
   if (auto x = std::ranges::find_if(groups, is_missing); x != groups.end())

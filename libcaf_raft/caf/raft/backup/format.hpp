@@ -57,7 +57,7 @@ private:
 class checker {
 public:
   struct found_group : saved_group {
-    /// Where its first record begins. The others follow it.
+    /// The position of its first record. The others follow it.
     uint64_t offset = 0;
   };
 
@@ -85,7 +85,8 @@ using contents = std::vector<checker::found_group>;
 class new_file;
 
 /// Gives a backup its name. One that lacks a group gets the suffix `.incomplete`, and is a
-/// failure: the file that it would replace may have the last copy of that group.
+/// failure: the file that it would replace may have the last copy of that group. For the
+/// same reason, a backup without groups replaces no file.
 /// @throws std::runtime_error as `new_file` does.
 result_of<done> commit_backup(new_file& file, const contents& groups);
 

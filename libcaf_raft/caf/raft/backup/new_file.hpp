@@ -47,6 +47,10 @@ public:
     return path_ += suffix;
   }
 
+  const std::string& path() const {
+    return path_;
+  }
+
   uint64_t size() const {
     return size_;
   }

@@ -1,5 +1,7 @@
 #include "caf/raft/catalog/catalog_requests.hpp"
 
+#include "caf/raft/core/leader_membership.hpp"
+
 CAF_RAFT_INIT_MESSAGES(raft::in_catalog::own_messages)
 
 namespace caf::raft::in_catalog {
@@ -46,6 +48,22 @@ task<result_of<group_info>> catalog_requests::retire(retire_node x) {
     // The client may repeat a request whose answer was lost.
     if (nodes && !x.cancel && core::is_removed(*nodes, x.id))
       co_return group_info{};
+    co_await in_actor::sleep_for(self, std::chrono::milliseconds(100));
+  }
+}
+
+void catalog_requests::on(const change& x) {
+  answer_with(self, change_nodes(x));
+}
+
+/// The catalog also changes its nodes by itself, so a client cannot avoid a collision.
+task<result_of<configuration>> catalog_requests::change_nodes(change x) {
+  for (auto attempts = 20;; --attempts) {
+    auto result = co_await in_actor::request(own, x);
+    if (result || attempts == 0
+        || result.error().text.find(core::change_under_way)
+             == std::string::npos)
+      co_return result;
     co_await in_actor::sleep_for(self, std::chrono::milliseconds(100));
   }
 }

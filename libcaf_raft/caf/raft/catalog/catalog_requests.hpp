@@ -65,13 +65,13 @@ public:
   }
 
   void on(const create& x);
+  void on(const change& x);
   void on(const move_group& x);
   void on(const mend_group& x);
   void on(const retire_node& x);
   void on(const drop_versions& x);
 
-  template <
-    core::one_of<list, remove, get_members, change, get_state, get_overview> T>
+  template <core::one_of<list, remove, get_members, get_state, get_overview> T>
   void on(const T& x) {
     self->make_response_promise().delegate(own, x);
   }
@@ -90,6 +90,7 @@ private:
   task<result_of<group_info>> commit_message(caf::message command);
   task<result_of<group_info>> create_unless_listed(create x);
   task<result_of<group_info>> retire(retire_node x);
+  task<result_of<configuration>> change_nodes(change x);
   task<> confirm(task<result_of<group_info>> work);
 
   size_t members_;

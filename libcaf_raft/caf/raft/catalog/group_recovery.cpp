@@ -6,6 +6,7 @@
 #include "caf/raft/server/snapshot_export.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 // Recovers one group while the catalog runs: replays the snapshot and the log of this
 // node's member, and restores the result in place of the group.
@@ -88,6 +89,18 @@ bool can_live(const table& state, const record& x, const configuration& nodes) {
   });
 }
 
+failure no_member_here(const record& x) {
+  if (!x.id)
+    return {errc::rejected, "there is no group of this name"};
+  std::vector<uint64_t> nodes;
+  for (auto& y : x.members.members)
+    nodes.push_back(y.id.value);
+  return {
+    errc::rejected,
+    fmt::format("this node has no member of the group. Ask one of the nodes {}",
+                fmt::join(nodes, ", "))};
+}
+
 std::string evidence_at(const table& state, const status& own, entry_id last) {
   auto& members = *own.members.value;
   offline::group_findings found;
@@ -123,8 +136,7 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
     co_return ok.error();
   auto x = catalog_.state.at(request.name);
   if (members_.find(x.id) == nullptr)
-    co_return failure{errc::rejected,
-                      "this node has no member of such a group"};
+    co_return no_member_here(x);
   group_actor member = members_.find(x.id)->member;
   ok = co_await check_minority(x);
   if (!ok)

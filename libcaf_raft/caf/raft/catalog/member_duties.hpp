@@ -32,7 +32,7 @@ private:
   struct progress {
     /// The newest configuration that the member knows to be committed.
     placed_configuration committed;
-    /// Whether `push_members` and `push_machine` run.
+    /// Set while `push_members` and `push_machine` run.
     bool pushes_members = false;
     bool pushes_machine = false;
     bool has_machine_news = false;

@@ -26,6 +26,9 @@ task<> placement_job::run() {
       std::ignore = co_await catalog_.commit(own);
     auto member = co_await in_actor::request(catalog_.own, get_state{});
     auto has_changed = refresh_plan();
+    // Without a leader, the plan would go on showing lost nodes as up.
+    catalog_.node.running->set_overview(member && member->leader ? plan_
+                                                                 : nullptr);
     auto leads = member && member->role == role_name::leader;
     if (leads)
       co_await lead(*member);
@@ -46,7 +49,6 @@ bool placement_job::refresh_plan() {
     else
       down_since_.try_emplace(id, now(self));
   plan_ = std::make_shared<overview>(plan_placement(state));
-  catalog_.node.running->set_overview(plan_);
   return true;
 }
 

@@ -15,7 +15,7 @@ namespace caf::raft::in_catalog {
 /// A node's own description.
 struct node_profile {
   std::string zone{};
-  /// Where other processes reach its members; empty if they cannot.
+  /// The address for clients in other processes; empty if the node serves none.
   std::string client_address{};
   /// The versions of the state machine that it runs; zero before it has registered.
   uint64_t oldest = 0;

@@ -305,7 +305,7 @@ private:
   overview result_;
 };
 
-/// A new leader has heard nobody yet, so it leaves nodes as they are for a while.
+/// A new leader has not heard from the nodes yet, so it keeps their health for a while.
 node_health health_of(const peer_status& x, node_health before,
                       const options& cfg) {
   if (x.last_ack < cfg.catalog.election_timeout)

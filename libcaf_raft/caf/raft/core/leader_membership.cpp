@@ -14,10 +14,8 @@ namespace caf::raft::core {
 namespace {
 
 failure under_way(index_t index, const char* state) {
-  return {errc::rejected,
-          fmt::format(
-            "another change is under way: the configuration at index {} is {}",
-            index.value, state)};
+  return {errc::rejected, fmt::format("{}: the configuration at index {} is {}",
+                                      change_under_way, index.value, state)};
 }
 
 /// Whether a configuration may be appended now: the newest one must be committed, and

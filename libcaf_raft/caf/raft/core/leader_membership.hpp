@@ -12,6 +12,9 @@
 
 namespace caf::raft::core {
 
+/// Begins the text of a refusal that ends when the other change does.
+constexpr const char* change_under_way = "another change is under way";
+
 /// The effect of a change that a client requested.
 struct change_begun {
   /// The configuration to append; empty if there is nothing to do, or in a dry

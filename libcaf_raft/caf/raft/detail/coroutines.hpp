@@ -43,7 +43,7 @@ private:
 
 /// Shared by a coroutine and its `task`.
 struct task_progress {
-  /// Ends the actor if nobody has taken the exception.
+  /// Ends the actor if the task has an uncaught exception.
   ~task_progress();
 
   weak_actor_ptr owner;

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include <filesystem>
+
 namespace caf::raft::in_backup {
 
 namespace {
@@ -49,6 +51,7 @@ public:
     if (!from_fields(state.machine->query(question), catalog_))
       throw std::runtime_error{"the catalog cannot be read"};
     text_ += "The catalog: " + offline::evidence_of(*found, best.id) + "\n";
+    has_whole_catalog_ = found->is_complete;
   }
 
   salvage_report write(const std::string& path) {
@@ -110,15 +113,20 @@ private:
   }
 
   std::string next_steps(size_t groups, const std::string& path) const {
+    constexpr auto doubt
+      = "The catalog may lack its last changes. If a group was created, "
+        "removed, restored or\nrecovered shortly before the loss, this report "
+        "can be wrong about it.\n";
     auto result = fmt::format(
       "\nOf {} groups, {} are whole, {} may lack their last writes, and {} are "
       "lost.\nThe last entries of a group may be writes that were never "
-      "acknowledged.\n\n"
+      "acknowledged.\n{}\n"
       "1. Keep the old directories aside, and start a new cluster with empty "
       "ones.\n"
       "2. Restore the groups there:\n"
       "       kvctl catalog restore {:?}\n",
-      groups, whole_, groups - whole_ - lost_, lost_, path);
+      groups, whole_, groups - whole_ - lost_, lost_,
+      has_whole_catalog_ ? "" : doubt, path);
     if (lost_ > 0)
       result += "3. Add the lost groups from your last backup. The others stay "
                 "as they are:\n"
@@ -131,6 +139,7 @@ private:
   offline::survivor_list survivors_;
   in_catalog::table catalog_;
   std::string text_;
+  bool has_whole_catalog_ = false;
   size_t whole_ = 0;
   size_t lost_ = 0;
 };
@@ -141,6 +150,9 @@ result_of<salvage_report>
 salvage(const std::vector<std::string>& directories, const std::string& path,
         const detail::catalog_factory& make, const std::set<server_id>& lost) {
   try {
+    // It may be the last backup, which is needed for the lost groups.
+    if (std::filesystem::exists(path))
+      return failure{errc::rejected, path + " exists. Name a new file"};
     salvager work{directories, make};
     work.read_catalog(lost);
     return work.write(path);
