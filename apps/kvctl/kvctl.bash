@@ -3,7 +3,7 @@
 # _kvctl_words KVCTL [COMMAND...]: prints what may follow the command.
 _kvctl_words() {
   "$@" --help 2>/dev/null \
-    | sed -nE 's/^  ([a-z]+(, [a-z]+)*) .*/\1/p; s/^  (-[a-z],)?(--[a-z-]+).*/\2/p' \
+    | sed -nE 's/^  ([a-z][a-z-]*(, [a-z-]+)*) .*/\1/p; s/^  (-[a-z],)?(--[a-z-]+).*/\2/p' \
     | tr -d , | tr '\n' ' '
 }
 
@@ -33,7 +33,8 @@ _kvctl() {
       if [[ ${command[1]-} == backup && $current != -* ]]; then
         compopt -o default
         [[ $current ]] || words=
-      elif [[ ${command[1]-} =~ ^(txn|support|import)$ && $current != -* ]]; then
+      elif [[ ${command[*]:1} =~ ^(txn|support|import|catalog\ (backup|verify|restore))$ \
+        && $current != -* ]]; then
         compopt -o default
         words=
       fi
