@@ -135,6 +135,7 @@ private:
     auto cpu_before = harness::cpu_seconds(pid);
     auto start = harness::steady::now();
     std::vector<std::future<size_t>> clients;
+    clients.reserve(connecting);
     for (size_t i = 0; i < connecting; ++i)
       clients.push_back(std::async(std::launch::async, connect_until,
                                    start + how_.span,

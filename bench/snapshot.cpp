@@ -59,6 +59,7 @@ public:
   /// @returns The average time of a write in microseconds.
   double overwrite(size_t count) {
     std::vector<raft::bytes> commands;
+    commands.reserve(count);
     for (size_t i = 0; i < count; ++i)
       commands.push_back(command_for(rng_() % keys_));
     auto start = steady::now();

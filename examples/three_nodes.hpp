@@ -56,6 +56,7 @@ public:
   spawn_group(const caf::raft::settings& cfg = {},
               caf::raft::group_id group = caf::raft::group_id{1}) {
     std::vector<caf::raft::group_of<Machine>> result;
+    result.reserve(nodes_.size());
     for (auto& x : nodes_)
       result.push_back(*x->spawn_group<Machine>(cfg, group));
     return result;
@@ -65,6 +66,7 @@ public:
   template <class Machine>
   std::vector<caf::raft::in_catalog::handle_of<Machine>> spawn_catalog() {
     std::vector<caf::raft::in_catalog::handle_of<Machine>> result;
+    result.reserve(nodes_.size());
     for (auto& x : nodes_)
       result.push_back(*x->spawn_catalog<Machine>());
     return result;

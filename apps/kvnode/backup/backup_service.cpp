@@ -173,7 +173,7 @@ std::string backup_service::save(const backup_directory& files,
     files.prepare();
     // After --backup-keep was lowered, the disk may have no room for another one.
     if (files.has_intact_surplus(time, cfg_.schedule.keep))
-      files.remove_old(time, cfg_.schedule.keep);
+      std::ignore = files.remove_old(time, cfg_.schedule.keep);
     auto saved = save_backup(*cfg_.source, {}, path, has_ended_);
     if (!saved)
       return "no backup was made: " + saved.error().text;

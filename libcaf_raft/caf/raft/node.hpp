@@ -125,6 +125,7 @@ public:
   template <class Machine>
   result_of<in_catalog::handle_of<Machine>> spawn_catalog(
     const in_catalog::options& cfg = {},
+    // NOLINTNEXTLINE(performance-unnecessary-value-param): a released signature
     std::function<Machine(const in_catalog::group_info&)> make
     = [](const auto&) { return detail::make_default<Machine>(); }) {
     auto result = start_catalog(cfg, detail::catalog_factory_of(make),

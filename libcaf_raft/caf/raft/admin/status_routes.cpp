@@ -111,7 +111,7 @@ void write_metrics(call_channel& to, const operations& of, status_map& found,
     work->text = metrics_text(all, http, of.metric_prefix);
   };
   to.ask(ask_work{write}, [&to, work, place](const outcome& x) {
-    to.answer(x.code == errc::none ? metrics_answer(std::move(work->text))
+    to.answer(x.code == errc::none ? metrics_answer(work->text)
                                    : no_answer_in_time());
   });
 }

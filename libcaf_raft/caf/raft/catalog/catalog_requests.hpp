@@ -25,6 +25,7 @@ public:
   }
 
   template <class T>
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): most types are moved
   void give(result_of<T> x) {
     if (!x)
       refuse(x.error());

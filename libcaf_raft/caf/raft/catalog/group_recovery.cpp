@@ -93,6 +93,7 @@ failure no_member_here(const record& x) {
   if (!x.id)
     return {errc::rejected, "there is no group of this name"};
   std::vector<uint64_t> nodes;
+  nodes.reserve(x.members.members.size());
   for (auto& y : x.members.members)
     nodes.push_back(y.id.value);
   return {

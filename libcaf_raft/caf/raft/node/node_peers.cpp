@@ -184,6 +184,7 @@ std::set<server_id> node_peers::connected() const {
 
 std::vector<connection_status> node_peers::describe() const {
   std::vector<connection_status> result;
+  result.reserve(peers_.size());
   for (auto& [id, x] : peers_)
     result.push_back({id, x.addresses.front(), x.link.connected, x.link.reason,
                       x.link.tls_problem,

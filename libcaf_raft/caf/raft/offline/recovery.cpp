@@ -30,6 +30,7 @@ result_of<std::vector<first_state>> replay_all(examination& from,
     return failure{errc::rejected, from.found.refusal};
   return storage::guarded([&] {
     std::vector<first_state> result;
+    result.reserve(from.found.groups.size());
     for (auto& x : from.found.groups)
       result.push_back(replay_group(from, x, groups));
     return result;

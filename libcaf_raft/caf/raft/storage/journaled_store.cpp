@@ -314,6 +314,7 @@ private:
   /// Commits the pending writes to LMDB, followed by `batch`.
   void store_pending(std::span<const log_write> batch) {
     std::vector<log_write> all;
+    all.reserve(pending_.size() + batch.size());
     for (auto& [group, sum] : pending_)
       all.push_back(sum);
     all.insert(all.end(), batch.begin(), batch.end());

@@ -88,6 +88,7 @@ bool is_at(const certificate_names& names, const std::string& host) {
 /// "member 2", "db1, 10.0.0.1" or "nobody"
 std::string list_names(const certificate_names& names) {
   std::vector<std::string> result;
+  result.reserve(names.members.size());
   for (auto id : names.members)
     result.push_back("member " + to_string(id));
   if (result.empty()) {

@@ -119,6 +119,7 @@ void sim_cluster::form_directories() {
 
 std::vector<server_id> sim_cluster::ids() const {
   std::vector<server_id> result;
+  result.reserve(members_.size());
   for (auto& kvp : members_)
     result.push_back(kvp.first);
   return result;
