@@ -13,6 +13,12 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <filesystem>
 #include <fstream>
 #include <future>
 #include <map>
@@ -129,7 +135,44 @@ bool contains(const std::string& text, std::string_view part) {
   return text.find(part) != text.npos;
 }
 
+/// Copies the descriptor of a connection that this process has accepted, as `fork` does.
+int copy_accepted(uint16_t port) {
+  for (auto& entry : std::filesystem::directory_iterator{"/proc/self/fd"}) {
+    auto fd = std::stoi(entry.path().filename().string());
+    sockaddr_in own{};
+    auto* address = reinterpret_cast<sockaddr*>(&own);
+    socklen_t size = sizeof own;
+    if (getsockname(fd, address, &size) == 0 && own.sin_family == AF_INET
+        && ntohs(own.sin_port) == port && getpeername(fd, address, &size) == 0)
+      return dup(fd);
+  }
+  throw std::runtime_error{"there is no connection"};
+}
+
+bool is_in_epoll(int fd) {
+  struct stat about {};
+  REQUIRE(fstat(fd, &about) == 0);
+  for (auto& entry : std::filesystem::directory_iterator{"/proc/self/fdinfo"}) {
+    std::ifstream in{entry.path()};
+    for (std::string line; std::getline(in, line);)
+      if (contains(line, fmt::format(" ino:{:x} ", about.st_ino)))
+        return true;
+  }
+  return false;
+}
+
 } // namespace
+
+TEST_CASE("a server forgets a closed connection that a child process holds") {
+  application x;
+  auto client = x.serve();
+  REQUIRE(client.get("/livez").status == 200);
+  file_descriptor copy{copy_accepted(client.port())};
+  REQUIRE(is_in_epoll(copy.get()));
+  client.disconnect();
+  await("the end of its events", [&] { return !is_in_epoll(copy.get()); });
+  CHECK(client.get("/livez").status == 200);
+}
 
 TEST_CASE("kvctl shows and changes the group of any application") {
   application x{3};

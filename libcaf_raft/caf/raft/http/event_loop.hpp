@@ -60,7 +60,7 @@ public:
 
   // -- sockets ----------------------------------------------------------------
 
-  /// Begins to report events. Ends when the socket is closed; until `turn` has
+  /// Begins to report events. Ends with `unwatch`; until `turn` has
   /// returned, `by` may still be called.
   /// @returns False if the system is out of memory.
   bool watch(int fd, uint32_t events, watcher& by);
@@ -68,7 +68,8 @@ public:
   /// Changes which events are reported. EPOLLHUP and EPOLLERR always are.
   void change(int fd, uint32_t events, watcher& by);
 
-  /// Stops reporting the events of a socket that stays open.
+  /// Stops reporting the events of a socket. Closing it is not enough: epoll goes on
+  /// while a child process has a copy of the descriptor.
   void unwatch(int fd);
 
   // -- time -------------------------------------------------------------------

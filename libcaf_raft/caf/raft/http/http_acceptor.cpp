@@ -63,8 +63,10 @@ void http_acceptor::begin() {
 }
 
 void http_acceptor::finish() {
-  for (auto& x : listeners_)
+  for (auto& x : listeners_) {
     accept_from(x, SOMAXCONN);
+    home_.loop().unwatch(x.fd());
+  }
   listeners_.clear();
   home_.loop().forget(*this);
 }

@@ -156,6 +156,8 @@ void http_connection::send() {
 }
 
 void http_connection::close() {
+  if (stream_)
+    worker_.loop().unwatch(stream_->fd());
   stream_ = nullptr;
 }
 
