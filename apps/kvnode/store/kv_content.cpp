@@ -12,6 +12,7 @@ namespace kvnode {
 void kv_content::swap(std::shared_ptr<kv_state>& other) {
   {
     std::vector<std::unique_lock<std::mutex>> guards;
+    guards.reserve(std::size(locks_) + 1);
     for (auto& x : locks_)
       guards.emplace_back(x.mutex);
     guards.emplace_back(state_mutex_);

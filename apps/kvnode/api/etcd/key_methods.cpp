@@ -175,14 +175,14 @@ void fill_txn(pb::TxnResponse& to, const part_result& from,
 
 template <class Response, class Complete>
 void run_transaction(rpc& call, const translation& source, transaction x,
-                     Complete complete) {
+                     const Complete& complete) {
   if (!source.problem.empty())
     return call.fail({grpc_code::invalid_argument, source.problem});
   // Only of a put is the brief result all that etcd answers.
   request_options how{.is_brief = std::is_same_v<Response, pb::PutResponse>};
   if (source.local_reads > 0 && source.other_reads == 0)
     how.mode.kind = raft::read_as::kind::local;
-  call.reply_after<Response>(std::move(x), std::move(complete), how);
+  call.reply_after<Response>(std::move(x), complete, how);
 }
 
 template <class Response, class Request>

@@ -109,7 +109,7 @@ public:
   /// Answers with the result of a request, or fails with its error.
   /// @param complete Fills in the `Response`, except for its header.
   template <class Response, class Complete>
-  void reply_after(const store_request& request, Complete complete,
+  void reply_after(const store_request& request, const Complete& complete,
                    const request_options& how = {}) {
     auto then = [this, complete](const store_result& result) {
       if (result.error != store_error::none)

@@ -30,7 +30,7 @@ http_answer no_answer_in_time() {
 /// @param show Takes the status, which may be null, and the `server_view`.
 template <class Show>
 plan plan_status_or_timeout(const routed_request& x, ask_status how,
-                            Show show) {
+                            const Show& show) {
   // Lets the console of one member show the others. Pages of other origins cannot do
   // that, since they do not know the cluster's id.
   std::string named{find_origin(x.request, x.options.origins) == nullptr
@@ -49,7 +49,7 @@ plan plan_status_or_timeout(const routed_request& x, ask_status how,
 
 /// The same for a function that needs the status.
 template <class Show>
-plan plan_status(const routed_request& x, ask_status how, Show show) {
+plan plan_status(const routed_request& x, ask_status how, const Show& show) {
   return plan_status_or_timeout(
     x, how, [show](const status* own, server_view server) {
       return own != nullptr ? show(*own, server) : no_answer_in_time();

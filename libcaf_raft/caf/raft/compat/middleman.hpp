@@ -50,7 +50,7 @@ inline void close_port(const io::middleman_actor& middleman, uint16_t port) {
 /// with none and the reason.
 template <class F>
 void find_published(scheduled_actor* self, const io::middleman_actor& middleman,
-                    std::string host, uint16_t port, F done) {
+                    std::string host, uint16_t port, const F& done) {
   auto id = self->new_request_id(message_priority::normal);
   auto on_found = [done](const node_id&, const strong_actor_ptr& found,
                          const std::set<std::string>&) {

@@ -118,7 +118,7 @@ private:
 
   /// @param begin Returns what is to be awaited.
   template <class T, class F>
-  result_of<T> result_of_task(server_id at, door by, F begin) {
+  result_of<T> result_of_task(server_id at, door by, const F& begin) {
     auto result = std::make_shared<std::optional<result_of<T>>>();
     spawn_task(at, by, [=](scheduled_actor* self, const actor& catalog) {
       return keep_result(self, begin(self, catalog), result);
