@@ -241,11 +241,15 @@ template <class Machine, auto Function>
 concept inherits
   = !std::same_as<typename decltype(detail::class_of(Function))::type, Machine>;
 
+/// A concept of its own: in a nested requirement, clang 14 needs both functions to exist.
+template <class T>
+concept inherits_snapshots = inherits<T, &T::save> || inherits<T, &T::view>;
+
 /// A `next_version` with new members, of which the snapshots of its base know nothing.
 template <class T>
 concept saves_only_its_base = requires(T& x) {
   { x.inherited() } -> std::same_as<previous_of<T>&>;
-  requires inherits<T, &T::save> || inherits<T, &T::view>;
+  requires inherits_snapshots<T>;
   requires !std::is_aggregate_v<T> || count_members<T>() > 1;
 };
 
