@@ -32,7 +32,9 @@ void turn_hubs(store_cluster& cluster) {
     if (auto x = cluster.process(id);
         x && !sim.is_paused(id) && x->next_turn <= sim.now()) {
       x->next_turn = raft::time_point::max();
-      auto wanted = x->hub.turn(sim.now(), cluster.draw(2) == 0);
+      auto wanted = x->hub.turn(sim.now());
+      if (wanted > sim.now() && wanted != raft::time_point::max())
+        ++cluster.seen["crowd of watches rests"];
       x->next_turn = std::min(x->next_turn, wanted);
     }
 }
@@ -77,6 +79,8 @@ void run(uint64_t seed, tally& seen) {
                           {"leased/", "leased0"},
                           {"leased/shared", "plain/2"}})
     watches.emplace_back(cluster, watches.size(), key, end);
+  for (auto crowd = seed % 4 == 1 ? 120 : 0; crowd > 0; --crowd)
+    watches.emplace_back(cluster, watches.size(), "account/2", "");
   store_clients clients{cluster};
   clients.start();
   raft::testing::swarm_faults faults{sim, survivable_faults(seed)};
@@ -113,6 +117,7 @@ TEST_CASE("transactions, watches, leases and history keep their promises") {
                            "watch goes on at another member",
                            "watch begins ahead of its member",
                            "watch compacted",
+                           "crowd of watches rests",
                            "progress beyond the last event",
                            "snapshot loaded beside a watch",
                            "lease renewed",

@@ -121,7 +121,7 @@ void store_service::receive(const raft::outcome& x) {
     cfg_.answers->give_back(x.answer.size());
 }
 
-raft::time_point store_service::turn(raft::time_point now, bool is_busy) {
+raft::time_point store_service::turn(raft::time_point now) {
   now_ = now;
   std::vector<raft::batched_request> again;
   for (auto& x : waiting_reads_.turn(now, again))
@@ -129,13 +129,7 @@ raft::time_point store_service::turn(raft::time_point now, bool is_busy) {
   for (auto& x : again)
     owner_.repeat(std::move(x));
   return std::min(waiting_reads_.next_turn(now),
-                  watches_ ? watches_->turn(now, is_busy)
-                           : raft::time_point::max());
-}
-
-void store_service::took(raft::timespan time) {
-  if (watches_)
-    watches_->took(time);
+                  watches_ ? watches_->turn(now) : raft::time_point::max());
 }
 
 // -- requests and replies -----------------------------------------------------

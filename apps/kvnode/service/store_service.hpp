@@ -79,8 +79,7 @@ public:
 
   void sent(const raft::batched_request& x, raft::time_point now) override;
   void receive(const raft::outcome& x) override;
-  raft::time_point turn(raft::time_point now, bool is_busy) override;
-  void took(raft::timespan time) override;
+  raft::time_point turn(raft::time_point now) override;
 
 private:
   service_settings cfg_;

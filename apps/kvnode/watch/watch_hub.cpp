@@ -12,18 +12,17 @@ namespace {
 using std::chrono::microseconds;
 using std::chrono::nanoseconds;
 
-// Work is estimated, since the hub has no clock. The costs of sending include
-// those of the receiver, who shares a network with the writers, or a machine.
+// Work is estimated, since the hub has no clock.
 constexpr auto cost_of_lookup = nanoseconds(300);
 constexpr auto cost_of_reading = nanoseconds(20);
-constexpr auto cost_of_message = microseconds(20);
-constexpr auto cost_of_event = nanoseconds(1500);
-constexpr auto cost_of_byte = nanoseconds(2);
+constexpr auto cost_of_encoding = nanoseconds(1000);
+constexpr auto cost_of_message = microseconds(5);
+constexpr auto cost_of_byte = nanoseconds(1);
 
-/// A topic with fewer watches pays less for its events, down to the share of the
-/// sender, so that a few watches keep up with fast writers.
-constexpr size_t large_audience = 64;
-constexpr size_t highest_discount = 8;
+/// About three times what etcd's Go client spends on a message.
+constexpr auto rest_per_message = microseconds(50);
+constexpr auto shortest_rest = std::chrono::milliseconds(1);
+constexpr auto longest_rest = std::chrono::milliseconds(100);
 
 /// Ends a round, and the turn of a topic.
 constexpr auto cost_of_round = microseconds(1000);
@@ -65,14 +64,6 @@ bool concerns(const watch_topic& x, const key_change& change) {
 
 size_t weight_of(const watch_topic& x) {
   return 1 + (x.key.size() + x.end.size()) / 256;
-}
-
-raft::timespan cost_of_sending(event_batch events, size_t audience) {
-  auto content = cost_of_event * std::ssize(events)
-                 + cost_of_byte * std::ssize(bytes_of(events));
-  auto discount = std::clamp<size_t>(large_audience / audience, 1,
-                                     highest_discount);
-  return cost_of_message + content / static_cast<int64_t>(discount);
 }
 
 } // namespace
@@ -184,37 +175,29 @@ void watch_hub::request_turn() {
 
 // -- turns --------------------------------------------------------------------
 
-raft::time_point watch_hub::turn(raft::time_point now, bool is_busy) {
+raft::time_point watch_hub::turn(raft::time_point now) {
   cost_ = {};
   expects_turn_ = !feeds_.empty();
   if (feeds_.empty())
     return raft::time_point::max();
   auto newest = present().newest;
-  pacing_.observe(now, is_busy, newest);
   if (newest >= head_)
     follow_history();
   if (!postponed_.empty() && retry_at_ <= now) {
     retry_at_ = now + pause_without_memory;
     resume_postponed();
   }
-  if (!queue_.empty() && pacing_.next_round() <= now)
-    send_round();
+  end_rests(now);
+  send_round(now);
   report_progress();
-  if (newest >= head_)
+  if (newest >= head_ || !queue_.empty())
     return now;
-  if (!queue_.empty())
-    return std::max(now, pacing_.next_round());
   expects_turn_ = false;
   if (std::exchange(awaited_, head_) != head_)
     changes_->wake_after(this, head_ - 1, wake_);
-  return postponed_.empty() ? raft::time_point::max()
-                            : std::max(now, retry_at_);
-}
-
-void watch_hub::took(raft::timespan time) {
-  // The time includes the answers to other requests.
-  if (cost_ > raft::timespan::zero())
-    pacing_.spend(std::min(time, cost_));
+  constexpr auto never = raft::time_point::max();
+  return std::min(postponed_.empty() ? never : std::max(now, retry_at_),
+                  resting_.empty() ? never : resting_.begin()->first);
 }
 
 void watch_hub::report_progress() {
@@ -293,25 +276,44 @@ version_t watch_hub::skip_quiet(const feed& x, version_t from) const {
 
 // -- sending ------------------------------------------------------------------
 
-void watch_hub::send_round() {
+void watch_hub::end_rests(raft::time_point now) {
+  while (!resting_.empty() && resting_.begin()->first <= now)
+    queue_.push_back(resting_.extract(resting_.begin()).mapped());
+}
+
+void watch_hub::send_round(raft::time_point now) {
   while (!queue_.empty() && cost_ < cost_of_round) {
     auto& x = *queue_.front();
-    auto end = cost_ + cost_of_round;
-    while (!x.due.empty() && cost_ < end)
-      serve(*x.due.front());
-    if (!x.due.empty()) {
-      queue_.splice(queue_.end(), queue_, queue_.begin());
-      continue;
-    }
+    continue_pass(x, now);
     queue_.pop_front();
-    x.is_queued = false;
-    drop_if_unused(x);
+    if (x.left_in_pass == 0 && x.next_pass >= now + shortest_rest) {
+      resting_.emplace(
+        std::min<raft::time_point>(x.next_pass, now + longest_rest), &x);
+    } else if (!x.due.empty()) {
+      queue_.push_back(&x);
+    } else {
+      x.is_queued = false;
+      drop_if_unused(x);
+    }
   }
-  pacing_.spend(cost_);
-  if (queue_.empty() && batch_.bytes.capacity() > watch_topic{}.batch_bytes) {
+  if (queue_.empty() && resting_.empty()
+      && batch_.bytes.capacity() > watch_topic{}.batch_bytes) {
     batch_ = {};
     batch_.bytes.shrink_to_fit();
   }
+}
+
+/// A pass serves each watch once that is due at its start. It may take several rounds.
+void watch_hub::continue_pass(feed& x, raft::time_point now) {
+  if (x.left_in_pass == 0) {
+    x.left_in_pass = x.due.size();
+    x.next_pass = now;
+  }
+  auto end = cost_ + cost_of_round;
+  for (; x.left_in_pass > 0 && !x.due.empty() && cost_ < end; --x.left_in_pass)
+    serve(*x.due.front());
+  if (x.due.empty())
+    x.left_in_pass = 0;
 }
 
 /// Gives a watch its next batch. The sink comes last, as it may destroy the watch.
@@ -351,7 +353,8 @@ void watch_hub::serve(watch& x) {
                      batch_.events.end()};
   if (events.empty())
     return;
-  cost_ += cost_of_sending(events, from.size());
+  cost_ += cost_of_message + cost_of_byte * std::ssize(bytes_of(events));
+  from.next_pass += rest_per_message;
   x.sink_.on_events(events);
 }
 
@@ -409,7 +412,9 @@ version_t watch_hub::encode_from(const feed& x, version_t first,
       return read.compacted;
     next = skip_quiet(x, std::min(read.next, head_));
   }
-  cost_ += cost_of_reading * static_cast<int64_t>(steps);
+  cost_ += cost_of_reading * static_cast<int64_t>(steps)
+           + cost_of_encoding * std::ssize(events)
+           + cost_of_byte * std::ssize(bytes);
   if (bytes.size() > size.most) {
     next = events.back().revision;
     std::erase_if(events,

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "kvnode/store/change_source.hpp"
-#include "kvnode/watch/watch_pacing.hpp"
 
 #include <caf/raft/time.hpp>
 
@@ -89,6 +88,10 @@ struct watch_limits {
 /// follows the history once for all, and notes which revisions concern which
 /// topic. In rounds of bounded work, it then reads these for the watches that are
 /// due. Topics take turns, so a crowd at one does not hold up the others.
+///
+/// Each turn of the thread has one round, so requests and watches share its time. A
+/// message costs a client as much as many events. So a topic with many watches rests
+/// after a pass over them, and its next events go together.
 class watch_hub {
 public:
   /// @param changes Null: there is no history.
@@ -104,12 +107,8 @@ public:
 
   /// Gives new changes to the watches. Call this in each turn of the thread, before
   /// connections send. It costs next to nothing without watches.
-  /// @param is_busy The thread has had requests in this turn.
   /// @returns When to call it again at the latest.
-  raft::time_point turn(raft::time_point now, bool is_busy);
-
-  /// Tells how long the last `turn` and the sending after it have taken.
-  void took(raft::timespan time);
+  raft::time_point turn(raft::time_point now);
 
   change_source::bounds present() const;
 
@@ -138,7 +137,12 @@ private:
     /// All revisions with events from `hits_from` up to `head_`; only a few.
     std::vector<version_t> hits{};
     version_t hits_from{};
+    /// It is in `queue_` or `resting_`.
     bool is_queued = false;
+    /// The watches that the present pass has yet to serve; zero between passes.
+    size_t left_in_pass = 0;
+    /// The start of the pass, plus a rest for each of its messages.
+    raft::time_point next_pass{};
 
     size_t size() const {
       return current.size() + due.size() + held.size();
@@ -170,7 +174,9 @@ private:
   void skip_to(version_t oldest);
   version_t skip_quiet(const feed& x, version_t from) const;
 
-  void send_round();
+  void end_rests(raft::time_point now);
+  void send_round(raft::time_point now);
+  void continue_pass(feed& x, raft::time_point now);
   void serve(watch& x);
   void postpone(watch& x);
   void resume_postponed();
@@ -180,7 +186,6 @@ private:
   std::shared_ptr<change_source> changes_;
   std::function<void()> wake_;
   watch_limits limits_;
-  watch_pacing pacing_;
 
   std::map<watch_topic, feed, topic_order> feeds_;
   /// The feeds by the prefix that all keys of their range have.
@@ -189,6 +194,8 @@ private:
   std::map<size_t, size_t> prefix_lengths_;
   /// The feeds with watches that are due. It keeps them alive.
   std::list<feed*> queue_;
+  /// The feeds that rest, by when they join the queue. It keeps them alive, too.
+  std::multimap<raft::time_point, feed*> resting_;
   std::list<watch*> reporting_;
   /// The watches that wait for memory, and when they ask for it again.
   std::list<watch*> postponed_;

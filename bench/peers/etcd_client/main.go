@@ -22,7 +22,7 @@ var (
 	runs        = flag.Int("runs", 3, "turns of each server")
 	duration    = flag.Duration("time", 2*time.Second, "length of a turn")
 	connections = flag.Int("connections", 4, "connections to each endpoint that the clients share")
-	watchers    = flag.Int("watchers", 1000, "watches of the prefix that is written")
+	only        = flag.String("only", "", "requests or watches")
 	value       = strings.Repeat("x", 256)
 )
 
@@ -93,74 +93,49 @@ func (s *server) rate(clients int, send request) float64 {
 	return float64(done.Load()) / time.Since(began).Seconds()
 }
 
-// watched returns the puts a second while all keys are watched, and the events a second
-// that the watchers have got meanwhile.
-func (s *server) watched(clients int) (float64, float64) {
-	var events atomic.Int64
-	var client *clientv3.Client
-	for i := 0; i < *watchers; i++ {
-		if i%100 == 0 {
-			client = s.newClient()
-			defer client.Close()
-		}
-		watch := client.Watch(context.Background(), "/bench/", clientv3.WithPrefix(),
-			clientv3.WithCreatedNotify())
-		<-watch
-		go func() {
-			for answer := range watch {
-				if answer.CompactRevision != 0 {
-					log.Fatal("a watch fell behind the history, so it costs nothing")
-				}
-				events.Add(int64(len(answer.Events)))
-			}
-		}()
-	}
-	began := time.Now()
-	rate := s.rate(clients, put)
-	return rate, float64(events.Load()) / time.Since(began).Seconds()
-}
-
 func median(xs []float64) float64 {
 	sort.Float64s(xs)
 	return xs[len(xs)/2]
 }
 
-// compare measures two rates in turns, and prints their medians and their ratio.
-func compare(title string, first, second func() float64) {
-	var firsts, seconds, ratios []float64
-	for i := 0; i < *runs; i++ {
-		a, b := first(), second()
-		firsts, seconds, ratios = append(firsts, a), append(seconds, b), append(ratios, a/b)
+// report prints the medians of figures that were measured in turns, and of their ratios.
+func report(title string, ours, theirs []float64) {
+	var ratios []float64
+	for i := range ours {
+		ratios = append(ratios, ours[i]/theirs[i])
 	}
 	ratio := median(ratios)
-	fmt.Printf("%-24s %9.0f %9.0f %6.2f (%.2f .. %.2f)\n", title, median(firsts),
-		median(seconds), ratio, ratios[0], ratios[len(ratios)-1])
+	fmt.Printf("%-32s %9.0f %9.0f %6.2f (%.2f .. %.2f)\n", title, median(ours),
+		median(theirs), ratio, ratios[0], ratios[len(ratios)-1])
+}
+
+func compareRequests(ours, theirs *server, name string, send request) {
+	for _, clients := range []int{64, 256} {
+		var rates [2][]float64
+		for i := 0; i < *runs; i++ {
+			rates[0] = append(rates[0], ours.rate(clients, send))
+			rates[1] = append(rates[1], theirs.rate(clients, send))
+		}
+		report(fmt.Sprintf("%s a second, %d clients", name, clients), rates[0], rates[1])
+	}
 }
 
 func main() {
 	oursAt := flag.String("kvnode", "", "endpoints of kvnode")
 	theirsAt := flag.String("etcd", "", "endpoints of etcd")
 	flag.Parse()
+	if *only != "" && *only != "requests" && *only != "watches" {
+		log.Fatal("-only takes requests or watches")
+	}
 	ours, theirs := connect(*oursAt), connect(*theirsAt)
-	fmt.Printf("%-24s %9s %9s %6s\n", "requests a second", "kvnode", "etcd", "ratio")
-	for _, kind := range []struct {
-		name string
-		send request
-	}{{"put", put}, {"get", get}} {
-		for _, clients := range []int{64, 256} {
-			compare(fmt.Sprintf("%s, %d clients", kind.name, clients),
-				func() float64 { return ours.rate(clients, kind.send) },
-				func() float64 { return theirs.rate(clients, kind.send) })
+	fmt.Printf("%-32s %9s %9s %6s\n", "", "kvnode", "etcd", "ratio")
+	if *only != "watches" {
+		compareRequests(ours, theirs, "puts", put)
+		compareRequests(ours, theirs, "gets", get)
+	}
+	if *only != "requests" {
+		for _, load := range []watchLoad{{100, 0}, {1000, 0}, {100, 2000}, {1000, 500}} {
+			compareWatches(ours, theirs, load)
 		}
 	}
-	fmt.Printf("\n%-24s %9s %9s %6s\n", "puts a second, kvnode", "watched", "not", "ratio")
-	var delivered []float64
-	compare(fmt.Sprintf("%d watches, 64 clients", *watchers),
-		func() float64 {
-			rate, events := ours.watched(64)
-			delivered = append(delivered, events)
-			return rate
-		},
-		func() float64 { return ours.rate(64, put) })
-	fmt.Printf("the watches got %.0f events a second\n", median(delivered))
 }

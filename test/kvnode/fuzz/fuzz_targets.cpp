@@ -67,7 +67,7 @@ private:
   void turn() {
     for (auto& reply : std::exchange(replies_, {}))
       reply();
-    thread_.watches().turn(time_, false);
+    thread_.watches().turn(time_);
     while (session_->go_on())
       session_->sent(session_->unsent().size());
     session_->end_turn();

@@ -31,8 +31,9 @@ struct waiting_fixture {
     for (int i = 0; i < 4; ++i) {
       for (auto& x : clients)
         x.channel.settle();
-      while (hub.turn(now, false) != raft::time_point::max())
-        continue;
+      for (auto next = now; next != raft::time_point::max();
+           next = hub.turn(now))
+        now = next;
     }
   }
 

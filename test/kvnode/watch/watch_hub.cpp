@@ -88,6 +88,7 @@ struct recorder final : watch_sink {
     CHECK(events.front().revision > last);
     last = events.back().revision;
     count += events.size();
+    ++messages;
     text += bytes_of(events);
     if (after_events)
       after_events();
@@ -101,6 +102,7 @@ struct recorder final : watch_sink {
   bool is_full = false;
   std::string text;
   size_t count = 0;
+  size_t messages = 0;
   version_t last;
   version_t oldest;
   std::function<void()> after_events;
@@ -119,9 +121,9 @@ struct hub_fixture {
     return x;
   }
 
-  void turn(bool is_busy = false) {
+  void turn() {
     is_woken = false;
-    deadline = hub.turn(now, is_busy);
+    deadline = hub.turn(now);
   }
 
   void settle() {
@@ -138,7 +140,7 @@ struct hub_fixture {
       for (int j = 0; j < 10; ++j)
         history->write({key});
       now += 500us;
-      turn(true);
+      turn();
     }
   }
 
@@ -266,33 +268,54 @@ TEST_CASE_FIXTURE(hub_fixture, "watches of one topic share their events") {
   CHECK(sinks.back().count == 1);
 }
 
-TEST_CASE_FIXTURE(hub_fixture, "a crowd falls behind while the thread is busy, "
+TEST_CASE_FIXTURE(hub_fixture, "a crowd keeps up with few messages, "
                                "and holds up no other watch") {
   for (int i = 0; i < 1000; ++i)
     add({.key = "a"});
   auto& single = add({.key = "a", .wants_deletes = false});
   write_busily("a");
-  size_t sent = 0;
-  for (auto& x : sinks)
-    sent += x.count;
-  CHECK(sent < 200'000);
-  // It lags by one pause, which is below a tenth of a second.
-  CHECK(single.count > 18'000);
+  for (size_t i : {0, 500, 999}) {
+    CHECK(sinks[i].count > 18'000);
+    CHECK(sinks[i].messages <= 21);
+  }
+  CHECK(single.count >= 19'990);
   settle();
   CHECK(sinks[500].count == 20'000);
 }
 
-TEST_CASE_FIXTURE(hub_fixture, "many writers come first on a slow machine") {
+TEST_CASE_FIXTURE(hub_fixture, "a crowd leaves time for requests") {
   for (int i = 0; i < 1000; ++i)
     add({.key = "a"});
-  // 64 of them get through ten times in a second.
-  for (int i = 0; i < 1000; ++i) {
-    for (int j = 0; j < 64 && i % 100 == 0; ++j)
-      history->write({"a"});
-    now += 1ms;
-    turn(true);
+  history->write({"a"});
+  turn();
+  CHECK(sinks.front().count == 1);
+  CHECK(sinks[500].count == 0);
+  CHECK(deadline == now);
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "a crowd gets a first change at once, "
+                               "and the next ones after its rest") {
+  for (int i = 0; i < 100; ++i)
+    add({.key = "a"});
+  for (int i = 0; i < 3; ++i) {
+    history->write({"a"});
+    turn();
+    CHECK(sinks.back().count == 1);
   }
-  CHECK(sinks[500].count <= 64);
+  CHECK(sinks.back().place->reached() < history->entries[1].revision);
+  REQUIRE(deadline == now + 5ms);
+  SUBCASE("together") {
+    settle();
+    CHECK(sinks.back().count == 3);
+    CHECK(sinks.back().messages == 2);
+  }
+  SUBCASE("also if all its watches are new") {
+    sinks.clear();
+    auto& x = add({.key = "a"});
+    history->write({"a"});
+    settle();
+    CHECK(x.count == 1);
+  }
 }
 
 TEST_CASE_FIXTURE(hub_fixture, "a few watches do not wait for a round") {
@@ -300,7 +323,7 @@ TEST_CASE_FIXTURE(hub_fixture, "a few watches do not wait for a round") {
   write_busily("b");
   for (size_t i = 1; i <= 20; ++i) {
     history->write({"a"});
-    turn(true);
+    turn();
     CHECK(x.count == i);
   }
 }

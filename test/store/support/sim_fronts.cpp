@@ -299,7 +299,7 @@ void sim_fronts::member::turn() {
     x.take_events();
   if (next_for_service_ <= now()) {
     next_for_service_ = raft::time_point::max();
-    auto wanted = requests->server().part->turn(now(), cluster.draw(2) == 0);
+    auto wanted = requests->server().part->turn(now());
     next_for_service_ = std::min(next_for_service_, wanted);
   }
   check_memory();

@@ -90,21 +90,11 @@ void http_worker::end_turn() {
   requests_.flush();
   look_at_clock();
   if (auto* part = server().part)
-    serve_with(*part);
-  else
-    serve_changed();
+    loop_.set_alarm(part_alarm_, part->turn(now_));
+  serve_changed();
   requests_.flush();
   if (is_finishing_ && connections_.empty() && !std::exchange(has_ended_, true))
     env_.ended.report();
-}
-
-void http_worker::serve_with(worker_part& part) {
-  auto start = now_;
-  auto requests = tally_.requests.load();
-  auto is_busy = std::exchange(requests_seen_, requests) != requests;
-  loop_.set_alarm(part_alarm_, part.turn(start, is_busy));
-  serve_changed();
-  part.took(event_loop::now() - start);
 }
 
 void http_worker::serve_changed() {

@@ -216,7 +216,6 @@ private:
   }
 
   void end_turn();
-  void serve_with(worker_part& part);
   void serve_changed();
   void rest_until(time_point end);
 
@@ -227,8 +226,6 @@ private:
   http_replies_actor replies_;
   group_requests requests_;
   alarm_clock part_alarm_;
-  /// `http_tally::requests` at the last turn.
-  uint64_t requests_seen_ = 0;
   std::vector<char> buffer_;
   std::unordered_map<uint64_t, std::unique_ptr<http_connection>> connections_;
   /// Those whose `end_turn` has to be called.

@@ -41,12 +41,8 @@ public:
   virtual void receive(const outcome& x) = 0;
 
   /// Is called before the answers of a turn are sent.
-  /// @param is_busy Whether clients have sent requests since the last turn.
   /// @returns The latest time for the next turn.
-  virtual time_point turn(time_point now, bool is_busy) = 0;
-
-  /// Tells how long `turn` and the sending after it have taken.
-  virtual void took(timespan time) = 0;
+  virtual time_point turn(time_point now) = 0;
 };
 
 } // namespace caf::raft::admin
