@@ -75,7 +75,7 @@ command_result save_groups(const std::string& path, const options& opts,
   auto kept = in_backup::commit_backup(file, groups);
   auto result = report_contents(groups, opts, env);
   if (!kept)
-    result.problem = kept.error().text;
+    return {outcome::refused, kept.error().text};
   return result;
 } catch (const std::runtime_error& ex) {
   return {outcome::not_done, ex.what()};

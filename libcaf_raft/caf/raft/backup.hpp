@@ -12,7 +12,7 @@ namespace caf::raft::in_backup {
 
 /// Saves all groups of the catalog, wherever they run, and the other groups of this node.
 /// They serve meanwhile. Each has at least what was acknowledged before the call. The file
-/// is replaced only by a whole backup.
+/// is replaced only by a whole backup that has a group.
 /// @returns The groups. If one cannot be saved, the result is `rejected`, and the others
 ///          are in a file with the suffix `.incomplete`.
 result_of<contents> save(node& from, const std::string& path);
@@ -36,6 +36,7 @@ struct salvage_report {
 
 /// Writes a backup of all that is left in the directories of stopped nodes, after the
 /// catalog has lost its majority. Changes none of them.
+/// @param path Must not exist.
 /// @param make Returns an empty state machine. The name is empty outside of the catalog.
 /// @param lost As for `offline::examine`.
 result_of<salvage_report> salvage(const std::vector<std::string>& directories,

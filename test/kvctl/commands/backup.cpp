@@ -3,6 +3,8 @@
 #include "kvctl/support/replies.hpp"
 #include "kvnode/support/temporary_file.hpp"
 
+#include <caf/raft/backup/format.hpp>
+
 #include <fstream>
 #include <iterator>
 #include <map>
@@ -74,6 +76,15 @@ TEST_CASE("only a whole backup replaces the file") {
   CHECK(x.run({"backup", x.file.name()}).code == outcome::done);
   CHECK(x.saved() == x.whole);
   CHECK(x.target == "/backup?file");
+}
+
+TEST_CASE("a backup without groups fails, and replaces no file") {
+  backup_stage x;
+  x.streams = {{1, caf::raft::in_backup::writer{}.finish()}};
+  auto end = x.run({"catalog", "backup", x.file.name()});
+  CHECK(end.code == outcome::refused);
+  CHECK(end.problem.starts_with("there are no groups"));
+  CHECK(x.saved() == "old");
 }
 
 TEST_CASE("members of an older release are passed over") {
