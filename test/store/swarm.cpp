@@ -67,7 +67,9 @@ void run(uint64_t seed, tally& seen) {
   REQUIRE(sim.run_until([&] { return !!cluster.truth.newest(); }, 10s));
   // Let the others switch, too.
   sim.run_for(1s);
-  cluster.repeat(40ms, [&] {
+  // The rest of a crowd is to last several turns.
+  auto crowd = seed % 4 == 1 ? 120 : 0;
+  cluster.repeat(crowd > 0 ? 1ms : 40ms, [&] {
     turn_hubs(cluster);
     return true;
   });
@@ -79,7 +81,7 @@ void run(uint64_t seed, tally& seen) {
                           {"leased/", "leased0"},
                           {"leased/shared", "plain/2"}})
     watches.emplace_back(cluster, watches.size(), key, end);
-  for (auto crowd = seed % 4 == 1 ? 120 : 0; crowd > 0; --crowd)
+  for (auto i = 0; i < crowd; ++i)
     watches.emplace_back(cluster, watches.size(), "account/2", "");
   store_clients clients{cluster};
   clients.start();

@@ -19,9 +19,9 @@ constexpr auto cost_of_encoding = nanoseconds(1000);
 constexpr auto cost_of_message = microseconds(5);
 constexpr auto cost_of_byte = nanoseconds(1);
 
-/// About three times what etcd's Go client spends on a message.
-constexpr auto rest_per_message = microseconds(50);
-constexpr auto shortest_rest = std::chrono::milliseconds(1);
+/// From this number on, the watches of a topic rest.
+constexpr size_t crowd = 20;
+constexpr auto rest_per_watch = microseconds(50);
 constexpr auto longest_rest = std::chrono::milliseconds(100);
 
 /// Ends a round, and the turn of a topic.
@@ -37,6 +37,9 @@ constexpr size_t most_hits = 64;
 
 /// A batch of this size is sent also while memory is short.
 constexpr size_t small_batch = 3 << 10;
+
+constexpr size_t most_batches_aside = 16;
+constexpr size_t largest_batch_aside = 1 << 20;
 
 /// Nobody tells the hub when other threads have freed memory.
 constexpr auto pause_without_memory = std::chrono::milliseconds(20);
@@ -149,7 +152,7 @@ void watch_hub::remove(watch& x) {
 }
 
 void watch_hub::drop_if_unused(feed& x) {
-  if (x.size() > 0 || x.is_queued)
+  if (x.size() > 0 || x.is_queued || x.has_rest)
     return;
   auto prefix = common_prefix(*x.topic);
   auto [first, last] = index_.equal_range(prefix);
@@ -176,6 +179,7 @@ void watch_hub::request_turn() {
 // -- turns --------------------------------------------------------------------
 
 raft::time_point watch_hub::turn(raft::time_point now) {
+  now_ = now;
   cost_ = {};
   expects_turn_ = !feeds_.empty();
   if (feeds_.empty())
@@ -187,8 +191,8 @@ raft::time_point watch_hub::turn(raft::time_point now) {
     retry_at_ = now + pause_without_memory;
     resume_postponed();
   }
-  end_rests(now);
-  send_round(now);
+  end_rests();
+  send_round();
   report_progress();
   if (newest >= head_ || !queue_.empty())
     return now;
@@ -197,7 +201,7 @@ raft::time_point watch_hub::turn(raft::time_point now) {
     changes_->wake_after(this, head_ - 1, wake_);
   constexpr auto never = raft::time_point::max();
   return std::min(postponed_.empty() ? never : std::max(now, retry_at_),
-                  resting_.empty() ? never : resting_.begin()->first);
+                  rests_.empty() ? never : rests_.begin()->first);
 }
 
 void watch_hub::report_progress() {
@@ -276,44 +280,36 @@ version_t watch_hub::skip_quiet(const feed& x, version_t from) const {
 
 // -- sending ------------------------------------------------------------------
 
-void watch_hub::end_rests(raft::time_point now) {
-  while (!resting_.empty() && resting_.begin()->first <= now)
-    queue_.push_back(resting_.extract(resting_.begin()).mapped());
-}
-
-void watch_hub::send_round(raft::time_point now) {
+void watch_hub::send_round() {
   while (!queue_.empty() && cost_ < cost_of_round) {
     auto& x = *queue_.front();
-    continue_pass(x, now);
-    queue_.pop_front();
-    if (x.left_in_pass == 0 && x.next_pass >= now + shortest_rest) {
-      resting_.emplace(
-        std::min<raft::time_point>(x.next_pass, now + longest_rest), &x);
-    } else if (!x.due.empty()) {
-      queue_.push_back(&x);
-    } else {
-      x.is_queued = false;
-      drop_if_unused(x);
+    if (auto kept = set_aside_.extract(&x))
+      batch_ = std::move(kept.mapped());
+    auto end = cost_ + cost_of_round;
+    while (!x.due.empty() && cost_ < end)
+      serve(*x.due.front());
+    if (!x.due.empty()) {
+      set_batch_aside(x);
+      queue_.splice(queue_.end(), queue_, queue_.begin());
+      continue;
     }
+    queue_.pop_front();
+    x.is_queued = false;
+    drop_if_unused(x);
   }
-  if (queue_.empty() && resting_.empty()
-      && batch_.bytes.capacity() > watch_topic{}.batch_bytes) {
+  if (queue_.empty() && batch_.bytes.capacity() > watch_topic{}.batch_bytes) {
     batch_ = {};
     batch_.bytes.shrink_to_fit();
   }
 }
 
-/// A pass serves each watch once that is due at its start. It may take several rounds.
-void watch_hub::continue_pass(feed& x, raft::time_point now) {
-  if (x.left_in_pass == 0) {
-    x.left_in_pass = x.due.size();
-    x.next_pass = now;
-  }
-  auto end = cost_ + cost_of_round;
-  for (; x.left_in_pass > 0 && !x.due.empty() && cost_ < end; --x.left_in_pass)
-    serve(*x.due.front());
-  if (x.due.empty())
-    x.left_in_pass = 0;
+/// Otherwise feeds that take turns would encode the same events in each of them.
+void watch_hub::set_batch_aside(const feed& x) {
+  // A small batch is not worth it, and moving a short string would move its events.
+  if (batch_.of == &x && x.size() > 1 && batch_.bytes.size() > small_batch
+      && batch_.bytes.capacity() <= largest_batch_aside
+      && set_aside_.size() < most_batches_aside)
+    std::swap(set_aside_[&x], batch_);
 }
 
 /// Gives a watch its next batch. The sink comes last, as it may destroy the watch.
@@ -354,8 +350,29 @@ void watch_hub::serve(watch& x) {
   if (events.empty())
     return;
   cost_ += cost_of_message + cost_of_byte * std::ssize(bytes_of(events));
-  from.next_pass += rest_per_message;
+  if (from.size() >= crowd && !batch_.is_cut && !x.sink_.is_urgent())
+    rest(x);
   x.sink_.on_events(events);
+}
+
+void watch_hub::rest(watch& x) {
+  x.move_to(x.feed_.resting);
+  if (std::exchange(x.feed_.has_rest, true))
+    return;
+  auto length = rest_per_watch * std::ssize(x.feed_);
+  rests_.emplace(now_ + std::min<raft::timespan>(length, longest_rest),
+                 &x.feed_);
+}
+
+void watch_hub::end_rests() {
+  while (!rests_.empty() && rests_.begin()->first <= now_) {
+    auto& x = *rests_.begin()->second;
+    rests_.erase(rests_.begin());
+    x.has_rest = false;
+    while (!x.resting.empty())
+      make_due(*x.resting.front());
+    drop_if_unused(x);
+  }
 }
 
 void watch_hub::postpone(watch& x) {
@@ -379,7 +396,7 @@ void watch_hub::resume_postponed() {
 /// @returns Zero, or the oldest revision if `first` is before it.
 version_t watch_hub::encode_from(const feed& x, version_t first,
                                  batch_size size) {
-  auto& [of, begin, next, bytes, events] = batch_;
+  auto& [of, begin, next, bytes, events, is_cut] = batch_;
   of = nullptr;
   bytes.clear();
   events.clear();
@@ -426,6 +443,7 @@ version_t watch_hub::encode_from(const feed& x, version_t first,
     events[i].bytes = std::string_view{bytes}.substr(start, ends[i] - start);
   of = &x;
   begin = first;
+  is_cut = next < head_;
   return {};
 }
 

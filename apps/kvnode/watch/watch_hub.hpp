@@ -55,6 +55,11 @@ public:
   /// After false, the watch gets nothing until `watch::resume`.
   virtual bool has_room() const = 0;
 
+  /// If true, the watch does not rest, however many share its topic.
+  virtual bool is_urgent() const {
+    return false;
+  }
+
   virtual void on_events(event_batch events) = 0;
 
   /// The history now begins at `oldest`, after the watch's next revision. Nothing
@@ -90,8 +95,8 @@ struct watch_limits {
 /// due. Topics take turns, so a crowd at one does not hold up the others.
 ///
 /// Each turn of the thread has one round, so requests and watches share its time. A
-/// message costs a client as much as many events. So a topic with many watches rests
-/// after a pass over them, and its next events go together.
+/// message costs a client as much as many events. So in a topic with many watches,
+/// those that have caught up rest for a moment, and their next events go together.
 class watch_hub {
 public:
   /// @param changes Null: there is no history.
@@ -126,26 +131,24 @@ private:
     bool operator()(const watch_topic& x, const watch_topic& y) const;
   };
 
-  /// The watches of one topic. Each is in one of the three lists.
+  /// The watches of one topic. Each is in one of the four lists.
   struct feed {
     const watch_topic* topic = nullptr;
     /// They have got all events before `head_`.
     std::list<watch*> current{};
     std::list<watch*> due{};
+    /// They are due when the feed's entry in `rests_` ends.
+    std::list<watch*> resting{};
     /// Their clients are full, or they have ended.
     std::list<watch*> held{};
     /// All revisions with events from `hits_from` up to `head_`; only a few.
     std::vector<version_t> hits{};
     version_t hits_from{};
-    /// It is in `queue_` or `resting_`.
     bool is_queued = false;
-    /// The watches that the present pass has yet to serve; zero between passes.
-    size_t left_in_pass = 0;
-    /// The start of the pass, plus a rest for each of its messages.
-    raft::time_point next_pass{};
+    bool has_rest = false;
 
     size_t size() const {
-      return current.size() + due.size() + held.size();
+      return current.size() + due.size() + resting.size() + held.size();
     }
   };
 
@@ -156,6 +159,8 @@ private:
     version_t next{};
     std::string bytes{};
     std::vector<watch_event> events{};
+    /// It ends before what was then the head.
+    bool is_cut = false;
   };
 
   /// When a batch ends, and how large it may be with its last revision.
@@ -174,10 +179,11 @@ private:
   void skip_to(version_t oldest);
   version_t skip_quiet(const feed& x, version_t from) const;
 
-  void end_rests(raft::time_point now);
-  void send_round(raft::time_point now);
-  void continue_pass(feed& x, raft::time_point now);
+  void send_round();
+  void set_batch_aside(const feed& x);
   void serve(watch& x);
+  void rest(watch& x);
+  void end_rests();
   void postpone(watch& x);
   void resume_postponed();
   version_t encode_from(const feed& x, version_t first, batch_size size);
@@ -194,8 +200,8 @@ private:
   std::map<size_t, size_t> prefix_lengths_;
   /// The feeds with watches that are due. It keeps them alive.
   std::list<feed*> queue_;
-  /// The feeds that rest, by when they join the queue. It keeps them alive, too.
-  std::multimap<raft::time_point, feed*> resting_;
+  /// The ends of the rests. It keeps their feeds alive, too.
+  std::multimap<raft::time_point, feed*> rests_;
   std::list<watch*> reporting_;
   /// The watches that wait for memory, and when they ask for it again.
   std::list<watch*> postponed_;
@@ -210,6 +216,9 @@ private:
   version_t awaited_{};
   bool expects_turn_ = false;
   encoded_events batch_;
+  /// The batches of a few feeds in the queue, which not all their watches have got.
+  std::unordered_map<const feed*, encoded_events> set_aside_;
+  raft::time_point now_{};
   /// The estimated cost of this turn's round.
   raft::timespan cost_{};
 };

@@ -75,6 +75,9 @@ func (a *audience) leave() float64 {
 	}
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
+	if len(a.lags) == 0 {
+		log.Fatal("no timed watch has got an event; raise -time")
+	}
 	return median(a.lags)
 }
 

@@ -84,6 +84,10 @@ struct recorder final : watch_sink {
     return !is_full;
   }
 
+  bool is_urgent() const override {
+    return hurries;
+  }
+
   void on_events(event_batch events) override {
     CHECK(events.front().revision > last);
     last = events.back().revision;
@@ -100,6 +104,7 @@ struct recorder final : watch_sink {
   }
 
   bool is_full = false;
+  bool hurries = false;
   std::string text;
   size_t count = 0;
   size_t messages = 0;
@@ -316,6 +321,34 @@ TEST_CASE_FIXTURE(hub_fixture, "a crowd gets a first change at once, "
     settle();
     CHECK(x.count == 1);
   }
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "watches that lag or are urgent do not rest") {
+  write_busily("a");
+  for (int i = 0; i < 100; ++i)
+    add({.key = "a"});
+  auto& urgent = add({.key = "a"});
+  urgent.hurries = true;
+  auto& lagging = add({.key = "a"}, 1);
+  for (int i = 0; i < 50; ++i) {
+    history->write({"a"});
+    turn();
+  }
+  CHECK(sinks.front().count == 1);
+  CHECK(urgent.count == 50);
+  CHECK(lagging.count > 20'000);
+}
+
+TEST_CASE_FIXTURE(hub_fixture, "crowds that take turns encode an event once") {
+  for (int i = 0; i < 200; ++i)
+    add({.key = "a", .wants_previous = i % 2 == 0});
+  for (int i = 0; i < 1000; ++i)
+    history->write({"a"});
+  events_encoded = 0;
+  settle();
+  CHECK(events_encoded == 2000);
+  CHECK(sinks.back().count == 1000);
+  CHECK(sinks.back().text == sinks.front().text);
 }
 
 TEST_CASE_FIXTURE(hub_fixture, "a few watches do not wait for a round") {

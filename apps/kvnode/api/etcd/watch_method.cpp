@@ -158,6 +158,11 @@ private:
       return result;
     }
 
+    /// Watches that rest at different times would never be level.
+    bool is_urgent() const override {
+      return stream.wanted_progress_ != version_t{};
+    }
+
     void on_events(event_batch events) override {
       stream.send_events(*this, events);
     }
