@@ -36,6 +36,13 @@ struct with_group : sharded_cluster {
       sim.crash(server_id{x}, crash_kind::power);
   }
 
+  void separate(uint64_t node, const std::vector<uint64_t>& from) {
+    for (auto other : ids(from)) {
+      sim.network().cut(server_id{node}, other);
+      sim.network().cut(other, server_id{node});
+    }
+  }
+
   group_id id = call(1, create{"a"})->id;
 };
 
@@ -83,6 +90,19 @@ task<> use_once([[maybe_unused]] caf::scheduled_actor* self,
     CHECK(sum);
   }
 }
+
+/// Refuses a number of snapshots.
+struct refusing : typed_machine<tally> {
+  explicit refusing(std::shared_ptr<int> count) : left(std::move(count)) {
+    // nop
+  }
+
+  std::unique_ptr<state_view> view() override {
+    return (*left)-- > 0 ? nullptr : typed_machine::view();
+  }
+
+  std::shared_ptr<int> left;
+};
 
 struct member_watcher {
   using handle
@@ -146,9 +166,13 @@ TEST_CASE_FIXTURE(with_group, "the members of a removed group stop at once") {
   CHECK(all.dropped_members() == 2);
 }
 
-TEST_CASE_FIXTURE(with_group,
+TEST_CASE_FIXTURE(sharded_cluster,
                   "a node that restarts does not start a group that "
                   "it has dropped") {
+  // That holds up the switch of the catalog's version, at which a feed gets the state.
+  sim.crash(server_id{5}, crash_kind::process);
+  call(1, create{"a"}).value();
+  use(1, "a", add{}).value();
   call(1, in_catalog::remove{"a"}).value();
   REQUIRE(sim.run_until([&] { return all.dropped_members() == 3; }, 5s));
   restart(server_id{2});
@@ -220,10 +244,13 @@ TEST_CASE_FIXTURE(with_group, "a member that has missed a return votes for the "
                               "member that has returned") {
   move_to({2, 3, 4});
   sim.run_for(1s);
-  crash({2});
+  // After a restart it would not know that the removal is committed.
+  separate(2, {1, 3, 4, 5});
   move_to({1, 2, 3});
   crash({3});
-  sim.start(server_id{2});
+  // As the leader, it would need no vote.
+  restart(server_id{1});
+  sim.network().mend_all();
   sim.run_for(10s);
   CHECK(*use(1, "a", add{}) == 2);
 }
@@ -400,6 +427,23 @@ TEST_CASE_FIXTURE(with_group,
   CHECK(*use(5, "a", add{}) == 2);
 }
 
+TEST_CASE_FIXTURE(with_group,
+                  "a refused snapshot is asked for again, after a pause") {
+  auto refusals = std::make_shared<int>(0);
+  other_machine = [=](auto&) { return std::make_unique<refusing>(refusals); };
+  for (auto node : sim.ids())
+    update(node);
+  sim.run_for(20s);
+  *refusals = 1000;
+  call(1, in_catalog::drop_versions{2}).value();
+  sim.run_for(5s);
+  CHECK(*refusals > 970);
+  CHECK(settle().oldest_version == 1);
+  *refusals = 0;
+  sim.run_for(5s);
+  CHECK(settle().oldest_version == 2);
+}
+
 // -- backups and recovery -----------------------------------------------------
 
 TEST_CASE(
@@ -407,7 +451,13 @@ TEST_CASE(
   scratch_directory home;
   auto path = home.path + "/backup";
   with_group it{{.halt_failed_groups = true}};
-  it.all.save(server_id{5}, path).value();
+  // More often than there are members, so that one of them has an older snapshot.
+  index_t before;
+  for (auto i = 0; i < 4; ++i) {
+    it.use(1, "a", add{0}).value();
+    auto saved = it.all.save(server_id{5}, path)->at(0).state.last.index;
+    CHECK(saved > std::exchange(before, saved));
+  }
   it.use(1, "a", add{1, std::string(600'000, 'x')}).value();
   it.call(1, create{"halted"}).value();
   CHECK(!it.use(1, "halted", add{-1}));
@@ -471,10 +521,14 @@ TEST_CASE_FIXTURE(with_group,
 
 TEST_CASE_FIXTURE(with_group,
                   "a member that is only cut off does not replace its group") {
-  for (auto other : ids({2, 3}))
-    sim.network().cut(server_id{1}, other);
+  // Node 1 is still to reach the leader of the catalog.
+  sim.transfer(server_id{1}, in_catalog::own_group, server_id{5}, 2s,
+               [](auto&) {});
+  sim.run_for(2s);
+  separate(1, {2, 3});
   sim.run_for(10s);
-  CHECK(!call(1, in_catalog::recover_here{"a"}));
+  check_refused(call(1, in_catalog::recover_here{"a"}), errc::rejected,
+                "has a majority on nodes that are up");
   CHECK(call(4, in_catalog::list{})->at(0).id == id);
 }
 

@@ -90,9 +90,12 @@ struct sharded_cluster {
         auto own = options;
         if (zones > 0)
           own.zone = std::to_string(id.value % zones);
-        return programs[id] == 0   ? program_of<tally_v1>(own)
-               : programs[id] == 1 ? program_of<tally>(own)
-                                   : program_of<tally_alone>(own);
+        auto result = programs[id] == 0   ? program_of<tally_v1>(own)
+                      : programs[id] == 1 ? program_of<tally>(own)
+                                          : program_of<tally_alone>(own);
+        if (other_machine)
+          result.make = other_machine;
+        return result;
       }) {
     // nop
   }
@@ -164,6 +167,8 @@ struct sharded_cluster {
   uint64_t zones;
   /// How often each node was updated.
   std::map<server_id, int> programs;
+  /// If set, nodes that start make their state machines with it.
+  caf::raft::detail::catalog_factory other_machine;
   /// The number of messages within the groups of the catalog.
   size_t sent = 0;
   sim_catalog all;

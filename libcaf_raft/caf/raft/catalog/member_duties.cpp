@@ -148,21 +148,20 @@ task<bool> member_duties::push_machine_once(group_id id) {
   if (known.needed >= state.least_version
       || version.running < state.least_version || !version.problem.empty())
     co_return true;
-  auto has_snapshots = co_await replace_log(member);
-  co_return !has_snapshots;
+  co_await replace_log(member);
+  co_return false;
 }
 
-/// @returns False if the member refuses snapshots.
-task<bool> member_duties::replace_log(group_actor member) {
+/// The member may refuse for now, as it does while it receives a snapshot.
+task<> member_duties::replace_log(group_actor member) {
   while (snapshots_ >= max_snapshots_at_once)
     co_await pause(false);
   ++snapshots_;
   awaited_reply<outcome> reply{self};
   post(self, member,
        request_snapshot{.reply_to = reply.address(), .replaces_log = true});
-  auto result = co_await reply.get();
+  std::ignore = co_await reply.get();
   --snapshots_;
-  co_return !result || result->code != errc::rejected;
 }
 
 } // namespace caf::raft::in_catalog

@@ -42,7 +42,7 @@ private:
   task<bool> push_members_once(group_id id);
   task<> push_machine(group_id id);
   task<bool> push_machine_once(group_id id);
-  task<bool> replace_log(group_actor member);
+  task<> replace_log(group_actor member);
   task<> pause(bool is_long);
   void forget_if_idle(group_id id);
 
