@@ -246,10 +246,15 @@ TEST_CASE_FIXTURE(with_group, "a member that has missed a return votes for the "
   sim.run_for(1s);
   // After a restart it would not know that the removal is committed.
   separate(2, {1, 3, 4, 5});
-  move_to({1, 2, 3});
+  call(5, move_group{"a", ids({1, 2, 3})}).value();
+  sim.run_for(20s);
+  REQUIRE(nodes_of("a") == ids({1, 2, 3}));
   crash({3});
   // As the leader, it would need no vote.
   restart(server_id{1});
+  // Otherwise the entries that were held back would arrive.
+  for (auto other : ids({1, 3, 4}))
+    sim.network().break_connections(server_id{2}, other);
   sim.network().mend_all();
   sim.run_for(10s);
   CHECK(*use(1, "a", add{}) == 2);
