@@ -20,8 +20,9 @@ constexpr group_id group{1};
 struct overloaded_cluster : sim_cluster {
   std::map<errc, size_t> outcomes;
 
-  explicit overloaded_cluster(bool to_leader, size_t members = 3)
-    : sim_cluster(make_settings(members)) {
+  explicit overloaded_cluster(bool to_leader, size_t members = 3,
+                              uint64_t seed = 11)
+    : sim_cluster(make_settings(members, seed)) {
     start_and_elect(*this);
     run_for(1s);
     auto first = leader(group);
@@ -31,10 +32,10 @@ struct overloaded_cluster : sim_cluster {
                              128'000);
   }
 
-  static cluster_settings make_settings(size_t members) {
+  static cluster_settings make_settings(size_t members, uint64_t seed) {
     cluster_settings result;
     result.members = members;
-    result.seed = 11;
+    result.seed = seed;
     return result;
   }
 
@@ -60,6 +61,7 @@ TEST_CASE("an overloaded cluster commits as much as its links carry and "
   enum class clients_of { leader, follower, all } where = clients_of::all;
   size_t members = 3;
   size_t size = 64'000;
+  uint64_t seed = 11;
   SUBCASE("for clients of the leader") {
     where = clients_of::leader;
   }
@@ -72,10 +74,15 @@ TEST_CASE("an overloaded cluster commits as much as its links carry and "
   SUBCASE("for small commands at all members") {
     size = 8'000;
   }
-  SUBCASE("for clients of seven members") {
-    members = 7;
+  // Only in about half of these runs does a command reach the leader too late.
+  for (uint64_t run = 1; run <= 6; ++run) {
+    auto name = "for clients of seven members, run " + std::to_string(run);
+    SUBCASE(name.c_str()) {
+      members = 7;
+      seed = run;
+    }
   }
-  overloaded_cluster sim{false, members};
+  overloaded_cluster sim{false, members, seed};
   auto first = sim.leader(group);
   auto at = sim.ids();
   if (where == clients_of::leader)
