@@ -108,3 +108,25 @@ TEST_CASE("chunks of our own snapshot never get into one that is received") {
   x.tell(x.snapshotter, write_chunk{group_id{1}, 1, own});
   CHECK(x.after_question() == "1;");
 }
+
+TEST_CASE("an unfinished transfer prevents only older snapshots of our own") {
+  for (uint64_t applied : {6u, 7u, 8u}) {
+    CAPTURE(applied);
+    snapshot_receiver x;
+    CHECK(x.after_chunk(0) == "1;");
+    snapshot_head own;
+    own.last = {term_t{1}, index_t{applied}};
+    x.tell(x.snapshotter,
+           begin_snapshot{group_id{1}, 1, own, x.server.as<view_client>()});
+    write_chunk last{group_id{1}, 1, std::make_shared<const bytes>(10)};
+    last.is_last = true;
+    x.tell(x.snapshotter, last);
+    auto taken = x.server.take<snapshot_taken>().at(0).head;
+    if (own.last.index < x.head->last.index) {
+      CHECK_FALSE(taken);
+      CHECK(x.after_question() == "1;");
+    } else {
+      CHECK(taken.value().last == own.last);
+    }
+  }
+}

@@ -19,7 +19,7 @@ namespace {
 constexpr size_t max_readers = 4;
 
 /// A reader or a transfer that was not used for this long is given up. Until
-/// then no snapshot of our own is taken: there is space for one of them.
+/// then no older snapshot of our own is taken: there is space for one of them.
 constexpr auto idle_limit = std::chrono::minutes(1);
 
 /// Between two steps of freeing disk space, so that other writers get the disk.
@@ -72,7 +72,7 @@ public:
   void on(const begin_snapshot& msg) {
     auto& state = groups_[msg.group];
     state.taking = msg;
-    if (state.receiving && now(self_) - state.last_chunk < idle_limit)
+    if (receives_beyond(state, msg.head.last.index))
       return give_up_taking(state, {errc::rejected,
                                     "receiving another member's snapshot"});
     state.receiving = nullptr;
@@ -207,6 +207,13 @@ private:
     /// Most recently used first.
     std::list<reading> readers;
   };
+
+  /// A transfer that was cut off is of no use once the log has brought the
+  /// member as far.
+  bool receives_beyond(const group& state, index_t reached) const {
+    return state.receiving && state.receiving->last.index > reached
+           && now(self_) - state.last_chunk < idle_limit;
+  }
 
   void give_up_taking(group& state, const failure& error) {
     auto& x = state.taking.value();
