@@ -12,8 +12,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <numeric>
+#include <random>
 
 using namespace bench;
 
@@ -51,8 +54,12 @@ public:
     }
   }
 
+  /// The order changes, since the work that a server has put off slows down the next one.
   void take_turns(size_t connections) {
-    for (size_t i = 0; i < all_.size(); ++i) {
+    std::vector<size_t> order(all_.size());
+    std::iota(order.begin(), order.end(), size_t{0});
+    std::ranges::shuffle(order, random_);
+    for (auto i : order) {
       measure(i, "put", connections, all_[i]->puts(value_bytes, keys));
       measure(i, "get", connections, all_[i]->gets(keys));
     }
@@ -67,7 +74,7 @@ public:
       for (auto connections : counts)
         for (auto& x : all_)
           show(*x, request, connections);
-    fmt::print("ratio: kvnode's value divided by this one\n");
+    fmt::print("ratio: kvnode's value divided by this one, run by run\n");
     for (auto& x : all_)
       show_promises(*x);
   }
@@ -159,8 +166,8 @@ private:
       return name_of(server.name(), request, connections, figure);
     };
     auto ratio = [&](const char* figure) {
-      return got_.median_of(name_of("kvnode", request, connections, figure))
-             / got_.median_of(name(figure));
+      return got_.ratio_of(name_of("kvnode", request, connections, figure),
+                           name(figure));
     };
     fmt::print(
       "{:10} {:7} {:11} | {:28} {:6.2f} | {:24} {:6.2f} | {:24} {:6.2f} | "
@@ -201,6 +208,7 @@ private:
   comparison_options how_;
   std::vector<std::unique_ptr<contender>> all_;
   std::vector<uint16_t> ports_;
+  std::mt19937 random_{std::random_device{}()};
   figures got_;
 };
 

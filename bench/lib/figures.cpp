@@ -30,6 +30,14 @@ double figures::median_of(const std::string& name) const {
   return i == values_.end() ? 0 : median(i->second);
 }
 
+double figures::ratio_of(const std::string& name,
+                         const std::string& other) const {
+  auto ratios = values_.at(name);
+  for (size_t run = 0; run < ratios.size(); ++run)
+    ratios[run] /= values_.at(other).at(run);
+  return median(ratios);
+}
+
 std::string figures::show(const std::string& name, int digits) const {
   auto i = values_.find(name);
   if (i == values_.end())

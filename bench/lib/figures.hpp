@@ -31,6 +31,10 @@ public:
 
   double median_of(const std::string& name) const;
 
+  /// The median of the ratios within each run, in which changes of the machine's speed
+  /// cancel out.
+  double ratio_of(const std::string& name, const std::string& other) const;
+
   /// "0.466 (0.455 .. 0.502)"
   std::string show(const std::string& name, int digits = 3) const;
 
