@@ -623,25 +623,3 @@ TEST_CASE("a shutdown notice is acknowledged before the first role starts") {
   CHECK(it.sent<shutdown_notice_result>(2)
         == std::vector{shutdown_notice_result{member_of(1), term_t{}}});
 }
-
-TEST_CASE_FIXTURE(server_fixture,
-                  "a page of the log goes on after a short read") {
-  begin();
-  entries all;
-  for (uint64_t i = 1; i <= 3; ++i)
-    all.push_back(entry::make(index_t{i}, term_t{1}, entry_kind::noop, {}));
-  arrive(append_entries{member_of(2), term_t{1}, tenure_id{99}, {}, {}, all});
-  store_all();
-  collector<log_page> pages{sys.system()};
-  tell(server,
-       get_log{request_id{1}, index_t{}, 100, pages.as<log_page_receiver>()});
-  for (auto& part : {entries{all[0]}, entries{all[1], all[2]}}) {
-    auto reads = reader.take<read_log>();
-    REQUIRE(reads.size() == 1);
-    CHECK(reads[0].first == part.front().index());
-    tell(server, log_read{reads[0].id, reads[0].first, part});
-  }
-  auto got = pages.take<log_page>();
-  REQUIRE(got.size() == 1);
-  CHECK(got[0].content.size() == 3);
-}

@@ -112,12 +112,18 @@ public:
   }
 
 private:
+  struct page_question {
+    get_log request;
+    /// The entry that the last attempt did not find on disk.
+    index_t missing{};
+  };
+
   /// A question about the status, or for a page of the log, whose bounds are in
   /// the status.
-  using question = std::variant<connections_reported, get_log>;
+  using question = std::variant<connections_reported, page_question>;
 
   struct open_page {
-    log_page_receiver to;
+    get_log request;
     log_page page;
     /// The entry after the last one that the page may have.
     index_t end;
@@ -185,7 +191,7 @@ private:
   void report(ticket id, const status& value);
   void report_without_role();
   void report_end();
-  void read_page(const get_log& msg, const status& bounds);
+  void read_page(const page_question& asked, const status& bounds);
   void read_more(open_page x, index_t first);
   status status_without_role() const;
   void add_own_part(status& to) const;

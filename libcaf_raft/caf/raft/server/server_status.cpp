@@ -36,7 +36,7 @@ void server_state::on(connections_reported& msg) {
 }
 
 void server_state::on(const get_log& msg) {
-  ask_for_report(msg);
+  ask_for_report(page_question{msg});
 }
 
 /// Questions wait until the log is read. An early answer could make the term seem
@@ -157,7 +157,7 @@ void server_state::report(ticket id, const status& value) {
   auto found = questions_.extract(id);
   if (!found)
     return;
-  if (auto* page = std::get_if<get_log>(&found.mapped()))
+  if (auto* page = std::get_if<page_question>(&found.mapped()))
     return read_page(*page, value);
   auto& asked = std::get<connections_reported>(found.mapped());
   status_report result{asked.question.id, value};
@@ -167,7 +167,8 @@ void server_state::report(ticket id, const status& value) {
 
 // -- pages of the log ---------------------------------------------------------
 
-void server_state::read_page(const get_log& msg, const status& bounds) {
+void server_state::read_page(const page_question& asked, const status& bounds) {
+  auto& msg = asked.request;
   log_page page;
   page.id = msg.id;
   page.first_index = bounds.first_index;
@@ -178,7 +179,12 @@ void server_state::read_page(const get_log& msg, const status& bounds) {
   auto last = std::min(first + std::min(msg.limit, max_page_entries), end);
   if (first == last)
     return post(self_, msg.reply_to, std::move(page));
-  read_more({msg.reply_to, std::move(page), last}, first);
+  // Waiting for it would leave those without an answer who look at a stalled disk.
+  if (first == asked.missing) {
+    page.text = "the entries are not on disk yet";
+    return post(self_, msg.reply_to, std::move(page));
+  }
+  read_more({msg, std::move(page), last}, first);
 }
 
 void server_state::read_more(open_page x, index_t first) {
@@ -196,7 +202,7 @@ void server_state::on(const log_read& msg) {
   auto found = pages_.extract(msg.id);
   if (!found)
     return subscriptions_.take(msg);
-  auto& [to, page, end] = found.mapped();
+  auto& [request, page, end] = found.mapped();
   auto& xs = page.content;
   if (msg.content) {
     auto size = size_in_bytes(xs) + size_in_bytes(*msg.content);
@@ -205,10 +211,14 @@ void server_state::on(const log_read& msg) {
     if (auto next = xs.back().index() + 1; size < max_page_bytes && next < end)
       return read_more(std::move(found.mapped()), next);
   } else if (xs.empty()) {
+    // The role knows of entries before they are written, and may have compacted since.
+    // A removed member has no role that knows better.
+    if (msg.content.error().code == errc::compacted && !removed_at_)
+      return ask_for_report(page_question{request, msg.first});
     page.code = msg.content.error().code;
     page.text = msg.content.error().text;
   }
-  post(self_, to, std::move(page));
+  post(self_, request.reply_to, std::move(page));
 }
 
 } // namespace caf::raft
