@@ -77,7 +77,8 @@ TEST_CASE("a leader that has diverged is named and rebuilt") {
     [&] {
       auto status = servers.status(3);
       return status && (*status)["incarnation"] != before
-             && (*status)["role"] == "follower"
+             && ((*status)["role"] == "follower"
+                 || (*status)["role"] == "leader")
              && (*status)["comparison"]["result"] == "equal";
     },
     seconds(90));

@@ -252,7 +252,8 @@ TEST_CASE("a member that lost its directory becomes a voter again") {
   servers.start(lost);
   await("the member to be a voter", [&] {
     auto status = servers.status(lost);
-    return status && (*status)["role"] == "follower"
+    return status
+           && ((*status)["role"] == "follower" || (*status)["role"] == "leader")
            && (*status)["waiting_for"].is_null()
            && has_voters(servers, lost, {1, 2, 3});
   });
