@@ -137,3 +137,24 @@ TEST_CASE("a false shutdown notice is detected") {
       "member 1 leads term 3, in which it sent a shutdown notice"));
   }
 }
+
+TEST_CASE("a leader that goes must wake all members that it has not removed") {
+  auto allows = [](const message& last) {
+    fixture f;
+    for (auto& x : {message{heartbeat{
+                      .from = from(1), .term = term_t{1}, .sleeps = true}},
+                    last, message{shutdown_notice{from(1), term_t{1}}}})
+      f.rules.check_sleep(1, server_id{2}, {one, x});
+    return !f.complains_of("left member 2 asleep");
+  };
+  auto with = [](const entry& x) {
+    append_entries result{};
+    result.entries = {x};
+    return result;
+  };
+  CHECK(allows(heartbeat{}));
+  CHECK(allows(removal_notice{}));
+  CHECK(allows(with(with_voters(1, {server_id{1}}))));
+  CHECK(!allows(with(command(1, 1))));
+  CHECK(!allows(install_snapshot{}));
+}

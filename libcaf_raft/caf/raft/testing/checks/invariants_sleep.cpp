@@ -28,6 +28,9 @@ void invariants::check_sleep(uint64_t connection, server_id to,
     // The leader forgets a member that it removes.
     for (auto& x : append->entries)
       seen.sleeps = seen.sleeps && x.kind() != entry_kind::configuration;
+  } else if (std::holds_alternative<removal_notice>(msg.body)) {
+    // A member that lags may never get the entry of its removal.
+    seen.sleeps = false;
   } else if (auto* beat = std::get_if<heartbeat>(&msg.body)) {
     seen.sleeps = beat->sleeps;
   } else if (seen.sleeps && shows_no_leader(msg.body)) {
