@@ -12,8 +12,9 @@ function(caf_raft_public_headers root result)
                admin/member_changes admin/member_routes admin/operations admin/reporter
                http/access http/audit http/credentials http/failures http/http_counters
                http/http_server http/http_settings http/request_fields http/routes
-               http/text http/tls_stream http/tokens http/worker_part
-               backup/new_file offline/version_switch
+               http/protocol_session http/text http/tls_stream http/tokens http/worker_part
+               http/revocation_list backup/new_file offline/invitation offline/version_switch
+               offline/stopped_member support/automatic_certificate
                support/certificate_authority support/countdown
                support/pem support/plain_text support/repeated_task support/tcp_socket
                support/tls_identity support/watched_files)

@@ -86,6 +86,7 @@ struct Answer {
 
     noSpace @7 :Void;
     busy @8 :Void;
+    userNeeded @9 :Void;
   }
 }
 
@@ -115,6 +116,7 @@ struct Request {
       limit @12 :UInt64;
     }
     comparing @13 :Comparing;
+    users @15 :UserChange;
   }
 
   sender @14 :Sender;
@@ -124,6 +126,20 @@ struct Request {
 struct Sender {
   prefix @0 :Data;
   salt @1 :UInt64;
+  user @2 :Data;
+  since @3 :UInt64;
+  isTrusted @4 :Bool;
+  maxParts @5 :UInt32;
+}
+
+struct UserChange {
+  # Since version 3.
+  op @0 :UInt8;
+  name @1 :Data;
+  text @2 :Data;
+  end @3 :Data;
+  number @4 :UInt64;
+  now @5 :UInt64;
 }
 
 struct Transaction {

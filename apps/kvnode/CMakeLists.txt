@@ -1,6 +1,7 @@
 find_package(Boost 1.74 REQUIRED) # Headers only
 find_package(CLI11 REQUIRED)
 find_package(Protobuf REQUIRED)
+find_package(yaml-cpp REQUIRED)
 
 # Lets a target use the precompiled headers of the library, those with CAF if it is listed
 # here. That needs -fPIC, without which the second option would be the default.
@@ -28,7 +29,7 @@ function(caf_raft_add_kvnode_folder folder)
   caf_raft_target_joined(kvnode_${folder})
 endfunction()
 
-add_library(kvnode_text STATIC text.cpp units.cpp $<TARGET_OBJECTS:caf_raft_text>)
+add_library(kvnode_text STATIC text.cpp units.cpp urls.cpp $<TARGET_OBJECTS:caf_raft_text>)
 target_include_directories(kvnode_text PUBLIC ${PROJECT_SOURCE_DIR}/apps)
 target_compile_definitions(kvnode_text PUBLIC CAF_RAFT_VERSION="${PROJECT_VERSION}")
 target_link_libraries(kvnode_text PUBLIC caf_raft_base Boost::headers CapnProto::kj)
@@ -41,13 +42,14 @@ caf_raft_add_kvnode_folder(capacity kvnode_store)
 caf_raft_add_kvnode_folder(jobs kvnode_store caf_raft)
 caf_raft_add_kvnode_folder(backup kvnode_store backup_file caf_raft)
 caf_raft_add_kvnode_folder(archive kvnode_backup)
-caf_raft_add_kvnode_folder(service kvnode_watch caf_raft_admin)
+caf_raft_add_kvnode_folder(service kvnode_watch caf_raft_admin crypt)
 caf_raft_add_kvnode_folder(api/http kvnode_backup kvnode_capacity kvnode_service)
 caf_raft_target_embedded_list(kvnode_api_http kvnode_console
                               ${CMAKE_CURRENT_SOURCE_DIR}/console)
 caf_raft_add_kvnode_folder(process kvnode_store backup_file caf_raft_admin)
 caf_raft_add_kvnode_folder(options kvnode_archive kvnode_process CLI11::CLI11)
 caf_raft_add_kvnode_folder(offline kvnode_archive kvnode_process)
+target_link_libraries(kvnode_offline PRIVATE kvnode_api_etcd)
 caf_raft_add_kvnode_folder(commands kvnode_api_http kvnode_offline kvnode_options)
 
 # etcd's API. Nothing else uses Protocol Buffers.
@@ -63,7 +65,7 @@ add_custom_target(kvnode_etcd_schema DEPENDS ${generated}/etcd.pb.h)
 set_source_files_properties(
   ${generated}/etcd.pb.cc PROPERTIES COMPILE_OPTIONS -w
                                      SKIP_UNITY_BUILD_INCLUSION ON)
-caf_raft_add_kvnode_folder(api/etcd kvnode_api_http protobuf::libprotobuf)
+caf_raft_add_kvnode_folder(api/etcd kvnode_api_http protobuf::libprotobuf yaml-cpp)
 target_sources(kvnode_api_etcd PRIVATE ${generated}/etcd.pb.cc)
 target_include_directories(kvnode_api_etcd SYSTEM PUBLIC ${generated})
 

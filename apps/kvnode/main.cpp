@@ -1,3 +1,4 @@
+#include "kvnode/commands/as_etcd.hpp"
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/options/cli.hpp"
 #include "kvnode/process/log_output.hpp"
@@ -9,6 +10,7 @@
 
 #include <malloc.h>
 
+#include <cerrno>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -33,6 +35,7 @@ constexpr command_row commands[] = {
   {"certs", run_certs, "Make certificates for a test cluster"},
   {"log", run_log, "Print or verify the log of a stopped member"},
   {"recover", run_recover, "Make a new cluster when the majority is lost"},
+  {"snapshot", run_snapshot, "Describe or restore a backup, as etcdutl does"},
   {"token", run_token, "Make a token for a client"},
 };
 
@@ -41,7 +44,32 @@ std::string list_commands() {
   std::string result = "Commands:\n";
   for (auto& x : commands)
     result += fmt::format("  {:<28}{}\n", x.name, x.summary);
-  return result;
+  return result
+         + fmt::format("  {:<28}Run a member with the flags of etcd\n", "etcd");
+}
+
+/// etcdctl takes its flags before its commands, too.
+argument_list with_command_first(argument_list args) {
+  auto found = std::ranges::adjacent_find(args, [](auto& x, auto& y) {
+    return x == "snapshot" && (y == "status" || y == "restore");
+  });
+  if (found != args.end() && args.front().starts_with('-'))
+    std::rotate(args.begin(), found, found + 2);
+  return args;
+}
+
+/// @returns `nullopt` if a signal has come meanwhile.
+std::optional<options> options_of(const argument_list& args,
+                                  const environment& variables,
+                                  const sigset_t& signals) {
+  auto has_command = !args.empty() && args.front() == "etcd";
+  if (!has_command && program_invocation_short_name != std::string_view{"etcd"})
+    return parse_command_line(args, variables, list_commands()).value();
+  return options_as_etcd(
+    {args.begin() + (has_command ? 1 : 0), args.end()}, variables, [&] {
+      return await_end(signals, has_terminal(), std::chrono::milliseconds{1})
+             == 0;
+    });
 }
 
 int run(const argument_list& args) {
@@ -53,10 +81,12 @@ int run(const argument_list& args) {
       return x.run({args.begin() + 1, args.end()});
     }
   environment variables = [](const char* name) { return std::getenv(name); };
-  auto opts = parse_command_line(args, variables, list_commands()).value();
-  set_log_style({opts.format, opts.node.id});
-  prepare_rebuild(opts.node, args);
-  return serve_member(std::move(opts), variables, signals);
+  auto opts = options_of(args, variables, signals);
+  if (!opts)
+    return EXIT_SUCCESS;
+  set_log_style({opts->format, opts->node.id});
+  prepare_rebuild(opts->node, args);
+  return serve_member(std::move(*opts), variables, signals);
 }
 
 } // namespace
@@ -68,7 +98,7 @@ int main(int argc, char** argv) {
   mallopt(M_ARENA_MAX, 1);
   auto status = EXIT_SUCCESS;
   try {
-    status = run({argv + 1, argv + argc});
+    status = run(with_command_first({argv + 1, argv + argc}));
   } catch (const text_wanted& wanted) {
     if (std::fputs(wanted.what(), stdout) < 0 || std::fflush(stdout) != 0)
       status = complain("cannot write the output");

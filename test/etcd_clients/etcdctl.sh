@@ -19,7 +19,7 @@ in_background() {
 
 # has_printed NAME TEXT
 has_printed() {
-  [[ $(tr -s '\n' ' ' <"$work/$1.log") == *"$2"* ]]
+  [[ -e $work/$1.log && $(tr -s '\n' ' ' <"$work/$1.log") == *"$2"* ]]
 }
 
 awaits() {
@@ -144,6 +144,34 @@ snapshot() {
   endpoints=${endpoints%%,*} prints '*Snapshot saved at*' snapshot save "$work/saved"
 }
 
+# has_series PATTERN...
+has_series() {
+  local all pattern
+  all=$(curl --silent --fail http://127.0.0.1:2379/metrics)
+  for pattern in "$@"; do
+    grep -qx "$pattern" <<<"$all" || fail "no series is like $pattern"
+  done
+}
+
+# The series of etcd's own dashboard and alerts.
+metrics() {
+  local endpoints=127.0.0.1:2379 some='[0-9.]*[1-9].*'
+  local put='grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"'
+  in_background counted watch counted --rev "$(put counted once)"
+  awaits counted once
+  prints '*lease not found' put counted twice --lease 7
+  has_series 'etcd_server_has_leader 1' "grpc_server_started_total{$put} $some" \
+    "grpc_server_handled_total{.*\"NotFound\".*} $some" \
+    "grpc_server_started_total{.*etcdserverpb.Watch\",grpc_type=\"bidi_stream\"} $some" \
+    etcd_server_proposals_{pending,failed_total}' [0-9]*' \
+    etcd_server_{leader_changes_seen,proposals_committed,proposals_applied}"_total $some" \
+    etcd_{mvcc_db_total_size_{in,in_use_in},server_quota_backend}"_bytes $some" \
+    etcd_network_client_grpc_{sent,received}"_bytes_total $some" \
+    {etcd_disk_wal_fsync_duration_seconds_count,process_resident_memory_bytes}" $some"
+  [[ $server != kvnode ]] \
+    || has_series "grpc_server_handling_seconds_count{$put} $some" "kvnode_watches $some"
+}
+
 check_etcdctl() {
   keys
   leases
@@ -151,5 +179,6 @@ check_etcdctl() {
   locks
   status
   snapshot
+  metrics
   [[ $server != kvnode ]] || both_ways
 }

@@ -195,8 +195,9 @@ TEST_CASE("a health check needs no Host header") {
   auto refused = [](std::string_view line, std::string_view header = {}) {
     return parse(fmt::format("{} HTTP/1.1\r\n{}\r\n", line, header)).refused;
   };
-  for (auto good : {"GET /health", "GET /health?live", "HEAD /health",
-                    "OPTIONS /health", "GET /livez", "GET /readyz"}) {
+  for (auto good :
+       {"GET /health", "GET /health?live", "HEAD /health", "OPTIONS /health",
+        "GET /livez", "GET /readyz", "GET /readyz/non_learner"}) {
     CAPTURE(good);
     CHECK(refused(good) == 0);
     CHECK(refused(good, "Host: a\r\nHost: a\r\n") == 400);

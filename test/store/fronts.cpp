@@ -111,6 +111,7 @@ TEST_CASE("locks, watches and lists keep their promises to real clients") {
                            "large delete",
                            "list of several pages",
                            "page cut short",
+                           "stream of several pages",
                            "progress of a watch",
                            "watch canceled",
                            "turn without memory",

@@ -79,6 +79,11 @@ uint64_t blocks_of_files(const std::filesystem::path& directory) {
   return result;
 }
 
+uint64_t own_memory(const char* label) {
+  auto kib = number_after(read_system_file("/proc/self/status"), label);
+  return kib == UINT64_MAX ? 0 : kib << 10;
+}
+
 } // namespace
 
 uint64_t memory_of_control_groups(const text_source& read) {
@@ -119,8 +124,11 @@ machine_memory measure_memory() {
 }
 
 uint64_t measure_used_memory() {
-  auto kib = number_after(read_system_file("/proc/self/status"), "RssAnon:");
-  return kib == UINT64_MAX ? 0 : kib << 10;
+  return own_memory("RssAnon:");
+}
+
+uint64_t measure_resident_memory() {
+  return own_memory("VmRSS:");
 }
 
 disk_usage measure_disk(const std::string& data_dir, uint64_t journal_bytes) {

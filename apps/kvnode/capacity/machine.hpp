@@ -38,6 +38,9 @@ machine_memory measure_memory();
 /// Returns the memory of this process that the kernel cannot drop, in bytes.
 uint64_t measure_used_memory();
 
+/// The same with the pages of files that it has mapped.
+uint64_t measure_resident_memory();
+
 /// May block.
 /// @param data_dir If it does not exist yet, its nearest parent counts.
 /// @param journal_bytes Does not count as free while the journal is still missing.

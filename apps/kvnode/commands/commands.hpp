@@ -15,6 +15,7 @@ int run_export(const argument_list& args);
 int run_log(const argument_list& args);
 int run_recover(const argument_list& args);
 int run_restore(const argument_list& args);
+int run_snapshot(const argument_list& args);
 int run_token(const argument_list& args);
 
 /// As `run_certs`, but returns the text instead of printing it.

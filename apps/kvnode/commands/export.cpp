@@ -1,7 +1,8 @@
 #include "kvnode/api/http/json_fields.hpp"
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/commands/private_output.hpp"
-#include "kvnode/commands/until_option.hpp"
+#include "kvnode/commands/source_options.hpp"
+#include "kvnode/offline/new_cluster.hpp"
 #include "kvnode/offline/saved_state.hpp"
 #include "kvnode/process/log_output.hpp"
 
@@ -68,6 +69,24 @@ bool print_keys(const kv_state& from, const std::string& prefix) {
   return std::fflush(stdout) == 0;
 }
 
+/// The same as a snapshot of etcd. It begins where a restore would, since the cluster
+/// may have gone on after this state.
+bool print_snapshot(saved_state& from, const std::string& prefix) {
+  new_cluster_settings cfg;
+  cfg.known_index = from.known_index;
+  cfg.now = std::chrono::system_clock::now();
+  auto revision = first_revision(from.store, cfg).value();
+  etcd::write_snapshot(from.store.state(), prefix, revision,
+                       [](std::string_view x) {
+                         if (!x.empty())
+                           std::fwrite(x.data(), 1, x.size(), stdout);
+                       });
+  from.findings.push_back(fmt::format(
+    "etcd will begin at revision {}, {} authentication.", revision.value,
+    from.store.state().users.is_enabled() ? "with" : "without"));
+  return std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
+}
+
 } // namespace
 
 int run_export(const argument_list& args) {
@@ -75,18 +94,24 @@ int run_export(const argument_list& args) {
   std::string prefix;
   std::string skip;
   std::optional<moment> until;
+  auto is_for_etcd = false;
+  auto skips_hash = false;
   option_rows rows{
     {"source", any_text(source, "DIR|FILE"),
-     "The data directory of a stopped member, a backup, or an --archive-dir"},
+     "The data directory of a stopped member, a backup, a snapshot of etcd, or "
+     "an --archive-dir"},
+    {"--format", one_of(is_for_etcd, {{false, {"json"}}, {true, {"etcd"}}}),
+     "json: an object on each line; etcd: a snapshot that etcd can restore"},
     {"--prefix", any_text(prefix, "TEXT"),
      "Only the keys that begin with this"},
     until_option(until),
     {"--skip-entries", any_text(skip, "INDEX@TERM,..."),
      "As the stopped member had it"},
+    skip_hash_option(skips_hash),
   };
-  read_arguments({"kvnode export",
-                  "Prints keys and values, one JSON object on each line", rows},
-                 args);
+  read_arguments({"kvnode export", "Prints keys and values", rows}, args);
+  if (is_for_etcd && isatty(STDOUT_FILENO) != 0)
+    return complain("a snapshot is not text. Add >FILE");
   auto skipped = raft::parse_entry_ids(skip);
   if (!skipped)
     return complain("--skip-entries: expected a list such as 17@3,25@4");
@@ -94,9 +119,10 @@ int run_export(const argument_list& args) {
                    && find_archives(source).empty();
   auto is_damaged = false;
   auto saved = is_member ? load_stopped_member(source, *skipped, is_damaged)
-                         : load_saved_state(source, until);
+                         : load_saved_state(source, until, !skips_hash);
   make_output_private();
-  if (!print_keys(saved.store.state(), prefix))
+  if (!(is_for_etcd ? print_snapshot(saved, prefix)
+                    : print_keys(saved.store.state(), prefix)))
     return complain(
       fmt::format("cannot write the keys: {}", std::strerror(errno)));
   for (auto& x : saved.findings)

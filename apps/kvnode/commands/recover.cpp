@@ -169,14 +169,16 @@ new_cluster_settings plan_recovery(const recover_options& xs,
 raft::result_of<raft::done> check_trial(const raft::group_actor& group,
                                         replayed_store& expected) {
   using raft::offline::await_outcome;
-  auto question = encode_request(hash_store{});
+  request_sender by{.is_trusted = expected.changes().needs_users()};
+  auto question = encode_request(hash_store{}, by);
   auto wanted = expected.store().query(question);
   auto found = await_outcome(group, raft::request_kind::query, question);
   auto result = decode_result(found.answer);
   if (!result || result->hash != decode_result(wanted)->hash)
     return raft::failure{raft::errc::rejected, "it has other keys"};
-  auto written = await_outcome(group, raft::request_kind::command,
-                               encode(command{.key = "dry-run"}));
+  auto written = await_outcome(
+    group, raft::request_kind::command,
+    encode_request(transaction{.success = {put_key{"dry-run"}}}, by));
   if (written.code != raft::errc::none)
     return raft::failure{written.code, "a write has failed: " + written.text};
   return raft::done{};

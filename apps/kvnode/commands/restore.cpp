@@ -1,5 +1,7 @@
+#include "kvnode/commands/restore.hpp"
+
 #include "kvnode/commands/commands.hpp"
-#include "kvnode/commands/until_option.hpp"
+#include "kvnode/commands/source_options.hpp"
 #include "kvnode/offline/new_cluster.hpp"
 #include "kvnode/offline/saved_state.hpp"
 #include "kvnode/options/member_values.hpp"
@@ -31,59 +33,71 @@ bool has_other_files(const std::string& directory) {
   return false;
 }
 
+option_rows restore_rows(restore_options& to) {
+  return {
+    {"source", any_text(to.source, "FILE|DIR"),
+     "A backup, a snapshot of etcd, or an --archive-dir; - reads a backup from "
+     "stdin"},
+    {.name = "--data-dir",
+     .value = directory_name(to.data_dir),
+     .help = "The directory of the first member; missing or empty",
+     .is_required = true},
+    {"--id", number_between(to.node.id.value, 1, raft::max_member_id),
+     "That member's position in --cluster"},
+    {"--cluster", member_addresses(to.node.members),
+     "Raft addresses of all new members in order of id [127.0.0.1:9021]"},
+    until_option(to.until),
+    {"--above",
+     number_between(to.above, 0, std::numeric_limits<int64_t>::max(),
+                    "REVISION"),
+     "Begin above this revision, which clients may have seen; needed if the "
+     "store was restored or recovered by 0.2.0 after the backup [none]"},
+    skip_hash_option(to.skips_hash),
+  };
+}
+
 } // namespace
 
 int run_restore(const argument_list& args) {
-  std::string source;
-  std::string data_dir;
-  raft::node_settings node;
-  std::optional<moment> until;
-  uint64_t above = 0;
-  option_rows rows{
-    {"source", any_text(source, "FILE|DIR"),
-     "A backup, or an --archive-dir; - reads a backup from stdin"},
-    {.name = "--data-dir",
-     .value = directory_name(data_dir),
-     .help = "The directory of the first member; missing or empty",
-     .is_required = true},
-    {"--id", number_between(node.id.value, 1, raft::max_member_id),
-     "That member's position in --cluster"},
-    {"--cluster", member_addresses(node.members),
-     "Raft addresses of all new members in order of id [127.0.0.1:9021]"},
-    until_option(until),
-    {"--above",
-     number_between(above, 0, std::numeric_limits<int64_t>::max(), "REVISION"),
-     "Begin above this revision, which clients may have seen; needed if the "
-     "store was restored or recovered by 0.2.0 after the backup [none]"},
-  };
-  read_arguments(
-    {"kvnode restore",
-     "Begins a new cluster with the keys of a backup or an archive", rows},
-    args);
+  restore_options asked;
+  read_arguments({"kvnode restore",
+                  "Begins a new cluster with the keys of a backup, an archive "
+                  "or a snapshot of etcd",
+                  restore_rows(asked)},
+                 args);
+  fmt::print("{}", restore(asked));
+  return EXIT_SUCCESS;
+}
+
+std::string restore(const restore_options& asked) {
+  auto& node = asked.node;
+  auto& data_dir = asked.data_dir;
   // Fail before a long replay, not after it.
   check_own_place(node);
   if (has_other_files(data_dir))
-    return complain(fmt::format(
+    throw std::runtime_error(fmt::format(
       "{} is not empty. Name another directory, or move this one aside",
       data_dir));
-  auto saved = load_saved_state(source, until);
-  auto made = create_cluster(
-    saved.store,
-    {.data_dir = data_dir,
-     .id = node.id,
-     .members = node.members,
-     .known_index = std::max(saved.known_index, raft::index_t{above}),
-     .now = std::chrono::system_clock::now(),
-     .restored_from = saved.source});
-  if (!made)
-    return complain(made.error().text);
+  auto saved = load_saved_state(asked.source, asked.until, !asked.skips_hash);
+  auto keeps_revisions = asked.keeps_revisions || saved.of_etcd;
+  auto made = create_cluster(saved.store,
+                             {.data_dir = data_dir,
+                              .id = node.id,
+                              .members = node.members,
+                              .known_index = std::max(
+                                saved.known_index, raft::index_t{asked.above}),
+                              .now = std::chrono::system_clock::now(),
+                              .restored_from = saved.source,
+                              .keeps_revisions = keeps_revisions})
+                .value();
   for (auto& x : saved.findings)
     fmt::print("{}\n", on_one_line(x));
-  fmt::print("Restored as cluster {}, at revision {}. All earlier ETags are "
-             "void.\nStop all members of the former cluster.\n{}",
-             to_string(made->cluster), made->revision.value,
-             made->instructions);
-  return EXIT_SUCCESS;
+  fmt::print("Restored as cluster {}, at revision {}. {}\nStop all members of "
+             "the former cluster.\n",
+             to_string(made.cluster), made.revision.value,
+             keeps_revisions ? "The keys have kept their revisions."
+                             : "All earlier ETags are void.");
+  return made.instructions;
 }
 
 } // namespace kvnode

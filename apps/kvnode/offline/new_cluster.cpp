@@ -49,6 +49,25 @@ std::string note_origin(const new_cluster_settings& cfg,
   }
 }
 
+raft::offline::first_member first_member_of(const replayed_store& from,
+                                            const new_cluster_settings& cfg) {
+  raft::offline::first_member member{
+    .data_dir = cfg.data_dir,
+    .id = cfg.id,
+    .members = cfg.members,
+    .known = {cfg.known_term,
+              std::max(cfg.known_index, from.state().history.bounds().newest)},
+    .now = cfg.now,
+    .sets_aside = cfg.sets_aside,
+    // Revisions then have 14 digits until 2051, the most that Lua's JSON writes.
+    .time_per_entry = std::chrono::microseconds{10}};
+  // The source may be ahead of that: 0.2.0 has counted microseconds.
+  constexpr uint64_t least_with_15_digits = 100'000'000'000'000;
+  if (member.known.index.value >= least_with_15_digits)
+    member.time_per_entry = std::chrono::microseconds{1};
+  return member;
+}
+
 } // namespace
 
 std::string shell_word(const std::string& text) {
@@ -83,33 +102,30 @@ std::string how_to_start(const new_cluster_settings& cfg,
     addresses);
 }
 
+raft::result_of<version_t> first_revision(const replayed_store& from,
+                                          const new_cluster_settings& cfg) {
+  auto first = first_entry(first_member_of(from, cfg));
+  if (!first)
+    return first.error();
+  return first->index;
+}
+
 raft::result_of<new_cluster> create_cluster(replayed_store& from,
                                             const new_cluster_settings& cfg) {
-  raft::offline::first_member member{
-    .data_dir = cfg.data_dir,
-    .id = cfg.id,
-    .members = cfg.members,
-    .known = {cfg.known_term,
-              std::max(cfg.known_index, from.state().history.bounds().newest)},
-    .now = cfg.now,
-    .sets_aside = cfg.sets_aside,
-    // Revisions then have 14 digits until 2051, the most that Lua's JSON writes.
-    .time_per_entry = std::chrono::microseconds{10}};
-  // The source may be ahead of that: 0.2.0 has counted microseconds.
-  constexpr uint64_t least_with_15_digits = 100'000'000'000'000;
-  if (member.known.index.value >= least_with_15_digits)
-    member.time_per_entry = std::chrono::microseconds{1};
+  auto member = first_member_of(from, cfg);
   auto first = first_entry(member);
   if (!first)
     return first.error();
   auto source = from.changes().present();
-  from.begin_anew(first->index);
+  from.begin_anew(first->index, cfg.keeps_revisions);
   // The pointer does not own the store.
   std::shared_ptr<raft::state_machine> store{std::shared_ptr<void>{},
                                              &from.store()};
   std::vector<raft::offline::first_state> groups{
     {.machine = store,
-     .version = from.state().leases.has_owners() ? 3U : 2U,
+     .version
+     = from.state().leases.has_owners() || from.state().users.revision() ? 3U
+                                                                         : 2U,
      .skipped = cfg.skipped}};
   auto may_have_siblings = cfg.restored_from && cfg.members.size() > 1;
   auto made = may_have_siblings

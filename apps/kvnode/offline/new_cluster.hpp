@@ -34,11 +34,13 @@ struct new_cluster_settings {
   /// For a restore, the cluster that had the keys. The member then looks for other
   /// restores from it at its first start.
   raft::cluster_id restored_from{};
+  /// As in `replayed_store::begin_anew`.
+  bool keeps_revisions = false;
 };
 
 struct new_cluster {
   raft::cluster_id cluster;
-  /// The revision of all its keys.
+  /// Its first revision.
   version_t revision{};
   /// How to start each member, with commands that work as they are printed.
   std::string instructions;
@@ -54,6 +56,10 @@ std::string shell_word(const std::string& text);
 std::string how_to_start(const new_cluster_settings& cfg,
                          raft::cluster_id cluster, raft::server_id id,
                          const std::string& data_dir);
+
+/// Returns the revision at which `create_cluster` would begin.
+raft::result_of<version_t> first_revision(const replayed_store& from,
+                                          const new_cluster_settings& cfg);
 
 /// Writes the first directory of a cluster with a new identity and the keys of `from`.
 /// After a failure or a crash, no member can start with a part of the result.

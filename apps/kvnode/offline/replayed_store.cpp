@@ -86,12 +86,14 @@ void replayed_store::apply_operation(const raft::entry& x) {
   store_->enter_version(to->version);
 }
 
-void replayed_store::begin_anew(version_t revision) {
+void replayed_store::begin_anew(version_t revision, bool keeps_revisions) {
   auto& now = *content_->state();
   now.history.compact(revision);
   content_->collect_garbage(SIZE_MAX);
   // In place, so that the keys are not in memory twice.
-  for (auto at = now.live().from(""); auto* key = at.get(); at.next()) {
+  for (auto at = now.live().from(""); !keeps_revisions && at.get() != nullptr;
+       at.next()) {
+    auto* key = at.get();
     auto record = key->newest->record(key->name());
     record.modified = revision - 1;
     kv_state::release(now.write(*key, record));

@@ -29,11 +29,16 @@ public:
   /// etcd's locks are ordered. So all earlier `If-Match` fail, and watches from earlier
   /// revisions are told that these are compacted.
   /// @pre `revision - 1` is above every entry that was applied. There is no view.
-  void begin_anew(version_t revision);
+  /// @param keeps_revisions The keys keep their `modified`, too.
+  void begin_anew(version_t revision, bool keeps_revisions = false);
 
   /// Has the `loader` for a snapshot, and the `view` of the result.
   kv_store& store() {
     return *store_;
+  }
+
+  kv_state& state() {
+    return *content_->state();
   }
 
   const kv_state& state() const {

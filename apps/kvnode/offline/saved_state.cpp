@@ -2,11 +2,14 @@
 
 #include "backup_file/backup_file.hpp"
 
+#include <boost/interprocess/file_mapping.hpp>
+#include <boost/interprocess/mapped_region.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <fstream>
 #include <stdexcept>
 #include <utility>
 
@@ -164,6 +167,41 @@ saved_state load_backup(const std::filesystem::path& path) {
   return result;
 }
 
+/// Does not read from a pipe, which would lose its first bytes.
+bool is_snapshot_of_etcd(const std::filesystem::path& path) {
+  if (path == "-" || !is_regular_file(path))
+    return false;
+  std::string head(64, '\0');
+  std::ifstream{path}.read(head.data(), std::ssize(head));
+  return etcd::is_snapshot(head);
+}
+
+saved_state load_snapshot_of_etcd(const std::filesystem::path& path,
+                                  bool needs_hash) {
+  using namespace boost::interprocess;
+  mapped_region file{file_mapping{path.c_str(), read_only}, read_only};
+  saved_state result;
+  auto& state = result.store.state();
+  auto& about = result.of_etcd.emplace(etcd::read_snapshot(
+    {static_cast<const char*>(file.get_address()), file.get_size()}, needs_hash,
+    state));
+  result.source = about.cluster;
+  result.known_index = about.revision;
+  result.findings
+    = {fmt::format("Snapshot of etcd: revision {}, {} keys, {} leases. Its "
+                   "largest value has {} bytes.",
+                   about.revision.value, state.live().size(),
+                   state.leases.all().size(), about.largest_value)};
+  if (!needs_hash)
+    result.findings.emplace_back("The database of a member that was not "
+                                 "stopped cleanly may lack its last writes.");
+  if (about.lost_leases > 0)
+    result.findings.push_back(fmt::format(
+      "{} keys name a lease that does not exist, and will not expire.",
+      about.lost_leases));
+  return result;
+}
+
 } // namespace
 
 std::vector<archived_cluster> find_archives(const std::filesystem::path& path) {
@@ -203,15 +241,17 @@ std::string describe_unread_end(const archived_cluster& of) {
 }
 
 saved_state load_saved_state(const std::filesystem::path& path,
-                             const std::optional<moment>& until) {
+                             const std::optional<moment>& until,
+                             bool needs_hash) {
   if (!is_directory(path)) {
     if (until)
       throw std::runtime_error{fmt::format(
         "--until needs the directory of an archive, which {} is not",
         path.string())};
     try {
-      return load_backup(path);
-    } catch (const backup_file::unreadable& ex) {
+      return is_snapshot_of_etcd(path) ? load_snapshot_of_etcd(path, needs_hash)
+                                       : load_backup(path);
+    } catch (const std::runtime_error& ex) {
       throw std::runtime_error{path.string() + ": " + ex.what()};
     }
   }

@@ -1,8 +1,9 @@
 #pragma once
 
-// Loads a store from a backup or an archive. All functions throw `std::runtime_error`
-// with a line for the operator if they cannot.
+// Loads a store from a backup, an archive or a snapshot of etcd. All functions throw
+// `std::runtime_error` with a line for the operator if they cannot.
 
+#include "kvnode/api/etcd/etcd_snapshot.hpp"
 #include "kvnode/archive/archive_files.hpp"
 #include "kvnode/offline/moment.hpp"
 #include "kvnode/offline/replayed_store.hpp"
@@ -41,12 +42,16 @@ struct saved_state {
   std::vector<std::string> findings;
   /// The cluster that had this state.
   raft::cluster_id source{};
+  /// Set if that was one of etcd.
+  std::optional<etcd::snapshot_summary> of_etcd{};
 };
 
-/// Loads a backup, or replays an archive.
+/// Loads a backup or a snapshot, or replays an archive.
 /// @param until The last revision or time to include; the end of the archive if empty.
 ///              It is refused unless the archive has every entry up to there.
+/// @param needs_hash As in `etcd::read_snapshot`.
 saved_state load_saved_state(const std::filesystem::path& path,
-                             const std::optional<moment>& until);
+                             const std::optional<moment>& until,
+                             bool needs_hash = true);
 
 } // namespace kvnode

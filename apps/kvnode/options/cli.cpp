@@ -67,6 +67,11 @@ option_rows http_rows(options& to) {
      text_of(to.http_host, "ADDR",
              "an address of this machine, or 0.0.0.0 for all"),
      "Address of the HTTP server"},
+    {"--listen-clients", urls_to_listen_at(to.listen_urls),
+     "Serve clients at these URLs, in place of --host, --port and "
+     "--tls-clients"},
+    {"--listen-metrics", urls_to_listen_at(to.metrics_urls),
+     "Serve only metrics and health checks at these URLs, without a token"},
     {"--http-threads", number_between(to.http_threads, 1, 64),
      "Threads that serve HTTP clients; 1: the thread of the member does that, "
      "too [one for each core, at most 16; 1 if there are two]"},
@@ -75,11 +80,20 @@ option_rows http_rows(options& to) {
      "--max-value is above 16 MiB"},
     {"--max-value", size_between(to.max_value, 1, uint64_t{64} << 20),
      "Maximum size of a value; use the same for all members"},
+    {"--max-txn-ops", number_between(to.max_parts, 1, 65'536),
+     "Maximum number of comparisons, or parts in a branch, of a transaction; "
+     "more than 128 only by etcd's API"},
+    {"--max-streams", number_between(to.max_streams, 1, 1'000'000),
+     "How many calls one connection of HTTP/2 may have open"},
     {"--shutdown-delay", time_between(to.shutdown_delay, 0ms, one_day),
      "After SIGTERM, serve for this time while /readyz says 503, so that load "
      "balancers can turn to other members"},
     {"--dialect", one_of(to.ckite, {{false, {"none"}}, {true, {"ckite"}}}),
      "ckite: also accept CKite's two GET requests that change state"},
+    {"--bare-keys",
+     one_of(to.has_bare_keys, {{true, {"on"}}, {false, {"off"}}}),
+     "on: a path that is no route names a key, as in raftexample; off: it is "
+     "not found"},
     {"--name", member_name(to.name),
      "This member's name in etcd's list of members [kvnode-N]"},
     {"--advertise-client-urls", urls_for_clients(to.client_urls),
@@ -125,6 +139,7 @@ option_rows backup_rows(options& to) {
 }
 
 option_rows security_rows(options& to) {
+  using enum raft::admin::tls_version;
   return {
     {"--tls-cert", file_name(to.node.tls.files.certificate),
      "Certificate of this member, then those between it and the authority"},
@@ -137,10 +152,36 @@ option_rows security_rows(options& to) {
     {"--tls-clients", tls_mode_for(to.client_tls),
      "TLS for clients: off, optional or required [required with --tls-cert, "
      "else off]"},
+    {"--tls-serving-cert", file_name(to.client_files.certificate),
+     "Certificate that clients see [--tls-cert]"},
+    {"--tls-serving-key", file_name(to.client_files.key),
+     "Key of that certificate"},
     {"--tls-client-ca", file_name(to.client_files.authority),
      "Clients need a certificate of this authority"},
+    {"--tls-client-crl", file_name(to.revoked),
+     "Refuse new connections with the certificates in this revocation list"},
+    {"--tls-ciphers", cipher_names(to.ciphers),
+     "Of the suites of TLS 1.2 with ECDHE and GCM or ChaCha20, use only these"},
+    {"--tls-min-version",
+     one_of(to.oldest_tls,
+            {{v1_2, {"1.2", "tls1.2"}}, {v1_3, {"1.3", "tls1.3"}}}, "N"),
+     "The oldest version of TLS that clients may use: 1.2 or 1.3"},
+  };
+}
+
+option_rows access_rows(options& to) {
+  return {
     {"--tokens", file_name(to.tokens),
      "Clients need a token whose hash is in this file (kvnode token)"},
+    {"--certificate-users", flag_for(to.logins.by_certificate),
+     "A client without a token is the user with the common name of its "
+     "certificate"},
+    {"--session-time", time_between(to.logins.session_time, 1s, 365 * one_day),
+     "How long the token lasts that a user gets for its password"},
+    {"--password-cost", number_between(to.logins.password_cost, 4, 15),
+     "The cost of bcrypt for new passwords"},
+    {"--open-metrics", flag_for(to.has_open_metrics),
+     "/metrics needs no token"},
     {"--allow-origin", web_origins(to.origins),
      "Web pages of these origins may read and write: https://app.example.com, "
      "or * for all"},
@@ -210,7 +251,7 @@ raft::result_of<options> parse_command_line(const argument_list& args,
     .footer = commands + about_values,
     .is_main = true};
   for (auto rows : {member_rows, http_rows, store_rows, backup_rows,
-                    security_rows, raft_rows, log_rows})
+                    security_rows, access_rows, raft_rows, log_rows})
     std::ranges::move(rows(result), std::back_inserter(table.rows));
   try {
     read_arguments(table, args, variables, [&](const option_list& given) {

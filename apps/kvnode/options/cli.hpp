@@ -6,13 +6,16 @@
 #include "kvnode/process/log_text.hpp"
 #include "kvnode/process/recent_lines.hpp"
 #include "kvnode/store/history_limits.hpp"
+#include "kvnode/store/login_settings.hpp"
 
 #include <caf/raft/error.hpp>
+#include <caf/raft/http/tls_stream.hpp>
 #include <caf/raft/log.hpp>
 #include <caf/raft/node_settings.hpp>
 #include <caf/raft/settings.hpp>
 #include <caf/raft/tls.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -21,6 +24,15 @@
 namespace kvnode {
 
 namespace raft = caf::raft;
+
+/// An address at which clients are served.
+struct client_port {
+  std::string host;
+  uint16_t port = 0;
+  raft::tls_mode tls = raft::tls_mode::off;
+  /// As in `connection_facts`.
+  bool only_monitors = false;
+};
 
 /// The options from the command line, the environment and the configuration
 /// file.
@@ -42,9 +54,10 @@ struct options {
   bool ckite = false;
   raft::log_level level = raft::log_level::info;
   log_format format = log_format::text;
-  /// The encryption of the connections of clients.
+  /// The encryption at the main port for clients.
   raft::tls_mode client_tls = raft::tls_mode::off;
   raft::tls_files client_files{};
+  raft::admin::tls_version oldest_tls = raft::admin::tls_version::v1_2;
   /// The file with the tokens of clients; empty: they need none.
   std::string tokens{};
   /// Origins whose pages may use this member, as `allow_origin` takes them.
@@ -64,6 +77,33 @@ struct options {
   uint64_t max_data = 0;
   /// How often the members compare their states; zero: only on request.
   std::chrono::milliseconds compare_every{600'000};
+  /// If there are any, the first one replaces `http_host` and `http_port`.
+  std::vector<std::string> listen_urls{};
+  std::vector<std::string> metrics_urls{};
+  /// Follows from the other options. The first one is the main one.
+  std::vector<client_port> ports{};
+  /// As in `tls_rules`.
+  std::vector<std::string> ciphers{};
+  /// The file of a `revocation_list`; empty: none.
+  std::string revoked{};
+  login_settings logins{};
+  uint32_t max_streams = 10'000;
+  uint32_t max_parts = 128;
+  bool has_bare_keys = true;
+  bool has_open_metrics = false;
+  /// If not empty, it is logged when the member has caught up.
+  std::string ready_line{};
+
+  bool serves_tls() const {
+    return client_tls != raft::tls_mode::off
+           || std::ranges::any_of(ports, [](auto& x) {
+                return x.tls != raft::tls_mode::off;
+              });
+  }
+
+  bool has_serving_certificate() const {
+    return client_files.certificate != node.tls.files.certificate;
+  }
 };
 
 /// Reads the options of a member with `read_arguments`.

@@ -1,5 +1,6 @@
 #include "kvnode/options/client_files.hpp"
 
+#include <caf/raft/http/revocation_list.hpp>
 #include <caf/raft/support/tls_identity.hpp>
 #include <caf/raft/support/watched_files.hpp>
 
@@ -16,7 +17,7 @@ using certificate_check = raft::tls_context::certificate_check;
 certificate_check check_of_member(const raft::tls_context& certificate,
                                   const options& opts) {
   auto& tls = opts.node.tls;
-  if (tls.peers == raft::tls_mode::off)
+  if (tls.peers == raft::tls_mode::off || opts.has_serving_certificate())
     return nullptr;
   auto problem_of = [id = opts.node.id,
                      address = opts.node.members.at(opts.node.id.value - 1)](
@@ -42,13 +43,19 @@ certificate_check check_of_member(const raft::tls_context& certificate,
 
 raft::result_of<client_files> open_client_files(const options& opts) {
   client_files result;
-  if (opts.client_tls != raft::tls_mode::off) {
+  if (opts.serves_tls()) {
     auto found = raft::admin::open_for_clients(
       opts.client_files,
       [&](auto& certificate) { return check_of_member(certificate, opts); });
     if (!found)
       return found.error();
     result.certificate = *found;
+  }
+  if (!opts.revoked.empty()) {
+    auto found = raft::admin::revocation_list::open(opts.revoked);
+    if (!found)
+      return found.error();
+    result.revoked = *found;
   }
   if (!opts.tokens.empty()) {
     auto found = token_file::open(opts.tokens);

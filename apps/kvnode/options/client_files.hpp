@@ -7,7 +7,7 @@
 
 namespace kvnode {
 
-/// Opens the files. The certificate is also that of the member: if the member
+/// Opens the files. If the certificate is also that of the member, and the member
 /// refuses a new one, clients do not get it either.
 raft::result_of<client_files> open_client_files(const options& opts);
 

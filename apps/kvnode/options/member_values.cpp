@@ -1,6 +1,7 @@
 #include "kvnode/options/member_values.hpp"
 
 #include "kvnode/text.hpp"
+#include "kvnode/urls.hpp"
 
 #include <caf/raft/admin/member_changes.hpp>
 #include <caf/raft/http/access.hpp>
@@ -108,6 +109,24 @@ option_value urls_for_clients(std::vector<std::string>& to) {
 option_value web_origins(std::vector<std::string>& to) {
   return list_of(to, "ORIGIN", "origins such as https://app.example.com",
                  read_origin);
+}
+
+option_value urls_to_listen_at(std::vector<std::string>& to) {
+  return list_of(to, "URL", "URLs such as http://0.0.0.0:9121",
+                 [](const std::string& x) {
+                   if (!parse_url(x))
+                     refuse_value(x, "http://HOST:PORT or https://HOST:PORT");
+                   return x;
+                 });
+}
+
+option_value cipher_names(std::vector<std::string>& to) {
+  return list_of(
+    to, "NAME", "names of cipher suites", [](const std::string& x) {
+      if (!x.starts_with("TLS_"))
+        refuse_value(x, "a name such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
+      return x.ends_with("POLY1305") ? x + "_SHA256" : x;
+    });
 }
 
 } // namespace kvnode

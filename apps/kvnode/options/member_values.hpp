@@ -22,4 +22,10 @@ option_value urls_for_clients(std::vector<std::string>& to);
 /// As browsers send them: `https://app.example.com:8443`.
 option_value web_origins(std::vector<std::string>& to);
 
+/// As `parse_url` takes them.
+option_value urls_to_listen_at(std::vector<std::string>& to);
+
+/// As IANA or Go names them.
+option_value cipher_names(std::vector<std::string>& to);
+
 } // namespace kvnode

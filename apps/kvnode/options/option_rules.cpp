@@ -1,5 +1,7 @@
 #include "kvnode/options/option_rules.hpp"
 
+#include "kvnode/urls.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -128,14 +130,58 @@ void complete_encryption(options& xs) {
   if (xs.node.tls.peers != off && (!has_certificate || files.authority.empty()))
     throw invalid_option{
       "TLS between members needs --tls-cert, --tls-key and --tls-ca"};
+  auto& served = xs.client_files;
+  if (served.certificate.empty() != served.key.empty())
+    throw invalid_option{
+      "--tls-serving-cert and --tls-serving-key must be used together"};
+  if (served.certificate.empty())
+    served = {files.certificate, files.key, served.authority};
   if (!was_given(xs, "--tls-clients"))
-    xs.client_tls = has_certificate ? required : off;
-  if (xs.client_tls != off && !has_certificate)
+    xs.client_tls = served.certificate.empty() ? off : required;
+  if (xs.client_tls != off && served.certificate.empty())
     throw invalid_option{"--tls-clients needs --tls-cert and --tls-key"};
-  if (xs.client_tls == off && !xs.client_files.authority.empty())
+}
+
+/// An address that is listed with both schemes takes both.
+void add_ports(options& to, const std::vector<std::string>& urls,
+               bool only_monitors) {
+  using enum raft::tls_mode;
+  for (const auto& text : urls) {
+    auto url = parse_url(text).value_or(server_url{});
+    if (url.uses_tls && to.client_files.certificate.empty())
+      throw invalid_option{text
+                           + " needs --tls-serving-cert and --tls-serving-key"};
+    client_port next{url.host(),
+                     static_cast<uint16_t>(std::stoul(
+                       url.address.substr(url.address.rfind(':') + 1))),
+                     url.uses_tls ? required : off, only_monitors};
+    auto same = std::ranges::find_if(to.ports, [&](auto& x) {
+      return x.host == next.host && x.port == next.port && x.port != 0;
+    });
+    if (same == to.ports.end())
+      to.ports.push_back(next);
+    else if (same->only_monitors != only_monitors)
+      throw invalid_option{"--listen-metrics: clients are served at "
+                           + url.address};
+    else if (same->tls != next.tls)
+      same->tls = optional;
+  }
+}
+
+void complete_ports(options& xs) {
+  add_ports(xs, xs.listen_urls, false);
+  if (xs.ports.empty())
+    xs.ports.push_back({xs.http_host, xs.http_port, xs.client_tls});
+  xs.http_host = xs.ports.front().host;
+  xs.http_port = xs.ports.front().port;
+  xs.client_tls = xs.ports.front().tls;
+  add_ports(xs, xs.metrics_urls, true);
+  if (!xs.client_files.authority.empty() && !xs.serves_tls())
     throw invalid_option{"--tls-client-ca needs --tls-clients required"};
-  xs.client_files.certificate = files.certificate;
-  xs.client_files.key = files.key;
+  if (xs.client_files.authority.empty()
+      && (!xs.revoked.empty() || xs.logins.by_certificate))
+    throw invalid_option{
+      "--tls-client-crl and --certificate-users need --tls-client-ca"};
 }
 
 /// Whether a path, which need not exist, is a directory or lies below it.
@@ -201,6 +247,7 @@ void complete_options(options& xs) {
   if (auto ok = raft::validate(xs.group); !ok)
     throw invalid_option{ok.error().text};
   complete_encryption(xs);
+  complete_ports(xs);
   check_backups(xs);
   complete_archive(xs);
 }

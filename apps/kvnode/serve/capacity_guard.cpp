@@ -61,7 +61,7 @@ void fit_to_machine(http_settings& to, const machine_memory& memory,
                     bool has_tls) {
   auto large_connections = memory_to_share(memory)
                            / memory_per_large_connection;
-  scale_down(to.max_grpc_connections, large_connections);
+  scale_down(to.max_http2_connections, large_connections);
   scale_down(to.max_connections,
              has_tls ? large_connections
                      : memory_to_share(memory) / memory_per_plain_connection);

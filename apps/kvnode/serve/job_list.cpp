@@ -9,6 +9,7 @@
 #include "kvnode/jobs/scrubber.hpp"
 #include "kvnode/process/damage_counts.hpp"
 #include "kvnode/process/disk_search.hpp"
+#include "kvnode/process/origin_note.hpp"
 #include "kvnode/process/rebuild.hpp"
 
 #include <caf/raft/support/repeated_task.hpp>
@@ -25,11 +26,13 @@ namespace {
 
 job keep_leases_and_history(const member_parts& member) {
   auto facts = member.facts;
-  auto tell = [facts](const group_news& x) {
+  auto tell = [facts, &opts = member.opts](const group_news& x) {
     facts->cluster = x.cluster.value;
     facts->term = x.term.value;
     facts->has_leader = x.has_leader;
-    facts->has_caught_up = x.has_caught_up;
+    if (!facts->has_caught_up.exchange(x.has_caught_up) && x.has_caught_up
+        && !opts.ready_line.empty())
+      opts.node.log_lines({raft::log_level::info, {}, opts.ready_line});
   };
   start_keeper(member.group,
                {.id = facts->member,
@@ -86,9 +89,37 @@ job report_capacity(const member_parts& member) {
             [x = member.facts->capacity] { return x->report(); })};
 }
 
-/// The node reports the certificate, which is also that of clients.
+/// A member applies its log only when it has a leader. Until then, a file has to tell it that
+/// it must not show that log to everyone.
+job remember_users(const member_parts& member) {
+  auto mark = member.opts.node.data_dir + "/has-users";
+  member.facts->had_users = std::filesystem::exists(mark);
+  auto look = [mark, facts = member.facts,
+               is_marked = member.facts->had_users]() mutable {
+    if (facts->has_users() == is_marked)
+      return;
+    try {
+      if (is_marked)
+        std::filesystem::remove(mark);
+      else
+        write_for_member(mark, "");
+      is_marked = !is_marked;
+    } catch (const std::runtime_error&) {
+      // The log reports a disk that fails, and the next look tries again.
+    }
+  };
+  return {.state = std::make_shared<raft::repeated_task>(
+            raft::file_check_interval, look),
+          .wind_down = look};
+}
+
+/// The node reports its own certificate.
 job watch_client_files(const member_parts& member) {
   auto look = [&member] {
+    if (member.files.certificate && member.opts.has_serving_certificate())
+      member.files.certificate->watch({member.opts.node.log_lines,
+                                       "for clients: "},
+                                      std::chrono::system_clock::now());
     member.files.refresh({member.opts.node.log_lines, ""});
   };
   return {.state = std::make_shared<raft::repeated_task>(
@@ -131,6 +162,7 @@ constexpr std::pair<job_start, job (*)(const member_parts&)> all_jobs[] = {
   {job_start::with_group, keep_leases_and_history},
   {job_start::with_group, compare_states},
   {job_start::with_group, report_capacity},
+  {job_start::with_group, remember_users},
   {job_start::when_log_is_read, take_backups},
   {job_start::when_log_is_read, scrub_disk},
   {job_start::when_log_is_read, archive_log},

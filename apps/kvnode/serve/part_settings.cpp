@@ -47,11 +47,15 @@ make_facts(const options& opts, const client_files& files,
   result->comparisons = {content, &content->comparisons()};
   result->max_value = opts.max_value;
   result->name = opts.name;
+  result->max_parts = opts.max_parts;
+  result->peers_use_tls = opts.node.tls.peers != raft::tls_mode::off;
+  result->has_bare_keys = opts.has_bare_keys;
+  result->logins = opts.logins;
   result->client_urls = client_urls_of(opts, bound, machine_name());
   return result;
 }
 
-http_settings make_http_settings(const options& opts, const client_files& files,
+http_settings make_http_settings(const options& opts,
                                  const std::shared_ptr<server_facts>& facts) {
   http_settings result;
   result.open_grpc = etcd::grpc_methods(facts);
@@ -59,13 +63,15 @@ http_settings make_http_settings(const options& opts, const client_files& files,
   result.has_caught_up = [facts] { return facts->has_caught_up.load(); };
   result.has_leader = [facts] { return facts->has_leader.load(); };
   result.threads = opts.http_threads;
-  result.open_stream = make_stream_opener(opts.client_tls, files.certificate);
+  result.max_streams = opts.max_streams;
   result.limits.max_body = opts.max_value;
   result.max_pending_bytes = std::max(result.max_pending_bytes,
                                       8 * opts.max_value);
   result.routes.origins.hosts = known_hosts(opts.http_host, opts.node.members);
-  result.routes.origins.is_encrypted = opts.client_tls
-                                       == raft::tls_mode::required;
+  result.routes.origins.is_encrypted
+    = std::ranges::all_of(opts.ports, [](auto& x) {
+        return x.only_monitors || x.tls == raft::tls_mode::required;
+      });
   for (auto& x : opts.origins)
     result.routes.origins.allowed.push_back(allow_origin(x));
   result.request_timeout = opts.group.request_timeout;

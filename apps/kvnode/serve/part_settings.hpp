@@ -28,7 +28,7 @@ make_facts(const options& opts, const client_files& files,
            const std::shared_ptr<kv_content>& content,
            const std::string& bound);
 
-http_settings make_http_settings(const options& opts, const client_files& files,
+http_settings make_http_settings(const options& opts,
                                  const std::shared_ptr<server_facts>& facts);
 
 /// @param http With its final limits.

@@ -1,5 +1,7 @@
 #include "kvnode/serve/serve.hpp"
 
+#include "kvnode/api/etcd/etcd_metrics.hpp"
+#include "kvnode/api/etcd/probes.hpp"
 #include "kvnode/api/http/route_table.hpp"
 #include "kvnode/group_reply.hpp"
 #include "kvnode/jobs/keeper.hpp"
@@ -14,6 +16,7 @@
 #include "kvnode/process/shutdown_delay.hpp"
 #include "kvnode/process/signals.hpp"
 #include "kvnode/serve/capacity_guard.hpp"
+#include "kvnode/serve/client_ports.hpp"
 #include "kvnode/serve/job_list.hpp"
 #include "kvnode/serve/part_settings.hpp"
 #include "kvnode/text.hpp"
@@ -168,9 +171,9 @@ ask_for_time(const service_manager& manager) {
 }
 
 /// Waits until `--host` has an address; empty if a signal came first.
-auto await_http_host(const options& opts, const service_manager& manager,
+auto await_http_host(const client_port& at, const service_manager& manager,
                      const shutdown_delay::signal_waiter& await_signal) {
-  auto find = [host = opts.http_host, port = opts.http_port] {
+  auto find = [host = at.host, port = at.port] {
     return find_host(host, port);
   };
   auto report = [&](auto& reason) {
@@ -200,15 +203,11 @@ void delay_shutdown(const options& opts, const raft::group_actor& group,
   delay.wait(opts.shutdown_delay);
 }
 
-int cannot_serve(const std::vector<std::string>& addresses,
-                 const raft::failure& why) {
-  return complain(fmt::format("cannot serve HTTP on {}: {}",
-                              fmt::join(addresses, " and "), why.text));
-}
-
 /// Warns if fewer or more clients can connect than the operator may expect.
-void warn_of_reach(log_output& lines, const options& opts,
+void warn_of_reach(log_output& lines, options opts, const client_port& at,
                    const std::vector<std::string>& addresses) {
+  opts.http_host = at.host;
+  opts.client_tls = at.tls;
   auto warn = [&](const std::string& text) {
     lines.say({raft::log_level::warning, {}, text});
   };
@@ -256,7 +255,7 @@ struct process_parts {
   const service_manager& manager;
   const client_files& files;
   shutdown_delay& delay;
-  raft::tcp_listener& listener;
+  client_ports& ports;
 };
 
 /// Runs the HTTP server and the jobs until a signal comes, and then stops the member.
@@ -269,16 +268,19 @@ int serve_clients(const process_parts& process, raft::node& node,
   auto& group = member.group;
   auto& sys = group.home_system();
   // Connections wait in the backlog until they are accepted.
-  if (auto ok = process.listener.listen(SOMAXCONN); !ok)
-    return cannot_serve(process.listener.addresses(), ok.error());
+  auto sockets = process.ports.listen();
+  if (!sockets)
+    return complain(sockets.error().text);
   start_jobs(job_start::when_log_is_read, member, jobs);
   operations reports;
   for (auto& x : jobs)
     reports.reporters.push_back(x.reports);
+  etcd::add_etcd_metrics(reports, member.facts);
   add_routes(http_cfg.routes, member.facts, std::move(reports), opts.ckite);
-  http_server http{sys, group_front{group}, http_cfg,
-                   process.listener.release()};
-  announce_start(describe_member(opts, process.listener.addresses().front(),
+  etcd::add_probes(http_cfg.routes, member.facts);
+  add_monitoring_routes(http_cfg.routes, opts);
+  http_server http{sys, group_front{group}, http_cfg, *sockets};
+  announce_start(describe_member(opts, process.ports.main_address(),
                                  node.address()),
                  process.manager, lines);
   log_origin_note(opts.node.data_dir, lines);
@@ -305,12 +307,14 @@ int run_member(const process_parts& process) {
   auto& opts = process.opts;
   auto content = std::make_shared<kv_content>(kept_for_watches);
   auto facts = make_facts(opts, process.files, content,
-                          process.listener.addresses().front());
-  auto http_cfg = make_http_settings(opts, process.files, facts);
+                          process.ports.main_address());
+  auto http_cfg = make_http_settings(opts, facts);
+  http_cfg.open_stream = process.ports.make_opener(opts, process.files);
   auto refusal_counts = connect_log(http_cfg, *facts, opts, process.lines);
   capacity_guard capacity{opts, http_cfg, content, opts.node.log_lines};
   facts->capacity = capacity.watch();
   auto service = make_service_settings(content, http_cfg);
+  service.watches.counts = facts->watches;
   add_store_service(http_cfg, service);
   caf::actor_system_config cfg;
   raft::configure(cfg);
@@ -352,15 +356,17 @@ int serve_member(options opts, const environment& variables,
   shutdown_delay delay{resources_of(opts), await_signal};
   if (!delay.await_predecessors(stop_limit, &report_predecessor))
     return EXIT_SUCCESS;
-  auto host = await_http_host(opts, manager, await_signal);
-  if (!host)
-    return EXIT_SUCCESS;
-  if (!*host)
-    return complain(host->error().text);
-  auto listener = raft::tcp_listener::bind(**host);
-  if (!listener)
-    return cannot_serve(**host, listener.error());
-  warn_of_reach(lines, opts, listener->addresses());
+  client_ports ports;
+  for (const auto& x : opts.ports) {
+    auto host = await_http_host(x, manager, await_signal);
+    if (!host)
+      return EXIT_SUCCESS;
+    auto bound = *host ? ports.bind(x, **host) : *host;
+    if (!bound)
+      return complain(bound.error().text);
+    if (!x.only_monitors)
+      warn_of_reach(lines, opts, x, *bound);
+  }
   return run_member({.opts = opts,
                      .signals = signals,
                      .on_terminal = on_terminal,
@@ -369,7 +375,7 @@ int serve_member(options opts, const environment& variables,
                      .manager = manager,
                      .files = *files,
                      .delay = delay,
-                     .listener = *listener});
+                     .ports = ports});
 }
 
 } // namespace kvnode

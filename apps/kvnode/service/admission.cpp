@@ -26,7 +26,7 @@ size_t largest_value(const transaction& x) {
 store_error refusal_of(const server_facts& facts, const store_rights& client,
                        const store_request& request) {
   if (auto* x = std::get_if<transaction>(&request)) {
-    if (auto error = check(*x); error != store_error::none)
+    if (auto error = check(*x, facts.max_parts); error != store_error::none)
       return error;
     if (largest_value(*x) > facts.max_value)
       return store_error::value_too_large;
@@ -60,11 +60,18 @@ admitted_request admit(const server_facts& facts, const store_rights& client,
     if (how.mode.kind == raft::read_as::kind::local)
       result.kind = raft::request_kind::local_query;
   }
-  if (auto* x = std::get_if<transaction>(&request);
-      x && how.is_brief && shorten(*x, result))
+  auto* x = std::get_if<transaction>(&request);
+  // Short forms have no sender.
+  if (x && how.is_brief && client.user.empty() && !facts.has_users()
+      && shorten(*x, result))
     return result;
-  if (facts.has_history())
-    result.payload = encode_for(client, request, *facts.changes);
+  auto is_large = x && facts.max_parts > max_transaction_parts
+                  && check(*x) == store_error::too_many_parts;
+  auto is_new = is_large || is_any_of<user_change>(request);
+  if (facts.has_history()
+      && (!is_new || facts.changes->present().takes_senders))
+    result.payload = encode_for(client, request, *facts.changes,
+                                is_large ? facts.max_parts : 0);
   else
     result.refusal = store_error::not_switched;
   return result;

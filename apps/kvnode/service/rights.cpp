@@ -1,28 +1,13 @@
 #include "kvnode/service/rights.hpp"
 
-#include <algorithm>
+#include "kvnode/store/user_table.hpp"
+
 #include <random>
 #include <variant>
 
 namespace kvnode {
 
 namespace {
-
-template <class... Ts>
-bool is_any_of(const store_request& x) {
-  return (std::holds_alternative<Ts>(x) || ...);
-}
-
-bool has_put(const transaction& x, bool (*fits)(const put_key&)) {
-  auto has = [&](const transaction_part& part) {
-    if (auto* nested = std::get_if<transaction>(&part))
-      return has_put(*nested, fits);
-    auto* put = std::get_if<put_key>(&part);
-    return put != nullptr && fits(*put);
-  };
-  return std::ranges::any_of(x.success, has)
-         || std::ranges::any_of(x.failure, has);
-}
 
 bool makes_leases(const store_request& request) {
   auto* x = std::get_if<transaction>(&request);
@@ -42,46 +27,75 @@ uint64_t draw_salt() {
   return uint64_t{device()} << 32 | device();
 }
 
+/// Calls `f` with the `key_rights` of a token.
+template <class F>
+bool by_token(const store_rights& client, F f) {
+  auto end = end_of_prefix(client.prefix);
+  granted_range only{{client.prefix, end},
+                     client.role >= token_role::write ? key_access::both
+                                                      : key_access::read};
+  return client.role >= token_role::read && f(key_rights{&only, 1});
+}
+
 } // namespace
 
-bool may_use(const store_rights& client, key_range keys, bool writes) {
-  if (client.role < (writes ? token_role::write : token_role::read)
-      || !keys.key.starts_with(client.prefix))
+store_rights rights_of(const token_entry* token) {
+  if (token == nullptr)
+    return {.is_anonymous = true};
+  if (token->user == 0)
+    return {token->role, token->prefix};
+  return {.role = token->role,
+          .user = token->name,
+          .since = raft::index_t{token->user}};
+}
+
+bool may_use(const store_rights& client, key_range keys, bool writes,
+             const change_source* store) {
+  if (!client.user.empty())
+    return store->users()->may_use({.user = client.user, .since = client.since},
+                                   keys, writes);
+  if (client.is_anonymous && store != nullptr && store->needs_users())
     return false;
-  auto end = end_of_prefix(client.prefix);
-  return keys.end.empty() || key_range{client.prefix, end}.is_open()
-         || (!keys.is_open() && keys.end <= end);
+  return by_token(client,
+                  [&](key_rights x) { return covers(x, keys, writes); });
+}
+
+bool keeps_role(const token_entry* token, const change_source* store) {
+  if (token == nullptr)
+    return store == nullptr || !store->needs_users();
+  if (token->user == 0)
+    return true;
+  auto found = store->users()->find_user(token->name);
+  return found && found->since.value == token->user
+         && (found->is_root || token->role < token_role::admin);
 }
 
 bool may_send(const store_rights& client, const store_request& request) {
-  if (client.role >= token_role::write && client.prefix.empty())
-    return true;
-  if (auto* x = std::get_if<transaction>(&request)) {
-    auto result = true;
-    for_each_range(*x, [&](key_range keys, bool writes) {
-      result = result && may_use(client, keys, writes);
-    });
-    return result;
-  }
-  if (is_any_of<grant_lease, renew_lease, revoke_lease>(request))
-    return client.role >= token_role::write;
-  // All others concern the whole store.
-  return client.role >= token_role::read
-         && kind_of(request) == raft::request_kind::query
-         && (client.prefix.empty() || is_any_of<describe_lease>(request));
+  return !client.user.empty()
+         || (client.role == token_role::admin && client.prefix.empty())
+         || by_token(client, [&](key_rights x) { return allows(x, request); });
 }
 
 raft::bytes encode_for(const store_rights& client, const store_request& request,
-                       const change_source& store) {
+                       const change_source& store, uint32_t max_parts) {
+  request_sender by{.user = client.user,
+                    .since = client.since,
+                    .is_trusted = client.user.empty() && !client.is_anonymous
+                                  && store.needs_users(),
+                    .max_parts = max_parts};
   if (auto* x = std::get_if<revoke_lease>(&request))
-    return encode_request(revoke_lease{x->id, client.prefix});
-  if (is_any_of<describe_lease>(request))
-    return encode_request(request, {client.prefix});
-  auto needs_salt = makes_leases(request);
+    return encode_request(revoke_lease{x->id, client.prefix}, by);
+  // Without a sender, the store would take these two for those of a job.
+  auto needs_salt = makes_leases(request)
+                    || (client.is_anonymous
+                        && is_any_of<compact_history, compare_states>(request));
   auto needs_prefix = !client.prefix.empty() && names_leases(request);
-  if ((!needs_salt && !needs_prefix) || !store.present().takes_senders)
-    return encode_request(request);
-  return encode_request(request, {client.prefix, needs_salt ? draw_salt() : 0});
+  if (is_any_of<describe_lease>(request)
+      || ((needs_salt || needs_prefix) && store.present().takes_senders)) {
+    by.prefix = client.prefix;
+    by.salt = needs_salt ? draw_salt() : 0;
+  }
+  return encode_request(request, by);
 }
 
 } // namespace kvnode

@@ -1,7 +1,8 @@
 #pragma once
 
-// What a token may ask of the store, by our routes and by etcd's API. What depends on
-// the state, the store decides by the sender of the request (lease_table.hpp).
+// The rights of a client, by our routes and by etcd's API. A member checks those of its
+// tokens. The store checks those of users, since the copy of a member may be old, and all
+// that depends on its leases. Both use key_rights.hpp.
 
 #include "kvnode/store/change_source.hpp"
 #include "kvnode/text.hpp"
@@ -12,25 +13,36 @@
 
 namespace kvnode {
 
+/// By default, those of the member itself.
 struct store_rights {
   token_role role = token_role::admin;
   /// Only for the keys that begin with this.
   std::string_view prefix{};
+  // As in `request_sender`.
+  std::string_view user{};
+  raft::index_t since{};
+  /// Nobody has asked the client for a token.
+  bool is_anonymous = false;
 };
 
 /// @param token Null if the client needs none.
-inline store_rights rights_of(const token_entry* token) {
-  return token != nullptr ? store_rights{token->role, token->prefix}
-                          : store_rights{};
-}
+store_rights rights_of(const token_entry* token);
 
-bool may_use(const store_rights& client, key_range keys, bool writes);
+// `store` is that of this member. It may be null unless the client is a user.
 
+/// Decides by the present copy of the users.
+bool may_use(const store_rights& client, key_range keys, bool writes,
+             const change_source* store);
+
+/// The same for the role that a client had at the beginning of its call.
+bool keeps_role(const token_entry* token, const change_source* store);
+
+/// Leaves the requests of users to the store.
 bool may_send(const store_rights& client, const store_request& request);
 
-/// Returns the payload of a client's request, with its sender if that matters.
-/// @param store That of this member, which knows its version.
+/// Returns the payload of a client's request.
+/// @param max_parts As in `request_sender`.
 raft::bytes encode_for(const store_rights& client, const store_request& request,
-                       const change_source& store);
+                       const change_source& store, uint32_t max_parts = 0);
 
 } // namespace kvnode

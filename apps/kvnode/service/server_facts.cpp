@@ -1,8 +1,30 @@
 #include "kvnode/service/server_facts.hpp"
 
+#include "kvnode/service/passwords.hpp"
 #include "kvnode/store/comparison_table.hpp"
+#include "kvnode/store/user_table.hpp"
 
 namespace kvnode {
+
+user_source::search_result
+server_facts::find_user(std::string_view token,
+                        std::string_view certified_name) const {
+  auto session = parse_session_token(token);
+  if (!session
+      && (!token.empty() || certified_name.empty() || !logins.by_certificate))
+    return {};
+  auto users = changes->users();
+  auto is_too_early = !has_caught_up
+                      || (session && session->entry > users->revision());
+  auto found = session ? users->find_session(session->hash, seconds())
+                       : users->find_user(certified_name);
+  if (!found)
+    return {.is_too_early = is_too_early};
+  return {std::make_shared<token_entry>(
+    token_entry{.name = std::move(found->name),
+                .role = found->is_root ? token_role::admin : token_role::write,
+                .user = found->since.value})};
+}
 
 bool server_facts::has_diverged() const {
   return comparisons != nullptr && comparisons->is_wrong();

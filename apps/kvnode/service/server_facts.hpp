@@ -1,7 +1,10 @@
 #pragma once
 
+#include "kvnode/service/login_limit.hpp"
 #include "kvnode/store/change_source.hpp"
+#include "kvnode/store/login_settings.hpp"
 #include "kvnode/text.hpp"
+#include "kvnode/watch/watch_counts.hpp"
 
 #include <caf/raft/admin/reporter.hpp>
 #include <caf/raft/http/tokens.hpp>
@@ -21,14 +24,14 @@ class capacity_watch;
 class comparison_table;
 
 /// The member that serves the calls of both APIs. Shared by all threads.
-struct server_facts {
+struct server_facts final : user_source {
   raft::server_id member{};
   std::atomic<uint64_t> cluster = 0;
   std::atomic<uint64_t> term = 0;
   std::atomic<bool> has_leader = false;
   /// As in `group_news`.
   std::atomic<bool> has_caught_up = false;
-  /// Null: everyone may do everything.
+  /// May be null.
   std::shared_ptr<const token_file> tokens{};
   /// How often a quiet watch with `progress_notify` is told its revision.
   raft::timespan progress_interval = std::chrono::seconds(5);
@@ -47,6 +50,39 @@ struct server_facts {
   std::shared_ptr<const comparison_table> comparisons{};
   /// Returns the body of the answer to `POST /support`; null: there is none.
   std::function<std::string()> support{};
+  /// The open calls of gRPC's Health/Watch.
+  mutable std::atomic<size_t> health_watches = 0;
+  std::shared_ptr<watch_counts> watches = std::make_shared<watch_counts>();
+  /// Replaces `max_transaction_parts`.
+  uint32_t max_parts = max_transaction_parts;
+  /// For the URLs in the list of members.
+  bool peers_use_tls = false;
+  /// A path that is no route names a key.
+  bool has_bare_keys = true;
+
+  login_settings logins{};
+  mutable login_limit failed_logins;
+  /// Users were enabled before this start. The store knows that only when it has caught up.
+  bool had_users = false;
+  std::function<raft::wall_time()> wall_clock = std::chrono::system_clock::now;
+
+  bool has_users() const override {
+    return (had_users && !has_caught_up) || (changes && changes->needs_users());
+  }
+
+  search_result find_user(std::string_view token,
+                          std::string_view certified_name) const override;
+
+  /// Otherwise everyone may do everything.
+  bool needs_token() const {
+    return tokens || has_users();
+  }
+
+  /// Returns the time as `user_table` counts it.
+  uint64_t seconds() const {
+    return static_cast<uint64_t>(wall_clock().time_since_epoch()
+                                 / std::chrono::seconds(1));
+  }
 
   /// Before this is true, only short forms may be sent to the group: a member of an
   /// older release would stop at another entry.

@@ -90,6 +90,8 @@ const store_reply* store_service::look_up(std::string_view key,
                                   cfg_.changes->present().newest);
     version = cfg_.look_up(key, value_);
   }
+  if (cfg_.changes && cfg_.changes->needs_users())
+    return nullptr;
   if (version) {
     if (value_.size() >= answer_budget::large && cfg_.answers
         && !cfg_.answers->has_room(now_))

@@ -72,8 +72,8 @@ public:
   bool can_look_up(const admitted_request& x);
 
   /// The result is valid until the next call.
-  /// @returns Null if there is no memory for a value of this size. Only the store lets a
-  ///          read wait for that.
+  /// @returns Null if the store has to answer: users have been enabled meanwhile, or the read
+  ///          has to wait for memory.
   const store_reply* look_up(std::string_view key,
                              const raft::outcome& barrier);
 

@@ -4,8 +4,11 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 
 namespace kvnode {
+
+class user_table;
 
 /// One key that an entry has written or deleted.
 struct key_change {
@@ -48,6 +51,16 @@ public:
 
   /// Never goes back while the process runs.
   virtual bounds present() const = 0;
+
+  /// The users are at least as new as all changes that were read before. May be null.
+  virtual std::shared_ptr<const user_table> users() const {
+    return nullptr;
+  }
+
+  /// As `user_table::is_enabled`, but takes no lock.
+  virtual bool needs_users() const {
+    return false;
+  }
 
   /// Gives the changes from a revision on, in order. It may still give some before
   /// `bounds::compacted`.

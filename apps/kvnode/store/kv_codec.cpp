@@ -84,6 +84,8 @@ raft::result_of<answer> read_answer(schema::Answer::Reader from) {
       return answer{.kind = kind::no_space};
     case schema::Answer::BUSY:
       return answer{.kind = kind::busy};
+    case schema::Answer::USER_NEEDED:
+      return answer{.kind = kind::user_needed};
   }
   return kv_wire::unreadable("unknown answer");
 }
@@ -208,6 +210,9 @@ raft::bytes encode(const answer& from) {
         break;
       case kind::busy:
         to.setBusy();
+        break;
+      case kind::user_needed:
+        to.setUserNeeded();
         break;
     }
   });

@@ -84,6 +84,7 @@ struct answer {
     /// As in `store_error`.
     no_space,
     busy,
+    user_needed,
   };
 
   kind_t kind = kind_t::done;

@@ -18,9 +18,22 @@ void kv_content::swap(std::shared_ptr<kv_state>& other) {
     guards.emplace_back(state_mutex_);
     state_.swap(other);
     keys_ = state_->live().size();
+    needs_users_ = state_->users.is_enabled();
   }
   publish_usage();
   wake_waiters();
+}
+
+store_error kv_content::change_users(const user_change& x,
+                                     raft::index_t entry) {
+  auto result = state_->users.apply(x, entry);
+  needs_users_ = state_->users.is_enabled();
+  return result;
+}
+
+std::shared_ptr<const user_table> kv_content::users() const {
+  std::lock_guard guard{state_mutex_};
+  return {state_, &state_->users};
 }
 
 void kv_content::collect_garbage(size_t limit) {

@@ -43,6 +43,8 @@ public:
     version_ = version;
   }
 
+  store_error change_users(const user_change& x, raft::index_t entry);
+
   /// Frees the memory of at most so many compacted changes.
   void collect_garbage(size_t limit);
 
@@ -70,6 +72,12 @@ public:
   version_t find(std::string_view key, raft::bytes& value) const;
 
   bounds present() const override;
+
+  std::shared_ptr<const user_table> users() const override;
+
+  bool needs_users() const override {
+    return needs_users_;
+  }
 
   progress read(version_t first,
                 const std::function<void(const key_change&)>& each,
@@ -106,6 +114,7 @@ private:
   std::vector<waiter> waiters_;
   std::atomic<bool> has_waiters_{false};
   std::atomic<uint64_t> version_{1};
+  std::atomic<bool> needs_users_{false};
   /// A copy of the number of keys, for other threads.
   std::atomic<size_t> keys_{0};
   /// More copies, as in `store_usage`.

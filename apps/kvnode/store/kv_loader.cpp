@@ -31,7 +31,8 @@ kv_loader::kv_loader(kv_content& of, store_clock clock)
 
 void kv_loader::write(raft::bytes_view from) {
   for (raft::bytes_view whole; next_ != item::end; begun_.clear()) {
-    auto has_texts = next_ == item::card || next_ == item::record
+    auto has_texts = next_ == item::card || next_ == item::user
+                     || next_ == item::record
                      || (next_ == item::lease && has_owners_);
     if (!has_numbers_) {
       if (!gather(from, numbers_of_next() * number_size, whole))
@@ -77,6 +78,7 @@ size_t kv_loader::numbers_of_next() const {
       return has_owners_ ? 6 : 4;
     case item::card:
       return has_limits_ ? 5 : 3;
+    case item::user:
     case item::record:
       return bounds_.has_history ? 6 : 3;
     default:
@@ -123,6 +125,8 @@ void kv_loader::take_item(std::string_view first, std::string_view second) {
     if (has_limits_)
       cards[id].limits = {numbers_[3], numbers_[4]};
     --cards_left_;
+  } else if (next_ == item::user) {
+    take_user_change(first, second);
   } else {
     take_record(first, second);
   }
@@ -130,19 +134,22 @@ void kv_loader::take_item(std::string_view first, std::string_view second) {
     next_ = item::lease;
   else if (cards_left_ > 0)
     next_ = item::card;
+  else if (has_users_left_)
+    next_ = item::user;
   else
     next_ = records_left_ > 0 ? item::record : item::end;
 }
 
 void kv_loader::take_format() {
   auto format = numbers_[0];
-  if (format < format_without_history || format > format_with_owners)
+  if (format < format_without_history || format > format_with_users)
     refuse("it has format " + std::to_string(format)
-           + ", but this version of kvnode reads formats 1 to 4. Update this "
+           + ", but this version of kvnode reads formats 1 to 5. Update this "
              "member");
   bounds_.has_history = format >= format_with_history;
   has_limits_ = format >= format_with_limits;
   has_owners_ = format >= format_with_owners;
+  has_users_left_ = format >= format_with_users;
   next_ = item::head;
 }
 
@@ -176,6 +183,20 @@ void kv_loader::take_lease(std::string_view owner) {
                         .owner = std::string{owner}},
                        raft::time_point{});
   --leases_left_;
+}
+
+/// The last one enables or disables the users.
+void kv_loader::take_user_change(std::string_view name, std::string_view rest) {
+  using op_t = user_change::op_t;
+  if (numbers_[2] > rest.size()
+      || numbers_[3] > static_cast<uint64_t>(op_t::log_in))
+    refuse("a user or role is invalid");
+  user_change x{static_cast<op_t>(numbers_[3]), name,
+                rest.substr(0, numbers_[2]), rest.substr(numbers_[2]),
+                numbers_[4]};
+  if (fresh_->users.apply(x, raft::index_t{numbers_[5]}) != store_error::none)
+    refuse("its users and roles do not fit together");
+  has_users_left_ = x.op != op_t::enable && x.op != op_t::disable;
 }
 
 void kv_loader::take_record(std::string_view key, std::string_view value) {

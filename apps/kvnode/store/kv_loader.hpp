@@ -30,9 +30,9 @@ public:
   void finish() override;
 
 private:
-  /// Each has some numbers. Those of a card, a record or a lease with owners begin with the sizes of two
+  /// Each has some numbers. Those of a card, a user, a record or a lease with owners begin with the sizes of two
   /// texts, which follow.
-  enum class item { format, head, lease, card, record, end };
+  enum class item { format, head, lease, card, user, record, end };
 
   size_t numbers_of_next() const;
   bool gather(raft::bytes_view& from, size_t size, raft::bytes_view& whole);
@@ -41,6 +41,7 @@ private:
   void take_format();
   void take_head();
   void take_lease(std::string_view owner);
+  void take_user_change(std::string_view name, std::string_view rest);
   void take_record(std::string_view key, std::string_view value);
   void check_change(const key_record& x, const stored_key* known) const;
   void move_between_leases(const stored_change& x);
@@ -59,6 +60,7 @@ private:
   raft::bytes begun_;
   uint64_t leases_left_ = 0;
   uint64_t cards_left_ = 0;
+  bool has_users_left_ = false;
   /// Only format 1 states how many there are.
   uint64_t records_left_ = UINT64_MAX;
   /// The revision of the last change; zero before the first one.

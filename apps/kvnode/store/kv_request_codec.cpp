@@ -182,6 +182,9 @@ size_t words_of_request(const store_request& x) {
     return result + capnp::sizeInWords<schema::Card>() + words_of(*card);
   if (auto* verdict = std::get_if<comparison_verdict>(&x))
     return result + words_of_verdict(*verdict);
+  if (auto* y = std::get_if<user_change>(&x))
+    return result + capnp::sizeInWords<schema::UserChange>() + words_of(y->name)
+           + words_of(y->text) + words_of(y->end);
   if (auto* revoke = std::get_if<revoke_lease>(&x))
     result += words_of(revoke->only_prefix);
   return result
@@ -273,10 +276,29 @@ struct request_filler {
     due.setLimit(x.limit);
   }
 
+  void operator()(const user_change& x) {
+    auto change = to.initUsers();
+    change.setOp(static_cast<uint8_t>(x.op));
+    change.setName(blob(x.name));
+    change.setText(blob(x.text));
+    change.setEnd(blob(x.end));
+    change.setNumber(x.number);
+    change.setNow(x.now);
+  }
+
   void operator()(const comparison_step auto& x) {
     fill_step(to.initComparing(), x);
   }
 };
+
+user_change read_user_change(schema::UserChange::Reader x) {
+  return {known(x.getOp(), user_change::op_t::log_in),
+          text(x.getName()),
+          text(x.getText()),
+          text(x.getEnd()),
+          x.getNumber(),
+          x.getNow()};
+}
 
 store_request read_request(schema::Request::Reader x) {
   switch (x.which()) {
@@ -306,6 +328,8 @@ store_request read_request(schema::Request::Reader x) {
       return describe_store{};
     case schema::Request::HASH_STORE:
       return hash_store{version_t{x.getHashStore()}};
+    case schema::Request::USERS:
+      return read_user_change(x.getUsers());
     case schema::Request::COMPARING:
       return read_step(x.getComparing());
     case schema::Request::DUE_LEASES: {
@@ -447,9 +471,9 @@ raft::result_of<old_or_new<Old>> widen(const raft::result_of<Old>& x) {
 namespace kvnode {
 
 raft::bytes encode_request(const store_request& x, const request_sender& by) {
-  auto size = kv_wire::words_of_request(x)
-              + capnp::sizeInWords<schema::Sender>()
-              + kv_wire::words(by.prefix.size());
+  auto size
+    = kv_wire::words_of_request(x) + capnp::sizeInWords<schema::Sender>()
+      + kv_wire::words(by.prefix.size()) + kv_wire::words(by.user.size());
   auto fill = [&](schema::Request::Builder to) {
     std::visit(kv_wire::request_filler{to}, x);
     if (by == request_sender{})
@@ -457,6 +481,10 @@ raft::bytes encode_request(const store_request& x, const request_sender& by) {
     auto sender = to.initSender();
     sender.setPrefix(kv_wire::blob(by.prefix));
     sender.setSalt(by.salt);
+    sender.setUser(kv_wire::blob(by.user));
+    sender.setSince(by.since.value);
+    sender.setIsTrusted(by.is_trusted);
+    sender.setMaxParts(by.max_parts);
   };
   if (kind_of(x) == raft::request_kind::query)
     return kv_wire::build<schema::Query>(size, [&](auto to) {
@@ -470,7 +498,12 @@ raft::bytes encode_request(const store_request& x, const request_sender& by) {
 request_sender sender_of(raft::bytes_view payload, raft::request_kind kind) {
   auto read = [](schema::Request::Reader x) {
     auto sender = x.getSender();
-    return request_sender{kv_wire::text(sender.getPrefix()), sender.getSalt()};
+    return request_sender{kv_wire::text(sender.getPrefix()),
+                          sender.getSalt(),
+                          kv_wire::text(sender.getUser()),
+                          raft::index_t{sender.getSince()},
+                          sender.getIsTrusted(),
+                          sender.getMaxParts()};
   };
   auto result
     = kind == raft::request_kind::command
@@ -509,7 +542,8 @@ uint64_t version_of_command(raft::bytes_view payload) {
     payload, [](schema::Command::Reader x) -> uint64_t {
       if (!x.getOp().isRequest())
         return 1;
-      return x.getOp().getRequest().hasSender() ? 3 : 2;
+      auto request = x.getOp().getRequest();
+      return request.hasSender() || request.isUsers() ? 3 : 2;
     });
   return result ? *result : 1;
 }

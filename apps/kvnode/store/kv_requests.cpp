@@ -31,10 +31,10 @@ const key_range* range_of_part(const transaction_part& x) {
   return erase != nullptr ? &erase->keys : nullptr;
 }
 
-store_error check_parts(const transaction& x, size_t allowed) {
+store_error check_parts(const transaction& x, size_t allowed, size_t depth) {
   auto most
     = std::max({x.comparisons.size(), x.success.size(), x.failure.size()});
-  if (most > allowed)
+  if (most > allowed || (most > 0 && depth >= max_transaction_parts))
     return store_error::too_many_parts;
   for (auto& comparison : x.comparisons)
     if (comparison.keys.key.empty())
@@ -45,7 +45,7 @@ store_error check_parts(const transaction& x, size_t allowed) {
       if (auto* put = std::get_if<put_key>(&part))
         error = check_put(*put);
       else if (auto* nested = std::get_if<transaction>(&part))
-        error = check_parts(*nested, allowed - most);
+        error = check_parts(*nested, allowed - most, depth + 1);
       else if (range_of_part(part)->key.empty())
         error = store_error::key_missing;
       if (error != store_error::none)
@@ -173,7 +173,7 @@ std::string_view to_string(store_error x) {
       return "the request reads or deletes too much: use a limit or smaller "
              "ranges";
     case store_error::denied:
-      return "the token may not use this lease";
+      return "the token may not use this lease or these keys";
     case store_error::no_space:
       return "the store is full: delete keys, or raise --max-data; nothing "
              "was done";
@@ -185,13 +185,51 @@ std::string_view to_string(store_error x) {
              "other requests take too much memory";
     case store_error::value_too_large:
       return "the value is too large";
+    case store_error::user_needed:
+      return "this needs a token: Authorization: Bearer TOKEN";
+    case store_error::session_ended:
+      return "the session has ended";
+    case store_error::name_missing:
+      return "the name is empty";
+    // Clients of etcd recognize these texts.
+    case store_error::user_exists:
+      return "user name already exists";
+    case store_error::user_not_found:
+      return "user name not found";
+    case store_error::role_exists:
+      return "role name already exists";
+    case store_error::role_not_found:
+      return "role name not found";
+    case store_error::role_not_granted:
+      return "role is not granted to the user";
+    case store_error::range_not_granted:
+      return "permission is not granted to the role";
+    case store_error::root_missing:
+      return "root user does not exist";
+    case store_error::root_lacks_role:
+      return "root user does not have root role";
+    case store_error::root_needed:
+      return "invalid auth management";
+    case store_error::too_many_users:
+      return "a name may have 256 bytes, and all users and roles 4 MiB";
   }
   return "unknown error";
 }
 
-store_error check(const transaction& x) {
-  if (auto error = check_parts(x, max_transaction_parts);
-      error != store_error::none)
+bool has_put(const transaction& x,
+             const std::function<bool(const put_key&)>& fits) {
+  auto has = [&](const transaction_part& part) {
+    if (auto* nested = std::get_if<transaction>(&part))
+      return has_put(*nested, fits);
+    auto* put = std::get_if<put_key>(&part);
+    return put != nullptr && fits(*put);
+  };
+  return std::ranges::any_of(x.success, has)
+         || std::ranges::any_of(x.failure, has);
+}
+
+store_error check(const transaction& x, size_t max_parts) {
+  if (auto error = check_parts(x, max_parts, 0); error != store_error::none)
     return error;
   return has_duplicate_key(x) ? store_error::duplicate_key : store_error::none;
 }

@@ -212,6 +212,40 @@ struct comparison_verdict {
 /// A query that has this member hash the next piece of its state.
 struct hash_piece {};
 
+// -- users (docs/store/users.md) ----------------------------------------------
+
+/// A change of the users, their roles or their sessions. Needs version 3.
+struct user_change {
+  enum class op_t : uint8_t {
+    enable,
+    disable,
+    // `name` is a user, and `text` the hash of a password; empty: none.
+    add_user,
+    set_password,
+    delete_user,
+    // `name` is a user, and `text` a role.
+    grant_role,
+    revoke_role,
+    // `name` is a role.
+    add_role,
+    delete_role,
+    // The same, and `text` and `end` are a `key_range`.
+    grant_range,
+    revoke_range,
+    /// `name` is a user, and `text` the hash of the session's token.
+    log_in,
+  };
+
+  op_t op = op_t::enable;
+  std::string_view name{};
+  std::string_view text{};
+  std::string_view end{};
+  /// The `key_access` of a range, or the end of a session in seconds since 1970.
+  uint64_t number = 0;
+  /// For `log_in`: the sender's time, by which ended sessions are forgotten.
+  uint64_t now = 0;
+};
+
 // -- other queries ------------------------------------------------------------
 
 struct describe_lease {
@@ -241,15 +275,29 @@ using store_request
   = std::variant<transaction, grant_lease, renew_lease, revoke_lease,
                  expire_lease, compact_history, member_card, describe_lease,
                  list_leases, describe_store, hash_store, due_leases,
-                 compare_states, report_hash, comparison_verdict, hash_piece>;
+                 compare_states, report_hash, comparison_verdict, hash_piece,
+                 user_change>;
 
-/// Says more about a request that concerns leases. A command with one needs version 3.
+template <class... Ts>
+bool is_any_of(const store_request& x) {
+  return (std::holds_alternative<Ts>(x) || ...);
+}
+
+/// Describes the client of a request. A command with one needs version 3.
 struct request_sender {
   /// The client may use only the keys that begin with this. It owns the leases that
   /// it makes (`may_attach` in lease_table.hpp).
   std::string_view prefix{};
   /// A random number, from which the store makes the ids of new leases.
   uint64_t salt = 0;
+  /// The store checks the rights that this user has when the request is served.
+  std::string_view user{};
+  /// As in `user_identity`.
+  raft::index_t since{};
+  /// The member has checked the client's token, or speaks for itself.
+  bool is_trusted = false;
+  /// If not zero, it replaces `max_transaction_parts`.
+  uint32_t max_parts = 0;
 
   bool operator==(const request_sender&) const = default;
 };
@@ -287,6 +335,22 @@ enum class store_error : uint8_t {
   result_dropped,
   /// A value is larger than this member accepts. The store itself never says this.
   value_too_large,
+  /// Users are enabled, and the sender is none.
+  user_needed,
+  /// The sender was deleted, or has another password, or users are disabled.
+  session_ended,
+  name_missing,
+  user_exists,
+  user_not_found,
+  role_exists,
+  role_not_found,
+  role_not_granted,
+  range_not_granted,
+  root_missing,
+  root_lacks_role,
+  /// While users are enabled, root has to stay, and keep its role.
+  root_needed,
+  too_many_users,
 };
 
 /// Returns a sentence for people.
@@ -342,7 +406,12 @@ struct store_result {
 // -- rules and encoding -------------------------------------------------------
 
 /// Makes the checks that need no state. The store repeats them.
-store_error check(const transaction& x);
+store_error check(const transaction& x,
+                  size_t max_parts = max_transaction_parts);
+
+/// Returns whether a put in any branch, at any depth, fits.
+bool has_put(const transaction& x,
+             const std::function<bool(const put_key&)>& fits);
 
 /// Calls `f` for each range that a transaction may touch, in both branches and at
 /// any depth. A put or delete that returns previous keys also reads.

@@ -4,6 +4,7 @@
 #include "kvnode/store/key_order.hpp"
 #include "kvnode/store/key_table.hpp"
 #include "kvnode/store/lease_table.hpp"
+#include "kvnode/store/user_table.hpp"
 
 #include <array>
 #include <cstddef>
@@ -117,6 +118,7 @@ public:
 
   change_log history;
   lease_table leases;
+  user_table users;
   std::map<raft::server_id, stored_card> cards;
 
 private:

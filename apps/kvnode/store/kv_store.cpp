@@ -83,6 +83,8 @@ raft::bytes kv_store::query(raft::bytes_view payload) {
   if (!any)
     return {};
   if (auto* asked = std::get_if<kvnode::query>(&*any)) {
+    if (state().users.is_enabled())
+      return encode(answer{.kind = answer::kind_t::user_needed});
     auto result = asked->op == query::op_t::get ? content_->get(asked->key)
                                                 : encode(list(*asked));
     if (!may_give(result, payload, raft::request_kind::query))
@@ -128,6 +130,9 @@ bool kv_store::may_give(const raft::bytes& answer, raft::bytes_view payload,
 // -- version 1 ----------------------------------------------------------------
 
 answer kv_store::write(const command& cmd, raft::index_t index) {
+  // It names no sender.
+  if (state().users.is_enabled())
+    return {.kind = answer::kind_t::user_needed};
   hashed_name name{cmd.key};
   auto* key = state().find(name);
   auto exists = key != nullptr && is_live(key->newest);
@@ -200,9 +205,12 @@ void kv_store::enter_version(uint64_t version) {
 raft::bytes kv_store::serve(const store_request& x, raft::bytes_view payload,
                             const origin& entry) {
   auto& bounds = state().history.bounds();
-  auto result = bounds.has_history
+  auto refusal = bounds.has_history
+                   ? state().users.judge(entry.by, x, state().leases)
+                   : store_error::not_switched;
+  auto result = refusal == store_error::none
                   ? std::visit([&](auto& y) { return on(y, entry); }, x)
-                  : store_result{.error = store_error::not_switched};
+                  : store_result{.error = refusal};
   result.revision = bounds.newest;
   result.compacted = bounds.compacted;
   auto encoded = encode_result(result);
@@ -248,6 +256,10 @@ store_result kv_store::on(const member_card& x, const raft::entry_info&) {
                            x.limits};
   state().update_limits();
   return {};
+}
+
+store_result kv_store::on(const user_change& x, const raft::entry_info& entry) {
+  return {.error = content_->change_users(x, entry.index)};
 }
 
 store_result kv_store::on(describe_store, const raft::entry_info&) const {

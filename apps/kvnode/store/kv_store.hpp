@@ -114,6 +114,7 @@ private:
   store_result on(const report_hash& x, const raft::entry_info&);
   store_result on(const comparison_verdict& x, const raft::entry_info&);
   store_result on(hash_piece, const raft::entry_info&);
+  store_result on(const user_change& x, const raft::entry_info& entry);
 
   std::shared_ptr<kv_content> content_;
   bool has_own_thread_ = false;

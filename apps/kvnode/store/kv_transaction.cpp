@@ -375,7 +375,9 @@ store_result run_transaction(kv_content& content, const transaction& x,
                              version_t entry, const store_clock& clock,
                              transaction_limits limits,
                              const request_sender& by) {
-  if (auto error = check(x); error != store_error::none)
+  if (auto error = check(x, by.max_parts != 0 ? by.max_parts
+                                              : max_transaction_parts);
+      error != store_error::none)
     return {.error = error};
   return transaction_run{content, entry, clock, limits, by}(x);
 }

@@ -55,12 +55,14 @@ void kv_view::write_head() {
   if (!bounds_.has_history)
     return add_numbers(head_, {format_without_history, state_->live().size()});
   auto& leases = state_->leases.all();
-  auto has_owners = state_->leases.has_owners();
+  auto has_users = static_cast<bool>(state_->users.revision());
+  auto has_owners = has_users || state_->leases.has_owners();
   auto has_limits = has_owners
                     || std::ranges::any_of(state_->cards, [](auto& x) {
                          return x.second.limits != member_limits{};
                        });
-  auto format = has_owners   ? format_with_owners
+  auto format = has_users    ? format_with_users
+                : has_owners ? format_with_owners
                 : has_limits ? format_with_limits
                              : format_with_history;
   add_numbers(head_, {format, bounds_.compacted.value, bounds_.newest.value,
@@ -80,6 +82,13 @@ void kv_view::write_head() {
     add(head_, x.name);
     add(head_, x.client_urls);
   }
+  state_->users.describe([this](const user_change& x, raft::index_t entry) {
+    add_numbers(head_,
+                {x.name.size(), x.text.size() + x.end.size(), x.text.size(),
+                 static_cast<uint64_t>(x.op), x.number, entry.value});
+    for (auto text : {x.name, x.text, x.end})
+      add(head_, text);
+  });
 }
 
 void kv_view::give_keys(raft::bytes& to, size_t end) {

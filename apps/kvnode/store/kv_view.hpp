@@ -18,6 +18,7 @@ constexpr uint64_t format_without_history = 1;
 constexpr uint64_t format_with_history = 2;
 constexpr uint64_t format_with_limits = 3;
 constexpr uint64_t format_with_owners = 4;
+constexpr uint64_t format_with_users = 5;
 
 /// Writes a snapshot while writes go on: the keys as they were before the history
 /// begins, then its changes. It pins the history, so an open view uses as much
@@ -30,7 +31,7 @@ public:
   /// a millisecond); it then returns less than was asked for.
   static constexpr size_t max_passed_over = 4096;
 
-  /// Copies the leases and the cards, but no key.
+  /// Copies the leases, cards and users, but no key.
   explicit kv_view(std::shared_ptr<kv_state> of);
 
   ~kv_view() override;

@@ -132,6 +132,8 @@ raft::result_of<store_result> decode_brief_result(raft::bytes_view from) {
     return store_result{.error = store_error::no_space};
   if (decoded->kind == answer::kind_t::busy)
     return store_result{.error = store_error::busy};
+  if (decoded->kind == answer::kind_t::user_needed)
+    return store_result{.error = store_error::user_needed};
   store_result result;
   result.transaction.succeeded = decoded->kind
                                  != answer::kind_t::precondition_failed;

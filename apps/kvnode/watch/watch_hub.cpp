@@ -114,6 +114,8 @@ std::unique_ptr<watch> watch_hub::add(watch_topic topic, version_t first,
   if (weight_ + weight > limits_.per_thread
       || held + weight > limits_.per_connection)
     return nullptr;
+  if (limits_.counts)
+    ++limits_.counts->open;
   weight_ += weight;
   weight_by_connection_[connection] += weight;
   auto bounds = present();
@@ -139,6 +141,8 @@ std::unique_ptr<watch> watch_hub::add(watch_topic topic, version_t first,
 }
 
 void watch_hub::remove(watch& x) {
+  if (limits_.counts)
+    --limits_.counts->open;
   auto weight = weight_of(*x.feed_.topic);
   weight_ -= weight;
   if ((weight_by_connection_[x.connection_] -= weight) == 0)
@@ -179,6 +183,33 @@ void watch_hub::request_turn() {
 // -- turns --------------------------------------------------------------------
 
 raft::time_point watch_hub::turn(raft::time_point now) {
+  auto next = serve_watches(now);
+  return std::min(next, measure_lag());
+}
+
+/// @returns When to call it again.
+raft::time_point watch_hub::measure_lag() {
+  if (!limits_.counts || (feeds_.empty() && behind_ == 0))
+    return raft::time_point::max();
+  if (now_ < measure_at_)
+    return measure_at_;
+  measure_at_ = now_ + std::chrono::seconds(1);
+  uint64_t behind = 0;
+  uint64_t lag = 0;
+  auto end = present().newest + 1;
+  for (auto& [topic, x] : feeds_)
+    for (auto* waiting : {&x.due, &x.held})
+      for (auto* y : *waiting)
+        if (auto next = skip_quiet(x, y->next_); next < end && !y->has_ended_) {
+          ++behind;
+          lag += end.value - next.value;
+        }
+  limits_.counts->behind += behind - std::exchange(behind_, behind);
+  limits_.counts->lag += lag - std::exchange(lag_, lag);
+  return behind > 0 ? measure_at_ : raft::time_point::max();
+}
+
+raft::time_point watch_hub::serve_watches(raft::time_point now) {
   now_ = now;
   cost_ = {};
   expects_turn_ = !feeds_.empty();
@@ -337,6 +368,8 @@ void watch_hub::serve(watch& x) {
     oldest = first + 1;
   }
   if (oldest != version_t{}) {
+    if (limits_.counts)
+      ++limits_.counts->canceled;
     x.has_ended_ = true;
     x.move_to(from.held);
     return x.sink_.on_compacted(oldest);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "kvnode/store/change_source.hpp"
+#include "kvnode/watch/watch_counts.hpp"
 
 #include <caf/raft/time.hpp>
 
@@ -85,6 +86,8 @@ struct watch_limits {
   size_t revision_bytes = SIZE_MAX;
   /// If set and false, all events but small ones wait.
   std::function<bool()> has_memory{};
+  /// Null: nothing is counted.
+  std::shared_ptr<watch_counts> counts{};
 };
 
 /// The watches of one thread. Knows no socket, clock or thread.
@@ -174,6 +177,9 @@ private:
   void make_due(watch& x);
   void request_turn();
 
+  raft::time_point serve_watches(raft::time_point now);
+  raft::time_point measure_lag();
+
   void follow_history();
   size_t note(const key_change& change);
   void skip_to(version_t oldest);
@@ -206,6 +212,11 @@ private:
   /// The watches that wait for memory, and when they ask for it again.
   std::list<watch*> postponed_;
   raft::time_point retry_at_{};
+
+  // This hub's parts of `watch_counts`, and when they may be measured again.
+  uint64_t behind_ = 0;
+  uint64_t lag_ = 0;
+  raft::time_point measure_at_{};
 
   size_t weight_ = 0;
   std::unordered_map<uint64_t, size_t> weight_by_connection_;

@@ -2,14 +2,15 @@
 
 #include "backup_file/backup_file.hpp"
 #include "kvnode/api/etcd/api.hpp"
+#include "kvnode/api/etcd/etcd_snapshot.hpp"
 #include "kvnode/api/http/route_table.hpp"
 #include "kvnode/archive/archive_files.hpp"
 #include "kvnode/support/fake_channel.hpp"
 #include "kvnode/watch/watch_hub.hpp"
 
 #include <caf/raft/detail/owned_descriptor.hpp>
-#include <caf/raft/http/grpc_session.hpp>
 #include <caf/raft/http/grpc_text.hpp>
+#include <caf/raft/http/http2_session.hpp>
 #include <caf/raft/http/http_session.hpp>
 
 #include <fmt/format.h>
@@ -110,7 +111,7 @@ private:
   bool has_asked_ = false;
   protocol_session* session_ = nullptr;
   std::optional<http_session> http_;
-  std::optional<grpc_session> grpc_;
+  std::optional<http2_session> grpc_;
 };
 
 bool take_http(std::string_view input) {
@@ -146,7 +147,8 @@ bool take_grpc(std::string_view input) {
 }
 
 /// Returns the settings, the headers without compression, and the message of one call.
-std::string grpc_call(std::string_view path, std::string_view message) {
+std::string grpc_call(std::string_view path, std::string_view message,
+                      std::string_view method = "POST") {
   auto frame = [](char type, char flags, char stream,
                   const std::string& content) {
     return std::string{0,    0,     static_cast<char>(content.size()),
@@ -156,7 +158,7 @@ std::string grpc_call(std::string_view path, std::string_view message) {
   };
   std::string headers;
   for (auto [name, value] :
-       {std::pair<std::string_view, std::string_view>{":method", "POST"},
+       {std::pair<std::string_view, std::string_view>{":method", method},
         {":path", path},
         {"content-type", "application/grpc"},
         {"grpc-timeout", "5S"}})
@@ -180,6 +182,7 @@ std::vector<std::string> grpc_samples() {
   name.set_name("a");
   return {grpc_call("/etcdserverpb.KV/Txn", txn.SerializeAsString()),
           grpc_call("/etcdserverpb.Watch/Watch", watch.SerializeAsString()),
+          grpc_call("/kv/a", "value", "PUT"),
           grpc_call("/v3electionpb.Election/Campaign",
                     name.SerializeAsString())};
 }
@@ -237,6 +240,28 @@ std::string backup_sample() {
   return result;
 }
 
+bool take_etcd_snapshot(std::string_view input) {
+  kv_state state;
+  try {
+    etcd::read_snapshot(input, false, state);
+    return true;
+  } catch (const std::runtime_error&) {
+    return false;
+  }
+}
+
+/// Without its checksum.
+std::string etcd_snapshot_sample() {
+  direct_store x;
+  auto loader = x.store.loader();
+  loader->write(raft::as_bytes(state_sample()));
+  loader->finish();
+  std::string result;
+  etcd::write_snapshot(*x.content->state(), "", version_t{9},
+                       [&](std::string_view y) { result += y; });
+  return result.substr(0, result.size() - 32);
+}
+
 constexpr raft::cluster_id archived{1};
 
 bool take_segment(std::string_view input) {
@@ -289,6 +314,7 @@ std::vector<fuzz_target> fuzz_targets() {
           {"grpc", take_grpc, grpc_samples()},
           {"state", take_state, {state_sample()}},
           {"backup", take_backup_file, {backup_sample()}},
+          {"etcd", take_etcd_snapshot, {etcd_snapshot_sample()}},
           {"archive", take_segment, {segment_sample()}},
           {"tokens", take_tokens, token_samples()}};
 }

@@ -92,7 +92,7 @@ TEST_CASE("a comparison in the log pins no history during a replay") {
                            encode_request(compare_states{})),
                   put_at(4, "a")})
     REQUIRE(replay.apply(x));
-  auto& history = const_cast<kv_state&>(replay.state()).history;
+  auto& history = replay.state().history;
   history.compact(version_t{3});
   auto garbage = history.take_garbage();
   REQUIRE(garbage);

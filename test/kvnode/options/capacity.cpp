@@ -120,7 +120,7 @@ TEST_CASE("only a small machine changes the other settings") {
   CHECK(http.max_pending_bytes == 25 * mib);
   CHECK(opts.group.max_open_requests == 6400);
   CHECK(http.max_connections == 12'800);
-  CHECK(http.max_grpc_connections == 1600);
+  CHECK(http.max_http2_connections == 1600);
   fit_to_machine(http, {400 * mib}, true);
   CHECK(http.max_connections == 1600);
 }

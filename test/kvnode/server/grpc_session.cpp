@@ -1,10 +1,9 @@
 // One client of gRPC. Only the last tests have sockets.
 
-#include <caf/raft/http/grpc_session.hpp>
+#include <caf/raft/http/http2_session.hpp>
 
+#include "kvnode/server/support/http2_fixture.hpp"
 #include "kvnode/server/support/http_fixture.hpp"
-#include "kvnode/support/fake_host.hpp"
-#include "kvnode/support/grpc_client.hpp"
 
 #include <caf/raft/http/grpc_text.hpp>
 
@@ -32,7 +31,7 @@ using grpc_events = std::vector<std::string>;
 /// The last stream of a GOAWAY that refuses none.
 constexpr auto all_streams = std::numeric_limits<int32_t>::max();
 
-class grpc_fixture : public kvnode::testing::fake_host {
+class grpc_fixture : public kvnode::testing::http2_fixture {
 public:
   grpc_fixture() {
     cfg.open_grpc = [this](const grpc_head& head, call_channel& to) {
@@ -40,46 +39,10 @@ public:
       needs_leader = head.needs_leader;
       return head.path == "/a/b" ? record(to) : nullptr;
     };
-    carry();
   }
 
-  /// Runs turns until neither side has anything to send.
-  void carry() {
-    for (auto is_busy = true; is_busy;) {
-      auto request = client.take_output();
-      session.receive(request);
-      is_busy = !request.empty();
-      while (session.go_on()) {
-        client.feed(session.unsent());
-        session.sent(session.unsent().size());
-        is_busy = true;
-      }
-      next = session.end_turn();
-      is_busy = is_busy || next <= time;
-    }
-  }
-
-  /// Lets time pass, with all turns that the session asks for.
-  void wait(raft::timespan x) {
-    auto end = time + x;
-    while (next <= end) {
-      time = next;
-      session.expire();
-      carry();
-    }
-    time = end;
-  }
-
-  call_channel& channel(size_t number = 0) {
-    REQUIRE(calls.at(number).channel != nullptr);
-    return *calls[number].channel;
-  }
-
-  raft::time_point next;
   std::optional<std::string> token;
   bool needs_leader = false;
-  grpc_client client;
-  grpc_session session{cfg, all, all.of(0), *this};
 };
 
 /// Sends a command, and answers when it has its outcome.
@@ -176,11 +139,10 @@ TEST_CASE_FIXTURE(grpc_fixture, "a bad call is refused, and others go on") {
   CHECK(status_for({"\0\0\0\0\2x", 6}, true).starts_with("13 "));
   for (auto& x : calls)
     CHECK(x.events.empty());
-  auto& other = client.open({{":method", "GET"}});
+  auto& other = client.unary("", {{":method", "GET"}});
   client.ping();
   carry();
-  CHECK(other.headers[":status"] == "415");
-  CHECK(other.received.find("HTTP/1.1") != std::string::npos);
+  CHECK(other.headers[":status"] == "404");
   CHECK(client.pongs == 1);
   CHECK(all.pending_bytes + all.unread_bytes == 0);
 }
@@ -332,15 +294,50 @@ TEST_CASE_FIXTURE(grpc_fixture, "a member that catches up keeps clients away") {
   CHECK(client.goaways.size() == 1);
   REQUIRE(calls.size() == 1);
   grpc_client other;
-  grpc_session later{cfg, all, all.of(0), *this};
-  other.unary("early");
+  http2_session later{cfg, all, all.of(0), *this};
   later.receive(other.take_output());
   CHECK(!later.go_on());
   CHECK(later.end_turn() < time + 1s);
-  CHECK(calls.size() == 1);
-  is_behind = false;
-  CHECK(later.go_on());
-  CHECK(calls.at(1).events.front() == "early");
+  SUBCASE("until it has caught up") {
+    is_behind = false;
+    CHECK(later.go_on());
+  }
+  SUBCASE("but answers a probe") {
+    auto& probe = other.request("GET /livez", false);
+    later.receive(other.take_output());
+    REQUIRE(later.go_on());
+    other.feed(later.unsent());
+    CHECK(probe.closed == NGHTTP2_NO_ERROR);
+    CHECK(other.goaways.empty());
+  }
+}
+
+TEST_CASE_FIXTURE(grpc_fixture, "calls are counted by method, code and time") {
+  cfg.open_grpc = [this](const grpc_head&, call_channel& to) {
+    to.count_as(3);
+    return record(to);
+  };
+  client.unary("hello");
+  auto& canceled = client.open();
+  client.open();
+  carry();
+  wait(raft::latency_bound(2) - 1us);
+  channel().send("hi");
+  channel().finish(grpc_code::ok, {});
+  wait(1min);
+  client.cancel(canceled);
+  carry();
+  auto counts = all.calls_of(3);
+  CHECK(counts.started == 3);
+  CHECK(counts.ended
+        == call_counts{{grpc_code::ok, 1}, {grpc_code::canceled, 1}});
+  CHECK(counts.below[1] == 0);
+  CHECK(counts.below[2] == 1);
+  CHECK(counts.below[raft::latency_bounds - 1] == 1);
+  CHECK(counts.below.back() == 2);
+  CHECK(all.calls_of(2).started == 0);
+  CHECK(all.totals().grpc_received_bytes == 5);
+  CHECK(all.totals().grpc_sent_bytes == 2);
 }
 
 TEST_CASE_FIXTURE(grpc_fixture, "the group gives up soon after the client") {
@@ -475,7 +472,7 @@ TEST_CASE("the first bytes choose the protocol, also if they come in pieces") {
 
 TEST_CASE("connections of gRPC beyond their limit are closed") {
   http_settings cfg;
-  cfg.max_grpc_connections = 1;
+  cfg.max_http2_connections = 1;
   cfg.open_grpc = [](const grpc_head&, call_channel& to) {
     return std::make_unique<writing_call>(to);
   };

@@ -46,13 +46,14 @@ std::shared_ptr<raft::tls_context> some_certificate() {
 class connected {
 public:
   explicit connected(tls_mode mode,
-                     std::shared_ptr<raft::tls_context> certificate = nullptr) {
+                     std::shared_ptr<raft::tls_context> certificate = nullptr,
+                     tls_version oldest = tls_version::v1_3) {
     std::array<int, 2> ends{};
     REQUIRE(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data())
             == 0);
     socket_ = raft::tcp_socket{ends[0]};
-    server = make_stream_opener(mode, std::move(certificate))(
-      raft::tcp_socket{ends[1]});
+    server = make_stream_opener(mode, std::move(certificate),
+                                oldest)(raft::tcp_socket{ends[1]});
   }
 
   void send(std::string_view bytes) {
@@ -162,14 +163,12 @@ TEST_CASE("requests and answers are encrypted for clients with TLS") {
   }
 }
 
-TEST_CASE("only a client that does not offer HTTP/1.1 gets HTTP/2") {
-  using namespace std::string_view_literals;
+TEST_CASE("a client that offers HTTP/2 gets it, unless it is to be refused") {
   auto certificate = some_certificate();
-  for (auto [offered, expected] : {std::pair{"\2h2"sv, "h2"sv},
-                                   {"\2h2\10http/1.1", "http/1.1"},
-                                   {"\10grpc-exp\2h2", "h2"},
-                                   {"\2h3", ""}}) {
+  auto choice_among = [&](std::string_view offered, bool is_refused = false) {
     connected to{tls_mode::required, certificate};
+    if (is_refused)
+      to.server->prefer_http_1();
     raft::openssl_ptr<SSL> client{SSL_new(certificate->current().get())};
     SSL_set_fd(client.get(), to.fd());
     SSL_set_alpn_protos(client.get(),
@@ -181,8 +180,36 @@ TEST_CASE("only a client that does not offer HTTP/1.1 gets HTTP/2") {
     const uint8_t* chosen = nullptr;
     unsigned size = 0;
     SSL_get0_alpn_selected(client.get(), &chosen, &size);
-    CHECK(std::string(chosen, chosen + size) == expected);
-  }
+    return std::string(chosen, chosen + size);
+  };
+  CHECK(choice_among("\10http/1.1\2h2") == "h2");
+  CHECK(choice_among("\10grpc-exp\2h2") == "h2");
+  CHECK(choice_among("\10http/1.1") == "http/1.1");
+  CHECK(choice_among("\2h2\10http/1.1", true) == "http/1.1");
+  CHECK(choice_among("\2h3").empty());
+}
+
+TEST_CASE("TLS 1.2 needs the setting and a good cipher, and resumes nothing") {
+  auto connects = [](tls_version oldest, const char* cipher) {
+    connected to{tls_mode::required, some_certificate(), oldest};
+    raft::openssl_ptr<SSL> client{SSL_new(some_certificate()->current().get())};
+    SSL_set_fd(client.get(), to.fd());
+    SSL_set_min_proto_version(client.get(), TLS1_2_VERSION);
+    SSL_set_max_proto_version(client.get(), TLS1_2_VERSION);
+    REQUIRE(SSL_set_cipher_list(client.get(), cipher) == 1);
+    std::vector<char> buffer(64 << 10);
+    for (int i = 0; i < 3 && SSL_connect(client.get()) != 1; ++i)
+      to.server->read(buffer);
+    if (SSL_is_init_finished(client.get()) != 1)
+      return false;
+    CHECK(SSL_SESSION_is_resumable(SSL_get_session(client.get())) == 0);
+    return true;
+  };
+  using enum tls_version;
+  CHECK(connects(v1_2, "ECDHE-ECDSA-AES128-GCM-SHA256"));
+  CHECK(connects(v1_2, "ECDHE-ECDSA-CHACHA20-POLY1305"));
+  CHECK(!connects(v1_2, "ALL:!AESGCM:!CHACHA20"));
+  CHECK(!connects(v1_3, "ALL"));
 }
 
 TEST_CASE("a blocked answer continues when the client has read") {

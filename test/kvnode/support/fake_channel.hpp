@@ -122,6 +122,8 @@ public:
     asked_.emplace_back([=, this] {
       if (auto* tell = std::get_if<status_handler>(&then))
         return (*tell)(&report.value);
+      if (auto* work = std::get_if<ask_work>(&what))
+        work->run();
       auto* x = std::get_if<ask_machine>(&what);
       auto result
         = run(x != nullptr ? *x : ask_machine{raft::request_kind::barrier, {}});

@@ -71,6 +71,21 @@ public:
                          {":authority", "x"},
                          {":path", "/a/b"},
                          {"content-type", "application/grpc"}});
+    return submit(headers, true);
+  }
+
+  /// Begins a request for a route.
+  /// @param target Such as `PUT /kv/a`.
+  stream& request(std::string_view target, bool has_body, fields headers = {}) {
+    auto gap = target.find(' ');
+    headers.merge(fields{{":method", std::string{target.substr(0, gap)}},
+                         {":scheme", "http"},
+                         {":authority", "x"},
+                         {":path", std::string{target.substr(gap + 1)}}});
+    return submit(headers, has_body);
+  }
+
+  stream& submit(fields& headers, bool has_body) {
     std::vector<nghttp2_nv> list;
     for (auto& [name, value] : headers)
       list.push_back(
@@ -79,7 +94,7 @@ public:
          0});
     nghttp2_data_provider body{{}, read};
     auto id = nghttp2_submit_request(h2_, nullptr, list.data(), list.size(),
-                                     &body, nullptr);
+                                     has_body ? &body : nullptr, nullptr);
     REQUIRE(id > 0);
     return streams_[id] = {.id = id};
   }

@@ -463,3 +463,37 @@ TEST_CASE_FIXTURE(
   CHECK(x.place->reached() < version_t{14});
   CHECK(events_encoded < 2200);
 }
+
+TEST_CASE("the hub counts open watches, their lag and their cancellations") {
+  auto history = std::make_shared<listed_changes>();
+  auto counts = std::make_shared<watch_counts>();
+  watch_hub hub{history, [] {}, {.counts = counts}};
+  recorder quick;
+  recorder slow;
+  for (auto* x : {&quick, &slow})
+    x->place = hub.add({.key = "a", .encode = encode_name}, history->newest + 1,
+                       *x);
+  slow.is_full = true;
+  for (int i = 0; i < 3; ++i)
+    history->write({"a"});
+  auto next = hub.turn({});
+  CHECK(counts->open == 2);
+  CHECK(counts->behind == 1);
+  CHECK(counts->lag == 5);
+  SUBCASE("until they are canceled") {
+    history->compacted = history->newest;
+    slow.is_full = false;
+    // The events for "a" are encoded already.
+    slow.place = hub.add({.key = "b", .encode = encode_name}, version_t{1},
+                         slow);
+    CHECK(hub.turn({}) == next);
+    CHECK(counts->canceled == 1);
+  }
+  SUBCASE("until their clients leave") {
+    quick.place.reset();
+    slow.place.reset();
+    CHECK(counts->open == 0);
+  }
+  CHECK(hub.turn(next) == raft::time_point::max());
+  CHECK(counts->behind + counts->lag == 0);
+}

@@ -11,27 +11,29 @@ namespace kvnode::testing {
 client_call::client_call(sim_fronts& fronts, raft::server_id at,
                          std::string_view token, bool is_grpc,
                          const etcd_method& method,
-                         const google::protobuf::Message& request)
-  : socket_(fronts.connect(at, is_grpc)) {
+                         const google::protobuf::Message& request,
+                         bool is_http2)
+  : socket_(fronts.connect(at, is_grpc || is_http2)),
+    is_grpc_(is_grpc) {
   if (!is_grpc) {
     send_http(token, fmt::format("POST /v3/{}", method.json),
-              etcd::to_json(request), method.needs_leader);
+              etcd::to_json(request), is_http2, method.needs_leader);
     return;
   }
-  stream_ = &grpc_.emplace().open(
+  stream_ = &http2_.emplace().open(
     {{":path", fmt::format("/{}", method.grpc)},
      {"token", std::string{token}},
      {"hasleader", method.needs_leader ? "true" : "false"}});
-  grpc_->write(*stream_, grpc_framed(request.SerializeAsString()),
-               !method.is_stream);
-  socket_->to_member = grpc_->take_output();
+  http2_->write(*stream_, grpc_framed(request.SerializeAsString()),
+                !method.is_stream);
+  socket_->to_member = http2_->take_output();
 }
 
 client_call::client_call(sim_fronts& fronts, raft::server_id at,
                          std::string_view token, std::string_view target,
-                         std::string_view body)
-  : socket_(fronts.connect(at, false)) {
-  send_http(token, target, body);
+                         std::string_view body, bool is_http2)
+  : socket_(fronts.connect(at, is_http2)) {
+  send_http(token, target, body, is_http2);
 }
 
 client_call::~client_call() {
@@ -39,7 +41,17 @@ client_call::~client_call() {
 }
 
 void client_call::send_http(std::string_view token, std::string_view target,
-                            std::string_view body, bool needs_leader) {
+                            std::string_view body, bool is_http2,
+                            bool needs_leader) {
+  if (is_http2) {
+    stream_ = &http2_.emplace().request(
+      target, !body.empty(),
+      {{"authorization", fmt::format("Bearer {}", token)},
+       {"grpc-metadata-hasleader", needs_leader ? "true" : "false"}});
+    http2_->write(*stream_, body, true);
+    socket_->to_member = http2_->take_output();
+    return;
+  }
   socket_->to_member
     = fmt::format("{} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {}\r\n"
                   "Grpc-Metadata-Hasleader: {}\r\nContent-Length: {}\r\n\r\n{}",
@@ -48,17 +60,29 @@ void client_call::send_http(std::string_view token, std::string_view target,
 
 void client_call::read() {
   if (!socket_->to_client.empty())
-    grpc_ ? read_grpc() : read_http();
+    http2_ ? read_http2() : read_http();
   has_ended_ = has_ended_ || socket_->is_closed;
 }
 
-void client_call::read_grpc() {
-  grpc_->feed(std::exchange(socket_->to_client, {}));
+void client_call::read_http2() {
+  http2_->feed(std::exchange(socket_->to_client, {}));
   if (!stream_->received.empty())
-    grpc_->make_room(*stream_, static_cast<int32_t>(stream_->received.size()));
+    http2_->make_room(*stream_, static_cast<int32_t>(stream_->received.size()));
   body_ += std::exchange(stream_->received, {});
-  socket_->to_member += grpc_->take_output();
+  socket_->to_member += http2_->take_output();
   has_ended_ = stream_->closed.has_value();
+  if (is_grpc_)
+    return;
+  for (auto& [name, value] : stream_->headers) {
+    if (name == ":status")
+      status_ = static_cast<unsigned>(std::stoul(value));
+    else if (name == "etag")
+      etag_.value = std::stoull(value.substr(1));
+    else if (name == "content-length")
+      length_ = std::stoull(value);
+  }
+  if (length_ == body_.size())
+    body_ += '\n';
 }
 
 void client_call::read_http() {
@@ -104,7 +128,7 @@ std::string client_call::next_event() {
 
 bool client_call::next(google::protobuf::Message& to) {
   to.Clear();
-  if (grpc_) {
+  if (is_grpc_) {
     if (body_.size() < grpc_prefix_size
         || body_.size() - grpc_prefix_size < grpc_message_size(body_))
       return false;

@@ -16,6 +16,7 @@ namespace pb = etcd::pb;
 /// A method of etcd's API, by gRPC and below `/v3/`.
 struct etcd_method {
   std::string_view grpc;
+  /// Empty: there is only gRPC.
   std::string_view json;
   /// The client's side stays open.
   bool is_stream = false;
@@ -24,6 +25,8 @@ struct etcd_method {
 };
 
 inline constexpr etcd_method range_method{"etcdserverpb.KV/Range", "kv/range"};
+inline constexpr etcd_method range_stream_method{"etcdserverpb.KV/RangeStream",
+                                                 "", true};
 inline constexpr etcd_method put_method{"etcdserverpb.KV/Put", "kv/put"};
 inline constexpr etcd_method delete_method{"etcdserverpb.KV/DeleteRange",
                                            "kv/deleterange"};
@@ -52,12 +55,13 @@ public:
   /// By gRPC or by JSON.
   client_call(sim_fronts& fronts, raft::server_id at, std::string_view token,
               bool is_grpc, const etcd_method& method,
-              const google::protobuf::Message& request);
+              const google::protobuf::Message& request, bool is_http2 = false);
 
   /// By one of our own routes.
   /// @param target Such as `PUT /kv/a`.
   client_call(sim_fronts& fronts, raft::server_id at, std::string_view token,
-              std::string_view target, std::string_view body);
+              std::string_view target, std::string_view body,
+              bool is_http2 = false);
 
   ~client_call();
 
@@ -75,7 +79,7 @@ public:
     return has_ended_;
   }
 
-  /// The status of HTTP/1.1; zero until it has arrived.
+  /// The status of a route; zero until it has arrived.
   unsigned status() const {
     return status_;
   }
@@ -92,12 +96,13 @@ public:
 
 private:
   void send_http(std::string_view token, std::string_view target,
-                 std::string_view body, bool needs_leader = false);
-  void read_grpc();
+                 std::string_view body, bool is_http2,
+                 bool needs_leader = false);
+  void read_http2();
   void read_http();
 
   std::shared_ptr<sim_socket> socket_;
-  std::optional<grpc_client> grpc_;
+  std::optional<grpc_client> http2_;
   grpc_client::stream* stream_ = nullptr;
   /// Bytes of HTTP/1.1 that are not parsed yet.
   std::string input_;
@@ -107,6 +112,7 @@ private:
   version_t etag_;
   /// Not set if the answer has chunks.
   std::optional<size_t> length_;
+  bool is_grpc_ = false;
   bool has_ended_ = false;
 };
 

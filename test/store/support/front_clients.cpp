@@ -33,8 +33,9 @@ void front_client::turn() {
 
 void front_client::call(std::string_view target, std::string_view body,
                         std::function<void(const client_call&)> then) {
+  auto is_http2 = draw_http2();
   open(std::make_unique<client_call>(fronts_, choose_member(), token_, target,
-                                     body),
+                                     body, is_http2),
        1s, [this, then = std::move(then)] {
          is_over_ = call_->has_ended() && call_->status() != 0
                     && call_->status() < 429;
@@ -45,8 +46,9 @@ void front_client::call(std::string_view target, std::string_view body,
 
 void front_client::follow(std::string_view target, raft::timespan limit,
                           std::function<void(client_call&)> then) {
+  auto is_http2 = draw_http2();
   open(std::make_unique<client_call>(fronts_, choose_member(), token_, target,
-                                     ""),
+                                     "", is_http2),
        limit, [this, then = std::move(then)] { then(*call_); });
 }
 
@@ -185,10 +187,24 @@ private:
     pb::RangeRequest request;
     request.set_key(next_key_);
     request.set_range_end(std::string{written_keys.end});
+    if (!revision_ && cluster_.draw(3) == 0)
+      return call<pb::RangeStreamResponse>(range_stream_method, request, 3s,
+                                           [this](auto& x) {
+                                             take_streamed(x.range_response());
+                                           });
     request.set_limit(limit_ = cluster_.draw(3) == 0 ? 100 : 2);
     request.set_revision(number_of(revision_));
     call<pb::RangeResponse>(range_method, request, 1s,
                             [this](auto& x) { take_page(x); });
+  }
+
+  void take_streamed(const pb::RangeResponse& part) {
+    is_over_ = part.has_header();
+    if (is_over_)
+      return take_page(part);
+    cluster_.seen["stream of several pages"] += found_.empty() ? 0 : 1;
+    for (auto& x : part.kvs())
+      found_.push_back(text_of(record_of(x)));
   }
 
   void take_page(const pb::RangeResponse& page) {

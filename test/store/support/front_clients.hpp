@@ -55,9 +55,10 @@ protected:
   template <class Response>
   void call(const etcd_method& method, const google::protobuf::Message& request,
             raft::timespan limit, std::function<void(const Response&)> then) {
-    auto is_grpc = cluster_.draw(2) == 0;
+    auto is_grpc = method.json.empty() || cluster_.draw(2) == 0;
+    auto is_http2 = draw_http2();
     open(std::make_unique<client_call>(fronts_, choose_member(), token_,
-                                       is_grpc, method, request),
+                                       is_grpc, method, request, is_http2),
          limit, [this, is_stream = method.is_stream, then = std::move(then)] {
            for (Response x; !is_over_ && call_->next(x);) {
              is_over_ = !is_stream;
@@ -85,6 +86,8 @@ protected:
 
   store_cluster& cluster_;
   sim_fronts& fronts_;
+  /// For the next call.
+  std::string token_;
   /// The member of the last call.
   raft::server_id at_;
   bool is_calm_ = false;
@@ -92,11 +95,14 @@ protected:
   bool is_over_ = false;
 
 private:
+  bool draw_http2() {
+    return cluster_.draw(3) == 0;
+  }
+
   raft::server_id choose_member();
   void open(std::unique_ptr<client_call> x, raft::timespan limit,
             std::function<void()> take);
 
-  std::string_view token_;
   /// The member of the last call that was answered.
   raft::server_id answered_;
   std::unique_ptr<client_call> call_;
@@ -110,7 +116,7 @@ private:
 std::unique_ptr<front_client> make_writer(store_cluster& cluster,
                                           sim_fronts& fronts);
 
-/// Lists these keys in pages, at different members.
+/// Lists these keys in pages at different members, or by RangeStream.
 std::unique_ptr<front_client> make_lister(store_cluster& cluster,
                                           sim_fronts& fronts);
 

@@ -72,8 +72,21 @@ private:
   void begin() override {
     if (is_calm_)
       return;
-    call("GET /health", {}, [this](const client_call& x) { take(x); });
+    if (cluster_.draw(2) == 0)
+      call("GET /health", {}, [this](const client_call& x) { take(x); });
+    else
+      call("GET /readyz/linearizable_read", {},
+           [this, before = cluster_.truth.newest()](const client_call& x) {
+             take_ready(x, before);
+           });
     process_ = cluster_.process(at_);
+  }
+
+  void take_ready(const client_call& ready, version_t before) {
+    auto x = process_.lock();
+    if (ready.status() != 200 || (x && x->content->present().newest < before))
+      cluster_.complain(
+        fmt::format("member {} is ready with an old state", at_.value));
   }
 
   void take(const client_call& healthy) {

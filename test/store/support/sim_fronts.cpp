@@ -1,11 +1,12 @@
 #include "store/support/sim_fronts.hpp"
 
 #include "kvnode/api/etcd/api.hpp"
+#include "kvnode/api/etcd/probes.hpp"
 #include "kvnode/api/http/reporters.hpp"
 #include "kvnode/api/http/route_table.hpp"
 
 #include <caf/raft/http/group_requests.hpp>
-#include <caf/raft/http/grpc_session.hpp>
+#include <caf/raft/http/http2_session.hpp>
 #include <caf/raft/http/http_session.hpp>
 
 #include <fmt/format.h>
@@ -45,6 +46,10 @@ public:
       process(cluster.process(id)) {
     auto content = process.lock()->content;
     facts->member = id;
+    facts->logins.password_cost = 4;
+    facts->wall_clock = [&cluster] {
+      return raft::wall_time{cluster.sim.now().time_since_epoch()};
+    };
     facts->changes = content;
     facts->tokens = std::make_shared<token_file>(all_tokens());
     facts->progress_interval = std::chrono::seconds(1);
@@ -52,6 +57,7 @@ public:
     cfg.routes.gateway = etcd::gateway_routes(facts);
     add_routes(cfg.routes, facts, {.reporters = {store_reporter(facts)}},
                false);
+    etcd::add_probes(cfg.routes, facts);
     cfg.has_caught_up = [this] { return facts->has_caught_up.load(); };
     cfg.has_leader = [this] { return facts->has_leader.load(); };
     cfg.request_timeout = std::chrono::seconds(2);
@@ -83,7 +89,7 @@ public:
     return cluster.sim.now();
   }
 
-  void add(std::shared_ptr<sim_socket> socket, bool is_grpc);
+  void add(std::shared_ptr<sim_socket> socket, bool is_http2);
 
   void turn();
 
@@ -101,6 +107,8 @@ private:
   struct reply_list {
     std::vector<raft::outcome> outcomes;
     std::vector<raft::status_report> reports;
+    std::vector<raft::members_changed> changes;
+    std::vector<raft::outcome> work;
   };
 
   call_table* calls_of(uint64_t number) override;
@@ -129,13 +137,13 @@ private:
 class sim_fronts::connection final : public http_session::host {
 public:
   connection(member& owner, uint64_t number, std::shared_ptr<sim_socket> socket,
-             bool is_grpc)
+             bool is_http2)
     : owner_(owner),
       number_(number),
       socket_(std::move(socket)) {
     auto& all = owner.statistics;
-    if (is_grpc)
-      session_ = &grpc_.emplace(owner.cfg, all, all.of(0), *this);
+    if (is_http2)
+      session_ = &http2_.emplace(owner.cfg, all, all.of(0), *this);
     else
       session_ = &http_.emplace(owner.cfg, all, all.of(0), *this);
   }
@@ -222,7 +230,7 @@ private:
   protocol_session* session_ = nullptr;
   // The last members: their calls use the others until they are destroyed.
   std::optional<http_session> http_;
-  std::optional<grpc_session> grpc_;
+  std::optional<http2_session> http2_;
 };
 
 sim_fronts::member::~member() {
@@ -230,10 +238,11 @@ sim_fronts::member::~member() {
   connections_.clear();
 }
 
-void sim_fronts::member::add(std::shared_ptr<sim_socket> socket, bool is_grpc) {
+void sim_fronts::member::add(std::shared_ptr<sim_socket> socket,
+                             bool is_http2) {
   ++last_connection_;
   connections_.try_emplace(last_connection_, *this, last_connection_,
-                           std::move(socket), is_grpc);
+                           std::move(socket), is_http2);
 }
 
 call_table* sim_fronts::member::calls_of(uint64_t number) {
@@ -263,9 +272,20 @@ void sim_fronts::member::send(raft::group_id,
 }
 
 void sim_fronts::member::send(raft::group_id, raft::request_id number,
-                              group_request& what, raft::timespan) {
+                              group_request& what, raft::timespan time_left) {
+  if (auto* x = std::get_if<ask_work>(&what)) {
+    x->run();
+    return replies_->work.push_back({.id = number});
+  }
+  if (auto* x = std::get_if<ask_change>(&what))
+    return cluster.sim.change(
+      id, only_group, x->change, x->wait_for_voters, time_left,
+      [to = std::weak_ptr{replies_}, number](const raft::members_changed& y) {
+        if (auto replies = to.lock())
+          replies->changes.emplace_back(y).id = number;
+      });
   if (!std::holds_alternative<ask_status>(what))
-    return cluster.complain("clients ask only the store, and for the status");
+    return cluster.complain("this request of a client is not simulated");
   auto keep = [to = std::weak_ptr{replies_}, number](const raft::status& x) {
     if (auto replies = to.lock())
       replies->reports.push_back({number, x});
@@ -283,6 +303,10 @@ void sim_fronts::member::give_replies() {
       ++cluster.seen["read waits for memory"];
   }
   for (auto& x : arrived.reports)
+    requests->on(x);
+  for (auto& x : arrived.changes)
+    requests->on(x);
+  for (auto& x : arrived.work)
     requests->on(x);
   // A read that has to wait needs a turn.
   if (!arrived.outcomes.empty())
@@ -339,10 +363,10 @@ sim_fronts::member* sim_fronts::find(raft::server_id id) {
 }
 
 std::shared_ptr<sim_socket> sim_fronts::connect(raft::server_id id,
-                                                bool is_grpc) {
+                                                bool is_http2) {
   auto result = std::make_shared<sim_socket>();
   if (auto* to = find(id))
-    to->add(result, is_grpc);
+    to->add(result, is_http2);
   else
     result->is_closed = true;
   return result;

@@ -26,7 +26,7 @@ struct sim_socket {
 };
 
 /// The fronts of all members of a simulated cluster: the real sessions of HTTP/1.1 and
-/// gRPC, our routes, etcd's methods and the service behind both. Only the sockets and the
+/// HTTP/2, our routes, etcd's methods and the service behind both. Only the sockets and the
 /// worker, which gives them their turns, are replaced.
 ///
 /// Checks in each turn that unread answers stay within their budget.
@@ -38,7 +38,7 @@ public:
   ~sim_fronts();
 
   /// The socket is closed if the member is down.
-  std::shared_ptr<sim_socket> connect(raft::server_id id, bool is_grpc);
+  std::shared_ptr<sim_socket> connect(raft::server_id id, bool is_http2);
 
   /// Whether the budget is far above what the clients can leave unread.
   bool has_ample_memory() const {

@@ -77,7 +77,8 @@ void true_history::note_keys(raft::state_machine& store, version_t index,
   constexpr std::string_view zero{"\0", 1};
   state after{.since = now,
               .answer = store.query(encode_request(
-                transaction{.success = {read_keys{.keys = {zero, zero}}}}))};
+                transaction{.success = {read_keys{.keys = {zero, zero}}}},
+                {.is_trusted = true}))};
   auto found = result_in(after.answer);
   for (auto& x : found.transaction.parts.at(0).records)
     after.keys.emplace(x.key, x);
@@ -170,7 +171,8 @@ void true_history::note_leases(raft::state_machine& store,
                                const raft::entry_info& entry,
                                const store_request* request,
                                raft::time_point now) {
-  auto answer = store.query(encode_request(list_leases{}));
+  auto answer
+    = store.query(encode_request(list_leases{}, {.is_trusted = true}));
   std::map<lease_id, lease_time> alive;
   for (auto& x : result_in(answer).leases) {
     lease_time granted{now, std::chrono::seconds(x.granted_seconds)};
@@ -213,7 +215,8 @@ void true_history::check_end(lease_id id, const raft::entry_info& entry,
 
 void true_history::note_compaction(raft::state_machine& store,
                                    raft::time_point now) {
-  auto answer = store.query(encode_request(describe_store{}));
+  auto answer
+    = store.query(encode_request(describe_store{}, {.is_trusted = true}));
   auto found = result_in(answer);
   if (found.history_bytes > 2 * limits_.bytes)
     overfull_at_ = newest();

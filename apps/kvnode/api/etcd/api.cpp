@@ -1,5 +1,6 @@
 #include "kvnode/api/etcd/api.hpp"
 
+#include "kvnode/api/etcd/held_call.hpp"
 #include "kvnode/api/etcd/plain_methods.hpp"
 #include "kvnode/api/etcd/shared_paths.hpp"
 #include "kvnode/api/etcd/waiting_methods.hpp"
@@ -7,6 +8,7 @@
 #include "kvnode/text.hpp"
 
 #include <caf/raft/http/audit.hpp>
+#include <caf/raft/http/http_counters.hpp>
 
 #include <boost/algorithm/string/predicate.hpp>
 #include <fmt/format.h>
@@ -51,109 +53,11 @@ std::unique_ptr<call> served_by(rpc_start start) {
   return std::make_unique<type>(std::move(start), Serve);
 }
 
-class refused_call final : public rpc {
-public:
-  refused_call(rpc_start start, rpc_error error)
-    : rpc(std::move(start)),
-      error_(std::move(error)) {
-    // nop
-  }
-
-  void on_end_of_input() override {
-    fail(error_);
-  }
-
-private:
-  void on_request(std::string_view) override {
-    fail(error_);
-  }
-
-  rpc_error error_;
-};
-
 template <const std::string_view& Reason>
 std::unique_ptr<call> refused(rpc_start start) {
-  return std::make_unique<refused_call>(
-    std::move(start), rpc_error{grpc_code::unimplemented, std::string{Reason}});
+  return refuse_call(std::move(start),
+                     rpc_error{grpc_code::unimplemented, std::string{Reason}});
 }
-
-/// Keeps the events of a call until the store runs version 2: a member of an older
-/// release would stop at its commands. A new cluster switches after its first
-/// election, and a member that restarts has to apply that entry again.
-class early_call final : public call {
-public:
-  early_call(rpc_start start, rpc_opener open)
-    : start_(std::move(start)),
-      open_(open) {
-    // nop
-  }
-
-  void on_message(std::string_view bytes) override {
-    if (real_)
-      return real_->on_message(bytes);
-    messages_.emplace_back(bytes);
-    held_bytes_ += sizeof(std::string) + bytes.size();
-    if (messages_.size() == 1)
-      start_.channel.set_alarm(pause);
-    else if (held_bytes_ > max_held_bytes)
-      refuse(error_of(raft::errc::overloaded));
-  }
-
-  void on_end_of_input() override {
-    has_all_ = true;
-    if (real_)
-      real_->on_end_of_input();
-    else if (messages_.empty())
-      start_.channel.set_alarm(pause);
-  }
-
-  void on_room() override {
-    if (real_)
-      real_->on_room();
-  }
-
-  void on_alarm() override {
-    if (real_)
-      return real_->on_alarm();
-    if (start_.facts.changes->present().has_history)
-      return go_on();
-    if (++pauses_ < max_pauses)
-      return start_.channel.set_alarm(pause);
-    refuse(start_.facts.has_leader ? error_of(store_error::not_switched)
-                                   : error_of(raft::errc::no_leader));
-  }
-
-  void on_stop() override {
-    if (real_)
-      return real_->on_stop();
-    refuse(error_of(raft::errc::removed));
-  }
-
-private:
-  static constexpr auto pause = std::chrono::milliseconds(20);
-  static constexpr int max_pauses = std::chrono::seconds(3) / pause;
-  static constexpr size_t max_held_bytes = 1 << 20;
-
-  void go_on() {
-    real_ = open_(start_);
-    for (const auto& x : std::exchange(messages_, {}))
-      real_->on_message(x);
-    if (has_all_)
-      real_->on_end_of_input();
-  }
-
-  void refuse(const rpc_error& x) {
-    refused_call{start_, x}.fail(x);
-  }
-
-  rpc_start start_;
-  rpc_opener open_;
-  std::unique_ptr<call> real_;
-  std::vector<std::string> messages_;
-  size_t held_bytes_ = 0;
-  int pauses_ = 0;
-  bool has_all_ = false;
-};
 
 // -- the table ----------------------------------------------------------------
 
@@ -162,15 +66,20 @@ enum class call_shape : uint8_t {
   single,
   /// The same, also before the store runs version 2.
   early,
+  /// As `early`, once the member has caught up: the store cannot refuse it.
+  of_cluster,
+  /// The same, but it needs version 3.
+  of_users,
   /// One request and a stream of answers.
   answers,
+  /// The same, also before version 2.
+  early_answers,
   /// A stream in each direction.
   streams,
 };
 
 struct method {
-  /// Without the slash at its beginning. One that ends with `*` stands for all
-  /// that begin like it, as does such a `json_path`.
+  /// Without the slash at its beginning.
   std::string_view grpc_path;
   /// Below `/v3/`; empty: none.
   std::string_view json_path;
@@ -180,12 +89,8 @@ struct method {
   rpc_opener open;
 };
 
-constexpr std::string_view no_member_changes
-  = "kvnode changes its members with kvctl, not with etcd's API";
 constexpr std::string_view no_downgrades
   = "kvnode has no versions of etcd to go back to";
-constexpr std::string_view no_users
-  = "kvnode has its users and their rights in the file of --tokens";
 
 constexpr auto anyone = token_role::none;
 constexpr auto reader = token_role::read;
@@ -199,6 +104,7 @@ constexpr method all_methods[] = {
   {"etcdserverpb.KV/Put", "kv/put", writer, single, served_by<serve_put>},
   {"etcdserverpb.KV/Txn", "kv/txn", reader, single, served_by<serve_txn>},
   {"etcdserverpb.KV/DeleteRange", "kv/deleterange", writer, single, served_by<serve_delete>},
+  {"etcdserverpb.KV/RangeStream", "", reader, answers, open_range_stream},
   {"etcdserverpb.KV/Compact", "kv/compaction", writer, single, served_by<serve_compact>},
 
   {"etcdserverpb.Lease/LeaseGrant", "lease/grant", writer, single, served_by<serve_grant>},
@@ -219,33 +125,48 @@ constexpr method all_methods[] = {
   {"v3electionpb.Election/Observe", "election/observe", reader, answers, open_observe},
 
   {"etcdserverpb.Cluster/MemberList", "cluster/member/list", reader, early, served_by<serve_members>},
-  {"etcdserverpb.Cluster/Member*", "cluster/member/*", reader, early, refused<no_member_changes>},
-
+  {"etcdserverpb.Cluster/MemberAdd", "cluster/member/add", admin, of_cluster, served_by<serve_add_member>},
+  {"etcdserverpb.Cluster/MemberRemove", "cluster/member/remove", admin, of_cluster, served_by<serve_remove_member>},
+  {"etcdserverpb.Cluster/MemberUpdate", "cluster/member/update", admin, of_cluster, served_by<serve_update_member>},
+  {"etcdserverpb.Cluster/MemberPromote", "cluster/member/promote", admin, of_cluster, served_by<serve_promote_member>},
   {"etcdserverpb.Maintenance/Status", "maintenance/status", reader, early, served_by<serve_status>},
   {"etcdserverpb.Maintenance/Alarm", "maintenance/alarm", reader, early, served_by<serve_alarms>},
   {"etcdserverpb.Maintenance/Defragment", "maintenance/defragment", admin, early, served_by<serve_nothing>},
   {"etcdserverpb.Maintenance/Hash", "maintenance/hash", reader, single, served_by<serve_hash>},
   {"etcdserverpb.Maintenance/HashKV", "maintenance/hashkv", reader, single, served_by<serve_hash_kv>},
-  {"etcdserverpb.Maintenance/MoveLeader", "maintenance/transfer-leadership", admin, early, served_by<serve_move_leader>},
+  {"etcdserverpb.Maintenance/MoveLeader", "maintenance/transfer-leadership", admin, of_cluster, served_by<serve_move_leader>},
   {"etcdserverpb.Maintenance/Snapshot", "maintenance/snapshot", reader, answers, open_snapshot},
   {"etcdserverpb.Maintenance/Downgrade", "maintenance/downgrade", reader, early, refused<no_downgrades>},
 
   {"etcdserverpb.Auth/Authenticate", "auth/authenticate", anyone, early, served_by<serve_authenticate>},
   {"etcdserverpb.Auth/AuthStatus", "auth/status", anyone, early, served_by<serve_auth_status>},
-  {"etcdserverpb.Auth/*", "auth/*", reader, early, refused<no_users>},
-
-  {"grpc.health.v1.Health/Check", "", anyone, early, served_by<serve_health>},
+  {"etcdserverpb.Auth/AuthEnable", "auth/enable", admin, of_users, served_by<serve_enable>},
+  {"etcdserverpb.Auth/AuthDisable", "auth/disable", admin, of_users, served_by<serve_disable>},
+  {"etcdserverpb.Auth/UserAdd", "auth/user/add", admin, of_users, served_by<serve_add_user>},
+  {"etcdserverpb.Auth/UserGet", "auth/user/get", reader, of_users, served_by<serve_get_user>},
+  {"etcdserverpb.Auth/UserList", "auth/user/list", admin, of_users, served_by<serve_list_users>},
+  {"etcdserverpb.Auth/UserDelete", "auth/user/delete", admin, of_users, served_by<serve_delete_user>},
+  {"etcdserverpb.Auth/UserChangePassword", "auth/user/changepw", admin, of_users, served_by<serve_set_password>},
+  {"etcdserverpb.Auth/UserGrantRole", "auth/user/grant", admin, of_users, served_by<serve_grant_role>},
+  {"etcdserverpb.Auth/UserRevokeRole", "auth/user/revoke", admin, of_users, served_by<serve_revoke_role>},
+  {"etcdserverpb.Auth/RoleAdd", "auth/role/add", admin, of_users, served_by<serve_add_role>},
+  {"etcdserverpb.Auth/RoleGet", "auth/role/get", reader, of_users, served_by<serve_get_role>},
+  {"etcdserverpb.Auth/RoleList", "auth/role/list", admin, of_users, served_by<serve_list_roles>},
+  {"etcdserverpb.Auth/RoleDelete", "auth/role/delete", admin, of_users, served_by<serve_delete_role>},
+  {"etcdserverpb.Auth/RoleGrantPermission", "auth/role/grant", admin, of_users, served_by<serve_grant_range>},
+  {"etcdserverpb.Auth/RoleRevokePermission", "auth/role/revoke", admin, of_users, served_by<serve_revoke_range>},
+  {"grpc.health.v1.Health/Check", "", anyone, early, open_health},
+  {"grpc.health.v1.Health/Watch", "", anyone, early_answers, open_health},
 };
 // clang-format on
 
+static_assert(std::size(all_methods) <= grpc_tally::unknown_method);
+
 const method* find_method(std::string_view method::*column,
                           std::string_view path) {
-  for (const auto& x : all_methods) {
-    auto own = x.*column;
-    if (own.ends_with('*') ? path.starts_with(own.substr(0, own.size() - 1))
-                           : !own.empty() && path == own)
+  for (const auto& x : all_methods)
+    if (!path.empty() && path == x.*column)
       return &x;
-  }
   return nullptr;
 }
 
@@ -255,59 +176,83 @@ const method* find_method(std::string_view method::*column,
 struct checked_token {
   std::shared_ptr<const token_entry> token{};
   std::optional<rpc_error> refusal{};
+  /// If set, this has the last word, once the member has caught up.
+  std::function<checked_token()> again{};
 };
 
-checked_token check_client(const server_facts& facts, const method& wanted,
-                           std::string_view token) {
+checked_token check_caller(const server_facts& facts, const method& wanted,
+                           std::string_view token,
+                           std::string_view certified_name) {
   constexpr std::string_view scheme = "Bearer ";
-  auto needed = wanted.role;
-  if (facts.tokens == nullptr || needed == anyone)
-    return {};
-  // Patroni and `etcdctl --cluster` ask for the members before they authenticate.
-  if (token.empty() && wanted.json_path == "cluster/member/list")
-    return {};
-  if (boost::istarts_with(token, scheme))
+  if (!token.empty() && boost::istarts_with(token, scheme))
     token = trimmed(token.substr(scheme.size()));
-  auto all = facts.tokens->current();
-  auto allowed = check_token(token, needed, all.get());
-  const auto* found = allowed.token;
-  if (found == nullptr)
-    return {.refusal = token.empty()
-                         ? rpc_error{grpc_code::invalid_argument,
-                                     "etcdserver: user name is empty",
-                                     token_is_missing}
-                         : invalid_token()};
-  // A token with a prefix is for these keys only, whatever its role.
-  if (allowed.refusal || (needed == admin && !found->prefix.empty()))
-    return {.token = {all, found}, .refusal = error_of(store_error::denied)};
-  return {.token = {all, found}};
+  auto allowed = check_client(token, certified_name, wanted.role,
+                              facts.tokens.get(), &facts);
+  checked_token result{.token = {allowed.owner, allowed.token}};
+  if (result.token) {
+    // A token with a prefix is for these keys only, whatever its role.
+    if (allowed.refusal
+        || (wanted.role == admin && !result.token->prefix.empty()))
+      result.refusal = error_of(store_error::denied);
+  } else if (allowed.refusal) {
+    // Patroni and `etcdctl --cluster` ask for the members before they authenticate.
+    if (token.empty() && wanted.json_path == "cluster/member/list")
+      return {};
+    result.refusal = token.empty() ? error_of(store_error::user_needed)
+                                   : invalid_token();
+  }
+  auto may_change = !result.refusal
+                    || (result.token && result.token->user != 0);
+  if (allowed.is_too_early
+      || (may_change
+          && (wanted.shape == of_cluster || wanted.shape == of_users)))
+    result.again = [&facts, &wanted, token = std::string{token},
+                    name = std::string{certified_name}] {
+      auto last = check_caller(facts, wanted, token, name);
+      last.again = nullptr;
+      return last;
+    };
+  return result;
+}
+
+bool may_write(const method& x) {
+  return x.role > reader || x.json_path == "kv/txn";
 }
 
 bool answers_with_stream(const method& x) {
-  return x.shape == answers || x.shape == streams;
+  return x.shape == answers || x.shape == early_answers || x.shape == streams;
 }
 
 std::unique_ptr<call> open_method(const method& x, checked_token client,
                                   rpc_start start) {
   start.is_stream = answers_with_stream(x);
   start.takes_stream = x.shape == streams;
-  if (!client.refusal && start.needs_leader && !start.facts.has_leader)
-    client.refusal = error_of(raft::errc::no_leader);
-  if (!client.refusal && x.shape != early && start.facts.has_diverged())
-    client.refusal = rpc_error{grpc_code::unavailable,
-                               std::string{diverged_text}};
   start.method = x.grpc_path;
   start.token = std::move(client.token);
+  if (client.again)
+    return hold_call(std::move(start), awaited_state::caught_up,
+                     [&x, again = client.again](rpc_start later) {
+                       return open_method(x, again(), std::move(later));
+                     });
+  if (!client.refusal && start.needs_leader && !start.facts.has_leader)
+    client.refusal = error_of(raft::errc::no_leader);
+  auto needs_store = x.shape != early && x.shape != early_answers
+                     && x.shape != of_cluster;
+  if (!client.refusal && needs_store && start.facts.has_diverged())
+    client.refusal = rpc_error{grpc_code::unavailable,
+                               std::string{diverged_text}};
   if (client.refusal)
-    return std::make_unique<refused_call>(std::move(start), *client.refusal);
+    return refuse_call(std::move(start), *client.refusal);
   if (start.token) {
     start.role = start.token->role;
     start.prefix = start.token->prefix;
-  } else if (start.facts.tokens) {
+  } else if (start.facts.needs_token()) {
     start.role = token_role::none;
   }
-  if (x.shape != early && !start.facts.changes->present().has_history)
-    return std::make_unique<early_call>(std::move(start), x.open);
+  if (x.shape == of_users && !start.facts.changes->present().takes_senders)
+    return hold_call(std::move(start), awaited_state::version_3, x.open);
+  if (needs_store && !start.facts.changes->present().has_history)
+    return hold_call(std::move(start), awaited_state::version_2, x.open);
   return x.open(std::move(start));
 }
 
@@ -336,8 +281,9 @@ std::string_view gateway_path(std::string_view path) {
 
 plan plan_method(const method& x, const http_request& request,
                  const server_facts& facts) {
-  auto client = check_client(facts, x, request.authorization.value_or(""));
-  if (client.refusal) {
+  auto client = check_caller(facts, x, request.authorization.value_or(""),
+                             request.connection.certified_name);
+  if (client.refusal && !client.again) {
     plan refused{json_error(*client.refusal, answers_with_stream(x))};
     refused.audit = audit_refusal(std::string{x.grpc_path},
                                   client.token ? client.token->name : "",
@@ -353,7 +299,7 @@ plan plan_method(const method& x, const http_request& request,
                         .is_json = true,
                         .needs_leader = needs_leader});
   };
-  result.may_write = x.role > reader || x.json_path == "kv/txn";
+  result.may_write = may_write(x);
   // The answers of these writes may have whole ranges.
   result.may_be_large = !result.may_write || x.json_path == "kv/txn"
                         || x.json_path == "kv/deleterange";
@@ -363,9 +309,9 @@ plan plan_method(const method& x, const http_request& request,
 }
 
 plan plan_version(const http_request& request, const server_facts& facts) {
-  auto answer = json_answer(
-    fmt::format(R"({{"etcdserver":"{}","etcdcluster":"{}.0"}})", etcd_version,
-                etcd_version.substr(0, etcd_version.rfind('.'))));
+  auto answer
+    = json_answer(fmt::format(R"({{"etcdserver":"{}","etcdcluster":"{}"}})",
+                              etcd_version, etcd_cluster_version));
   // Patroni cannot mean a key, and would not start with its value.
   if (request.user_agent.starts_with("Patroni/"))
     return answer;
@@ -386,7 +332,7 @@ std::optional<plan> plan_gateway(const http_request& request,
   if (request.method == http_method::post)
     return found != nullptr ? plan_method(*found, request, facts)
                             : literal_answer(404, "Not Found\n");
-  if (!reads || found == nullptr || found->json_path.ends_with('*'))
+  if (!reads || found == nullptr)
     return std::nullopt;
   auto refusal = literal_answer(405, "Method Not Allowed\n");
   refusal.allow = "POST";
@@ -394,6 +340,20 @@ std::optional<plan> plan_gateway(const http_request& request,
 }
 
 } // namespace
+
+std::vector<method_name> method_names() {
+  std::vector<method_name> result;
+  for (const auto& x : all_methods) {
+    auto slash = x.grpc_path.find('/');
+    result.push_back({.service = x.grpc_path.substr(0, slash),
+                      .method = x.grpc_path.substr(slash + 1),
+                      .type = x.shape == streams       ? "bidi_stream"
+                              : answers_with_stream(x) ? "server_stream"
+                                                       : "unary",
+                      .may_write = may_write(x)});
+  }
+  return result;
+}
 
 grpc_opener grpc_methods(std::shared_ptr<const server_facts> facts) {
   // It would write a line to stderr for each string that is not UTF-8.
@@ -406,8 +366,11 @@ grpc_opener grpc_methods(std::shared_ptr<const server_facts> facts) {
                           : nullptr;
     if (found == nullptr)
       return nullptr;
+    channel.count_as(static_cast<size_t>(found - all_methods));
     return open_method(
-      *found, check_client(*facts, *found, head.token.value_or("")),
+      *found,
+      check_caller(*facts, *found, head.token.value_or(""),
+                   head.certified_name),
       {.channel = channel, .facts = *facts, .needs_leader = head.needs_leader});
   };
 }

@@ -9,8 +9,21 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string_view>
+#include <vector>
 
 namespace kvnode::etcd {
+
+/// A method as the metrics of gRPC describe it.
+struct method_name {
+  std::string_view service;
+  std::string_view method;
+  std::string_view type;
+  bool may_write = false;
+};
+
+/// In the order of their numbers for `http_statistics::calls_of`.
+std::vector<method_name> method_names();
 
 /// Returns the value for `http_settings::open_grpc`. It must outlive its calls.
 grpc_opener grpc_methods(std::shared_ptr<const server_facts> facts);

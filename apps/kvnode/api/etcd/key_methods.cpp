@@ -24,6 +24,8 @@ version_t upper_bound_of(int64_t x) {
 
 /// Translates requests. The results point into them.
 struct translation {
+  size_t max_parts = max_transaction_parts;
+
   transaction_part of(const pb::RangeRequest& x) {
     using enum key_field;
     static constexpr std::array fields{key, writes, created, modified, value};
@@ -95,7 +97,7 @@ struct translation {
     // Before `check`: a part takes far more memory here than on the wire.
     if (std::cmp_greater(
           std::max({x.compare_size(), x.success_size(), x.failure_size()}),
-          max_transaction_parts)) {
+          max_parts)) {
       refuse(error_of(store_error::too_many_parts).text);
       return result;
     }
@@ -196,6 +198,15 @@ void run_part(rpc& call, const Request& x) {
 
 } // namespace
 
+std::optional<read_keys> read_of(rpc& call, const pb::RangeRequest& x) {
+  translation source;
+  auto result = source.of(x);
+  if (source.problem.empty())
+    return std::get<read_keys>(result);
+  call.fail({grpc_code::invalid_argument, source.problem});
+  return std::nullopt;
+}
+
 void serve_range(rpc& call, pb::RangeRequest& x) {
   run_part<pb::RangeResponse>(call, x);
 }
@@ -211,6 +222,7 @@ void serve_delete(rpc& call, pb::DeleteRangeRequest& x) {
 void serve_txn(rpc& call, pb::TxnRequest& x) {
   auto request = std::make_shared<pb::TxnRequest>(std::move(x));
   translation source;
+  source.max_parts = call.start().facts.max_parts;
   run_transaction<pb::TxnResponse>(call, source, source.of(*request),
                                    [request](pb::TxnResponse& to,
                                              const store_result& from) {

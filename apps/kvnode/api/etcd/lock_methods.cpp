@@ -95,7 +95,8 @@ protected:
 /// Returns the command that deletes a contender's key, unless it may be a holder's. Other
 /// calls with the same lease have the same key, and this may be applied at any time.
 /// @param own The key as the contender has written it.
-raft::bytes command_to_leave(std::string_view prefix, const key_record& own) {
+raft::bytes command_to_leave(std::string_view prefix, const key_record& own,
+                             const server_facts& facts) {
   transaction_part remove = delete_keys{.keys = {own.key}};
   // The oldest key has won for any other call that has written it.
   transaction if_only_ours{
@@ -110,7 +111,8 @@ raft::bytes command_to_leave(std::string_view prefix, const key_record& own) {
                   key_field::modified,
                   relation_t::equal,
                   number_of(own.modified)}},
-                {transaction{{is_oldest}, {if_only_ours}, {remove}}}});
+                {transaction{{is_oldest}, {if_only_ours}, {remove}}}},
+    {.is_trusted = facts.changes && facts.changes->needs_users()});
 }
 
 /// The contender's key in the result of `contender::join`.
@@ -158,17 +160,18 @@ private:
       put.value = request_.value();
     read_keys own{.keys = {key_}, .keys_only = true};
     // Without the result, nothing tells our key from that of a retry.
-    start_.channel.undo_next([prefix = prefix_](const raft::outcome& x) {
-      auto result = decode_result(x.answer);
-      auto has_joined = x.code == raft::errc::none && result
-                        && result->error == store_error::none;
-      return has_joined ? command_to_leave(prefix, own_key_in(*result))
-                        : raft::bytes{};
-    });
+    start_.channel.undo_next(
+      [prefix = prefix_, &facts = start_.facts](const raft::outcome& x) {
+        auto result = decode_result(x.answer);
+        auto has_joined = x.code == raft::errc::none && result
+                          && result->error == store_error::none;
+        return has_joined ? command_to_leave(prefix, own_key_in(*result), facts)
+                          : raft::bytes{};
+      });
     run(transaction{.success = {put, own, oldest_key()}},
         [this](const store_result& x) {
           auto& parts = x.transaction.parts;
-          leave_ = command_to_leave(prefix_, own_key_in(x));
+          leave_ = command_to_leave(prefix_, own_key_in(x), start_.facts);
           created_ = number_of(own_key_in(x).created);
           if (number_of(parts[2].records.front().created) == created_)
             win(x.revision);
@@ -361,6 +364,8 @@ private:
   }
 
   void on_events(event_batch events) override {
+    if (!may({prefix_, end_}, false))
+      return fail(error_of(store_error::denied));
     for (auto& x : events) {
       pb::LeaderResponse response;
       response.mutable_kv()->ParseFromArray(x.bytes.data(),

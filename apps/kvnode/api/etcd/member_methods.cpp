@@ -2,8 +2,9 @@
 
 #include "kvnode/capacity/capacity_watch.hpp"
 #include "kvnode/text.hpp"
+#include "kvnode/urls.hpp"
 
-#include <caf/raft/admin/health.hpp>
+#include <caf/raft/admin/member_changes.hpp>
 #include <caf/raft/http/audit.hpp>
 
 #include <boost/algorithm/string/split.hpp>
@@ -50,8 +51,13 @@ bool is_learner(const raft::configuration& in, raft::server_id id) {
          && std::count(in.outgoing.begin(), in.outgoing.end(), id) == 0;
 }
 
-bool is_store_full(const server_facts& facts) {
-  return facts.capacity && facts.capacity->report().is_full();
+std::vector<pb::AlarmMember::AlarmType> alarms_of(const server_facts& facts) {
+  std::vector<pb::AlarmMember::AlarmType> result;
+  if (facts.capacity && facts.capacity->report().is_full())
+    result.push_back(pb::AlarmMember::NOSPACE);
+  if (facts.has_diverged())
+    result.push_back(pb::AlarmMember::CORRUPT);
+  return result;
 }
 
 void fill_card(pb::Member& to, const member_card& from) {
@@ -63,33 +69,160 @@ void fill_card(pb::Member& to, const member_card& from) {
       to.add_clienturls(on_one_line(url));
 }
 
+pb::MemberListResponse list_of_members(const rpc& call,
+                                       const raft::configuration& all,
+                                       const store_result& store) {
+  const auto& facts = call.start().facts;
+  pb::MemberListResponse result;
+  call.fill(*result.mutable_header(), {});
+  for (const auto& member : all.members) {
+    auto& to = *result.add_members();
+    to.set_id(member.id.value);
+    if (call.start().role != token_role::none)
+      to.add_peerurls((facts.peers_use_tls ? "https://" : "http://")
+                      + on_one_line(member.address));
+    to.set_islearner(is_learner(all, member.id));
+    if (member.id == facts.member && !facts.name.empty())
+      fill_card(to, {member.id, facts.name, facts.client_urls});
+    else
+      for (const auto& card : store.members)
+        if (card.id == member.id)
+          fill_card(to, card);
+  }
+  return result;
+}
+
+using members_handler
+  = std::function<void(const raft::configuration&, const store_result&)>;
+
+void with_members(rpc& call, const members_handler& then) {
+  describe_member(call, [&call, then](const raft::status& status,
+                                      const store_result& store) {
+    if (status.members.value == nullptr)
+      call.fail(error_of(raft::errc::no_leader));
+    else
+      then(*status.members.value, store);
+  });
+}
+
+void list_members(rpc& call) {
+  with_members(call, [&call](auto& all, auto& store) {
+    call.reply(list_of_members(call, all, store));
+  });
+}
+
+/// Returns the reason for which etcd refuses a change; none if it does not.
+std::optional<rpc_error> objection_to(const raft::change& x,
+                                      const raft::configuration& all,
+                                      const store_result& store) {
+  auto not_now = [](const char* text) {
+    return rpc_error{grpc_code::failed_precondition, text};
+  };
+  const auto& wanted = x.members.front();
+  if (x.kind != raft::change_kind::add
+      && std::ranges::count(all.members, wanted.id, &raft::member::id) == 0)
+    return rpc_error{grpc_code::not_found, "etcdserver: member not found"};
+  for (const auto& other : all.members)
+    if (other.address == wanted.address && other.id != wanted.id)
+      return not_now("etcdserver: Peer URLs already exists");
+  if (x.kind != raft::change_kind::promote)
+    return std::nullopt;
+  if (!is_learner(all, wanted.id))
+    return not_now("etcdserver: can only promote a learner member");
+  // A member sends its card when it has caught up.
+  if (std::ranges::count(store.members, wanted.id, &member_card::id) == 0)
+    return not_now("etcdserver: can only promote a learner member which is in "
+                   "sync with leader");
+  return std::nullopt;
+}
+
+void reply_to_change(rpc& call, const raft::change& x,
+                     const raft::configuration& all,
+                     const pb::MemberListResponse& before) {
+  auto list = list_of_members(call, all, {});
+  for (auto& to : *list.mutable_members())
+    for (const auto& known : before.members())
+      if (known.id() == to.id()) {
+        to.set_name(known.name());
+        *to.mutable_clienturls() = known.clienturls();
+      }
+  if (x.kind != raft::change_kind::add)
+    return call.reply(list);
+  pb::MemberAddResponse response;
+  *response.mutable_header() = list.header();
+  *response.mutable_members() = list.members();
+  for (size_t i = 0; i < all.members.size(); ++i)
+    if (all.members[i].address == x.members.front().address)
+      *response.mutable_member() = list.members(static_cast<int>(i));
+  call.reply(response);
+}
+
+/// The cards are read first, since this member may remove itself.
+void change_member(rpc& call, const raft::change& x) {
+  call.audit(action_of(x));
+  with_members(call, [&call, x](auto& all, auto& store) {
+    if (auto error = objection_to(x, all, store))
+      return call.fail(*error);
+    auto then = [&call, x, before = list_of_members(call, all, store)](
+                  const raft::members_changed& y) {
+      if (y.code == raft::errc::none)
+        reply_to_change(call, x, y.members, before);
+      else
+        call.fail(error_of(y.code, y.text));
+    };
+    call.start().channel.ask(ask_change{x,
+                                        x.kind == raft::change_kind::promote},
+                             change_handler{then});
+  });
+}
+
+void change_address(
+  rpc& call, raft::change x,
+  const google::protobuf::RepeatedPtrField<std::string>& urls) {
+  if (urls.size() > 1)
+    return call.fail(
+      {grpc_code::invalid_argument, "a member of kvnode has one peer URL"});
+  auto url = urls.empty() ? std::nullopt : parse_url(urls[0]);
+  if (url)
+    x.members.front().address = url->address;
+  if (!url || !check_addresses(x, {}))
+    return call.fail({grpc_code::invalid_argument,
+                      "etcdserver: given member URLs are invalid"});
+  change_member(call, x);
+}
+
 } // namespace
 
 // -- the cluster --------------------------------------------------------------
 
-void serve_members(rpc& call, pb::Empty&) {
-  describe_member(call, [&call](const raft::status& status,
-                                const store_result& store) {
-    if (status.members.value == nullptr)
-      return call.fail(error_of(raft::errc::no_leader));
-    const auto& facts = call.start().facts;
-    pb::MemberListResponse response;
-    call.fill(*response.mutable_header(), {});
-    for (const auto& member : status.members.value->members) {
-      auto& to = *response.add_members();
-      to.set_id(member.id.value);
-      if (call.start().role != token_role::none)
-        to.add_peerurls("http://" + on_one_line(member.address));
-      to.set_islearner(is_learner(*status.members.value, member.id));
-      if (member.id == facts.member && !facts.name.empty())
-        fill_card(to, {member.id, facts.name, facts.client_urls});
-      else
-        for (const auto& card : store.members)
-          if (card.id == member.id)
-            fill_card(to, card);
-    }
-    call.reply(response);
-  });
+void serve_members(rpc& call, pb::MemberListRequest& x) {
+  if (x.linearizable())
+    call.catch_up([&call] { list_members(call); });
+  else
+    list_members(call);
+}
+
+void serve_add_member(rpc& call, pb::MemberAddRequest& x) {
+  change_address(call,
+                 {raft::change_kind::add,
+                  {raft::wanted_member{{}, {}, !x.islearner()}}},
+                 x.peerurls());
+}
+
+void serve_update_member(rpc& call, pb::MemberRequest& x) {
+  change_address(call,
+                 {raft::change_kind::address, {{raft::server_id{x.id()}, {}}}},
+                 x.peerurls());
+}
+
+void serve_remove_member(rpc& call, pb::MemberRequest& x) {
+  change_member(call,
+                {raft::change_kind::remove, {{raft::server_id{x.id()}, {}}}});
+}
+
+void serve_promote_member(rpc& call, pb::MemberRequest& x) {
+  change_member(call,
+                {raft::change_kind::promote, {{raft::server_id{x.id()}, {}}}});
 }
 
 // -- maintenance --------------------------------------------------------------
@@ -100,6 +233,12 @@ void serve_status(rpc& call, pb::Empty&) {
     pb::StatusResponse response;
     call.fill(*response.mutable_header(), store.revision);
     response.set_version(std::string{etcd_version});
+    response.set_storageversion(std::string{etcd_cluster_version});
+    response.mutable_downgradeinfo();
+    const auto& facts = call.start().facts;
+    if (facts.capacity)
+      response.set_dbsizequota(
+        static_cast<int64_t>(facts.capacity->report().limit()));
     // No database of etcd is smaller, and clients take zero for a failure.
     constexpr uint64_t min_size = 4096;
     auto size = std::max(store.live_bytes + store.history_bytes, min_size);
@@ -114,21 +253,26 @@ void serve_status(rpc& call, pb::Empty&) {
       response.add_errors(error_of(raft::errc::no_leader).text);
     if (!status.trouble.empty())
       response.add_errors(on_one_line(status.trouble));
-    if (is_store_full(call.start().facts))
-      response.add_errors("memberID:" + raft::to_string(status.id)
-                          + " alarm:NOSPACE ");
+    for (auto alarm : alarms_of(facts))
+      response.add_errors("memberID:" + raft::to_string(status.id) + " alarm:"
+                          + pb::AlarmMember::AlarmType_Name(alarm) + " ");
     call.reply(response);
   });
 }
 
-/// The alarm ends by itself, so all actions only list it.
-void serve_alarms(rpc& call, pb::Empty&) {
+/// An alarm ends with its cause, so DEACTIVATE only lists it.
+void serve_alarms(rpc& call, pb::AlarmRequest& x) {
+  if (x.action() == pb::AlarmRequest::ACTIVATE)
+    return call.fail({grpc_code::unimplemented,
+                      "kvnode raises and ends its alarms by itself"});
   const auto& facts = call.start().facts;
   pb::AlarmResponse response;
-  if (is_store_full(facts)) {
+  for (auto type : alarms_of(facts)) {
+    if (x.alarm() != pb::AlarmMember::NONE && x.alarm() != type)
+      continue;
     auto& alarm = *response.add_alarms();
     alarm.set_memberid(facts.member.value);
-    alarm.set_alarm(pb::AlarmMember::NOSPACE);
+    alarm.set_alarm(type);
   }
   call.reply(response);
 }
@@ -147,8 +291,9 @@ void serve_hash_kv(rpc& call, pb::RevisionRequest& x) {
     return call.fail(error_of(store_error::compacted));
   call.reply_after<pb::HashResponse>(
     hash_store{version_t{static_cast<uint64_t>(x.revision())}},
-    [](pb::HashResponse& to, const store_result& from) {
+    [asked = x.revision()](pb::HashResponse& to, const store_result& from) {
       to.set_hash(from.hash);
+      to.set_hash_revision(asked != 0 ? asked : to.header().revision());
       to.set_compact_revision(static_cast<int64_t>(from.compacted.value));
     },
     {raft::read_as::local{}});
@@ -175,45 +320,6 @@ void serve_move_leader(rpc& call, pb::MoveLeaderRequest& x) {
 
 void serve_nothing(rpc& call, pb::Empty&) {
   call.reply(pb::Empty{});
-}
-
-void serve_health(rpc& call, pb::Empty&) {
-  with_status(call, [&call](const raft::status& status) {
-    auto verdict = ailment_of(status);
-    call.start().facts.check_health(verdict);
-    pb::HealthCheckResponse response;
-    response.set_status(verdict ? pb::HealthCheckResponse::NOT_SERVING
-                                : pb::HealthCheckResponse::SERVING);
-    call.reply(response);
-  });
-}
-
-// -- authentication -----------------------------------------------------------
-
-void serve_authenticate(rpc& call, pb::AuthenticateRequest& x) {
-  const auto& facts = call.start().facts;
-  if (facts.tokens == nullptr)
-    return call.fail({grpc_code::failed_precondition,
-                      "etcdserver: authentication is not enabled"});
-  auto tokens = facts.tokens->current();
-  const auto* found = find_token(*tokens, x.password());
-  if (found == nullptr || found->name != x.name())
-    return call.fail(
-      {grpc_code::invalid_argument,
-       "etcdserver: authentication failed, invalid user ID or password",
-       "the user or the password is wrong"});
-  pb::AuthenticateResponse response;
-  call.fill(*response.mutable_header(), facts.changes->present().newest);
-  response.set_token(x.password());
-  call.reply(response);
-}
-
-void serve_auth_status(rpc& call, pb::Empty&) {
-  const auto& facts = call.start().facts;
-  pb::AuthStatusResponse response;
-  call.fill(*response.mutable_header(), facts.changes->present().newest);
-  response.set_enabled(facts.tokens != nullptr);
-  call.reply(response);
 }
 
 } // namespace kvnode::etcd

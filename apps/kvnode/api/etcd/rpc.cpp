@@ -61,7 +61,10 @@ void rpc::keep_alarm() {
 }
 
 void rpc::on_alarm() {
-  if (start_.token) {
+  if (start_.token && start_.token->user != 0) {
+    if (!keeps_role(start_.token.get(), start_.facts.changes.get()))
+      return fail(invalid_token());
+  } else if (start_.token) {
     auto all = start_.facts.tokens->current();
     if (std::find(all->begin(), all->end(), *start_.token) == all->end())
       return fail(invalid_token());
@@ -157,16 +160,32 @@ void fill_record(pb::KeyValue& to, const key_record& from) {
 
 // -- rights -------------------------------------------------------------------
 
+store_rights rpc::rights() const {
+  auto result = rights_of(start_.token.get());
+  result.role = start_.role;
+  result.prefix = start_.prefix;
+  return result;
+}
+
 bool rpc::may(key_range keys, bool writes) const {
-  return may_use({start_.role, start_.prefix}, keys, writes);
+  return may_use(rights(), keys, writes, start_.facts.changes.get());
 }
 
 // -- the store ----------------------------------------------------------------
 
+void rpc::catch_up(std::function<void()> then) {
+  start_.channel.ask(raft::request_kind::barrier, {}, {},
+                     [this, then = std::move(then)](const raft::outcome& x) {
+                       if (x.code == raft::errc::none)
+                         then();
+                       else
+                         fail(error_of(x.code, x.text));
+                     });
+}
+
 void rpc::ask(const store_request& request, receiver then,
               const request_options& how) {
-  auto admitted = admit(start_.facts, {start_.role, start_.prefix}, request,
-                        how);
+  auto admitted = admit(start_.facts, rights(), request, how);
   if (admitted.refusal != store_error::none)
     return fail(error_of(admitted.refusal));
   send(std::move(admitted), std::move(then));

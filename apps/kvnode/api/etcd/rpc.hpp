@@ -71,7 +71,7 @@ public:
   void on_stop() override;
 
   bool is_from_stranger() const final {
-    return start_.facts.tokens != nullptr && start_.token == nullptr;
+    return start_.token == nullptr && start_.facts.needs_token();
   }
 
   const rpc_start& start() const {
@@ -95,8 +95,11 @@ public:
 
   void fill(pb::ResponseHeader& to, version_t revision) const;
 
-  /// Says if the client's token allows that.
+  /// Says if the client's token allows that, by this member's copy of the users.
   bool may(key_range keys, bool writes) const;
+
+  /// Calls `then` when this member has all that was acknowledged, or fails the call.
+  void catch_up(std::function<void()> then);
 
   /// Sends a request to the store. Fails the call if the token does not allow it,
   /// or if the group gives no result. If this member cannot answer a `local` read,
@@ -139,6 +142,7 @@ protected:
 private:
   using receiver = std::function<void(const store_result&)>;
 
+  store_rights rights() const;
   void take_objects(std::string_view body);
   void keep_alarm();
   void send(admitted_request request, receiver then);

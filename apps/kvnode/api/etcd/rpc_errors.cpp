@@ -53,6 +53,8 @@ rpc_error error_of(store_error x) {
     case store_error::not_switched:
       return {unavailable, std::string{to_string(x)}};
     case store_error::key_too_long:
+    case store_error::name_missing:
+    case store_error::too_many_users:
       return {invalid_argument, std::string{to_string(x)}};
     case store_error::too_much:
       return {resource_exhausted, std::string{to_string(x)}};
@@ -89,6 +91,22 @@ rpc_error error_of(store_error x) {
       return error_of(raft::errc::overloaded);
     case store_error::value_too_large:
       return error_of(raft::errc::too_large);
+    case store_error::user_needed:
+      return {invalid_argument, "etcdserver: user name is empty",
+              token_is_missing};
+    case store_error::session_ended:
+      return invalid_token();
+    case store_error::user_exists:
+    case store_error::user_not_found:
+    case store_error::role_exists:
+    case store_error::role_not_found:
+    case store_error::role_not_granted:
+    case store_error::range_not_granted:
+    case store_error::root_missing:
+    case store_error::root_lacks_role:
+      return as_etcd(failed_precondition, to_string(x));
+    case store_error::root_needed:
+      return as_etcd(invalid_argument, to_string(x));
     case store_error::result_dropped:
       return {unavailable, std::string{to_string(x)}};
   }

@@ -15,4 +15,10 @@ namespace kvnode::etcd {
 plan key_or(http_answer otherwise, const http_request& request,
             const server_facts& facts);
 
+/// The same for a probe, which must not wait for a leader: only this member's own copy
+/// tells if the key exists.
+/// @param probe An answer, or a result of `plan_read`.
+plan key_or_probe(plan probe, const http_request& request,
+                  const server_facts& facts);
+
 } // namespace kvnode::etcd

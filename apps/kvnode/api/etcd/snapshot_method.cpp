@@ -21,8 +21,8 @@ private:
 class snapshot_call final : public backup_call {
 public:
   explicit snapshot_call(rpc_start start)
-    : backup_call(start.channel, *start.facts.backups,
-                  start.token ? start.token->name : ""),
+    : backup_call(start.channel, start.facts,
+                  start.token ? std::optional{*start.token} : std::nullopt),
       replies_(std::move(start)) {
     // nop
   }
@@ -30,7 +30,8 @@ public:
   void on_message(std::string_view) override {
     if (std::exchange(has_request_, true))
       return;
-    if (replies_.start().prefix.empty())
+    if (const auto& token = replies_.start().token;
+        !token || token->is_for_all_keys())
       begin({});
     else
       replies_.fail(error_of(store_error::denied));

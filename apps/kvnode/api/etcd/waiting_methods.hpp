@@ -21,4 +21,7 @@ std::unique_ptr<call> open_resign(rpc_start start);
 
 std::unique_ptr<call> open_snapshot(rpc_start start);
 
+/// Check and Watch of `grpc.health.v1.Health`.
+std::unique_ptr<call> open_health(rpc_start start);
+
 } // namespace kvnode::etcd

@@ -21,6 +21,9 @@ namespace {
 /// The id in responses that are for no watch, or for all.
 constexpr int64_t no_watch = -1;
 
+constexpr std::string_view denied_reason
+  = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
+
 constexpr size_t fragment_bytes = 2 << 20;
 
 /// A client that asks for fragments is ready for large responses.
@@ -164,7 +167,10 @@ private:
     }
 
     void on_events(event_batch events) override {
-      stream.send_events(*this, events);
+      if (stream.may({key, end}, false))
+        stream.send_events(*this, events);
+      else
+        stream.cancel(id, {}, denied_reason);
     }
 
     void on_compacted(version_t oldest) override {
@@ -184,6 +190,9 @@ private:
 
     watch_stream& stream;
     int64_t id;
+    /// As in `key_range`.
+    std::string key{};
+    std::string end{};
     version_t first{};
     /// After a break, a client that only looks at events and progress resumes after this.
     version_t told{};
@@ -224,12 +233,13 @@ private:
   }
 
   /// A member that lags would show a watch from "now" what was written before it,
-  /// and a client that knows more a revision that has gone back.
+  /// and a client that knows more a revision that has gone back. It would also go by
+  /// rights that a user has lost.
   bool needs_barrier(const pb::WatchRequest& x) const {
     if (!x.has_create_request())
       return false;
     auto first = x.create_request().start_revision();
-    return first == 0
+    return first == 0 || (start_.token && start_.token->user != 0)
            || std::cmp_greater(first, hub().present().newest.value + 1);
   }
 
@@ -265,8 +275,7 @@ private:
 
   std::string_view refusal_of(key_range keys, int64_t id) const {
     if (!may(keys, false))
-      return "rpc error: code = PermissionDenied desc = etcdserver: "
-             "permission denied";
+      return denied_reason;
     if (!keys.end.empty() && !keys.is_open() && keys.end <= keys.key)
       return "mvcc: watcher range is empty";
     if (id != 0 && watchers_.contains(id))
@@ -299,6 +308,8 @@ private:
                           ? static_cast<uint64_t>(x.start_revision())
                           : present.newest.value + 1;
     added.told = added.first - 1;
+    added.key = topic.key;
+    added.end = topic.end;
     added.wants_fragments = x.fragment();
     added.wants_progress = x.progress_notify();
     added.place = hub().add(std::move(topic), added.first, added,
@@ -314,11 +325,13 @@ private:
       cancel(id, std::max(present.compacted, version_t{1}));
   }
 
-  void cancel(int64_t id, version_t compacted = {}) {
+  void cancel(int64_t id, version_t compacted = {},
+              std::string_view reason = {}) {
     if (watchers_.erase(id) == 0)
       return;
     auto x = response(id, hub().present().newest);
     x.set_canceled(true);
+    x.set_cancel_reason(std::string{reason});
     x.set_compact_revision(static_cast<int64_t>(compacted.value));
     reply(x);
     answer_progress();

@@ -19,9 +19,10 @@ constexpr auto backup_pause = std::chrono::milliseconds(1);
 class http_backup final : public backup_call {
 public:
   /// @param of_key The read of the key that comes first, if any.
-  http_backup(call_channel& channel, backup_service& service, std::string token,
-              const raft::read_as::mode& mode, std::optional<key_read> of_key)
-    : backup_call(channel, service, std::move(token)),
+  http_backup(call_channel& channel, const server_facts& facts,
+              std::optional<token_entry> token, const raft::read_as::mode& mode,
+              std::optional<key_read> of_key)
+    : backup_call(channel, facts, std::move(token)),
       mode_(mode),
       of_key_(std::move(of_key)) {
     // nop
@@ -58,16 +59,17 @@ private:
 
 /// @param of_key Reads a key that, if it exists, is sent instead.
 plan backup_plan(const kv_request& x, const std::optional<key_read>& of_key) {
-  auto* service = x.facts.backups;
-  if (service == nullptr)
+  if (x.facts.backups == nullptr)
     return error_answer(404, "not_found", "this member makes no backups");
   auto mode = parse_consistency(x.query);
   if (!mode)
     return bad_request(mode.error().text);
   plan result;
-  result.open = [service, token = x.token != nullptr ? x.token->name : "",
+  result.open = [&facts = x.facts,
+                 token = x.token != nullptr ? std::optional{*x.token}
+                                            : std::nullopt,
                  mode = *mode, of_key](call_channel& to) {
-    return std::make_unique<http_backup>(to, *service, token, mode, of_key);
+    return std::make_unique<http_backup>(to, facts, token, mode, of_key);
   };
   result.may_be_large = true;
   return result;
@@ -85,8 +87,8 @@ backup_call::~backup_call() {
 }
 
 void backup_call::begin(const raft::read_as::mode& mode) {
-  channel_.audit(audit_action("take a backup", token_));
-  stream_ = service_.open(mode);
+  channel_.audit(audit_action("take a backup", token_ ? token_->name : ""));
+  stream_ = facts_.backups->open(mode);
   if (!stream_)
     return fail({raft::errc::overloaded,
                  "this member is sending too many other backups"});
@@ -101,6 +103,9 @@ void backup_call::on_alarm() {
   if (!channel_.has_room())
     return;
   auto next = stream_->take();
+  if (!keeps_role(token_ ? &*token_ : nullptr, facts_.changes.get()))
+    return fail(
+      {raft::errc::rejected, "the client has lost its right to backups"});
   if (next.end && next.end->code != raft::errc::none)
     return fail(*next.end);
   if (!next.bytes.empty())
@@ -118,11 +123,11 @@ void backup_call::on_stop() {
 plan key_or_backup(const kv_request& x) {
   auto has_backups = x.facts.backups != nullptr;
   if (has_backups && x.query.find("file"))
-    return x.prefix().empty() ? get_backup(x) : refuse_keys(x.prefix());
+    return x.is_for_all_keys() ? get_backup(x) : refuse_keys(x.prefix());
   auto as_key = x;
   as_key.rest = "backup";
-  auto of_key = has_backups && x.prefix().empty() ? plain_read(as_key)
-                                                  : std::nullopt;
+  auto of_key = has_backups && x.is_for_all_keys() ? plain_read(as_key)
+                                                   : std::nullopt;
   return of_key ? backup_plan(x, of_key) : read(as_key);
 }
 

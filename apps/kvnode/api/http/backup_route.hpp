@@ -14,10 +14,11 @@ namespace kvnode {
 /// uses the channel's alarm to look for new bytes.
 class backup_call : public call {
 public:
-  /// @param token The name of the client's token, for the audit log.
-  backup_call(call_channel& channel, backup_service& service, std::string token)
+  /// @param token None if the client needs none.
+  backup_call(call_channel& channel, const server_facts& facts,
+              std::optional<token_entry> token)
     : channel_(channel),
-      service_(service),
+      facts_(facts),
       token_(std::move(token)) {
     // nop
   }
@@ -39,8 +40,8 @@ protected:
   call_channel& channel_;
 
 private:
-  backup_service& service_;
-  std::string token_;
+  const server_facts& facts_;
+  std::optional<token_entry> token_;
   std::shared_ptr<backup_stream> stream_;
 };
 

@@ -280,9 +280,9 @@ plan read(const kv_request& x) {
 }
 
 std::optional<key_read> plain_read(const kv_request& x) {
-  auto use = [](const store_step& step,
-                const value_view& show) -> std::optional<key_read> {
-    if (step.refusal || step.request.form != admitted_request::form_t::key)
+  auto use = [&x](const store_step& step,
+                  const value_view& show) -> std::optional<key_read> {
+    if (step.refusal || *parse_number(x.query, "revision", 0) != 0)
       return std::nullopt;
     return key_read{step.request, answer_maker(step, show)};
   };

@@ -84,20 +84,24 @@ plan change_member(const kv_request& x) {
   if (todo.answer)
     return todo;
   auto id = std::string{x.rest};
-  auto result = with_version_of(x, id, [=](version_t current) -> plan {
-    if (!current)
-      return todo;
-    return error_answer(
-      409, "rejected",
-      adds ? fmt::format("{0} is also a key; nothing was done. Use PUT "
-                         "/kv/{0} to write the key or POST "
-                         "/members to add a member",
-                         id)
-           : fmt::format("{0} is also a key; nothing was done. Use "
-                         "DELETE /kv/{0} to delete the key or "
-                         "DELETE /members/{0} to remove the member",
-                         id));
-  });
+  auto token = x.token != nullptr ? std::optional{*x.token} : std::nullopt;
+  auto result
+    = with_version_of(x, id, [=, &facts = x.facts](version_t current) -> plan {
+        if (!keeps_role(token ? &*token : nullptr, facts.changes.get()))
+          return store_refusal(store_error::session_ended);
+        if (!current)
+          return todo;
+        return error_answer(
+          409, "rejected",
+          adds ? fmt::format("{0} is also a key; nothing was done. Use PUT "
+                             "/kv/{0} to write the key or POST "
+                             "/members to add a member",
+                             id)
+               : fmt::format("{0} is also a key; nothing was done. Use "
+                             "DELETE /kv/{0} to delete the key or "
+                             "DELETE /members/{0} to remove the member",
+                             id));
+      });
   result.audit = todo.audit;
   return result;
 }
@@ -140,7 +144,9 @@ void add_released_paths(route_options& to,
   rows.push_back(changing_get(
     row_of({"/put/", getting, writers, write_segments}, facts), ckite));
   rows.push_back(
-    changing_get({"/changecluster/", getting, admins, change_cluster}, ckite));
+    changing_get(with_fresh_users(
+                   {"/changecluster/", getting, admins, change_cluster}, facts),
+                 ckite));
   // With all other methods, these paths are the names of keys.
   auto beside_keys = [&rows](route_row x, methods allowed) {
     x.allowed = allowed;
@@ -156,7 +162,8 @@ void add_released_paths(route_options& to,
                                        .put = token_role::write,
                                        .post = token_role::admin,
                                        .del = token_role::admin};
-  to.fallback = row_of({"/", any_method, of_bare_paths, bare}, facts);
+  if (facts->has_bare_keys)
+    to.fallback = row_of({"/", any_method, of_bare_paths, bare}, facts);
 }
 
 } // namespace kvnode

@@ -41,6 +41,29 @@ void set_revisions(json& to, const change_source* from) {
   to["keys"] = known.keys;
 }
 
+metrics history_metrics(const server_facts& facts) {
+  auto known = facts.changes ? facts.changes->present()
+                             : change_source::bounds{};
+  auto& watches = *facts.watches;
+  return {
+    single_metric("kvnode_store_revision", "The newest revision.",
+                  known.newest.value),
+    single_metric("kvnode_store_compacted_revision",
+                  "The history before this revision is compacted.",
+                  known.compacted.value),
+    single_metric("kvnode_watches", "Open watches, also those of locks.",
+                  watches.open.load()),
+    single_metric("kvnode_watches_behind",
+                  "Watches with events that are not sent yet.",
+                  watches.behind.load()),
+    single_metric("kvnode_watch_lag_revisions",
+                  "The revisions by which these are behind, added up.",
+                  watches.lag.load()),
+    single_metric("kvnode_watches_canceled_total",
+                  "Watches that were ended since their revision was compacted.",
+                  watches.canceled.load(), raft::metric_kind::counter)};
+}
+
 void name_recovery(const raft::status&, findings& all) {
   for (auto& x : all)
     if (x.code == "no_majority")
@@ -59,6 +82,9 @@ reporter store_reporter(const std::shared_ptr<const server_facts>& facts) {
     .status = [facts](const raft::status&,
                       json& to) { set_revisions(to, facts->changes.get()); },
     .findings = name_recovery,
+    .metrics
+    = [facts](const members&,
+              metrics& to) { append_all(to, history_metrics(*facts)); },
     .health = [facts](const raft::status&,
                       auto& verdict) { facts->check_health(verdict); },
   };

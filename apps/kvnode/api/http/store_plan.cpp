@@ -35,6 +35,9 @@ http_answer store_refusal(store_error why) {
       return error_answer(413, "too_large", text);
     case store_error::denied:
       return error_answer(403, "forbidden", text);
+    case store_error::user_needed:
+    case store_error::session_ended:
+      return unauthorized(text);
     case store_error::no_space:
       return error_answer(503, "no_space", text);
     case store_error::busy:

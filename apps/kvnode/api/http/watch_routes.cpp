@@ -42,24 +42,30 @@ void encode_change(std::string& to, const key_change& x,
 /// The right to a watch, which may be withdrawn while it lasts.
 struct watch_permit {
   bool holds() {
-    if (file == nullptr)
-      return true;
+    if (token && token->user == 0 && !follow_file())
+      return false;
+    return may_use(rights_of(token ? &*token : nullptr), {key, end}, false,
+                   store);
+  }
+
+  bool follow_file() {
     auto tokens = file->current();
     if (tokens == accepted_by)
       return true;
-    http_request request;
-    request.authorization = authorization;
-    auto allowed = check_token(request, token_role::read, tokens.get());
-    if (allowed.refusal
-        || !may_use(rights_of(allowed.token), {key, end}, false))
+    auto found
+      = std::find_if(tokens->rbegin(), tokens->rend(),
+                     [this](auto& x) { return x.hash == token->hash; });
+    if (found == tokens->rend())
       return false;
+    token = *found;
     accepted_by = std::move(tokens);
     return true;
   }
 
-  /// Null: everyone may do everything.
   const token_file* file = nullptr;
-  std::string authorization{};
+  const change_source* store = nullptr;
+  /// None if the client has needed none.
+  std::optional<token_entry> token{};
   /// As in `key_range`.
   std::string key{};
   std::string end{};
@@ -79,7 +85,8 @@ public:
   }
 
   void on_message(std::string_view) override {
-    if (first_ && watches_of(channel_).present().has_history)
+    auto is_user = permit_.token && permit_.token->user != 0;
+    if (first_ && !is_user && watches_of(channel_).present().has_history)
       return begin();
     // "Now" is after all writes that any member has answered.
     after_barrier([this](const raft::outcome& x) {
@@ -128,6 +135,8 @@ private:
     auto present = hub.present();
     if (!present.has_history)
       return channel_.answer(store_refusal(store_error::not_switched));
+    if (!permit_.holds())
+      return channel_.answer(store_refusal(store_error::denied));
     if (!first_)
       first_ = present.newest + 1;
     if (first_ < present.compacted)
@@ -229,12 +238,14 @@ plan watch_keys(const kv_request& x) {
   auto first = parse_first_revision(x);
   if (!first)
     return bad_request(first.error().text);
-  if (!may_use(rights_of(x.token), {topic->key, topic->end}, false))
+  if (!may_send(rights_of(x.token),
+                transaction{.success = {read_keys{{topic->key, topic->end}}}}))
     return refuse_keys(x.prefix());
   if (x.request.method == http_method::head)
     return http_answer{};
-  watch_permit permit{x.options.tokens.get(),
-                      std::string{x.request.authorization.value_or("")},
+  watch_permit permit{x.options.tokens.get(), x.facts.changes.get(),
+                      x.token != nullptr ? std::optional{*x.token}
+                                         : std::nullopt,
                       topic->key, topic->end};
   plan result;
   result.open = [topic = *topic, first = version_t{*first},

@@ -28,6 +28,9 @@ struct operations {
   };
   /// Null: the server has only its main group.
   std::shared_ptr<const running_groups> groups{};
+  /// Adds metrics that are made of the server's counters; may be null.
+  std::function<void(const http_statistics&, std::vector<metric>& to)>
+    server_metrics{};
 };
 
 /// Returns the routes for the status, the health, the log, metrics and explanations; for

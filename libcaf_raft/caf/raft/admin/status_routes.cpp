@@ -104,6 +104,8 @@ void write_metrics(call_channel& to, const operations& of, status_map& found,
   for (auto& x : of.reporters)
     if (x.metrics)
       x.metrics(work->members, work->more);
+  if (of.server_metrics)
+    of.server_metrics(to.server().statistics, work->more);
   auto write = [work, &of, http = numbers_of(to.server())] {
     auto all = of.groups ? metrics_of(work->members)
                          : metrics_of(work->members.front());

@@ -18,15 +18,17 @@ namespace {
 std::string_view token_in(const http_request& from) {
   constexpr std::string_view scheme = "Bearer ";
   auto value = from.authorization.value_or("");
-  if (!boost::istarts_with(value, scheme))
+  if (value.empty() || !boost::istarts_with(value, scheme))
     return {};
   return trimmed(value.substr(scheme.size()));
 }
 
-http_answer unauthorized(std::string_view message) {
-  auto result = error_answer(401, "unauthorized", message);
-  result.header = "WWW-Authenticate: Bearer\r\n";
-  return result;
+permission check_role(const token_entry& client, token_role needed) {
+  if (client.role >= needed)
+    return {.token = &client};
+  return {.refusal = refuse_role(client, needed),
+          .token = &client,
+          .reason = token_lacks_rights};
 }
 
 /// Whether others cannot give this name the address of a member: it is an IP
@@ -67,11 +69,44 @@ permission check_token(std::string_view token, token_role needed,
   if (found == nullptr)
     return {.refusal = unauthorized(token_is_invalid),
             .reason = token_is_invalid};
-  if (found->role >= needed)
-    return {.token = found};
-  return {.refusal = refuse_role(*found, needed),
-          .token = found,
-          .reason = token_lacks_rights};
+  return check_role(*found, needed);
+}
+
+permission check_client(std::string_view token, std::string_view certified_name,
+                        token_role needed, const token_file* tokens,
+                        const user_source* users) {
+  auto has_users = users != nullptr && users->has_users();
+  if (needed == token_role::none || (tokens == nullptr && !has_users))
+    return {};
+  auto found = has_users ? users->find_user(token, certified_name)
+                         : user_source::search_result{};
+  if (found.user) {
+    auto result = check_role(*found.user, needed);
+    result.owner = std::move(found.user);
+    return result;
+  }
+  auto list = tokens != nullptr ? tokens->current()
+                                : std::make_shared<token_list>();
+  auto result = check_token(token, needed, list.get());
+  result.owner = std::move(list);
+  result.is_too_early = found.is_too_early && result.token == nullptr;
+  if (result.is_too_early)
+    result.refusal
+      = error_answer(503, "catching_up",
+                     "this member does not know the user or its session yet");
+  return result;
+}
+
+permission check_client(const http_request& from, token_role needed,
+                        const token_file* tokens, const user_source* users) {
+  return check_client(token_in(from), from.connection.certified_name, needed,
+                      tokens, users);
+}
+
+http_answer unauthorized(std::string_view message) {
+  auto result = error_answer(401, "unauthorized", message);
+  result.header = "WWW-Authenticate: Bearer\r\n";
+  return result;
 }
 
 http_answer refuse_role(const token_entry& token, token_role needed) {
@@ -82,6 +117,8 @@ http_answer refuse_role(const token_entry& token, token_role needed) {
 }
 
 http_answer refuse_keys(std::string_view prefix) {
+  if (prefix.empty())
+    return error_answer(403, "forbidden", "no role of the user allows this");
   return error_answer(403, "forbidden",
                       fmt::format("the token is only for keys that begin with "
                                   "'{}'",

@@ -22,6 +22,10 @@ struct permission {
   const token_entry* token = nullptr;
   /// The reason of a refusal, for the audit log.
   std::string_view reason{};
+  /// Keeps the token alive. Only set by `check_client`, as is the next field.
+  std::shared_ptr<const void> owner{};
+  /// As in `user_source::search_result`.
+  bool is_too_early = false;
 };
 
 /// Checks the token of a request.
@@ -33,10 +37,22 @@ permission check_token(const http_request& from, token_role needed,
 permission check_token(std::string_view token, token_role needed,
                        const token_list* tokens);
 
+/// Checks a client against the tokens and the users, each of which may be null.
+permission check_client(std::string_view token, std::string_view certified_name,
+                        token_role needed, const token_file* tokens,
+                        const user_source* users);
+
+permission check_client(const http_request& from, token_role needed,
+                        const token_file* tokens, const user_source* users);
+
+/// The answer to a request without a valid token.
+http_answer unauthorized(std::string_view message);
+
 /// The answer to a request with a token of a lower role.
 http_answer refuse_role(const token_entry& token, token_role needed);
 
 /// The answer to a request with a token for other keys.
+/// @param prefix Empty for a user.
 http_answer refuse_keys(std::string_view prefix);
 
 // -- pages of browsers --------------------------------------------------------

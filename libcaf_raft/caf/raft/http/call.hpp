@@ -1,6 +1,6 @@
 #pragma once
 
-// A call is a request of a client while it is served. It comes by gRPC or by HTTP/1.1,
+// A call is a request of a client while it is served. It comes by gRPC or by a route,
 // and lives on the thread of its connection.
 
 #include "caf/raft/http/group_request.hpp"
@@ -56,10 +56,10 @@ class call_channel {
 public:
   // -- to the client ----------------------------------------------------------
 
-  /// HTTP/1.1 only: gives the whole answer, and ends the call.
+  /// Routes only: gives the whole answer, and ends the call.
   virtual void answer(const http_answer& whole) = 0;
 
-  /// HTTP/1.1 only: begins a chunked answer with status 200. It has no time limit.
+  /// Routes only: begins a streamed answer with status 200. It has no time limit.
   /// @param content_type A literal.
   virtual void begin_stream(std::string_view content_type) = 0;
 
@@ -70,7 +70,7 @@ public:
   /// `call::on_room`; it gets no messages meanwhile.
   virtual bool has_room() const = 0;
 
-  /// Ends a stream or a call of gRPC after what was sent. HTTP/1.1 drops the status.
+  /// Ends a stream or a call of gRPC after what was sent. A route drops the status.
   virtual void finish(grpc_code code, std::string_view text) = 0;
 
   /// Ends a stream so that every client sees an error. HTTP/1.1 closes the connection.
@@ -130,8 +130,19 @@ public:
     return 0;
   }
 
+  /// Returns `HOST:PORT` of the client; empty if that is unknown.
+  virtual std::string client_address() const {
+    return {};
+  }
+
   /// Begins an entry of the audit log, which ends with the call.
   virtual void audit(const std::shared_ptr<audit_entry>&) {
+    // nop
+  }
+
+  /// For a `grpc_opener`: counts the call among those of a method.
+  /// @pre The number is below `grpc_tally::unknown_method`.
+  virtual void count_as(size_t) {
     // nop
   }
 
@@ -148,7 +159,7 @@ class call {
 public:
   virtual ~call() = default;
 
-  /// Takes a message of gRPC. With HTTP/1.1 it comes once, with the whole body.
+  /// Takes a message of gRPC. For a route it comes once, with the whole body.
   virtual void on_message(std::string_view bytes) = 0;
 
   /// While this is false, further messages wait where their memory is counted.
@@ -188,6 +199,8 @@ struct grpc_head {
   std::optional<std::string_view> token{};
   /// The metadata `hasleader` is `true`.
   bool needs_leader = false;
+  /// As in `connection_facts`.
+  std::string_view certified_name{};
 };
 
 /// Returns null for an unknown method.

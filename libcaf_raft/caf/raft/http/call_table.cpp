@@ -37,7 +37,41 @@ bool call_site::has_room() const {
 
 void call_site::request(group_request&& what, reply_handler&& then,
                         group_id group) {
-  table_.ask(*this, group, what, then);
+  if (auto* x = std::get_if<outcome_handler>(&then);
+      timing_ && x != nullptr && *x)
+    *x = [this, inner = std::move(*x)](const outcome& reply) {
+      timing_->stages = reply.times;
+      inner(reply);
+    };
+  table_.ask(*this, group ? group : group_, what, then);
+}
+
+void call_site::start(plan& todo, std::string_view body) {
+  group_ = todo.group;
+  call_ = todo.open(*this);
+  if (!call_) {
+    // Its steps share the time of one request.
+    auto now = table_.owner_.now();
+    deadline_ = now + time_for_group(table_.cfg_);
+    answer_by_ = now + table_.cfg_.request_timeout;
+    return;
+  }
+  if (!has_ended_)
+    call_->on_message(body);
+  if (!has_ended_)
+    call_->on_end_of_input();
+}
+
+void call_site::start_timing(const server_timing& so_far) {
+  timing_ = std::make_unique<server_timing>(so_far);
+}
+
+std::optional<http_answer> call_site::with_timing(const http_answer& x) const {
+  if (!timing_)
+    return std::nullopt;
+  auto result = x;
+  result.timing = timing_->text(table_.owner_.now());
+  return result;
 }
 
 void call_site::set_alarm(timespan after) {
@@ -57,6 +91,10 @@ server_view call_site::server() {
 
 uint64_t call_site::connection() const {
   return reinterpret_cast<uintptr_t>(&table_);
+}
+
+std::string call_site::client_address() const {
+  return table_.owner_.client_address();
 }
 
 void call_site::audit(const std::shared_ptr<audit_entry>& entry) {

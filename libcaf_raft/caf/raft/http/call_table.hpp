@@ -2,6 +2,7 @@
 
 #include "caf/raft/http/call.hpp"
 #include "caf/raft/http/http_settings.hpp"
+#include "caf/raft/http/server_timing.hpp"
 #include "caf/raft/requests.hpp"
 
 #include <cstddef>
@@ -9,6 +10,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -36,6 +38,10 @@ public:
 
   /// Returns `HOST:PORT` of the client; empty if that is unknown.
   virtual std::string client_address() const {
+    return {};
+  }
+
+  virtual connection_facts facts_of_connection() const {
     return {};
   }
 
@@ -69,10 +75,11 @@ public:
 
   bool has_room() const final;
   void request(group_request&& what, reply_handler&& then,
-               group_id group) override;
+               group_id group) final;
   void set_alarm(timespan after) final;
   server_view server() final;
   uint64_t connection() const final;
+  std::string client_address() const final;
   void audit(const std::shared_ptr<audit_entry>& entry) final;
 
 protected:
@@ -88,6 +95,15 @@ protected:
   virtual void go_on() {
     // nop
   }
+
+  /// Begins the call of a route.
+  void start(plan& todo, std::string_view body);
+
+  /// For `plan::is_timed`, before `start`.
+  void start_timing(const server_timing& so_far);
+
+  /// Returns a copy with the Server-Timing header, if the call is timed.
+  std::optional<http_answer> with_timing(const http_answer& x) const;
 
   /// The call can take a message.
   bool can_go_on() const;
@@ -106,13 +122,16 @@ protected:
   std::unique_ptr<call> call_;
   /// When the client gives up.
   time_point deadline_ = time_point::max();
-  /// When we give up on its requests, unless their own time ends earlier.
-  time_point answer_by_ = time_point::max();
 
 private:
   friend class call_table;
 
   call_table& table_;
+  /// When we give up on its requests, unless their own time ends earlier.
+  time_point answer_by_ = time_point::max();
+  /// As in `plan`.
+  group_id group_;
+  std::unique_ptr<server_timing> timing_;
   /// In `call_table::sites_`.
   size_t place_ = 0;
   request_id last_request_;

@@ -96,4 +96,19 @@ http_answer refusal_for_unread() {
                       "other clients have too many unread answers");
 }
 
+http_answer refusal_for_memory() {
+  return error_answer(429, "overloaded",
+                      "other requests that are arriving take too much memory; "
+                      "nothing was done");
+}
+
+http_answer refusal_for_stranger() {
+  return error_answer(401, "unauthorized",
+                      "a request of this size needs a token");
+}
+
+http_answer refusal_for_delay() {
+  return error_answer(408, "timeout", "the request did not arrive in time");
+}
+
 } // namespace caf::raft::admin

@@ -20,4 +20,13 @@ http_answer failure_answer(errc code, request_effect effect,
 /// Refuses a request whose answer may be large, for lack of memory: 429.
 http_answer refusal_for_unread();
 
+/// The answer to a request while those that are arriving take too much memory.
+http_answer refusal_for_memory();
+
+/// The answer to a large request without a token, at a route that needs none.
+http_answer refusal_for_stranger();
+
+/// The answer to a request that arrives too slowly.
+http_answer refusal_for_delay();
+
 } // namespace caf::raft::admin

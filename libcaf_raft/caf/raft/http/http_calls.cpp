@@ -3,7 +3,6 @@
 #include "caf/raft/http/http_session.hpp"
 
 #include "caf/raft/http/audit.hpp"
-#include "caf/raft/http/server_timing.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -26,36 +25,13 @@ public:
     // nop
   }
 
-  void start(plan& todo, std::string_view body) {
+  void begin(plan& todo, std::string_view body) {
     audit_ = std::move(todo.audit);
-    group_ = todo.group;
     if (todo.is_timed)
-      timing_ = std::make_unique<server_timing>(
-        server_timing{session_.arrived_, session_.owner_.look_at_clock()});
-    call_ = todo.open(*this);
-    if (!call_) {
-      // Its steps share the time of one request.
-      deadline_ = session_.owner_.now() + time_for_group(session_.cfg_);
-      answer_by_ = session_.owner_.now() + session_.cfg_.request_timeout;
-      return;
-    }
-    session_.has_long_calls_ = true;
-    if (!has_ended())
-      call_->on_message(body);
-    if (!has_ended())
-      call_->on_end_of_input();
-  }
-
-  void request(group_request&& what, reply_handler&& then,
-               group_id group) override {
-    if (auto* x = std::get_if<outcome_handler>(&then);
-        timing_ && x != nullptr && *x)
-      *x = [this, inner = std::move(*x)](const outcome& reply) {
-        timing_->stages = reply.times;
-        inner(reply);
-      };
-    call_site::request(std::move(what), std::move(then),
-                       group ? group : group_);
+      start_timing({session_.arrived_, session_.owner_.look_at_clock()});
+    start(todo, body);
+    if (call_)
+      session_.has_long_calls_ = true;
   }
 
   /// All earlier requests are answered.
@@ -70,8 +46,8 @@ public:
       audit_->end(whole);
     if (is_stream_)
       session_.queue_.end(id_, is_chunked_ ? "0\r\n\r\n" : "", output());
-    else if (timing_)
-      session_.settle(id_, method_, with_timing(whole));
+    else if (auto timed = with_timing(whole))
+      session_.settle(id_, method_, *timed);
     else
       session_.settle(id_, method_, whole);
     release();
@@ -136,11 +112,6 @@ private:
     return session_.queue_.held_bytes() < large_answer_bytes;
   }
 
-  http_answer with_timing(http_answer x) const {
-    x.timing = timing_->text(session_.owner_.now());
-    return x;
-  }
-
   std::string& output() {
     return session_.output_.text;
   }
@@ -163,9 +134,6 @@ private:
 
   http_session& session_;
   request_id id_;
-  group_id group_;
-  /// Null unless the client has asked for it.
-  std::unique_ptr<server_timing> timing_;
   http_method method_;
   bool is_stream_ = false;
   bool is_chunked_ = false;
@@ -179,7 +147,7 @@ call_table& http_session::calls() {
 
 void http_session::start_call(request_id id, const http_request& request,
                               plan& todo) {
-  calls().add<exchange>(*this, id, request.method).start(todo, request.body);
+  calls().add<exchange>(*this, id, request.method).begin(todo, request.body);
 }
 
 /// A client that has closed its connection cannot be told from one that only

@@ -17,8 +17,6 @@ http_connection::http_connection(http_worker& worker, uint64_t number,
     stream_(std::move(stream)),
     http_(worker.settings(), worker.statistics(), worker.tally(), *this),
     watched_(EPOLLIN) {
-  if (worker.settings().open_grpc)
-    preface_size_ = 0;
   if (!worker_.loop().watch(stream_->fd(), watched_, *this))
     close();
 }
@@ -31,6 +29,8 @@ http_connection::~http_connection() {
 
 void http_connection::refuse(const http_answer& answer) {
   preface_size_.reset();
+  if (!is_closed())
+    stream_->prefer_http_1();
   http_.refuse(answer);
 }
 
@@ -98,13 +98,14 @@ void http_connection::begin_http2(std::string_view arrived) {
   if (is_closed())
     return;
   preface_size_.reset();
-  if (worker_.statistics().grpc_connections
-      >= worker_.settings().max_grpc_connections)
+  if (worker_.statistics().http2_connections
+      >= worker_.settings().max_http2_connections)
     return close();
-  grpc_ = std::make_unique<grpc_session>(worker_.settings(),
-                                         worker_.statistics(), worker_.tally(),
-                                         static_cast<call_host&>(*this));
-  session_ = grpc_.get();
+  http2_ = std::make_unique<http2_session>(worker_.settings(),
+                                           worker_.statistics(),
+                                           worker_.tally(),
+                                           static_cast<call_host&>(*this));
+  session_ = http2_.get();
   session_->receive(arrived);
 }
 
@@ -209,6 +210,12 @@ server_view http_connection::server() {
 
 std::string http_connection::client_address() const {
   return is_closed() ? "" : peer_address(stream_->fd());
+}
+
+connection_facts http_connection::facts_of_connection() const {
+  if (is_closed())
+    return {.only_monitors = true};
+  return {stream_->certified_name, stream_->only_monitors};
 }
 
 } // namespace caf::raft::admin

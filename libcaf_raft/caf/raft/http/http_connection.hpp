@@ -1,7 +1,7 @@
 #pragma once
 
 #include "caf/raft/http/event_loop.hpp"
-#include "caf/raft/http/grpc_session.hpp"
+#include "caf/raft/http/http2_session.hpp"
 #include "caf/raft/http/http_session.hpp"
 #include "caf/raft/http/http_stream.hpp"
 #include "caf/raft/http/turn_pacing.hpp"
@@ -80,6 +80,7 @@ private:
   void changed() override;
   server_view server() override;
   std::string client_address() const override;
+  connection_facts facts_of_connection() const override;
 
   size_t receive();
   void choose_protocol(std::string_view arrived);
@@ -91,11 +92,11 @@ private:
   uint64_t number_;
   std::unique_ptr<http_stream> stream_;
   http_session http_;
-  std::unique_ptr<grpc_session> grpc_;
+  std::unique_ptr<http2_session> http2_;
   /// One of the two.
   protocol_session* session_ = &http_;
   /// How much of `http2_preface` has arrived, until the protocol is known.
-  std::optional<size_t> preface_size_;
+  std::optional<size_t> preface_size_ = 0;
   /// The events that are reported to us.
   uint32_t watched_ = 0;
   /// What became of the last attempts to read and to write.

@@ -11,17 +11,13 @@ void http_tally::add_answers_to(answer_counts& sum) const {
           += count;
 }
 
-void http_tally::add_calls_to(call_counts& sum) const {
-  for (size_t i = 0; i < num_codes; ++i)
-    if (auto count = calls_[i].load())
-      sum[static_cast<grpc_code>(i)] += count;
-}
-
 http_counters http_statistics::totals() const {
   http_counters result;
   for (auto& x : tallies_) {
     result.connections += x.connections;
     result.requests += x.requests;
+    result.grpc_received_bytes += x.grpc.received_bytes.get();
+    result.grpc_sent_bytes += x.grpc.sent_bytes.get();
   }
   return result;
 }
@@ -34,9 +30,17 @@ answer_counts http_statistics::answers() const {
 }
 
 call_counts http_statistics::calls() const {
-  call_counts result;
+  method_counts all;
   for (auto& x : tallies_)
-    x.add_calls_to(result);
+    for (size_t method = 0; method <= grpc_tally::unknown_method; ++method)
+      x.grpc.add_to(all, method);
+  return all.ended;
+}
+
+method_counts http_statistics::calls_of(size_t method) const {
+  method_counts result;
+  for (auto& x : tallies_)
+    x.grpc.add_to(result, method);
   return result;
 }
 

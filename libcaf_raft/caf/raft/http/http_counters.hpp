@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/http/call.hpp"
+#include "caf/raft/http/grpc_tally.hpp"
 #include "caf/raft/http/http_message.hpp"
 
 #include <array>
@@ -17,13 +17,13 @@ namespace caf::raft::admin {
 struct http_counters {
   uint64_t connections = 0;
   uint64_t requests = 0;
+  // As in `grpc_tally`.
+  uint64_t grpc_received_bytes = 0;
+  uint64_t grpc_sent_bytes = 0;
 };
 
 /// How many requests of each method were answered with each status.
 using answer_counts = std::map<std::pair<http_method, unsigned>, uint64_t>;
-
-/// How many calls of gRPC have ended with each code.
-using call_counts = std::map<grpc_code, uint64_t>;
 
 /// The part of the HTTP server's counters that one worker increases. Any thread
 /// may read it.
@@ -31,25 +31,18 @@ class http_tally {
 public:
   std::atomic<uint64_t> connections = 0;
   std::atomic<uint64_t> requests = 0;
+  grpc_tally grpc;
 
   /// @param status From 100 to 599.
   void count_answer(http_method method, unsigned status) {
     ++answers_[index_of(method, status)];
   }
 
-  void count_call(grpc_code code) {
-    ++calls_[static_cast<size_t>(code)];
-  }
-
   void add_answers_to(answer_counts& sum) const;
-
-  void add_calls_to(call_counts& sum) const;
 
 private:
   static constexpr size_t num_methods
     = size_t{1} + static_cast<size_t>(http_method::other);
-  static constexpr size_t num_codes
-    = size_t{1} + static_cast<size_t>(grpc_code::unauthenticated);
   static constexpr size_t first_status = 100;
   static constexpr size_t num_statuses = 500;
 
@@ -58,7 +51,6 @@ private:
   }
 
   std::array<std::atomic<uint64_t>, num_methods * num_statuses> answers_{};
-  std::array<std::atomic<uint64_t>, num_codes> calls_{};
 };
 
 /// The counters of the whole HTTP server.
@@ -78,6 +70,9 @@ public:
 
   call_counts calls() const;
 
+  /// @param method As given to `call_channel::count_as`.
+  method_counts calls_of(size_t method) const;
+
   /// The size of all answers that clients have not read.
   std::atomic<size_t> unread_bytes = 0;
 
@@ -89,7 +84,7 @@ public:
   /// headers of incomplete ones. A few kilobytes of each client do not count.
   std::atomic<size_t> waiting_bytes = 0;
 
-  std::atomic<size_t> grpc_connections = 0;
+  std::atomic<size_t> http2_connections = 0;
 
   /// Set by `http_server::announce_shutdown`.
   std::atomic<bool> is_stopping = false;

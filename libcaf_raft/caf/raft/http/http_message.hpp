@@ -41,6 +41,14 @@ struct entity_tags {
   bool fit(index_t current) const;
 };
 
+/// The same for all requests of a connection.
+struct connection_facts {
+  /// The common name in the client's verified certificate; empty without one.
+  std::string_view certified_name{};
+  /// It may use only `route_options::monitoring_rows`.
+  bool only_monitors = false;
+};
+
 /// A complete request. Points into the parser's memory.
 struct http_request {
   http_method method = http_method::get;
@@ -71,6 +79,7 @@ struct http_request {
   std::optional<std::string_view> last_event_id{};
   /// As in `grpc_head`, for the JSON gateway.
   bool needs_leader = false;
+  connection_facts connection{};
 };
 
 struct http_answer {

@@ -59,7 +59,8 @@ bool is_health_check(const http::request<http::string_body>& x) {
   auto path = target.substr(0, target.find('?'));
   path = below_api(path).value_or(path);
   auto method = x.method();
-  return (path == "/health" || path == "/livez" || path == "/readyz")
+  return (path == "/health" || path == "/livez" || path == "/readyz"
+          || path.starts_with("/livez/") || path.starts_with("/readyz/"))
          && (method == http::verb::get || method == http::verb::head
              || method == http::verb::options);
 }

@@ -14,12 +14,6 @@ namespace {
 /// of the limit for waiting input. The rest stays for ordinary clients.
 constexpr size_t large_header_bytes = 16 << 10;
 
-http_answer refusal_for_memory() {
-  return error_answer(429, "overloaded",
-                      "other requests that are arriving take too much memory; "
-                      "nothing was done");
-}
-
 } // namespace
 
 http_session::http_session(const http_settings& cfg, http_statistics& all,
@@ -104,6 +98,7 @@ size_t http_session::take_requests(std::string_view from) {
       refuse(parser_.refusal());
     } else {
       auto request = parser_.request();
+      request.connection = owner_.facts_of_connection();
       auto todo = route(request, cfg_.routes);
       if (must_wait(todo)) {
         held_request_ = std::move(todo);
@@ -174,13 +169,14 @@ void http_session::check_header() {
     return;
   auto is_first = !std::exchange(has_checked_header_, true);
   auto request = parser_.request();
+  request.connection = owner_.facts_of_connection();
   request.body = {};
   // Routed once: if the tokens changed in between, a write would be accepted
   // without its body.
   auto todo = route(request, cfg_.routes);
   // Health checks, for example, use no body. Without a token, a few of them
   // could take the memory for the bodies of all others.
-  auto is_stranger = cfg_.routes.tokens != nullptr && !todo.has_token;
+  auto is_stranger = cfg_.routes.needs_token() && !todo.has_token;
   if (!is_stranger && !is_forbidden(todo)) {
     if (is_first && reserve_body())
       return;
@@ -190,8 +186,7 @@ void http_session::check_header() {
     has_checked_header_ = false;
     if (parser_.body_bytes() <= guaranteed_bytes)
       return;
-    todo.answer = error_answer(401, "unauthorized",
-                               "a request of this size needs a token");
+    todo.answer = refusal_for_stranger();
   }
   // The body is not received, so no other request can follow.
   request.keep_alive = false;
@@ -355,7 +350,7 @@ void http_session::expire() {
   if (calls_)
     calls_->expire();
   if (std::min(receive_by_, resume_by_) <= now)
-    refuse(error_answer(408, "timeout", "the request did not arrive in time"));
+    refuse(refusal_for_delay());
   if (idle_by_ <= now)
     phase_ = phase_t::closing;
   if (stall_by_ <= now && has_long_calls_

@@ -33,7 +33,7 @@ struct http_settings {
   /// If set, makes the application's part of each thread.
   std::function<std::unique_ptr<worker_part>(worker_part::host&)> make_part;
 
-  /// If set, clients may speak HTTP/2, and this opens their calls.
+  /// Opens the calls of gRPC; null: there are no methods.
   grpc_opener open_grpc;
   /// Whether the member has caught up since its start; for any thread.
   std::function<bool()> has_caught_up = [] { return true; };
@@ -83,13 +83,13 @@ struct http_settings {
   size_t max_connections = 100'000;
 
   /// How many of them may speak HTTP/2, which takes more memory. Others are closed.
-  size_t max_grpc_connections = 100'000;
+  size_t max_http2_connections = 100'000;
 
   /// How many requests of one connection may be in progress, and how many are
   /// taken in one turn; others wait.
   size_t max_open_requests = 64;
 
-  /// How many calls of gRPC one connection may have open. Clients hold back others.
+  /// How many streams of HTTP/2 one connection may have open. Clients hold back others.
   uint32_t max_streams = 10'000;
 
   /// While the calls of a connection wait for this many replies of the group,

@@ -61,24 +61,39 @@ std::unique_ptr<http_stream> open_plain_stream(tcp_socket socket) {
   return std::make_unique<plain_stream>(std::move(socket));
 }
 
+namespace {
+
+std::string text_of_address(const sockaddr_storage& x, socklen_t size) {
+  char host[NI_MAXHOST];
+  char port[NI_MAXSERV];
+  if (getnameinfo(reinterpret_cast<const sockaddr*>(&x), size, host,
+                  sizeof(host), port, sizeof(port),
+                  NI_NUMERICHOST | NI_NUMERICSERV)
+      != 0)
+    return {};
+  return x.ss_family == AF_INET6 ? fmt::format("[{}]:{}", host, port)
+                                 : fmt::format("{}:{}", host, port);
+}
+
+} // namespace
+
 std::string peer_address(int fd) {
   // Unlike `getpeername`, this works after a reset. It fails for a size that is
   // larger than the address.
   for (socklen_t size :
-       {socklen_t{sizeof(sockaddr_in6)}, socklen_t{sizeof(sockaddr_in)}}) {
-    sockaddr_storage peer{};
-    char host[NI_MAXHOST];
-    char port[NI_MAXSERV];
-    if (getsockopt(fd, SOL_SOCKET, SO_PEERNAME, &peer, &size) != 0
-        || getnameinfo(reinterpret_cast<sockaddr*>(&peer), size, host,
-                       sizeof(host), port, sizeof(port),
-                       NI_NUMERICHOST | NI_NUMERICSERV)
-             != 0)
-      continue;
-    return peer.ss_family == AF_INET6 ? fmt::format("[{}]:{}", host, port)
-                                      : fmt::format("{}:{}", host, port);
-  }
+       {socklen_t{sizeof(sockaddr_in6)}, socklen_t{sizeof(sockaddr_in)}})
+    if (sockaddr_storage peer{};
+        getsockopt(fd, SOL_SOCKET, SO_PEERNAME, &peer, &size) == 0)
+      return text_of_address(peer, size);
   return {};
+}
+
+std::string local_address(int fd) {
+  sockaddr_storage own{};
+  socklen_t size = sizeof(own);
+  return getsockname(fd, reinterpret_cast<sockaddr*>(&own), &size) == 0
+           ? text_of_address(own, size)
+           : "";
 }
 
 } // namespace caf::raft::admin

@@ -56,10 +56,19 @@ public:
   /// Tells the client that nothing more will be sent.
   virtual void finish() = 0;
 
+  /// Asks the client to speak HTTP/1.1, if the handshake has not begun.
+  virtual void prefer_http_1() {
+    // nop
+  }
+
   /// Whether the client has to finish a handshake before it can send requests.
   virtual bool is_in_handshake() const {
     return false;
   }
+
+  // As in `connection_facts`.
+  std::string certified_name;
+  bool only_monitors = false;
 };
 
 /// Makes a stream for a socket that was accepted.
@@ -72,5 +81,8 @@ std::unique_ptr<http_stream> open_plain_stream(tcp_socket socket);
 /// Returns the numeric `HOST:PORT` of the other end of a socket, also after that
 /// has reset the connection; empty if it has none.
 std::string peer_address(int fd);
+
+/// The same for our end.
+std::string local_address(int fd);
 
 } // namespace caf::raft::admin

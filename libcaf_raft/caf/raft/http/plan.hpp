@@ -12,7 +12,7 @@
 
 namespace caf::raft::admin {
 
-/// How to serve a request of HTTP/1.1: with an answer, or by a call. Making a plan has
+/// How to serve a request for a route: with an answer, or by a call. Making a plan has
 /// no effect, since the request may have to wait, or may still be refused.
 struct plan {
   plan() = default;
@@ -29,7 +29,7 @@ struct plan {
   std::function<std::unique_ptr<call>(call_channel&)> open{};
   /// Later requests of the connection must see its effects.
   bool may_write = false;
-  /// No other request of the connection is served beside it. A group keeps commands in
+  /// No pipelined request of HTTP/1.1 is served beside it. A group keeps commands in
   /// order by itself, but other threads do not.
   bool runs_alone = false;
   /// It is refused while unread answers take too much memory.

@@ -69,15 +69,15 @@ plan refuse_token(http_answer answer, const route_row& found,
 plan plan_if_allowed(const route_row& found, routed_request x) {
   auto& options = x.options;
   auto method = x.request.method;
-  auto tokens = options.tokens ? options.tokens->current() : nullptr;
   auto reads = !found.always_changes && routing::reading.has(method);
-  if (!reads && is_foreign(x.request, options.origins, tokens != nullptr))
+  if (!reads && is_foreign(x.request, options.origins, options.needs_token()))
     return refuse_page();
-  auto allowed = check_token(x.request, found.roles.of(method), tokens.get());
+  auto allowed = check_client(x.request, found.roles.of(method),
+                              options.tokens.get(), options.users.get());
   if (allowed.refusal)
     return refuse_token(*allowed.refusal, found, method, allowed);
   x.token = allowed.token;
-  auto result = found.checks_prefix || x.prefix().empty()
+  auto result = found.checks_prefix || x.is_for_all_keys()
                   ? found.handle(x)
                   : plan{refuse_keys(x.prefix())};
   if (is_forbidden(result))
@@ -120,8 +120,14 @@ plan find_plan(const http_request& request, const route_options& options) {
                        "hexadecimal digits");
   auto api_path = below_api(path);
   path = api_path.value_or(path);
-  auto* row = find_row(api_path ? options.rows : options.other_rows, path,
-                       request.method);
+  auto only_monitors = request.connection.only_monitors;
+  auto* row = find_row(only_monitors ? options.monitoring_rows
+                       : api_path    ? options.rows
+                                     : options.other_rows,
+                       path, request.method);
+  if (row == nullptr && only_monitors)
+    return error_answer(404, "not_found",
+                        "this port has only metrics and health checks");
   if (row == nullptr && !api_path && options.gateway)
     if (auto result = options.gateway(request))
       return unless_foreign(std::move(*result), request, options);

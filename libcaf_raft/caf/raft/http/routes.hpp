@@ -27,6 +27,10 @@ struct routed_request {
   /// Null if the route needs none.
   const token_entry* token = nullptr;
 
+  bool is_for_all_keys() const {
+    return token == nullptr || token->is_for_all_keys();
+  }
+
   /// The token is only for keys that begin with this.
   std::string_view prefix() const {
     return token != nullptr ? std::string_view{token->prefix}
@@ -126,7 +130,7 @@ struct route_row {
 using route_rows = std::vector<route_row>;
 
 struct route_options {
-  /// Null: everyone may do everything.
+  /// May be null.
   std::shared_ptr<const token_file> tokens{};
   origin_rules origins{};
   /// The routes below `api_prefix`.
@@ -140,6 +144,16 @@ struct route_options {
   /// Plans the requests of another API, and checks their tokens itself.
   std::function<std::optional<plan>(const http_request&)> gateway{};
   std::optional<route_row> fallback{};
+
+  /// For `connection_facts::only_monitors`, in place of all of the above.
+  route_rows monitoring_rows{};
+  /// May be null.
+  std::shared_ptr<const user_source> users{};
+
+  /// Otherwise everyone may do everything.
+  bool needs_token() const {
+    return tokens || (users && users->has_users());
+  }
 };
 
 plan route(const http_request& request, const route_options& options);

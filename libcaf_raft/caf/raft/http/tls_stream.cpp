@@ -1,5 +1,6 @@
 #include "caf/raft/http/tls_stream.hpp"
 
+#include "caf/raft/http/revocation_list.hpp"
 #include "caf/raft/support/openssl_ptr.hpp"
 
 #include <sys/socket.h>
@@ -21,25 +22,77 @@ constexpr char first_byte_of_tls = 0x16;
 /// The largest content of a record.
 constexpr size_t max_record = 16 << 10;
 
-/// Chooses among the protocols that a client offers (ALPN). Browsers and curl
-/// offer both, and need HTTP/1.1; clients of gRPC offer only HTTP/2.
-int choose_offered(SSL*, const unsigned char** chosen, unsigned char* size,
-                   const unsigned char* offered, unsigned offered_size, void*) {
-  static constexpr unsigned char ours[] = "\x08http/1.1\x02h2";
+/// Chooses among the protocols that a client offers (ALPN). A proxy that offers
+/// both may have calls of gRPC, which need HTTP/2.
+int choose_offered(SSL* session, const unsigned char** chosen,
+                   unsigned char* size, const unsigned char* offered,
+                   unsigned offered_size, void*) {
+  static constexpr unsigned char ours[] = "\x02h2\x08http/1.1";
+  static constexpr unsigned char older_first[] = "\x08http/1.1\x02h2";
+  auto prefers_http_1 = *static_cast<bool*>(SSL_get_app_data(session));
   unsigned char* found = nullptr;
-  if (SSL_select_next_proto(&found, size, ours, sizeof(ours) - 1, offered,
-                            offered_size)
+  if (SSL_select_next_proto(&found, size, prefers_http_1 ? older_first : ours,
+                            sizeof(ours) - 1, offered, offered_size)
       != OPENSSL_NPN_NEGOTIATED)
     return SSL_TLSEXT_ERR_NOACK;
   *chosen = found;
   return SSL_TLSEXT_ERR_OK;
 }
 
-/// Adds ALPN to each certificate before the first connection uses it.
+/// Allows the parts of TLS 1.2 that 1.3 has kept.
+void allow_tls_1_2(SSL_CTX* to, const std::vector<std::string>& ciphers) {
+  std::string list = ciphers.empty() ? "ECDHE+AESGCM:ECDHE+CHACHA20" : "";
+  for (const auto& x : ciphers)
+    if (is_good_cipher(x))
+      list.append(OPENSSL_cipher_name(x.c_str())) += ':';
+  if (list.empty() || SSL_CTX_set_cipher_list(to, list.c_str()) != 1)
+    return;
+  SSL_CTX_set_min_proto_version(to, TLS1_2_VERSION);
+  SSL_CTX_set_options(to, SSL_OP_NO_RENEGOTIATION);
+  // In this version, the list also limits the keys of certificates.
+  SSL_CTX_set1_groups_list(to, "X25519:P-256:P-384:P-521");
+  // The key of its tickets would decrypt all recorded connections.
+  SSL_CTX_set_not_resumable_session_callback(to, [](SSL* x, int) -> int {
+    return SSL_version(x) < TLS1_3_VERSION;
+  });
+}
+
+int verify_client(X509_STORE_CTX* check, void* rules) {
+  if (X509_verify_cert(check) != 1)
+    return 0;
+  auto* chain = X509_STORE_CTX_get0_chain(check);
+  for (int i = 0; i < sk_X509_num(chain); ++i)
+    if (static_cast<tls_rules*>(rules)->revoked->has(sk_X509_value(chain, i))) {
+      X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
+      return 0;
+    }
+  return 1;
+}
+
+/// Returns the last common name in the certificate of a client, as etcd does.
+std::string common_name_of(const SSL* session) {
+  std::string result;
+  auto* certificate = SSL_get0_peer_certificate(session);
+  if (certificate == nullptr || SSL_get_verify_result(session) != X509_V_OK)
+    return result;
+  auto* subject = X509_get_subject_name(certificate);
+  for (auto i = -1;
+       (i = X509_NAME_get_index_by_NID(subject, NID_commonName, i)) >= 0;) {
+    unsigned char* text = nullptr;
+    auto size = ASN1_STRING_to_UTF8(
+      &text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, i)));
+    result.assign(text, text + std::max(size, 0));
+    OPENSSL_free(text);
+  }
+  return result;
+}
+
+/// Adds ALPN and the rules to each certificate before the first connection uses it.
 class negotiating_context {
 public:
-  explicit negotiating_context(std::shared_ptr<tls_context> certificate)
-    : certificate_(std::move(certificate)) {
+  negotiating_context(std::shared_ptr<tls_context> certificate, tls_rules rules)
+    : certificate_(std::move(certificate)),
+      rules_(std::move(rules)) {
     // nop
   }
 
@@ -47,6 +100,10 @@ public:
     std::lock_guard guard{mutex_};
     if (auto next = certificate_->current(); next != prepared_) {
       SSL_CTX_set_alpn_select_cb(next.get(), choose_offered, nullptr);
+      if (rules_.oldest == tls_version::v1_2)
+        allow_tls_1_2(next.get(), rules_.ciphers);
+      if (rules_.revoked)
+        SSL_CTX_set_cert_verify_callback(next.get(), verify_client, &rules_);
       prepared_ = std::move(next);
     }
     return prepared_;
@@ -54,6 +111,7 @@ public:
 
 private:
   std::shared_ptr<tls_context> certificate_;
+  tls_rules rules_;
   std::mutex mutex_;
   std::shared_ptr<SSL_CTX> prepared_;
 };
@@ -81,9 +139,11 @@ public:
       return carrier_->read(to);
     auto result = decrypt(to);
     // Only once: OpenSSL also counts an update of the keys as a handshake.
-    if (is_in_handshake_)
-      is_in_handshake_ = result.bytes == 0
-                         && SSL_is_init_finished(session_.get()) != 1;
+    if (is_in_handshake_
+        && (result.bytes > 0 || SSL_is_init_finished(session_.get()) == 1)) {
+      is_in_handshake_ = false;
+      certified_name = common_name_of(session_.get());
+    }
     return result;
   }
 
@@ -98,6 +158,10 @@ public:
     if (session_ && SSL_is_init_finished(session_.get()) == 1)
       SSL_shutdown(session_.get());
     carrier_->finish();
+  }
+
+  void prefer_http_1() override {
+    prefers_http_1_ = true;
   }
 
   bool is_in_handshake() const override {
@@ -131,6 +195,7 @@ private:
     session_.reset(SSL_new(certificate.current().get()));
     if (!session_ || SSL_set_fd(session_.get(), fd()) != 1)
       return false;
+    SSL_set_app_data(session_.get(), &prefers_http_1_);
     SSL_set_accept_state(session_.get());
     SSL_set_mode(session_.get(), SSL_MODE_ENABLE_PARTIAL_WRITE
                                    | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
@@ -166,6 +231,9 @@ private:
     }
     written_ += size;
     if (written_ >= tls_bytes_per_key) {
+      // TLS 1.2 gets a new key only with a new connection.
+      if (SSL_version(session_.get()) < TLS1_3_VERSION)
+        return {state::broken, size};
       SSL_key_update(session_.get(), SSL_KEY_UPDATE_NOT_REQUESTED);
       written_ = 0;
     }
@@ -192,6 +260,7 @@ private:
   /// Null when `choose` has decided.
   std::shared_ptr<negotiating_context> certificate_;
   bool is_in_handshake_;
+  bool prefers_http_1_ = false;
   /// Null without TLS.
   openssl_ptr<SSL> session_;
   /// How much was encrypted with the present key.
@@ -200,14 +269,32 @@ private:
 
 } // namespace
 
-stream_opener make_stream_opener(tls_mode mode,
-                                 std::shared_ptr<tls_context> certificate) {
-  if (mode == tls_mode::off)
-    return &open_plain_stream;
-  auto context = std::make_shared<negotiating_context>(std::move(certificate));
-  return [mode, context](tcp_socket socket) {
+bool is_good_cipher(const std::string& name) {
+  std::string_view own = OPENSSL_cipher_name(name.c_str());
+  return own.starts_with("ECDHE-") && own.find("PSK") == own.npos
+         && (own.find("CHACHA20") != own.npos
+             || (own.find("-AES") != own.npos && own.find("GCM") != own.npos));
+}
+
+stream_opener make_stream_opener(std::function<tls_mode(int)> mode_of,
+                                 std::shared_ptr<tls_context> certificate,
+                                 tls_rules rules) {
+  auto context = std::make_shared<negotiating_context>(std::move(certificate),
+                                                       std::move(rules));
+  return [mode_of = std::move(mode_of),
+          context](tcp_socket socket) -> std::unique_ptr<http_stream> {
+    auto mode = mode_of(socket.fd());
+    if (mode == tls_mode::off)
+      return open_plain_stream(std::move(socket));
     return std::make_unique<tls_stream>(std::move(socket), mode, context);
   };
+}
+
+stream_opener make_stream_opener(tls_mode mode,
+                                 std::shared_ptr<tls_context> certificate,
+                                 tls_version oldest) {
+  return make_stream_opener([mode](int) { return mode; },
+                            std::move(certificate), {oldest});
 }
 
 } // namespace caf::raft::admin

@@ -32,7 +32,7 @@ token_hash hash_of(std::string_view token);
 /// Parses 64 hexadecimal digits.
 std::optional<token_hash> parse_hash(std::string_view text);
 
-/// A line of the file.
+/// A line of the file, or a client that a `user_source` knows.
 struct token_entry {
   /// For people, without white space.
   std::string name;
@@ -40,6 +40,12 @@ struct token_entry {
   token_hash hash{};
   /// The token is only for keys that begin with this; empty: for everything.
   std::string prefix{};
+  /// Not zero for a user, whose keys the application knows. Tells users of one name apart.
+  uint64_t user = 0;
+
+  bool is_for_all_keys() const {
+    return prefix.empty() && (user == 0 || role == token_role::admin);
+  }
 
   bool operator==(const token_entry&) const = default;
 };
@@ -98,6 +104,26 @@ private:
   watched_files file_{std::vector<std::string>{}};
   mutable std::mutex mutex_;
   std::shared_ptr<const token_list> tokens_;
+};
+
+/// The clients that an application knows itself, besides those of a file. For any thread.
+class user_source {
+public:
+  struct search_result {
+    /// Null if there is none.
+    std::shared_ptr<const token_entry> user{};
+    /// Other members may know it already.
+    bool is_too_early = false;
+  };
+
+  virtual ~user_source() = default;
+
+  /// While this is true, clients have to identify themselves.
+  virtual bool has_users() const = 0;
+
+  /// @param certified_name As in `connection_facts`.
+  virtual search_result find_user(std::string_view token,
+                                  std::string_view certified_name) const = 0;
 };
 
 } // namespace caf::raft::admin

@@ -1,12 +1,14 @@
 #include "caf/raft/support/certificate_authority.hpp"
 
 #include "caf/raft/assert.hpp"
+#include "caf/raft/support/automatic_certificate.hpp"
 #include "caf/raft/support/pem.hpp"
 
 #include <openssl/rand.h>
 
 #include <fmt/format.h>
 
+#include <array>
 #include <cstdint>
 
 namespace caf::raft {
@@ -78,10 +80,8 @@ std::string alternative_names(const certificate_request& wanted) {
   return result;
 }
 
-} // namespace
-
-tls_texts make_authority(key_algorithm keys, const certificate_period& period) {
-  auto key = make_key(keys == key_algorithm::ed25519);
+tls_texts authority_with(const openssl_ptr<EVP_PKEY>& key,
+                         const certificate_period& period) {
   auto made = make_certificate("kvnode test authority", key.get(), period);
   auto* own = made.get();
   auto ok = extend(own, own, NID_basic_constraints, "critical,CA:TRUE")
@@ -92,8 +92,9 @@ tls_texts make_authority(key_algorithm keys, const certificate_period& period) {
   return {pem_of(own), pem_of(key.get())};
 }
 
-result_of<tls_texts> issue_certificate(const tls_texts& by,
-                                       const certificate_request& wanted) {
+result_of<tls_texts> issue_by(const tls_texts& by,
+                              const certificate_request& wanted,
+                              bool is_for_servers) {
   auto chain = certificates_in(by.certificate, "authority").value();
   auto signer = key_in(by.key).value();
   auto key = make_key(EVP_PKEY_is_a(signer.get(), "ED25519") == 1);
@@ -104,7 +105,7 @@ result_of<tls_texts> issue_certificate(const tls_texts& by,
   auto ok = extend(own, issuer, NID_basic_constraints, "critical,CA:FALSE")
             && extend(own, issuer, NID_key_usage, "critical,digitalSignature")
             && extend(own, issuer, NID_ext_key_usage,
-                      wanted.member ? "serverAuth,clientAuth" : "clientAuth")
+                      is_for_servers ? "serverAuth,clientAuth" : "clientAuth")
             && extend(own, issuer, NID_subject_key_identifier, "hash")
             && extend(own, issuer, NID_authority_key_identifier,
                       "keyid:always");
@@ -115,6 +116,31 @@ result_of<tls_texts> issue_certificate(const tls_texts& by,
   }
   sign(own, issuer, signer.get());
   return tls_texts{pem_of(own), pem_of(key.get()), pem_of(issuer)};
+}
+
+} // namespace
+
+tls_texts make_authority(key_algorithm keys, const certificate_period& period) {
+  return authority_with(make_key(keys == key_algorithm::ed25519), period);
+}
+
+result_of<tls_texts> issue_certificate(const tls_texts& by,
+                                       const certificate_request& wanted) {
+  return issue_by(by, wanted, static_cast<bool>(wanted.member));
+}
+
+result_of<tls_texts>
+automatic_certificate(tls_purpose purpose,
+                      const std::vector<std::string>& hosts,
+                      const certificate_period& period) {
+  constexpr std::array<unsigned char, 32> zeros{};
+  auto key = purpose == tls_purpose::clients
+               ? make_key(false)
+               : openssl_ptr<EVP_PKEY>{EVP_PKEY_new_raw_private_key(
+                 EVP_PKEY_ED25519, nullptr, zeros.data(), zeros.size())};
+  return issue_by(authority_with(key, period),
+                  {.name = "automatic", .hosts = hosts, .period = period},
+                  true);
 }
 
 } // namespace caf::raft

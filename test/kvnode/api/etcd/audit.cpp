@@ -8,7 +8,7 @@
 #include "kvnode/support/grpc_client.hpp"
 #include "kvnode/support/route_text.hpp"
 
-#include <caf/raft/http/grpc_session.hpp>
+#include <caf/raft/http/http2_session.hpp>
 #include <caf/raft/http/http_session.hpp>
 
 #include <doctest/doctest.h>
@@ -91,7 +91,7 @@ public:
   kvnode::testing::direct_store store;
   std::shared_ptr<server_facts> facts = std::make_shared<server_facts>();
   std::optional<http_session> http;
-  std::optional<grpc_session> grpc;
+  std::optional<http2_session> grpc;
 };
 
 audit_line refusal_from(std::string client, std::string token = {}) {

@@ -122,7 +122,8 @@ TEST_CASE("the documentation, the alerts and the dashboard know the metrics") {
   http.capacity.emplace().disk.size = 1;
   http.more = archive::archive_metrics({});
   http.comparisons.times_named[member.id] = 1;
-  http.reporters = {damage_reporter()};
+  http.reporters = {damage_reporter(),
+                    store_reporter(std::make_shared<server_facts>())};
   auto known = names_in(testing::scrape(member, http));
   CHECK(names_in(content_of("docs/reference/metrics.md")) == known);
   for (auto path : {"monitoring/alerts.yml", "monitoring/alerts_test.yml",

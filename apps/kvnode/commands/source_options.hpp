@@ -20,4 +20,11 @@ inline option_row until_option(std::optional<moment>& to) {
           "The last revision or time of an archive to include [its end]"};
 }
 
+/// `--skip-hash-check`, for the commands that read a snapshot of etcd.
+inline option_row skip_hash_option(bool& to) {
+  return {
+    "--skip-hash-check", flag_for(to),
+    "Accept a database of etcd without a checksum, such as member/snap/db"};
+}
+
 } // namespace kvnode

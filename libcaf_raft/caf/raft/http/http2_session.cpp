@@ -1,7 +1,7 @@
-#include "caf/raft/http/grpc_session.hpp"
+#include "caf/raft/http/http2_session.hpp"
 
 #include "caf/raft/http/grpc_stream.hpp"
-#include "caf/raft/http/grpc_text.hpp"
+#include "caf/raft/http/route_stream.hpp"
 
 #include <nghttp2/nghttp2.h>
 
@@ -36,8 +36,6 @@ constexpr size_t guaranteed_streams = 16;
 /// `max_call_requests` bounds the work that they leave behind.
 constexpr uint64_t max_resets_per_second = 1'000'000'000;
 
-// While the member catches up.
-constexpr size_t max_early_input = 16 << 10;
 constexpr auto pause_while_catching_up = std::chrono::milliseconds(20);
 
 /// Without a leader, there is nothing to wait for.
@@ -57,13 +55,13 @@ void check_allocation(int result) {
 } // namespace
 
 /// The functions that nghttp2 calls.
-struct grpc_session::callbacks {
-  static grpc_session& self(void* x) {
-    return *static_cast<grpc_session*>(x);
+struct http2_session::callbacks {
+  static http2_session& self(void* x) {
+    return *static_cast<http2_session*>(x);
   }
 
-  static grpc_stream* find(nghttp2_session* h2, int32_t id) {
-    return static_cast<grpc_stream*>(
+  static http2_stream* find(nghttp2_session* h2, int32_t id) {
+    return static_cast<http2_stream*>(
       nghttp2_session_get_stream_user_data(h2, id));
   }
 
@@ -73,9 +71,7 @@ struct grpc_session::callbacks {
   }
 
   static int on_begin(nghttp2_session*, const nghttp2_frame*, void* x) {
-    auto& old = self(x).head_;
-    old = {.path = std::move(old.path), .token = std::move(old.token)};
-    old.path.clear();
+    self(x).head_.clear();
     return 0;
   }
 
@@ -83,7 +79,8 @@ struct grpc_session::callbacks {
                        const uint8_t* name, size_t name_size,
                        const uint8_t* value, size_t value_size, uint8_t,
                        void* x) {
-    self(x).take_header(chars_of(name, name_size), chars_of(value, value_size));
+    self(x).head_.add(chars_of(name, name_size), chars_of(value, value_size),
+                      self(x).cfg_.limits.max_header);
     return 0;
   }
 
@@ -91,7 +88,7 @@ struct grpc_session::callbacks {
                       void* x) {
     if (frame->hd.type == NGHTTP2_HEADERS
         && frame->headers.cat == NGHTTP2_HCAT_REQUEST)
-      self(x).open(frame->hd.stream_id);
+      self(x).open(frame->hd.stream_id, !ends_stream(*frame));
     if (ends_stream(*frame))
       if (auto* stream = find(h2, frame->hd.stream_id))
         stream->end_input();
@@ -122,7 +119,7 @@ struct grpc_session::callbacks {
     return 0;
   }
 
-  static nghttp2_session* new_session(grpc_session& owner) {
+  static nghttp2_session* new_session(http2_session& owner) {
     nghttp2_session_callbacks* all = nullptr;
     check_allocation(nghttp2_session_callbacks_new(&all));
     nghttp2_session_callbacks_set_on_begin_headers_callback(all, on_begin);
@@ -136,7 +133,7 @@ struct grpc_session::callbacks {
     nghttp2_option_set_no_auto_window_update(options, 1);
     nghttp2_option_set_no_closed_streams(options, 1);
     // etcd's Go client sends the whole URL of an endpoint as `:authority`, which
-    // nghttp2 would refuse. No header is passed on, and frames delimit messages.
+    // nghttp2 would refuse. `http2_head` and `route_stream` check the requests for routes.
     nghttp2_option_set_no_http_messaging(options, 1);
     nghttp2_option_set_stream_reset_rate_limit(options, max_resets_per_second,
                                                max_resets_per_second);
@@ -149,8 +146,8 @@ struct grpc_session::callbacks {
   }
 };
 
-grpc_session::grpc_session(const http_settings& cfg, http_statistics& all,
-                           http_tally& own, call_host& owner)
+http2_session::http2_session(const http_settings& cfg, http_statistics& all,
+                             http_tally& own, call_host& owner)
   : cfg_(cfg),
     all_(all),
     own_(own),
@@ -158,7 +155,7 @@ grpc_session::grpc_session(const http_settings& cfg, http_statistics& all,
     h2_(callbacks::new_session(*this), nghttp2_session_del),
     held_(all.unread_bytes),
     pending_(all.pending_bytes),
-    counted_(all.grpc_connections),
+    counted_(all.http2_connections),
     calls_(cfg, owner) {
   counted_.set(1);
   const nghttp2_settings_entry settings[] = {
@@ -169,58 +166,34 @@ grpc_session::grpc_session(const http_settings& cfg, http_statistics& all,
                           std::size(settings));
   nghttp2_session_set_local_window_size(h2_.get(), NGHTTP2_FLAG_NONE, 0,
                                         connection_window);
-  if (is_catching_up(cfg))
-    early_input_.emplace();
+  is_silent_ = is_catching_up(cfg);
 }
 
 // -- from the client ----------------------------------------------------------
 
-void grpc_session::receive(std::string_view arrived) {
+void http2_session::receive(std::string_view arrived) {
   if (phase_ > phase_t::closing)
     return;
-  if (early_input_) {
-    *early_input_ += arrived;
-    return;
-  }
   // nghttp2 answers most errors by itself, with GOAWAY or a reset.
   auto* data = reinterpret_cast<const uint8_t*>(arrived.data());
   if (nghttp2_session_mem_recv(h2_.get(), data, arrived.size()) < 0)
     phase_ = phase_t::over;
 }
 
-void grpc_session::end_input() {
+void http2_session::end_input() {
   phase_ = phase_t::over;
 }
 
-bool grpc_session::wants_input() const {
-  if (early_input_ && early_input_->size() > max_early_input)
-    return false;
+bool http2_session::wants_input() const {
   return phase_ != phase_t::over
-         && (output_.empty()
+         && ((output_.empty() && !is_silent_)
              || (nghttp2_session_get_outbound_queue_size(h2_.get())
                    < max_waiting_frames
                  && all_.unread_bytes <= cfg_.max_held_bytes));
 }
 
-void grpc_session::take_header(std::string_view name, std::string_view value) {
-  if (name == ":path") {
-    head_.path = value;
-  } else if (name == ":method") {
-    head_.is_post = value == "POST";
-    head_.is_head = value == "HEAD";
-  } else if (name == "content-type") {
-    head_.is_grpc = is_grpc_content(value);
-  } else if (name == "grpc-timeout") {
-    head_.timeout = parse_grpc_timeout(value);
-  } else if (name == "hasleader") {
-    head_.needs_leader = value == "true";
-  } else if (name == "token" || (name == "authorization" && !head_.has_token)) {
-    head_.token = value;
-    head_.has_token = true;
-  }
-}
-
-void grpc_session::open(int32_t id) {
+void http2_session::open(int32_t id, bool has_body) {
+  is_silent_ = false;
   if (phase_ != phase_t::open) {
     nghttp2_submit_rst_stream(h2_.get(), NGHTTP2_FLAG_NONE, id,
                               NGHTTP2_REFUSED_STREAM);
@@ -237,14 +210,15 @@ void grpc_session::open(int32_t id) {
   ++own_.requests;
   idle_by_ = time_point::max();
   // Only with a call: a client that connects again at once is still served.
-  if (all_.is_stopping || is_catching_up(cfg_))
+  if (all_.is_stopping || (head_.is_grpc() && is_catching_up(cfg_)))
     send_away();
+  if (!head_.is_grpc())
+    return calls_.add<route_stream>(*this, id).open(head_, has_body, is_extra);
   auto& stream = calls_.add<grpc_stream>(*this, id);
-  nghttp2_session_set_stream_user_data(h2_.get(), id, &stream);
-  // A body keeps its stream until the client has read it.
-  if (!head_.is_post || !head_.is_grpc)
-    return stream.refuse(!head_.is_head && !is_extra);
-  grpc_head known{.path = head_.path, .needs_leader = head_.needs_leader};
+  grpc_head known{.path = head_.path,
+                  .needs_leader = head_.needs_leader,
+                  .certified_name
+                  = owner_.facts_of_connection().certified_name};
   if (head_.has_token)
     known.token = head_.token;
   stream.open(known, head_.timeout);
@@ -255,11 +229,10 @@ void grpc_session::open(int32_t id) {
 
 // -- to the client ------------------------------------------------------------
 
-bool grpc_session::go_on() {
-  if (early_input_ && is_catching_up(cfg_))
+bool http2_session::go_on() {
+  is_silent_ = is_silent_ && is_catching_up(cfg_);
+  if (is_silent_)
     return false;
-  if (auto arrived = std::exchange(early_input_, std::nullopt))
-    receive(*arrived);
   calls_.go_on();
   if (phase_ > phase_t::closing)
     return false;
@@ -278,29 +251,29 @@ bool grpc_session::go_on() {
   return !output_.empty();
 }
 
-void grpc_session::sent(size_t n) {
+void http2_session::sent(size_t n) {
   if (n > 0)
     stall_by_ = time_point::max();
   output_.take(n);
 }
 
-size_t grpc_session::unread_bytes() const {
+size_t http2_session::unread_bytes() const {
   return output_.size() + stream_output_;
 }
 
-size_t grpc_session::pending_bytes() const {
+size_t http2_session::pending_bytes() const {
   return stream_input_ + calls_.sites().size() * bytes_per_stream;
 }
 
 // -- time ---------------------------------------------------------------------
 
-time_point grpc_session::end_turn() {
+time_point http2_session::end_turn() {
   held_.set(unread_bytes());
   auto next = calls_.end_turn();
   pending_.set(pending_bytes());
   free_if_empty(output_.text);
   auto now = owner_.now();
-  if (early_input_)
+  if (is_silent_)
     return now + pause_while_catching_up;
   set_deadline(idle_by_, phase_ == phase_t::open && calls_.sites().empty(),
                now + (is_sent_away_ ? cfg_.linger : cfg_.idle_timeout));
@@ -313,13 +286,13 @@ time_point grpc_session::end_turn() {
   return std::min({next, idle_by_, stall_by_, check_by_, linger_by_});
 }
 
-void grpc_session::expire() {
+void http2_session::expire() {
   auto now = owner_.now();
   calls_.expire();
   if (check_by_ <= now) {
     check_by_ = time_point::max();
     for (auto& x : calls_.sites())
-      static_cast<grpc_stream&>(*x).expire();
+      static_cast<http2_stream&>(*x).expire();
   }
   if (idle_by_ <= now) {
     idle_by_ = time_point::max();
@@ -335,32 +308,32 @@ void grpc_session::expire() {
 // -- the end ------------------------------------------------------------------
 
 /// Sends a GOAWAY that refuses no call: those on their way are still served.
-void grpc_session::send_away() {
+void http2_session::send_away() {
   if (!std::exchange(is_sent_away_, true))
     nghttp2_submit_shutdown_notice(h2_.get());
 }
 
-void grpc_session::close() {
+void http2_session::close() {
   phase_ = phase_t::closing;
   nghttp2_submit_goaway(h2_.get(), NGHTTP2_FLAG_NONE,
                         nghttp2_session_get_last_proc_stream_id(h2_.get()),
                         NGHTTP2_NO_ERROR, nullptr, 0);
 }
 
-void grpc_session::finish() {
-  if (early_input_)
+void http2_session::finish() {
+  if (is_silent_)
     phase_ = phase_t::over;
   if (phase_ != phase_t::open)
     return;
   close();
   calls_.stop();
   for (auto& x : calls_.sites())
-    if (!static_cast<grpc_stream&>(*x).has_got_message())
+    if (!static_cast<http2_stream&>(*x).has_begun())
       x->finish(grpc_code::unavailable,
                 "this member is shutting down; nothing was done");
 }
 
-void grpc_session::answer_all() {
+void http2_session::answer_all() {
   calls_.answer_all();
 }
 

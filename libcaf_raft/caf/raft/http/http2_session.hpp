@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/http/call_table.hpp"
+#include "caf/raft/http/http2_head.hpp"
 #include "caf/raft/http/http_counters.hpp"
 #include "caf/raft/http/http_settings.hpp"
 #include "caf/raft/http/protocol_session.hpp"
@@ -8,26 +9,22 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
-#include <string>
 #include <string_view>
 
 struct nghttp2_session;
 
 namespace caf::raft::admin {
 
-class grpc_stream;
-
 /// The first bytes from a client of HTTP/2.
 constexpr std::string_view http2_preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-/// Speaks gRPC over HTTP/2 with one client. Each stream is a call.
-class grpc_session final : public protocol_session {
+/// Speaks HTTP/2 with one client. Each stream is a call of gRPC or a request for a route.
+class http2_session final : public protocol_session {
 public:
   /// @param all The counters of the whole server.
   /// @param own Those to increase.
-  grpc_session(const http_settings& cfg, http_statistics& all, http_tally& own,
-               call_host& owner);
+  http2_session(const http_settings& cfg, http_statistics& all, http_tally& own,
+                call_host& owner);
 
   /// The first bytes are `http2_preface`.
   void receive(std::string_view arrived) override;
@@ -53,23 +50,12 @@ public:
 
 private:
   friend class grpc_stream;
+  friend class http2_stream;
+  friend class route_stream;
 
   struct callbacks;
 
-  /// The header block that is arriving. Its strings keep their memory.
-  struct head {
-    std::string path{};
-    std::string token{};
-    std::optional<timespan> timeout{};
-    bool has_token = false;
-    bool needs_leader = false;
-    bool is_post = false;
-    bool is_head = false;
-    bool is_grpc = false;
-  };
-
-  void take_header(std::string_view name, std::string_view value);
-  void open(int32_t id);
+  void open(int32_t id, bool has_body);
   void send_away();
   void close();
   size_t unread_bytes() const;
@@ -80,19 +66,20 @@ private:
   http_tally& own_;
   call_host& owner_;
   std::unique_ptr<nghttp2_session, void (*)(nghttp2_session*)> h2_;
-  head head_;
+  http2_head head_;
   /// This client's part of `http_statistics::unread_bytes`.
   share held_;
   /// The same of `http_statistics::pending_bytes`.
   share pending_;
-  /// And of `http_statistics::grpc_connections`.
+  /// And of `http_statistics::http2_connections`.
   share counted_;
   /// The sizes of the buffers of all streams.
   size_t stream_input_ = 0;
   size_t stream_output_ = 0;
-  /// Set while the member catches up: what the client has sent. It gets no answer, not
-  /// even our settings, so it spreads its calls over the other members.
-  std::optional<std::string> early_input_;
+  /// The member catches up, and the client has asked nothing yet. It does not get our
+  /// settings, for which clients of gRPC wait: they spread their calls over the other
+  /// members meanwhile.
+  bool is_silent_ = false;
   /// The client was asked to begin no more calls here.
   bool is_sent_away_ = false;
 

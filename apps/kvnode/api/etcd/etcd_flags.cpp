@@ -1,0 +1,232 @@
+#include "kvnode/api/etcd/etcd_flags.hpp"
+
+#include "kvnode/api/etcd/flag_table.hpp"
+#include "kvnode/text.hpp"
+
+#include <caf/raft/support/watched_files.hpp>
+
+#include <boost/algorithm/string/case_conv.hpp>
+#include <fmt/format.h>
+#include <yaml-cpp/yaml.h>
+
+#include <algorithm>
+
+namespace kvnode::etcd {
+
+namespace {
+
+constexpr auto usual_peer_url = "http://localhost:2380";
+
+std::string stable_name(std::string_view flag) {
+  constexpr std::string_view prefix = "experimental-";
+  return std::string{flag.substr(flag.starts_with(prefix) ? prefix.size() : 0)};
+}
+
+server_url url_in(std::string_view flag, std::string_view text) {
+  auto result = parse_url(text);
+  if (!result)
+    throw std::runtime_error{fmt::format(
+      "--{}: '{}' is not valid. Expected http://HOST:PORT or https://HOST:PORT",
+      flag, text)};
+  return *result;
+}
+
+/// Returns a value of the file as the command line has it.
+std::string text_of_node(const std::string& name, const YAML::Node& x) {
+  if (x.IsNull())
+    return {};
+  if (x.IsSequence())
+    return fmt::format("{}", fmt::join(x.as<std::vector<std::string>>(), ","));
+  if (is_boolean_flag(name))
+    return x.as<bool>() ? "true" : "false";
+  auto result = x.as<std::string>();
+  // The file counts nanoseconds.
+  if (auto number = parse_number(result);
+      number
+      && (name == "corrupt-check-time"
+          || name == "watch-progress-notify-interval"))
+    return *number == 0 ? "" : fmt::format("{}ms", *number / 1'000'000);
+  return result;
+}
+
+/// Returns the flag for a key below `SIDE-transport-security`.
+std::string flag_of_transport(const std::string& side, const std::string& key) {
+  if (key.starts_with("allowed-"))
+    return side + "-cert-" + key;
+  return side == "peer" || key == "crl-file" ? side + '-' + key : key;
+}
+
+} // namespace
+
+std::vector<std::string> items_of(std::string_view list) {
+  std::vector<std::string> result;
+  while (!list.empty()) {
+    auto item = list.substr(0, list.find(','));
+    list.remove_prefix(std::min(item.size() + 1, list.size()));
+    if (!trimmed(item).empty())
+      result.emplace_back(trimmed(item));
+  }
+  return result;
+}
+
+// -- reading ------------------------------------------------------------------
+
+flag_set::flag_set(const std::vector<std::string>& args,
+                   const std::function<const char*(const char*)>& variables) {
+  for (const auto& name : flag_names())
+    for (const auto* prefix : {"ETCD_EXPERIMENTAL_", "ETCD_"}) {
+      auto variable = prefix + boost::to_upper_copy(name);
+      std::ranges::replace(variable, '-', '_');
+      if (const auto* value = variables ? variables(variable.c_str()) : nullptr)
+        set(name, value);
+    }
+  read_arguments(args);
+  if (auto path = get("config-file");
+      !path.empty() && !is_on("help") && !is_on("version")) {
+    values_.clear();
+    read_file(path);
+  }
+}
+
+void flag_set::read_arguments(const std::vector<std::string>& args) {
+  for (auto i = args.begin(); i != args.end(); ++i) {
+    auto equals = i->find('=');
+    auto flag = i->substr(0, equals);
+    auto name = flag == "-h"
+                  ? "help"
+                  : stable_name(flag.substr(
+                    std::min(flag.find_first_not_of('-'), flag.size())));
+    if (!flag.starts_with('-')
+        || (std::ranges::count(flag_names(), name) == 0 && name != "help"
+            && name != "version"))
+      throw std::runtime_error{
+        fmt::format("'{}' is not a flag of etcd (see --help)", flag)};
+    if (equals != i->npos)
+      set(name, i->substr(equals + 1));
+    else if (is_boolean_flag(name))
+      set(name, "true");
+    else if (++i != args.end() && !i->starts_with("--"))
+      set(name, *i);
+    else
+      throw std::runtime_error{flag + " needs a value"};
+  }
+}
+
+void flag_set::read_file(const std::string& path) {
+  try {
+    auto root = YAML::Load(raft::read_file(path).value());
+    if (!root.IsMap() && !root.IsNull())
+      throw std::runtime_error{path + ": expected lines like name: value"};
+    for (const auto& x : root) {
+      auto key = stable_name(x.first.as<std::string>());
+      if (!key.ends_with("-transport-security")) {
+        set(key, x.second.IsMap() ? YAML::Dump(x.second)
+                                  : text_of_node(key, x.second));
+        continue;
+      }
+      for (const auto& y : x.second) {
+        auto name = flag_of_transport(key.substr(0, key.find('-')),
+                                      y.first.as<std::string>());
+        set(name, text_of_node(name, y.second));
+      }
+    }
+  } catch (const YAML::Exception& x) {
+    throw std::runtime_error{
+      fmt::format("{}, line {}: {}", path, x.mark.line + 1, x.msg)};
+  }
+}
+
+void flag_set::set(const std::string& name, std::string value) {
+  value = std::string{trimmed(value)};
+  if (value.empty()) {
+    values_.erase(name);
+  } else if (!is_boolean_flag(name)) {
+    values_[name] = std::move(value);
+  } else if (boost::to_lower(value);
+             value == "true" || value == "t" || value == "1") {
+    values_[name] = "true";
+  } else if (value == "false" || value == "f" || value == "0") {
+    values_[name] = "false";
+  } else {
+    throw std::runtime_error{fmt::format(
+      "--{}: '{}' is not valid. Expected true or false", name, value)};
+  }
+}
+
+std::string flag_set::get(const std::string& name,
+                          const std::string& otherwise) const {
+  auto found = values_.find(name);
+  return found != values_.end() ? found->second : otherwise;
+}
+
+std::vector<server_url> flag_set::urls(const std::string& name,
+                                       const std::string& otherwise) const {
+  auto texts = items_of(get(name));
+  std::vector<server_url> result;
+  for (const auto& x : texts.empty() ? items_of(otherwise) : texts)
+    result.push_back(url_in(name, x));
+  return result;
+}
+
+// -- the member ---------------------------------------------------------------
+
+std::string data_dir_of(const flag_set& flags) {
+  return flags.get("data-dir", flags.get("name", "default") + ".etcd");
+}
+
+server_url peer_url_of(const flag_set& flags) {
+  auto all = flags.urls("initial-advertise-peer-urls", usual_peer_url);
+  if (all.size() > 1)
+    throw std::runtime_error{
+      "--initial-advertise-peer-urls: a member of kvnode has one peer URL"};
+  return all.front();
+}
+
+server_url peer_listener_of(const flag_set& flags) {
+  auto all = flags.urls("listen-peer-urls", usual_peer_url);
+  return std::ranges::max(all, {}, [own = peer_url_of(flags)](auto& x) {
+    return std::pair{x.address == own.address,
+                     x.host() != "localhost" && x.host() != "127.0.0.1"};
+  });
+}
+
+member_place initial_place(const flag_set& flags) {
+  auto own = peer_url_of(flags).address;
+  auto name = flags.get("name", "default");
+  std::map<std::string, std::string> all;
+  for (const auto& x : items_of(flags.get("initial-cluster"))) {
+    auto equals = x.find('=');
+    if (equals == x.npos
+        || !all
+              .emplace(x.substr(0, equals),
+                       url_in("initial-cluster", x.substr(equals + 1)).address)
+              .second)
+      throw std::runtime_error{
+        fmt::format("--initial-cluster: '{}' is not valid. Expected one "
+                    "NAME=URL for each member",
+                    x)};
+  }
+  // As in etcd, its own default follows the name and the URL.
+  if (all.empty() || all == decltype(all){{"default", "localhost:2380"}})
+    all = {{name, own}};
+  if (!all.contains(name))
+    throw std::runtime_error{fmt::format(
+      "--initial-cluster has no member with the --name '{}'", name)};
+  member_place result;
+  for (const auto& [other, address] : all) {
+    result.members.push_back(address);
+    if (other == name)
+      result.id = result.members.size();
+  }
+  return result;
+}
+
+bool serves_https(const flag_set& flags) {
+  for (const auto* name :
+       {"listen-client-urls", "listen-client-http-urls", "listen-metrics-urls"})
+    if (std::ranges::any_of(flags.urls(name, ""), &server_url::uses_tls))
+      return true;
+  return false;
+}
+
+} // namespace kvnode::etcd

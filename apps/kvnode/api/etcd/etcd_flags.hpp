@@ -1,0 +1,78 @@
+#pragma once
+
+#include "kvnode/urls.hpp"
+
+#include <functional>
+#include <map>
+#include <vector>
+
+// Translates the configuration of etcd to the options of kvnode (docs/store/moving.md). All
+// functions throw `std::runtime_error` with a line for the operator.
+
+namespace kvnode::etcd {
+
+/// The flags that are set, by their names without dashes and without `experimental-`.
+class flag_set {
+public:
+  /// Reads the command line and the variables, or only the file that one of them names.
+  flag_set(const std::vector<std::string>& args,
+           const std::function<const char*(const char*)>& variables);
+
+  std::string get(const std::string& name,
+                  const std::string& otherwise = {}) const;
+
+  bool is_on(const std::string& name) const {
+    return get(name) == "true";
+  }
+
+  std::vector<server_url> urls(const std::string& name,
+                               const std::string& otherwise) const;
+
+  /// Checks the value. An empty one removes the flag.
+  void set(const std::string& name, std::string value);
+
+  const std::map<std::string, std::string>& all() const {
+    return values_;
+  }
+
+private:
+  void read_arguments(const std::vector<std::string>& args);
+  void read_file(const std::string& path);
+
+  std::map<std::string, std::string> values_;
+};
+
+/// A member among the others, as `--id`, `--cluster` and `--join` describe it.
+struct member_place {
+  size_t id = 0;
+  std::vector<std::string> members{};
+  bool joins = false;
+};
+
+std::string data_dir_of(const flag_set& flags);
+
+/// Returns the URL at which the others reach this member.
+server_url peer_url_of(const flag_set& flags);
+
+/// Returns the URL at which it accepts them.
+server_url peer_listener_of(const flag_set& flags);
+
+/// Returns the place in a new cluster, whose ids follow the order of the names.
+member_place initial_place(const flag_set& flags);
+
+/// Returns whether any URL for clients or metrics begins with `https`.
+bool serves_https(const flag_set& flags);
+
+/// Returns all options except for those of the place.
+std::vector<std::string> options_for(const flag_set& flags);
+
+/// Returns the flags that have no effect, with their dashes.
+std::vector<std::string> ignored_flags(const flag_set& flags);
+
+/// Replaces the names of kvnode's options in a message by those of etcd's flags.
+std::string with_etcd_names(std::string_view message);
+
+/// Lists the flags that have an effect, and those that are refused.
+std::string describe_flags();
+
+} // namespace kvnode::etcd

@@ -1,0 +1,173 @@
+#include "kvnode/api/etcd/etcd_metrics.hpp"
+
+#include "kvnode/api/etcd/api.hpp"
+#include "kvnode/capacity/capacity_watch.hpp"
+
+#include <caf/raft/http/http_counters.hpp>
+
+#include <array>
+#include <chrono>
+#include <ctime>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace kvnode::etcd {
+
+namespace {
+
+using metric_list = std::vector<raft::metric>;
+using label_list = decltype(raft::metric_sample::labels);
+using real_seconds = std::chrono::duration<double>;
+using enum raft::metric_kind;
+
+void add_number(metric_list& to, std::string_view name, std::string_view help,
+                double value) {
+  to.push_back(single_metric(name, help, value,
+                             name.ends_with("_total") ? counter : gauge));
+}
+
+raft::metric_sample times_of(label_list labels, real_seconds sum,
+                             uint64_t count, std::span<const uint64_t> below) {
+  raft::metric_sample result{std::move(labels), sum.count(), count};
+  for (size_t i = 0; i < raft::latency_bounds; ++i)
+    result.buckets.emplace_back(real_seconds{raft::latency_bound(i)}.count(),
+                                below[i]);
+  return result;
+}
+
+raft::metric metric_named(std::string_view name, raft::metric_kind kind,
+                          std::string_view help) {
+  return {name, help, kind, {}};
+}
+
+// -- the member ---------------------------------------------------------------
+
+void add_member_series(const raft::status& x, metric_list& to) {
+  add_number(to, "etcd_server_has_leader", "1 if the member knows a leader.",
+             x.leader ? 1 : 0);
+  add_number(to, "etcd_server_is_leader", "1 if the member leads.",
+             x.role == raft::role_name::leader ? 1 : 0);
+  add_number(to, "etcd_server_leader_changes_seen_total",
+             "As raft_leader_changes_total.", x.leader_changes);
+  add_number(to, "etcd_server_proposals_committed_total",
+             "As raft_commit_index.", x.commit_index.value);
+  add_number(to, "etcd_server_proposals_applied_total",
+             "As raft_applied_index.", x.applied_index.value);
+  add_number(to, "etcd_server_proposals_pending",
+             "Entries in the log that are not applied yet.",
+             x.last_index.value - x.applied_index.value);
+  for (const auto& y : x.stages) {
+    if (y.request != "log")
+      continue;
+    to.push_back(metric_named("etcd_disk_wal_fsync_duration_seconds", histogram,
+                              "As raft_log_store_duration_seconds."));
+    to.back().samples = {times_of({}, y.sum, y.count, y.below)};
+  }
+}
+
+void add_size_series(const capacity_report& x, metric_list& to) {
+  add_number(to, "etcd_mvcc_db_total_size_in_bytes",
+             "As kvnode_store_data_bytes.", x.store.data_bytes);
+  add_number(to, "etcd_mvcc_db_total_size_in_use_in_bytes",
+             "As kvnode_store_data_bytes, since nothing is fragmented.",
+             x.store.data_bytes);
+  add_number(to, "etcd_server_quota_backend_bytes",
+             "As kvnode_store_limit_bytes.", x.limit());
+}
+
+void add_process_series(metric_list& to) {
+  add_number(to, "process_resident_memory_bytes",
+             "Memory of the process, with the files that it has mapped.",
+             measure_resident_memory());
+  add_number(to, "process_cpu_seconds_total", "CPU time of the process.",
+             static_cast<double>(std::clock()) / CLOCKS_PER_SEC);
+}
+
+// -- gRPC ---------------------------------------------------------------------
+
+constexpr std::array<std::string_view, 17> code_names{"OK",
+                                                      "Canceled",
+                                                      "Unknown",
+                                                      "InvalidArgument",
+                                                      "DeadlineExceeded",
+                                                      "NotFound",
+                                                      "AlreadyExists",
+                                                      "PermissionDenied",
+                                                      "ResourceExhausted",
+                                                      "FailedPrecondition",
+                                                      "Aborted",
+                                                      "OutOfRange",
+                                                      "Unimplemented",
+                                                      "Internal",
+                                                      "Unavailable",
+                                                      "DataLoss",
+                                                      "Unauthenticated"};
+
+void add_ends(raft::metric& to, const label_list& labels, method_counts calls) {
+  // Dashboards subtract the ended streams from the started ones, and Prometheus sees no
+  // increase in a series that begins with a burst.
+  calls.ended.try_emplace(grpc_code::ok, 0);
+  if (calls.started > 0)
+    for (auto code : {grpc_code::resource_exhausted, grpc_code::unavailable})
+      calls.ended.try_emplace(code, 0);
+  for (auto [code, count] : calls.ended) {
+    to.samples.push_back({labels, static_cast<double>(count)});
+    to.samples.back().labels.emplace_back(
+      "grpc_code", code_names.at(static_cast<size_t>(code)));
+  }
+}
+
+void add_call_series(const http_statistics& server, metric_list& to) {
+  auto started = metric_named("grpc_server_started_total", counter,
+                              "Calls of gRPC by method.");
+  auto ended = metric_named("grpc_server_handled_total", counter,
+                            "Ended calls of gRPC by method and status.");
+  auto times = metric_named("grpc_server_handling_seconds", histogram,
+                            "Time of the calls of gRPC that have one answer.");
+  uint64_t failed_writes = 0;
+  size_t number = 0;
+  for (const auto& x : method_names()) {
+    auto calls = server.calls_of(number++);
+    label_list labels{{"grpc_method", std::string{x.method}},
+                      {"grpc_service", std::string{x.service}},
+                      {"grpc_type", std::string{x.type}}};
+    started.samples.push_back({labels, static_cast<double>(calls.started)});
+    add_ends(ended, labels, calls);
+    if (x.type != "unary" || calls.started == 0)
+      continue;
+    times.samples.push_back(
+      times_of(labels, calls.time, calls.below.back(), calls.below));
+    failed_writes += x.may_write ? calls.ended[grpc_code::unavailable] : 0;
+  }
+  for (auto* x : {&started, &ended, &times})
+    if (!x->samples.empty())
+      to.push_back(std::move(*x));
+  add_number(to, "etcd_server_proposals_failed_total",
+             "Writes by gRPC that have ended with Unavailable.", failed_writes);
+  auto totals = server.totals();
+  add_number(to, "etcd_network_client_grpc_received_bytes_total",
+             "Size of the messages from clients of gRPC.",
+             totals.grpc_received_bytes);
+  add_number(to, "etcd_network_client_grpc_sent_bytes_total",
+             "Size of the messages to clients of gRPC.",
+             totals.grpc_sent_bytes);
+}
+
+} // namespace
+
+void add_etcd_metrics(operations& to,
+                      const std::shared_ptr<const server_facts>& facts) {
+  auto add = [facts](const std::vector<raft::status>& members,
+                     metric_list& all) {
+    add_member_series(members.front(), all);
+    if (facts->capacity)
+      add_size_series(facts->capacity->report(), all);
+    add_process_series(all);
+  };
+  to.reporters.push_back({.metrics = add});
+  to.server_metrics = add_call_series;
+}
+
+} // namespace kvnode::etcd

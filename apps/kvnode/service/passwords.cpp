@@ -1,0 +1,71 @@
+#include "kvnode/service/passwords.hpp"
+
+#include <caf/raft/http/tokens.hpp>
+
+#include <openssl/crypto.h>
+
+#include <crypt.h>
+
+#include <algorithm>
+#include <atomic>
+#include <thread>
+
+namespace kvnode {
+
+namespace {
+
+/// @param setting A hash, or a salt for a new one.
+std::string run_bcrypt(const std::string& password, const char* setting) {
+  static std::vector<std::mutex> cores(
+    std::max(1U, std::thread::hardware_concurrency() / 2));
+  static std::atomic<size_t> calls = 0;
+  std::lock_guard guard{cores[calls++ % cores.size()]};
+  auto memory = std::make_unique<crypt_data>();
+  const auto* result = crypt_rn(password.c_str(), setting, memory.get(),
+                                sizeof(crypt_data));
+  return result != nullptr ? result : "";
+}
+
+} // namespace
+
+bool is_valid_password(std::string_view x) {
+  return x.size() <= 72 && x.find('\0') == x.npos;
+}
+
+std::string hash_password(const std::string& password, unsigned cost) {
+  std::array<char, CRYPT_GENSALT_OUTPUT_SIZE> salt{};
+  crypt_gensalt_rn("$2a$", cost, nullptr, 0, salt.data(), salt.size());
+  return run_bcrypt(password, salt.data());
+}
+
+bool password_fits(const std::string& password, const std::string& hash,
+                   unsigned cost) {
+  if (!hash.starts_with("$2") || password.find('\0') != password.npos) {
+    hash_password(password, cost);
+    return false;
+  }
+  auto own = run_bcrypt(password, hash.c_str());
+  return own.size() == hash.size()
+         && CRYPTO_memcmp(own.data(), hash.data(), hash.size()) == 0;
+}
+
+std::string hash_of_session(std::string_view secret) {
+  auto hash = hash_of(secret);
+  return {hash.begin(), hash.end()};
+}
+
+std::string session_token(std::string_view secret, raft::index_t entry) {
+  return std::string{secret} + '.' + std::to_string(entry.value);
+}
+
+std::optional<session_name> parse_session_token(std::string_view token) {
+  auto dot = token.rfind('.');
+  auto entry = dot != token.npos ? parse_number(token.substr(dot + 1))
+                                 : std::nullopt;
+  if (!entry || !begins_with_token(token))
+    return std::nullopt;
+  return session_name{hash_of_session(token.substr(0, dot)),
+                      raft::index_t{*entry}};
+}
+
+} // namespace kvnode

@@ -1,0 +1,33 @@
+#pragma once
+
+#include "kvnode/text.hpp"
+
+// The secrets of users. The store has only their hashes.
+
+namespace kvnode {
+
+/// bcrypt would ignore all after 72 bytes, or after a zero byte.
+bool is_valid_password(std::string_view x);
+
+// These two take long, and first wait until fewer than half of the cores do the same.
+
+/// @returns An empty text after a failure.
+std::string hash_password(const std::string& password, unsigned cost);
+
+/// @param hash If empty, no password fits, which takes as long as with a hash of `cost`.
+bool password_fits(const std::string& password, const std::string& hash,
+                   unsigned cost);
+
+struct session_name {
+  std::string hash;
+  /// A member that has this entry has heard of the session.
+  raft::index_t entry;
+};
+
+std::string hash_of_session(std::string_view secret);
+
+std::string session_token(std::string_view secret, raft::index_t entry);
+
+std::optional<session_name> parse_session_token(std::string_view token);
+
+} // namespace kvnode

@@ -1,0 +1,141 @@
+#include "caf/raft/http/http2_stream.hpp"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+namespace caf::raft::admin {
+
+namespace {
+
+/// How many full streams stop all others of their connection.
+constexpr size_t max_full_streams = 16;
+
+} // namespace
+
+http2_stream::http2_stream(http2_session& session, int32_t id)
+  : call_site(session.calls_),
+    session_(session),
+    id_(id) {
+  nghttp2_session_set_stream_user_data(h2(), id, this);
+}
+
+// -- from the client ----------------------------------------------------------
+
+size_t http2_stream::memory_limit() const {
+  // The other half stays for clients with a token.
+  return session_.cfg_.max_pending_bytes / (is_from_stranger() ? 2 : 1);
+}
+
+bool http2_stream::count_input(size_t bytes) {
+  auto before = std::exchange(input_bytes_, bytes);
+  session_.stream_input_ += bytes - before;
+  if (bytes <= before)
+    return true;
+  session_.pending_.set(session_.pending_bytes());
+  return session_.stream_input_ <= guaranteed_bytes
+         || session_.all_.pending_bytes - bytes < memory_limit();
+}
+
+// -- to the client ------------------------------------------------------------
+
+bool http2_stream::can_send() const {
+  auto& cfg = session_.cfg_;
+  auto unread = session_.unread_bytes();
+  return output_.size() < cfg.max_unread_bytes
+         && unread < max_full_streams * cfg.max_unread_bytes
+         && (unread < guaranteed_bytes
+             || session_.all_.unread_bytes <= cfg.max_held_bytes);
+}
+
+nghttp2_nv http2_stream::field_of(std::string_view name, std::string_view value,
+                                  uint8_t flags) {
+  auto bytes = [](std::string_view x) {
+    return reinterpret_cast<uint8_t*>(const_cast<char*>(x.data()));
+  };
+  return {bytes(name), bytes(value), name.size(), value.size(), flags};
+}
+
+void http2_stream::respond(std::span<const nghttp2_nv> headers, bool has_body) {
+  nghttp2_data_provider body{};
+  body.source.ptr = this;
+  body.read_callback = [](nghttp2_session*, int32_t, uint8_t* to, size_t size,
+                          uint32_t* flags, nghttp2_data_source* from, void*) {
+    return static_cast<http2_stream*>(from->ptr)->read(to, size, *flags);
+  };
+  has_responded_ = true;
+  nghttp2_submit_response(h2(), id_, headers.data(), headers.size(),
+                          has_body ? &body : nullptr);
+}
+
+void http2_stream::write(std::string_view a, std::string_view b,
+                         std::string_view c) {
+  auto size = a.size() + b.size() + c.size();
+  if (output_.empty()) {
+    moved_ = session_.owner_.now();
+    output_.text.reserve(size);
+  }
+  output_.text.append(a).append(b).append(c);
+  session_.stream_output_ += size;
+  // Many streams may be served before the turn ends.
+  if (session_.unread_bytes() > session_.held_.get() + guaranteed_bytes)
+    session_.held_.set(session_.unread_bytes());
+  resume();
+  session_.owner_.changed();
+}
+
+void http2_stream::end_body() {
+  resume();
+  end();
+}
+
+void http2_stream::resume() {
+  if (std::exchange(is_deferred_, false))
+    nghttp2_session_resume_data(h2(), id_);
+}
+
+/// Gives nghttp2 as much as the client's windows allow.
+ssize_t http2_stream::read(uint8_t* to, size_t size, uint32_t& flags) {
+  if (output_.empty() && !has_ended()) {
+    is_deferred_ = true;
+    return NGHTTP2_ERR_DEFERRED;
+  }
+  size = std::min(size, output_.size());
+  std::memcpy(to, output_.rest().data(), size);
+  output_.take(size);
+  free_if_empty(output_.text);
+  session_.stream_output_ -= size;
+  moved_ = session_.owner_.now();
+  if (output_.empty() && has_ended()) {
+    flags |= NGHTTP2_DATA_FLAG_EOF;
+    if (send_trailers())
+      flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
+  }
+  return static_cast<ssize_t>(size);
+}
+
+// -- the end ------------------------------------------------------------------
+
+void http2_stream::reset() {
+  // Not CANCEL, after which etcd's client would repeat a write.
+  nghttp2_submit_rst_stream(h2(), NGHTTP2_FLAG_NONE, id_,
+                            NGHTTP2_INTERNAL_ERROR);
+}
+
+void http2_stream::closed() {
+  count_input(0);
+  session_.stream_output_ -= std::exchange(output_, {}).size();
+  release();
+}
+
+void http2_stream::expire() {
+  auto now = session_.owner_.now();
+  if (!output_.empty() && moved_ + session_.cfg_.stall_timeout <= now
+      && !session_.cfg_.waits_for_reader(session_.all_.unread_bytes,
+                                         now - moved_))
+    reset();
+  else if (arrived_ + session_.cfg_.pause_timeout <= now)
+    on_silence();
+}
+
+} // namespace caf::raft::admin
