@@ -13,7 +13,7 @@ function(caf_raft_public_headers root result)
                http/access http/audit http/credentials http/failures http/http_counters
                http/http_server http/http_settings http/request_fields http/routes
                http/protocol_session http/text http/tls_stream http/tokens http/worker_part
-               http/revocation_list backup/new_file offline/invitation offline/version_switch
+               backup/new_file offline/invitation offline/version_switch
                offline/stopped_member support/automatic_certificate
                support/certificate_authority support/countdown
                support/pem support/plain_text support/repeated_task support/tcp_socket

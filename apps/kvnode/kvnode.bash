@@ -3,7 +3,7 @@ _kvnode() {
   local current=${COMP_WORDS[COMP_CWORD]} words=
   case ${COMP_WORDS[COMP_CWORD - 1]} in
     --config | --data-dir | --tls-cert | --tls-key | --tls-ca | --tls-client-ca \
-      | --tls-serving-cert | --tls-serving-key | --tls-client-crl \
+      | --tls-serving-cert | --tls-serving-key | --tls-client-crl | --tls-crl \
       | --backup-dir | --archive-dir | --tokens | --add | --dir | dump | verify)
       mapfile -t COMPREPLY < <(compgen -f -- "$current")
       # Completes directories with a slash, and quotes spaces.

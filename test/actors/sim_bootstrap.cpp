@@ -1,10 +1,13 @@
 #include "sim_fixture.hpp"
 
 #include "caf/raft/core/membership.hpp"
+#include "seeds.hpp"
 
 #include <doctest/doctest.h>
 
+#include <bit>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -303,4 +306,112 @@ TEST_CASE("a member that lost its directory is readmitted even if a group has "
     it.write(lost, one);
     it.write(lost, two);
   }
+}
+
+// -- by majority --------------------------------------------------------------
+
+namespace {
+
+struct new_cluster : moving_cluster {
+  new_cluster(uint64_t seed, size_t members)
+    : moving_cluster{unformed(with(seed, members))} {
+    for (auto id : sim.ids())
+      sim.bootstrap_by_majority(id);
+  }
+
+  static cluster_settings unformed(cluster_settings x) {
+    x.formed = false;
+    return x;
+  }
+
+  void start_the_rest() {
+    for (auto id : sim.ids())
+      if (!sim.is_up(id))
+        sim.start(id);
+  }
+
+  /// Returns the clusters that have had a leader.
+  std::set<cluster_id> led() {
+    std::set<cluster_id> result;
+    for (auto id : sim.ids())
+      if (status_at(sim, id).last_index)
+        result.insert(sim.disk(id).cluster());
+    return result;
+  }
+
+  void cut_between(server_id x, server_id y) {
+    sim.network().cut(x, y);
+    sim.network().cut(y, x);
+  }
+};
+
+} // namespace
+
+TEST_CASE(
+  "any majority bootstraps, no minority does, and the others come later") {
+  for (size_t count : {3, 4})
+    for (unsigned present = 1; present < 1u << count; ++present) {
+      CAPTURE(count);
+      CAPTURE(present);
+      new_cluster it{present, count};
+      server_id last;
+      for (auto id : it.sim.ids())
+        if ((present >> (id.value - 1)) % 2 == 1)
+          it.sim.start(last = id);
+      it.sim.run_for(12s);
+      if (2 * static_cast<size_t>(std::popcount(present)) > count)
+        it.write(last);
+      else
+        CHECK_FALSE(it.sim.disk(last).cluster());
+      it.start_the_rest();
+      for (auto id : it.sim.ids())
+        CHECK(it.sim.run_until([&] { return it.votes(id); }, 30s));
+    }
+}
+
+TEST_CASE("members that start at any times form one cluster by majority") {
+  seed_range{"bootstrap", 20}.run([](uint64_t seed) {
+    new_cluster it{seed, 3 + seed % 3};
+    auto& sim = it.sim;
+    for (auto id : sim.ids())
+      sim.at(sim.now() + sim.rng()() % 15'000 * 1ms,
+             [&sim, id] { sim.start(id); });
+    sim.run_for(16s);
+    for (auto id : sim.ids())
+      CHECK(sim.run_until([&] { return it.votes(id); }, 30s));
+    CHECK(it.led().size() == 1);
+  });
+}
+
+TEST_CASE(
+  "of two clusters that share a founding member, only one gets a leader") {
+  new_cluster it{1, 5};
+  auto& sim = it.sim;
+  auto ids = sim.ids();
+  for (size_t i : {0, 1, 2})
+    sim.start(ids[i]);
+  REQUIRE(sim.run_until([&] { return bool{sim.disk(ids[0]).cluster()}; }, 30s));
+  for (size_t i : {0, 1})
+    for (size_t j : {2, 3, 4})
+      it.cut_between(ids[i], ids[j]);
+  sim.crash(ids[2], crash_kind::process);
+  it.start_the_rest();
+  it.write(ids[2]);
+  REQUIRE(sim.disk(ids[1]).cluster() == sim.disk(ids[0]).cluster());
+  REQUIRE(sim.disk(ids[2]).cluster() != sim.disk(ids[0]).cluster());
+  CHECK(it.led() == std::set{sim.disk(ids[2]).cluster()});
+}
+
+TEST_CASE(
+  "a majority without directories bootstraps nothing beside a survivor") {
+  new_cluster it{1, 3};
+  it.start_the_rest();
+  it.write(server_id{1});
+  for (auto id : {server_id{2}, server_id{3}}) {
+    it.sim.crash(id, crash_kind::process);
+    it.sim.wipe(id);
+  }
+  it.start_the_rest();
+  it.sim.run_for(30s);
+  CHECK_FALSE(it.sim.disk(server_id{2}).cluster());
 }

@@ -106,3 +106,30 @@ TEST_CASE("the status counts requests that are not answered") {
   CHECK(status_at(it.sim, it.follower).open_requests == 0);
   CHECK(status_at(it.sim, it.follower).open_bytes == 0);
 }
+
+TEST_CASE("the status counts the bytes and the failures of each connection") {
+  sim_cluster sim{seeded(1)};
+  auto leader = start_and_elect(sim);
+  auto traffic = [&](server_id at, server_id with) {
+    std::vector<connection_status> all;
+    sim.ask_status(
+      at, group_id{1}, [&](const status& x) { all = x.symptoms.connections; },
+      true);
+    sim.run_for(1ms);
+    auto i = std::ranges::find(all, with, &connection_status::id);
+    REQUIRE(i != all.end());
+    return i->traffic;
+  };
+  server_id other{leader.value % 3 + 1};
+  auto before = traffic(leader, other);
+  outcome_at(sim, leader, request_kind::command,
+             to_bytes("put a " + std::string(50'000, 'x')), 1s);
+  sim.run_for(1s);
+  CHECK(traffic(leader, other).sent_bytes > 50'000);
+  CHECK(traffic(other, leader).received_bytes > 50'000);
+  CHECK(traffic(other, leader).sent_bytes < 50'000);
+  CHECK(traffic(leader, other).failures == before.failures);
+  sim.crash(other, crash_kind::process);
+  sim.run_for(10s);
+  CHECK(traffic(leader, other).failures > before.failures + 2);
+}

@@ -61,6 +61,33 @@ openssl_ptr<EVP_PKEY> key_of_kind(const std::string& kind) {
       : EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", kind.c_str())};
 }
 
+/// Returns a list that revokes a certificate.
+openssl_ptr<X509_CRL> list_with(const tls_texts& texts) {
+  auto all = certificates_in(texts.certificate, "certificate");
+  auto* x = all->front().get();
+  openssl_ptr<X509_CRL> result{X509_CRL_new()};
+  auto* item = X509_REVOKED_new();
+  X509_REVOKED_set_serialNumber(item, X509_get_serialNumber(x));
+  X509_REVOKED_set_revocationDate(item, X509_getm_notBefore(x));
+  X509_CRL_add0_revoked(result.get(), item);
+  X509_CRL_set_issuer_name(result.get(), X509_get_issuer_name(x));
+  X509_CRL_set1_lastUpdate(result.get(), X509_get0_notBefore(x));
+  X509_CRL_sign(result.get(), key_of_kind("P-256").get(), EVP_sha256());
+  return result;
+}
+
+bool shake_hands(const tls_context& of_client, const tls_context& of_server) {
+  tls_session client{of_client.current().get(), tls_session::end_t::client};
+  tls_session server{of_server.current().get(), tls_session::end_t::server};
+  for (auto *from = &client, *to = &server;; std::swap(from, to)) {
+    auto sent = from->take_output();
+    if (sent.empty())
+      return client.problem().empty() && server.problem().empty();
+    to->feed(sent);
+    to->next();
+  }
+}
+
 /// Gives a certificate a new key, and an `extendedKeyUsage` unless that is empty.
 /// @param signer Null: the new key.
 tls_texts altered(const std::string& pem, const std::string& kind,
@@ -346,4 +373,34 @@ TEST_CASE("a valid certificate is not replaced by one of another time") {
     REQUIRE(!refused);
     CHECK(refused.error().text.find("clock") != std::string::npos);
   }
+}
+
+TEST_CASE(
+  "a revoked certificate is refused at both ends, once its list is read") {
+  stored_certificates f;
+  auto good = f.authority.certificate(2);
+  auto bad = f.authority.certificate(3);
+  f.write(f.authority.certificate(1));
+  f.files.revoked = f.directory + "/a.crl";
+  f.write(f.files.revoked, pem_of(list_with(f.authority.certificate(4)).get()));
+  auto own = tls_context::open(f.files, tls_purpose::members).value();
+  auto working_directions = [&](const tls_texts& x) {
+    auto other = f.authority.context(x);
+    return int{shake_hands(*own, *other)} + int{shake_hands(*other, *own)};
+  };
+  CHECK(working_directions(bad) == 2);
+  SUBCASE("in PEM, after another list") {
+    f.write(f.files.revoked,
+            *read_file(f.files.revoked) + pem_of(list_with(bad).get()));
+  }
+  SUBCASE("in DER") {
+    openssl_ptr<BIO> file{BIO_new_file(f.files.revoked.c_str(), "wb")};
+    i2d_X509_CRL_bio(file.get(), list_with(bad).get());
+  }
+  CHECK(own->refresh().value());
+  f.write(f.files.revoked, pem_of(list_with(good).get()).substr(0, 100));
+  CHECK_FALSE(own->refresh().value());
+  CHECK(working_directions(bad) == 0);
+  CHECK(working_directions(good) == 2);
+  CHECK_FALSE(tls_context::open(f.files, tls_purpose::members));
 }

@@ -1,6 +1,10 @@
 # Three members of kvnode or of etcd, for scripts that run etcd's clients. Source it after
 # scripts/lib.sh.
 
+kvnode=${KVNODE:-$root/build/kvnode}
+# The scheme of the members that get the flags of etcd.
+over=http
+
 # isolate ARGUMENT...: starts the calling script again in a network namespace that has only
 # a loopback interface. Programs can use etcd's usual ports there, and disturb nothing.
 isolate() {
@@ -11,6 +15,7 @@ isolate() {
   fi
   PATH=$PATH:/usr/sbin ip link set lo up
   work=$(mktemp -d)
+  ln -s "$(realpath -m "$kvnode")" "$work/etcd"
   declare -gA pids
   trap clean_up EXIT
 }
@@ -67,24 +72,26 @@ endpoints_of() {
   (IFS=,; echo "${all[*]}")
 }
 
-# start_member SERVER ID [OPTION...]
+# identity_flags SERVER ID: prints the flags of etcd that a restore takes, too.
+identity_flags() {
+  local id all=()
+  for id in 1 2 3; do all+=("etcd-$id=$over://127.0.0.1:$(($(client_port "$1" "$id") + 1))"); done
+  echo "--name etcd-$2 --data-dir $work/$1$2 --initial-cluster $(IFS=,; echo "${all[*]}")" \
+    "--initial-advertise-peer-urls ${all[$2 - 1]#*=}"
+}
+
+# start_member SERVER ID [OPTION...]: if `as_etcd` names a program, it gets the flags of etcd.
 start_member() {
-  local id port peers=() named=()
-  for id in 1 2 3; do
-    peers+=("127.0.0.1:$(($(client_port "$1" "$id") + 1))")
-    named+=("etcd-$id=http://${peers[-1]}")
-  done
+  local id port peers=()
+  for id in 1 2 3; do peers+=("127.0.0.1:$(($(client_port "$1" "$id") + 1))"); done
   port=$(client_port "$1" "$2")
-  local IFS=,
-  if [[ $1 == kvnode ]]; then
-    start "$1$2" "${KVNODE:-$root/build/kvnode}" --id "$2" --cluster "${peers[*]}" \
+  if [[ $1 == kvnode && ! ${as_etcd-} ]]; then
+    start "$1$2" "$kvnode" --id "$2" --cluster "$(IFS=,; echo "${peers[*]}")" \
       --port "$port" --data-dir "$work/$1$2" "${@:3}"
   else
-    start "$1$2" etcd --name "etcd-$2" --data-dir "$work/$1$2" \
-      --initial-cluster "${named[*]}" --listen-peer-urls "http://${peers[$2 - 1]}" \
-      --initial-advertise-peer-urls "http://${peers[$2 - 1]}" \
-      --listen-client-urls "http://127.0.0.1:$port" \
-      --advertise-client-urls "http://127.0.0.1:$port" "${@:3}"
+    start "$1$2" "${as_etcd:-etcd}" $(identity_flags "$1" "$2") \
+      --listen-peer-urls "$over://${peers[$2 - 1]}" \
+      --{listen,advertise}-client-urls="$over://127.0.0.1:$port" "${@:3}"
   fi
 }
 
@@ -104,7 +111,7 @@ knows_all() {
 
 # gateway PORT PATH [BODY]
 gateway() {
-  curl --silent --fail --max-time 5 --data "${3:-{\}}" "http://127.0.0.1:$1/v3/$2"
+  curl --silent --fail --insecure --max-time 5 --data "${3:-{\}}" "$over://127.0.0.1:$1/v3/$2"
 }
 
 # leader_of SERVER: prints the id of the member that leads.
@@ -118,6 +125,15 @@ leader_of() {
     fi
   done
   return 1
+}
+
+# enable_users ENDPOINT PREFIX: adds root, and `app` for that prefix. The passwords are `secret`.
+enable_users() {
+  local words
+  for words in 'user add '{root,app}:secret 'role add app' 'user grant-role app app' \
+    "role grant-permission app readwrite $2 --prefix" 'auth enable'; do
+    etcdctl --endpoints "$1" $words &>>"$work/users.log" || fail "$words fails"
+  done
 }
 
 # debian_go ARGUMENT...: runs Go with Debian's libraries.

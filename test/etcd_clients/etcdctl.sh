@@ -166,6 +166,7 @@ metrics() {
     etcd_server_proposals_{pending,failed_total}' [0-9]*' \
     etcd_server_{leader_changes_seen,proposals_committed,proposals_applied}"_total $some" \
     etcd_{mvcc_db_total_size_{in,in_use_in},server_quota_backend}"_bytes $some" \
+    etcd_network_peer_{sent,received}"_bytes_total{.*} $some" \
     etcd_network_client_grpc_{sent,received}"_bytes_total $some" \
     {etcd_disk_wal_fsync_duration_seconds_count,process_resident_memory_bytes}" $some"
   [[ $server != kvnode ]] \

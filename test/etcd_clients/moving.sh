@@ -57,7 +57,7 @@ is_refused() {
 }
 
 check_moving() {
-  local kvnode=${KVNODE:-$root/build/kvnode} endpoints=$moved_url contents revision
+  local endpoints=$moved_url contents revision
   local ours=(--data-dir "$work/second" --cluster 127.0.0.1:2480)
   serve_etcd "$work/first"
   fill

@@ -11,7 +11,7 @@ start_patroni() {
 scope: test
 name: pg$1
 restapi: {listen: "127.0.0.1:800$1", connect_address: "127.0.0.1:800$1"}
-etcd3: {hosts: "$endpoints"}
+etcd3: {hosts: "$endpoints"${login-}}
 bootstrap:
   dcs: {ttl: 20, loop_wait: 2, retry_timeout: 8, synchronous_mode: true,
         synchronous_mode_strict: true, postgresql: {use_pg_rewind: true}}
@@ -75,7 +75,7 @@ has_rows() {
 survives() {
   local primary leader began=$SECONDS
   primary=$(primaries)
-  leader=$(leader_of "$server")
+  [[ $1 == primary ]] || leader=$(leader_of "$server")
   [[ $1 == store ]] || kill_patroni "$primary"
   [[ $1 == primary ]] || stop "$server$leader"
   if [[ $1 == store ]]; then
@@ -93,8 +93,8 @@ has_other_primary() {
   [[ $(primaries) != "$1" ]]
 }
 
-check_patroni() {
-  local id missing
+start_database() {
+  local id
   trap 'for id in 1 2 3; do [[ ! ${pids[patroni$id]-} ]] || kill_patroni $id; done; clean_up' EXIT
   mkdir "$work/pg"
   ((EUID != 0)) || { chmod go+x "$work" && chown postgres "$work/pg"; }
@@ -104,12 +104,21 @@ check_patroni() {
   touch "$work/committed"
   start writer write_rows
   within 60 has_rows 10 || fail "no rows are written"
-  survives primary
-  survives store
-  survives both
+}
+
+check_rows() {
+  local missing
   stop writer
   [[ ! -e $work/two ]] || fail "there were two primaries"
   missing=$(comm -23 <(sort "$work/committed") <(sql "$(primaries)" 'select n from rows' | sort))
   [[ ! $missing ]] || fail "rows are missing: $missing"
   echo "all $(wc -l <"$work/committed") committed rows are there"
+}
+
+check_patroni() {
+  start_database
+  survives primary
+  survives store
+  survives both
+  check_rows
 }

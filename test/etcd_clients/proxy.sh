@@ -7,7 +7,7 @@ by_proxy() {
 }
 
 check_proxy() {
-  local kvnode=${KVNODE:-$root/build/kvnode} endpoints=127.0.0.1:2478 c=$work/certs
+  local endpoints=127.0.0.1:2478 c=$work/certs
   "$kvnode" certs --cluster 127.0.0.1:2480 --dir "$c" >/dev/null
   local member=("$kvnode" --cluster 127.0.0.1:2480 --port 2479 --data-dir "$work/secured"
     --tls-cert "$c/member-1.crt" --tls-key "$c/member-1.key" --tls-client-ca "$c/ca.crt")

@@ -112,11 +112,23 @@ end_watch_by_revoking() {
   prints '*granted*' user grant-role ann app
 }
 
+# Member 1 comes last.
+start_with_majority() {
+  local id endpoints=https://127.0.0.1:2379
+  for id in 2 3 1; do
+    ((id > 1)) || within 60 succeeds user add ann:secret || fail "a majority does not begin"
+    run "$work/etcd" $id $(peer_flags $id 3) --initial-cluster-state=new \
+      --peer-crl-file="$work/without-ann.crl"
+  done
+  within 60 has_voters 3 || fail "the last member does not join"
+  for id in 1 2 3; do stop "m$id" && rm -r "$work/m$id"; done
+}
+
 check_swap() {
-  local kvnode=${KVNODE:-$root/build/kvnode} endpoints=https://127.0.0.1:1379 id contents
+  local endpoints=https://127.0.0.1:1379 id contents
   export ETCDCTL_CACERT=$work/ca.crt ETCDCTL_CERT=$work/root.crt ETCDCTL_KEY=$work/root.key
-  ln -s "$kvnode" "$work/etcd"
   make_certificates
+  start_with_majority
   for id in 1 2 3; do run etcd $id $(peer_flags $id 3) --initial-cluster-state=new; done
   within 120 succeeds put a/1 x || fail "etcd does not start"
   add_users

@@ -15,6 +15,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
+std::string token_in(const std::string& answer) {
+  auto at = answer.find("kvnode_");
+  return at == answer.npos ? "" : answer.substr(at, answer.rfind('"') - at);
+}
+
 /// Gives a new user a right, uses it, revokes it, and at once tries it again at any member. If
 /// a change gets no answer, it may still come at any time, so the next user follows.
 class changing_user final : public front_client {
@@ -72,10 +77,8 @@ private:
         if (as_user && (x.status() == 401 || x.status() == 403))
           cluster_.complain(
             name_ + " is refused although it has the right: " + x.body());
-        constexpr std::string_view label = R"("token":")";
-        if (auto at = x.body().find(label); at != std::string::npos)
-          session_ = x.body().substr(at + label.size(),
-                                     x.body().rfind('"') - at - label.size());
+        if (path == "auth/authenticate")
+          session_ = token_in(x.body());
       });
     });
   }
@@ -209,6 +212,37 @@ TEST_CASE("no request is served by a right that was revoked before it began") {
   MESSAGE(summary_of(seen));
   if (seeds.is_representative())
     CHECK(seen["member added and removed"] > 0);
+}
+
+TEST_CASE("a session lasts at all members for as long as it is used at one") {
+  tally seen;
+  store_cluster cluster{1, {}, seen, {}};
+  enable_users(cluster);
+  sim_fronts fronts{cluster, size_t{16} << 20};
+  auto members = cluster.running_voters();
+  std::string token{admin_token};
+  auto post = [&](raft::server_id at, const std::string& path) {
+    client_call x{fronts,
+                  at,
+                  token,
+                  "POST /v3/auth/" + path,
+                  R"({"name":"root","password":"p"})",
+                  false};
+    while (!x.has_ended()) {
+      cluster.sim.run_for(10ms);
+      fronts.turn();
+      x.read();
+    }
+    return std::pair{x.status(), x.body()};
+  };
+  post(members.front(), "user/changepw");
+  token = token_in(post(members.front(), "authenticate").second);
+  cluster.sim.run_for(3min);
+  CHECK(post(members.front(), "user/list").first == 200);
+  cluster.sim.run_for(3min);
+  CHECK(post(members.back(), "user/list").first == 200);
+  cluster.sim.run_for(5min + 5s);
+  CHECK(post(members.back(), "user/list").first == 401);
 }
 
 } // namespace kvnode::testing::users_test

@@ -69,7 +69,8 @@ void add_automatic_certificates(flag_set& flags) {
   if (flags.is_on("peer-auto-tls") && peer_listener_of(flags).uses_tls
       && flags.get("peer-cert-file").empty()) {
     if (flags.is_on("peer-client-cert-auth")
-        || !flags.get("peer-trusted-ca-file").empty())
+        || !flags.get("peer-trusted-ca-file").empty()
+        || !flags.get("peer-crl-file").empty())
       throw invalid_option{"--peer-auto-tls admits every peer. To check them, "
                            "set --peer-cert-file and --peer-key-file instead"};
     make_data_dir(flags);

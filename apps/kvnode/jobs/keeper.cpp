@@ -1,6 +1,7 @@
 #include "kvnode/jobs/keeper.hpp"
 
 #include "kvnode/store/history_rule.hpp"
+#include "kvnode/store/user_table.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -24,6 +25,7 @@ constexpr auto pause_without_card = 5ms;
 
 /// The most leases that end in one round, so that clients' commands come between.
 constexpr uint64_t leases_per_round = 128;
+constexpr size_t sessions_per_round = 128;
 
 /// Each job asks the store, and then sends the commands that follow from the answer.
 /// It has one such round at a time. After a failure, the next look tries again.
@@ -117,6 +119,7 @@ private:
     has_card_ = has_card_ && is_up_to_date(told_, own_limits());
     if (!has_card_ && news_.has_leader)
       announce_card();
+    renew_sessions();
     if (leads_) {
       end_leases();
       limit_history();
@@ -236,6 +239,19 @@ private:
          });
   }
 
+  /// After a failure, the next use of a session asks again.
+  void renew_sessions() {
+    if (sessions_.open > 0 || !news_.has_leader || !cfg_.changes->needs_users())
+      return;
+    for (const auto& [hash, end] :
+         cfg_.changes->users()->take_renewals(sessions_per_round))
+      send(sessions_, raft::request_kind::command,
+           user_change{.op = user_change::op_t::renew_session,
+                       .text = hash,
+                       .number = end},
+           [](auto&, auto) {});
+  }
+
   void limit_history() {
     if (compaction_.open > 0)
       return;
@@ -310,6 +326,8 @@ private:
   job leases_;
   bool has_leases_ = false;
   raft::term_t followed_term_{};
+
+  job sessions_;
 
   job compaction_;
   history_rule history_;

@@ -36,8 +36,8 @@ struct keeper_settings {
 };
 
 /// Starts the actor that sends a member's own commands, once the store runs version
-/// 2: its card, and as a leader the ends of leases, the compactions of history and the
-/// removal of the cards of former members. It ends with the group.
+/// 2: its card and the renewals of sessions, and as a leader the ends of leases, the compactions
+/// of history and the removal of the cards of former members. It ends with the group.
 ///
 /// It needs no proof of leadership, since its commands are harmless if they come late:
 /// an `expire_lease` names its term, and a revision that was old stays old.

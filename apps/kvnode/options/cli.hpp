@@ -84,8 +84,6 @@ struct options {
   std::vector<client_port> ports{};
   /// As in `tls_rules`.
   std::vector<std::string> ciphers{};
-  /// The file of a `revocation_list`; empty: none.
-  std::string revoked{};
   login_settings logins{};
   uint32_t max_streams = 10'000;
   uint32_t max_parts = 128;

@@ -1,6 +1,5 @@
 #include "kvnode/options/client_files.hpp"
 
-#include <caf/raft/http/revocation_list.hpp>
 #include <caf/raft/support/tls_identity.hpp>
 #include <caf/raft/support/watched_files.hpp>
 
@@ -50,12 +49,6 @@ raft::result_of<client_files> open_client_files(const options& opts) {
     if (!found)
       return found.error();
     result.certificate = *found;
-  }
-  if (!opts.revoked.empty()) {
-    auto found = raft::admin::revocation_list::open(opts.revoked);
-    if (!found)
-      return found.error();
-    result.revoked = *found;
   }
   if (!opts.tokens.empty()) {
     auto found = token_file::open(opts.tokens);

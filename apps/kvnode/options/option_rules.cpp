@@ -130,12 +130,14 @@ void complete_encryption(options& xs) {
   if (xs.node.tls.peers != off && (!has_certificate || files.authority.empty()))
     throw invalid_option{
       "TLS between members needs --tls-cert, --tls-key and --tls-ca"};
+  if (files.authority.empty() && !files.revoked.empty())
+    throw invalid_option{"--tls-crl needs --tls-ca"};
   auto& served = xs.client_files;
   if (served.certificate.empty() != served.key.empty())
     throw invalid_option{
       "--tls-serving-cert and --tls-serving-key must be used together"};
   if (served.certificate.empty())
-    served = {files.certificate, files.key, served.authority};
+    served = {files.certificate, files.key, served.authority, served.revoked};
   if (!was_given(xs, "--tls-clients"))
     xs.client_tls = served.certificate.empty() ? off : required;
   if (xs.client_tls != off && served.certificate.empty())
@@ -179,7 +181,7 @@ void complete_ports(options& xs) {
   if (!xs.client_files.authority.empty() && !xs.serves_tls())
     throw invalid_option{"--tls-client-ca needs --tls-clients required"};
   if (xs.client_files.authority.empty()
-      && (!xs.revoked.empty() || xs.logins.by_certificate))
+      && (!xs.client_files.revoked.empty() || xs.logins.by_certificate))
     throw invalid_option{
       "--tls-client-crl and --certificate-users need --tls-client-ca"};
 }

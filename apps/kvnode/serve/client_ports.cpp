@@ -57,7 +57,7 @@ stream_opener client_ports::make_opener(const options& opts,
                                         const client_files& files) const {
   auto open = make_stream_opener(
     [bound = bound_](int fd) { return rules_for(bound, fd).tls; },
-    files.certificate, {opts.oldest_tls, opts.ciphers, files.revoked});
+    files.certificate, {opts.oldest_tls, opts.ciphers});
   return [open, bound = bound_](raft::tcp_socket socket) {
     auto result = open(std::move(socket));
     result->only_monitors = rules_for(bound, result->fd()).only_monitors;

@@ -16,7 +16,8 @@ server_facts::find_user(std::string_view token,
   auto users = changes->users();
   auto is_too_early = !has_caught_up
                       || (session && session->entry > users->revision());
-  auto found = session ? users->find_session(session->hash, seconds())
+  auto renewal = logins.has_fixed_sessions ? 0 : logins.session_seconds();
+  auto found = session ? users->find_session(session->hash, seconds(), renewal)
                        : users->find_user(certified_name);
   if (!found)
     return {.is_too_early = is_too_early};

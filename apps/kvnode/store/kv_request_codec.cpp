@@ -292,7 +292,7 @@ struct request_filler {
 };
 
 user_change read_user_change(schema::UserChange::Reader x) {
-  return {known(x.getOp(), user_change::op_t::log_in),
+  return {known(x.getOp(), user_change::op_t::renew_session),
           text(x.getName()),
           text(x.getText()),
           text(x.getEnd()),

@@ -234,6 +234,8 @@ struct user_change {
     revoke_range,
     /// `name` is a user, and `text` the hash of the session's token.
     log_in,
+    /// `text` is that hash. Does nothing if the session is gone.
+    renew_session,
   };
 
   op_t op = op_t::enable;
@@ -244,6 +246,10 @@ struct user_change {
   uint64_t number = 0;
   /// For `log_in`: the sender's time, by which ended sessions are forgotten.
   uint64_t now = 0;
+
+  bool is_about_session() const {
+    return op == op_t::log_in || op == op_t::renew_session;
+  }
 };
 
 // -- other queries ------------------------------------------------------------

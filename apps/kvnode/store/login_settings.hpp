@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 
 namespace kvnode {
 
@@ -11,6 +12,12 @@ struct login_settings {
   unsigned password_cost = 10;
   /// A client without a token is the user that its certificate names.
   bool by_certificate = false;
+  /// The time of a session does not begin again when it is used.
+  bool has_fixed_sessions = false;
+
+  uint64_t session_seconds() const {
+    return static_cast<uint64_t>(session_time / std::chrono::seconds(1));
+  }
 };
 
 } // namespace kvnode

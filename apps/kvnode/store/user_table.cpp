@@ -57,6 +57,8 @@ bool may_use_leases(key_rights rights, const store_request& request,
 
 /// The jobs of a member send these, and name no sender.
 bool is_of_job(const request_sender& by, const store_request& x) {
+  if (auto* y = std::get_if<user_change>(&x))
+    return by == request_sender{} && y->op == user_op::renew_session;
   return by == request_sender{}
          && is_any_of<expire_lease, compact_history, member_card,
                       describe_store, due_leases, compare_states, report_hash,
@@ -69,7 +71,7 @@ bool is_of_job(const request_sender& by, const store_request& x) {
 
 store_error user_table::apply(const user_change& x, raft::index_t entry) {
   std::lock_guard guard{mutex_};
-  if (x.op != user_op::log_in)
+  if (!x.is_about_session())
     rights_.clear();
   auto result = change(x, entry);
   if (result == store_error::none)
@@ -85,6 +87,9 @@ store_error user_table::change(const user_change& x, raft::index_t entry) {
       for (auto& [name, y] : users_)
         end_sessions(y);
       is_enabled_ = false;
+      return store_error::none;
+    case user_op::renew_session:
+      renew_session(x);
       return store_error::none;
     case user_op::add_user:
     case user_op::add_role:
@@ -207,6 +212,16 @@ void user_table::log_in(user& as, const user_change& x) {
     own.push_back(added);
 }
 
+void user_table::renew_session(const user_change& x) {
+  auto found = sessions_.find(x.text);
+  if (found == sessions_.end())
+    return;
+  found->second.end = std::max(found->second.end, x.number);
+  renewals_.erase(found->first);
+  auto& own = users_.at(found->second.user).sessions;
+  own.splice(own.end(), own, std::ranges::find(own, found));
+}
+
 void user_table::end_sessions(user& of) {
   for (auto x : of.sessions)
     sessions_.erase(x);
@@ -284,12 +299,24 @@ user_table::find_user(std::string_view name) const {
 }
 
 std::optional<user_identity> user_table::find_session(std::string_view hash,
-                                                      uint64_t now) const {
+                                                      uint64_t now,
+                                                      uint64_t renewal) const {
   std::lock_guard guard{mutex_};
   auto found = sessions_.find(hash);
   if (found == sessions_.end() || found->second.end < now)
     return std::nullopt;
+  // Each renewal is an entry, so there are at most eight in that time.
+  if (found->second.end + renewal / 8 < now + renewal)
+    renewals_[found->first] = now + renewal;
   return identity_of(found->second.user);
+}
+
+std::map<std::string, uint64_t> user_table::take_renewals(size_t limit) const {
+  std::lock_guard guard{mutex_};
+  std::map<std::string, uint64_t> result;
+  while (!renewals_.empty() && result.size() < limit)
+    result.insert(renewals_.extract(renewals_.begin()));
+  return result;
 }
 
 const user_table::user* user_table::user_of(const request_sender& by) const {

@@ -66,8 +66,12 @@ public:
   std::optional<user_identity> find_user(std::string_view name) const;
 
   /// @param now In seconds since 1970.
-  std::optional<user_identity> find_session(std::string_view hash,
-                                            uint64_t now) const;
+  /// @param renewal If not zero, the session is to last about that many seconds from now.
+  std::optional<user_identity> find_session(std::string_view hash, uint64_t now,
+                                            uint64_t renewal) const;
+
+  /// Returns hashes of sessions that were used at this member, with their new ends.
+  std::map<std::string, uint64_t> take_renewals(size_t limit) const;
 
   bool may_use(const request_sender& by, key_range keys, bool writes) const;
 
@@ -85,7 +89,7 @@ private:
   };
 
   struct user : account {
-    /// The oldest first.
+    /// In the order of their last renewals.
     std::list<by_name<session>::iterator> sessions{};
   };
 
@@ -96,6 +100,7 @@ private:
   store_error change_role(const user_change& x);
   void delete_role(by_name<role>::iterator x);
   void log_in(user& as, const user_change& x);
+  void renew_session(const user_change& x);
   void end_sessions(user& of);
   std::optional<user_identity> identity_of(std::string_view name) const;
   const user* user_of(const request_sender& by) const;
@@ -108,6 +113,8 @@ private:
   by_name<user> users_;
   by_name<role> roles_;
   by_name<session> sessions_;
+  /// No part of the replicated state.
+  mutable std::map<std::string, uint64_t> renewals_;
   /// The results of `rights_of` by the names of the roles, until the next change.
   mutable std::map<decltype(account::roles), std::vector<granted_range>>
     rights_;

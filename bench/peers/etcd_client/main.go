@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
+	"go.etcd.io/etcd/pkg/transport"
 )
 
 const keys = 1000
@@ -23,6 +24,8 @@ var (
 	duration    = flag.Duration("time", 2*time.Second, "length of a turn")
 	connections = flag.Int("connections", 4, "connections to each endpoint that the clients share")
 	only        = flag.String("only", "", "requests or watches")
+	authority   = flag.String("cacert", "", "use TLS, and trust this certificate")
+	user        = flag.String("user", "", "NAME:PASSWORD")
 	value       = strings.Repeat("x", 256)
 )
 
@@ -51,7 +54,14 @@ func connect(endpoints string) *server {
 }
 
 func (s *server) newClient() *clientv3.Client {
-	client, err := clientv3.New(clientv3.Config{Endpoints: s.endpoints})
+	config := clientv3.Config{Endpoints: s.endpoints}
+	config.Username, config.Password, _ = strings.Cut(*user, ":")
+	if *authority != "" {
+		tls, err := transport.TLSInfo{TrustedCAFile: *authority}.ClientConfig()
+		check(err)
+		config.TLS = tls
+	}
+	client, err := clientv3.New(config)
 	check(err)
 	return client
 }

@@ -20,6 +20,10 @@ inline constexpr uint64_t max_member_id = 1024;
 /// The length of the longest address of a member, in bytes.
 inline constexpr size_t max_address_length = 255;
 
+/// Stands for the incarnation of a voter that was away when a majority bootstrapped the
+/// cluster. No directory has it, since theirs are odd.
+inline constexpr incarnation_t absent_incarnation{~uint64_t{1}};
+
 /// A member as a configuration lists it.
 struct member {
   server_id id;

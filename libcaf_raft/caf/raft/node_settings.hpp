@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/detail/bindings.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/log.hpp"
 #include "caf/raft/settings.hpp"
@@ -91,6 +92,16 @@ struct node_settings {
   /// How many leaderships this node transfers in a second, at most, to nodes that
   /// lead fewer groups. Zero turns that off.
   unsigned balance_rate = 50;
+  /// Whether any majority of the initial members may bootstrap the cluster. A majority
+  /// that loses its directories while the others are away then begins a second one.
+  bool bootstrap_by_majority = false;
+
+  CAF_RAFT_ALL_MEMBERS(id, members, listen, data_dir, join, bootstrap_wait,
+                       cluster, reserve_bytes, journal_bytes, map_bytes,
+                       max_groups, seed, log, log_lines, on_fatal, on_removed,
+                       tls, repair, max_log_bytes, snapshot_map_bytes,
+                       group_threads, machine_threads, balance_rate,
+                       bootstrap_by_majority)
 };
 
 namespace detail {
@@ -102,3 +113,5 @@ result_of<done> tidy(node_settings& cfg);
 } // namespace detail
 
 } // namespace caf::raft
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::node_settings, 23)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/detail/bindings.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 #include "caf/raft/vote_refusal.hpp"
@@ -20,6 +21,14 @@ struct vote_reply {
   timespan age{};
 };
 
+/// Counts for another node, over all groups and connections.
+struct peer_traffic {
+  uint64_t sent_bytes = 0;
+  uint64_t received_bytes = 0;
+  /// How often a connection to it could not be made, or ended.
+  uint64_t failures = 0;
+};
+
 /// The connection that carries our messages to another member.
 struct connection_status {
   server_id id;
@@ -34,6 +43,10 @@ struct connection_status {
   /// The version of this library that the member runs, as in `status::version`.
   /// Empty without a connection.
   std::string version{};
+  peer_traffic traffic{};
+
+  CAF_RAFT_ALL_MEMBERS(id, address, connected, problem, tls_problem, version,
+                       traffic)
 };
 
 /// A snapshot that the leader sends to another member.
@@ -95,3 +108,5 @@ struct symptoms {
 };
 
 } // namespace caf::raft
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::connection_status, 6)

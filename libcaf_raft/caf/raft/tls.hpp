@@ -1,5 +1,7 @@
 #pragma once
 
+#include "caf/raft/detail/bindings.hpp"
+
 #include <cstdint>
 #include <string>
 
@@ -26,6 +28,11 @@ struct tls_files {
   /// The authority that issues the certificates of the other side. Empty: the
   /// other side needs no certificate.
   std::string authority;
+  /// Revocation lists of that authority, or one in DER; may be empty. They hold for new
+  /// connections. Neither their signatures nor their ages are checked.
+  std::string revoked{};
+
+  CAF_RAFT_ALL_MEMBERS(certificate, key, authority, revoked)
 };
 
 /// The encryption between members. It is always mutual: each member has a
@@ -36,3 +43,5 @@ struct tls_settings {
 };
 
 } // namespace caf::raft
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::tls_files, 3)

@@ -5,9 +5,13 @@
 
 #include <caf/raft/http/http_counters.hpp>
 
+#include <fmt/format.h>
+
 #include <array>
 #include <chrono>
 #include <ctime>
+#include <map>
+#include <mutex>
 #include <span>
 #include <string>
 #include <utility>
@@ -85,6 +89,61 @@ void add_process_series(metric_list& to) {
              static_cast<double>(std::clock()) / CLOCKS_PER_SEC);
 }
 
+// -- its peers ----------------------------------------------------------------
+
+label_list peer_label(const char* name, raft::server_id id) {
+  return {{name, fmt::format("{:x}", id.value)}};
+}
+
+void add_traffic_series(const raft::status& x, metric_list& to) {
+  auto add = [&](raft::metric series, const char* label,
+                 uint64_t raft::peer_traffic::*count) {
+    for (const auto& y : x.symptoms.connections)
+      series.samples.push_back(
+        {peer_label(label, y.id), static_cast<double>(y.traffic.*count)});
+    if (!series.samples.empty())
+      to.push_back(std::move(series));
+  };
+  add(metric_named("etcd_network_peer_sent_bytes_total", counter,
+                   "Size of the messages to another member."),
+      "To", &raft::peer_traffic::sent_bytes);
+  add(metric_named("etcd_network_peer_received_bytes_total", counter,
+                   "Size of the messages from another member."),
+      "From", &raft::peer_traffic::received_bytes);
+  add(metric_named("etcd_network_peer_sent_failures_total", counter,
+                   "Connections to another member that have failed or ended."),
+      "To", &raft::peer_traffic::failures);
+}
+
+/// Collects the round trips that a leader knows whenever it is asked for its metrics.
+class round_trips {
+public:
+  void add_series(const raft::status& x, metric_list& to) {
+    auto series = metric_named("etcd_network_peer_round_trip_time_seconds",
+                               histogram,
+                               "Shortest recent round trip of the leader's "
+                               "heartbeats, sampled at each scrape.");
+    std::lock_guard guard{mutex_};
+    for (const auto& peer : x.peers) {
+      if (!peer.round_trip)
+        continue;
+      auto& seen = by_member_[peer.id];
+      seen.sum += *peer.round_trip;
+      ++seen.count;
+      for (size_t i = 0; i < raft::latency_bounds; ++i)
+        seen.below[i] += *peer.round_trip <= raft::latency_bound(i) ? 1 : 0;
+      series.samples.push_back(
+        times_of(peer_label("To", peer.id), seen.sum, seen.count, seen.below));
+    }
+    if (!series.samples.empty())
+      to.push_back(std::move(series));
+  }
+
+private:
+  std::mutex mutex_;
+  std::map<raft::server_id, raft::stage_status> by_member_;
+};
+
 // -- gRPC ---------------------------------------------------------------------
 
 constexpr std::array<std::string_view, 17> code_names{"OK",
@@ -159,9 +218,11 @@ void add_call_series(const http_statistics& server, metric_list& to) {
 
 void add_etcd_metrics(operations& to,
                       const std::shared_ptr<const server_facts>& facts) {
-  auto add = [facts](const std::vector<raft::status>& members,
-                     metric_list& all) {
+  auto add = [facts, trips = std::make_shared<round_trips>()](
+               const std::vector<raft::status>& members, metric_list& all) {
     add_member_series(members.front(), all);
+    add_traffic_series(members.front(), all);
+    trips->add_series(members.front(), all);
     if (facts->capacity)
       add_size_series(facts->capacity->report(), all);
     add_process_series(all);

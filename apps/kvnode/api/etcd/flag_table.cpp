@@ -68,6 +68,10 @@ std::string session_time(const flag_set& flags, const std::string& x) {
   return x == "0" ? "" : x + "s";
 }
 
+std::string if_jwt(const flag_set&, const std::string& x) {
+  return x.starts_with("jwt") ? "true" : "";
+}
+
 std::string log_level(const flag_set&, const std::string& x) {
   return x == "panic" || x == "fatal" ? "error" : x;
 }
@@ -130,11 +134,12 @@ constexpr used_flag used_flags[] = {
   {"peer-key-file", "tls-key", "", convert::for_https_peers},
   {"peer-trusted-ca-file", "tls-ca", "", convert::for_https_peers},
   {"peer-client-cert-auth", "", "", convert::for_https_peers},
+  {"peer-crl-file", "tls-crl", "", convert::for_https_peers},
   {"peer-auto-tls"},
   {"cipher-suites", "tls-ciphers"},
   {"tls-min-version", "tls-min-version"},
   {"cors", "allow-origin"},
-  {"auth-token"},
+  {"auth-token", "fixed-sessions", "", convert::if_jwt},
   {"auth-token-ttl", "session-time", "300", convert::session_time},
   {"bcrypt-cost", "password-cost"},
   {"log-level", "log-level", "", convert::log_level},
@@ -148,7 +153,7 @@ struct refused_flags {
 };
 
 constexpr refused_flags all_refused[] = {
-  {"peer-cert-allowed-cn, peer-cert-allowed-hostname, peer-crl-file",
+  {"peer-cert-allowed-cn, peer-cert-allowed-hostname",
    "kvnode admits every member with a certificate of --peer-trusted-ca-file. "
    "Give the members an authority of their own"},
   {"client-cert-allowed-hostname",
@@ -245,7 +250,8 @@ bool is_boolean_flag(std::string_view name) {
 std::vector<std::string> options_for(const flag_set& flags) {
   check_flags(flags);
   std::vector<std::string> result{"--bare-keys=off", "--open-metrics",
-                                  "--shutdown-delay=0"};
+                                  "--shutdown-delay=0",
+                                  "--bootstrap-by-majority"};
   if (peer_listener_of(flags).uses_tls)
     result.emplace_back("--tls-peers=required");
   for (const auto& x : used_flags)

@@ -86,8 +86,7 @@ void begin_session(rpc& call, const std::string& name, raft::index_t since) {
   const auto& facts = call.start().facts;
   auto secret = draw_token();
   auto now = facts.seconds();
-  auto lasts = static_cast<uint64_t>(facts.logins.session_time
-                                     / std::chrono::seconds(1));
+  auto lasts = facts.logins.session_seconds();
   auto request = admit(
     facts, {.user = name, .since = since},
     user_change{

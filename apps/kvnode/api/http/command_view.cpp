@@ -73,7 +73,7 @@ json request_view(const store_request& from, size_t max_value) {
   if (auto* x = std::get_if<member_card>(&from))
     return {{"op", "announce"}, {"member", x->id.value}};
   if (auto* x = std::get_if<user_change>(&from))
-    return {{"op", x->op == user_change::op_t::log_in ? "login" : "users"}};
+    return {{"op", x->is_about_session() ? "login" : "users"}};
   if (std::holds_alternative<compare_states>(from))
     return {{"op", "compare"}};
   if (auto* x = std::get_if<report_hash>(&from))

@@ -34,7 +34,7 @@ json members_view(const configuration& from) {
     json member{{"id", x.id.value},
                 {"address", x.address},
                 {"voter", is_in(from.voters, x.id)}};
-    if (x.incarnation)
+    if (x.incarnation && x.incarnation != absent_incarnation)
       member["incarnation"] = fmt::format("{:016x}", x.incarnation.value);
     if (x.promote)
       member["promote"] = true;

@@ -225,7 +225,7 @@ plan metrics_route(const routed_request&, const operations& of,
         error_answer(429, "overloaded", "too many others ask for the metrics"));
     if (groups.size() > 1)
       place = {&places, [](scrape_places* x) { x->release(); }};
-    ask_each(to, groups, {},
+    ask_each(to, groups, {.connections = !of.groups},
              [&to, &of, place, has_any = !groups.empty()](status_map& found) {
                if (has_any && found.empty())
                  to.answer(no_answer_in_time());

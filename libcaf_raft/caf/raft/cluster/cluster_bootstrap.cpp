@@ -33,15 +33,20 @@ std::string lost(const std::string& lost_member, const std::string& known_to,
 
 cluster_bootstrap::cluster_bootstrap(member_identity self,
                                      std::vector<std::string> initial_members,
-                                     bool joining)
+                                     bool joining, bool by_majority)
   : self_(self),
     initial_members_(std::move(initial_members)),
-    joining_(joining) {
+    joining_(joining),
+    by_majority_(by_majority) {
   CAF_RAFT_ASSERT(is_initial(self_.id));
 }
 
 bool cluster_bootstrap::is_bootstrap_member() const {
-  return self_.id == bootstrap_member && !joining_;
+  return (by_majority_ || self_.id == bootstrap_member) && !joining_;
+}
+
+bool cluster_bootstrap::are_all_present() const {
+  return introductions_.size() + 1 == initial_members_.size();
 }
 
 bool cluster_bootstrap::is_initial(server_id id) const {
@@ -112,15 +117,27 @@ void cluster_bootstrap::on_gone(server_id id) {
     answers_.erase(id);
 }
 
-std::optional<configuration> cluster_bootstrap::complete() const {
+std::optional<configuration>
+cluster_bootstrap::complete(const std::set<server_id>& reached) const {
+  auto has_majority = 2 * (introductions_.size() + 1) > initial_members_.size();
   if (!is_bootstrap_member()
-      || introductions_.size() + 1 != initial_members_.size())
+      || !(by_majority_ ? has_majority : are_all_present()))
     return std::nullopt;
-  std::vector<member> members{
-    {self_.id, initial_members_.front(), self_.incarnation}};
+  std::vector<member> members;
+  for (auto& address : initial_members_) {
+    server_id id{members.size() + 1};
+    if (id < self_.id && (reached.contains(id) || introductions_.contains(id)))
+      return std::nullopt;
+    members.push_back(
+      {id, address, id == self_.id ? self_.incarnation : absent_incarnation});
+  }
   for (auto& [id, msg] : introductions_)
-    members.push_back({id, msg.address, msg.from.incarnation});
+    members[id.value - 1].incarnation = msg.from.incarnation;
   return core::bootstrap_configuration(std::move(members));
+}
+
+timespan cluster_bootstrap::patience(timespan wait) const {
+  return wait * static_cast<int>(are_all_present() ? 0 : self_.id.value);
 }
 
 // -- the other members --------------------------------------------------------
@@ -258,7 +275,7 @@ answer_unformed(member_identity self, const configuration& initial,
                   "{}: two members may have been started with the same id, or "
                   "its address must be changed in the cluster first",
                   sender, here, msg.from.id.value, known->address)};
-  if (known->incarnation)
+  if (known->incarnation && known->incarnation != absent_incarnation)
     return introduction_answer{self, introduction_verdict::lost_directory,
                                lost(sender, here, known->incarnation,
                                     msg.from.incarnation)};

@@ -19,6 +19,10 @@ namespace caf::raft {
 /// (docs/library/membership.md). The initial member with the lowest id is the bootstrap
 /// member. When all other initial members have introduced themselves to it, it
 /// stores the initial configuration, once and for ever, and sends it to them.
+///
+/// By majority, every member is a bootstrap member, but defers to lower ones. The absent
+/// members are voters, too. Since a directory stores only one cluster, at most one cluster
+/// gets a majority, even if two members create one.
 class cluster_bootstrap {
 public:
   /// The id of the bootstrap member: the lowest one.
@@ -31,7 +35,7 @@ public:
   /// @pre `self.id` is in the list.
   cluster_bootstrap(member_identity self,
                     std::vector<std::string> initial_members,
-                    bool joining = false);
+                    bool joining = false, bool by_majority = false);
 
   bool is_bootstrap_member() const;
 
@@ -54,7 +58,14 @@ public:
   /// Returns the initial configuration, once every initial member has
   /// introduced itself: all are voters, each in the incarnation of its
   /// introduction. Always empty for members other than the bootstrap member.
-  std::optional<configuration> complete() const;
+  /// By majority, it is empty while a lower member is present.
+  /// @param reached The members to which we have a connection.
+  std::optional<configuration>
+  complete(const std::set<server_id>& reached = {}) const;
+
+  /// Returns how long `complete` must have had a result before it is used. The absent members
+  /// get some time, and two that cannot reach each other do not act at once.
+  timespan patience(timespan wait) const;
 
   // -- the other members ------------------------------------------------------
 
@@ -88,6 +99,8 @@ private:
   /// Returns why an introduction does not count; empty if it does.
   std::string objection_to(const introduce& msg) const;
 
+  bool are_all_present() const;
+
   /// Whether the list of initial members has this id.
   bool is_initial(server_id id) const;
 
@@ -97,6 +110,7 @@ private:
   member_identity self_;
   std::vector<std::string> initial_members_;
   bool joining_;
+  bool by_majority_;
   std::map<server_id, introduce> introductions_;
   std::map<server_id, std::string> objections_;
   std::map<server_id, introduction_answer> answers_;

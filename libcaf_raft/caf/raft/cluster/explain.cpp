@@ -182,7 +182,7 @@ void outside(const status& x, findings& to) {
   else if (!x.cluster)
     to.add("no_cluster", error,
            "This member does not belong to a cluster yet: {}.", x.waiting_for)
-      .advise("The first start of a cluster needs all its members at the same "
+      .advise("The first start of a cluster needs its members at the same "
               "time, with the same list. A member that joins a running cluster "
               "has to be added there, too. One that lost its directory waits "
               "for a leader; if most voters lost theirs, there can be none, "

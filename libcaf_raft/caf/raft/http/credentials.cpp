@@ -1,6 +1,5 @@
 #include "caf/raft/http/credentials.hpp"
 
-#include "caf/raft/http/revocation_list.hpp"
 #include "caf/raft/support/pem.hpp"
 #include "caf/raft/support/watched_files.hpp"
 
@@ -77,9 +76,6 @@ void client_files::refresh(const logger& say) const {
   if (certificate)
     if (auto ok = certificate->refresh(); !ok)
       say.error("for clients: " + ok.error().text);
-  if (revoked)
-    if (auto ok = revoked->refresh(); !ok)
-      say.error(ok.error().text + ". The former list stays in use");
   if (!tokens)
     return;
   auto is_new = tokens->refresh();

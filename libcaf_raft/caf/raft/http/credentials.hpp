@@ -9,8 +9,6 @@
 
 namespace caf::raft::admin {
 
-class revocation_list;
-
 /// Returns a further check for the successors of a certificate, or null.
 using check_maker
   = std::function<tls_context::certificate_check(const tls_context&)>;
@@ -26,8 +24,6 @@ struct client_files {
   std::shared_ptr<tls_context> certificate;
   /// Null if clients need no tokens.
   std::shared_ptr<token_file> tokens;
-  /// May be null.
-  std::shared_ptr<revocation_list> revoked{};
 
   /// Reads the files again that have changed, and logs what came of it. Call it once in
   /// each `file_check_interval`, always from the same thread.

@@ -1,6 +1,5 @@
 #include "caf/raft/http/tls_stream.hpp"
 
-#include "caf/raft/http/revocation_list.hpp"
 #include "caf/raft/support/openssl_ptr.hpp"
 
 #include <sys/socket.h>
@@ -57,18 +56,6 @@ void allow_tls_1_2(SSL_CTX* to, const std::vector<std::string>& ciphers) {
   });
 }
 
-int verify_client(X509_STORE_CTX* check, void* rules) {
-  if (X509_verify_cert(check) != 1)
-    return 0;
-  auto* chain = X509_STORE_CTX_get0_chain(check);
-  for (int i = 0; i < sk_X509_num(chain); ++i)
-    if (static_cast<tls_rules*>(rules)->revoked->has(sk_X509_value(chain, i))) {
-      X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
-      return 0;
-    }
-  return 1;
-}
-
 /// Returns the last common name in the certificate of a client, as etcd does.
 std::string common_name_of(const SSL* session) {
   std::string result;
@@ -102,8 +89,6 @@ public:
       SSL_CTX_set_alpn_select_cb(next.get(), choose_offered, nullptr);
       if (rules_.oldest == tls_version::v1_2)
         allow_tls_1_2(next.get(), rules_.ciphers);
-      if (rules_.revoked)
-        SSL_CTX_set_cert_verify_callback(next.get(), verify_client, &rules_);
       prepared_ = std::move(next);
     }
     return prepared_;

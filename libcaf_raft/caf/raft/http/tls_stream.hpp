@@ -11,14 +11,10 @@ namespace caf::raft::admin {
 
 enum class tls_version : uint8_t { v1_2, v1_3 };
 
-class revocation_list;
-
 struct tls_rules {
   tls_version oldest = tls_version::v1_3;
   /// The suites of TLS 1.2 that clients may use, by their names at IANA; empty: all good ones.
   std::vector<std::string> ciphers{};
-  /// May be null.
-  std::shared_ptr<const revocation_list> revoked{};
 };
 
 /// Returns whether a suite of TLS 1.2 has only the parts that 1.3 has kept.

@@ -350,6 +350,8 @@ struct admitted {
   welcome answer;
   /// Newer connections have larger numbers.
   uint64_t number = 0;
+  /// Shared with the node actor, which runs on the same thread. May be null.
+  std::shared_ptr<peer_traffic> traffic{};
 };
 
 /// To the connection, at the handshake or later: it must close.

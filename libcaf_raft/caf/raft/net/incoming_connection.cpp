@@ -61,6 +61,7 @@ void incoming_connection::on(const admitted& msg) {
   state_ = state_t::up;
   routes_ = msg.routes;
   number_ = msg.number;
+  traffic_ = msg.traffic;
   reader_.limit(msg.answer.max_body_size);
   for (auto x : {lane::small, lane::entries, lane::chunks})
     lanes_.try_emplace(static_cast<uint64_t>(x), msg.answer.max_body_size);
@@ -78,6 +79,8 @@ void incoming_connection::on(const route_table_ptr& msg) {
 }
 
 void incoming_connection::on_bytes(bytes_view arrived) {
+  if (traffic_)
+    traffic_->received_bytes += arrived.size();
   if (state_ == state_t::asked && !arrived.empty())
     malformed("data before the answer to the hello");
   else if (state_ != state_t::down)

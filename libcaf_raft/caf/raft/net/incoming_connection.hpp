@@ -88,6 +88,7 @@ private:
   cluster_id cluster_;
   route_table_ptr routes_;
   uint64_t number_ = 0;
+  std::shared_ptr<peer_traffic> traffic_;
 
   /// The description of a group's state machine at the sender.
   struct description {

@@ -41,8 +41,10 @@ peer_state::peer_state(scheduled_actor* self, setup env)
 void peer_state::on(const send_frame& msg) {
   if (msg.has_types)
     types_.push_back(msg);
-  if (up_)
-    post(self_, connection_, msg);
+  if (!up_)
+    return;
+  env_.traffic->sent_bytes += msg.frame->size;
+  post(self_, connection_, msg);
 }
 
 void peer_state::on(const drop_group& msg) {
@@ -75,6 +77,7 @@ void peer_state::on(const link_down& msg) {
     return dial();
   }
   connection_ = nullptr;
+  env_.traffic->failures += outdated_ ? 0 : 1;
   auto lasted = up_ && now(self_) - up_since_ >= lasting;
   auto was_up = std::exchange(up_, false);
   post(self_, env_.owner,

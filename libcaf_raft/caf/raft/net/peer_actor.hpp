@@ -31,6 +31,8 @@ public:
     uint64_t seed = 0;
     /// Further possible addresses, in the order in which they are tried.
     std::vector<std::string> other_addresses{};
+    /// Shared with the owner, which runs on the same thread.
+    std::shared_ptr<peer_traffic> traffic = std::make_shared<peer_traffic>();
   };
 
   peer_state(scheduled_actor* self, setup env);

@@ -26,7 +26,8 @@ node_state::node_state(scheduled_actor* self, node_setup env)
     peers_(self, env_.net, rng_(), env_.place),
     next_introduction_(now(self) + introduction_interval) {
   if (!is_formed() && env_.id && env_.id.value <= env_.initial_members.size())
-    bootstrap_.emplace(self_id(), env_.initial_members, env_.join);
+    bootstrap_.emplace(self_id(), env_.initial_members, env_.join,
+                       env_.bootstrap_by_majority);
   if (bootstrap_ && bootstrap_->is_bootstrap_member())
     guard_.emplace(env_.is_listening ? std::optional{now(self_)} : std::nullopt,
                    env_.bootstrap_wait);
@@ -84,7 +85,9 @@ void node_state::admit(const hello_received& msg) {
   auto routes = is_ours(sender) ? routes_ : nullptr;
   welcome answer{wire::protocol_version, env_.cluster, env_.id,
                  env_.incarnation};
-  post(self_, msg.connection, admitted{routes, answer, ++last_inbound_number_});
+  post(self_, msg.connection,
+       admitted{routes, answer, ++last_inbound_number_,
+                peers_.traffic_of(sender.id)});
 }
 
 /// Returns the nodes that have a connection to us.

@@ -57,6 +57,7 @@ struct node_setup {
   placement place = placement::io_thread;
   /// As in `node_settings`.
   unsigned balance_rate = 0;
+  bool bootstrap_by_majority = false;
   /// If set, gets each hello that is refused because it is from another cluster.
   std::function<void(const hello&)> on_foreign{};
 };
@@ -198,8 +199,10 @@ private:
   std::string told_waiting_for_;
   /// Set while this node is an initial member without a cluster.
   std::optional<cluster_bootstrap> bootstrap_;
-  /// Set while this node is the bootstrap member and has no cluster.
+  /// Set while this node may bootstrap a cluster and has none.
   std::optional<bootstrap_guard> guard_;
+  /// Since when enough members have been present.
+  std::optional<time_point> complete_since_;
   time_point next_introduction_;
   /// Whether the log actor was asked to store the initial configuration.
   bool bootstrapping_ = false;

@@ -118,8 +118,9 @@ void node_state::on(wake msg) {
 }
 
 void node_state::introduce_ourselves(const member_identity& to) {
-  // A joining member has no part in the bootstrap of a new cluster.
-  if (env_.join && peers_.is_unformed(to.id))
+  // A member that joins a cluster has no part in the bootstrap of another one.
+  if ((env_.join || (bootstrapping_ && env_.bootstrap_by_majority))
+      && peers_.is_unformed(to.id))
     return;
   if (auto msg = bootstrap_->introduction_to(to))
     peers_.send(to, *msg);
@@ -157,9 +158,15 @@ void node_state::bootstrap_when_due() {
   if (!bootstrap_)
     return;
   auto next = next_introduction_;
-  auto initial = bootstrap_->complete();
+  auto initial = bootstrap_->complete(peers_.connected());
+  complete_since_ = initial
+                      ? std::optional{complete_since_.value_or(now(self_))}
+                      : std::nullopt;
   auto due = guard_ ? guard_->may_bootstrap_at() : std::nullopt;
-  if (initial && due && !bootstrapping_ && !env_.expected_cluster) {
+  if (initial && complete_since_ && due && !bootstrapping_
+      && !env_.expected_cluster) {
+    due = std::max(*due, *complete_since_
+                           + bootstrap_->patience(env_.bootstrap_wait));
     // The id is unique even if two nodes have the same seed: no other directory
     // has our incarnation.
     if (now(self_) >= *due)
@@ -195,7 +202,7 @@ std::string node_state::waiting_for() const {
       "waiting for a member of cluster {}. A new cluster draws "
       "its own id: to create one, start without a cluster id",
       to_string(env_.expected_cluster));
-  if (guard_ && bootstrap_->complete())
+  if (guard_ && bootstrap_->complete(peers_.connected()))
     return guard_->waiting_for();
   return bootstrap_->waiting_for();
 }

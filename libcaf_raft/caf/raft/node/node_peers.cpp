@@ -47,6 +47,7 @@ bool node_peers::keep(const address_book& members,
     changed = true;
   }
   std::erase_if(last_seen_at_, [this](auto& x) { return !has(x.first); });
+  std::erase_if(traffic_, [this](auto& x) { return !has(x.first); });
   return changed;
 }
 
@@ -133,6 +134,7 @@ std::string node_peers::address_of(server_id id) const {
 
 void node_peers::add(server_id id, const address_list& addresses,
                      const hello& me) {
+  traffic_.try_emplace(id, std::make_shared<peer_traffic>());
   auto handle = spawn_at<peer_state>(
     self_->system(), place_,
     peer_state::setup{id,
@@ -141,7 +143,8 @@ void node_peers::add(server_id id, const address_list& addresses,
                       actor_cast<node_actor>(self_),
                       net_,
                       rng_(),
-                      {addresses.begin() + 1, addresses.end()}});
+                      {addresses.begin() + 1, addresses.end()},
+                      traffic_of(id)});
   for (auto& types : types_)
     post(self_, handle, types);
   peers_[id] = {handle, addresses};
@@ -188,7 +191,8 @@ std::vector<connection_status> node_peers::describe() const {
   for (auto& [id, x] : peers_)
     result.push_back({id, x.addresses.front(), x.link.connected, x.link.reason,
                       x.link.tls_problem,
-                      x.link.connected ? to_string(x.link.release) : ""});
+                      x.link.connected ? to_string(x.link.release) : "",
+                      *traffic_of(id)});
   return result;
 }
 

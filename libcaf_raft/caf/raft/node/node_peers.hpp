@@ -89,6 +89,11 @@ public:
     return peers_.at(id).link.release;
   }
 
+  /// Returns the counters of a node, which outlast the replacement of its peer.
+  std::shared_ptr<peer_traffic> traffic_of(server_id id) const {
+    return traffic_.at(id);
+  }
+
   /// Returns the state of all connections, for people.
   std::vector<connection_status> describe() const;
 
@@ -118,6 +123,7 @@ private:
   placement place_;
   std::mt19937_64 rng_;
   std::map<server_id, peer> peers_;
+  std::map<server_id, std::shared_ptr<peer_traffic>> traffic_;
   std::vector<send_frame> types_;
   /// The address that each member of a cluster reported last.
   std::map<server_id, std::string> last_seen_at_;

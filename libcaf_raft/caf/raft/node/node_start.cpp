@@ -98,6 +98,7 @@ node_runtime_settings runtime_settings_of(const node_settings& cfg,
   result.node.address = cfg.members[cfg.id.value - 1];
   result.node.join = cfg.join;
   result.node.bootstrap_wait = cfg.bootstrap_wait;
+  result.node.bootstrap_by_majority = cfg.bootstrap_by_majority;
   result.node.is_listening = false;
   result.node.expected_cluster = cfg.cluster;
   result.node.seed = seed;

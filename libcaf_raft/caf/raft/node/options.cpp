@@ -104,6 +104,8 @@ void add_options(actor_system_config& cfg, node_settings& to) {
     .add(to.join, "join", "join a running cluster")
     .add(to.bootstrap_wait, "bootstrap-wait",
          "how long the first member waits for a running cluster")
+    .add(to.bootstrap_by_majority, "bootstrap-by-majority",
+         "the first start needs only a majority")
     .add(to.reserve_bytes, "reserve-bytes", "disk space reserved ahead of need")
     .add(to.repair, "repair", "get damaged data from the other members")
     .add(to.journal_bytes, "journal-bytes", "the size of the journal")

@@ -19,7 +19,7 @@ struct openssl_free {
     std::tuple by_type{&BIO_vfree,          &EVP_PKEY_free,
                        &GENERAL_NAMES_free, &SSL_free,
                        &X509_free,          &X509_EXTENSION_free,
-                       &X509_STORE_CTX_free};
+                       &X509_CRL_free,      &X509_STORE_CTX_free};
     std::get<void (*)(T*)>(by_type)(x);
   }
 };

@@ -55,6 +55,10 @@ std::string pem_of(X509* certificate) {
   return written_by([&](BIO* to) { PEM_write_bio_X509(to, certificate); });
 }
 
+std::string pem_of(X509_CRL* revoked) {
+  return written_by([&](BIO* to) { PEM_write_bio_X509_CRL(to, revoked); });
+}
+
 std::string pem_of(EVP_PKEY* key) {
   return written_by([&](BIO* to) {
     PEM_write_bio_PrivateKey(to, key, nullptr, nullptr, 0, nullptr, nullptr);

@@ -27,6 +27,8 @@ result_of<openssl_ptr<EVP_PKEY>> key_in(const std::string& text);
 
 std::string pem_of(X509* certificate);
 
+std::string pem_of(X509_CRL* revoked);
+
 /// Returns a private key without a passphrase.
 std::string pem_of(EVP_PKEY* key);
 

@@ -3,6 +3,7 @@
 #include "caf/raft/cluster/renewal.hpp"
 #include "caf/raft/detail/absolute_name.hpp"
 #include "caf/raft/support/pem.hpp"
+#include "caf/raft/support/revocation.hpp"
 #include "caf/raft/support/tls_session.hpp"
 
 #include <fmt/chrono.h>
@@ -45,8 +46,9 @@ std::runtime_error cannot_work(const std::string& reason) {
 result_of<tls_texts> read_texts(const tls_files& files) {
   return or_unusable([&] {
     return tls_texts{*read_file(files.certificate), *read_file(files.key),
-                     files.authority.empty() ? ""
-                                             : *read_file(files.authority)};
+                     files.authority.empty() ? "" : *read_file(files.authority),
+                     files.revoked.empty() ? ""
+                                           : *read_revocations(files.revoked)};
   });
 }
 
@@ -184,7 +186,8 @@ tls_context::tls_context(tls_purpose purpose, const tls_files& files)
   : purpose_(purpose),
     names_{detail::absolute_name(files.certificate),
            detail::absolute_name(files.key),
-           detail::absolute_name(files.authority)} {
+           detail::absolute_name(files.authority),
+           detail::absolute_name(files.revoked)} {
   // nop
 }
 
@@ -212,6 +215,8 @@ tls_context::loaded tls_context::load(const tls_texts& texts) const {
     if (result.names.is_for_servers && result.names.is_for_clients)
       try_handshake(context, context);
   }
+  if (!texts.revoked.empty())
+    refuse_revoked(context, texts.revoked).value();
   return result;
 }
 

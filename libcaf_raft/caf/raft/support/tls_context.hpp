@@ -37,6 +37,9 @@ struct tls_texts {
   std::string certificate;
   std::string key;
   std::string authority{};
+  std::string revoked{};
+
+  CAF_RAFT_ALL_MEMBERS(certificate, key, authority, revoked)
 };
 
 /// When a certificate is valid, as far as those are that it depends on.
@@ -123,7 +126,8 @@ private:
   // Only for `refresh` and `watch`:
 
   tls_files names_;
-  watched_files files_{{names_.certificate, names_.key, names_.authority}};
+  watched_files files_{
+    {names_.certificate, names_.key, names_.authority, names_.revoked}};
   /// No warning is repeated before.
   wall_time next_warning_{};
 };
@@ -132,3 +136,5 @@ private:
 inline constexpr timespan file_check_interval = std::chrono::seconds(1);
 
 } // namespace caf::raft
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::tls_texts, 3)

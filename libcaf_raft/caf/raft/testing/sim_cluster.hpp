@@ -181,6 +181,11 @@ public:
   /// default, a member is given the addresses of all members.
   void give_addresses(server_id id, std::vector<std::string> addresses);
 
+  /// Sets `node_settings::bootstrap_by_majority` for the next starts of a member.
+  void bootstrap_by_majority(server_id id) {
+    members_.at(id).by_majority = true;
+  }
+
   /// Whether this is a bootstrap member that has an empty directory and was
   /// given only its own address. It bootstraps a cluster of its own unless a
   /// member that knows it contacts it first.
@@ -422,6 +427,7 @@ private:
     timespan date_lag{};
     std::unique_ptr<sim_process> process;
     bool joins = false;
+    bool by_majority = false;
     /// The addresses that it is started with; empty: those of all members.
     std::vector<std::string> addresses;
     uint64_t moves = 0;

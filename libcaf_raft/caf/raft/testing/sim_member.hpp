@@ -111,6 +111,7 @@ struct process_settings {
   bool shows_states = false;
   sim_release release = sim_release::current;
   unsigned balance_rate = 0;
+  bool bootstrap_by_majority = false;
 };
 
 /// The process of a member between a start and its end: all its real actors in

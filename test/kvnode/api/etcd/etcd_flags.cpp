@@ -20,6 +20,8 @@ TEST_CASE("flags of etcd become options") {
           "--history-age=365d"},
          {{"--experimental-watch-progress-notify-interval=5s"},
           "--watch-progress=5s"},
+         {{"--listen-peer-urls=https://a:1", "--peer-crl-file=a"},
+          "--tls-crl=a"},
          {{"--auth-token=jwt,ttl=1m"}, "--session-time=1m"},
          {{"--listen-peer-urls=https://127.0.0.1:1,https://a:1"},
           "--listen=a:1"},
@@ -32,9 +34,8 @@ TEST_CASE("flags of etcd become options") {
 TEST_CASE("a flag is refused if it is invalid, or promises more than we do") {
   for (std::string x :
        {"--nmae=a", "a", "--name", "--client-cert-auth=yes",
-        "--peer-cert-allowed-cn=a", "--peer-crl-file=a", "--force-new-cluster",
-        "--host-whitelist=a", "--initial-cluster-state=old",
-        "--listen-peer-urls=unix://a:1",
+        "--peer-cert-allowed-cn=a", "--force-new-cluster", "--host-whitelist=a",
+        "--initial-cluster-state=old", "--listen-peer-urls=unix://a:1",
         "--initial-advertise-peer-urls=https://a:1"}) {
     CAPTURE(x);
     CHECK_THROWS_AS(options_for({{x}, {}}), std::runtime_error);

@@ -1,4 +1,5 @@
 #include "kvnode/api/http/route_table.hpp"
+#include "kvnode/store/user_table.hpp"
 #include "kvnode/support/api_fixture.hpp"
 
 using namespace kvnode;
@@ -118,6 +119,21 @@ TEST_CASE_FIXTURE(users_fixture, "a session ends") {
     as_root("auth/user/add", R"({"name":"ann","password":"p"})");
   }
   CHECK(use("a") == "401 401 401 401");
+}
+
+TEST_CASE_FIXTURE(users_fixture, "only an aged session in use is renewed") {
+  auto renewals = [this] {
+    use("a");
+    return store.content->users()->take_renewals(10).size();
+  };
+  CHECK(renewals() == 0);
+  now += facts->logins.session_time / 2;
+  CHECK(renewals() == 1);
+  facts->logins.has_fixed_sessions = true;
+  CHECK(renewals() == 0);
+  facts->logins.has_fixed_sessions = false;
+  now += facts->logins.session_time;
+  CHECK(renewals() == 0);
 }
 
 TEST_CASE_FIXTURE(users_fixture, "passwords can be guessed only slowly") {

@@ -32,6 +32,9 @@ unable_to_run(uint64_t version, const configuration& members,
               const announced_versions& known, unheard others) {
   std::vector<server_id> result;
   for (auto& x : members.members) {
+    // It may never come, and has nothing to lose.
+    if (x.incarnation == absent_incarnation)
+      continue;
     auto i = known.find({x.id, x.incarnation});
     if (i == known.end() ? others == unheard::unable : !i->second.has(version))
       result.push_back(x.id);
