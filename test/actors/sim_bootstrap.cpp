@@ -404,14 +404,15 @@ TEST_CASE(
 
 TEST_CASE(
   "a majority without directories bootstraps nothing beside a survivor") {
-  new_cluster it{1, 3};
+  new_cluster it{1, 5};
   it.start_the_rest();
-  it.write(server_id{1});
-  for (auto id : {server_id{2}, server_id{3}}) {
+  it.write(server_id{5});
+  it.sim.crash(server_id{1}, crash_kind::process);
+  for (auto id : {server_id{2}, server_id{3}, server_id{4}}) {
     it.sim.crash(id, crash_kind::process);
     it.sim.wipe(id);
+    it.sim.start(id);
   }
-  it.start_the_rest();
   it.sim.run_for(30s);
   CHECK_FALSE(it.sim.disk(server_id{2}).cluster());
 }

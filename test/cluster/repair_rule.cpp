@@ -39,3 +39,11 @@ TEST_CASE("a member gives up its data only if the others are a majority") {
     CHECK(can_be_readmitted(members, server_id{1}) == x.may_member_1);
   }
 }
+
+TEST_CASE("a voter that has missed the bootstrap cannot readmit another") {
+  configuration members{.members = {{server_id{3}, "c:1", absent_incarnation}},
+                        .voters = {server_id{1}, server_id{2}, server_id{3}}};
+  CHECK_FALSE(can_be_readmitted(members, server_id{1}));
+  members.members[0].incarnation = incarnation_t{3};
+  CHECK(can_be_readmitted(members, server_id{1}));
+}

@@ -119,3 +119,13 @@ TEST_CASE("a new group begins with the oldest version of its leader, unless a "
   known[identity(2)] = {1, 3};
   CHECK_FALSE(next_switch(own, 1, three_members(), known));
 }
+
+TEST_CASE("a member that has missed the bootstrap holds up a switch only if it "
+          "is heard") {
+  auto members = three_members();
+  members.members[2].incarnation = absent_incarnation;
+  announced_versions known{{identity(1), {1, 2}}, {identity(2), {1, 2}}};
+  CHECK(next_switch({1, 2}, 1, members, known));
+  known[identity(3)] = {1, 1};
+  CHECK_FALSE(next_switch({1, 2}, 1, members, known));
+}

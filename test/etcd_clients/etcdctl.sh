@@ -167,10 +167,17 @@ metrics() {
     etcd_server_{leader_changes_seen,proposals_committed,proposals_applied}"_total $some" \
     etcd_{mvcc_db_total_size_{in,in_use_in},server_quota_backend}"_bytes $some" \
     etcd_network_peer_{sent,received}"_bytes_total{.*} $some" \
+    process_{open,max}"_fds $some" \
     etcd_network_client_grpc_{sent,received}"_bytes_total $some" \
     {etcd_disk_wal_fsync_duration_seconds_count,process_resident_memory_bytes}" $some"
   [[ $server != kvnode ]] \
     || has_series "grpc_server_handling_seconds_count{$put} $some" "kvnode_watches $some"
+  endpoints=127.0.0.1:$(client_port "$server" "$(leader_of "$server")")
+  within 60 times_its_peers || fail "the leader has no round trips"
+}
+
+times_its_peers() {
+  [[ $(curl -s "$endpoints/metrics") == *etcd_network_peer_round_trip_time_seconds_bucket* ]]
 }
 
 check_etcdctl() {

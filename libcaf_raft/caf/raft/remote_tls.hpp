@@ -9,6 +9,8 @@
 #include <caf/actor_system_config.hpp>
 #include <caf/openssl/manager.hpp>
 
+#include <stdexcept>
+
 // TLS for `publish_group` and `remote_group`, by CAF's OpenSSL module. Programs
 // that include this header must link with it: `-lcaf_openssl`, or CAF::openssl.
 
@@ -28,7 +30,10 @@ void isolate_tls_errors();
 ///              process that has published a group. So replace files only by
 ///              renaming others. The authority can also be a list of the
 ///              certificates that are trusted.
+/// @throws std::invalid_argument for a revocation list, which CAF cannot use.
 inline void configure_tls(actor_system_config& cfg, const tls_files& files) {
+  if (!files.revoked.empty())
+    throw std::invalid_argument{"configure_tls takes no revocation list"};
   cfg.load<openssl::manager>();
   cfg.set(caf_option("openssl.certificate"),
           detail::absolute_name(files.certificate));

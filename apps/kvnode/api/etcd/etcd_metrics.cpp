@@ -7,9 +7,12 @@
 
 #include <fmt/format.h>
 
+#include <unistd.h>
+
 #include <array>
 #include <chrono>
 #include <ctime>
+#include <filesystem>
 #include <map>
 #include <mutex>
 #include <span>
@@ -87,6 +90,12 @@ void add_process_series(metric_list& to) {
              measure_resident_memory());
   add_number(to, "process_cpu_seconds_total", "CPU time of the process.",
              static_cast<double>(std::clock()) / CLOCKS_PER_SEC);
+  std::error_code ignored;
+  std::filesystem::directory_iterator files{"/proc/self/fd", ignored};
+  add_number(to, "process_open_fds", "Open files and sockets.",
+             std::distance(files, {}));
+  add_number(to, "process_max_fds", "The limit of open files and sockets.",
+             sysconf(_SC_OPEN_MAX));
 }
 
 // -- its peers ----------------------------------------------------------------

@@ -78,7 +78,10 @@ bool can_be_readmitted(const configuration& newest, server_id id) {
     for (auto& x : newest.members)
       if (x.returns && x.id != id)
         all.insert(x.id);
-    return 2 * (all.size() - all.count(id)) > all.size();
+    auto others = std::ranges::count_if(all, [&](server_id x) {
+      return x != id && !core::names(newest, {x, absent_incarnation});
+    });
+    return 2 * static_cast<size_t>(others) > all.size();
   };
   return has_majority(newest.voters)
          && (newest.outgoing.empty() || has_majority(newest.outgoing));

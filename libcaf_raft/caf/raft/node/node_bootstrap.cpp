@@ -165,14 +165,14 @@ void node_state::bootstrap_when_due() {
   auto due = guard_ ? guard_->may_bootstrap_at() : std::nullopt;
   if (initial && complete_since_ && due && !bootstrapping_
       && !env_.expected_cluster) {
-    due = std::max(*due, *complete_since_
-                           + bootstrap_->patience(env_.bootstrap_wait));
+    auto when = *complete_since_ + bootstrap_->patience(env_.bootstrap_wait);
+    when = std::max(when, due.value_or(when));
     // The id is unique even if two nodes have the same seed: no other directory
     // has our incarnation.
-    if (now(self_) >= *due)
+    if (now(self_) >= when)
       bootstrap(cluster_id{(rng_() ^ env_.incarnation.value) | 1}, *initial);
     else
-      next = std::min(next, *due);
+      next = std::min(next, when);
   }
   wake_at(self_, next, wake{++timer_});
 }

@@ -20,8 +20,12 @@ bool others_can_replace(const storage::examination& found,
   auto allows = [&](const configuration_ptr& x) {
     return x ? can_be_readmitted(*x, cfg.id) : by_list;
   };
-  if (found.groups.empty())
-    return allows(found.owner.initial);
+  // Those that have missed the bootstrap have probably come since.
+  auto is_absent = [](auto& x) { return x.incarnation == absent_incarnation; };
+  if (auto& initial = found.owner.initial; found.groups.empty())
+    return initial && std::ranges::any_of(initial->members, is_absent)
+             ? by_list
+             : allows(initial);
   return std::ranges::all_of(found.groups, [&](auto& x) {
     return allows(x.second.summary.members);
   });

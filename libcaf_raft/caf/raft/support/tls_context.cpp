@@ -280,9 +280,13 @@ result_of<bool> tls_context::refresh() {
     return texts ? replace(*texts) : texts.error();
   });
   if (!result)
-    return cannot_use(fmt::format("cannot use {}: {}. The former certificate "
-                                  "stays in use",
-                                  names_.certificate, result.error().text));
+    return cannot_use(
+      fmt::format("cannot use {}: {}. The former certificate "
+                  "stays in use{}",
+                  names_.certificate, result.error().text,
+                  names_.revoked.empty()
+                    ? ""
+                    : ", with the former content of " + names_.revoked));
   return result;
 }
 

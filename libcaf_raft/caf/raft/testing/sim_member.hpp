@@ -112,6 +112,11 @@ struct process_settings {
   sim_release release = sim_release::current;
   unsigned balance_rate = 0;
   bool bootstrap_by_majority = false;
+
+  CAF_RAFT_ALL_MEMBERS(member, addresses, join, groups, cfg, make_machine, seed,
+                       now, log, application, tls, is_first_release,
+                       make_machine_of, date_lag, shows_states, release,
+                       balance_rate, bootstrap_by_majority)
 };
 
 /// The process of a member between a start and its end: all its real actors in
@@ -207,3 +212,5 @@ private:
 };
 
 } // namespace caf::raft::testing
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::testing::process_settings, 17)

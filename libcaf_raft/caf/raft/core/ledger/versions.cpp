@@ -32,11 +32,13 @@ unable_to_run(uint64_t version, const configuration& members,
               const announced_versions& known, unheard others) {
   std::vector<server_id> result;
   for (auto& x : members.members) {
-    // It may never come, and has nothing to lose.
-    if (x.incarnation == absent_incarnation)
-      continue;
-    auto i = known.find({x.id, x.incarnation});
-    if (i == known.end() ? others == unheard::unable : !i->second.has(version))
+    // A member that has missed the bootstrap may never come.
+    auto is_absent = x.incarnation == absent_incarnation;
+    auto i = is_absent ? std::ranges::find(known, x.id,
+                                           [](auto& y) { return y.first.id; })
+                       : known.find({x.id, x.incarnation});
+    if (i == known.end() ? others == unheard::unable && !is_absent
+                         : !i->second.has(version))
       result.push_back(x.id);
   }
   return result;
