@@ -112,6 +112,16 @@ end_watch_by_revoking() {
   prints '*granted*' user grant-role ann app
 }
 
+refuse_wrong_restores() {
+  local flags output wrong=$work/wrong
+  for flags in "" "$(peer_flags 1 3 | sed 's/--data-dir=[^ ]*//')"; do
+    "$kvnode" snapshot restore "$work/etcd.db" $flags --data-dir "$wrong" >/dev/null
+    output=$(timeout 60 "$work/etcd" $(peer_flags 2 3 | sed s/https/http/g) --data-dir "$wrong" 2>&1) || true
+    [[ $output == *'Restore again'* ]] || fail "a restore with '$flags' starts as m2: $output"
+    rm -r "$wrong"
+  done
+}
+
 # Member 1 comes last.
 start_with_majority() {
   local id endpoints=https://127.0.0.1:2379
@@ -136,6 +146,7 @@ check_swap() {
   prints '*Snapshot saved at*' snapshot save "$work/etcd.db"
   [[ $("$work/etcd" --data-dir "$work/m1" 2>&1) == *'has the data of etcd'* ]] \
     || fail "the directory of etcd is not refused"
+  refuse_wrong_restores
   swap "$work/etcd.db" "$kvnode" "$work/etcd"
   add_and_remove_member
   end_watch_by_revoking

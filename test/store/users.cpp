@@ -9,7 +9,8 @@
 
 #include <deque>
 
-namespace kvnode::testing::users_test {
+using namespace kvnode;
+using namespace kvnode::testing;
 
 namespace {
 
@@ -244,5 +245,3 @@ TEST_CASE("a session lasts at all members for as long as it is used at one") {
   cluster.sim.run_for(5min + 5s);
   CHECK(post(members.back(), "user/list").first == 401);
 }
-
-} // namespace kvnode::testing::users_test

@@ -2,6 +2,7 @@
 
 #include "kvnode/api/etcd/etcd_flags.hpp"
 #include "kvnode/api/etcd/etcd_version.hpp"
+#include "kvnode/api/etcd/flag_table.hpp"
 #include "kvnode/process/origin_note.hpp"
 
 #include <caf/raft/offline/invitation.hpp>
@@ -35,6 +36,24 @@ void make_data_dir(const flag_set& flags) {
   namespace fs = std::filesystem;
   if (fs::create_directories(data_dir_of(flags)))
     fs::permissions(data_dir_of(flags), fs::perms::owner_all);
+}
+
+void check_directory(const std::string& path) {
+  auto has = [&](const char* x) { return std::filesystem::exists(path + x); };
+  if (has("/member") && has("/LOCK"))
+    throw std::runtime_error{
+      path
+      + " has the data of kvnode, and etcd has begun another store in its "
+        "folder member. To go on with kvnode's, move that folder away"};
+  if (has("/member"))
+    throw std::runtime_error{path
+                             + " has the data of etcd, which kvnode reads only "
+                               "from a snapshot. Save one, move the directory "
+                               "aside, and see kvnode snapshot restore --help"};
+  if (has("/unfinished-cluster") && !has("/place"))
+    throw std::runtime_error{
+      path
+      + " is from a restore or recovery that was interrupted. Repeat that"};
 }
 
 // -- automatic certificates ---------------------------------------------------
@@ -109,8 +128,22 @@ member_place place_in_data(const flag_set& flags) {
     for (const auto& x : member->groups.front().members->members)
       known[x.id] = x.address;
   // A restore without flags has left the default.
-  if (known[member->id] == peer_url_of(flag_set{{}, {}}).address)
-    known[member->id] = peer_url_of(flags).address;
+  auto lacks_list = known.size() == 1
+                    && known[member->id]
+                         == peer_url_of(flag_set{{}, {}}).address;
+  auto own = peer_url_of(flags).address;
+  auto is_another = [&](auto& x) {
+    return x.first != member->id && x.second == own;
+  };
+  // Each member would become a cluster.
+  if (lacks_list ? etcd::items_of(flags.get("initial-cluster")).size() > 1
+                 : std::ranges::any_of(known, is_another))
+    throw std::runtime_error{
+      data_dir_of(flags)
+      + " was written for another member or list. Restore again, with the "
+        "--name and --initial-cluster of this start"};
+  if (lacks_list)
+    known[member->id] = own;
   return place_among(member->id, known);
 }
 
@@ -190,11 +223,7 @@ std::optional<options> options_as_etcd(const argument_list& args,
     throw text_wanted{
       fmt::format("etcd Version: {}\nkvnode Version: " CAF_RAFT_VERSION "\n",
                   etcd::etcd_version)};
-  if (std::filesystem::exists(data_dir_of(flags) + "/member"))
-    throw std::runtime_error{data_dir_of(flags)
-                             + " has the data of etcd, which kvnode reads only "
-                               "from a snapshot. Save one, move the directory "
-                               "aside, and see kvnode snapshot restore --help"};
+  check_directory(data_dir_of(flags));
   add_automatic_certificates(flags);
   auto translated = options_for(flags);
   auto early = parse_translated(translated, variables);

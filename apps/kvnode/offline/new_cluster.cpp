@@ -117,6 +117,7 @@ raft::result_of<new_cluster> create_cluster(replayed_store& from,
   if (!first)
     return first.error();
   auto source = from.changes().present();
+  source.keys = from.state().live().size();
   from.begin_anew(first->index, cfg.keeps_revisions);
   // The pointer does not own the store.
   std::shared_ptr<raft::state_machine> store{std::shared_ptr<void>{},

@@ -39,19 +39,21 @@ void founder_choice::hear(restored_member other, bool has_begun,
 
 founder_choice::decision founder_choice::decide(raft::time_point now) const {
   decision result;
+  size_t present = 0;
   auto begins_at = started_ + silence_;
   for (auto& [id, x] : others_) {
     if (x.valid_until <= now)
       continue;
     if (!share(x.cluster, self_.cluster, revision_bits))
       return {step::conflict, {id, x.cluster}};
+    ++present;
     if (x.has_begun)
       result = {step::join, {id, x.cluster}};
     // A higher one waits for us, unless it had begun just before it heard of us.
     begins_at = std::max(begins_at, id < self_.id ? raft::time_point::max()
                                                   : started_ + 2 * silence_);
   }
-  if (result.next == step::wait && now >= begins_at)
+  if (result.next == step::wait && now >= begins_at && present >= company_)
     result.next = step::begin;
   return result;
 }

@@ -47,10 +47,12 @@ public:
   };
 
   /// @param silence More than the time between two attempts to connect.
+  /// @param company How many others must wait with the same state before it begins.
   founder_choice(restored_member self, raft::time_point now,
-                 raft::timespan silence)
+                 raft::timespan silence, size_t company = 0)
     : self_(self),
       silence_(silence),
+      company_(company),
       started_(now) {
     // nop
   }
@@ -68,6 +70,7 @@ private:
 
   restored_member self_;
   raft::timespan silence_;
+  size_t company_;
   raft::time_point started_;
   std::map<raft::server_id, news> others_;
 };

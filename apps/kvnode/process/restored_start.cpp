@@ -120,8 +120,19 @@ start_node(caf::actor_system& sys, raft::node_settings cfg, log_output& lines,
     auto node = raft::node::start(sys, cfg);
     if (!node)
       return node;
-    founder_choice choice{
-      {cfg.id, note->own}, std::chrono::steady_clock::now(), silence_for(cfg)};
+    // With the line that `kvnode restore` prints, the other directories are empty.
+    auto company
+      = cfg.bootstrap_by_majority && !cfg.cluster ? cfg.members.size() / 2 : 0;
+    if (company > 0)
+      lines.say(
+        {raft::log_level::info,
+         {},
+         "waiting until a majority of the members is restored from this file "
+         "and started. Until then they refuse each other, which does no harm"});
+    founder_choice choice{{cfg.id, note->own},
+                          std::chrono::steady_clock::now(),
+                          silence_for(cfg),
+                          company};
     auto [next, other] = await_choice(**node, choice, lines, await_signal);
     if (next == founder_choice::step::wait)
       return std::unique_ptr<raft::node>{};
@@ -139,11 +150,10 @@ start_node(caf::actor_system& sys, raft::node_settings cfg, log_output& lines,
     forget_origin_note(cfg.data_dir);
     lines.say({raft::log_level::warning,
                {},
-               fmt::format(
-                 "another member was restored with the same keys, so "
-                 "this one joins its cluster. Use --cluster-id {} from now on. "
-                 "The unused copy can be removed: {}",
-                 to_string(note->joined), *aside)});
+               fmt::format("another member was restored with the same keys, so "
+                           "this one joins its cluster. Its id is {}. "
+                           "The unused copy can be removed: {}",
+                           to_string(note->joined), *aside)});
     enter(joins);
   }
   // The line that the restore has printed stays valid.

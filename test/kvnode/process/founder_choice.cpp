@@ -125,3 +125,11 @@ TEST_CASE(
   }
   CHECK(founders.size() == 5);
 }
+
+TEST_CASE("a restored member that needs company does not begin alone") {
+  founder_choice x{restore_at(1), first_start, silence, 1};
+  x.hear(restore_at(2), false, first_start);
+  CHECK(x.decide(first_start + 1h).next == step::wait);
+  x.hear(restore_at(3), false, first_start + 1h);
+  CHECK(x.decide(first_start + 1h).next == step::begin);
+}

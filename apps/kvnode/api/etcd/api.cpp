@@ -195,8 +195,10 @@ checked_token check_caller(const server_facts& facts, const method& wanted,
         || (wanted.role == admin && !result.token->prefix.empty()))
       result.refusal = error_of(store_error::denied);
   } else if (allowed.refusal) {
-    // Patroni and `etcdctl --cluster` ask for the members before they authenticate.
-    if (token.empty() && wanted.json_path == "cluster/member/list")
+    // Patroni and `etcdctl --cluster` ask for the members before they authenticate, and
+    // Patroni also before it replaces a session that has ended.
+    if (wanted.json_path == "cluster/member/list"
+        && (token.empty() || facts.has_users()))
       return {};
     result.refusal = token.empty() ? error_of(store_error::user_needed)
                                    : invalid_token();

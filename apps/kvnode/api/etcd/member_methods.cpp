@@ -78,7 +78,7 @@ pb::MemberListResponse list_of_members(const rpc& call,
   for (const auto& member : all.members) {
     auto& to = *result.add_members();
     to.set_id(member.id.value);
-    if (call.start().role != token_role::none)
+    if (call.start().role != token_role::none || !facts.tokens)
       to.add_peerurls((facts.peers_use_tls ? "https://" : "http://")
                       + on_one_line(member.address));
     to.set_islearner(is_learner(all, member.id));

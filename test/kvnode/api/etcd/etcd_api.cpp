@@ -246,7 +246,7 @@ TEST_CASE_FIXTURE(api_fixture, "members and status need no leader") {
         != std::string::npos);
   CHECK(post("cluster/member/list", R"({"linearizable":true})")
         == expanded("503 !14 no leader"));
-  CHECK(post("cluster/member/add", "").starts_with("501 "));
+  CHECK(post("maintenance/downgrade", "").starts_with("501 "));
   // Patroni needs only the URLs for clients.
   require_tokens({{"all", token_role::admin}});
   auto list = post("cluster/member/list", "");

@@ -1,13 +1,13 @@
 #include "kvnode/api/etcd/etcd_flags.hpp"
 
-#include "scratch_directory.hpp"
+#include "actors/scratch_directory.hpp"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
 #include <fstream>
 
-namespace kvnode::etcd::flags_test {
+using namespace kvnode::etcd;
 
 using word_list = std::vector<std::string>;
 
@@ -29,6 +29,13 @@ TEST_CASE("flags of etcd become options") {
     CAPTURE(x.second);
     CHECK(std::ranges::count(options_for({x.first, {}}), x.second) == 1);
   }
+}
+
+TEST_CASE("zero stands for the default, as in etcd") {
+  for (std::string x :
+       {"--watch-progress-notify-interval=0s", "--corrupt-check-time=0s",
+        "--quota-backend-bytes=0", "--auto-compaction-retention=0"})
+    CHECK(options_for({{x}, {}}) == options_for({{}, {}}));
 }
 
 TEST_CASE("a flag is refused if it is invalid, or promises more than we do") {
@@ -72,5 +79,3 @@ TEST_CASE("members agree on their ids whatever the order of their lists") {
     CHECK_THROWS(initial_place({{"--initial-cluster", list}, {}}));
   }
 }
-
-} // namespace kvnode::etcd::flags_test

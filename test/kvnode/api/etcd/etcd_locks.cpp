@@ -15,6 +15,7 @@ struct lock_fixture : testing::waiting_fixture {
   using opener = std::unique_ptr<call> (*)(rpc_start);
 
   lock_fixture() {
+    facts.changes = store.content;
     for (lease_id id : {10, 11, 12})
       run(grant_lease{.id = id, .seconds = 60});
   }
@@ -68,7 +69,7 @@ struct lock_fixture : testing::waiting_fixture {
     settle();
   }
 
-  server_facts facts{.changes = store.content};
+  server_facts facts;
 };
 
 } // namespace

@@ -34,6 +34,8 @@ std::string summary(const pb::WatchResponse& x) {
 // In base64, YQ== is a, Yg== is b, and Yw== is c.
 struct stream_fixture : testing::waiting_fixture {
   stream_fixture() {
+    facts.member = raft::server_id{7};
+    facts.progress_interval = std::chrono::seconds(1);
     put("z");
     open({});
   }
@@ -73,8 +75,7 @@ struct stream_fixture : testing::waiting_fixture {
     stream->served->on_room();
   }
 
-  server_facts facts{.member = raft::server_id{7},
-                     .progress_interval = std::chrono::seconds(1)};
+  server_facts facts;
   client* stream = nullptr;
 };
 

@@ -119,6 +119,10 @@ TEST_CASE_FIXTURE(users_fixture, "a session ends") {
     as_root("auth/user/add", R"({"name":"ann","password":"p"})");
   }
   CHECK(use("a") == "401 401 401 401");
+  // Patroni needs these to begin another one.
+  CHECK(post("cluster/member/list", "").starts_with("200"));
+  CHECK(get("/version").starts_with("200"));
+  CHECK(log_in("root").starts_with("Bearer"));
 }
 
 TEST_CASE_FIXTURE(users_fixture, "only an aged session in use is renewed") {
@@ -195,9 +199,9 @@ TEST_CASE_FIXTURE(users_fixture,
 
 TEST_CASE_FIXTURE(users_fixture,
                   "a transaction has as many parts as its member allows") {
-  auto body
-    = fmt::format(R"({{"compare":[{}]}})",
-                  fmt::join(std::vector(200, R"({"key":"YQ=="})"), ","));
+  auto body = fmt::format(
+    R"({{"compare":[{}]}})",
+    fmt::join(std::vector<std::string>(200, R"({"key":"YQ=="})"), ","));
   facts->max_parts = 199;
   CHECK(post("kv/txn", body).substr(0, 3) == "400");
   facts->max_parts = 200;
