@@ -164,6 +164,7 @@ private:
 
 void enable_users(store_cluster& cluster) {
   using enum user_change::op_t;
+  cluster.sim.start_all();
   auto is_enabled = false;
   for (auto i = 0; i < 60 && !is_enabled; ++i) {
     auto at = cluster.running_voters().front();

@@ -54,12 +54,13 @@ std::string hash_of_session(std::string_view secret) {
   return {hash.begin(), hash.end()};
 }
 
+/// Has no dot: after a move to etcd, that would wait for the entry instead of refusing.
 std::string session_token(std::string_view secret, raft::index_t entry) {
-  return std::string{secret} + '.' + std::to_string(entry.value);
+  return std::string{secret} + '-' + std::to_string(entry.value);
 }
 
 std::optional<session_name> parse_session_token(std::string_view token) {
-  auto dot = token.rfind('.');
+  auto dot = token.rfind('-');
   auto entry = dot != token.npos ? parse_number(token.substr(dot + 1))
                                  : std::nullopt;
   if (!entry || !begins_with_token(token))

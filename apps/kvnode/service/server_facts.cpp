@@ -13,9 +13,15 @@ server_facts::find_user(std::string_view token,
   if (!session
       && (!token.empty() || certified_name.empty() || !logins.by_certificate))
     return {};
-  auto users = changes->users();
-  auto is_too_early = !has_caught_up
-                      || (session && session->entry > users->revision());
+  auto users = changes ? changes->users() : nullptr;
+  if (!users)
+    return {};
+  auto is_too_early
+    = !has_caught_up
+      || (session
+          && session->entry > users->revision()
+          // A restore loses sessions, and jumps beyond their entries.
+          && session->entry > changes->present().compacted);
   auto renewal = logins.has_fixed_sessions ? 0 : logins.session_seconds();
   auto found = session ? users->find_session(session->hash, seconds(), renewal)
                        : users->find_user(certified_name);

@@ -73,7 +73,9 @@ private:
     if (piece->is_last)
       return check(*x, *piece);
     auto& sim = cluster_.sim;
-    sim.at(sim.now() + cluster_.draw(600) * 1ms, [this, x] { ask(x); });
+    // Some pauses outlast the history.
+    auto longest = cluster_.draw(8) == 0 ? 4000 : 600;
+    sim.at(sim.now() + cluster_.draw(longest) * 1ms, [this, x] { ask(x); });
   }
 
   void check(open_backup& x, const kv_export::piece& about) {

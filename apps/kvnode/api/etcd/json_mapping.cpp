@@ -75,7 +75,7 @@ std::optional<std::string> string_in(const nlohmann::json& from,
 
 void read_message(const nlohmann::json& from, Message& to, int depth);
 
-/// Sets a field, or adds to it. Requests repeat only messages and enumerations.
+/// Sets a field, or adds to it. The schema has no lists of numbers or booleans.
 /// @returns False if the value is not of the field's type.
 bool read_field(const nlohmann::json& from, const FieldDescriptor* field,
                 Message& to, int depth) {
@@ -92,7 +92,9 @@ bool read_field(const nlohmann::json& from, const FieldDescriptor* field,
     case FieldDescriptor::CPPTYPE_UINT64:
       return set(&Reflection::SetUInt64, integer_in<uint64_t>(from));
     case FieldDescriptor::CPPTYPE_STRING:
-      return set(&Reflection::SetString, string_in(from, *field));
+      return set(field->is_repeated() ? &Reflection::AddString
+                                      : &Reflection::SetString,
+                 string_in(from, *field));
     case FieldDescriptor::CPPTYPE_ENUM:
       return set(field->is_repeated() ? &Reflection::AddEnumValue
                                       : &Reflection::SetEnumValue,

@@ -78,8 +78,9 @@ permission check_client(std::string_view token, std::string_view certified_name,
   auto has_users = users != nullptr && users->has_users();
   if (needed == token_role::none || (tokens == nullptr && !has_users))
     return {};
-  auto found = has_users ? users->find_user(token, certified_name)
-                         : user_source::search_result{};
+  // Also without users, since a member that lags may not know of them.
+  auto found = users != nullptr ? users->find_user(token, certified_name)
+                                : user_source::search_result{};
   if (found.user) {
     auto result = check_role(*found.user, needed);
     result.owner = std::move(found.user);

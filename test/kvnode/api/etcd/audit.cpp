@@ -183,9 +183,12 @@ TEST_CASE_FIXTURE(audit_fixture,
   http->calls().on(asked.back().id, raft::outcome{});
   check("done");
   send("POST /v3/maintenance/transfer-leadership", "ops", R"({"targetID":2})");
+  // The member catches up first.
+  http->calls().on(asked.back().id, raft::outcome{});
   http->calls().on(asked.back().id, late);
   check("unknown: etcdserver: request timed out");
   call("Maintenance/MoveLeader", "ops", "\x08\x02");
+  grpc->calls().on(asked.back().id, raft::outcome{});
   grpc->calls().on(asked.back().id, raft::outcome{});
   check("done");
 }
@@ -227,6 +230,7 @@ TEST_CASE_FIXTURE(
   check("etcdserverpb.KV/Range, token 'part'", denied);
   send("POST /v3/auth/authenticate", "",
        R"({"name":"secret-ops","password":"ops"})");
+  http->calls().on(asked.back().id, raft::outcome{});
   check("etcdserverpb.Auth/Authenticate",
         "refused: the user or the password is wrong");
   call("KV/Put", "wrong", "");

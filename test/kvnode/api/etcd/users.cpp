@@ -105,6 +105,14 @@ TEST_CASE_FIXTURE(users_fixture,
     CHECK(post(path, "") == expanded("400 !3 user name is empty"));
 }
 
+TEST_CASE_FIXTURE(
+  users_fixture,
+  "a member that knows no users yet does not call a session invalid") {
+  require_tokens({{"all", token_role::admin}});
+  facts->changes = direct_store{}.content;
+  CHECK(get("/kv/a").starts_with("503"));
+}
+
 TEST_CASE_FIXTURE(users_fixture, "a session ends") {
   SUBCASE("with its time") {
     now += facts->logins.session_time;
@@ -119,6 +127,7 @@ TEST_CASE_FIXTURE(users_fixture, "a session ends") {
     as_root("auth/user/add", R"({"name":"ann","password":"p"})");
   }
   CHECK(use("a") == "401 401 401 401");
+  status.members.value = std::make_shared<raft::configuration>();
   // Patroni needs these to begin another one.
   CHECK(post("cluster/member/list", "").starts_with("200"));
   CHECK(get("/version").starts_with("200"));
