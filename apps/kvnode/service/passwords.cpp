@@ -60,12 +60,12 @@ std::string session_token(std::string_view secret, raft::index_t entry) {
 }
 
 std::optional<session_name> parse_session_token(std::string_view token) {
-  auto dot = token.rfind('-');
-  auto entry = dot != token.npos ? parse_number(token.substr(dot + 1))
-                                 : std::nullopt;
+  auto dash = token.rfind('-');
+  auto entry = dash != token.npos ? parse_number(token.substr(dash + 1))
+                                  : std::nullopt;
   if (!entry || !begins_with_token(token))
     return std::nullopt;
-  return session_name{hash_of_session(token.substr(0, dot)),
+  return session_name{hash_of_session(token.substr(0, dash)),
                       raft::index_t{*entry}};
 }
 
