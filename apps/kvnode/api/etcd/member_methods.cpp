@@ -19,7 +19,7 @@ namespace {
 
 /// Calls `then` with the status of this member, or fails the call.
 template <class Then>
-void with_status(rpc& call, Then then) {
+void with_status(rpc& call, const Then& then) {
   call.start().channel.ask(ask_status{}, [&call, then](const raft::status* x) {
     if (x == nullptr)
       call.fail(
@@ -32,7 +32,7 @@ void with_status(rpc& call, Then then) {
 /// Calls `then` with the status of this member and the description of its store,
 /// which is empty if the store cannot give one. Needs no leader, and no rights.
 template <class Then>
-void describe_member(rpc& call, Then then) {
+void describe_member(rpc& call, const Then& then) {
   with_status(call, [&start = call.start(), then](const raft::status& status) {
     store_result unknown{.revision = start.facts.changes->present().newest};
     auto request = admit(start.facts, {}, describe_store{},

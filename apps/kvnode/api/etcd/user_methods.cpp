@@ -26,7 +26,7 @@ Response response_for(const rpc& call) {
 
 /// Runs `work` on a thread of its own, where it may outlive the call.
 template <class Work, class Then>
-void after_work(rpc& call, Work work, Then then) {
+void after_work(rpc& call, const Work& work, const Then& then) {
   auto result = std::make_shared<decltype(work())>();
   call.start().channel.ask(ask_work{[=] { *result = work(); }, true},
                            [=, &call](const raft::outcome& x) {
