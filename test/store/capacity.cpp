@@ -209,17 +209,21 @@ TEST_CASE("under faults, all members refuse just the writes beyond the limit") {
     plan.kinds = {fault_kind::crash, fault_kind::isolate};
     raft::testing::swarm_faults faults{sim, plan};
     faults.start();
-    for (int i = 0; i < 600; ++i) {
+    auto refusals = [&] {
+      return std::ranges::count_if(cluster.decisions,
+                                   [](auto& x) { return x.second; });
+    };
+    // Some plans leave hardly any time with a leader, so the store fills only after them.
+    for (int i = 0; i < 600 || (refusals() <= 10 && i < 6000); ++i) {
       cluster.write_something();
       sim.run_for(30ms);
+      if (i == 599)
+        faults.stop();
     }
-    faults.stop();
     sim.run_for(15s);
     same_everywhere(sim, only_group, encode_request(describe_store{}),
                     faults.sound());
-    CHECK(
-      std::ranges::count_if(cluster.decisions, [](auto& x) { return x.second; })
-      > 10);
+    CHECK(refusals() > 10);
     for (auto id : faults.sound())
       CHECK(cluster.usage_at(id).limit == 8000);
   });
