@@ -65,6 +65,9 @@ private:
       if (has_written)
         lose_unflushed(id);
     }
+    // kvnode exits when it is removed, which unlocks a shared directory.
+    if (sim.has_ended(id))
+      return x.reset();
     auto process = cluster_.process(id);
     if (!process || sim.is_paused(id))
       return;
