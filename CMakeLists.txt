@@ -52,9 +52,14 @@ if(PROJECT_IS_TOP_LEVEL)
   if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     # Precompiled headers need the sloppiness. The depend mode saves the preprocessor,
     # which otherwise reads all headers once more before each compilation.
-    set(CMAKE_CXX_COMPILER_LAUNCHER
-        ${CMAKE_COMMAND} -E env CCACHE_DEPEND=1
-        CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+    set(caching CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros)
+    # With relative paths, all checkouts share the cache. Debuggers need absolute ones, and
+    # so do clang's precompiled headers. Only Ninja runs all compilers in one directory.
+    if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
+       AND CMAKE_GENERATOR STREQUAL "Ninja")
+      list(APPEND caching CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1)
+    endif()
+    set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${caching} ${CCACHE})
   endif()
   # g++ collects its garbage from 256 MB on, which takes 7 % of its time. This is 1 GB.
   add_compile_options(
@@ -81,6 +86,8 @@ else()
   # The warnings and -Werror of the parent project are meant for its own code.
   add_compile_options(-w)
 endif()
+# See caf_raft_include_of in cmake/helpers.cmake.
+add_compile_options(-iquote${PROJECT_SOURCE_DIR})
 # Leaves out the includes that public headers keep only for older programs.
 add_compile_definitions(CAF_RAFT_NO_TRANSITIVE_INCLUDES)
 if(CAF_RAFT_WERROR)

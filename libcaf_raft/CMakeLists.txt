@@ -8,7 +8,7 @@ set(headers <fmt/format.h> <algorithm> <charconv> <chrono> <deque> <filesystem>
 caf_raft_add_precompiled(caf_raft_std_headers HEADERS ${headers} LINK fmt::fmt)
 caf_raft_add_precompiled(
   caf_raft_actor_headers LINK fmt::fmt CAF::io
-  HEADERS ${CMAKE_CURRENT_SOURCE_DIR}/caf/raft/client.hpp ${headers} <future> <random>)
+  HEADERS <caf/raft/client.hpp> ${headers} <future> <random>)
 set_target_properties(caf_raft_std_headers caf_raft_actor_headers
                       PROPERTIES POSITION_INDEPENDENT_CODE ON)
 

@@ -28,7 +28,7 @@ string(JOIN | threaded_tests
 add_library(test_main OBJECT main.cpp)
 target_include_directories(test_main PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_compile_definitions(
-  test_main PUBLIC TEST_SOURCE_DIR="${CMAKE_CURRENT_SOURCE_DIR}")
+  test_main PRIVATE TEST_SOURCE_DIR="${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(test_main PUBLIC doctest::doctest)
 
 set(test_headers <doctest/doctest.h> <fmt/format.h>)
@@ -236,6 +236,8 @@ file(GLOB counted CONFIGURE_DEPENDS
 add_executable(swarm_counted EXCLUDE_FROM_ALL actors/sim_swarm.cpp ${counted})
 # Otherwise the linter would check these files twice.
 set_target_properties(swarm_counted PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
+# gcov needs the absolute paths, which ccache would shorten.
+set_target_properties(swarm_counted PROPERTIES CXX_COMPILER_LAUNCHER "")
 target_compile_options(swarm_counted PRIVATE --coverage)
 target_link_options(swarm_counted PRIVATE --coverage LINKER:-z,muldefs)
 target_link_libraries(swarm_counted PRIVATE test_main caf_raft_test)

@@ -62,9 +62,7 @@ add_custom_command(
   DEPENDS ${PROJECT_SOURCE_DIR}/schemas/etcd.proto)
 # For scripts/check-tidy, as in caf_raft_target_schema.
 add_custom_target(kvnode_etcd_schema DEPENDS ${generated}/etcd.pb.h)
-set_source_files_properties(
-  ${generated}/etcd.pb.cc PROPERTIES COMPILE_OPTIONS -w
-                                     SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(${generated}/etcd.pb.cc PROPERTIES COMPILE_OPTIONS -w)
 caf_raft_add_kvnode_folder(api/etcd kvnode_api_http protobuf::libprotobuf yaml-cpp)
 target_sources(kvnode_api_etcd PRIVATE ${generated}/etcd.pb.cc)
 target_include_directories(kvnode_api_etcd SYSTEM PUBLIC ${generated})

@@ -1,5 +1,6 @@
 #include "caf/raft/testing/scenario/scenario.hpp"
 #include "caf/raft/testing/scenario/scenario_file.hpp"
+#include "test_file.hpp"
 
 #include <doctest/doctest.h>
 
@@ -22,7 +23,7 @@ namespace {
 
 std::vector<fs::path> scenario_files() {
   std::vector<fs::path> result;
-  fs::path dir{TEST_SOURCE_DIR "/scenario"};
+  fs::path dir{test_file("scenario")};
   for (auto& x : fs::recursive_directory_iterator{dir})
     if (x.path().extension() == ".txt")
       result.push_back(x.path());

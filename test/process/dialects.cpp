@@ -2,6 +2,7 @@
 // supports.
 
 #include "process/support/testing.hpp"
+#include "test_file.hpp"
 
 #include <csignal>
 #include <filesystem>
@@ -44,7 +45,7 @@ void await_health(uint16_t port) {
 class procfile {
 public:
   procfile() {
-    std::ifstream in{TEST_SOURCE_DIR "/../Procfile"};
+    std::ifstream in{test_file("../Procfile")};
     std::string line;
     while (std::getline(in, line)) {
       auto colon = line.find(':');

@@ -2,6 +2,7 @@
 // one.
 
 #include "process/support/testing.hpp"
+#include "test_file.hpp"
 
 #include <cstdlib>
 #include <filesystem>
@@ -14,8 +15,7 @@ namespace {
 void unpack(const std::string& name, const std::string& to) {
   std::filesystem::create_directories(to);
   command tar{.args = {"/bin/tar", "-xzf",
-                       TEST_SOURCE_DIR "/released/" + name + ".tar.gz", "-C",
-                       to},
+                       test_file("released/" + name + ".tar.gz"), "-C", to},
               .environment = {},
               .directory = to};
   auto end = process{tar}.wait(seconds(60));
@@ -127,7 +127,7 @@ TEST_CASE("a directory of 0.2.0 opens with its keys, history and leases") {
 
 TEST_CASE("a backup and an archive of 0.2.0 are restored with all their data") {
   temporary_directory home;
-  std::string source = TEST_SOURCE_DIR "/released/0.2.0/store.backup";
+  std::string source = test_file("released/0.2.0/store.backup");
   SUBCASE("the backup") {
     // nop
   }

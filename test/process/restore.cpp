@@ -2,6 +2,7 @@
 
 #include "kvnode/offline/moment.hpp"
 #include "process/support/testing.hpp"
+#include "test_file.hpp"
 
 #include <fmt/format.h>
 
@@ -225,7 +226,7 @@ TEST_CASE("the manual's script puts any keys back into a running cluster") {
   auto revision = x.have_accident();
   x.put("users/again", keys["users/again"] = "new");
   CHECK(x.run("kvnode archive archive --prefix ''").says("writes 1"));
-  auto page = contents_of(TEST_SOURCE_DIR "/../docs/operate/restore.md");
+  auto page = contents_of(test_file("../docs/operate/restore.md"));
   auto begin = page.find("```sh\n") + 6;
   auto script = page.substr(begin, page.find("```", begin) - begin);
   for (auto [from, to] :

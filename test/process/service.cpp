@@ -2,6 +2,7 @@
 
 #include "process/support/service_socket.hpp"
 #include "process/support/testing.hpp"
+#include "test_file.hpp"
 
 #include <fmt/format.h>
 
@@ -86,8 +87,7 @@ TEST_CASE("systemd is asked for more time while the log is read") {
   servers.disk(1).set(DISK_WELL);
   await("the start", [&] { return systemd.has("READY=1"); });
   // Everything else that it may wait for has a limit.
-  auto unit = contents_of(TEST_SOURCE_DIR
-                          "/../packaging/debian/kvnode.service");
+  auto unit = contents_of(test_file("../packaging/debian/kvnode.service"));
   CHECK(unit.find("\nTimeoutStartSec=30\n") != unit.npos);
 }
 

@@ -1,6 +1,7 @@
 #include "kvctl/support/command_line.hpp"
 #include "kvctl/support/replies.hpp"
 #include "kvctl/text/output.hpp"
+#include "test_file.hpp"
 
 #include <doctest/doctest.h>
 
@@ -119,7 +120,7 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(
   support_fixture,
   "support fails without a member, a valid token or a place for its file") {
-  CHECK(run("h:1", TEST_SOURCE_DIR).code == outcome::not_done);
+  CHECK(run("h:1", test_file(".")).code == outcome::not_done);
   down = {1};
   CHECK(run("h:1").code == outcome::not_done);
   special["1 /status"] = refusal(401);

@@ -3,6 +3,7 @@
 #include "caf/raft/data/release.hpp"
 #include "kvnode/options/client_urls.hpp"
 #include "kvnode/support/temporary_file.hpp"
+#include "test_file.hpp"
 
 #include <doctest/doctest.h>
 
@@ -354,7 +355,7 @@ TEST_CASE("invalid options in a file are refused with one line") {
 }
 
 TEST_CASE("the Debian package is configured for this machine alone") {
-  const std::string name = TEST_SOURCE_DIR "/../packaging/debian/kvnode.conf";
+  const std::string name = test_file("../packaging/debian/kvnode.conf");
   auto x = parsed({"--config", name});
   CHECK(x.http_host == "127.0.0.1");
   CHECK(x.node.members == words{"127.0.0.1:9021"});

@@ -1,6 +1,7 @@
 #include "backup_file/backup_file.hpp"
 #include "kvnode/support/store_fixture.hpp"
 #include "kvnode/support/temporary_file.hpp"
+#include "test_file.hpp"
 #include <caf/raft/backup/new_file.hpp>
 
 #include <openssl/sha.h>
@@ -69,7 +70,7 @@ std::string text_in(const std::string& path) {
 backup_file::summary load_golden(const std::string& name, store_fixture& to) {
   auto loader = to.store.loader();
   auto result
-    = backup_file::read(TEST_SOURCE_DIR "/kvnode/data/" + name,
+    = backup_file::read(test_file("kvnode/data/" + name),
                         [&](auto x) { loader->write(raft::as_bytes(x)); });
   loader->finish();
   return result;

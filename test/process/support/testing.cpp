@@ -1,4 +1,5 @@
 #include "process/support/testing.hpp"
+#include "test_file.hpp"
 
 #include <fmt/format.h>
 
@@ -73,7 +74,7 @@ bool installed(const std::string& path) {
 std::vector<std::string> operations_examples(const std::string& language) {
   std::string page;
   for (std::string name : {"running.md", "copying.md", "proxies.md"}) {
-    std::ifstream in{TEST_SOURCE_DIR "/../docs/operate/" + name};
+    std::ifstream in{test_file("../docs/operate/" + name)};
     page += std::string{std::istreambuf_iterator<char>{in}, {}};
   }
   auto fence = "```" + language + "\n";

@@ -6,6 +6,7 @@
 #include "process/support/workload.hpp"
 
 #include "caf/raft/testing/linearizability.hpp"
+#include "test_file.hpp"
 
 #include <doctest/doctest.h>
 
@@ -42,8 +43,7 @@ std::vector<std::string> operations_examples(const std::string& language);
 inline const std::string promtool = "/usr/bin/promtool";
 
 /// Where the alert rules and the dashboard are.
-inline const std::string monitoring_directory = TEST_SOURCE_DIR
-  "/../monitoring";
+inline const std::string monitoring_directory = test_file("../monitoring");
 
 /// Runs promtool until it ends, and checks that it finds no problem.
 /// @param directory Its working directory.

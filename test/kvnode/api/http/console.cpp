@@ -1,6 +1,7 @@
 #include <caf/raft/admin/console.hpp>
 
 #include "kvnode/support/route_text.hpp"
+#include "test_file.hpp"
 
 #include <doctest/doctest.h>
 
@@ -56,7 +57,7 @@ TEST_CASE("all files of the console are served, and no other path is used") {
   for (std::string folder :
        {"apps/kvnode/console", "libcaf_raft/caf/raft/admin/console"})
     std::ranges::copy(
-      std::filesystem::directory_iterator{TEST_SOURCE_DIR "/../" + folder},
+      std::filesystem::directory_iterator{test_file("../" + folder)},
       std::back_inserter(files));
   size_t scripts = 0;
   for (auto& x : files) {

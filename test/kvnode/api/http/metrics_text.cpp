@@ -1,6 +1,7 @@
 #include "kvnode/archive/archiver.hpp"
 #include "kvnode/process/damage_counts.hpp"
 #include "kvnode/support/scrape.hpp"
+#include "test_file.hpp"
 
 #include <doctest/doctest.h>
 
@@ -38,7 +39,7 @@ raft::status sample_member() {
 }
 
 std::string content_of(const std::string& path) {
-  std::ifstream in{TEST_SOURCE_DIR "/../" + path};
+  std::ifstream in{test_file("../" + path)};
   std::string result{std::istreambuf_iterator<char>{in}, {}};
   REQUIRE(!result.empty());
   return result;
