@@ -147,7 +147,7 @@ struct node_fixture : virtual_process {
     });
   }
 
-  collector<bootstrap_cluster> log{sys.system()};
+  collector<bootstrap_cluster, all_updated> log{sys.system()};
   std::shared_ptr<fake_transport> network
     = std::make_shared<fake_transport>(sys.system());
   std::vector<std::string> lines;

@@ -120,3 +120,37 @@ TEST_CASE("a refused member is not taken for too old once it is updated") {
     CHECK(x.status_of(third).leader == x.sim.leader());
   }
 }
+
+TEST_CASE("directories keep their format until all members are updated") {
+  sim_cluster sim{cluster_settings{}};
+  sim.set_release(third, sim_release::previous);
+  sim.start_all();
+  sim.run_for(10s);
+  REQUIRE(sim.leader());
+  CHECK(!sim.disk(first).has_newest_format());
+  // A member that is down may come back with either release.
+  sim.crash(third, crash_kind::process);
+  sim.crash(first, crash_kind::process);
+  sim.start(first);
+  sim.run_for(10s);
+  CHECK(!sim.disk(first).has_newest_format());
+  sim.set_release(third, sim_release::current);
+  sim.start(third);
+  sim.run_for(10s);
+  CHECK(sim.disk(first).has_newest_format());
+}
+
+TEST_CASE("a node that restarts waits for the members of all its groups") {
+  cluster_settings cfg;
+  cfg.groups = {one, group_id{2}};
+  cfg.nodes_of[one].members = {first};
+  sim_cluster sim{cfg};
+  sim.set_release(third, sim_release::previous);
+  sim.start_all();
+  for (auto i = 0; i < 5; ++i) {
+    sim.run_for(10s);
+    CHECK(!sim.disk(first).has_newest_format());
+    sim.crash(first, crash_kind::process);
+    sim.start(first);
+  }
+}

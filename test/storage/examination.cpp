@@ -290,7 +290,7 @@ TEST_CASE_FIXTURE(examined_directory, "a newer format is no damage") {
     txn.put(txn.main_table(), format_key, seal(format_key, format_version + 1));
     txn.commit();
   }
-  CHECK_THROWS_WITH(look(), doctest::Contains("it has format 4"));
+  CHECK_THROWS_WITH(look(), doctest::Contains("it has format 5"));
   CHECK(open_log_store(settings).error().cause == failure_cause::other);
 }
 

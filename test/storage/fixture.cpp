@@ -53,6 +53,14 @@ configuration_ptr voters(std::initializer_list<uint64_t> ids) {
   return result;
 }
 
+namespace {
+
+bool wants_packs() {
+  return std::getenv("CAF_RAFT_TEST_PACKS") != nullptr;
+}
+
+} // namespace
+
 storage::store_settings settings_for(const std::string& directory) {
   storage::store_settings result;
   result.directory = directory;
@@ -60,7 +68,7 @@ storage::store_settings settings_for(const std::string& directory) {
   result.incarnation = incarnation_t{77};
   result.codec = plain_codec();
   result.map_size = size_t{1} << 30;
-  result.reserve_bytes = 0;
+  result.reserve_bytes = wants_packs() ? 4 << 20 : 0;
   result.own_tables = 1;
   auto* on = std::getenv("CAF_RAFT_TEST_JOURNAL");
   return on != nullptr && std::strcmp(on, "1") == 0 ? with_journal(result)
@@ -77,8 +85,10 @@ store_ptr open_store(const storage::store_settings& xs) {
   auto result = storage::open_log_store(xs);
   if (!result)
     FAIL(result.error().text);
+  if (wants_packs())
+    (*result)->use_newest_format();
   // The journal accepts only what fits into the reserved space of LMDB.
-  if (xs.journal_bytes != 0)
+  if (xs.journal_bytes != 0 || wants_packs())
     reclaim_space(**result);
   return std::move(*result);
 }

@@ -78,3 +78,26 @@ TEST_CASE("the shared table has the layout of format 3") {
   CHECK(numbers_in(at.key()) == numbers{1, 7});
   CHECK(as_text(at.value()) == as_text(xs.front().record()));
 }
+
+TEST_CASE("a pack has the layout of format 4") {
+  temp_dir dir;
+  auto settings = settings_for(dir.path());
+  settings.reserve_bytes = 4 << 20;
+  auto xs = make_entries(1, 5, 2, 11);
+  {
+    auto store = open_store(settings);
+    store->use_newest_format();
+    reclaim_space(*store);
+    put(*store, appending(xs));
+  }
+  auto env = open_as_tool(dir, MDB_RDONLY);
+  lmdb::transaction txn{env, lmdb::transaction::access::read};
+  auto format = txn.get(txn.main_table(), "format")->subspan(checksum_size);
+  CHECK(numbers_in(format) == numbers{4});
+  lmdb::cursor at{txn, *txn.open_table("log.1", false)};
+  REQUIRE(at.move(MDB_LAST));
+  CHECK(numbers_in(at.key()) == numbers{1});
+  CHECK(
+    as_text(at.value())
+    == std::string{as_text(xs[0].record())}.append(as_text(xs[1].record())));
+}

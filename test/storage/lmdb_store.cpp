@@ -132,13 +132,13 @@ TEST_CASE("the directory of another server is refused") {
 TEST_CASE("a newer format is refused before its records are read") {
   temp_dir dir;
   open_store(settings_for(dir.path()));
-  auto record = seal(format_key, uint64_t{4});
+  auto record = seal(format_key, uint64_t{5});
   plant(dir, format_key, record);
   plant(dir, "something", record);
   auto why = why_not(settings_for(dir.path()));
   CHECK(why.code == errc::storage_failed);
-  CHECK(contains(why.text, "it has format 4, but this version supports only"
-                           " formats 1 to 3"));
+  CHECK(contains(why.text, "it has format 5, but this version supports only"
+                           " formats 1 to 4"));
 }
 
 TEST_CASE("unknown and missing records are refused") {

@@ -41,6 +41,7 @@ struct conditions {
   size_t journal_bytes = 0;
   /// Each process has a journal of another size, or none, and another reserve.
   bool change_options = false;
+  bool packs = false;
   /// How many cases to try at each point.
   size_t cases = 4;
 };
@@ -123,6 +124,8 @@ private:
     if (how_.change_options)
       settings_ = with_other_options(settings_, numbers_);
     store_ = open_store(settings_);
+    if (how_.packs)
+      store_->use_newest_format();
     auto found = contents_of(*store_);
     REQUIRE(found);
     auto newest = find(*found, promised_, history_.size());
@@ -342,6 +345,10 @@ TEST_CASE("a power failure loses nothing that was promised") {
   SUBCASE("with a journal of another size, or none, at each start") {
     how = journal;
     how.change_options = true;
+  }
+  SUBCASE("with packs") {
+    how = journal;
+    how.packs = true;
   }
   auto result = live(how, repeats(8));
   report(result);

@@ -173,6 +173,7 @@ task<> local_members::ended(group_id id) {
   if (own.member)
     tell_watchers(member_ended{own.name, id});
   node.forget(id, keeps_data);
+  post(self, node.actors.node, drop_group{id, {}, keeps_data});
   awaited_reply<stopped> log{self};
   post(self, node.actors.disk, drop_group{id, log.address(), keeps_data});
   auto is_done = co_await log.get();

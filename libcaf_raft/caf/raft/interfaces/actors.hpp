@@ -145,6 +145,9 @@ struct stop_log {
   stop_listener reply_to;
 };
 
+/// All members run this release or a later one, so none goes back to the one before.
+struct all_updated {};
+
 /// To itself: commit the queued writes.
 struct drain {};
 
@@ -156,7 +159,8 @@ struct seal_if_idle {};
 
 using log_actor
   = receiver_of<recover_group, report_stored, store, bootstrap_cluster, drain,
-                sync_if_idle, seal_if_idle, wake, drop_group, stop_log>;
+                sync_if_idle, seal_if_idle, wake, drop_group, all_updated,
+                stop_log>;
 
 /// The answer to `read_log`.
 struct log_read {
@@ -473,9 +477,10 @@ struct drain_node {
 
 using node_actor
   = receiver_of<hello_received, node_message_received, incoming_closed,
-                peer_link_changed, add_group, remove_group, configuration_known,
-                report_connections, cluster_bootstrapped, listening, pulse_due,
-                leadership_known, drain_node, use_relay, wake, stop>;
+                peer_link_changed, add_group, remove_group, drop_group,
+                configuration_known, report_connections, cluster_bootstrapped,
+                listening, pulse_due, leadership_known, drain_node, use_relay,
+                wake, stop>;
 
 /// To the acceptor: accepts connections for a node at this address instead of
 /// the previous one.

@@ -18,7 +18,7 @@ namespace caf::raft {
 /// becomes durable with the next one or by a sync. A sync runs when nothing else
 /// is queued, and after each commit that contains a term or a vote
 /// (docs/internals/storage.md).
-log_actor spawn_log_actor(actor_system& sys, placement where,
+log_actor spawn_log_actor(actor_system& sys, const detail::site& where,
                           std::shared_ptr<storage::log_store> store, logger say,
                           fatal_handler fatal);
 

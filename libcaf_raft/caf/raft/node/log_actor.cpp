@@ -120,6 +120,10 @@ public:
     bootstrap();
   }
 
+  void on(all_updated) {
+    store_->use_newest_format();
+  }
+
   void on(drain) {
     draining_ = false;
     if (commit_some() && !queue_.empty())
@@ -428,7 +432,7 @@ private:
 
 } // namespace
 
-log_actor spawn_log_actor(actor_system& sys, placement where,
+log_actor spawn_log_actor(actor_system& sys, const detail::site& where,
                           std::shared_ptr<storage::log_store> store, logger say,
                           fatal_handler fatal) {
   return spawn_at<log_actor_state>(sys, where, std::move(store), std::move(say),

@@ -16,6 +16,7 @@ namespace {
 constexpr size_t max_peers = 128;
 
 constexpr library_release first_release_with_relay{3'000};
+constexpr library_release first_release_with_packs{3'000};
 
 } // namespace
 
@@ -224,6 +225,13 @@ void node_state::on(const remove_group& msg) {
   forget_members(msg.group);
   routes_->servers.erase(msg.group);
   peers_.forget_types(msg.group);
+  env_.unknown_groups.insert(msg.group);
+}
+
+void node_state::on(const drop_group& msg) {
+  if (!msg.keeps_data)
+    env_.unknown_groups.erase(msg.group);
+  tell_log_if_all_updated();
 }
 
 void node_state::on(const configuration_known& msg) {
@@ -233,6 +241,8 @@ void node_state::on(const configuration_known& msg) {
   count_members(known_[msg.group] = {msg.newest, msg.committed}, 1);
   keep_peers();
   peers_.set_hello(me());
+  env_.unknown_groups.erase(msg.group);
+  tell_log_if_all_updated();
 }
 
 void node_state::on(const report_connections& msg) {
@@ -316,6 +326,21 @@ void node_state::tell_links() {
       tell_servers(peer_changed{.id = id, .connected = true});
   connected_ = std::move(connected);
   tell_relay();
+  tell_log_if_all_updated();
+}
+
+/// A node that is not connected may run any release. One that joins does not know all
+/// members before a configuration names it.
+void node_state::tell_log_if_all_updated() {
+  auto is_updated = [this](server_id id) {
+    return peers_.release_of(id) >= first_release_with_packs;
+  };
+  if (are_all_updated_ || known_.empty() || !env_.unknown_groups.empty()
+      || connected_.size() < peers_.size()
+      || !std::ranges::all_of(connected_, is_updated) || !is_known())
+    return;
+  are_all_updated_ = true;
+  post(self_, env_.disk, all_updated{});
 }
 
 void node_state::on(const use_relay& msg) {

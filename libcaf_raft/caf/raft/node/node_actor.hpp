@@ -60,6 +60,8 @@ struct node_setup {
   bool bootstrap_by_majority = false;
   /// If set, gets each hello that is refused because it is from another cluster.
   std::function<void(const hello&)> on_foreign{};
+  /// The groups in the data directory whose members are unknown, since they do not run.
+  std::set<group_id> unknown_groups{};
 };
 
 /// One per node: keeps its identity and its peers, decides which connections to
@@ -77,6 +79,7 @@ public:
   void on(const peer_link_changed& msg);
   void on(const raft::add_group& msg);
   void on(const remove_group& msg);
+  void on(const drop_group& msg);
   void on(const configuration_known& msg);
   void on(const report_connections& msg);
   void on(stop);
@@ -102,6 +105,7 @@ private:
   void tell_peers();
   void tell_links();
   void tell_relay();
+  void tell_log_if_all_updated();
 
   template <class T>
   void tell_servers(const T& msg) {
@@ -183,6 +187,8 @@ private:
   configuration_ptr taken_in_by_;
   /// The connected peers, as last reported to the servers.
   std::set<server_id> connected_;
+  /// The log was sent `all_updated`.
+  bool are_all_updated_ = false;
   pulse_watch pulses_;
   /// The newest change for each node, for groups that start later.
   std::map<server_id, pulse_changed> told_pulses_;

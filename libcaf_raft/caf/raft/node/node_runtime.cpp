@@ -15,21 +15,12 @@ namespace caf::raft {
 
 namespace {
 
-/// Returns the threads of a pool in turn, and starts each at its first use. The
-/// actor system waits for their ends.
-/// @param otherwise The result if `size` is zero.
-detail::site next_thread(actor_system& sys, std::vector<detail::site>& pool,
-                         size_t size, placement otherwise) {
-  if (size == 0)
-    return otherwise;
-  if (pool.size() == size) {
-    std::rotate(pool.begin(), pool.begin() + 1, pool.end());
-    return pool.back();
-  }
+/// Starts a thread with an event loop. The actor system waits for its end.
+detail::site start_thread(actor_system& sys) {
   auto loop = make_event_loop(sys);
+  detail::site result{placement::io_thread};
   // The loop ends when its supervisor is destroyed.
-  pool.emplace_back(placement::io_thread).loop
-    = {std::shared_ptr{loop->make_supervisor()}, loop.get()};
+  result.loop = {std::shared_ptr{loop->make_supervisor()}, loop.get()};
   auto started = std::make_shared<std::latch>(1);
   sys.spawn<detached>([loop, started] {
     detail::is_node_thread = true;
@@ -38,6 +29,18 @@ detail::site next_thread(actor_system& sys, std::vector<detail::site>& pool,
     loop->run();
   });
   started->wait();
+  return result;
+}
+
+/// Returns the threads of a pool in turn, and starts each at its first use.
+/// @param otherwise The result if `size` is zero.
+detail::site next_thread(actor_system& sys, std::vector<detail::site>& pool,
+                         size_t size, placement otherwise) {
+  if (size == 0)
+    return otherwise;
+  if (pool.size() < size)
+    return pool.emplace_back(start_thread(sys));
+  std::rotate(pool.begin(), pool.begin() + 1, pool.end());
   return pool.back();
 }
 
@@ -56,7 +59,11 @@ node_runtime::node_runtime(actor_system& sys,
   auto both
     = std::make_shared<std::pair<std::shared_ptr<void>, decltype(snapshots)>>(
       store, std::move(snapshots));
-  node.disk = spawn_log_actor(sys_, where, store, node.say, server.fatal);
+  for (auto id : store->groups())
+    node.unknown_groups.insert(id);
+  // An event loop is woken less often than a detached actor (compat/io_turn.hpp).
+  auto of_log = where == placement::detached ? start_thread(sys_) : where;
+  node.disk = spawn_log_actor(sys_, of_log, store, node.say, server.fatal);
   server.reader = spawn_at<log_reader_state>(sys_, where, store, server.fatal);
   server.snapshotter = spawn_snapshotter(
     sys_, where, {both, both->second.get()}, node.say, server.fatal);

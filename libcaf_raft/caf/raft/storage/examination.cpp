@@ -3,6 +3,7 @@
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/group_log.hpp"
 #include "caf/raft/storage/lmdb_pages.hpp"
+#include "caf/raft/storage/record_packs.hpp"
 #include "caf/raft/storage/snapshot_file.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
 #include "caf/raft/storage/tail_journal.hpp"
@@ -30,6 +31,19 @@ constexpr uint64_t harmless_commits = 1;
 
 /// Thrown to end the reading.
 struct read_enough {};
+
+/// Calls `each` with the index and the record of a group's entries: from the pack that
+/// has `first` on.
+template <class F>
+void visit_records(lmdb_pages& log, const examined_group& group, index_t first,
+                   F each) {
+  auto visit = [&](bytes_view key, bytes_view pack) {
+    index_t index{read_as<uint64_t>(key)};
+    for (auto record : records_of(index, pack))
+      each(std::exchange(index, index + 1), record);
+  };
+  log.read_table(group.table, visit, {first.value, group.section});
+}
 
 /// Reads the parts of a directory. If a member is running in it, the first damage
 /// ends the reading.
@@ -221,8 +235,7 @@ private:
     auto is_all = !done;
     auto next = std::max(done, group.summary.base.index) + 1;
     uint64_t sum = 0;
-    auto visit = [&](bytes_view key, bytes_view record) {
-      index_t index{read_as<uint64_t>(key)};
+    auto visit = [&](index_t index, bytes_view record) {
       if (index < next && !is_all)
         return;
       auto x = entry::parse(index, record, nullptr);
@@ -244,8 +257,7 @@ private:
         add_entry(group.summary, *x);
     };
     if (!group.table.empty())
-      log_->read_table(group.table, visit,
-                       {is_all ? 0 : next.value, group.section});
+      visit_records(*log_, group, is_all ? index_t{} : next, visit);
     if (next <= state.last.index)
       name(next, state.last.index, "cannot be read");
     for (auto& x : group.journal.append)
@@ -349,13 +361,10 @@ void read_examined(const std::string& directory, const examined_group& group,
     // The examination has reported the damage outside of this range.
     lmdb_pages log{file::open(directory + "/log/data.mdb", O_RDONLY),
                    [](auto&) {}};
-    log.read_table(group.table,
-                   [&](bytes_view key, bytes_view record) {
-                     if (index_t index{read_as<uint64_t>(key)};
-                         !group.is_replaced(index))
-                       give(index, record);
-                   },
-                   {first.value, group.section});
+    visit_records(log, group, first, [&](index_t index, bytes_view record) {
+      if (!group.is_replaced(index))
+        give(index, record);
+    });
     for (auto& x : group.journal.append)
       give(x.index(), x.record());
   } catch (const read_enough&) {

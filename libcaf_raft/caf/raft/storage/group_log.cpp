@@ -1,6 +1,7 @@
 #include "caf/raft/storage/group_log.hpp"
 
 #include "caf/raft/assert.hpp"
+#include "caf/raft/storage/record_packs.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
 #include <fmt/format.h>
@@ -31,7 +32,7 @@ storage_error missing(group_id group, index_t index) {
 }
 
 /// Explains why `first` is not in the log.
-storage_error not_there(group_id group, lmdb::cursor& log, index_t first) {
+storage_error not_there(group_id group, record_cursor& log, index_t first) {
   auto where = std::string{"the log is empty"};
   if (log.move(MDB_FIRST)) {
     auto begin = log.number();
@@ -41,10 +42,6 @@ storage_error not_there(group_id group, lmdb::cursor& log, index_t first) {
     where = fmt::format("the log has entries {} to {}", begin, log.number());
   }
   return not_available(group, first, where);
-}
-
-uint32_t checksum_of(bytes_view record) {
-  return record.size() < sizeof(uint32_t) ? 0 : read_as<uint32_t>(record);
 }
 
 constexpr size_t padded(size_t n) {
@@ -65,10 +62,30 @@ entry parse(group_id group, index_t index, bytes_view record,
 /// @pre `id` is between the base and the last entry.
 bool has_entry(const lmdb::transaction& txn, const group_log& log,
                const entry_id& id) {
-  lmdb::cursor at{txn, log.entries};
+  record_cursor at{txn, log.entries};
   if (!at.find(id.index.value))
     throw missing(log.id, id.index);
   return parse(log.id, id.index, at.value()).id() == id;
+}
+
+/// A damaged record does not tell which checksum to take out of the sum.
+void correct_sum(record_cursor& at, group_log& log) {
+  if (!at.has_erased_damage())
+    return;
+  log.state.sum = 0;
+  for (auto more = at.move(MDB_FIRST); more; more = at.move(MDB_NEXT))
+    log.state.sum ^= checksum_of(at.value());
+}
+
+/// Also removes damaged entries, which a snapshot has replaced.
+/// @pre The log has entries after `last`.
+void remove_up_to(lmdb::transaction& txn, group_log& log, index_t last) {
+  record_cursor at{txn, log.entries};
+  while (at.move(MDB_FIRST) && at.number() <= last.value)
+    at.erase_within_pack(index_t{}, last, log.state.sum);
+  if (!at.move(MDB_FIRST) || at.number() != last.value + 1)
+    throw missing(log.id, last + 1);
+  correct_sum(at, log);
 }
 
 } // namespace
@@ -99,13 +116,7 @@ void begin_after(lmdb::transaction& txn, group_log& log, const log_base& base) {
     return;
   CAF_RAFT_ASSERT(base.id.index > log.base.id.index);
   if (base.id.index < log.state.last.index && has_entry(txn, log, base.id)) {
-    lmdb::cursor at{txn, log.entries};
-    for (auto index = log.base.id.index + 1; index <= base.id.index; ++index) {
-      if (!at.move(MDB_FIRST) || at.number() != index.value)
-        throw missing(log.id, index);
-      log.state.sum ^= checksum_of(at.value());
-      at.erase();
-    }
+    remove_up_to(txn, log, base.id.index);
   } else {
     txn.clear(log.entries);
     log.state.last = base.id;
@@ -118,31 +129,42 @@ void truncate(lmdb::transaction& txn, group_log& log, index_t from) {
   CAF_RAFT_ASSERT(from > log.base.id.index);
   if (from > log.state.last.index)
     return;
-  lmdb::cursor at{txn, log.entries};
-  auto last_record = [&](index_t expected) {
-    if (!at.move(MDB_LAST) || at.number() != expected.value)
-      throw missing(log.id, expected);
-    return at.value();
-  };
+  record_cursor at{txn, log.entries};
   auto last = log.state.last.index;
-  for (; last >= from; last = last - 1) {
-    log.state.sum ^= checksum_of(last_record(last));
-    at.erase();
+  auto go_to_last = [&] {
+    if (!at.move(MDB_LAST) || at.number() != last.value)
+      throw missing(log.id, last);
+  };
+  while (last >= from) {
+    go_to_last();
+    last = last - at.erase_within_pack(from, last, log.state.sum);
   }
+  correct_sum(at, log);
   log.state.last = log.base.id;
-  if (last > log.base.id.index)
-    log.state.last = parse(log.id, last, last_record(last)).id();
+  if (last > log.base.id.index) {
+    go_to_last();
+    log.state.last = parse(log.id, last, at.value()).id();
+  }
 }
 
-void append(lmdb::transaction& txn, group_log& log, const entries& xs) {
+void append(lmdb::transaction& txn, group_log& log, std::span<const entry> xs,
+            bool packs) {
   if (xs.empty())
     return;
   lmdb::cursor at{txn, log.entries};
-  for (auto& x : xs) {
-    CAF_RAFT_ASSERT(x.index() == log.state.last.index + 1);
-    at.append(x.index().value, x.record());
-    log.state.sum ^= checksum_of(x.record());
-    log.state.last = x.id();
+  while (!xs.empty()) {
+    auto pack = xs.first(packs ? next_pack(xs) : 1);
+    size_t size = 0;
+    for (auto& x : pack)
+      size += x.record().size();
+    auto* to = at.append_blank(pack.front().index().value, size);
+    for (auto& x : pack) {
+      CAF_RAFT_ASSERT(x.index() == log.state.last.index + 1);
+      to = std::copy_n(x.record().data(), x.record().size(), to);
+      log.state.sum ^= checksum_of(x.record());
+      log.state.last = x.id();
+    }
+    xs = xs.subspan(pack.size());
   }
 }
 
@@ -150,7 +172,7 @@ entries copy_entries(const lmdb::environment& env, group_id group,
                      lmdb::section from, index_t first, index_t last,
                      size_t max_bytes, const configuration_codec& codec) {
   lmdb::transaction txn{env, lmdb::transaction::access::read};
-  lmdb::cursor at{txn, from};
+  record_cursor at{txn, from};
   if (!at.find(first.value))
     throw not_there(group, at, first);
   std::vector<bytes_view> records;
@@ -192,7 +214,8 @@ recovered_log recover_log(const lmdb::environment& env, const group_log& log,
   result.base_configuration_index = log.base.members_index;
   auto last = log.base.id;
   uint32_t sum = 0;
-  lmdb::cursor at{txn, log.entries};
+  size_t packs = 0;
+  record_cursor at{txn, log.entries};
   for (auto more = at.move(MDB_FIRST); more; more = at.move(MDB_NEXT)) {
     if (at.number() != last.index.value + 1)
       throw missing(log.id, last.index + 1);
@@ -201,12 +224,12 @@ recovered_log recover_log(const lmdb::environment& env, const group_log& log,
       throw bad_log(log.id, "entry " + to_string(x.index())
                               + " has an older term than the entry before it");
     result.add(x);
+    packs += at.begins_pack() ? 1 : 0;
     sum ^= checksum_of(x.record());
     last = x.id();
   }
-  auto count = last.index - log.base.id.index;
   if (last != log.state.last
-      || (log.entries.number == 0 && count != txn.size(log.entries.handle)))
+      || (log.entries.number == 0 && packs != txn.size(log.entries.handle)))
     throw bad_log(log.id, "it ends with " + to_string(last) + " instead of "
                             + to_string(log.state.last));
   if (sum != log.state.sum)

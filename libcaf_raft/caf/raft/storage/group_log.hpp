@@ -24,7 +24,9 @@ void truncate(lmdb::transaction& txn, group_log& log, index_t from);
 
 /// Appends entries.
 /// @pre They follow `log.state.last` without a gap.
-void append(lmdb::transaction& txn, group_log& log, const entries& xs);
+/// @param packs Several may share a value (record_packs.hpp).
+void append(lmdb::transaction& txn, group_log& log, std::span<const entry> xs,
+            bool packs);
 
 /// Verifies a record, and attaches its configuration if it has one.
 /// @param owner Keeps the record in memory; null if the entry is only looked at.

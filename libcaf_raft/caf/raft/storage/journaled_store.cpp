@@ -126,6 +126,10 @@ public:
     });
   }
 
+  void use_newest_format() override {
+    lmdb_.use_newest_format();
+  }
+
   size_t free_space() const override {
     auto result = lmdb_.free_space();
     return result - std::min(result, pending_bytes_);

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <fcntl.h>
 
 namespace caf::raft::storage::lmdb {
@@ -195,6 +196,10 @@ bool cursor::move(MDB_cursor_op operation) {
          && as_text(key()).ends_with(as_text(view_of(section_)));
 }
 
+bool cursor::find_at_most(uint64_t key) {
+  return find(key) || move(get(MDB_SET_RANGE, key) ? MDB_PREV : MDB_LAST);
+}
+
 bytes_view cursor::key() const {
   return to_view(key_);
 }
@@ -214,12 +219,26 @@ void cursor::erase() {
 }
 
 void cursor::append(uint64_t key, bytes_view value) {
+  std::copy_n(value.data(), value.size(), append_blank(key, value.size()));
+}
+
+std::byte* cursor::append_blank(uint64_t key, size_t size) {
+  // MDB_APPEND works only at the end of a table.
+  return reserve(key, size, section_ == 0 ? MDB_APPEND : MDB_NOOVERWRITE);
+}
+
+void cursor::insert(uint64_t key, bytes_view value) {
+  std::copy_n(value.data(), value.size(),
+              reserve(key, value.size(), MDB_NOOVERWRITE));
+}
+
+std::byte* cursor::reserve(uint64_t key, size_t size, unsigned flags) {
   numbered_key whole{key, section_};
   auto k = to_val(whole.view());
-  auto v = to_val(value);
-  // MDB_APPEND works only at the end of a table.
-  unsigned flags = section_ == 0 ? MDB_APPEND : MDB_NOOVERWRITE;
-  check(mdb_cursor_put(cursor_.get(), &k, &v, flags), "store an entry");
+  MDB_val v{size, nullptr};
+  check(mdb_cursor_put(cursor_.get(), &k, &v, flags | MDB_RESERVE),
+        "store an entry");
+  return static_cast<std::byte*>(v.mv_data);
 }
 
 } // namespace caf::raft::storage::lmdb

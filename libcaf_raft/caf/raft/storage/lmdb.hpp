@@ -148,6 +148,9 @@ public:
     return get(MDB_SET_KEY, key);
   }
 
+  /// Moves to the highest key that is not above this one.
+  bool find_at_most(uint64_t key);
+
   bytes_view key() const;
 
   /// The key as a number.
@@ -162,8 +165,15 @@ public:
   /// @pre `key` is higher than all others of the section.
   void append(uint64_t key, bytes_view value);
 
+  /// The same for a value that the caller writes to the result, before any other change.
+  std::byte* append_blank(uint64_t key, size_t size);
+
+  /// @pre There is no record with this key.
+  void insert(uint64_t key, bytes_view value);
+
 private:
   bool get(MDB_cursor_op operation, uint64_t key = 0);
+  std::byte* reserve(uint64_t key, size_t size, unsigned flags);
 
   uint64_t section_;
   owned<MDB_cursor> cursor_{nullptr, mdb_cursor_close};

@@ -117,10 +117,11 @@ struct lmdb_pages::walk {
 
   /// Whether a part of the table that ends before `next` has nothing to visit.
   bool skips(bytes_view key, bytes_view next, bool is_leaf) const {
+    lmdb::numbered_key begin{0, from.section};
     lmdb::numbered_key end{UINT64_MAX, from.section};
     return !is_whole()
-           && ((is_leaf ? is_before(key, from.view())
-                        : !is_before(from.view(), next))
+           && (!is_before(from.view(), next)
+               || (is_leaf && is_before(key, begin.view()))
                || !is_before(key, end.view()));
   }
 

@@ -85,7 +85,8 @@ public:
   /// Visits a table, or one of its sections, in the order of its keys, which are
   /// numbers. Each may be read once.
   /// @param table Its record in the main table.
-  /// @param from  Names the section. Lower keys are skipped.
+  /// @param from  Names the section. The visit begins at the last key that is not
+  ///              above this one.
   void read_table(bytes_view table, const visitor& each,
                   lmdb::numbered_key from = {});
 

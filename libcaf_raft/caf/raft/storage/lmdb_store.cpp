@@ -139,6 +139,7 @@ void lmdb_store::load() {
                   "id, or, if that data is not needed, empty the "
                   "directory",
                   owner().id.value, settings_.id.value));
+  has_shared_logs_ = records_.tables.contains(std::string{shared_key});
   tables_ = {main_};
   for (auto& [name, record] : records_.tables)
     tables_.insert(txn.open_table(name, false).value());
@@ -207,7 +208,8 @@ void lmdb_store::share_tables() {
              from.move(MDB_NEXT);)
           to.append(from.number(), from.value());
         txn.remove(log.entries.handle);
-        store_format(txn, format_version, mark());
+        store_format(txn, std::max(records_.format, format_with_shared_table),
+                     mark());
       });
     } catch (const storage_error& why) {
       if (why.why().code != errc::no_space)
@@ -232,7 +234,8 @@ void lmdb_store::commit(std::span<const log_write> batch,
   // Copies, since the transaction may fail.
   std::map<group_id, group_log> changed;
   auto tables = tables_;
-  auto format = std::max(records_.format, mark ? format_with_journal : 0);
+  auto format = std::max(
+    {records_.format, least_format_, mark ? format_with_journal : 0});
   size_t table_bytes = 0;
   auto bytes = appended_bytes(batch) + table_bytes_ / freed_per_list_byte;
   for (auto& x : batch) {
@@ -241,12 +244,17 @@ void lmdb_store::commit(std::span<const log_write> batch,
                         i == groups().end() ? group_log{x.group} : i->second);
     bytes += slack_for(x.append.size());
   }
+  // Packs need adjacent pages, which only the reserved space is sure to have.
+  auto may_pack = format >= format_with_packs && contiguous_space() > bytes;
   write(bytes + changed.size() * overhead_per_group, [&](transaction& txn) {
     for (auto& x : batch) {
       auto& log = changed[x.group];
-      store(txn, log, x, tables);
+      prepare(txn, log, x, tables);
+      // The groups of the shared table reserve too little to take a pack apart.
+      append(txn, log, x.append, may_pack && log.entries.number == 0);
+      has_shared_logs_ |= log.entries.number != 0;
       if (x.drops || log.entries.number != 0)
-        format = format_version;
+        format = std::max(format, format_with_shared_table);
     }
     for (auto& [group, log] : changed)
       if (auto key = key_of(state_prefix, group); log.entries.handle != 0)
@@ -273,8 +281,8 @@ void lmdb_store::store_format(transaction& txn, uint64_t format,
   txn.put(main_, journal_key, seal(journal_key, mark));
 }
 
-void lmdb_store::store(transaction& txn, group_log& log, const log_write& x,
-                       table_set& tables) {
+void lmdb_store::prepare(transaction& txn, group_log& log, const log_write& x,
+                         table_set& tables) {
   auto is_new = log.entries.handle == 0;
   if (x.drops) {
     if (!is_new)
@@ -303,7 +311,6 @@ void lmdb_store::store(transaction& txn, group_log& log, const log_write& x,
   }
   if (x.truncate_from)
     truncate(txn, log, x.truncate_from);
-  append(txn, log, x.append);
 }
 
 void lmdb_store::sync() {
@@ -359,7 +366,7 @@ size_t lmdb_store::for_groups() const {
 }
 
 size_t lmdb_store::slack_for(size_t entries) const {
-  return records_.format == format_version ? entries * slack_per_entry : 0;
+  return has_shared_logs_ ? entries * slack_per_entry : 0;
 }
 
 size_t lmdb_store::free_space() const {

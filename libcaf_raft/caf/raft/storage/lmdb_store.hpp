@@ -99,6 +99,10 @@ public:
 
   void sync();
 
+  void use_newest_format() {
+    least_format_ = format_version;
+  }
+
   /// Does not sync.
   recovered_log recover(group_id group, size_t max_recent_bytes) const;
 
@@ -124,9 +128,10 @@ private:
   /// Opens LMDB, also for a second time, and reads the small records.
   void load();
 
+  /// Stores all of a write but its new entries.
   /// @param tables Gets the table of a new group.
-  void store(lmdb::transaction& txn, group_log& log, const log_write& x,
-             table_set& tables);
+  void prepare(lmdb::transaction& txn, group_log& log, const log_write& x,
+               table_set& tables);
 
   void store_format(lmdb::transaction& txn, uint64_t format, journal_mark mark);
 
@@ -168,6 +173,9 @@ private:
   /// All tables, with the main one, and the size of their pages.
   table_set tables_;
   size_t table_bytes_ = 0;
+  bool has_shared_logs_ = false;
+  /// The next commit raises the format to this one.
+  uint64_t least_format_ = 0;
   /// The end of the reserved space in `data_`.
   uint64_t reserved_end_ = 0;
   /// False while the newest transaction is not durable.

@@ -89,6 +89,11 @@ public:
     return done{};
   }
 
+  /// Lets later commits use a format that the release before cannot open.
+  virtual void use_newest_format() {
+    // nop
+  }
+
   /// How many bytes of records fit into the file without new blocks from the
   /// disk: into reserved space and into pages that compaction freed.
   virtual size_t free_space() const = 0;

@@ -32,7 +32,8 @@
 ///                  the log
 ///     base.GROUP   the entry before the first one, the configuration as of it
 ///                  and the index of that; at first 0@0, with the group's own members if any
-///     log.GROUP    LMDB's own: a table with the entries of this group, by index
+///     log.GROUP    LMDB's own: a table with the entries of this group, by index,
+///                  alone or in packs (record_packs.hpp)
 ///     logs         LMDB's own: the table with the entries of all groups that have
 ///                  no table, by group and index
 ///
@@ -42,8 +43,11 @@ namespace caf::raft::storage {
 
 /// The newest version that this code reads and writes. A directory has the oldest
 /// version that can describe it, so that earlier releases can open it: 1 until it
-/// has a journal, and 2 until it has the table `logs` or a group is dropped.
-constexpr uint64_t format_version = 3;
+/// has a journal, 2 until it has the table `logs` or a group is dropped, and at most 3
+/// until it may have packs of several records.
+constexpr uint64_t format_version = 4;
+constexpr uint64_t format_with_packs = 4;
+constexpr uint64_t format_with_shared_table = 3;
 constexpr uint64_t format_with_journal = 2;
 constexpr uint64_t format_without_journal = 1;
 

@@ -104,12 +104,11 @@ snapshot_record read_record(transaction& txn,
   return {group_id{body.group}, std::move(head), body.is_complete != 0};
 }
 
-bytes encode_chunk(uint64_t number, bytes_view content) {
-  bytes result(checksum_size + content.size());
-  auto crc = crc32c(static_cast<uint32_t>(number), content);
-  std::memcpy(result.data(), &crc, sizeof(crc));
-  std::copy(content.begin(), content.end(), result.begin() + checksum_size);
-  return result;
+void append_chunk(lmdb::cursor at, uint64_t number, bytes_view content) {
+  auto* to = at.append_blank(number, checksum_size + content.size());
+  uint64_t crc = crc32c(static_cast<uint32_t>(number), content);
+  std::memcpy(to, &crc, checksum_size);
+  std::copy_n(content.data(), content.size(), to + checksum_size);
 }
 
 /// @returns The content; empty if the table has no such chunk.
@@ -263,9 +262,7 @@ unfinished_snapshot::unfinished_snapshot(const std::string& path,
 
 void unfinished_snapshot::add(bytes_view chunk) {
   auto number = stored().chunks();
-  write([&](transaction& txn) {
-    lmdb::cursor{txn, chunks_}.append(number, encode_chunk(number, chunk));
-  });
+  write([&](transaction& txn) { append_chunk({txn, chunks_}, number, chunk); });
   // The new pages go to the disk before the next chunk comes. Flushing all of
   // them at the end would block the log's disk for as long as that takes; even
   // four chunks at once delay the log.
@@ -275,6 +272,13 @@ void unfinished_snapshot::add(bytes_view chunk) {
       && (errno == EIO || errno == ENOSPC))
     throw storage_error{{errc::storage_failed, "cannot write " + data_.path()},
                         errno};
+  // Few snapshots are ever read. So the next chunks get the memory of the earlier ones,
+  // instead of pushing others' data out of the page cache.
+  constexpr uint64_t cached_chunks = 8;
+  if (number > 0 && number % cached_chunks == 0)
+    posix_fadvise(data_.descriptor(), 0,
+                  static_cast<off_t>((number - 1) * snapshot_chunk_bytes),
+                  POSIX_FADV_DONTNEED);
   count(chunk);
 }
 

@@ -228,6 +228,11 @@ public:
     return bytes_written_;
   }
 
+  /// Returns whether a member has ever given up the way back to the release before.
+  bool has_newest_format() const {
+    return has_newest_format_;
+  }
+
 private:
   class store;
 
@@ -267,6 +272,7 @@ private:
   bool failing_ = false;
   bool write_through_ = false;
   bool lying_ = false;
+  bool has_newest_format_ = false;
   std::set<std::pair<group_id, index_t>> damaged_;
   sim_snapshot_disk snapshots_;
   std::optional<size_t> journal_of_files_;

@@ -132,6 +132,15 @@ public:
     return owner_;
   }
 
+  void use_newest_format() override {
+    auto* disk = mount_->disk;
+    if (disk == nullptr)
+      return;
+    disk->has_newest_format_ = true;
+    if (disk->files_)
+      disk->files_->log().use_newest_format();
+  }
+
   result_of<done> bootstrap(cluster_id cluster,
                             configuration_ptr initial) override {
     auto* disk = mount_->disk;
