@@ -206,3 +206,24 @@ TEST_CASE("a custom snapshot policy sees the growth since the last snapshot") {
   CHECK(seen.bytes == 10);
   CHECK(seen.snapshot_bytes == 77);
 }
+
+TEST_CASE("a snapshot waits while it would only repeat the log as history") {
+  struct row {
+    settings cfg;
+    uint64_t history;
+    bool due;
+  };
+  for (auto& x : {
+         row{policy(100, 0, 2), 500, true},
+         row{policy(100, 0, 2), 501, false},
+         row{policy(100, 0, 0), 1000, true},
+         row{policy(100, 1000, 2), 1000, true},
+       }) {
+    CAPTURE(x.history);
+    retention self{0, x.cfg};
+    self.applied(100, 1000, x.history);
+    CHECK(self.is_due() == x.due);
+    self.applied(1, 1, 0);
+    CHECK(self.is_due());
+  }
+}

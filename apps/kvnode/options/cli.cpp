@@ -212,7 +212,8 @@ option_rows raft_rows(options& to) {
     {"--snapshot-entries",
      number_between(to.group.snapshot_entries, 1, uint64_t{1} << 40),
      "Take a snapshot every N applied entries and remove the log before it, "
-     "except for N/10 entries; by default less often if the state is large"},
+     "except for N/10 entries; by default less often if the keys or their "
+     "history are large"},
     {"--compare-every", time_between(to.compare_every, 0ms, 365 * one_day),
      "How often the members compare their states; 0: only on request"},
     {"--skip-entries", any_text(to.group.skip_entries, "INDEX@TERM,..."),

@@ -45,6 +45,10 @@ public:
   /// @returns Empty bytes if the payload is not a valid query.
   raft::bytes query(raft::bytes_view payload) override;
 
+  uint64_t bytes_of_kept_history() const override {
+    return state().history.bytes();
+  }
+
   std::unique_ptr<raft::state_view> view() override;
 
   /// Loads the snapshots of all versions.

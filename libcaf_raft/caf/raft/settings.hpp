@@ -100,7 +100,8 @@ struct settings {
   uint64_t snapshot_bytes = 1 << 30;
 
   /// But wait until these records have this many times the size of the last
-  /// snapshot, so that a large state is not written again and again. Zero means
+  /// snapshot, or of `state_machine::bytes_of_kept_history` if that is more, so
+  /// that a large state is not written again and again. Zero means
   /// do not wait. `automatic_snapshot_ratio` means 2, or zero if
   /// `snapshot_entries` or `snapshot_bytes` is not the default.
   double snapshot_ratio = automatic_snapshot_ratio;

@@ -148,6 +148,13 @@ public:
     return false;
   }
 
+  /// Returns about how many bytes of the state are a history of recent commands. A
+  /// snapshot would only write them again, so `settings::snapshot_ratio` takes this
+  /// size if the last snapshot is smaller. Asked after each batch, so it must be cheap.
+  virtual uint64_t bytes_of_kept_history() const {
+    return 0;
+  }
+
   // -- versions (docs/library/versions.md) ------------------------------------
 
   /// Returns the versions that this machine can run. It begins as the oldest one,

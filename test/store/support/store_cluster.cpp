@@ -205,7 +205,6 @@ store_cluster::settings_for(uint64_t seed, history_limits limits,
   result.seed = seed;
   result.members = seed % 3 == 0 ? 5 : 3;
   result.group = options.group;
-  result.group.snapshot_ratio = 0;
   result.real_files = options.real_files;
   result.probe.compares_states = options.compares_states;
   // For the experiments of the simulation after members have differed.

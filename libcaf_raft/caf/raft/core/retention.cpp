@@ -50,7 +50,8 @@ void retention::set_limits() {
     share -= static_cast<double>(earlier_) / static_cast<double>(entries);
   }
   auto last = static_cast<double>(growth_.snapshot_bytes);
-  least_bytes_ = snapshot_ratio(cfg_) * last * share;
+  ratio_ = snapshot_ratio(cfg_) * share;
+  least_bytes_ = ratio_ * last;
   if (auto bytes = static_cast<double>(cfg_.snapshot_bytes); bytes > 0)
     large_log_ = std::max({bytes * share, last, least_bytes_});
 }

@@ -25,7 +25,9 @@ public:
   retention(uint64_t draw, const settings& cfg);
 
   /// Entries were applied.
-  void applied(uint64_t entries, uint64_t bytes) {
+  /// @param history As `state_machine::bytes_of_kept_history`, afterwards.
+  void applied(uint64_t entries, uint64_t bytes, uint64_t history = 0) {
+    history_ = static_cast<double>(history);
     growth_.entries += entries;
     growth_.bytes += bytes;
   }
@@ -34,8 +36,9 @@ public:
     if (cfg_.snapshot_policy)
       return growth_.entries > 0 && cfg_.snapshot_policy(growth_);
     auto bytes = static_cast<double>(growth_.bytes);
-    return growth_.entries >= long_log_ ? bytes >= least_bytes_
-                                        : bytes >= large_log_;
+    return bytes >= large_log_
+           || (growth_.entries >= long_log_ && bytes >= least_bytes_
+               && bytes >= ratio_ * history_);
   }
 
   /// Returns whether a log that cannot grow gains enough by a snapshot.
@@ -64,11 +67,13 @@ private:
   uint64_t offset_ = 0;
   /// By how many entries the next snapshot comes earlier.
   uint64_t earlier_ = 0;
-  /// A snapshot is due after `long_log_` entries that have `least_bytes_`, or
-  /// after `large_log_` bytes.
+  /// A snapshot is due after `long_log_` entries that have `least_bytes_` and `ratio_` times
+  /// `history_`, or after `large_log_` bytes.
   uint64_t long_log_ = 0;
   double least_bytes_ = 0;
   double large_log_ = 0;
+  double ratio_ = 0;
+  double history_ = 0;
 };
 
 } // namespace caf::raft::core

@@ -105,6 +105,8 @@ struct entries_applied {
   core::void_entries voids{};
   /// When the next timer is due or the next session ends.
   std::optional<wall_time> next_due{};
+  /// `state_machine::bytes_of_kept_history`
+  uint64_t history_bytes = 0;
 };
 
 /// From the server of a leader: asks for `due_operations`.

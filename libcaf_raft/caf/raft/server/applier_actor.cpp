@@ -140,6 +140,8 @@ void applier_state::work() {
   report.released = std::exchange(released_, {});
   auto is_ready = started_ && !loading_.head && problem_.empty();
   size_t answer_bytes = 0;
+  if (is_ready)
+    report.answers.reserve(std::min(backlog_.size(), max_entries_per_turn));
   while (is_ready && !is_interrupted_ && !backlog_.empty()
          && backlog_.front().index() == applied_.index + 1
          && can_apply(backlog_.front())) {
@@ -154,6 +156,8 @@ void applier_state::work() {
   // Before the start, the state machine lacks the entries of the snapshot.
   report.last = started_ ? applied_.index : index_t{};
   viewing_.applied_bytes += report.bytes;
+  report.history_bytes
+    = started_ && !is_halted_ ? machine_->bytes_of_kept_history() : 0;
   report.voids = std::exchange(new_voids_, {});
   report.next_due = started_ && !is_halted_ ? next_due() : std::nullopt;
   // A snapshot changes it without an entry.

@@ -132,7 +132,7 @@ void member_snapshots::on(const disk_space& msg, time_point now) {
 
 void member_snapshots::on(const entries_applied& msg, time_point now) {
   applied_ = msg.last;
-  retention_.applied(msg.count, msg.bytes);
+  retention_.applied(msg.count, msg.bytes, msg.history_bytes);
   if (retention_.is_due() || is_disk_short_)
     take_if_due(now);
   // A snapshot may have arrived before the entries that it covers were applied.

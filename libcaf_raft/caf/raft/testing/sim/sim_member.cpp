@@ -239,6 +239,10 @@ public:
     return machine_->describe_types();
   }
 
+  uint64_t bytes_of_kept_history() const override {
+    return machine_->bytes_of_kept_history();
+  }
+
   bool quick() const override {
     return machine_->quick();
   }

@@ -157,6 +157,10 @@ public:
     return inner_->describe_types();
   }
 
+  uint64_t bytes_of_kept_history() const override {
+    return inner_->bytes_of_kept_history();
+  }
+
   bool quick() const override {
     return inner_->quick();
   }
