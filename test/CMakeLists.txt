@@ -17,7 +17,7 @@ endif()
 # The tests that have real threads. With the thread sanitizer, only these are compiled
 # (scripts/check-threads).
 string(JOIN | threaded_tests
-       "actors/(application|catalog|io_turn|real_node|recovery)"
+       "actors/(application|busy_groups|catalog|io_turn|real_node|recovery)"
        "actors/net_(cluster|countdown|listener|names|repeated_task|tcp)"
        "storage/(log|log_base|log_with_journal|log_base_with_journal)"
        "http/event_loop"
@@ -56,6 +56,9 @@ function(caf_raft_add_test_program folder)
   if(CAF_VERSION VERSION_LESS 1)
     # This CAF has no flows.
     list(FILTER sources EXCLUDE REGEX "/compat_flow.cpp$")
+  else()
+    # It counts on the turns of compat/io_turn.hpp, which is for CAF 0.17.
+    list(FILTER sources EXCLUDE REGEX "/busy_groups.cpp$")
   endif()
   set(entries)
   foreach(source ${sources})
@@ -96,15 +99,20 @@ caf_raft_add_test_program(core HEADERS test_headers LINK caf_raft_core caf_raft_
 caf_raft_add_test_program(cluster HEADERS test_headers
                           LINK caf_raft_cluster caf_raft_core caf_raft_data)
 caf_raft_add_test_program(storage LINK caf_raft_storage caf_raft_data)
-# A store must return the same logs with and without the journal.
-foreach(name log log_base)
-  add_test(NAME storage/${name}_with_journal
-           COMMAND test_storage --source-file=*/test/storage/${name}.cpp)
-  set_tests_properties(
-    storage/${name}_with_journal
-    PROPERTIES LABELS unit TIMEOUT 300 ENVIRONMENT CAF_RAFT_TEST_JOURNAL=1
-               FAIL_REGULAR_EXPRESSION "test cases: +0 ")
-endforeach()
+# Runs these files of storage/ again with another kind of store (storage/fixture.hpp).
+function(caf_raft_repeat_with feature)
+  string(TOUPPER CAF_RAFT_TEST_${feature}=1 variable)
+  foreach(name ${ARGN})
+    add_test(NAME storage/${name}_with_${feature}
+             COMMAND test_storage --source-file=*/test/storage/${name}.cpp)
+    set_tests_properties(
+      storage/${name}_with_${feature}
+      PROPERTIES LABELS unit TIMEOUT 300 ENVIRONMENT ${variable}
+                 FAIL_REGULAR_EXPRESSION "test cases: +0 ")
+  endforeach()
+endfunction()
+caf_raft_repeat_with(journal log log_base)
+caf_raft_repeat_with(packs bit_flips examination full_disk log log_base)
 caf_raft_add_test_program(wire HEADERS test_headers LINK caf_raft_wire caf_raft_data)
 caf_raft_add_test_program(actors HEADERS test_headers_caf LINK caf_raft_test)
 caf_raft_target_allocator(test_actors)

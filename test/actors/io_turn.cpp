@@ -2,6 +2,8 @@
 
 #include "net_support.hpp"
 
+#include "caf/raft/compat/paced_messages.hpp"
+
 #include <doctest/doctest.h>
 
 using namespace caf::raft;
@@ -39,6 +41,37 @@ private:
   std::shared_ptr<last_words> events_;
 };
 
+/// Sends itself numbered messages by `post_paced`, and reports them.
+class paced_state {
+public:
+  using handle = receiver_of<wake>;
+  static constexpr const char* name = "test.paced";
+  static constexpr uint64_t count = 300;
+
+  struct arrival {
+    uint64_t number;
+    bool is_behind;
+  };
+
+  paced_state(caf::scheduled_actor* self,
+              std::shared_ptr<event_queue<arrival>> events)
+    : self_(self),
+      events_(std::move(events)) {
+    for (uint64_t i = 1; i <= count; ++i)
+      detail::post_paced(self_, wake{i});
+  }
+
+  void on(wake msg) {
+    events_->push(arrival{msg.generation, detail::is_thread_behind()});
+    if (msg.generation == count)
+      self_->quit();
+  }
+
+private:
+  caf::scheduled_actor* self_;
+  std::shared_ptr<event_queue<arrival>> events_;
+};
+
 } // namespace
 
 TEST_CASE("busy actors on the I/O thread do not starve its sockets") {
@@ -54,4 +87,39 @@ TEST_CASE("busy actors on the I/O thread do not starve its sockets") {
       CHECK(events->wait_for<stopped>());
     }
   }
+}
+
+TEST_CASE(
+  "paced messages arrive in order, also beside an actor that is always busy") {
+  process one;
+  auto events = std::make_shared<event_queue<paced_state::arrival>>();
+  auto busy = spawn_at<busy_state>(one.sys, placement::io_thread,
+                                   std::make_shared<last_words>());
+  spawn_at<paced_state>(one.sys, placement::io_thread, events);
+  for (uint64_t i = 1; i <= paced_state::count; ++i) {
+    auto next = events->wait_for<paced_state::arrival>();
+    REQUIRE(next);
+    CHECK(next->number == i);
+    if (i == 1 || i == paced_state::count)
+      CHECK(next->is_behind == (i == 1));
+  }
+  post_from_outside(busy, stop{});
+}
+
+TEST_CASE(
+  "messages with and without a sender keep their order on the I/O thread") {
+  process one;
+  auto events = std::make_shared<link_events>();
+  auto receiver = spawn_at<link_owner>(one.sys, placement::io_thread, events);
+  for (auto i = 0; i < 1000; ++i) {
+    link_down msg{std::to_string(i), {}};
+    // CAF itself handles those with a sender.
+    auto sender = i % 7 == 0 ? caf::actor_cast<caf::strong_actor_ptr>(receiver)
+                             : nullptr;
+    receiver->enqueue(detail::local_parcel(sender, caf::make_message_id(), msg),
+                      nullptr);
+  }
+  post_from_outside(receiver, stop{});
+  for (auto i = 0; i < 1000; ++i)
+    REQUIRE(events->wait_for<link_down>().value().reason == std::to_string(i));
 }

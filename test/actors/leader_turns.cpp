@@ -174,3 +174,16 @@ TEST_CASE("a leader starts a round for reads in the turn that allows it") {
     CHECK(it.report() == "sends heartbeat;");
   }
 }
+
+TEST_CASE("a follower whose read waits for a commit is told as soon as it has "
+          "the entry") {
+  leading it;
+  it.settle();
+  it.command(self.id);
+  it.after_stored();
+  it.acknowledge({server_id{3}, incarnation_t{33}}, index_t{4});
+  it.sent.clear();
+  it.after(read_index{peer, term, request_id{1}});
+  REQUIRE(it.deliver() == "sends read_index_result;");
+  CHECK(it.acknowledge(peer, index_t{4}) == "sends commit_notice;");
+}

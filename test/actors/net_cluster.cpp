@@ -1,7 +1,6 @@
 #include "net_support.hpp"
 
 #include "caf/raft/node/node_actor.hpp"
-#include "caf/raft/support/tcp_socket.hpp"
 
 #include <doctest/doctest.h>
 
@@ -101,17 +100,6 @@ public:
   node_setup env;
   node_actor node;
 };
-
-/// @returns Addresses whose ports were free a moment ago.
-std::vector<std::string> free_addresses(size_t n) {
-  std::vector<tcp_listener> bound;
-  std::vector<std::string> result;
-  for (size_t i = 0; i < n; ++i) {
-    bound.push_back(*tcp_listener::bind({"127.0.0.1:0"}));
-    result.push_back(bound.back().addresses().front());
-  }
-  return result;
-}
 
 node_setup unformed(uint64_t id, const std::vector<std::string>& members,
                     uint64_t incarnation = 1) {

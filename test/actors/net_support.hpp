@@ -3,6 +3,7 @@
 #include "caf/raft/compat/message_types.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/net/tcp_transport.hpp"
+#include "caf/raft/support/tcp_socket.hpp"
 #include "caf/raft/wire/codec.hpp"
 #include "caf/raft/wire/frame.hpp"
 #include "net_handshake.hpp"
@@ -22,6 +23,7 @@
 #include <type_traits>
 #include <utility>
 #include <variant>
+#include <vector>
 
 // For tests with real sockets and threads. They wait for events, for at most
 // `patience`, and never sleep.
@@ -99,6 +101,17 @@ struct process {
   caf::actor_system_config cfg;
   caf::actor_system sys{with_middleman(cfg)};
 };
+
+/// @returns Addresses whose ports were free a moment ago.
+inline std::vector<std::string> free_addresses(size_t n) {
+  std::vector<tcp_listener> bound;
+  std::vector<std::string> result;
+  for (size_t i = 0; i < n; ++i) {
+    bound.push_back(*tcp_listener::bind({"127.0.0.1:0"}));
+    result.push_back(bound.back().addresses().front());
+  }
+  return result;
+}
 
 // -- stand-ins for actors -----------------------------------------------------
 

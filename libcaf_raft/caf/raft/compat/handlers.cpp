@@ -1,6 +1,7 @@
 #include "caf/raft/compat/handlers.hpp"
 
 #include "caf/raft/compat/actor_api.hpp"
+#include "caf/raft/compat/message_count.hpp"
 
 #include <caf/detail/behavior_impl.hpp>
 #include <caf/scoped_actor.hpp>
@@ -97,6 +98,7 @@ public:
     const auto* found = xs.size() == 1 ? find_handler(table_, xs) : nullptr;
     if (found == nullptr)
       return unmatched;
+    ++handled_messages;
     call_handler(*found, state_, xs);
     caf::message nothing;
     answer(nothing);

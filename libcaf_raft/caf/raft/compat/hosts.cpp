@@ -5,7 +5,7 @@
 #include <caf/io/broker.hpp>
 
 #if CAF_MAJOR_VERSION < 1
-#  include "caf/raft/compat/io_turn.hpp"
+#  include "caf/raft/compat/io_actor.hpp"
 #endif
 
 namespace caf::raft::detail {

@@ -4,17 +4,17 @@
 
 #include <caf/execution_unit.hpp>
 #include <caf/intrusive_ptr.hpp>
-#include <caf/io/broker.hpp>
+#include <caf/io/middleman.hpp>
 #include <caf/io/network/multiplexer.hpp>
 #include <caf/resumable.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
 
 #include <algorithm>
-#include <atomic>
+#include <chrono>
 #include <deque>
-#include <map>
 #include <mutex>
 #include <utility>
+#include <vector>
 
 namespace caf::raft::detail {
 
@@ -38,76 +38,96 @@ public:
     ready_.emplace_back(ready, false);
     auto waited = std::exchange(waits_, true);
     guard.unlock();
-    if (!waited)
-      backend_.post([this] { run(); });
+    if (waited)
+      return;
+    if (to_wake != nullptr)
+      to_wake->add(this);
+    else
+      run_soon();
   }
 
 private:
   /// After this many actors the sockets are polled, even if other actors are
-  /// waiting.
-  static constexpr size_t max_actors = 256;
+  /// waiting. Enough for all the work that one share of `post_paced` causes.
+  static constexpr size_t max_actors = 1024;
+
+  /// An actor that handles as many messages as it may counts as so many actors.
+  static constexpr size_t cost_of_full_turn = 8;
+
+  /// With so many ready actors, the I/O thread wakes other loops only at the end of its
+  /// turn. The log then finds the writes of all groups at once.
+  static constexpr size_t many_actors = 16;
+
+  /// But no loop sleeps much longer than this, however slow the actors are.
+  static constexpr auto longest_put_off = std::chrono::milliseconds(2);
+
+  /// Each has a ready actor, which keeps it running.
+  class put_off_loops {
+  public:
+    void add(io_turn* x) {
+      if (all_.empty())
+        due_ = std::chrono::steady_clock::now() + longest_put_off;
+      all_.push_back(x);
+    }
+
+    bool are_overdue() const {
+      return !all_.empty() && std::chrono::steady_clock::now() >= due_;
+    }
+
+    void wake() {
+      for (auto* x : all_)
+        x->run_soon();
+      all_.clear();
+    }
+
+  private:
+    std::vector<io_turn*> all_;
+    std::chrono::steady_clock::time_point due_;
+  };
+
+  void run_soon() {
+    backend_.post([this] { run(); });
+  }
 
   void run() {
+    put_off_loops others;
     std::unique_lock guard{mutex_};
+    if (ready_.size() >= many_actors
+        && &backend_ == &system().middleman().backend())
+      to_wake = &others;
     // A connection must keep up with all the actors that run between its turns.
-    auto max_messages = std::max(backend_.system().scheduler().max_throughput(),
+    auto max_messages = std::max(system().scheduler().max_throughput(),
                                  4 * ready_.size());
     for (size_t i = 0; i < max_actors && !ready_.empty(); ++i) {
       auto* next = ready_.front().release();
       ready_.pop_front();
       guard.unlock();
-      if (next->resume(&backend_, max_messages) == resumable::resume_later)
+      if (next->resume(&backend_, max_messages) == resumable::resume_later) {
+        i += cost_of_full_turn - 1;
         exec_later(next);
-      else
+      } else {
         intrusive_ptr_release(next);
+      }
+      if (i % many_actors == 0 && others.are_overdue())
+        others.wake();
       guard.lock();
     }
     waits_ = !ready_.empty();
     if (waits_)
-      backend_.post([this] { run(); });
+      run_soon();
+    guard.unlock();
+    to_wake = nullptr;
+    others.wake();
   }
+
+  /// Set while this thread puts off waking other loops.
+  static inline thread_local put_off_loops* to_wake = nullptr;
 
   io::network::multiplexer& backend_;
   std::mutex mutex_;
   std::deque<intrusive_ptr<resumable>> ready_;
   /// The event loop calls `run`, or is about to.
   bool waits_ = false;
-};
-
-/// An actor of an event loop that runs without waiting until the sockets are
-/// polled.
-class io_actor : public io::broker {
-public:
-  explicit io_actor(actor_config& cfg) : io::broker(cfg), runs_in_(cfg.host) {
-    // nop
-  }
-
-  using io::broker::enqueue;
-
-  void enqueue(mailbox_element_ptr msg, execution_unit*) override {
-    // Not the function of the broker, which would let the multiplexer run the
-    // actor.
-    scheduled_actor::enqueue(std::move(msg), runs_in_);
-  }
-
-  void initialize() override {
-    auto& loop = static_cast<io::network::multiplexer&>(*runs_in_);
-    thread_local std::map<execution_unit*, io_turn> turns;
-    runs_in_ = &turns.try_emplace(&loop, loop).first->second;
-    io::broker::initialize();
-  }
-
-  /// A broker of CAF keeps its mailbox open when it ends, and requests wait
-  /// there until they time out. This one closes it like other actors, so that
-  /// later requests fail at once.
-  bool cleanup(error&& reason, execution_unit* host) override {
-    close_all();
-    return scheduled_actor::cleanup(std::move(reason), host);
-  }
-
-private:
-  /// The event loop; its turn as soon as the actor has started there.
-  std::atomic<execution_unit*> runs_in_;
 };
 
 } // namespace caf::raft::detail

@@ -1,5 +1,6 @@
 #include "caf/raft/server/leader_actor.hpp"
 
+#include "caf/raft/compat/paced_messages.hpp"
 #include "caf/raft/core/follower.hpp"
 #include "caf/raft/core/leader_membership.hpp"
 #include "caf/raft/core/membership.hpp"
@@ -247,14 +248,23 @@ void leader_state::commit() {
     auto known = core::commit_for(leader_, peer);
     // Under load, the next entries carry the commit index. If none follow, this
     // timer sends it, so that nobody has to wait for a heartbeat.
-    if (known > peer.told && !std::exchange(notice_pending_, true))
-      wake_at(self_, now() + notice_delay,
-              role_wake{role_timer::commit_notice});
+    if (known > peer.told && !notice_pending_)
+      set_notice_timer();
     if (peer.awaited && known >= peer.awaited) {
       peer.awaited = index_t{};
       send_notice(peer);
     }
   }
+}
+
+/// On a thread that is behind, the next entries have to wait for their group's turn, and
+/// notices would only add to its load.
+void leader_state::set_notice_timer() {
+  auto is_behind = detail::is_thread_behind();
+  auto delay = is_behind ? std::max(notice_delay, cfg().election_timeout / 2)
+                         : notice_delay;
+  notice_pending_ = true;
+  wake_at(self_, now() + delay, role_wake{role_timer::commit_notice});
 }
 
 void leader_state::send_notice(core::peer_record& peer) {
@@ -323,6 +333,9 @@ void leader_state::tell(const core::read_queue::confirmed_reads& reads,
   auto answer = [&](const core::requester& to) {
     auto* peer = core::find_peer(leader_, to.member);
     auto commit = peer ? core::commit_for(leader_, *peer) : index_t{};
+    // Its read must not wait for the timer of the notice.
+    if (peer && commit < reads.index)
+      peer->awaited = std::max(peer->awaited, reads.index);
     reply(to.member, read_index_result{own.me, own.term, to.id, code,
                                        reads.index, commit, by_lease});
   };

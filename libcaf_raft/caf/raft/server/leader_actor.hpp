@@ -97,6 +97,7 @@ private:
   void send_entries(core::peer_record& peer, const core::append_range& range,
                     const entries& content);
   void commit();
+  void set_notice_timer();
   void send_notice(core::peer_record& peer);
 
   // -- heartbeats and reads ---------------------------------------------------

@@ -1,5 +1,6 @@
 #include "caf/raft/server/server_actor.hpp"
 
+#include "caf/raft/compat/paced_messages.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/messages.hpp"
 #include "caf/raft/server/applier_actor.hpp"
@@ -41,15 +42,9 @@ uint64_t server_state::draw() {
 // -- the end of each turn -----------------------------------------------------
 
 void server_state::turn_ends() {
-  // Requests that arrive together are forwarded together: a batch costs the
-  // same, whatever is in it.
-  if (open_.has_waiting() && !forward_pending_) {
-    forward_pending_ = has_more_messages(self_);
-    if (forward_pending_)
-      post_self(self_, forward_waiting{});
-    else
-      forward_requests();
-  }
+  auto has_forwarded = std::exchange(has_forwarded_, false);
+  if (open_.has_waiting() && !forward_pending_)
+    forward_soon(pulses_ && !has_forwarded);
   if (forwarded_.has_waiting() && !roles_.is_ending())
     forwarded_.pass_on(now_);
   if (auto queries = open_.take_ready_queries(); !queries.empty())
@@ -63,8 +58,23 @@ void server_state::turn_ends() {
   set_timer();
 }
 
+/// Requests that arrive together are forwarded together: a batch costs the same,
+/// whatever is in it.
+/// @param takes_turns The groups of a node take turns. If its thread is busy, requests
+///                    then wait here, where they gather, and not in later queues.
+void server_state::forward_soon(bool takes_turns) {
+  forward_pending_ = takes_turns || has_more_messages(self_);
+  if (takes_turns)
+    detail::post_paced(self_, forward_waiting{});
+  else if (forward_pending_)
+    post_self(self_, forward_waiting{});
+  else
+    forward_requests();
+}
+
 void server_state::on(forward_waiting) {
   forward_pending_ = false;
+  has_forwarded_ = true;
   forward_requests();
 }
 

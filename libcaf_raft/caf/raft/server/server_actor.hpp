@@ -141,6 +141,7 @@ private:
   // -- turns, and messages of other members -----------------------------------
 
   void turn_ends();
+  void forward_soon(bool takes_turns);
   void set_timer();
   uint64_t draw();
 
@@ -262,8 +263,10 @@ private:
   core::open_requests open_;
   waiting_clients clients_;
   forwarded_commands forwarded_;
-  /// A `forward_waiting` is in the mailbox.
+  /// A `forward_waiting` is on its way.
   bool forward_pending_ = false;
+  /// This turn handles it.
+  bool has_forwarded_ = false;
   event_subscribers subscribers_;
   applied_subscriptions subscriptions_;
   member_snapshots snapshots_;
