@@ -194,3 +194,13 @@ TEST_CASE("on a fast link, few members are asked, and after 5 ms all") {
   answer_round(x, 2, t0 + 100us);
   CHECK(!x.ask_all_at);
 }
+
+TEST_CASE("a batch of many commands does not wait for all clients") {
+  group_commit_delay x;
+  x.committed(256);
+  CHECK(x.wait(95, 1000, 1ms, t0));
+  CHECK(!x.wait(96, 1000, 1ms, t0));
+  // That was no reason to give up waiting.
+  x.sent();
+  CHECK(x.wait(1, 10, 1ms, t0));
+}

@@ -20,6 +20,9 @@ constexpr size_t worth_it = 8;
 /// This many bytes are worth a batch of their own.
 constexpr size_t enough_bytes = 256 << 10;
 
+/// So are this many commands. The others then arrive while these are stored.
+constexpr size_t enough_commands = 96;
+
 /// The most that counts of the usual time, if disks are slow.
 constexpr timespan longest_usual = std::chrono::milliseconds(2);
 
@@ -90,6 +93,8 @@ bool group_commit_delay::wait(size_t commands, size_t bytes, timespan usual,
       all_sent_ = commands;
     return false;
   }
+  if (commands >= enough_commands)
+    return false;
   if (!until_) {
     if (skip_ > 0) {
       --skip_;

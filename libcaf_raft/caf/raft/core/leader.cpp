@@ -71,7 +71,7 @@ void append_time(leader& self, wall_time time) {
 void append(leader& self, entry new_entry) {
   if (!self.batch.number)
     self.batch = self.state.next_write();
-  self.state.log.append({new_entry}, self.batch.number);
+  self.state.log.append(std::span{&new_entry, 1}, self.batch.number);
   self.batch.append.push_back(std::move(new_entry));
 }
 

@@ -95,7 +95,7 @@ const placed_configuration& log_tail::configuration_at(index_t index) const {
 
 // -- changes ------------------------------------------------------------------
 
-void log_tail::append(const entries& xs, write_id with) {
+void log_tail::append(std::span<const entry> xs, write_id with) {
   if (xs.empty())
     return;
   CAF_RAFT_ASSERT(with > stored_ && with <= newest_write_);

@@ -10,6 +10,7 @@
 #include <deque>
 #include <list>
 #include <optional>
+#include <span>
 #include <vector>
 
 namespace caf::raft::core {
@@ -114,7 +115,11 @@ public:
   ///             share one.
   /// @pre The entries follow `last_index()` without gaps, their terms do not go
   ///      back, and entries of the kind `configuration` have theirs attached.
-  void append(const entries& xs, write_id with);
+  void append(std::span<const entry> xs, write_id with);
+
+  void append(const entries& xs, write_id with) {
+    append(std::span{xs}, with);
+  }
 
   /// Removes all entries from `from` on, and the configurations among them.
   /// Does nothing if the log ends before `from`.

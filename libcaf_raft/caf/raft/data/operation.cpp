@@ -34,10 +34,12 @@ std::optional<operation> decode_operation(bytes_view payload) {
   std::optional<operation> result;
   auto decode = [&]<class T>(std::type_identity<T>) {
     static_assert(std::has_unique_object_representations_v<T>);
-    if (T what; payload.size() > sizeof(T)) {
-      std::memcpy(&what, payload.data() + 1, sizeof(T));
-      result = operation{what, payload.subspan(1 + sizeof(T))};
-    }
+    if (payload.size() <= sizeof(T))
+      return;
+    // In place: each member decodes every command of a session several times.
+    std::memcpy(&result.emplace().what.emplace<T>(), payload.data() + 1,
+                sizeof(T));
+    result->command = payload.subspan(1 + sizeof(T));
   };
   if (!payload.empty())
     operation_types::visit(std::to_integer<size_t>(payload[0]), decode);

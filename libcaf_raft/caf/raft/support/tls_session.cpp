@@ -35,8 +35,14 @@ void tls_session::feed(bytes_view arrived) {
 bytes_view tls_session::next() {
   if (has_ended_ || !problem_.empty())
     return {};
+  // A read that finds nothing costs as much as a small record.
+  if (plain_ && BIO_ctrl_pending(input_) == 0
+      && SSL_has_pending(session_.get()) == 0) {
+    plain_.reset();
+    return {};
+  }
   if (!plain_)
-    plain_ = std::make_unique<std::byte[]>(max_piece);
+    plain_ = std::make_unique_for_overwrite<std::byte[]>(max_piece);
   ERR_clear_error();
   size_t size = 0;
   if (SSL_read_ex(session_.get(), plain_.get(), max_piece, &size) == 1)
