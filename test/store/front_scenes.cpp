@@ -327,3 +327,54 @@ TEST_CASE("a cluster that cannot survive stops, says so, and keeps its files") {
     CHECK(x.cluster.truth.newest() == newest);
   }
 }
+
+TEST_CASE("Range gives the same by gRPC as by JSON, which protobuf writes") {
+  scene x{1, {.compares_states = false}};
+  auto at = x.sim.leader();
+  REQUIRE(x.ask(at, "POST /v3/lease/grant", R"({"ID":-7,"TTL":600})")
+            .starts_with("200"));
+  REQUIRE(x.ask(at, "POST /v3/kv/put", R"({"key":"YQ==","lease":-7})")
+            .starts_with("200"));
+  for (auto [key, size] :
+       {std::pair{"b", 1}, {"b", 200}, {"c", 20'000}, {"d", 30'000}})
+    REQUIRE(x.ask(at, fmt::format("PUT /kv/{}", key), std::string(size, *key))
+              .starts_with("20"));
+  auto answer = [&](uint64_t id, bool is_grpc, const pb::RangeRequest& range) {
+    client_call call{x.fronts, raft::server_id{id}, admin_token,
+                     is_grpc,  range_method,        range};
+    x.finish(call);
+    pb::RangeResponse found;
+    REQUIRE(call.next(found));
+    return found.SerializeAsString();
+  };
+  for (auto* key : {"a", "b", "c", "missing"})
+    for (auto* end : {"", "c", "z"})
+      for (auto limit : {0, 1, 3}) {
+        pb::RangeRequest range;
+        range.set_key(key);
+        range.set_range_end(end);
+        range.set_limit(limit);
+        CAPTURE(range.ShortDebugString());
+        // Only members with an even id look up keys themselves.
+        for (uint64_t id : {1, 2})
+          CHECK((answer(id, true, range) == answer(id, false, range)));
+      }
+}
+
+TEST_CASE("the store takes no snapshot while it has the whole log as history") {
+  raft::settings group{.snapshot_entries = 20, .snapshot_ratio = 2};
+  scene x{1, {.group = group, .compares_states = false}};
+  auto at = x.sim.leader();
+  auto base = [&] {
+    return x.sim.disk(at).find(raft::group_id{1})->base.index;
+  };
+  auto before = base();
+  for (auto i = 0; i < 100; ++i)
+    REQUIRE(x.ask(at, "PUT /kv/a", std::string(5000, 'v')).starts_with("20"));
+  CHECK(base() == before);
+  auto newest = x.cluster.process(at)->content->present().newest;
+  REQUIRE(x.ask(at, "POST /v3/kv/compaction",
+                fmt::format(R"({{"revision":{}}})", newest.value))
+            .starts_with("200"));
+  CHECK(x.sim.run_until([&] { return base() > before; }, 5s));
+}

@@ -37,7 +37,7 @@ store_error refusal_of(const server_facts& facts, const store_rights& client,
 /// @returns False if the transaction has no short form.
 bool shorten(const transaction& x, admitted_request& to) {
   if (auto key = only_key_read(x)) {
-    to.form = admitted_request::form_t::key;
+    to.form = admitted_request::form_t::brief;
     to.key = *key;
   } else if (auto payload = to.writes() ? short_write(x) : short_page(x)) {
     to.form = admitted_request::form_t::brief;
@@ -64,6 +64,11 @@ admitted_request admit(const server_facts& facts, const store_rights& client,
   // Short forms have no sender.
   if (x && how.is_brief && client.user.empty() && !facts.has_users()
       && shorten(*x, result))
+    return result;
+  if (x && how.needs_only_record && client.user.empty() && !facts.has_users()
+      && facts.has_history())
+    result.key = only_key_read(*x).value_or("");
+  if (!result.key.empty())
     return result;
   auto is_large = x && facts.max_parts > max_transaction_parts
                   && check(*x) == store_error::too_many_parts;

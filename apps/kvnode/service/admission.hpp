@@ -16,6 +16,8 @@ struct request_options {
   raft::read_as::mode mode{};
   /// A brief result is enough (short_forms.hpp).
   bool is_brief = false;
+  /// Of a read of one key, only the record, the count and the store's revision are needed.
+  bool needs_only_record = false;
 };
 
 /// A request that is ready for `ask_store`, or the reason why it is refused.
@@ -23,8 +25,6 @@ struct admitted_request {
   enum class form_t : uint8_t {
     full,
     brief,
-    /// Brief, and not encoded yet, since this thread may look up the key itself.
-    key,
   };
 
   store_error refusal = store_error::none;
@@ -32,6 +32,8 @@ struct admitted_request {
   raft::request_kind kind = raft::request_kind::command;
   raft::read_as::mode mode{};
   raft::bytes payload{};
+  /// If not empty, the request reads only this key. It is not encoded yet, since this
+  /// thread may look up the key itself.
   std::string key{};
 
   bool writes() const {

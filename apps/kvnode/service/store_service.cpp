@@ -66,15 +66,15 @@ watch_hub& store_service::watches() {
 
 bool store_service::can_look_up(const admitted_request& x) {
   using enum raft::read_as::kind;
-  return x.form == admitted_request::form_t::key && cfg_.look_up
+  return !x.key.empty() && cfg_.look_up
          && (x.mode.kind == linearizable || x.mode.kind == lease)
          && x.key.size() <= max_looked_up_key;
 }
 
 const store_reply* store_service::look_up(std::string_view key,
                                           const raft::outcome& barrier) {
-  auto& records = found_.result.transaction.parts.front().records;
-  records.clear();
+  auto& part = found_.result.transaction.parts.front();
+  part.records.clear();
   found_.code = barrier.code;
   found_.text = barrier.text;
   found_.stamp = barrier.stamp;
@@ -82,24 +82,20 @@ const store_reply* store_service::look_up(std::string_view key,
     return &found_;
   if (value_.capacity() > max_kept_value)
     value_ = raft::bytes{};
-  auto version = cfg_.look_up(key, value_);
-  if (!version && cfg_.changes) {
-    // The key may have been deleted since the barrier. The stamp must not be newer than
-    // the answer, so it is taken first.
-    found_.stamp.index = std::max(found_.stamp.index,
-                                  cfg_.changes->present().newest);
-    version = cfg_.look_up(key, value_);
-  }
+  auto [record, revision] = cfg_.look_up(key, value_);
   if (cfg_.changes && cfg_.changes->needs_users())
     return nullptr;
-  if (version) {
+  if (record.modified) {
     if (value_.size() >= answer_budget::large && cfg_.answers
         && !cfg_.answers->has_room(now_))
       return nullptr;
-    records.push_back({.value = raft::as_text(value_), .modified = version});
-    // The key may have been written since the barrier.
-    found_.stamp.index = std::max(found_.stamp.index, version);
+    part.records.push_back(record);
   }
+  part.count = part.records.size();
+  found_.result.revision = revision;
+  // The key may have been written or deleted since the barrier.
+  found_.stamp.index = std::max(found_.stamp.index,
+                                record.modified ? record.modified : revision);
   return &found_;
 }
 
@@ -113,14 +109,19 @@ void store_service::sent(const raft::batched_request& x, raft::time_point now) {
     commands_.emplace(x.id, cfg_.answers->begin_command(x.payload));
 }
 
-void store_service::receive(const raft::outcome& x) {
+void store_service::receive(raft::outcome&& x) {
   if (waiting_reads_.hold(x))
     return;
   if (auto command = commands_.extract(x.id))
     cfg_.answers->end_command(command.mapped());
-  owner_.deliver(x);
-  if (x.answer.size() >= answer_budget::large && cfg_.answers)
-    cfg_.answers->give_back(x.answer.size());
+  auto size = x.answer.size();
+  if (size < answer_budget::large)
+    return owner_.deliver(x);
+  large_answer_ = std::make_shared<raft::outcome>(std::move(x));
+  owner_.deliver(*large_answer_);
+  large_answer_ = nullptr;
+  if (cfg_.answers)
+    cfg_.answers->give_back(size);
 }
 
 raft::time_point store_service::turn(raft::time_point now) {
@@ -137,8 +138,11 @@ raft::time_point store_service::turn(raft::time_point now) {
 // -- requests and replies -----------------------------------------------------
 
 raft::bytes take_payload(admitted_request& x) {
-  return x.form == admitted_request::form_t::key ? short_read(x.key)
-                                                 : std::move(x.payload);
+  if (x.key.empty())
+    return std::move(x.payload);
+  if (x.form == admitted_request::form_t::full)
+    return encode_request(transaction{.success = {read_keys{.keys = {x.key}}}});
+  return short_read(x.key);
 }
 
 store_reply reply_of(const raft::outcome& x, admitted_request::form_t form) {

@@ -19,9 +19,8 @@ namespace kvnode {
 
 /// Copies the value that a key has in the present state of this member, on any
 /// thread.
-/// @returns The version of the value; zero: there is no such key.
 using key_lookup
-  = std::function<version_t(std::string_view key, raft::bytes& value)>;
+  = std::function<found_key(std::string_view key, raft::bytes& value)>;
 
 struct service_settings {
   /// Feeds the watches; null: there are none.
@@ -65,6 +64,12 @@ public:
   /// @pre `service_settings::changes` is set.
   watch_hub& watches();
 
+  /// Returns the answer that is being delivered if it is large, and else null. A call can
+  /// keep it instead of copying from it.
+  const std::shared_ptr<const raft::outcome>& large_answer() const {
+    return large_answer_;
+  }
+
   /// Whether this thread can serve a read itself, so that the group's thread has no work
   /// for it but a shared barrier. When that is reached, this member has applied everything
   /// that was acknowledged before the read arrived (§6.4). From then on its state is never
@@ -78,7 +83,7 @@ public:
                              const raft::outcome& barrier);
 
   void sent(const raft::batched_request& x, raft::time_point now) override;
-  void receive(const raft::outcome& x) override;
+  void receive(raft::outcome&& x) override;
   raft::time_point turn(raft::time_point now) override;
 
 private:
@@ -93,6 +98,7 @@ private:
   /// Of the last lookup. They keep their memory.
   raft::bytes value_;
   store_reply found_;
+  std::shared_ptr<const raft::outcome> large_answer_;
 };
 
 /// Returns the watches of a call's thread.

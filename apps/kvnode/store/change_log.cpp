@@ -31,6 +31,7 @@ key_change describe_change(const stored_change& x) {
 void change_log::set_bounds(const change_source::bounds& x) {
   std::lock_guard guard{mutex_};
   bounds_ = x;
+  newest_ = x.newest;
   oldest_readable_ = x.compacted;
 }
 
@@ -45,6 +46,7 @@ void change_log::append(std::span<const stored_change> xs) {
     bytes_ += bytes;
   }
   bounds_.newest = std::max(bounds_.newest, xs.back().version->modified());
+  newest_.store(bounds_.newest, std::memory_order_release);
   if (!bounds_.has_history)
     begin_ = end();
 }

@@ -3,6 +3,7 @@
 #include "kvnode/store/change_source.hpp"
 #include "kvnode/store/stored_key.hpp"
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -78,6 +79,11 @@ public:
 
   change_source::bounds present() const;
 
+  /// As `present().newest`, but takes no lock.
+  version_t newest() const {
+    return newest_.load(std::memory_order_acquire);
+  }
+
   /// As `change_source::read`. Calls the functions without a lock.
   change_source::progress
   read(version_t first, const std::function<void(const key_change&)>& each,
@@ -92,6 +98,7 @@ private:
   mutable std::mutex mutex_;
   mutable std::multiset<uint64_t> pins_;
   change_source::bounds bounds_{.newest = version_t{1}};
+  std::atomic<version_t> newest_{bounds_.newest};
   std::deque<stored_change> changes_;
   /// The position of `changes_.front()`.
   uint64_t first_ = 0;

@@ -22,6 +22,13 @@ struct key_change {
   }
 };
 
+/// A key as it is at one revision of the store.
+struct found_key {
+  /// Empty if there is no such key.
+  key_record record{};
+  version_t revision{};
+};
+
 /// The history of a member's store, for any thread. It shows whole entries only,
 /// and stays the same object when the store loads a snapshot.
 class change_source {

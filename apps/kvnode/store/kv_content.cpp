@@ -80,15 +80,19 @@ raft::bytes kv_content::get(std::string_view key) const {
                        .value = raft::as_bytes(found->newest->value())});
 }
 
-version_t kv_content::find(std::string_view key, raft::bytes& value) const {
+found_key kv_content::find(std::string_view key, raft::bytes& value) const {
   hashed_name name{key};
+  // A writer of this key keeps the lock until the history has its revision.
   std::lock_guard guard{locks_[name.part].mutex};
+  found_key result{.revision = state_->history.newest()};
   auto* found = state_->find(name);
   if (found == nullptr || found->newest->is_delete())
-    return version_t{};
-  auto from = raft::as_bytes(found->newest->value());
+    return result;
+  result.record = found->newest->record(key);
+  auto from = raft::as_bytes(result.record.value);
   value.assign(from.begin(), from.end());
-  return found->newest->modified();
+  result.record.value = raft::as_text(value);
+  return result;
 }
 
 change_source::bounds kv_content::present() const {

@@ -67,9 +67,8 @@ public:
   /// Returns the encoded answer to a `get`.
   raft::bytes get(std::string_view key) const;
 
-  /// Copies the value of a key.
-  /// @returns Its version; zero: there is no such key.
-  version_t find(std::string_view key, raft::bytes& value) const;
+  /// Copies the value of a key. The result points into both arguments.
+  found_key find(std::string_view key, raft::bytes& value) const;
 
   bounds present() const override;
 

@@ -489,3 +489,49 @@ TEST_CASE("connections of gRPC beyond their limit are closed") {
   CHECK(second.rest().empty());
   kvnode::testing::http_fixture::answer(held[0], {});
 }
+
+TEST_CASE_FIXTURE(grpc_fixture,
+                  "a message in pieces is written as the client takes it") {
+  constexpr size_t size = 1'000'000;
+  auto& x = client.unary("a");
+  carry();
+  auto written = std::make_shared<std::string>();
+  channel().send_in_pieces(size, [written](std::string& to) {
+    std::string piece(1000, static_cast<char>(written->size() / 1000));
+    *written += piece;
+    to += piece;
+  });
+  channel().finish(grpc_code::ok, {});
+  carry();
+  CHECK(written->size() < size / 10);
+  CHECK(all.unread_bytes >= size);
+  SUBCASE("to its end") {
+    client.make_room(x, size);
+    carry();
+    CHECK(written->size() == size);
+    CHECK((x.received == grpc_framed(*written)));
+    CHECK(x.trailers["grpc-status"] == "0");
+  }
+  SUBCASE("until the client gives up") {
+    client.cancel(x);
+    carry();
+  }
+  CHECK(all.unread_bytes == 0);
+  CHECK(written.use_count() == 1);
+}
+
+TEST_CASE_FIXTURE(grpc_fixture,
+                  "a long message in pieces does not hold up other calls") {
+  client.unary("a");
+  carry();
+  channel().send_in_pieces(40 * cfg.max_unread_bytes,
+                           [](std::string& to) { to.append(1024, 'x'); });
+  channel().finish(grpc_code::ok, {});
+  auto& other = client.unary("b");
+  carry();
+  REQUIRE(calls.at(1).events == grpc_events{"b", "<end>"});
+  CHECK(channel(1).has_room());
+  channel(1).send("c");
+  carry();
+  CHECK(other.received == grpc_framed("c"));
+}

@@ -301,8 +301,8 @@ TEST_CASE("other threads see whole entries while history is compacted") {
     bytes value;
     for (version_t next{1}; !is_over;) {
       // Each entry writes "a" first.
-      auto first = kv.shared->find("a", value);
-      wrong += kv.shared->find("b", value) < first ? 1 : 0;
+      auto first = kv.shared->find("a", value).record.modified;
+      wrong += kv.shared->find("b", value).record.modified < first ? 1 : 0;
       std::string keys;
       auto progress = kv.shared->read(
         next,

@@ -297,7 +297,7 @@ void sim_fronts::member::give_replies() {
   auto arrived = std::exchange(*replies_, {});
   for (auto& x : arrived.outcomes) {
     is_delivered_ = false;
-    requests->on_batched(x);
+    requests->on_batched(raft::outcome{x});
     // Only the outcome of a command has a term.
     if (!is_delivered_ && x.code == raft::errc::none && !x.entry.term)
       ++cluster.seen["read waits for memory"];

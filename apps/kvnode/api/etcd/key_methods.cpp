@@ -1,4 +1,5 @@
 #include "kvnode/api/etcd/plain_methods.hpp"
+#include "kvnode/api/etcd/range_answer.hpp"
 
 #include <algorithm>
 #include <array>
@@ -208,7 +209,20 @@ std::optional<read_keys> read_of(rpc& call, const pb::RangeRequest& x) {
 }
 
 void serve_range(rpc& call, pb::RangeRequest& x) {
-  run_part<pb::RangeResponse>(call, x);
+  if (call.start().is_json)
+    return run_part<pb::RangeResponse>(call, x);
+  auto read = read_of(call, x);
+  if (!read)
+    return;
+  request_options how{.needs_only_record = true};
+  if (x.serializable())
+    how.mode = raft::read_as::local{};
+  auto then = [&call](const store_result& result) {
+    if (result.error != store_error::none)
+      return call.fail(error_of(result.error));
+    reply_with_range(call, result);
+  };
+  call.ask(transaction{.success = {*read}}, then, how);
 }
 
 void serve_put(rpc& call, pb::PutRequest& x) {

@@ -66,6 +66,19 @@ public:
   /// Sends one message of gRPC, or one chunk, in this turn. The parts are joined.
   virtual void send(std::string_view first, std::string_view rest = {}) = 0;
 
+  /// Appends the next piece of a message, at least one byte.
+  using piece_writer = std::function<void(std::string&)>;
+
+  /// Like `send`, for the last message of a call. gRPC asks for its pieces only as the
+  /// client takes them, also after the call has ended.
+  /// @param size Of all pieces together.
+  virtual void send_in_pieces(size_t size, const piece_writer& next) {
+    std::string whole;
+    while (whole.size() < size)
+      next(whole);
+    send(whole);
+  }
+
   /// False while the client has much left to read. A stream should then wait for
   /// `call::on_room`; it gets no messages meanwhile.
   virtual bool has_room() const = 0;

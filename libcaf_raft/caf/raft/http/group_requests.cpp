@@ -108,9 +108,9 @@ void group_requests::ask_for_next_page() {
 
 // -- replies ------------------------------------------------------------------
 
-void group_requests::on_batched(const outcome& reply) {
+void group_requests::on_batched(outcome&& reply) {
   if (part_)
-    part_->receive(reply);
+    part_->receive(std::move(reply));
   else
     deliver(reply);
 }

@@ -63,7 +63,7 @@ public:
 
   void flush();
 
-  void on_batched(const outcome& reply);
+  void on_batched(outcome&& reply);
 
   template <class Reply>
   void on(const Reply& reply) {

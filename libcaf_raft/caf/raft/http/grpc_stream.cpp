@@ -147,24 +147,33 @@ void grpc_stream::begin_stream(std::string_view) {
 }
 
 void grpc_stream::send(std::string_view first, std::string_view rest) {
-  if (has_ended())
-    return;
-  auto size = first.size() + rest.size();
+  if (auto prefix = begin_message(first.size() + rest.size()))
+    write(*prefix, first, rest);
+}
+
+void grpc_stream::send_in_pieces(size_t size, const piece_writer& next) {
+  if (auto prefix = begin_message(size))
+    write_last(*prefix, size, next);
+}
+
+/// @returns The bytes that precede the message; `nullopt` if it is not to be sent.
+std::optional<std::string> grpc_stream::begin_message(size_t size) {
   // Nobody knows the size of an answer in advance, and a connection asks for many
   // at once. This code leaves open whether a write has taken place. A stream asks for
   // room before its later messages.
   if (!has_responded_ && size > guaranteed_bytes
       && session_.all_.unread_bytes > unread_to_refuse(session_.cfg_))
-    return finish(grpc_code::unavailable,
-                  "clients have too many unread answers");
+    finish(grpc_code::unavailable, "clients have too many unread answers");
+  if (has_ended())
+    return std::nullopt;
   session_.own_.grpc.sent_bytes += size;
   std::string prefix;
   append_grpc_prefix(prefix, size);
-  write(prefix, first, rest);
   if (!has_responded_)
     respond(std::array{field_of(":status", "200"),
                        field_of("content-type", "application/grpc")},
             true);
+  return prefix;
 }
 
 void grpc_stream::finish(grpc_code code, std::string_view text) {

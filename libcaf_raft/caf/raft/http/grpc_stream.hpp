@@ -26,6 +26,7 @@ public:
   void answer(const http_answer& whole) override;
   void begin_stream(std::string_view content_type) override;
   void send(std::string_view first, std::string_view rest) override;
+  void send_in_pieces(size_t size, const piece_writer& next) override;
   void finish(grpc_code code, std::string_view text) override;
   void count_as(size_t method) override;
 
@@ -42,6 +43,7 @@ private:
   void keep(std::string_view arrived);
   void take_input(size_t bytes);
   void after_input();
+  std::optional<std::string> begin_message(size_t size);
   void send_status(bool is_whole_answer);
   void count_end(grpc_code code);
 

@@ -76,6 +76,9 @@ private:
   /// The sizes of the buffers of all streams.
   size_t stream_input_ = 0;
   size_t stream_output_ = 0;
+  /// The part of `stream_output_` that does not hold up other streams: a message in
+  /// pieces counts as one full stream, however long it is.
+  size_t stream_excess_ = 0;
   /// The member catches up, and the client has asked nothing yet. It does not get our
   /// settings, for which clients of gRPC wait: they spread their calls over the other
   /// members meanwhile.

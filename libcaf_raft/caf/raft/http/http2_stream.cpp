@@ -1,5 +1,7 @@
 #include "caf/raft/http/http2_stream.hpp"
 
+#include "caf/raft/assert.hpp"
+
 #include <algorithm>
 #include <cstring>
 #include <utility>
@@ -43,7 +45,8 @@ bool http2_stream::can_send() const {
   auto& cfg = session_.cfg_;
   auto unread = session_.unread_bytes();
   return output_.size() < cfg.max_unread_bytes
-         && unread < max_full_streams * cfg.max_unread_bytes
+         && unread - session_.stream_excess_
+              < max_full_streams * cfg.max_unread_bytes
          && (unread < guaranteed_bytes
              || session_.all_.unread_bytes <= cfg.max_held_bytes);
 }
@@ -84,6 +87,35 @@ void http2_stream::write(std::string_view a, std::string_view b,
   session_.owner_.changed();
 }
 
+void http2_stream::write_last(std::string_view first, size_t size,
+                              const piece_writer& next) {
+  auto excess = size - std::min(size, session_.cfg_.max_unread_bytes);
+  rest_ = {next, size, size, excess};
+  session_.stream_output_ += size;
+  session_.stream_excess_ += excess;
+  write(first);
+}
+
+void http2_stream::drop_rest() {
+  session_.stream_output_ -= rest_.counted;
+  session_.stream_excess_ -= rest_.excess;
+  rest_ = {};
+}
+
+/// Fills `output_` beyond `wanted` bytes, or with all the rest.
+void http2_stream::write_pieces(size_t wanted) {
+  while (rest_.missing > 0 && output_.size() <= wanted) {
+    auto before = output_.size();
+    rest_.next(output_.text);
+    auto added = output_.size() - before;
+    CAF_RAFT_ASSERT(added > 0 && added <= rest_.missing);
+    session_.stream_output_ += added;
+    rest_.missing -= added;
+    if (rest_.missing == 0)
+      drop_rest();
+  }
+}
+
 void http2_stream::end_body() {
   resume();
   end();
@@ -100,6 +132,7 @@ ssize_t http2_stream::read(uint8_t* to, size_t size, uint32_t& flags) {
     is_deferred_ = true;
     return NGHTTP2_ERR_DEFERRED;
   }
+  write_pieces(size);
   size = std::min(size, output_.size());
   std::memcpy(to, output_.rest().data(), size);
   output_.take(size);
@@ -125,6 +158,7 @@ void http2_stream::reset() {
 void http2_stream::closed() {
   count_input(0);
   session_.stream_output_ -= std::exchange(output_, {}).size();
+  drop_rest();
   release();
 }
 

@@ -64,6 +64,11 @@ protected:
   void write(std::string_view a, std::string_view b = {},
              std::string_view c = {});
 
+  /// Adds `first`, which is not empty, and then `size` bytes as the client takes them.
+  /// Nothing may be written afterwards.
+  void write_last(std::string_view first, size_t size,
+                  const piece_writer& next);
+
   /// Ends the call, and the stream after what was written.
   void end_body();
 
@@ -82,10 +87,24 @@ protected:
   bool has_responded_ = false;
 
 private:
+  /// The end of the body, which is not in `output_` yet.
+  struct unwritten_rest {
+    piece_writer next{};
+    size_t missing = 0;
+    /// It counts as so many unread bytes until its last piece, since `next` keeps them all.
+    size_t counted = 0;
+    /// Its part of `http2_session::stream_excess_`.
+    size_t excess = 0;
+  };
+
   void resume();
+  void write_pieces(size_t wanted);
+  void drop_rest();
   ssize_t read(uint8_t* to, size_t size, uint32_t& flags);
 
+  /// Not empty while `rest_` is not.
   byte_queue output_;
+  unwritten_rest rest_;
   size_t input_bytes_ = 0;
   /// When the client last took something, or had all.
   time_point moved_{};

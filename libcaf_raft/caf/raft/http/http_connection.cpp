@@ -112,8 +112,9 @@ void http_connection::begin_http2(std::string_view arrived) {
 // -- the end of a turn --------------------------------------------------------
 
 void http_connection::end_turn() {
-  while (!is_closed() && session_->go_on() && writing_ == state::done)
-    send();
+  // A client that reads as fast as we write must not keep the thread to itself.
+  constexpr size_t max_sent_in_turn = 1 << 20;
+  send(max_sent_in_turn);
   if (is_closed())
     return;
   // Also if the client has finished first: with TLS, it could otherwise not know
@@ -148,12 +149,20 @@ time_point http_connection::handshake_deadline() {
   return handshake_by_;
 }
 
-void http_connection::send() {
-  auto result = stream_->write(session_->unsent());
-  session_->sent(result.bytes);
-  writing_ = result.state;
-  if (writing_ == state::broken)
-    close();
+/// Sends what the socket takes. After `most` bytes, the rest waits for the next turn.
+void http_connection::send(size_t most) {
+  while (!is_closed() && session_->go_on() && writing_ == state::done) {
+    if (most == 0) {
+      writing_ = state::awaits_output;
+      return;
+    }
+    auto result = stream_->write(session_->unsent());
+    session_->sent(result.bytes);
+    most -= std::min(most, result.bytes);
+    writing_ = result.state;
+    if (writing_ == state::broken)
+      close();
+  }
 }
 
 void http_connection::close() {
@@ -179,6 +188,8 @@ void http_connection::finish() {
 
 void http_connection::finish_now() {
   session_->answer_all();
+  writing_ = state::done;
+  send(SIZE_MAX);
   end_turn();
   close();
   worker_.changed(*this);

@@ -84,7 +84,7 @@ private:
 
   size_t receive();
   void choose_protocol(std::string_view arrived);
-  void send();
+  void send(size_t most);
   time_point handshake_deadline();
   void close();
 

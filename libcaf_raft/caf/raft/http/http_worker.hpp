@@ -97,7 +97,7 @@ public:
       answer(reply);
       end_turn();
     } else {
-      post([this, reply = std::move(reply)] {
+      post([this, reply = std::move(reply)]() mutable {
         look_at_clock();
         answer(reply);
       });
@@ -205,9 +205,9 @@ private:
 
   void start_work(request_id id, ask_work work);
 
-  void answer(const outcome_batch& replies) {
+  void answer(outcome_batch& replies) {
     for (auto& x : replies.outcomes)
-      requests_.on_batched(x);
+      requests_.on_batched(std::move(x));
   }
 
   template <class Reply>

@@ -38,7 +38,7 @@ public:
   virtual void sent(const batched_request& x, time_point now) = 0;
 
   /// Gets each reply of a state machine, and has to deliver it or repeat its request.
-  virtual void receive(const outcome& x) = 0;
+  virtual void receive(outcome&& x) = 0;
 
   /// Is called before the answers of a turn are sent.
   /// @returns The latest time for the next turn.
