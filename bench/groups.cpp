@@ -2,11 +2,10 @@
 // each group. For the failure of a node, the third one has a process of its own.
 
 #include "lib/figures.hpp"
+#include "lib/group_hosts.hpp"
 #include "lib/line_process.hpp"
 
 #include "process/support/cluster.hpp"
-
-#include "caf/raft/node.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -23,41 +22,8 @@ using namespace bench;
 
 namespace {
 
-namespace raft = caf::raft;
-
-/// How many commands are under way, over all groups.
-constexpr size_t under_way = 2048;
-
-/// The time limit of each request.
-constexpr harness::seconds patience{10};
-
 /// `node_settings::group_threads` of the nodes in this process.
 unsigned group_threads = 0;
-
-class tally final : public raft::state_machine {
-public:
-  raft::bytes apply(raft::index_t, raft::bytes_view) override {
-    ++count_;
-    return {};
-  }
-
-  raft::bytes query(raft::bytes_view) override {
-    return raft::to_bytes(std::to_string(count_));
-  }
-
-  bool quick() const override {
-    return true;
-  }
-
-private:
-  uint64_t count_ = 0;
-};
-
-struct system_config : caf::actor_system_config {
-  system_config() {
-    raft::configure(*this);
-  }
-};
 
 std::vector<std::string> three_addresses() {
   std::vector<std::string> result;
@@ -66,97 +32,10 @@ std::vector<std::string> three_addresses() {
   return result;
 }
 
-/// Nodes in this process, each with a member of every group.
-class hosts {
-public:
-  hosts(const std::vector<uint64_t>& ids, size_t groups, const std::string& dir,
-        const std::vector<std::string>& addresses)
-    : groups_(groups) {
-    for (auto id : ids) {
-      raft::node_settings me;
-      me.id = raft::server_id{id};
-      me.members = addresses;
-      me.data_dir = fmt::format("{}/{}", dir, id);
-      me.bootstrap_wait = {};
-      me.max_groups = static_cast<unsigned>(groups);
-      me.group_threads = group_threads;
-      nodes_.push_back(std::move(*raft::node::start(sys_, me)));
-    }
-    for (uint64_t group = 1; group <= groups; ++group)
-      for (auto& node : nodes_)
-        members_.push_back(*node->spawn_group(
-          [] { return std::make_unique<tally>(); }, {}, raft::group_id{group}));
-  }
-
-  ~hosts() {
-    for (auto& node : nodes_)
-      node->stop({});
-  }
-
-  /// Returns when each group has answered one request.
-  void ask_each(raft::request_kind kind) {
-    harness::deadline limit{harness::seconds(120)};
-    for (size_t group = 0; group < groups_; ++group)
-      submit(group, kind);
-    for (auto left = groups_; left > 0;) {
-      auto [group, is_done] = next_answer();
-      if (limit.passed())
-        throw harness::failure{fmt::format("{} groups do not answer", left)};
-      if (is_done)
-        --left;
-      else
-        submit(group, kind);
-    }
-  }
-
-  /// Keeps commands under way, for one group after the other.
-  /// @returns The commits a second.
-  double commit_for(harness::milliseconds span) {
-    auto start = harness::steady::now();
-    size_t sent = 0;
-    size_t done = 0;
-    for (size_t answered = 0;; ++answered) {
-      auto goes_on = harness::steady::now() < start + span;
-      while (goes_on && sent < answered + under_way)
-        submit(sent++ % groups_, raft::request_kind::command);
-      if (answered == sent)
-        return static_cast<double>(done) / harness::seconds_since(start);
-      done += next_answer().second ? 1 : 0;
-    }
-  }
-
-private:
-  /// The requests of a group always go to the same node, whichever leads.
-  void submit(size_t group, raft::request_kind kind) {
-    auto& member = members_[group * nodes_.size() + group % nodes_.size()];
-    raft::post_from_outside(
-      member,
-      raft::submit{raft::request_id{group}, kind, raft::bytes(8), patience,
-                   caf::actor_cast<decltype(raft::submit::reply_to)>(self_)});
-  }
-
-  /// @returns The group, and whether its request is done.
-  std::pair<size_t, bool> next_answer() {
-    std::pair<size_t, bool> result;
-    self_->receive([&](const raft::outcome& x) {
-      result = {x.id.value, x.code == raft::errc::none};
-    });
-    return result;
-  }
-
-  size_t groups_;
-  system_config cfg_;
-  caf::actor_system sys_{cfg_};
-  caf::scoped_actor self_{sys_};
-  std::vector<std::unique_ptr<raft::node>> nodes_;
-  /// By group, then by node.
-  std::vector<raft::group_actor> members_;
-};
-
 /// Runs the third node, and answers each line of stdin.
 /// @param args GROUPS DIRECTORY ADDRESS...
 int become_third(const std::vector<std::string>& args) {
-  hosts third{
+  group_hosts third{
     {3}, std::stoul(args[0]), args[1], {args.begin() + 2, args.end()}};
   for (std::string line; std::getline(std::cin, line);)
     std::cout << line << std::endl;
@@ -186,11 +65,12 @@ void measure_running(const options& opts, size_t groups, figures& got) {
   // Memory that earlier rows have freed must not count.
   malloc_trim(0);
   stopwatch start;
-  hosts all{{1, 2, 3}, groups, dir.path(), three_addresses()};
+  group_hosts all{
+    {1, 2, 3}, groups, dir.path(), three_addresses(), group_threads};
   all.ask_each(raft::request_kind::command);
   got.add(name_of(groups, "start_s"), start.seconds());
   // Until the timers of these requests have fired, and leaderships are balanced.
-  std::this_thread::sleep_for(opts.smoke ? opts.span : patience);
+  std::this_thread::sleep_for(opts.smoke ? opts.span : group_hosts::patience);
   stopwatch idle;
   std::this_thread::sleep_for(opts.span);
   got.add(name_of(groups, "idle_percent"),
@@ -211,7 +91,7 @@ void measure_failure(const options& opts, size_t groups, figures& got) {
                                          addresses[2]},
                 dir.path() + "/third");
   third->ask("ready", harness::seconds(120));
-  hosts others{{1, 2}, groups, dir.path(), addresses};
+  group_hosts others{{1, 2}, groups, dir.path(), addresses, group_threads};
   others.ask_each(raft::request_kind::command);
   std::this_thread::sleep_for(opts.span);
   stopwatch outage;
@@ -228,12 +108,9 @@ void print_targets(const figures& got) {
     size_t groups;
     const char* figure;
     double limit;
-    bool is_least = false;
   };
   constexpr target targets[]{{"idle, % of a core", 1000, "idle_percent", 1},
                              {"idle, MB", 1000, "memory_mb", 100},
-                             {"commits, % of one group's", 1000,
-                              "commits_percent", 80, true},
                              {"a node dies, s", 1000, "failure_s", 4},
                              {"idle, % of a core", 10'000, "idle_percent", 3},
                              {"idle, MB", 10'000, "memory_mb", 500},
@@ -243,10 +120,8 @@ void print_targets(const figures& got) {
     if (!got.has(name))
       continue;
     auto value = got.median_of(name);
-    auto is_met = x.is_least ? value >= x.limit : value <= x.limit;
-    fmt::print("{:>6} | {:25} | {:6.1f} | at {:5} {:3} | {}\n", x.groups,
-               x.text, value, x.is_least ? "least" : "most", x.limit,
-               is_met ? "reached" : "missed");
+    fmt::print("{:>6} | {:25} | {:6.1f} | at most {:3} | {}\n", x.groups,
+               x.text, value, x.limit, value <= x.limit ? "reached" : "missed");
   }
 }
 

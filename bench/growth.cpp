@@ -3,16 +3,13 @@
 
 #include "lib/figures.hpp"
 #include "lib/load.hpp"
+#include "lib/written_bytes.hpp"
 
 #include "process/support/cluster.hpp"
 
 #include <CLI/CLI.hpp>
 
 #include <fmt/format.h>
-
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -30,23 +27,6 @@ struct growth_options : options {
   std::vector<size_t> keys = {700'000, 2'500'000};
   std::vector<std::string> args;
 };
-
-/// How many bytes were written to the disk that has this directory; `nullopt` if
-/// the system does not tell.
-std::optional<double> bytes_on_disk(const std::string& directory) {
-  struct stat info {};
-  if (stat(directory.c_str(), &info) != 0)
-    return std::nullopt;
-  sync();
-  std::ifstream in{fmt::format("/sys/dev/block/{}:{}/stat", major(info.st_dev),
-                               minor(info.st_dev))};
-  constexpr auto sectors_written = 7;
-  constexpr auto sector = 512;
-  double value = 0;
-  for (auto i = 0; i < sectors_written; ++i)
-    in >> value;
-  return in ? std::optional{sector * value} : std::nullopt;
-}
 
 /// How many bytes a process has caused to be written. Recent kernels overstate
 /// this: if a page of 4 KiB changes, they add the size of all that are cached

@@ -8,6 +8,8 @@
 #include "process/support/cluster.hpp"
 
 #include <algorithm>
+#include <chrono>
+#include <thread>
 
 namespace bench {
 
@@ -30,6 +32,15 @@ public:
 
   uint16_t await_leader() override {
     return members_.http_port(members_.await_leader());
+  }
+
+  /// A snapshot goes on after the load that has caused it.
+  void settle() override {
+    constexpr auto pause = std::chrono::milliseconds(30);
+    for (double before = -1; cpu() > before;) {
+      before = cpu();
+      std::this_thread::sleep_for(pause);
+    }
   }
 
   double cpu() const override {

@@ -23,7 +23,7 @@ var (
 	runs        = flag.Int("runs", 3, "turns of each server")
 	duration    = flag.Duration("time", 2*time.Second, "length of a turn")
 	connections = flag.Int("connections", 4, "connections to each endpoint that the clients share")
-	only        = flag.String("only", "", "requests or watches")
+	only        = flag.String("only", "", "requests, lists or watches")
 	authority   = flag.String("cacert", "", "use TLS, and trust this certificate")
 	user        = flag.String("user", "", "NAME:PASSWORD")
 	value       = strings.Repeat("x", 256)
@@ -134,16 +134,20 @@ func main() {
 	oursAt := flag.String("kvnode", "", "endpoints of kvnode")
 	theirsAt := flag.String("etcd", "", "endpoints of etcd")
 	flag.Parse()
-	if *only != "" && *only != "requests" && *only != "watches" {
-		log.Fatal("-only takes requests or watches")
+	if *only != "" && *only != "requests" && *only != "lists" && *only != "watches" {
+		log.Fatal("-only takes requests, lists or watches")
 	}
 	ours, theirs := connect(*oursAt), connect(*theirsAt)
 	fmt.Printf("%-32s %9s %9s %6s\n", "", "kvnode", "etcd", "ratio")
-	if *only != "watches" {
+	if *only == "" || *only == "requests" {
 		compareRequests(ours, theirs, "puts", put)
 		compareRequests(ours, theirs, "gets", get)
 	}
-	if *only != "requests" {
+	if *only == "" || *only == "lists" {
+		compareLists(ours, theirs, 500)
+		compareLists(ours, theirs, 4000)
+	}
+	if *only == "" || *only == "watches" {
 		for _, load := range []watchLoad{{100, 0}, {1000, 0}, {100, 2000}, {1000, 500}} {
 			compareWatches(ours, theirs, load)
 		}
