@@ -3,6 +3,7 @@
 #include "net_support.hpp"
 
 #include "caf/raft/compat/paced_messages.hpp"
+#include "caf/raft/node.hpp"
 
 #include <doctest/doctest.h>
 
@@ -91,14 +92,20 @@ TEST_CASE("busy actors on the I/O thread do not starve its sockets") {
 
 TEST_CASE(
   "paced messages arrive in order, also beside an actor that is always busy") {
-  process one;
+  // Without these settings, CAF lets an actor run as long as it has messages.
+  caf::actor_system_config cfg;
+  configure(cfg);
+  caf::actor_system sys{cfg};
   auto events = std::make_shared<event_queue<paced_state::arrival>>();
-  auto busy = spawn_at<busy_state>(one.sys, placement::io_thread,
+  auto busy = spawn_at<busy_state>(sys, placement::io_thread,
                                    std::make_shared<last_words>());
-  spawn_at<paced_state>(one.sys, placement::io_thread, events);
+  spawn_at<paced_state>(sys, placement::io_thread, events);
   for (uint64_t i = 1; i <= paced_state::count; ++i) {
     auto next = events->wait_for<paced_state::arrival>();
-    REQUIRE(next);
+    // The system would never end while the other actor is busy.
+    CHECK(next);
+    if (!next)
+      break;
     CHECK(next->number == i);
     if (i == 1 || i == paced_state::count)
       CHECK(next->is_behind == (i == 1));

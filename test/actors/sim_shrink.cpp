@@ -185,7 +185,7 @@ TEST_CASE("a planted bug is reproduced by a shorter run") {
   // Also restarts members, but needs several groups.
   std::erase(plan.faults.kinds, fault_kind::stop_group);
   // These start members without any fault.
-  plan.ends_with_readmission = plan.ends_with_move = false;
+  plan.quiet_between = plan.ends_with_readmission = plan.ends_with_move = false;
   plan.ends_with = incident::none;
   auto whole = run_changing(plan, 20s);
   REQUIRE(whole);

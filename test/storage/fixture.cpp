@@ -53,13 +53,9 @@ configuration_ptr voters(std::initializer_list<uint64_t> ids) {
   return result;
 }
 
-namespace {
-
 bool wants_packs() {
   return std::getenv("CAF_RAFT_TEST_PACKS") != nullptr;
 }
-
-} // namespace
 
 storage::store_settings settings_for(const std::string& directory) {
   storage::store_settings result;

@@ -48,10 +48,13 @@ storage::configuration_codec plain_codec();
 
 configuration_ptr voters(std::initializer_list<uint64_t> ids);
 
+/// Returns whether CAF_RAFT_TEST_PACKS is set. Stores then have the newest format, and
+/// have reserved space when they are opened.
+bool wants_packs();
+
 /// Settings of server 1: a small store without reserved space. It has no
 /// journal, unless CAF_RAFT_TEST_JOURNAL=1 asks for one: some test files run
-/// both ways. Likewise, CAF_RAFT_TEST_PACKS=1 gives it the newest format and the space for packs.
-/// Only its first group has a table of its own.
+/// both ways. Only its first group has a table of its own.
 storage::store_settings settings_for(const std::string& directory);
 
 /// So small that it wraps around often.

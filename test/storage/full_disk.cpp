@@ -60,8 +60,9 @@ entry of_size(size_t record_size, uint64_t index) {
 
 } // namespace
 
-TEST_CASE_FIXTURE(
-  fixture, "space is reserved in small steps, up to the configured size") {
+TEST_CASE_FIXTURE(fixture,
+                  "space is reserved in small steps, up to the configured size"
+                    * doctest::skip(wants_packs())) {
   settings.reserve_bytes = 8 * MiB;
   {
     auto store = open_store(settings);
@@ -111,7 +112,8 @@ TEST_CASE_FIXTURE(fixture, "a thousand groups leave space for commands") {
   CHECK(store->free_space() > 3 * MiB);
 }
 
-TEST_CASE_FIXTURE(fixture, "a store works without reserved space") {
+TEST_CASE_FIXTURE(fixture, "a store works without reserved space"
+                             * doctest::skip(wants_packs())) {
   auto store = open_store(settings);
   CHECK(store->reclaim_space());
   CHECK(store->free_space() == 0);

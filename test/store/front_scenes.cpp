@@ -368,11 +368,17 @@ TEST_CASE("the store takes no snapshot while it has the whole log as history") {
   auto base = [&] {
     return x.sim.disk(at).find(raft::group_id{1})->base.index;
   };
+  auto write = [&](int times) {
+    for (; times > 0; --times)
+      REQUIRE(x.ask(at, "PUT /kv/a", std::string(5000, 'v')).starts_with("20"));
+  };
+  // At first, the entries of the start are most of the log.
+  write(20);
   auto before = base();
-  for (auto i = 0; i < 100; ++i)
-    REQUIRE(x.ask(at, "PUT /kv/a", std::string(5000, 'v')).starts_with("20"));
+  write(100);
   CHECK(base() == before);
   auto newest = x.cluster.process(at)->content->present().newest;
+  x.cluster.truth.allow_compaction(newest);
   REQUIRE(x.ask(at, "POST /v3/kv/compaction",
                 fmt::format(R"({{"revision":{}}})", newest.value))
             .starts_with("200"));
