@@ -49,7 +49,9 @@ public:
     context(unit);
     auto& queue = get_normal_queue();
     for (; max_messages > 0 && is_plain(); --max_messages) {
-      if (!mailbox_.fetch_more() && mailbox_.try_block())
+      // This also fetches new messages. Our own instance of `fetch_more` would fail the
+      // sanitizer, since it casts the head of an empty list to a message.
+      if (peek_at_next_mailbox_element() == nullptr && mailbox_.try_block())
         return awaiting_message;
       if (queue.empty() || !is_posted(*queue.peek())
           || queue.total_task_size() != mailbox_.queue().total_task_size())
