@@ -53,8 +53,9 @@ if(PROJECT_IS_TOP_LEVEL)
     # Precompiled headers need the sloppiness. The depend mode saves the preprocessor,
     # which otherwise reads all headers once more before each compilation.
     set(caching CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros)
-    # With relative paths, all checkouts share the cache. Debuggers need absolute ones, and
-    # so do clang's precompiled headers. Only Ninja runs all compilers in one directory.
+    # With relative paths, all checkouts share the cache. An object names the sources of the
+    # checkout that compiled it, which does not suit debuggers or clang's precompiled
+    # headers. Only Ninja runs all compilers in one directory.
     if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
        AND CMAKE_GENERATOR STREQUAL "Ninja")
       list(APPEND caching CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1)

@@ -244,7 +244,7 @@ file(GLOB counted CONFIGURE_DEPENDS
 add_executable(swarm_counted EXCLUDE_FROM_ALL actors/sim_swarm.cpp ${counted})
 # Otherwise the linter would check these files twice.
 set_target_properties(swarm_counted PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
-# gcov needs the absolute paths, which ccache would shorten.
+# gcov needs the paths of this checkout, and ccache may have the objects of another.
 set_target_properties(swarm_counted PROPERTIES CXX_COMPILER_LAUNCHER "")
 target_compile_options(swarm_counted PRIVATE --coverage)
 target_link_options(swarm_counted PRIVATE --coverage LINKER:-z,muldefs)

@@ -98,7 +98,7 @@ private:
     // A connection must keep up with all the actors that run between its turns.
     auto max_messages = std::max(system().scheduler().max_throughput(),
                                  4 * ready_.size());
-    for (size_t i = 0; i < max_actors && !ready_.empty(); ++i) {
+    for (size_t i = 0, ran = 0; i < max_actors && !ready_.empty(); ++i) {
       auto* next = ready_.front().release();
       ready_.pop_front();
       guard.unlock();
@@ -108,7 +108,7 @@ private:
       } else {
         intrusive_ptr_release(next);
       }
-      if (i % many_actors == 0 && others.are_overdue())
+      if (++ran % many_actors == 0 && others.are_overdue())
         others.wake();
       guard.lock();
     }
