@@ -72,3 +72,17 @@ TEST_CASE("the checksum can be computed in parts") {
     CHECK(crc32c(crc32c(7, bytes_view{xs}.first(n)), bytes_view{xs}.subspan(n))
           == whole);
 }
+
+#ifdef __x86_64__
+TEST_CASE("crc32c leaves the upper halves of the vector registers clear"
+          * doctest::skip(!__builtin_cpu_supports("avx"))) {
+  auto xs = noise(1000);
+  uint64_t upper = 1;
+  // Sets all bits, as ISA-L uses these registers only with AVX-512.
+  asm volatile("vcmptrueps %%ymm15, %%ymm15, %%ymm15" ::: "xmm15", "memory");
+  crc32c(0, xs);
+  asm volatile("vextractf128 $1, %%ymm15, %%xmm15; vmovq %%xmm15, %0"
+               : "=r"(upper)::"xmm15", "memory");
+  CHECK(upper == 0);
+}
+#endif
