@@ -122,7 +122,12 @@ TEST_CASE("a refused member is not taken for too old once it is updated") {
 }
 
 TEST_CASE("directories keep their format until all members are updated") {
-  sim_cluster sim{cluster_settings{}};
+  auto notices = 0;
+  cluster_settings cfg;
+  cfg.log = [&](log_level, std::string_view line) {
+    notices += line.ends_with("that 0.2.0 cannot open") ? 1 : 0;
+  };
+  sim_cluster sim{cfg};
   sim.set_release(third, sim_release::previous);
   sim.start_all();
   sim.run_for(10s);
@@ -138,6 +143,8 @@ TEST_CASE("directories keep their format until all members are updated") {
   sim.start(third);
   sim.run_for(10s);
   CHECK(sim.disk(first).has_newest_format());
+  // The others have got the format in their first run, on an empty directory.
+  CHECK(notices == 1);
 }
 
 TEST_CASE("a node that restarts waits for the members of all its groups") {

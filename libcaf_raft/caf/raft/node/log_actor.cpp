@@ -121,7 +121,9 @@ public:
   }
 
   void on(all_updated) {
-    store_->use_newest_format();
+    if (store_->use_newest_format() && !is_new_)
+      say_.info("no member runs 0.2.0, so the log is about to get a format "
+                "that 0.2.0 cannot open");
   }
 
   void on(drain) {
@@ -404,6 +406,8 @@ private:
   std::shared_ptr<storage::log_store> store_;
   logger say_;
   fatal_handler fatal_;
+  /// The store had no groups when it was opened.
+  bool is_new_ = store_->groups().empty();
   std::map<group_id, client> groups_;
   /// The writes that are not committed yet.
   std::vector<log_write> queue_;

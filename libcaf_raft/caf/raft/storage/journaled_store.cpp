@@ -126,8 +126,8 @@ public:
     });
   }
 
-  void use_newest_format() override {
-    lmdb_.use_newest_format();
+  bool use_newest_format() override {
+    return lmdb_.use_newest_format();
   }
 
   size_t free_space() const override {

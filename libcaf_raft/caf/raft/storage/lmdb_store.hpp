@@ -99,8 +99,9 @@ public:
 
   void sync();
 
-  void use_newest_format() {
+  bool use_newest_format() {
     least_format_ = format_version;
+    return records_.format < format_version;
   }
 
   /// Does not sync.

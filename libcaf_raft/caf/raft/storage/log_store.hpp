@@ -90,8 +90,9 @@ public:
   }
 
   /// Lets later commits use a format that the release before cannot open.
-  virtual void use_newest_format() {
-    // nop
+  /// @returns Whether files of an older format are affected.
+  virtual bool use_newest_format() {
+    return false;
   }
 
   /// How many bytes of records fit into the file without new blocks from the

@@ -132,13 +132,13 @@ public:
     return owner_;
   }
 
-  void use_newest_format() override {
+  bool use_newest_format() override {
     auto* disk = mount_->disk;
     if (disk == nullptr)
-      return;
-    disk->has_newest_format_ = true;
+      return false;
     if (disk->files_)
       disk->files_->log().use_newest_format();
+    return !std::exchange(disk->has_newest_format_, true);
   }
 
   result_of<done> bootstrap(cluster_id cluster,
