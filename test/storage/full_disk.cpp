@@ -242,6 +242,9 @@ TEST_CASE_FIXTURE(fixture,
   SUBCASE("without a journal, large entries") {
     payload_size = 3000;
   }
+  SUBCASE("without a journal, entries of several pages") {
+    payload_size = 20'000;
+  }
   SUBCASE("with a journal") {
     settings = with_journal(settings);
   }
@@ -271,8 +274,10 @@ TEST_CASE_FIXTURE(fixture,
       base = next += 1000;
       begin_after(1, next++);
     }
-    for (; base + 150 < next; begin_after(1, base))
-      base += 100;
+    // Most of these steps end inside of a pack.
+    uint64_t step = payload_size > 3000 ? 7 : 97;
+    for (; base + step + 1 < next; begin_after(1, base))
+      base += step;
     CHECK(store->free_space() > MiB);
   }
   auto log = recovered(*store);

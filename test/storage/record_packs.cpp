@@ -72,14 +72,18 @@ TEST_CASE("a wrong size in a pack does not affect the other records") {
   CHECK(records_of(index_t{7}, {}).size() == 1);
   // Records of 64 bytes: some wrong sizes end where another record begins.
   auto xs = make_entries(7, 1, 6, 64 - entry::header_size);
-  for (size_t bit = 0; bit < 32; ++bit) {
-    CAPTURE(bit);
-    auto pack = pack_of(xs);
-    pack[2 * 64 + sizeof(uint32_t) + bit / 8] ^= std::byte{1} << bit % 8;
-    auto found = records_of(index_t{7}, pack);
-    REQUIRE(found.size() == xs.size());
-    for (size_t i = 0; i < xs.size(); ++i)
-      CHECK(bool{entry::parse(xs[i].index(), found[i], nullptr)} == (i != 2));
+  for (; !xs.empty(); xs.pop_back()) {
+    for (size_t place = 0; place < 32 * xs.size(); ++place) {
+      CAPTURE(place);
+      auto hit = place / 32;
+      auto bit = place % 32;
+      auto pack = pack_of(xs);
+      pack[hit * 64 + sizeof(uint32_t) + bit / 8] ^= std::byte{1} << bit % 8;
+      auto found = records_of(index_t{7}, pack);
+      REQUIRE(found.size() == xs.size());
+      for (size_t i = 0; i < xs.size(); ++i)
+        CHECK(!entry::parse(xs[i].index(), found[i], nullptr) == (i == hit));
+    }
   }
 }
 
@@ -91,8 +95,9 @@ TEST_CASE_FIXTURE(
   CHECK(found.format == 1);
   CHECK(found.values == 10);
   reopen();
-  store->use_newest_format();
+  CHECK(store->use_newest_format());
   put(*store, appending(make_entries(11, 1, 10)));
+  CHECK(!store->use_newest_format());
   reopen();
   put(*store, appending(make_entries(21, 1, 10)));
   put(*store, appending(make_entries(1, 1, 1), group_id{2}));
@@ -160,17 +165,18 @@ TEST_CASE_FIXTURE(packed_log, "a log can be cut beside damage in a pack") {
   bytes image(data.size());
   data.read_at(0, image);
   auto at = as_text(image).find(as_text(xs[9].record()));
-  for (auto hit : {0, 1}) {
-    SUBCASE(hit == 0 ? "a wrong size" : "three records of zeros") {
-      if (hit == 0)
-        data.write_at(at + sizeof(uint32_t), view_of(uint32_t{999}));
-      else
-        data.write_at(at, bytes(3 * xs[9].record().size()));
-      REQUIRE(store->read(group, index_t{10}, index_t{11}, all).error().cause
+  // Of the records from the tenth on, so many are zeros. 119 reach the end of the pack.
+  for (uint64_t zeros : {0, 3, 119}) {
+    SUBCASE(("zeros: " + std::to_string(zeros)).c_str()) {
+      data.write_at(at + sizeof(uint32_t), view_of(uint32_t{999}));
+      data.write_at(at, bytes(zeros * xs[9].record().size()));
+      REQUIRE(store->read(group, index_t{10}, index_t{14}, all).error().cause
               == failure_cause::damage);
       auto write = with_state(1, 0);
       auto kept = make_entries(1, 1, 9);
       for (uint64_t base : {13, 128, 200}) {
+        if (base < 10 + zeros)
+          continue;
         SUBCASE(std::to_string(base).c_str()) {
           write.base = log_base{id_of(1, base), nullptr, {}};
           kept = make_entries(base + 1, 1, 300 - base);

@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstring>
 #include <iterator>
 
 namespace caf::raft::storage {
@@ -131,18 +130,18 @@ void truncate(lmdb::transaction& txn, group_log& log, index_t from) {
     return;
   record_cursor at{txn, log.entries};
   auto last = log.state.last.index;
-  auto go_to_last = [&] {
-    if (!at.move(MDB_LAST) || at.number() != last.value)
-      throw missing(log.id, last);
-  };
-  while (last >= from) {
-    go_to_last();
+  while (at.move(MDB_LAST) && at.number() >= from.value
+         && at.number() <= last.value)
     last = last - at.erase_within_pack(from, last, log.state.sum);
-  }
+  // The damaged end of a pack counts as one record, however many it had.
+  if (last >= from && !at.has_erased_damage())
+    throw missing(log.id, last);
+  last = from - 1;
   correct_sum(at, log);
   log.state.last = log.base.id;
   if (last > log.base.id.index) {
-    go_to_last();
+    if (!at.move(MDB_LAST) || at.number() != last.value)
+      throw missing(log.id, last);
     log.state.last = parse(log.id, last, at.value()).id();
   }
 }
@@ -189,7 +188,7 @@ entries copy_entries(const lmdb::environment& env, group_id group,
   auto memory = std::make_shared_for_overwrite<std::byte[]>(total);
   auto* to = memory.get();
   for (auto& record : records) {
-    std::memcpy(to, record.data(), record.size());
+    std::copy_n(record.data(), record.size(), to);
     record = {to, record.size()};
     to += padded(record.size());
   }

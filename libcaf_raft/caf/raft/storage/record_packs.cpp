@@ -83,7 +83,7 @@ std::vector<bytes_view> records_of(index_t first, bytes_view pack) {
   };
   // A wrong size may skip whole records. The last one then has a wrong index.
   if (reach_end_of(result, pack)
-      && (result.size() == 1 || is_intact(result.size() - 1)))
+      && (pack.size() > max_pack_bytes || is_intact(result.size() - 1)))
     return result;
   size_t intact = 0;
   while (intact < result.size() && is_intact(intact))
