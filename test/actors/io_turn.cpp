@@ -5,7 +5,12 @@
 #include "caf/raft/compat/paced_messages.hpp"
 #include "caf/raft/node.hpp"
 
+#include <caf/io/middleman.hpp>
+#include <caf/io/network/multiplexer.hpp>
 #include <doctest/doctest.h>
+
+#include <functional>
+#include <future>
 
 using namespace caf::raft;
 using namespace net;
@@ -73,6 +78,36 @@ private:
   std::shared_ptr<event_queue<arrival>> events_;
 };
 
+/// Calls a function when it gets `wake`, and ends.
+class calling_state {
+public:
+  using handle = receiver_of<wake>;
+  static constexpr const char* name = "test.calling";
+
+  calling_state(caf::scheduled_actor* self, std::function<void()> fun)
+    : self_(self),
+      fun_(std::move(fun)) {
+    // nop
+  }
+
+  void on(wake) {
+    fun_();
+    self_->quit();
+  }
+
+private:
+  caf::scheduled_actor* self_;
+  std::function<void()> fun_;
+};
+
+/// Runs a function between two turns of the I/O thread, and waits for it.
+void between_turns(process& of, const std::function<void()>& fun) {
+  auto task = std::make_shared<std::packaged_task<void()>>(fun);
+  auto done = task->get_future();
+  of.sys.middleman().backend().post([task] { (*task)(); });
+  done.get();
+}
+
 } // namespace
 
 TEST_CASE("busy actors on the I/O thread do not starve its sockets") {
@@ -129,4 +164,36 @@ TEST_CASE(
   post_from_outside(receiver, stop{});
   for (auto i = 0; i < 1000; ++i)
     REQUIRE(events->wait_for<link_down>().value().reason == std::to_string(i));
+}
+
+TEST_CASE("a long turn of the I/O thread wakes other loops before its end") {
+  last_words arrivals;
+  std::promise<bool> has_arrived;
+  size_t step = 0;
+  process slow;
+  process other;
+  std::function report = [&] { arrivals.push(stopped{}); };
+  auto sleeper = spawn_at<calling_state>(other.sys, placement::io_thread,
+                                         report);
+  between_turns(other, [] {});
+  std::function work = [&, sleeper] {
+    if (++step == 1) {
+      post_from_outside(sleeper, wake{});
+      auto end = std::chrono::steady_clock::now()
+                 + std::chrono::milliseconds(2);
+      while (std::chrono::steady_clock::now() <= end)
+        ; // nop
+    } else if (step == 2) {
+      has_arrived.set_value(arrivals.wait_for<stopped>().has_value());
+    }
+  };
+  auto result = has_arrived.get_future();
+  std::vector<calling_state::handle> many(32);
+  for (auto& x : many)
+    x = spawn_at<calling_state>(slow.sys, placement::io_thread, work);
+  between_turns(slow, [&] {
+    for (auto& x : many)
+      post_from_outside(x, wake{});
+  });
+  CHECK(result.get());
 }

@@ -58,7 +58,7 @@ private:
   /// turn. The log then finds the writes of all groups at once.
   static constexpr size_t many_actors = 16;
 
-  /// But no loop sleeps much longer than this, however slow the actors are.
+  /// It wakes them earlier if this time is up when an actor has had its turn.
   static constexpr auto longest_put_off = std::chrono::milliseconds(2);
 
   /// Each has a ready actor, which keeps it running.
@@ -98,7 +98,7 @@ private:
     // A connection must keep up with all the actors that run between its turns.
     auto max_messages = std::max(system().scheduler().max_throughput(),
                                  4 * ready_.size());
-    for (size_t i = 0, ran = 0; i < max_actors && !ready_.empty(); ++i) {
+    for (size_t i = 0; i < max_actors && !ready_.empty(); ++i) {
       auto* next = ready_.front().release();
       ready_.pop_front();
       guard.unlock();
@@ -108,7 +108,7 @@ private:
       } else {
         intrusive_ptr_release(next);
       }
-      if (++ran % many_actors == 0 && others.are_overdue())
+      if (others.are_overdue())
         others.wake();
       guard.lock();
     }
