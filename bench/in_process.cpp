@@ -27,8 +27,9 @@ std::string name_of(const std::string& cluster, size_t outstanding,
 class comparison {
 public:
   explicit comparison(const options& opts) : how_(opts) {
-    add("caf_raft",
-        {std::filesystem::read_symlink("/proc/self/exe").string(), "--member"});
+    auto self = std::filesystem::read_symlink("/proc/self/exe").string();
+    add("caf_raft", {self, "--member"});
+    add("caf_raft_io", {self, "--member-io"});
     auto libraft = built_peer("libraft");
     if (libraft.empty()) {
       fmt::print("libraft is not installed and is left out\n");
@@ -54,6 +55,7 @@ public:
     fmt::print(
       "ratio: caf_raft's value divided by this one; target for the rate of "
       "libraft with 16, 64 and 256: at least 1.5\n"
+      "caf_raft_io has its client on the I/O thread, like libraft\n"
       "libraft takes a snapshot every 1,024 commands, its default; "
       "libraft_rare every 100,000, like caf_raft\n"
       "CPU: all three processes, including the client, per command\n");
@@ -117,8 +119,9 @@ void run(const options& opts) {
 
 int main(int argc, char** argv) {
   // This program starts itself as PROGRAM --member ID ADDRESSES DIR.
-  if (argc == 5 && std::string{argv[1]} == "--member")
-    return become_member({argv + 2, argv + argc});
+  if (argc == 5 && std::string{argv[1]}.starts_with("--member"))
+    return become_member({argv + 2, argv + argc},
+                         std::string{argv[1]} == "--member-io");
   return answer(
     argc, argv,
     "Without a client protocol, durable, N commands of 256 bytes "

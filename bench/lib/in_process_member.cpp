@@ -157,9 +157,11 @@ private:
 /// Answers the lines that `in_process_cluster` sends.
 class member {
 public:
-  member(caf::actor_system& sys, raft::group_actor group)
+  member(caf::actor_system& sys, raft::group_actor group,
+         raft::placement client)
     : sys_(sys),
-      group_(std::move(group)) {
+      group_(std::move(group)),
+      client_(client) {
     // nop
   }
 
@@ -189,8 +191,8 @@ private:
 
   std::string run(size_t outstanding, std::chrono::milliseconds span) {
     auto told = std::make_shared<std::promise<written>>();
-    raft::spawn_at<writer_state>(sys_, raft::placement::scheduled, group_,
-                                 outstanding, span, told);
+    raft::spawn_at<writer_state>(sys_, client_, group_, outstanding, span,
+                                 told);
     auto got = told->get_future().get();
     if (!got.failure.empty())
       return "failed: " + got.failure;
@@ -201,6 +203,7 @@ private:
 
   caf::actor_system& sys_;
   raft::group_actor group_;
+  raft::placement client_;
 };
 
 std::vector<std::string> split(const std::string& list) {
@@ -218,7 +221,8 @@ int complain(const std::string& text) {
 
 } // namespace
 
-int become_member(const std::vector<std::string>& args) {
+int become_member(const std::vector<std::string>& args,
+                  bool client_on_io_thread) {
   caf::actor_system_config cfg;
   raft::configure(cfg);
   caf::actor_system sys{cfg};
@@ -233,7 +237,9 @@ int become_member(const std::vector<std::string>& args) {
     = (*node)->spawn_group([] { return std::make_unique<last_value>(); });
   if (!group)
     return complain(group.error().text);
-  member self{sys, *group};
+  member self{sys, *group,
+              client_on_io_thread ? raft::placement::io_thread
+                                  : raft::placement::scheduled};
   for (std::string line; std::getline(std::cin, line);)
     std::cout << self.answer(line) << std::endl;
   return 0;

@@ -10,6 +10,7 @@ namespace bench {
 /// value.
 /// @param args ID ADDRESS,ADDRESS,ADDRESS DIR
 /// @returns The exit code, once stdin has ended.
-int become_member(const std::vector<std::string>& args);
+int become_member(const std::vector<std::string>& args,
+                  bool client_on_io_thread);
 
 } // namespace bench

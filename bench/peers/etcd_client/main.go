@@ -26,7 +26,8 @@ var (
 	only        = flag.String("only", "", "requests, lists or watches")
 	authority   = flag.String("cacert", "", "use TLS, and trust this certificate")
 	user        = flag.String("user", "", "NAME:PASSWORD")
-	value       = strings.Repeat("x", 256)
+	valueBytes  = flag.Int("bytes", 256, "size of the values of requests and watches")
+	value       string
 )
 
 type server struct {
@@ -137,6 +138,10 @@ func main() {
 	if *only != "" && *only != "requests" && *only != "lists" && *only != "watches" {
 		log.Fatal("-only takes requests, lists or watches")
 	}
+	if *valueBytes < 8 {
+		log.Fatal("-bytes must be at least 8")
+	}
+	value = strings.Repeat("x", *valueBytes)
 	ours, theirs := connect(*oursAt), connect(*theirsAt)
 	fmt.Printf("%-32s %9s %9s %6s\n", "", "kvnode", "etcd", "ratio")
 	if *only == "" || *only == "requests" {
