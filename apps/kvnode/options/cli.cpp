@@ -77,6 +77,9 @@ option_rows http_rows(options& to) {
     {"--http-threads", number_between(to.http_threads, 1, 64),
      "Threads that serve HTTP clients; 1: the thread of the member does that, "
      "too [one for each core, at most 16; 1 if there are two]"},
+    {"--no-polling", flag_for(to.no_polling),
+     "Let busy threads sleep as soon as they have no work; can save CPU time, "
+     "but answers take longer"},
     {"--request-timeout", time_between(to.group.request_timeout, 1ms, one_day),
      "Answer every HTTP request within this time; the default is longer if "
      "--max-value is above 16 MiB"},

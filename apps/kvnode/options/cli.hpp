@@ -43,6 +43,8 @@ struct options {
   uint16_t http_port = 9121;
   /// As in `http_settings`.
   size_t http_threads = 1;
+  /// Sets `raft.poll-time` to zero.
+  bool no_polling = false;
   size_t max_value = 1 << 20;
   /// How long the member still serves after SIGTERM.
   std::chrono::milliseconds shutdown_delay{2500};

@@ -318,6 +318,8 @@ int run_member(const process_parts& process) {
   add_store_service(http_cfg, service);
   caf::actor_system_config cfg;
   raft::configure(cfg);
+  if (opts.no_polling)
+    cfg.set("raft.poll-time", raft::timespan{});
   caf::actor_system sys{cfg};
   auto patience = ask_for_time(process.manager);
   auto node = start_node(sys, opts.node, process.lines, process.await_signal);

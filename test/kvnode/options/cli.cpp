@@ -53,6 +53,8 @@ TEST_CASE("the defaults are a store with one member") {
   CHECK(x.http_port == 9121);
   CHECK(x.http_threads > 0);
   CHECK(parsed({"--http-threads", "3"}).http_threads == 3);
+  CHECK(!x.no_polling);
+  CHECK(parsed({"--no-polling"}).no_polling);
   CHECK(x.max_value == 1 << 20);
   CHECK(x.group.election_timeout == 1s);
   CHECK(x.group.heartbeat_interval == 100ms);

@@ -31,12 +31,22 @@ const config_option::meta_state* option_functions() {
 struct option_adder {
   template <class T>
   option_adder& add(T& variable, const char* name, const char* description) {
+    return add_for(&variable, name, description);
+  }
+
+  /// @param variable Null: the value is only in the content of the configuration.
+  template <class T>
+  option_adder&
+  add_for(T* variable, const char* name, const char* description) {
 #if CAF_MAJOR_VERSION < 1
     auto text = [](const char* x) { return string_view{x, std::strlen(x)}; };
     to.add(config_option{text(category), text(name), text(description),
-                         option_functions<T>(), &variable});
+                         option_functions<T>(), variable});
 #else
-    to.add(variable, category, name, description);
+    if (variable == nullptr)
+      to.add<T>(category, name, description);
+    else
+      to.add(*variable, category, name, description);
 #endif
     return *this;
   }

@@ -2,6 +2,9 @@
 
 // Only hosts.cpp includes this file, and only with CAF 0.17.
 
+#include "caf/raft/compat/idle_polling.hpp"
+
+#include <caf/actor_system_config.hpp>
 #include <caf/execution_unit.hpp>
 #include <caf/intrusive_ptr.hpp>
 #include <caf/io/middleman.hpp>
@@ -13,6 +16,7 @@
 #include <chrono>
 #include <deque>
 #include <mutex>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -24,11 +28,16 @@ namespace caf::raft::detail {
 /// CAF itself polls its sockets after each round of these actors. That is a
 /// system call for every message between two of them. And for each actor that
 /// another thread wakes, it makes three.
+///
+/// While `idle_polling` says so, empty turns follow. They keep the loop from sleeping, and
+/// other threads need not wake it.
 class io_turn final : public execution_unit {
 public:
   explicit io_turn(io::network::multiplexer& backend)
     : execution_unit(&backend.system()),
-      backend_(backend) {
+      backend_(backend),
+      polling_(get_or(backend.system().config(), "raft.poll-time",
+                      idle_polling::usual_limit)) {
     // nop
   }
 
@@ -55,7 +64,7 @@ private:
   static constexpr size_t cost_of_full_turn = 8;
 
   /// With so many ready actors, the I/O thread wakes other loops only at the end of its
-  /// turn. The log then finds the writes of all groups at once.
+  /// turn. A log that sleeps then finds the writes of all groups at once.
   static constexpr size_t many_actors = 16;
 
   /// It wakes them earlier if this time is up when an actor has had its turn.
@@ -66,12 +75,12 @@ private:
   public:
     void add(io_turn* x) {
       if (all_.empty())
-        due_ = std::chrono::steady_clock::now() + longest_put_off;
+        due_ = now() + longest_put_off;
       all_.push_back(x);
     }
 
     bool are_overdue() const {
-      return !all_.empty() && std::chrono::steady_clock::now() >= due_;
+      return !all_.empty() && now() >= due_;
     }
 
     void wake() {
@@ -82,16 +91,33 @@ private:
 
   private:
     std::vector<io_turn*> all_;
-    std::chrono::steady_clock::time_point due_;
+    time_point due_;
   };
 
   void run_soon() {
     backend_.post([this] { run(); });
   }
 
+  static time_point now() {
+    return time_point{std::chrono::steady_clock::now().time_since_epoch()};
+  }
+
+  void yield_core() {
+    auto before = now();
+    std::this_thread::yield();
+    polling_.yielded(before, now());
+  }
+
   void run() {
     put_off_loops others;
     std::unique_lock guard{mutex_};
+    if (ready_.empty()) {
+      guard.unlock();
+      yield_core();
+      guard.lock();
+    }
+    if (!ready_.empty())
+      polling_.found_work(now());
     if (ready_.size() >= many_actors
         && &backend_ == &system().middleman().backend())
       to_wake = &others;
@@ -112,7 +138,7 @@ private:
         others.wake();
       guard.lock();
     }
-    waits_ = !ready_.empty();
+    waits_ = !ready_.empty() || polling_.polls(now());
     if (waits_)
       run_soon();
     guard.unlock();
@@ -124,6 +150,7 @@ private:
   static inline thread_local put_off_loops* to_wake = nullptr;
 
   io::network::multiplexer& backend_;
+  idle_polling polling_;
   std::mutex mutex_;
   std::deque<intrusive_ptr<resumable>> ready_;
   /// The event loop calls `run`, or is about to.

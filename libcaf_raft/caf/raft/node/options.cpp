@@ -38,6 +38,9 @@ void configure(actor_system_config& cfg) {
   init_global_meta_objects();
   configure_system(cfg);
   detail::use_patient_clock(cfg);
+  detail::option_adder{option_access::of(cfg), "raft"}.add_for<timespan>(
+    nullptr, "poll-time",
+    "how long a busy thread looks for work before it sleeps");
 }
 
 result_of<done> detail::tidy(node_settings& cfg) {

@@ -23,7 +23,7 @@ constexpr size_t max_pack_bytes = (64 << 10) - 16;
 /// @pre There is an entry.
 size_t next_pack(std::span<const entry> xs);
 
-/// Returns the records of a pack, at least one, without verifying them. If their sizes
+/// Returns the records of a pack, at least one. They may be damaged. If their sizes
 /// do not add up, the first damaged record has all bytes up to the next intact one, and
 /// those between these two are empty.
 std::vector<bytes_view> records_of(index_t first, bytes_view pack);
