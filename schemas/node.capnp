@@ -59,6 +59,10 @@ struct Hello {
   release @9 :UInt32;
   # The sender's release: 1002003 stands for 1.2.3. Zero before 0.2.0.
 
+  lineEnd @10 :UInt8;
+  # Always a line feed. An HTTP server at the address, such as etcd's, then answers
+  # at once instead of waiting for the end of a line.
+
   enum Lane {
     messages @0;
     bulk @1;
@@ -108,8 +112,8 @@ struct Refusal {
 }
 
 struct Introduce {
-  # A member without a cluster introduces itself, to the bootstrap member or to
-  # a member of a running cluster.
+  # A member without a cluster introduces itself, to another initial member
+  # or to a member of a running cluster.
 
   address @0 :Text;
 
@@ -119,6 +123,46 @@ struct Introduce {
   initialMembers @2 :List(Text);
   # The list of initial members in the sender's settings: addresses in order of
   # their ids, at most 64.
+
+  founding @3 :FoundingReport;
+  # Missing if the sender founds no cluster, and before 0.4.0.
+}
+
+struct Ballot {
+  round @0 :UInt64;
+
+  owner @1 :UInt64;
+  # The incarnation of the member that has begun the ballot.
+}
+
+struct ProposedCluster {
+  number @0 :Ballot;
+  cluster @1 :UInt64;
+  initial @2 :Configuration;
+
+  firstTerm @3 :UInt64;
+  firstIndex @4 :UInt64;
+  # The entry that stands for a restored state; zero for an empty one.
+}
+
+struct FoundingReport {
+  # What the sender has stored about the founding of a cluster with its list.
+
+  state @0 :UInt64;
+  # Identifies its restored state; zero if it has none.
+
+  promised @1 :Ballot;
+
+  accepted @2 :ProposedCluster;
+  # Missing if there is none.
+}
+
+struct FoundingRecord {
+  # Not a message: a data directory has this until its member belongs to a
+  # cluster.
+
+  promised @0 :Ballot;
+  accepted @1 :List(ProposedCluster);
 }
 
 struct IntroductionAnswer {
@@ -129,7 +173,7 @@ struct IntroductionAnswer {
 
   enum Verdict {
     waiting @0;
-    # Nothing is wrong: the bootstrap member waits for other members, or the
+    # Nothing is wrong: the cluster has not formed yet, or the
     # leader has yet to add the sender.
     differs @1;
     # The lists of initial members differ, or they have another id or address

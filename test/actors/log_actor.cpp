@@ -39,6 +39,14 @@ public:
     return done{};
   }
 
+  result_of<done> store_founding(bytes record) override {
+    if (full)
+      return disk_full();
+    notes += record.empty() ? 'r' : 'f';
+    owner_.founding = std::move(record);
+    return done{};
+  }
+
   std::vector<group_id> groups() const override {
     return {};
   }
@@ -103,7 +111,8 @@ public:
   /// Called during each commit.
   std::function<void()> meanwhile;
   /// One letter for each successful call: `c` for a commit, `s` for a sync, `b`
-  /// for a bootstrap, `e` for a seal.
+  /// for a bootstrap, `e` for a seal, `f` for a record of the founding and `r` for its
+  /// removal.
   std::string notes;
   size_t wanted = 32 * MiB;
   bool full = false;
@@ -169,7 +178,7 @@ struct fixture : virtual_process {
   std::shared_ptr<noting_store> disk = std::make_shared<noting_store>();
   collector<recovered, term_stored, disk_space> server{sys.system()};
   collector<log_stored> role{sys.system()};
-  collector<cluster_bootstrapped> node{sys.system()};
+  collector<cluster_bootstrapped, founding_stored> node{sys.system()};
   log_actor log;
   uint64_t last_write = 0;
   std::string end;
@@ -315,6 +324,24 @@ TEST_CASE("a full disk delays the bootstrap of a cluster") {
   CHECK(said.front().cluster == cluster_id{9});
   f.run_for(10s);
   CHECK(f.notes() == "b");
+}
+
+TEST_CASE("a founder's promises stay until its first state is durable") {
+  fixture f;
+  auto node = f.node.as<bootstrap_client>();
+  f.disk->full = true;
+  f.tell(f.log, store_founding{{.promised = {1, incarnation_t{3}}}, node});
+  f.tell(f.log, bootstrap_cluster{cluster_id{9}, nullptr, node, true});
+  CHECK(f.node.take<founding_stored>().empty());
+  f.disk->full = false;
+  f.run_for(300ms);
+  CHECK(f.node.take<founding_stored>().size() == 1);
+  CHECK(f.notes() == "fb");
+  log_write first{group, write_id{1}, hard_state{}, {}, {}, log_base{}};
+  f.tell(f.log,
+         bootstrap_cluster{cluster_id{9}, nullptr, node, false, {first}});
+  CHECK(f.notes() == "bcsr");
+  CHECK(f.node.take<cluster_bootstrapped>().size() == 2);
 }
 
 TEST_CASE("a full disk is retried four times a second") {

@@ -58,6 +58,9 @@ caf::actor spawn_log(caf::actor_system& sys) {
   return sys.spawn([](caf::event_based_actor* self) -> caf::behavior {
     self->set_default_handler(caf::drop);
     return {
+      [](const store_founding& msg) {
+        post_from_outside(msg.reply_to, founding_stored{});
+      },
       [](const bootstrap_cluster& msg) {
         post_from_outside(msg.reply_to,
                           cluster_bootstrapped{msg.cluster, msg.initial});

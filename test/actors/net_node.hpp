@@ -111,6 +111,15 @@ struct node_fixture : virtual_process {
     tell(node, node_message_received{from, cluster, std::move(msg)});
   }
 
+  /// Completes the writes of a founder, until it asks for no more.
+  /// @returns What it asks for instead.
+  std::vector<bootstrap_cluster> store_promises() {
+    for (auto asked = log.take<store_founding>(); !asked.empty();
+         asked = log.take<store_founding>())
+      tell(asked.front().reply_to, founding_stored{});
+    return log.take<bootstrap_cluster>();
+  }
+
   introduce introduction(uint64_t id, uint64_t incarnation = 1) {
     return {member_of(id, incarnation), three[id - 1], member_of(1).incarnation,
             three};
@@ -147,7 +156,7 @@ struct node_fixture : virtual_process {
     });
   }
 
-  collector<bootstrap_cluster, all_updated> log{sys.system()};
+  collector<store_founding, bootstrap_cluster, all_updated> log{sys.system()};
   std::shared_ptr<fake_transport> network
     = std::make_shared<fake_transport>(sys.system());
   std::vector<std::string> lines;

@@ -31,7 +31,7 @@ struct follower : node_fixture {
 TEST_CASE("the only member of a list bootstraps a cluster at once") {
   node_fixture f{node_fixture::unformed(1, {"a:1"})};
   auto group = f.add_group();
-  auto asked = f.log.take<bootstrap_cluster>();
+  auto asked = f.store_promises();
   REQUIRE(asked.size() == 1);
   CHECK(asked[0].cluster);
   REQUIRE(asked[0].initial->members.size() == 1);
@@ -52,12 +52,12 @@ TEST_CASE("the only member of a list first waits for members that know it") {
   env.bootstrap_wait = 1100ms;
   node_fixture f{env};
   auto group = f.add_group();
-  CHECK(f.log.take<bootstrap_cluster>().empty());
+  CHECK(f.store_promises().empty());
   SUBCASE("no member comes") {
     f.run_for(1099ms);
-    CHECK(f.log.take<bootstrap_cluster>().empty());
+    CHECK(f.store_promises().empty());
     f.run_for(1ms);
-    CHECK(f.log.take<bootstrap_cluster>().size() == 1);
+    CHECK(f.store_promises().size() == 1);
   }
   SUBCASE("a member comes, and the cluster readmits it") {
     f.run_for(1s);
@@ -75,10 +75,10 @@ TEST_CASE("the only member of a list first waits for members that know it") {
            incoming_closed{
              member_of(2), two.as<incoming_connection_actor>(), "", "", {}});
     f.run_for(1min);
-    CHECK(f.log.take<bootstrap_cluster>().empty());
+    CHECK(f.store_promises().empty());
     f.arrive(cluster_id{77},
              bootstrapped{member_of(2), cluster_id{77}, *initial_of_three()});
-    auto taken = f.log.take<bootstrap_cluster>();
+    auto taken = f.store_promises();
     REQUIRE(taken.size() == 1);
     CHECK(taken[0].cluster == cluster_id{77});
   }
@@ -90,35 +90,35 @@ TEST_CASE("a member bootstraps nothing before others can connect to it") {
   env.is_listening = false;
   node_fixture f{env};
   f.run_for(10s);
-  CHECK(f.log.take<bootstrap_cluster>().empty());
+  CHECK(f.store_promises().empty());
   CHECK(f.lines_with("waiting for an address") == 1);
   f.tell(f.node, listening{});
   f.run_for(1099ms);
-  CHECK(f.log.take<bootstrap_cluster>().empty());
+  CHECK(f.store_promises().empty());
   f.run_for(1ms);
-  CHECK(f.log.take<bootstrap_cluster>().size() == 1);
+  CHECK(f.store_promises().size() == 1);
 }
 
-TEST_CASE("member 1 bootstraps the cluster once all others have introduced "
-          "themselves") {
+TEST_CASE("member 1 bootstraps the cluster once all others, which run 0.3.0, "
+          "have introduced themselves") {
   bootstrap_member f;
   auto group = f.add_group();
   CHECK(group.take<not_formed>().size() == 1);
   f.arrive({}, f.introduction(2));
   CHECK(f.last_sent_to<introduction_answer>(2)->verdict
         == introduction_verdict::waiting);
-  CHECK(f.log.take<bootstrap_cluster>().empty());
+  CHECK(f.store_promises().empty());
   auto waiting = group.take<not_formed>();
   REQUIRE(waiting.size() == 1);
   CHECK(waiting[0].waiting_for.find("member 3 at c:3") != std::string::npos);
   f.arrive({}, f.introduction(3));
-  auto asked = f.log.take<bootstrap_cluster>();
+  auto asked = f.store_promises();
   REQUIRE(asked.size() == 1);
   CHECK(*asked[0].initial == *initial_of_three());
   // The others are told when it is durable, not before.
   CHECK_FALSE(f.last_sent_to<bootstrapped>(2));
   f.arrive({}, f.introduction(3));
-  CHECK(f.log.take<bootstrap_cluster>().empty());
+  CHECK(f.store_promises().empty());
   // Connections are replaced to announce the cluster id, then the initial
   // configuration is sent.
   f.tell(f.node, cluster_bootstrapped{asked[0].cluster, asked[0].initial});
@@ -136,6 +136,84 @@ TEST_CASE("member 1 bootstraps the cluster once all others have introduced "
   CHECK(group.take<formed>().size() == 1);
 }
 
+TEST_CASE("a founder sends each promise when it is durable, and not before") {
+  bootstrap_member f;
+  auto report = [&] { return f.last_sent_to<introduce>(2).value().founding; };
+  auto say = [&](uint64_t id, const std::optional<founding_report>& x) {
+    auto msg = f.introduction(id);
+    msg.founding = x;
+    f.arrive({}, msg);
+  };
+  say(2, founding_report{});
+  say(3, founding_report{});
+  auto asked = f.log.take<store_founding>();
+  REQUIRE(asked.size() == 1);
+  f.run_for(1s);
+  CHECK(report() == founding_report{});
+  f.tell(f.node, founding_stored{});
+  auto promised = report();
+  CHECK(promised.value().promised == asked[0].record.promised);
+  say(2, promised);
+  say(3, promised);
+  CHECK(f.store_promises().empty());
+  auto proposal = report();
+  REQUIRE(proposal.value().accepted);
+  say(3, proposal);
+  auto chosen = f.store_promises();
+  REQUIRE(chosen.size() == 1);
+  CHECK(chosen[0].cluster == proposal->accepted->cluster);
+}
+
+TEST_CASE("a member that joins founds no cluster") {
+  auto env = node_fixture::unformed(1, {"a:1"});
+  env.join = true;
+  node_fixture f{env};
+  f.run_for(1min);
+  CHECK(f.store_promises().empty());
+}
+
+TEST_CASE("a member founds no cluster while it hears of a running one") {
+  auto env = node_fixture::unformed(1, {"a:1"});
+  env.bootstrap_wait = 1100ms;
+  node_fixture f{env};
+  auto group = f.add_group();
+  std::string expected;
+  SUBCASE("that expects another member here") {
+    expected = "expects member 4 here";
+  }
+  SUBCASE("of etcd") {
+    expected = "a member of etcd";
+  }
+  for (auto i = 0; i < 10; ++i) {
+    auto msg = f.hello_of(2, cluster_id{77});
+    msg.to = server_id{4};
+    if (expected == "a member of etcd")
+      f.tell(f.node, incoming_closed{{}, {}, "", "", {}, false, true});
+    else
+      f.knock(msg);
+    f.run_for(1s);
+  }
+  CHECK(f.store_promises().empty());
+  CHECK(group.take<not_formed>().back().waiting_for.find(expected)
+        != std::string::npos);
+}
+
+TEST_CASE("a member whose id is a guess tries the one that is expected") {
+  auto env = node_fixture::unformed(1, {"a:1"});
+  env.join = true;
+  std::vector<server_id> offered;
+  env.on_other_id = [&](server_id id) { offered.push_back(id); };
+  node_fixture f{env};
+  auto msg = f.hello_of(2);
+  msg.to = server_id{5};
+  f.knock(msg);
+  // Only a member of a cluster knows.
+  CHECK(offered.empty());
+  msg.cluster = cluster_id{77};
+  CHECK(f.knock(msg).take<not_admitted>().empty());
+  CHECK(offered == std::vector{server_id{5}});
+}
+
 TEST_CASE(
   "a member that left before the bootstrap has to introduce itself again") {
   bootstrap_member f;
@@ -145,9 +223,9 @@ TEST_CASE(
          incoming_closed{
            member_of(2), two.as<incoming_connection_actor>(), "", "", {}});
   f.arrive({}, f.introduction(3));
-  CHECK(f.log.take<bootstrap_cluster>().empty());
+  CHECK(f.store_promises().empty());
   f.arrive({}, f.introduction(2, 2));
-  auto asked = f.log.take<bootstrap_cluster>();
+  auto asked = f.store_promises();
   REQUIRE(asked.size() == 1);
   CHECK(asked[0].initial->members[1].incarnation
         == member_of(2, 2).incarnation);
@@ -195,19 +273,19 @@ TEST_CASE(
   // the connection.
   f.arrive({}, f.bootstrapped_by(1));
   f.arrive(cluster_id{78}, f.bootstrapped_by(1));
-  CHECK(f.log.take<bootstrap_cluster>().empty());
+  CHECK(f.store_promises().empty());
   f.arrive(cluster_id{77}, f.bootstrapped_by(1));
-  auto asked = f.log.take<bootstrap_cluster>();
+  auto asked = f.store_promises();
   REQUIRE(asked.size() == 1);
   CHECK(asked[0].cluster == cluster_id{77});
   CHECK(*asked[0].initial == *initial_of_three());
   // Only the first one is accepted.
   f.arrive(cluster_id{78}, f.bootstrapped_by(3, 78));
-  CHECK(f.log.take<bootstrap_cluster>().empty());
+  CHECK(f.store_promises().empty());
   f.tell(f.node, cluster_bootstrapped{asked[0].cluster, asked[0].initial});
   CHECK(group.take<formed>().size() == 1);
   f.arrive(cluster_id{78}, f.bootstrapped_by(3, 78));
-  CHECK(f.log.take<bootstrap_cluster>().empty());
+  CHECK(f.store_promises().empty());
   f.run_for(5s);
   CHECK_FALSE(f.last_sent_to<introduce>(3));
 }
@@ -218,7 +296,7 @@ TEST_CASE(
   auto msg = f.bootstrapped_by(1);
   msg.initial.members[1].incarnation = member_of(2, 9).incarnation;
   f.arrive(cluster_id{77}, msg);
-  CHECK(f.log.take<bootstrap_cluster>().empty());
+  CHECK(f.store_promises().empty());
   REQUIRE(f.errors.size() == 1);
   CHECK(f.errors[0].find("was lost") != std::string::npos);
 }
@@ -243,15 +321,15 @@ TEST_CASE("a member with an expected cluster id accepts no other cluster") {
   env.expected_cluster = cluster_id{78};
   follower f{env};
   f.arrive(cluster_id{77}, f.bootstrapped_by(1));
-  CHECK(f.log.take<bootstrap_cluster>().empty());
+  CHECK(f.store_promises().empty());
   CHECK(f.errors.size() == 1);
   f.arrive(cluster_id{78}, f.bootstrapped_by(1, 78));
-  CHECK(f.log.take<bootstrap_cluster>().size() == 1);
+  CHECK(f.store_promises().size() == 1);
   // Nor does it bootstrap a new one.
   auto alone = node_fixture::unformed(1, {"a:1"});
   alone.expected_cluster = cluster_id{78};
   node_fixture g{alone};
-  CHECK(g.log.take<bootstrap_cluster>().empty());
+  CHECK(g.store_promises().empty());
   auto waiting = g.add_group().take<not_formed>();
   REQUIRE(waiting.size() == 1);
   CHECK(waiting[0].waiting_for.find("000000000000004e") != std::string::npos);

@@ -383,8 +383,7 @@ TEST_CASE("members that start at any times form one cluster by majority") {
   });
 }
 
-TEST_CASE(
-  "of two clusters that share a founding member, only one gets a leader") {
+TEST_CASE("a member that has helped to choose a cluster founds no other one") {
   new_cluster it{1, 5};
   auto& sim = it.sim;
   auto ids = sim.ids();
@@ -396,10 +395,15 @@ TEST_CASE(
       it.cut_between(ids[i], ids[j]);
   sim.crash(ids[2], crash_kind::process);
   it.start_the_rest();
-  it.write(ids[2]);
-  REQUIRE(sim.disk(ids[1]).cluster() == sim.disk(ids[0]).cluster());
-  REQUIRE(sim.disk(ids[2]).cluster() != sim.disk(ids[0]).cluster());
-  CHECK(it.led() == std::set{sim.disk(ids[2]).cluster()});
+  // The last three are a majority, and have not heard that the cluster has formed.
+  sim.run_for(30s);
+  auto chosen = sim.disk(ids[0]).cluster();
+  for (auto id : ids)
+    CHECK((!sim.disk(id).cluster() || sim.disk(id).cluster() == chosen));
+  sim.network().mend_all();
+  for (auto id : ids)
+    CHECK(sim.run_until([&] { return it.votes(id); }, 60s));
+  CHECK(it.led() == std::set{chosen});
 }
 
 TEST_CASE(

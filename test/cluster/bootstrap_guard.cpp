@@ -1,4 +1,4 @@
-#include "caf/raft/cluster/cluster_bootstrap.hpp"
+#include "caf/raft/cluster/bootstrap_guard.hpp"
 
 #include "core/fixture.hpp"
 
@@ -76,7 +76,7 @@ TEST_CASE(
   x.on_member(member_of_a_cluster(2));
   x.on_member(member_of_a_cluster(3));
   CHECK_FALSE(x.may_bootstrap_at());
-  CHECK(x.waiting_for().find("member 2 at host2:9021 belongs to the running "
+  CHECK(x.objection(t0).find("member 2 at host2:9021 belongs to the running "
                              "cluster 0000000000000077")
         == 0);
   x.on_gone(server_id{2}, t0 + 5s);
@@ -99,7 +99,7 @@ TEST_CASE("a member that a running cluster knows never bootstraps another") {
     x.on_answer(answer(verdict));
     x.on_gone(server_id{2}, t0 + 1s);
     CHECK_FALSE(x.may_bootstrap_at());
-    CHECK(x.waiting_for() == "the text of member 2");
+    CHECK(x.objection(t0 + 1h) == "the text of member 2");
   }
 }
 
@@ -120,4 +120,32 @@ TEST_CASE("the wait starts again when somebody cannot say who it is") {
   bootstrap_guard y{std::nullopt, wait};
   y.on_misunderstood(t0);
   CHECK_FALSE(y.may_bootstrap_at());
+}
+
+TEST_CASE("a running cluster counts although it expects another member here") {
+  bootstrap_guard x{t0, wait};
+  x.on_wrong_id(member_of_a_cluster(2), t0 + 900ms);
+  CHECK(x.may_bootstrap_at() == t0 + 900ms + 4 * wait);
+  CHECK(x.objection(t0 + 1s).starts_with("member 2 at host2:9021 belongs"));
+  CHECK(x.objection(t0 + 5s).empty());
+}
+
+TEST_CASE("no cluster is bootstrapped while one runs at a listed address") {
+  bootstrap_guard x{t0, wait};
+  x.on_reached(server_id{2}, "it runs", t0);
+  x.on_reached(server_id{3}, "", t0);
+  CHECK_FALSE(x.may_bootstrap_at());
+  CHECK(x.objection(t0) == "it runs");
+  x.on_reached(server_id{2}, "", t0 + 5s);
+  CHECK(x.may_bootstrap_at() == t0 + 5s + wait);
+}
+
+TEST_CASE("only a restored cluster takes the place of etcd when that stops") {
+  bootstrap_guard empty{t0, wait};
+  empty.on_etcd(false, t0);
+  CHECK_FALSE(empty.may_bootstrap_at());
+  CHECK(empty.objection(t0 + 1h).starts_with("a member of etcd"));
+  bootstrap_guard restored{t0, wait};
+  restored.on_etcd(true, t0 + 5s);
+  CHECK(restored.may_bootstrap_at() == t0 + 5s + 4 * wait);
 }

@@ -45,12 +45,10 @@ constexpr auto not_a_member = introduction_verdict::not_a_member;
 
 } // namespace
 
-// -- the bootstrap member -----------------------------------------------------
+// -- the introductions of others ----------------------------------------------
 
-TEST_CASE("the bootstrap member waits for every initial member") {
+TEST_CASE("a member says which others are missing, and why") {
   auto member_1 = make(1);
-  CHECK(member_1.is_bootstrap_member());
-  CHECK_FALSE(member_1.complete());
   CHECK(member_1.waiting_for()
         == "waiting for member 2 at host2:9021, member 3 at host3:9021 to come "
            "up");
@@ -58,53 +56,23 @@ TEST_CASE("the bootstrap member waits for every initial member") {
   CHECK(answer.verdict == waiting);
   CHECK(answer.from == member_sender(1));
   CHECK(answer.text == "waiting for member 2 at host2:9021 to come up");
-  CHECK_FALSE(member_1.complete());
+  CHECK_FALSE(member_1.has_tried_all());
+  member_1.on_link(server_id{2}, "its certificate has expired");
+  CHECK(member_1.has_tried_all());
+  CHECK(contains(member_1.waiting_for(), "member 2: its certificate has"));
+  member_1.on_link(server_id{2}, "");
   member_1.on_introduce(introduction(2));
   CHECK(member_1.waiting_for() == "all members are present");
-  REQUIRE(member_1.complete());
-  CHECK(*member_1.complete() == conf({1, 2, 3}));
-}
-
-TEST_CASE("a member that is alone in its list bootstraps at once") {
-  cluster_bootstrap member_1{member_sender(1), {"host1:9021"}};
-  REQUIRE(member_1.complete());
-  CHECK(*member_1.complete() == conf({1}));
-}
-
-TEST_CASE("only the bootstrap member bootstraps the cluster") {
-  auto other = make(2);
-  CHECK_FALSE(other.is_bootstrap_member());
-  CHECK(cluster_bootstrap::bootstrap_member == server_id{1});
-  auto to_other = introduction(1);
-  to_other.to = incarnation_of(2);
-  CHECK(other.on_introduce(to_other).verdict == waiting);
-  to_other.from = member_sender(3);
-  to_other.address = addresses[2];
-  CHECK(other.on_introduce(to_other).verdict == waiting);
-  CHECK_FALSE(other.complete());
   CHECK(dies([] { cluster_bootstrap{member_sender(4), addresses}; }));
 }
 
 TEST_CASE("a member that disconnected does not count") {
   auto member_1 = make(1);
   member_1.on_introduce(introduction(2));
-  member_1.on_introduce(introduction(3));
   member_1.on_gone(server_id{2});
-  CHECK_FALSE(member_1.complete());
+  CHECK_FALSE(member_1.is_present(server_id{2}));
   member_1.on_introduce(introduction(2));
-  CHECK(member_1.complete());
-}
-
-TEST_CASE("a new incarnation of a member replaces the previous one") {
-  auto member_1 = make(1);
-  member_1.on_introduce(introduction(2));
-  member_1.on_introduce(introduction(3));
-  auto again = introduction(2);
-  again.from.incarnation = incarnation_t{999};
-  member_1.on_introduce(again);
-  auto initial = member_1.complete();
-  REQUIRE(initial);
-  CHECK(initial->members[1].incarnation == incarnation_t{999});
+  CHECK(member_1.is_present(server_id{2}));
 }
 
 TEST_CASE("an introduction that does not match the list does not count") {
@@ -131,7 +99,7 @@ TEST_CASE("an introduction that does not match the list does not count") {
     msg.from.id = server_id{};
     expected = {"--id"};
   }
-  SUBCASE("the id of the bootstrap member") {
+  SUBCASE("the id of the receiver") {
     msg.from.id = server_id{1};
     expected = {"member 1 at host2:9021", "member 1 at host1:9021",
                 "same --id"};
@@ -140,7 +108,7 @@ TEST_CASE("an introduction that does not match the list does not count") {
     msg.from.incarnation = incarnation_t{};
     expected = {"incarnation"};
   }
-  SUBCASE("meant for another incarnation of the bootstrap member") {
+  SUBCASE("meant for another incarnation of the receiver") {
     msg.to = incarnation_t{999};
     expected = {"earlier incarnation of member 1"};
   }
@@ -148,12 +116,11 @@ TEST_CASE("an introduction that does not match the list does not count") {
   CHECK(answer.verdict == differs);
   for (auto part : expected)
     CHECK(contains(answer.text, {part}));
-  CHECK_FALSE(member_1.complete());
+  CHECK_FALSE(member_1.is_present(server_id{2}));
   CHECK(contains(member_1.waiting_for(), "member 2 at host2:9021"));
 }
 
-TEST_CASE(
-  "the bootstrap member reports a mismatch until the member corrects it") {
+TEST_CASE("a member reports a mismatch until the other one corrects it") {
   auto member_1 = make(1);
   member_1.on_introduce(introduction(3));
   auto msg = introduction(2);
@@ -179,7 +146,7 @@ TEST_CASE("a member that returns with another list does not count") {
     msg.from.incarnation = incarnation_t{999};
   }
   member_1.on_introduce(msg);
-  CHECK_FALSE(member_1.complete());
+  CHECK_FALSE(member_1.is_present(server_id{2}));
 }
 
 TEST_CASE("a node that claims the id of a present member does not replace it") {
@@ -191,75 +158,14 @@ TEST_CASE("a node that claims the id of a present member does not replace it") {
                      incarnation_of(1),
                      addresses};
   CHECK(member_1.on_introduce(stranger).verdict == differs);
-  REQUIRE(member_1.complete());
-  CHECK(*member_1.complete() == conf({1, 2, 3}));
+  CHECK(member_1.is_present(server_id{2}));
 }
 
-// -- the other initial members ------------------------------------------------
+// -- our own introduction -----------------------------------------------------
 
-TEST_CASE(
-  "a member introduces itself to one incarnation of the bootstrap member") {
-  auto self = make(2);
-  auto msg = self.introduction_to(member_sender(1));
-  REQUIRE(msg);
-  CHECK(msg->from == member_sender(2));
-  CHECK(msg->address == addresses[1]);
-  CHECK(msg->to == incarnation_of(1));
-  CHECK(msg->initial_members == addresses);
-  // It repeats the introduction to the same incarnation.
-  CHECK(self.introduction_to(member_sender(1)) == msg);
-  CHECK(self.check(bootstrapped_by(1)));
-}
-
-TEST_CASE("an older incarnation of the bootstrap member is refused") {
-  auto self = make(2);
-  self.introduction_to(member_sender(1));
-  self.introduction_to({server_id{1}, incarnation_t{999}});
-  auto verdict = self.check(bootstrapped_by(1));
-  REQUIRE_FALSE(verdict);
-  CHECK(verdict.error().code == errc::rejected);
-  CHECK(contains(verdict.error().text, {"member 1", "incarnation"}));
-  // Another member that has taken it proves that the cluster exists.
-  CHECK(self.check(bootstrapped_by(3)));
-}
-
-TEST_CASE(
-  "two alternating disks of the bootstrap member cannot make two clusters") {
-  // Disk a bootstraps with members 2 and 3 and is removed before it tells them.
-  // Disk b does the same, but tells member 3. If member 2 then joined a, each
-  // disk would have a majority for its own cluster.
-  const member_identity a{server_id{1}, incarnation_t{500}};
-  const member_identity b{server_id{1}, incarnation_t{600}};
-  auto initial = [](member_identity identity, uint64_t cluster) {
-    bootstrapped result{identity, cluster_id{cluster}, conf({1, 2, 3})};
-    result.initial.members[0].incarnation = identity.incarnation;
-    return result;
-  };
-  auto two = make(2);
-  auto three = make(3);
-  for (auto& identity : {a, b}) {
-    cluster_bootstrap self{identity, addresses};
-    for (auto* member : {&two, &three}) {
-      auto msg = member->introduction_to(identity);
-      REQUIRE(msg);
-      CHECK(self.on_introduce(*msg).verdict == waiting);
-    }
-    CHECK(self.complete());
-  }
-  CHECK(three.check(initial(b, 66)));
-  // Disk a returns.
-  CHECK_FALSE(two.introduction_to(a));
-  CHECK_FALSE(two.check(initial(a, 55)));
-  // Disk b returns, or a member that it told.
-  CHECK(two.introduction_to(b));
-  CHECK(two.check(initial(b, 66)));
-}
-
-TEST_CASE(
-  "an introduction to another member does not bind to its incarnation") {
-  auto self = make(2);
-  self.introduction_to({server_id{3}, incarnation_t{999}});
-  CHECK(self.check(bootstrapped_by(1)));
+TEST_CASE("a member introduces itself to one incarnation of another") {
+  auto msg = make(2).introduction_to(member_sender(1));
+  CHECK(msg == introduction(2));
 }
 
 TEST_CASE(
@@ -295,29 +201,18 @@ TEST_CASE(
     CHECK(contains(verdict.error().text, {part}));
 }
 
-TEST_CASE("a waiting member tells which member it waits for") {
+TEST_CASE("a waiting member repeats what others have against it") {
   auto self = make(2);
-  CHECK(self.waiting_for()
-        == "waiting for member 1 at host1:9021 to bootstrap the cluster");
-  self.on_answer({member_sender(1), waiting,
-                  "waiting for member 3 at host3:9021 to come up"});
-  self.on_answer(
-    {member_sender(3), waiting,
-     "waiting for member 1 at host1:9021 to bootstrap the cluster"});
-  CHECK(
-    self.waiting_for()
-    == "waiting for member 1 at host1:9021 to bootstrap the cluster; waiting "
-       "for member 3 at host3:9021 to come up");
+  auto before = self.waiting_for();
+  self.on_answer({member_sender(1), waiting, "the text of member 1"});
+  CHECK(self.waiting_for() == before);
   self.on_answer({member_sender(3), not_a_member, "the text of member 3"});
-  CHECK(contains(self.waiting_for(), "the text of member 3"));
-  self.on_gone(server_id{1});
+  CHECK(self.waiting_for() == before + "; the text of member 3");
   self.on_gone(server_id{3});
-  CHECK(self.waiting_for()
-        == "waiting for member 1 at host1:9021 to bootstrap the cluster");
+  CHECK(self.waiting_for() == before);
 }
 
 TEST_CASE("a lost directory is reported before anything else") {
-  // Also by the bootstrap member, which cannot bootstrap a second time.
   for (uint64_t id : {1, 2}) {
     auto self = make(id);
     self.on_answer({member_sender(3), lost_directory, "it was lost"});
@@ -400,4 +295,22 @@ TEST_CASE("a list that changes have outdated contradicts nothing") {
   for (auto& x :
        {conf({1, 2, 3, 4}), conf({1, 2}, {}, {3}), shrunk, moved, with_gap})
     CHECK(list_problem(addresses, x).empty());
+}
+
+TEST_CASE("a list that differs from the first one is named") {
+  auto initial = conf({1, 2, 3});
+  CHECK(changed_list(addresses, server_id{1}, initial).empty());
+  // A member that has joined lists its own address for others.
+  CHECK(changed_list({"new:1", "new:1", "host3:9021", "new:1"}, server_id{4},
+                     initial)
+          .empty());
+  CHECK(contains(changed_list({"host1:9021", "other:1"}, server_id{1}, initial),
+                 "member 2 at host2:9021, not at other:1"));
+}
+
+TEST_CASE("messages name the options that the operator has used") {
+  CHECK(with_option_names("--cluster, not --cluster-id; --join",
+                          {{"--cluster", "--initial-cluster"},
+                           {"--join", "--state --join"}})
+        == "--initial-cluster, not --cluster-id; --state --join");
 }

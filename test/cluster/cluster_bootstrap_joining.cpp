@@ -24,12 +24,10 @@ TEST_CASE(
     answer_unformed(member_sender(3), initial, conf({1, 2, 3}, {}, {4}), msg));
 }
 
-TEST_CASE(
-  "a joining member bootstraps nothing and accepts a later configuration") {
+TEST_CASE("a joining member accepts a later configuration") {
   std::vector<std::string> list{"host1:9021", "host2:9021", "host3:9021",
                                 "host4:9021"};
   cluster_bootstrap x{member_sender(4), list, true};
-  CHECK_FALSE(x.is_bootstrap_member());
   bootstrapped msg{member_sender(1), cluster_id{7}, conf({1, 2, 3}),
                    std::nullopt};
   CHECK_FALSE(x.check(msg));
@@ -41,8 +39,6 @@ TEST_CASE(
   msg.members->voters.clear();
   CHECK_FALSE(x.check(msg));
   cluster_bootstrap alone{member_sender(1), {"host1:9021"}, true};
-  CHECK_FALSE(alone.is_bootstrap_member());
-  CHECK_FALSE(alone.complete());
   CHECK(alone.waiting_for().starts_with("waiting for a leader"));
 }
 
@@ -51,12 +47,11 @@ TEST_CASE("a joining member with a large id sends the beginning of its list") {
   list.back() = "new:1";
   cluster_bootstrap x{member_sender(list.size()), list, true};
   auto msg = x.introduction_to(member_sender(1));
-  REQUIRE(msg);
-  CHECK(msg->address == "new:1");
-  CHECK(msg->initial_members.size() == max_members);
+  CHECK(msg.address == "new:1");
+  CHECK(msg.initial_members.size() == max_members);
 }
 
-TEST_CASE("a bootstrap member that lost its directory can be readmitted") {
+TEST_CASE("an initial member that lost its directory can be readmitted") {
   // The others have readmitted it as a learner with its new incarnation.
   cluster_bootstrap x{{server_id{1}, incarnation_t{9}}, addresses};
   auto members = conf({2, 3}, {}, {1});

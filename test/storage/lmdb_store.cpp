@@ -129,6 +129,22 @@ TEST_CASE("the directory of another server is refused") {
   CHECK(contains(why.text, "belongs to server 1, not to 2"));
 }
 
+TEST_CASE("a directory keeps a founder's promises, but not for another id") {
+  temp_dir dir;
+  auto settings = settings_for(dir.path());
+  settings.takes_unformed = true;
+  bytes record(24, std::byte{7});
+  REQUIRE(open_store(settings)->store_founding(record));
+  CHECK(open_store(settings)->owner().founding == record);
+  settings.id = server_id{2};
+  settings.incarnation = incarnation_t{99};
+  CHECK(open_store(settings)->owner().incarnation == settings.incarnation);
+  CHECK(open_store(settings)->owner().founding.empty());
+  REQUIRE(open_store(settings)->bootstrap(cluster_id{5}, voters({2})));
+  settings.id = server_id{1};
+  CHECK(contains(why_not(settings).text, "belongs to server 2, not to 1"));
+}
+
 TEST_CASE("a newer format is refused before its records are read") {
   temp_dir dir;
   open_store(settings_for(dir.path()));

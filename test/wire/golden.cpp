@@ -74,7 +74,7 @@ TEST_CASE("the encoding of a hello does not change") {
   msg.release = library_release{2'000};
   CHECK(hex(encode(msg)->view())
         == "5241465470000000\n"
-           "01012cb5b4ea2faf\n"
+           "01012cb5b87e19ec\n"
            "000000000d000000\n"
            "0000000001000100\n"
            "0000000000000000\n"
@@ -85,7 +85,7 @@ TEST_CASE("the encoding of a hello does not change") {
            "aa00000000000000\n"
            "0100000000000000\n"
            "0700000000000000\n"
-           "d007000000000000\n"
+           "d00700000a000000\n"
            "010000007a000000\n"
            "3132372e302e302e\n"
            "313a393032310000\n");

@@ -11,6 +11,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -19,6 +21,8 @@ namespace caf::raft {
 /// The longest time for each round trip of a handshake between nodes: that of TCP, that of TLS,
 /// and the hello with its answer. The side that accepts waits for only one.
 inline constexpr timespan handshake_timeout = std::chrono::seconds(2);
+
+struct restored_state;
 
 /// The identity, the addresses and the storage of a node.
 struct node_settings {
@@ -39,7 +43,7 @@ struct node_settings {
   /// be replaced by this member's own. Ignored once the directory belongs to a
   /// cluster.
   bool join = false;
-  /// How long member 1 listens at its first start before it bootstraps the
+  /// How long a member listens at its first start before it helps to found the
   /// cluster: if it has only lost its directory, members that know it connect
   /// in this time. Unless its address is a loopback one, 2 s are added, the
   /// time of one connection attempt. Use zero only if no other member can know
@@ -95,13 +99,24 @@ struct node_settings {
   /// Whether any majority of the initial members may bootstrap the cluster. A majority
   /// that loses its directories while the others are away then begins a second one.
   bool bootstrap_by_majority = false;
+  /// If set, a new cluster begins with this state (restored_state.hpp), and the member joins
+  /// no cluster that began with another one.
+  std::shared_ptr<const restored_state> restored{};
+  /// For a member that knows only its address, so that `id` is a guess. Called while it
+  /// belongs to no cluster, if a running one expects another id at its address. Start the
+  /// node again with that id and `join`. Called on the I/O thread.
+  std::function<void(server_id)> on_other_id{};
+  /// Messages about the list of members name kvnode's options `--cluster`, `--id` and
+  /// `--join`. This maps them to what the users of your program type instead.
+  std::map<std::string, std::string> option_names{};
 
   CAF_RAFT_ALL_MEMBERS(id, members, listen, data_dir, join, bootstrap_wait,
                        cluster, reserve_bytes, journal_bytes, map_bytes,
                        max_groups, seed, log, log_lines, on_fatal, on_removed,
                        tls, repair, max_log_bytes, snapshot_map_bytes,
                        group_threads, machine_threads, balance_rate,
-                       bootstrap_by_majority)
+                       bootstrap_by_majority, restored, on_other_id,
+                       option_names)
 };
 
 namespace detail {

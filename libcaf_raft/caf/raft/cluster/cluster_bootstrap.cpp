@@ -6,6 +6,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <utility>
+
 namespace caf::raft {
 
 namespace {
@@ -33,20 +36,11 @@ std::string lost(const std::string& lost_member, const std::string& known_to,
 
 cluster_bootstrap::cluster_bootstrap(member_identity self,
                                      std::vector<std::string> initial_members,
-                                     bool joining, bool by_majority)
+                                     bool joining)
   : self_(self),
     initial_members_(std::move(initial_members)),
-    joining_(joining),
-    by_majority_(by_majority) {
+    joining_(joining) {
   CAF_RAFT_ASSERT(is_initial(self_.id));
-}
-
-bool cluster_bootstrap::is_bootstrap_member() const {
-  return (by_majority_ || self_.id == bootstrap_member) && !joining_;
-}
-
-bool cluster_bootstrap::are_all_present() const {
-  return introductions_.size() + 1 == initial_members_.size();
 }
 
 bool cluster_bootstrap::is_initial(server_id id) const {
@@ -57,7 +51,7 @@ std::string cluster_bootstrap::describe(server_id id) const {
   return named(id, initial_members_[id.value - 1]);
 }
 
-// -- the bootstrap member -----------------------------------------------------
+// -- the introductions of others ----------------------------------------------
 
 std::string cluster_bootstrap::objection_to(const introduce& msg) const {
   auto sender = named(msg.from.id, msg.address);
@@ -82,7 +76,7 @@ std::string cluster_bootstrap::objection_to(const introduce& msg) const {
       msg.from.id.value, address);
   if (!msg.from.incarnation)
     return fmt::format("{} did not send its incarnation", sender);
-  if (is_bootstrap_member() && msg.to != self_.incarnation)
+  if (msg.to != self_.incarnation)
     return fmt::format("{} introduced itself to an earlier incarnation of {}; "
                        "it has to introduce itself again",
                        sender, describe(self_.id));
@@ -98,15 +92,15 @@ introduction_answer cluster_bootstrap::on_introduce(const introduce& msg) {
     // nothing.
     auto i = introductions_.find(id);
     if (i != introductions_.end()
-        && (i->second.from == msg.from || i->second.address == msg.address))
+        && (i->second == msg.from.incarnation
+            || initial_members_[id.value - 1] == msg.address))
       introductions_.erase(i);
     if (is_initial(id))
       objections_[id] = text;
     return {self_, introduction_verdict::differs, std::move(text)};
   }
   objections_.erase(id);
-  if (is_bootstrap_member())
-    introductions_[id] = msg;
+  introductions_[id] = msg.from.incarnation;
   return {self_, introduction_verdict::waiting, waiting_for()};
 }
 
@@ -117,40 +111,21 @@ void cluster_bootstrap::on_gone(server_id id) {
     answers_.erase(id);
 }
 
-std::optional<configuration>
-cluster_bootstrap::complete(const std::set<server_id>& reached) const {
-  auto has_majority = 2 * (introductions_.size() + 1) > initial_members_.size();
-  if (!is_bootstrap_member()
-      || !(by_majority_ ? has_majority : are_all_present()))
-    return std::nullopt;
-  std::vector<member> members;
-  for (auto& address : initial_members_) {
-    server_id id{members.size() + 1};
-    if (id < self_.id && (reached.contains(id) || introductions_.contains(id)))
-      return std::nullopt;
-    members.push_back(
-      {id, address, id == self_.id ? self_.incarnation : absent_incarnation});
-  }
-  for (auto& [id, msg] : introductions_)
-    members[id.value - 1].incarnation = msg.from.incarnation;
-  return core::bootstrap_configuration(std::move(members));
+// -- our own introduction -----------------------------------------------------
+
+void cluster_bootstrap::on_link(server_id id, std::string problem) {
+  if (is_initial(id))
+    links_[id] = std::move(problem);
 }
 
-timespan cluster_bootstrap::patience(timespan wait) const {
-  return wait * static_cast<int>(are_all_present() ? 0 : self_.id.value);
+bool cluster_bootstrap::has_tried_all() const {
+  for (server_id id{1}; is_initial(id); ++id)
+    if (id != self_.id && !links_.contains(id) && !is_present(id))
+      return false;
+  return true;
 }
 
-// -- the other members --------------------------------------------------------
-
-std::optional<introduce>
-cluster_bootstrap::introduction_to(member_identity other) {
-  if (other.id == bootstrap_member && !joining_) {
-    if (left_.count(other.incarnation) > 0)
-      return std::nullopt;
-    if (introduced_to_ && *introduced_to_ != other)
-      left_.insert(introduced_to_->incarnation);
-    introduced_to_ = other;
-  }
+introduce cluster_bootstrap::introduction_to(member_identity other) const {
   introduce result{self_, initial_members_[self_.id.value - 1],
                    other.incarnation, initial_members_};
   // A joining member may have a longer list, which nobody compares.
@@ -160,7 +135,7 @@ cluster_bootstrap::introduction_to(member_identity other) {
 }
 
 void cluster_bootstrap::on_answer(const introduction_answer& msg) {
-  if (is_initial(msg.from.id))
+  if (joining_ || is_initial(msg.from.id))
     answers_[msg.from.id] = msg;
 }
 
@@ -194,56 +169,41 @@ result_of<done> cluster_bootstrap::check(const bootstrapped& msg) const {
       fmt::format("has member {} at {}, but it was started with {}; "
                   "start it with its former --cluster list",
                   self_.id.value, own->address, address));
-  // Reject an old disk of the bootstrap member that replaced the one to which
-  // we introduced ourselves last.
-  auto* named_there = core::find_member(msg.initial, bootstrap_member);
-  auto is_from_bootstrap_member = msg.from.id == bootstrap_member
-                                  && !msg.members;
-  if (is_from_bootstrap_member && introduced_to_
-      && (msg.from != *introduced_to_ || named_there == nullptr
-          || named_there->incarnation != introduced_to_->incarnation))
-    return reject(fmt::format("is from incarnation {} of {}, but member {} has "
-                              "introduced itself to incarnation {} since",
-                              hex(msg.from.incarnation),
-                              describe(bootstrap_member), self_.id.value,
-                              hex(introduced_to_->incarnation)));
   return done{};
 }
-
-// -- all members --------------------------------------------------------------
 
 std::string cluster_bootstrap::waiting_for() const {
   for (auto& [id, answer] : answers_)
     if (answer.verdict == introduction_verdict::lost_directory)
       return answer.text;
-  if (joining_) {
-    auto result = "waiting for a leader that has " + describe(self_.id)
-                  + " in its configuration";
-    return answers_.empty() ? result
-                            : result + "; " + answers_.begin()->second.text;
-  }
+  if (joining_)
+    return "waiting for a leader that has " + describe(self_.id)
+           + " in its configuration" + problems();
   std::vector<std::string> missing;
-  std::string details;
-  for (uint64_t i = 1; i <= initial_members_.size(); ++i) {
-    server_id id{i};
-    if (id == self_.id)
-      continue;
-    if (is_bootstrap_member() ? introductions_.count(id) == 0
-                              : id == bootstrap_member)
+  for (server_id id{1}; is_initial(id); ++id)
+    if (id != self_.id && !is_present(id))
       missing.push_back(describe(id));
-    if (auto j = objections_.find(id); j != objections_.end())
-      details += "; " + j->second;
-    auto j = answers_.find(id);
-    if (j != answers_.end() && !j->second.text.empty()
-        && (id == bootstrap_member
-            || j->second.verdict != introduction_verdict::waiting))
-      details += "; " + j->second.text;
-  }
   if (missing.empty())
-    return "all members are present";
-  auto step = is_bootstrap_member() ? "come up" : "bootstrap the cluster";
-  return fmt::format("waiting for {} to {}{}", fmt::join(missing, ", "), step,
-                     details);
+    return "all members are present" + problems();
+  return fmt::format("waiting for {} to come up{}", fmt::join(missing, ", "),
+                     problems());
+}
+
+std::string cluster_bootstrap::problems() const {
+  std::string details;
+  for (auto& [id, text] : objections_)
+    details += "; " + text;
+  for (auto& [id, answer] : answers_)
+    if (!objections_.contains(id)
+        && (joining_ ? id == answers_.begin()->first
+                     : answer.verdict != introduction_verdict::waiting))
+      details += "; " + answer.text;
+  for (auto& [id, problem] : links_)
+    if (!problem.empty() && (!joining_ || answers_.empty()))
+      details += fmt::format("; member {}: {}", id.value, problem);
+  if (!refused_caller_.empty())
+    details += "; " + refused_caller_;
+  return details;
 }
 
 std::optional<introduction_answer>
@@ -320,8 +280,9 @@ std::optional<refusal> check_hello(const hello& self,
   if (msg.to != self.id)
     return refusal{refusal_reason::wrong_id,
                    fmt::format("{} expected member {} at this address, but "
-                               "found {}: check the addresses",
-                               sender, msg.to.value, here)};
+                               "found {}: check the addresses{}",
+                               sender, msg.to.value, here,
+                               msg.cluster ? "" : " in --cluster at both")};
   if (msg.id == self.id)
     return refusal{refusal_reason::wrong_id,
                    fmt::format("{} has the id of {}: two members were started "
@@ -355,61 +316,36 @@ std::optional<refusal> check_hello(const hello& self,
   return std::nullopt;
 }
 
-timespan bootstrap_guard::listening_time(std::string_view address,
-                                         timespan pause, timespan one_attempt) {
-  if (pause == timespan::zero() || address.ends_with(":0"))
-    return timespan::zero();
-  auto is_local = address.starts_with("127.") || address.starts_with("[::1]:")
-                  || address.starts_with("localhost:");
-  return is_local ? pause : pause + one_attempt;
+std::string changed_list(const std::vector<std::string>& list, server_id self,
+                         const configuration& initial) {
+  std::vector<std::string> changes;
+  for (auto& x : initial.members)
+    // A member that has joined may list its own address in place of any other.
+    if (auto at = x.id.value - 1; at < list.size() && list[at] != x.address
+                                  && list[at] != list[self.value - 1])
+      changes.push_back(
+        fmt::format("{}, not at {}", named(x.id, x.address), list[at]));
+  if (changes.empty())
+    return {};
+  return fmt::format("the cluster in this data directory began with {}. The "
+                     "list of members (--cluster) cannot change who belongs to "
+                     "it; its addresses are only tried, too",
+                     fmt::join(changes, "; "));
 }
 
-void bootstrap_guard::on_listening(time_point now) {
-  quiet_since_ = quiet_since_.value_or(now);
-}
-
-void bootstrap_guard::on_member(const hello& msg) {
-  objections_[msg.id] = fmt::format(
-    "member {} at {} belongs to the running cluster {} and expects "
-    "member {} here, so this one bootstraps no other cluster: wait until it is "
-    "readmitted there, or stop that member",
-    msg.id.value, msg.address, to_string(msg.cluster), msg.to.value);
-}
-
-void bootstrap_guard::on_gone(server_id id, time_point now) {
-  if (objections_.erase(id) > 0 && quiet_since_)
-    quiet_since_ = now;
-}
-
-void bootstrap_guard::on_misunderstood(time_point now) {
-  misunderstands_ = true;
-  if (quiet_since_)
-    quiet_since_ = now;
-}
-
-void bootstrap_guard::on_answer(const introduction_answer& msg) {
-  if (msg.verdict != introduction_verdict::not_a_member)
-    objections_[server_id{}] = msg.text;
-}
-
-std::optional<time_point> bootstrap_guard::may_bootstrap_at() const {
-  if (!quiet_since_ || !objections_.empty())
-    return std::nullopt;
-  return *quiet_since_ + wait_;
-}
-
-std::string bootstrap_guard::waiting_for() const {
-  if (!objections_.empty())
-    return objections_.begin()->second;
-  if (!quiet_since_)
-    return "waiting for an address at which other members can connect";
-  if (misunderstands_)
-    return "somebody connects but cannot say who it is, perhaps a member of a "
-           "running cluster that knows this one. Check that all members use "
-           "TLS in the same way and run the same version. If there is no "
-           "cluster yet, start this member once with a bootstrap wait of zero";
-  return "listening for members of a running cluster that know this one, "
-         "before it bootstraps a new cluster";
+std::string with_option_names(std::string text,
+                              const std::map<std::string, std::string>& names) {
+  constexpr std::string_view letters = "-abcdefghijklmnopqrstuvwxyz";
+  for (auto at = text.find("--"); at != std::string::npos;) {
+    auto end = std::min(text.find_first_not_of(letters, at), text.size());
+    if (auto found = names.find(text.substr(at, end - at));
+        found != names.end()) {
+      text.replace(at, end - at, found->second);
+      end = at + found->second.size();
+    }
+    at = text.find("--", end);
+  }
+  return text;
 }
 
 } // namespace caf::raft

@@ -3,50 +3,36 @@
 #include "caf/raft/configuration.hpp"
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/error.hpp"
-#include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace caf::raft {
 
-/// How a member with an empty directory gets the initial configuration
-/// (docs/library/membership.md). The initial member with the lowest id is the bootstrap
-/// member. When all other initial members have introduced themselves to it, it
-/// stores the initial configuration, once and for ever, and sends it to them.
-///
-/// By majority, every member is a bootstrap member, but defers to lower ones. The absent
-/// members are voters, too. Since a directory stores only one cluster, at most one cluster
-/// gets a majority, even if two members create one.
+/// What a member without a cluster knows of the other initial members
+/// (docs/library/membership.md): which of them have introduced themselves with the same list,
+/// and what is wrong with the rest. Those that are present agree on a cluster by `founding`.
 class cluster_bootstrap {
 public:
-  /// The id of the bootstrap member: the lowest one.
-  static constexpr server_id bootstrap_member{1};
-
   /// @param initial_members The addresses of the initial members in order of
   ///                        id. The first one has id 1.
-  /// @param joining Whether this member joins a running cluster. It bootstraps
-  ///                nothing then, and its list may differ from the others'.
+  /// @param joining Whether this member joins a running cluster. Its list may
+  ///                differ from the others' then.
   /// @pre `self.id` is in the list.
   cluster_bootstrap(member_identity self,
                     std::vector<std::string> initial_members,
-                    bool joining = false, bool by_majority = false);
+                    bool joining = false);
 
-  bool is_bootstrap_member() const;
-
-  // -- the bootstrap member ---------------------------------------------------
+  // -- the introductions of others --------------------------------------------
 
   /// An unformed member, which has no configuration yet, introduces itself. The
   /// introduction counts if it is for our current incarnation, has the same
   /// list of initial members as ours, and has the id and the address of one of
   /// them. A member that introduces itself again in another incarnation
-  /// replaces its earlier introduction. Members other than the bootstrap member
-  /// compare the lists, too, but record no introductions.
+  /// replaces its earlier introduction.
   /// @returns What differs, or which members are missing; both sides log it.
   introduction_answer on_introduce(const introduce& msg);
 
@@ -55,51 +41,48 @@ public:
   /// that our directory was lost.
   void on_gone(server_id id);
 
-  /// Returns the initial configuration, once every initial member has
-  /// introduced itself: all are voters, each in the incarnation of its
-  /// introduction. Always empty for members other than the bootstrap member.
-  /// By majority, it is empty while a lower member is present.
-  /// @param reached The members to which we have a connection.
-  std::optional<configuration>
-  complete(const std::set<server_id>& reached = {}) const;
+  /// Whether an introduction of this member counts.
+  bool is_present(server_id id) const {
+    return introductions_.contains(id);
+  }
 
-  /// Returns how long `complete` must have had a result before it is used. The absent members
-  /// get some time, and two that cannot reach each other do not act at once.
-  timespan patience(timespan wait) const;
+  /// We have refused a connection whose sender may have been a member.
+  /// @param problem Why; empty once a member has been admitted.
+  void on_caller(std::string problem) {
+    refused_caller_ = std::move(problem);
+  }
 
-  // -- the other members ------------------------------------------------------
+  // -- our own introduction ---------------------------------------------------
 
-  /// Returns our introduction to another initial member. After an introduction
-  /// to the bootstrap member, we take an initial configuration only from that
-  /// incarnation of it. Its earlier incarnations are ruled out until we
-  /// restart: one of them may have bootstrapped a cluster with us, and the
-  /// current one another.
-  /// @returns Empty if `other` is such an earlier incarnation.
-  std::optional<introduce> introduction_to(member_identity other);
+  /// An attempt to reach a member has ended.
+  /// @param problem Why it has failed; empty if it has not.
+  void on_link(server_id id, std::string problem);
+
+  /// Whether we have looked for each member that is not present. Until then, a cluster may
+  /// be running at its address.
+  bool has_tried_all() const;
+
+  introduce introduction_to(member_identity other) const;
 
   void on_answer(const introduction_answer& msg);
 
-  /// Checks whether to accept an initial configuration. It, or the later
-  /// configuration that came with it, must name our current incarnation, with
-  /// our id and address. Any formed member may send it. If the bootstrap member
-  /// sends it without a later one, both the sender and the bootstrap member
-  /// that it names must be in the incarnation to which we introduced ourselves
-  /// last.
+  /// Checks whether to accept an initial configuration, which any formed member
+  /// may send. It, or the later committed configuration that came with it, must
+  /// name our current incarnation, with our id and address.
   /// @returns `rejected` with the reason.
   result_of<done> check(const bootstrapped& msg) const;
-
-  // -- all members ------------------------------------------------------------
 
   /// Returns what we are waiting for, as a sentence for the operator: our
   /// directory was lost, the lists of the members differ, or members are
   /// missing.
   std::string waiting_for() const;
 
+  /// Returns the end of that sentence: what is wrong with each member, after semicolons.
+  std::string problems() const;
+
 private:
   /// Returns why an introduction does not count; empty if it does.
   std::string objection_to(const introduce& msg) const;
-
-  bool are_all_present() const;
 
   /// Whether the list of initial members has this id.
   bool is_initial(server_id id) const;
@@ -110,14 +93,12 @@ private:
   member_identity self_;
   std::vector<std::string> initial_members_;
   bool joining_;
-  bool by_majority_;
-  std::map<server_id, introduce> introductions_;
+  std::map<server_id, incarnation_t> introductions_;
   std::map<server_id, std::string> objections_;
   std::map<server_id, introduction_answer> answers_;
-  std::optional<member_identity> introduced_to_;
-  /// Earlier incarnations of the bootstrap member to which we introduced
-  /// ourselves.
-  std::set<incarnation_t> left_;
+  /// The result of our last attempt to reach each member.
+  std::map<server_id, std::string> links_;
+  std::string refused_caller_;
 };
 
 /// Returns a formed member's answer to an unformed one that introduces itself:
@@ -158,70 +139,14 @@ std::optional<refusal> check_hello(const hello& self,
                                    const placed_configuration& committed,
                                    const hello& msg);
 
-/// Keeps a bootstrap member that lost its directory from bootstrapping a second
-/// cluster (docs/library/membership.md). Its list of initial members may be out of
-/// date, because the cluster has grown. But members that know its address keep
-/// connecting to it. So it listens first, and bootstraps nothing while one of
-/// them is connected, or after one has said that the cluster knows this member.
-class bootstrap_guard {
-public:
-  /// Returns how long to listen at an address. A connection attempt that began
-  /// while this machine did not respond, for example because it was off, ends
-  /// only with its time-out, and the next one follows after a pause. At a
-  /// loopback address, attempts are refused at once. And nobody can know a port
-  /// that is yet to be chosen (`HOST:0`).
-  /// @param pause The time from the settings. Zero: nobody can know this
-  ///              member.
-  /// @param one_attempt The time-out of a connection attempt.
-  static timespan listening_time(std::string_view address, timespan pause,
-                                 timespan one_attempt);
+/// Names the members that a list has at other addresses than the cluster had when it began.
+/// That is no mistake if they have moved or were replaced.
+/// @returns A sentence for the operator; empty if there are none.
+std::string changed_list(const std::vector<std::string>& list, server_id self,
+                         const configuration& initial);
 
-  /// @param listening_since Since when others can connect to us; `nullopt`:
-  ///                        they cannot yet.
-  /// @param wait For how long no member of a running cluster must have been
-  ///             connected.
-  bootstrap_guard(std::optional<time_point> listening_since, timespan wait)
-    : quiet_since_(listening_since),
-      wait_(wait) {
-    // nop
-  }
-
-  /// Others can connect to us from now on.
-  void on_listening(time_point now);
-
-  /// A member of a running cluster has connected, and expects us at this
-  /// address.
-  void on_member(const hello& msg);
-
-  /// That member has disconnected.
-  void on_gone(server_id id, time_point now);
-
-  /// A connection has ended before its sender could say who it is, perhaps a
-  /// member of a running cluster that uses TLS in another way, or another
-  /// version. Such a member tries again before the wait is over.
-  void on_misunderstood(time_point now);
-
-  /// A member of a running cluster has answered our introduction.
-  void on_answer(const introduction_answer& msg);
-
-  /// Returns when the cluster may be bootstrapped; empty while that depends on
-  /// others.
-  std::optional<time_point> may_bootstrap_at() const;
-
-  /// Returns why the cluster may not be bootstrapped yet, as a sentence for the
-  /// operator.
-  std::string waiting_for() const;
-
-private:
-  /// Since when no such member is connected; empty until others can connect to
-  /// us.
-  std::optional<time_point> quiet_since_;
-  timespan wait_;
-  /// Why no cluster may be bootstrapped, for the operator: a text for each connected
-  /// member of a running cluster. The answer of a cluster that knows this member is
-  /// under no id, so it comes first and stays.
-  std::map<server_id, std::string> objections_;
-  bool misunderstands_ = false;
-};
+/// Replaces the options in a message, as `node_settings::option_names` says.
+std::string with_option_names(std::string text,
+                              const std::map<std::string, std::string>& names);
 
 } // namespace caf::raft

@@ -1,10 +1,12 @@
 #pragma once
 
 #include "caf/raft/configuration.hpp"
+#include "caf/raft/data/founding.hpp"
 #include "caf/raft/data/member_identity.hpp"
 #include "caf/raft/data/message_members.hpp"
 #include "caf/raft/data/message_snapshots.hpp"
 #include "caf/raft/data/release.hpp"
+#include "caf/raft/detail/bindings.hpp"
 #include "caf/raft/detail/members.hpp"
 #include "caf/raft/entry.hpp"
 #include "caf/raft/error.hpp"
@@ -326,11 +328,17 @@ struct introduce {
   /// The addresses of the initial members in order of their ids, as configured
   /// at the sender.
   std::vector<std::string> initial_members{};
+  /// Empty if the sender founds no cluster, or runs 0.3.0.
+  std::optional<founding_report> founding{};
+
+  bool operator==(const introduce&) const = default;
+
+  CAF_RAFT_ALL_MEMBERS(from, address, to, initial_members, founding)
 };
 
 enum class introduction_verdict : uint8_t {
-  /// The lists are equal and the bootstrap member waits for other members; or
-  /// the leader has yet to admit the sender.
+  /// The lists are equal and the cluster has not formed yet; or the leader has
+  /// yet to admit the sender.
   waiting = 0,
   /// The lists differ, or the sender is not the member that they describe.
   differs = 1,
@@ -405,6 +413,7 @@ bool operator==(const T& x, const T& y) {
 } // namespace caf::raft
 
 CAF_RAFT_BOUND_MEMBERS(caf::raft::envelope, 2)
+CAF_RAFT_BOUND_MEMBERS(caf::raft::introduce, 4)
 
 // Programs for 0.2.0 may rely on this. Our own build does without.
 #ifndef CAF_RAFT_NO_TRANSITIVE_INCLUDES

@@ -39,6 +39,8 @@
 
 namespace caf::raft {
 
+struct restored_state;
+
 /// Stops an actor in an orderly way.
 struct stop {};
 
@@ -101,11 +103,14 @@ struct cluster_bootstrapped {
   configuration_ptr initial;
 };
 
+/// The record of `store_founding` is durable.
+struct founding_stored {};
+
 using log_client = receiver_of<recovered, term_stored, disk_space>;
 
 using stored_listener = receiver_of<log_stored>;
 
-using bootstrap_client = receiver_of<cluster_bootstrapped>;
+using bootstrap_client = receiver_of<cluster_bootstrapped, founding_stored>;
 
 /// Reads what the log of a group holds. From then on, `server` is told of
 /// durable terms and of the space on disk.
@@ -122,11 +127,22 @@ struct report_stored {
   stored_listener to;
 };
 
-/// Makes the initial configuration durable.
+/// Makes the promises durable that the member is about to make to the other founders.
+struct store_founding {
+  founding_record record;
+  bootstrap_client reply_to;
+};
+
+/// Makes the initial configuration durable, and removes the record of `store_founding`.
 struct bootstrap_cluster {
   cluster_id cluster;
   configuration_ptr initial;
   bootstrap_client reply_to;
+  /// The record stays, since a restored state has yet to be stored. After a crash, it
+  /// tells the next process to do that.
+  bool keeps_founding = false;
+  /// The first writes of the groups, whose snapshots have that state.
+  std::vector<log_write> first_writes{};
 };
 
 /// Removes a stopped group for good: the log actor its term, vote and entries, the
@@ -158,9 +174,9 @@ struct sync_if_idle {};
 struct seal_if_idle {};
 
 using log_actor
-  = receiver_of<recover_group, report_stored, store, bootstrap_cluster, drain,
-                sync_if_idle, seal_if_idle, wake, drop_group, all_updated,
-                stop_log>;
+  = receiver_of<recover_group, report_stored, store, store_founding,
+                bootstrap_cluster, drain, sync_if_idle, seal_if_idle, wake,
+                drop_group, all_updated, stop_log>;
 
 /// The answer to `read_log`.
 struct log_read {
@@ -186,9 +202,19 @@ using log_reader_actor = receiver_of<read_log, stop>;
 
 // -- snapshots ----------------------------------------------------------------
 
+/// Stores a restored state as the first snapshot of each group. Then sends `next` to the
+/// log, with the first writes.
+struct store_first_state {
+  std::shared_ptr<const restored_state> state;
+  entry_id first;
+  log_actor log;
+  bootstrap_cluster next;
+};
+
 using snapshotter_actor
   = receiver_of<recover_snapshot, begin_snapshot, write_chunk, abandon_snapshot,
-                receive_chunk, read_chunk, drop_group, dispose, wake, stop>;
+                receive_chunk, read_chunk, store_first_state, drop_group,
+                dispose, wake, stop>;
 
 // -- peers and connections ----------------------------------------------------
 
@@ -221,6 +247,8 @@ struct link_down {
   /// TLS has failed, and the next attempt is made without it: at once, since
   /// nothing else is known to be wrong.
   bool next_is_plain = false;
+  /// The other side has answered in HTTP.
+  bool is_web_server = false;
 };
 
 /// What this node announces in handshakes from now on. The peer reconnects
@@ -396,6 +424,8 @@ struct incoming_closed {
   std::optional<refusal> refused;
   /// Whether the first bytes could be from a member, with or without TLS.
   bool may_be_member = false;
+  /// They were a request of a member of etcd.
+  bool is_etcd = false;
 };
 
 /// An outgoing connection of a peer was made, was lost or could not be made.
@@ -414,6 +444,8 @@ struct peer_link_changed {
   /// The address that was tried.
   std::string address{};
   std::string tls_problem{};
+  /// As in `link_down`.
+  bool is_web_server = false;
 };
 
 /// A group has started on this node.
@@ -479,8 +511,8 @@ using node_actor
   = receiver_of<hello_received, node_message_received, incoming_closed,
                 peer_link_changed, add_group, remove_group, drop_group,
                 configuration_known, report_connections, cluster_bootstrapped,
-                listening, pulse_due, leadership_known, drain_node, use_relay,
-                wake, stop>;
+                founding_stored, listening, pulse_due, leadership_known,
+                drain_node, use_relay, wake, stop>;
 
 /// To the acceptor: accepts connections for a node at this address instead of
 /// the previous one.

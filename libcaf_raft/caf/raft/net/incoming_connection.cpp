@@ -18,6 +18,12 @@ constexpr size_t least_type_bytes = 256;
 /// A sender that leaves more bytes of reports unread is disconnected.
 constexpr size_t max_unread_reports = 1 << 20;
 
+/// Members of etcd talk to each other in HTTP, at paths that begin with `/raft`.
+bool is_request_of_etcd(std::string_view first_bytes) {
+  return first_bytes.starts_with("GET /raft")
+         || first_bytes.starts_with("POST /raft");
+}
+
 } // namespace
 
 incoming_connection::incoming_connection(scheduled_actor* self,
@@ -81,7 +87,11 @@ void incoming_connection::on(const route_table_ptr& msg) {
 void incoming_connection::on_bytes(bytes_view arrived) {
   if (traffic_)
     traffic_->received_bytes += arrived.size();
-  if (state_ == state_t::asked && !arrived.empty())
+  if (!arrived.empty() && !std::exchange(has_content_, true))
+    is_etcd_ = is_request_of_etcd(as_text(arrived));
+  if (is_etcd_)
+    close("it comes from a member of etcd");
+  else if (state_ == state_t::asked && !arrived.empty())
     malformed("data before the answer to the hello");
   else if (state_ != state_t::down)
     read_frames(reader_, arrived);
@@ -209,7 +219,7 @@ void incoming_connection::report_end(const std::string& reason,
   state_ = state_t::down;
   post(self_, owner_,
        incoming_closed{from_, me(), origin_, reason, refused,
-                       stream_.may_be_member()});
+                       stream_.may_be_member(), is_etcd_});
   // The node drops its handle to us; drop ours to break the cycle.
   owner_ = nullptr;
   routes_ = nullptr;

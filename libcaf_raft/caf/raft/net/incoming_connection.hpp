@@ -83,6 +83,8 @@ private:
   /// These join the parts of frames, by the number of their lane.
   std::map<uint64_t, wire::frame_reader> lanes_;
   state_t state_ = state_t::hello;
+  bool has_content_ = false;
+  bool is_etcd_ = false;
   /// The sender and its cluster as its hello names them; zero before that.
   member_identity from_;
   cluster_id cluster_;

@@ -74,6 +74,11 @@ void outgoing_connection::on_bytes(bytes_view arrived) {
     answer_due_ = now(self_) + round_trip_limit_;
   if (state_ == state_t::down || arrived.empty())
     return;
+  if (!std::exchange(has_content_, true)
+      && as_text(arrived).starts_with("HTTP/")) {
+    is_web_server_ = true;
+    return close("it answers in HTTP, as etcd or a port for clients does");
+  }
   reader_.feed(arrived);
   while (state_ != state_t::down) {
     auto next = reader_.next();
@@ -198,7 +203,8 @@ void outgoing_connection::report_end(const std::string& reason,
   if (state_ == state_t::down)
     return;
   state_ = state_t::down;
-  post(self_, owner_, link_down{reason, refused, stream_.next_is_plain()});
+  post(self_, owner_,
+       link_down{reason, refused, stream_.next_is_plain(), is_web_server_});
   // The peer drops its handle to us; drop ours to break the cycle.
   owner_ = nullptr;
 }

@@ -101,6 +101,8 @@ private:
   timespan round_trip_limit_{};
   time_point answer_due_;
   bool has_answer_ = false;
+  bool has_content_ = false;
+  bool is_web_server_ = false;
   /// How many bytes the other side had taken at the last check. Set while the timer
   /// for `patience` runs.
   std::optional<uint64_t> taken_;

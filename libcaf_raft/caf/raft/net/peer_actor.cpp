@@ -85,7 +85,8 @@ void peer_state::on(const link_down& msg) {
                          .peer = me(),
                          .reason = msg.reason,
                          .refused = msg.refused,
-                         .address = addresses_.current()});
+                         .address = addresses_.current(),
+                         .is_web_server = msg.is_web_server});
   if (!outdated_ && !was_up && addresses_.on_failure(now(self_)))
     return dial();
   addresses_.restart();

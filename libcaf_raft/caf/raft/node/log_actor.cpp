@@ -2,6 +2,7 @@
 
 #include "caf/raft/core/requests/command_window.hpp"
 #include "caf/raft/data/durable.hpp"
+#include "caf/raft/wire/founding_codec.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -113,6 +114,11 @@ public:
     receipts_.push_back({msg.group, {}, {}, {}, msg.reply_to});
     queue_.push_back({msg.group, {}, {}, {}, {}, {}, !msg.keeps_data});
     drain_soon();
+  }
+
+  void on(const store_founding& msg) {
+    founding_ = msg;
+    bootstrap();
   }
 
   void on(const bootstrap_cluster& msg) {
@@ -255,13 +261,30 @@ private:
     return true;
   }
 
+  /// Each step may be repeated, after a full disk or a crash.
   void bootstrap() {
+    if (!failed_ && founding_) {
+      if (!is_stored(
+            store_->store_founding(wire::encode_founding(founding_->record))))
+        return;
+      post(self_, founding_->reply_to, founding_stored{});
+      founding_ = std::nullopt;
+    }
     if (failed_ || !bootstrapping_)
       return;
-    auto& [cluster, initial, reply_to] = *bootstrapping_;
-    if (!is_stored(store_->bootstrap(cluster, initial)))
+    auto& x = *bootstrapping_;
+    if (!is_stored(store_->bootstrap(x.cluster, x.initial)))
       return;
-    post(self_, reply_to, cluster_bootstrapped{cluster, initial});
+    if (!x.first_writes.empty() && store_->groups().empty()) {
+      if (!is_stored(store_->commit(x.first_writes)))
+        return;
+      ++newest_commit_;
+    }
+    if (!x.keeps_founding && !store_->owner().founding.empty()
+        && !(succeeded(store_->sync())
+             && is_stored(store_->store_founding({}))))
+      return;
+    post(self_, x.reply_to, cluster_bootstrapped{x.cluster, x.initial});
     bootstrapping_ = std::nullopt;
   }
 
@@ -376,7 +399,7 @@ private:
       say_.error(disk_is_full);
       reclaim_soon();
     } else if (space >= full_below && was_full && queue_.empty()
-               && !bootstrapping_) {
+               && !bootstrapping_ && !founding_) {
       is_full_ = false;
       say_.info("the disk has free space again");
     }
@@ -414,7 +437,8 @@ private:
   /// One for each write that was not reported as durable, oldest first. The
   /// last ones are those of `queue_`.
   std::deque<receipt> receipts_;
-  /// A bootstrap that waits for free disk space.
+  // These wait for free disk space.
+  std::optional<store_founding> founding_;
   std::optional<bootstrap_cluster> bootstrapping_;
   /// The number of the newest commit.
   uint64_t newest_commit_;

@@ -26,12 +26,7 @@ node_state::node_state(scheduled_actor* self, node_setup env)
     rng_(env_.seed),
     peers_(self, env_.net, rng_(), env_.place),
     next_introduction_(now(self) + introduction_interval) {
-  if (!is_formed() && env_.id && env_.id.value <= env_.initial_members.size())
-    bootstrap_.emplace(self_id(), env_.initial_members, env_.join,
-                       env_.bootstrap_by_majority);
-  if (bootstrap_ && bootstrap_->is_bootstrap_member())
-    guard_.emplace(env_.is_listening ? std::optional{now(self_)} : std::nullopt,
-                   env_.bootstrap_wait);
+  begin_bootstrap();
   keep_peers();
   bootstrap_when_due();
 }
@@ -58,10 +53,7 @@ void node_state::on(const hello_received& msg) {
   if (is_ours(sender))
     tell_servers(member_seen{.member = {sender.id, sender.incarnation},
                              .address = sender.address});
-  if (guard_ && sender.cluster) {
-    guard_->on_member(sender);
-    say_for_whom_we_wait();
-  }
+  hear_member(sender);
   if (sought_at != sender.address)
     say(log_level::warning, "address of " + to_string(sender.id),
         fmt::format("member {} reports the address {}, but was expected at {}",
@@ -100,12 +92,12 @@ std::set<server_id> node_state::inbound_ids() const {
 }
 
 void node_state::refuse(const hello_received& msg, const refusal& error) {
+  if (hear_refused(msg.content, error))
+    return post(self_, msg.connection, stop{});
   auto level = error.reason == refusal_reason::busy ? log_level::warning
                                                     : log_level::error;
   say(level, "refused " + to_string(msg.content.id),
       fmt::format("refused a connection from {}: {}", msg.origin, error.text));
-  if (guard_ && error.reason == refusal_reason::version)
-    guard_->on_misunderstood(now(self_));
   if (env_.on_foreign && error.reason == refusal_reason::wrong_cluster)
     env_.on_foreign(msg.content);
   post(self_, msg.connection, not_admitted{error});
@@ -118,15 +110,19 @@ void node_state::on(const incoming_closed& msg) {
                    && (msg.refused->reason == refusal_reason::malformed
                        || !known);
   auto sender = known ? describe(msg.from.id) : std::string{"an unknown node"};
-  if (malformed)
+  if (msg.is_etcd)
+    say(log_level::warning, "etcd",
+        "a member of etcd tries to connect. It cannot be in one cluster with "
+        "this member");
+  else if (malformed)
     say(log_level::warning, known ? "from " + to_string(msg.from.id) : sender,
         fmt::format("the connection from {} ({}) was {}", sender, msg.origin,
                     msg.reason));
   else
     env_.say.debug(fmt::format("the connection from {} ({}) ended: {}", sender,
                                msg.origin, msg.reason));
-  if (guard_ && !known && msg.may_be_member)
-    guard_->on_misunderstood(now(self_));
+  if (!known)
+    hear_stranger(msg);
   auto i = std::ranges::find(inbound_, msg.connection, &inbound::connection);
   // It was never admitted, or was replaced by another one.
   if (i == inbound_.end())
@@ -136,13 +132,7 @@ void node_state::on(const incoming_closed& msg) {
   auto is_gone = !inbound_ids().contains(msg.from.id);
   if (is_gone)
     tell_servers(member_seen{.member = msg.from});
-  if (bootstrap_) {
-    bootstrap_->on_gone(msg.from.id);
-    if (guard_ && is_gone)
-      guard_->on_gone(msg.from.id, now(self_));
-    say_for_whom_we_wait();
-    bootstrap_when_due();
-  }
+  hear_gone(msg.from.id, is_gone);
   keep_peers();
 }
 
@@ -152,11 +142,12 @@ void node_state::on(const peer_link_changed& msg) {
     return;
   say_link(msg, was_connected);
   tell_links();
+  hear_link(msg);
   if (!msg.connected)
     return keep_peers();
   if (bootstrap_) {
     introduce_ourselves(msg.remote);
-  } else if (!msg.cluster) {
+  } else if (is_formed() && !msg.cluster) {
     // Its introduction may have arrived before we could reach it.
     report_unformed(msg.id);
     send_initial_configuration(msg.remote);
@@ -391,7 +382,7 @@ std::string node_state::describe(server_id id) const {
 void node_state::say(log_level level, const std::string& matter,
                      const std::string& line) {
   if (filter_.passes(matter, line, now(self_)))
-    env_.say.say(level, line);
+    env_.say.say(level, with_option_names(line, env_.option_names));
 }
 
 } // namespace caf::raft

@@ -1,7 +1,10 @@
 #pragma once
 
 #include "caf/raft/cluster/admission.hpp"
+#include "caf/raft/cluster/bootstrap_guard.hpp"
 #include "caf/raft/cluster/cluster_bootstrap.hpp"
+#include "caf/raft/cluster/founding.hpp"
+#include "caf/raft/cluster/id_search.hpp"
 #include "caf/raft/cluster/repeat_filter.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
@@ -40,8 +43,8 @@ struct node_setup {
   /// Whether a member without a cluster joins a running one instead of
   /// bootstrapping a new one.
   bool join = false;
-  /// How long the bootstrap member listens for members of a running cluster
-  /// that know it, before it creates a new cluster.
+  /// How long the member listens for members of a running cluster that know it,
+  /// before it helps to found a new cluster.
   timespan bootstrap_wait{};
   /// Whether other nodes can connect from the start. If not, `listening` tells
   /// when they can.
@@ -62,6 +65,13 @@ struct node_setup {
   std::function<void(const hello&)> on_foreign{};
   /// The groups in the data directory whose members are unknown, since they do not run.
   std::set<group_id> unknown_groups{};
+  /// What the data directory stores about the founding of the cluster.
+  founding_record promises{};
+  snapshotter_actor snapshotter{};
+  // As in `node_settings`.
+  std::shared_ptr<const restored_state> restored{};
+  std::function<void(server_id)> on_other_id{};
+  std::map<std::string, std::string> option_names{};
 };
 
 /// One per node: keeps its identity and its peers, decides which connections to
@@ -85,6 +95,7 @@ public:
   void on(stop);
   void on(const node_message_received& msg);
   void on(const cluster_bootstrapped& msg);
+  void on(founding_stored);
   void on(listening);
   void on(pulse_due);
   void on(const leadership_known& msg);
@@ -126,13 +137,27 @@ private:
   void on(cluster_id theirs, const introduction_answer& msg);
   void on(cluster_id theirs, const bootstrapped& msg);
 
+  void begin_bootstrap();
+  void hear_member(const hello& sender);
+  void hear_stranger(const incoming_closed& msg);
+  void hear_link(const peer_link_changed& msg);
+  void hear_gone(server_id id, bool is_last);
+
+  /// @returns Whether this member ends in order to try the id that the sender expects.
+  bool hear_refused(const hello& sender, const refusal& error);
+
+  /// Whether we may join this cluster as far as its first state is concerned.
+  bool has_our_state(cluster_id cluster) const;
+
   void introduce_ourselves(const member_identity& to);
+  void introduce_to_all();
   void report_unformed(server_id id);
   void send_initial_configuration(const member_identity& to);
   void bootstrap_when_due();
   void bootstrap(cluster_id cluster, const configuration& initial);
   void say_for_whom_we_wait();
   std::string waiting_for() const;
+  std::string reason_to_wait() const;
 
   // -- identity (node_actor.cpp) ----------------------------------------------
 
@@ -203,12 +228,15 @@ private:
   /// None without a catalog.
   decltype(use_relay::relay) relay_;
   std::string told_waiting_for_;
-  /// Set while this node is an initial member without a cluster.
+  // Set while this node has no cluster.
   std::optional<cluster_bootstrap> bootstrap_;
-  /// Set while this node may bootstrap a cluster and has none.
   std::optional<bootstrap_guard> guard_;
-  /// Since when enough members have been present.
-  std::optional<time_point> complete_since_;
+  /// Set while it may help to found one, too.
+  std::optional<founding> founding_;
+  /// Set while its id is a guess, too.
+  std::optional<id_search> id_search_;
+  /// The entry of the restored state that has yet to be stored.
+  std::optional<entry_id> first_entry_;
   time_point next_introduction_;
   /// Whether the log actor was asked to store the initial configuration.
   bool bootstrapping_ = false;

@@ -1,5 +1,7 @@
 #include "caf/raft/node/node_actor.hpp"
 
+#include "caf/raft/restored_state.hpp"
+
 #include <fmt/format.h>
 
 #include <utility>
@@ -9,6 +11,136 @@
 // cluster help it (docs/library/membership.md).
 
 namespace caf::raft {
+
+namespace {
+
+/// The time in which a running cluster connects to a member and answers its introduction.
+constexpr timespan time_to_confirm_id = 2 * introduction_interval;
+
+founder founder_of(const node_setup& env) {
+  founder result{{env.id, env.incarnation},
+                 env.initial_members,
+                 env.bootstrap_by_majority,
+                 env.bootstrap_wait};
+  if (env.restored) {
+    result.restored = env.restored->cluster;
+    result.first = env.restored->first;
+    result.may_begin_alone = env.restored->may_begin_alone;
+  }
+  return result;
+}
+
+void report_joined(const node_setup& env) {
+  if (env.restored && env.restored->on_joined)
+    env.restored->on_joined(env.cluster);
+}
+
+} // namespace
+
+void node_state::begin_bootstrap() {
+  if (is_formed() && env_.promises != founding_record{}) {
+    // The process before has ended while it stored the cluster.
+    auto initial = std::exchange(env_.initial, nullptr);
+    return bootstrap(std::exchange(env_.cluster, {}), *initial);
+  }
+  if (!env_.id || env_.id.value > env_.initial_members.size())
+    return;
+  if (is_formed()) {
+    if (auto text = changed_list(env_.initial_members, env_.id, *env_.initial);
+        !text.empty())
+      say(log_level::info, "list", text);
+    return report_joined(env_);
+  }
+  bootstrap_.emplace(self_id(), env_.initial_members, env_.join);
+  guard_.emplace(env_.is_listening ? std::optional{now(self_)} : std::nullopt,
+                 env_.bootstrap_wait);
+  if (!env_.join && !env_.expected_cluster)
+    founding_.emplace(founder_of(env_), env_.promises);
+  // A member that joins with only its own address has no reason to believe in id 1.
+  auto knows_nothing = env_.join && env_.initial_members.size() == 1;
+  if (env_.on_other_id)
+    id_search_.emplace(
+      env_.id, now(self_) + (knows_nothing ? timespan{} : time_to_confirm_id));
+  say_for_whom_we_wait();
+}
+
+// -- what a member without a cluster learns from connections ------------------
+
+void node_state::hear_member(const hello& sender) {
+  if (!bootstrap_ || !guard_)
+    return;
+  bootstrap_->on_caller({});
+  if (sender.cluster)
+    guard_->on_member(sender, has_our_state(sender.cluster));
+  say_for_whom_we_wait();
+}
+
+bool node_state::hear_refused(const hello& sender, const refusal& error) {
+  if (!guard_ || bootstrapping_)
+    return false;
+  if (error.reason == refusal_reason::version)
+    guard_->on_misunderstood(now(self_));
+  if (error.reason != refusal_reason::wrong_id || !sender.cluster)
+    return false;
+  guard_->on_wrong_id(sender, now(self_));
+  if (!id_search_ || !id_search_->takes(sender.to, now(self_))
+      || (env_.expected_cluster && sender.cluster != env_.expected_cluster))
+    return false;
+  env_.on_other_id(sender.to);
+  return true;
+}
+
+void node_state::hear_stranger(const incoming_closed& msg) {
+  if (!bootstrap_ || !guard_)
+    return;
+  if (msg.is_etcd) {
+    guard_->on_etcd(env_.restored != nullptr, now(self_));
+  } else if (msg.may_be_member) {
+    guard_->on_misunderstood(now(self_));
+    bootstrap_->on_caller("an incoming connection has failed: " + msg.reason);
+  }
+  say_for_whom_we_wait();
+}
+
+void node_state::hear_link(const peer_link_changed& msg) {
+  if (!bootstrap_ || !guard_)
+    return;
+  bootstrap_->on_link(msg.id, msg.connected ? std::string{} : msg.reason);
+  std::string objection;
+  if (msg.is_web_server)
+    objection = describe(msg.id)
+                + " answers in HTTP. No cluster begins while etcd may be "
+                  "running there: stop it, or correct the address in --cluster";
+  else if (msg.connected && msg.cluster)
+    objection = fmt::format("{} belongs to the running cluster {}, so this "
+                            "member bootstraps no other cluster",
+                            describe(msg.id), to_string(msg.cluster));
+  guard_->on_reached(msg.id, std::move(objection), now(self_));
+  bootstrap_when_due();
+}
+
+/// @param is_last Whether the member has no other connection to us.
+void node_state::hear_gone(server_id id, bool is_last) {
+  if (!bootstrap_ || !guard_)
+    return;
+  bootstrap_->on_gone(id);
+  if (founding_)
+    founding_->forget(id);
+  if (id_search_)
+    id_search_->on_gone(id);
+  if (is_last)
+    guard_->on_gone(id, now(self_));
+  say_for_whom_we_wait();
+  bootstrap_when_due();
+}
+
+bool node_state::has_our_state(cluster_id cluster) const {
+  return !env_.restored
+         || state_of_cluster(cluster)
+              == state_of_cluster(env_.restored->cluster);
+}
+
+// -- messages -----------------------------------------------------------------
 
 void node_state::on(const node_message_received& msg) {
   if (auto* x = std::get_if<introduce>(&msg.body))
@@ -40,6 +172,10 @@ void node_state::on(cluster_id theirs, const introduce& msg) {
     auto answer = bootstrap_->on_introduce(msg);
     if (answer.verdict != introduction_verdict::waiting)
       say(log_level::error, matter, answer.text);
+    if (founding_ && answer.verdict == introduction_verdict::waiting)
+      founding_->hear(msg.from, msg.founding);
+    else if (founding_ && !bootstrap_->is_present(msg.from.id))
+      founding_->forget(msg.from.id);
     peers_.send(msg.from, answer);
     say_for_whom_we_wait();
     bootstrap_when_due();
@@ -47,18 +183,22 @@ void node_state::on(cluster_id theirs, const introduce& msg) {
 }
 
 void node_state::on(cluster_id theirs, const introduction_answer& msg) {
-  if (!bootstrap_)
+  if (!bootstrap_ || (theirs && !has_our_state(theirs)))
     return;
   bootstrap_->on_answer(msg);
   if (guard_ && theirs)
     guard_->on_answer(msg);
+  if (id_search_ && theirs)
+    id_search_->on_answer(msg);
   if (msg.verdict == introduction_verdict::lost_directory)
     say(log_level::error, "directory", msg.text);
   say_for_whom_we_wait();
 }
 
 void node_state::on(cluster_id theirs, const bootstrapped& msg) {
-  if (!bootstrap_ || bootstrapping_ || theirs != msg.cluster)
+  // The guard says why a restored member stays away from a cluster with another state.
+  if (!bootstrap_ || bootstrapping_ || theirs != msg.cluster
+      || !has_our_state(theirs))
     return;
   auto fits = bootstrap_->check(msg);
   if (fits && env_.expected_cluster && msg.cluster != env_.expected_cluster)
@@ -75,11 +215,28 @@ void node_state::on(cluster_id theirs, const bootstrapped& msg) {
   bootstrap(msg.cluster, msg.initial);
 }
 
+void node_state::on(founding_stored) {
+  if (!founding_ || bootstrapping_)
+    return;
+  founding_->on_stored();
+  introduce_to_all();
+  bootstrap_when_due();
+}
+
 void node_state::on(const cluster_bootstrapped& msg) {
+  if (auto first = std::exchange(first_entry_, std::nullopt)) {
+    bootstrap_cluster next{msg.cluster, msg.initial,
+                           actor_cast<node_actor>(self_)};
+    return post(self_, env_.snapshotter,
+                store_first_state{env_.restored, *first, env_.disk, next});
+  }
   env_.cluster = msg.cluster;
   env_.initial = msg.initial;
   bootstrap_.reset();
   guard_.reset();
+  founding_.reset();
+  id_search_.reset();
+  report_joined(env_);
   auto count = msg.initial->members.size();
   env_.say.info(fmt::format("joined cluster {} with {} initial member{}",
                             to_string(msg.cluster), count,
@@ -110,27 +267,27 @@ void node_state::on(wake msg) {
     return;
   if (now(self_) >= next_introduction_) {
     next_introduction_ = now(self_) + introduction_interval;
-    for (auto id : peers_.connected())
-      introduce_ourselves(*peers_.remote(id));
+    introduce_to_all();
     say_for_whom_we_wait();
   }
   bootstrap_when_due();
 }
 
 void node_state::introduce_ourselves(const member_identity& to) {
-  // A member that joins a cluster has no part in the bootstrap of another one.
-  if ((env_.join || (bootstrapping_ && env_.bootstrap_by_majority))
-      && peers_.is_unformed(to.id))
+  // A member that joins a cluster has no part in the founding of another one.
+  if (!bootstrap_
+      || ((!founding_ || bootstrapping_) && peers_.is_unformed(to.id)))
     return;
-  if (auto msg = bootstrap_->introduction_to(to))
-    peers_.send(to, *msg);
-  else
-    say(log_level::error, "bootstrap member",
-        fmt::format("{} is back with an older data directory, and may have "
-                    "created a cluster with either one. Restore the directory "
-                    "that it had last, or restart this member if the present "
-                    "one is right",
-                    describe(to.id)));
+  auto msg = bootstrap_->introduction_to(to);
+  if (founding_)
+    msg.founding = founding_->report();
+  peers_.send(to, msg);
+}
+
+void node_state::introduce_to_all() {
+  for (auto id : peers_.connected())
+    if (auto remote = peers_.remote(id))
+      introduce_ourselves(*remote);
 }
 
 /// Tells the groups of a member without a cluster, if it is the process that
@@ -152,36 +309,35 @@ void node_state::send_initial_configuration(const member_identity& to) {
     peers_.send(to, *msg);
 }
 
-/// Creates the cluster if it may be created. Sets the timer for the earliest
-/// time for that, or for the next introduction.
+/// Takes the next step of the founding, if there is one. Sets the timer for the one after
+/// it, or for the next introduction.
 void node_state::bootstrap_when_due() {
-  if (!bootstrap_)
+  if (!bootstrap_ || !guard_)
     return;
   auto next = next_introduction_;
-  auto initial = bootstrap_->complete(peers_.connected());
-  complete_since_ = initial
-                      ? std::optional{complete_since_.value_or(now(self_))}
-                      : std::nullopt;
-  auto due = guard_ ? guard_->may_bootstrap_at() : std::nullopt;
-  if (initial && complete_since_ && due && !bootstrapping_
-      && !env_.expected_cluster) {
-    auto when = *complete_since_ + bootstrap_->patience(env_.bootstrap_wait);
-    when = std::max(when, due.value_or(when));
-    // The id is unique even if two nodes have the same seed: no other directory
-    // has our incarnation.
-    if (now(self_) >= when)
-      bootstrap(cluster_id{(rng_() ^ env_.incarnation.value) | 1}, *initial);
-    else
-      next = std::min(next, when);
+  if (founding_ && !bootstrapping_) {
+    auto free_at = bootstrap_->has_tried_all() ? guard_->may_bootstrap_at()
+                                               : std::nullopt;
+    auto step = founding_->next(now(self_), free_at, rng_());
+    if (step.chosen) {
+      bootstrap(step.chosen->cluster, step.chosen->initial);
+    } else if (step.to_store) {
+      env_.promises = *step.to_store;
+      post(self_, env_.disk,
+           store_founding{*step.to_store, actor_cast<node_actor>(self_)});
+    }
+    next = std::min(next, step.ask_at.value_or(next));
   }
   wake_at(self_, next, wake{++timer_});
 }
 
 void node_state::bootstrap(cluster_id cluster, const configuration& initial) {
   bootstrapping_ = true;
-  bootstrap_client me = actor_cast<node_actor>(self_);
-  auto shared = std::make_shared<const configuration>(initial);
-  post(self_, env_.disk, bootstrap_cluster{cluster, shared, me});
+  first_entry_ = promised_first_entry(env_.promises, cluster);
+  post(
+    self_, env_.disk,
+    bootstrap_cluster{cluster, std::make_shared<const configuration>(initial),
+                      actor_cast<node_actor>(self_), first_entry_.has_value()});
 }
 
 void node_state::say_for_whom_we_wait() {
@@ -192,19 +348,40 @@ void node_state::say_for_whom_we_wait() {
 }
 
 std::string node_state::waiting_for() const {
+  return with_option_names(reason_to_wait(), env_.option_names);
+}
+
+std::string node_state::reason_to_wait() const {
   if (bootstrapping_)
-    return "storing the initial configuration";
-  if (!bootstrap_)
+    return env_.restored ? "storing the restored state"
+                         : "storing the initial configuration";
+  if (!bootstrap_ || !guard_)
     return fmt::format("waiting for a leader that has {} in its configuration",
                        describe(env_.id));
-  if (bootstrap_->is_bootstrap_member() && env_.expected_cluster)
+  auto objection = guard_->objection(now(self_));
+  if (!founding_) {
+    if (guard_->has_heard_etcd())
+      return objection;
+    if (id_search_ && env_.initial_members.size() == 1 && env_.join)
+      return fmt::format("waiting for a cluster to which a member at {} was "
+                         "added{}",
+                         env_.address, bootstrap_->problems());
+    if (env_.join || !objection.empty())
+      return bootstrap_->waiting_for();
     return fmt::format(
       "waiting for a member of cluster {}. A new cluster draws "
       "its own id: to create one, start without a cluster id",
       to_string(env_.expected_cluster));
-  if (guard_ && bootstrap_->complete(peers_.connected()))
+  }
+  if (!objection.empty())
+    return objection;
+  if (auto text = founding_->other_state(); !text.empty())
+    return text;
+  if (!founding_->has_quorum())
+    return bootstrap_->waiting_for();
+  if (auto due = guard_->may_bootstrap_at(); !due || now(self_) < *due)
     return guard_->waiting_for();
-  return bootstrap_->waiting_for();
+  return "agreeing on a new cluster; " + bootstrap_->waiting_for();
 }
 
 } // namespace caf::raft

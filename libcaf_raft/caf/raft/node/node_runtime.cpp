@@ -6,6 +6,7 @@
 #include "caf/raft/node/disk_actors.hpp"
 #include "caf/raft/server/server_actor.hpp"
 #include "caf/raft/wire/codec.hpp"
+#include "caf/raft/wire/founding_codec.hpp"
 
 #include <algorithm>
 #include <latch>
@@ -46,6 +47,18 @@ detail::site next_thread(actor_system& sys, std::vector<detail::site>& pool,
 
 } // namespace
 
+void take_bootstrap_settings(node_setup& to, const node_settings& from) {
+  to.initial_members = from.members;
+  to.address = from.members[from.id.value - 1];
+  to.join = from.join;
+  to.bootstrap_wait = from.bootstrap_wait;
+  to.bootstrap_by_majority = from.bootstrap_by_majority;
+  to.expected_cluster = from.cluster;
+  to.restored = from.restored;
+  to.on_other_id = from.on_other_id;
+  to.option_names = from.option_names;
+}
+
 node_runtime::node_runtime(actor_system& sys,
                            const std::shared_ptr<storage::log_store>& store,
                            std::shared_ptr<storage::snapshot_store> snapshots,
@@ -72,6 +85,17 @@ node_runtime::node_runtime(actor_system& sys,
   node.incarnation = me.incarnation;
   node.cluster = me.cluster;
   node.initial = me.initial;
+  node.snapshotter = server.snapshotter;
+  if (auto stored = wire::decode_founding(me.founding))
+    node.promises = std::move(*stored);
+  else
+    server.fatal({errc::storage_failed,
+                  "cannot read what this member has promised to the other "
+                  "founders of its cluster: "
+                    + stored.error().text});
+  server.awaits_first_state
+    = me.cluster ? promised_first_entry(node.promises, me.cluster).has_value()
+                 : node.restored != nullptr;
   node.bootstrap_wait = bootstrap_guard::listening_time(
     node.address, node.bootstrap_wait, handshake_timeout);
   node.seed = rng_();

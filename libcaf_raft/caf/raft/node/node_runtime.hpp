@@ -2,6 +2,7 @@
 
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/node/node_actor.hpp"
+#include "caf/raft/node_settings.hpp"
 #include "caf/raft/server/server_setup.hpp"
 #include "caf/raft/settings.hpp"
 #include "caf/raft/storage/log_store.hpp"
@@ -32,6 +33,9 @@ struct node_runtime_settings {
   unsigned group_threads = 0;
   unsigned machine_threads = 0;
 };
+
+/// Copies the settings that say how a node gets into its cluster.
+void take_bootstrap_settings(node_setup& to, const node_settings& from);
 
 /// Settings of this node's member of one group.
 struct group_settings {

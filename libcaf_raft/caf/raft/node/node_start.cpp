@@ -29,7 +29,10 @@ open_certificate(const node_settings& cfg, const logger& say) {
   auto is_used = cfg.tls.peers != tls_mode::off;
   auto found = tls_context::open(files, is_used ? tls_purpose::members
                                                 : tls_purpose::clients);
-  if (!found || !is_used)
+  // A certificate that names an id cannot be checked against a guess.
+  if (!found || !is_used
+      || (cfg.on_other_id && cfg.join
+          && !(*found)->present().names.members.empty()))
     return found;
   auto& address = cfg.members[cfg.id.value - 1];
   auto problem = identity_problem((*found)->present().names, cfg.id, address);
@@ -94,13 +97,8 @@ logger logger_of(const node_settings& cfg) {
 node_runtime_settings runtime_settings_of(const node_settings& cfg,
                                           const logger& say, uint64_t seed) {
   node_runtime_settings result;
-  result.node.initial_members = cfg.members;
-  result.node.address = cfg.members[cfg.id.value - 1];
-  result.node.join = cfg.join;
-  result.node.bootstrap_wait = cfg.bootstrap_wait;
-  result.node.bootstrap_by_majority = cfg.bootstrap_by_majority;
+  take_bootstrap_settings(result.node, cfg);
   result.node.is_listening = false;
-  result.node.expected_cluster = cfg.cluster;
   result.node.seed = seed;
   result.node.balance_rate = cfg.balance_rate;
   result.node.say = say;
@@ -109,10 +107,11 @@ node_runtime_settings runtime_settings_of(const node_settings& cfg,
   result.group_threads = cfg.group_threads;
   result.machine_threads = cfg.machine_threads;
   result.server.list_problem
-    = [list = cfg.members, otherwise = wildcard_problem(result.node.address)](
+    = [list = cfg.members, names = cfg.option_names,
+       otherwise = wildcard_problem(result.node.address)](
         const configuration& members) {
         auto problem = list_problem(list, members);
-        return problem.empty() ? otherwise : problem;
+        return with_option_names(problem.empty() ? otherwise : problem, names);
       };
   result.server.removed = cfg.on_removed;
   result.server.fatal = [say, has_log = cfg.log || cfg.log_lines,
@@ -185,7 +184,8 @@ result_of<done> node::impl::start() {
                                .map_size = cfg.map_bytes,
                                .reserve_bytes = cfg.reserve_bytes,
                                .journal_bytes = cfg.journal_bytes,
-                               .max_log_bytes = cfg.max_log_bytes};
+                               .max_log_bytes = cfg.max_log_bytes,
+                               .takes_unformed = true};
   auto store = storage::open_log_store(disk);
   if (!store)
     return store.error();

@@ -7,6 +7,7 @@
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/node.hpp"
+#include "caf/raft/restored_state.hpp"
 
 #include <fmt/format.h>
 
@@ -78,6 +79,10 @@ result_of<done> detail::tidy(node_settings& cfg) {
     cfg.listen = *address;
   }
   cfg.bootstrap_wait = std::clamp(cfg.bootstrap_wait, timespan{}, longest_wait);
+  if (auto& x = cfg.restored;
+      x && (!x->cluster || !x->first.term || !x->first.index || !x->load))
+    return bad("a restored state needs a cluster id, a first entry and a "
+               "function that loads it");
   if (cfg.data_dir.empty())
     return bad("the data directory is not set");
   // The working directory may change before a file is opened.

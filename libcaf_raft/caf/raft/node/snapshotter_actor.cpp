@@ -1,5 +1,9 @@
 #include "caf/raft/node/disk_actors.hpp"
 
+#include "caf/raft/node/first_snapshots.hpp"
+#include "caf/raft/restored_state.hpp"
+#include "caf/raft/storage/storage_error.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -65,6 +69,26 @@ public:
     }
     post(self_, msg.server, std::move(result));
     free_soon();
+  }
+
+  void on(store_first_state& msg) {
+    auto cannot = "cannot begin cluster " + to_string(msg.next.cluster)
+                  + " with the restored state: ";
+    auto write = [&]() -> result_of<std::vector<log_write>> {
+      if (!msg.state
+          || state_of_cluster(msg.state->cluster)
+               != state_of_cluster(msg.next.cluster))
+        throw storage::unusable(
+          "this member has agreed to that, but was started without the state. "
+          "Start it with that state, or with an empty data directory");
+      return write_first_snapshots(*store_, msg.first, msg.next.initial,
+                                   msg.state->load(msg.first).value());
+    };
+    auto writes = storage::guarded(write, cannot);
+    if (!writes)
+      return fatal_(writes.error());
+    msg.next.first_writes = std::move(*writes);
+    post(self_, msg.log, std::move(msg.next));
   }
 
   // -- taking a snapshot ------------------------------------------------------

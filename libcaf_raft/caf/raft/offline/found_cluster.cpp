@@ -1,8 +1,8 @@
 #include "caf/raft/offline/found_cluster.hpp"
 
+#include "caf/raft/node/first_snapshots.hpp"
 #include "caf/raft/node/stored_codec.hpp"
 #include "caf/raft/node_address.hpp"
-#include "caf/raft/offline/replayed_group.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
@@ -41,24 +41,6 @@ configuration first_members(const first_member& cfg, incarnation_t own) {
   return result;
 }
 
-void write_snapshot(storage::snapshot_store& to, snapshot_head head,
-                    const first_state& x) {
-  auto content = ledger_of(x, head.last.index);
-  head.ledger_size = content.size();
-  head.time = x.time;
-  auto view = view_of_state(x);
-  *to.take(x.group, head);
-  for (auto more = true; more || !content.empty();) {
-    while (more && content.size() < snapshot_chunk_bytes)
-      more = view->read(content, snapshot_chunk_bytes - content.size());
-    auto size = std::min(content.size(), snapshot_chunk_bytes);
-    if (size > 0)
-      *to.write(x.group, bytes_view{content}.first(size));
-    content.erase(content.begin(), content.begin() + size);
-  }
-  *to.finish(x.group);
-}
-
 void write_directory(const path& where, const first_member& cfg,
                      const founded_cluster& identity,
                      const std::vector<first_state>& groups) {
@@ -70,14 +52,8 @@ void write_directory(const path& where, const first_member& cfg,
     first_members(cfg, disk.incarnation));
   auto log = storage::open_log_store(disk).value();
   auto snapshots = storage::open_snapshot_files(where, disk.codec).value();
-  auto first = identity.first;
-  std::vector<log_write> bases;
-  for (auto& x : groups) {
-    write_snapshot(*snapshots, {first, members, first.index}, x);
-    bases.push_back({x.group, write_id{1}, hard_state{first.term, server_id{}},
-                     index_t{}, entries{},
-                     log_base{first, members, first.index}});
-  }
+  auto bases = write_first_snapshots(*snapshots, identity.first, members,
+                                     groups);
   *log->bootstrap(identity.cluster, members);
   *log->commit(bases);
   *log->sync();

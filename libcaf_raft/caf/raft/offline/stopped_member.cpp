@@ -4,6 +4,7 @@
 #include "caf/raft/node/stored_codec.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/examination.hpp"
+#include "caf/raft/storage/lmdb_pages.hpp"
 #include "caf/raft/storage/snapshot_file.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
@@ -122,6 +123,24 @@ stopped_member::open(const std::string& directory) {
     return failure{errc::storage_failed, "cannot tell whose directory this is: "
                                            + (*result)->damage.at(0)};
   return result;
+}
+
+std::optional<stored_membership> membership_of(const std::string& directory) {
+  storage::main_records found;
+  // Damage to other records does not matter here.
+  std::ignore = storage::guarded([&] {
+    storage::lmdb_pages pages{storage::file::open(directory + "/log/data.mdb",
+                                                  O_RDONLY),
+                              [](const auto&) {}};
+    pages.read_main([&](bytes_view key, bytes_view value) {
+      if (as_text(key) == storage::identity_key)
+        found.add(as_text(key), value, stored_codec);
+    });
+  });
+  auto& owner = found.owner;
+  if (!owner.id)
+    return std::nullopt;
+  return stored_membership{owner.id, owner.cluster, owner.initial};
 }
 
 result_of<std::string> find_damage(const std::string& directory,

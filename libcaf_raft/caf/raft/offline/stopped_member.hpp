@@ -11,6 +11,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -81,6 +82,19 @@ public:
   /// Findings that keep no member from starting, such as an interrupted write.
   std::vector<std::string> remarks;
 };
+
+/// The cluster that a data directory belongs to, and its place there.
+struct stored_membership {
+  server_id id;
+  /// Unset while the member belongs to no cluster. Its id may still change then.
+  cluster_id cluster;
+  /// The members with which that cluster began.
+  configuration_ptr initial;
+};
+
+/// Reads only whose a directory is. It takes no lock, and little time.
+/// @returns Empty if the directory is empty or that cannot be read.
+std::optional<stored_membership> membership_of(const std::string& directory);
 
 /// Verifies the directory of a member that may be running, by reads that bypass
 /// the page cache. It takes no lock, and holds up no write (docs/operate/damage.md).

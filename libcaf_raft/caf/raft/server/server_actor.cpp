@@ -10,6 +10,8 @@
 
 namespace caf::raft {
 
+constexpr auto reading_the_log = "the log is being read";
+
 server_state::server_state(scheduled_actor* self, server_setup_ptr setup)
   : self_(self),
     setup_(std::move(setup)),
@@ -23,9 +25,17 @@ server_state::server_state(scheduled_actor* self, server_setup_ptr setup)
     subscribers_(self),
     subscriptions_(self, env_),
     snapshots_(self, env_, roles_, applier_, draw()) {
-  auto me = actor_cast<server_actor>(self_);
   joined_.note(env_.me.id, env_.joined);
-  waiting_for_ = "the log is being read";
+  if (env_.awaits_first_state)
+    log_.emplace();
+  else
+    read_directory();
+}
+
+void server_state::read_directory() {
+  auto me = actor_cast<server_actor>(self_);
+  log_.reset();
+  waiting_for_ = reading_the_log;
   post(self_, env_.disk,
        recover_group{env_.group, env_.cfg.recent_log_bytes, me});
   post(self_, env_.snapshotter, recover_snapshot{env_.group, me});
@@ -365,6 +375,8 @@ group_event server_state::event(group_event::kind_t kind) const {
 void server_state::on(const formed& msg) {
   cluster_ = msg.cluster;
   initial_ = env_.initial ? env_.initial : msg.initial;
+  if (env_.awaits_first_state)
+    read_directory();
   begin();
 }
 
@@ -377,7 +389,8 @@ void server_state::on(recovered& msg) {
   if (!msg.log)
     return env_.fail(msg.log.error());
   log_ = std::move(*msg.log);
-  if (!initial_)
+  // The node may have named the reason already.
+  if (!initial_ && waiting_for_ == reading_the_log)
     waiting_for_ = "waiting to join or bootstrap a cluster";
   begin();
   if (!roles_.is_running())

@@ -181,6 +181,7 @@ private:
 
   /// Starts the first role as soon as the log is read and the node belongs to a
   /// cluster.
+  void read_directory();
   void begin();
   void start_role(next_tenure next);
   uint8_t offered_priority(index_t commit);

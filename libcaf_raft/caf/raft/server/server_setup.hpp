@@ -74,6 +74,9 @@ struct server_setup : catalog_setup {
   std::function<certificate_status()> certificate;
   /// Returns `symptoms::list_problem` for these members; may be null.
   std::function<std::string(const configuration&)> list_problem;
+  /// The node may store a restored state when its cluster forms. The directory has no data
+  /// of the group until then.
+  bool awaits_first_state = false;
 
   /// Logs an error with which this member cannot go on, and reports it.
   void fail(const failure& reason) const {

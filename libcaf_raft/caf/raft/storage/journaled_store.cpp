@@ -69,6 +69,13 @@ public:
     });
   }
 
+  result_of<done> store_founding(bytes record) override {
+    return attempt([&] {
+      lmdb_.store_founding(std::move(record));
+      sync_lmdb();
+    });
+  }
+
   /// Complete, since the first write of a group goes to LMDB directly.
   std::vector<group_id> groups() const override {
     std::vector<group_id> result;

@@ -115,6 +115,10 @@ lmdb_store::lmdb_store(const store_settings& settings)
   // A crash may have left a hole where zeros should be. Blocks that were never
   // written count as one, too: reserving them again costs nothing.
   reserved_end_ = data_.first_hole(env_.used());
+  if (owner().id != settings_.id) {
+    store_owner({settings_.id, settings_.incarnation, cluster_id{}, nullptr});
+    sync();
+  }
 }
 
 void lmdb_store::load() {
@@ -133,7 +137,8 @@ void lmdb_store::load() {
   records_.check(txn.id());
   if (count != txn.size(main_))
     throw damage("it is damaged: records are missing");
-  if (owner().id != settings_.id)
+  if (owner().id != settings_.id
+      && (owner().cluster || !settings_.takes_unformed))
     throw unusable(
       fmt::format("it belongs to server {}, not to {}. Correct the "
                   "id, or, if that data is not needed, empty the "
@@ -222,10 +227,26 @@ void lmdb_store::share_tables() {
 }
 
 void lmdb_store::bootstrap(cluster_id cluster, configuration_ptr initial) {
-  identity next{owner().id, owner().incarnation, cluster, std::move(initial)};
+  store_owner({owner().id, owner().incarnation, cluster, std::move(initial),
+               owner().founding});
+}
+
+void lmdb_store::store_founding(bytes record) {
+  auto next = owner();
+  next.founding = std::move(record);
+  store_owner(std::move(next));
+}
+
+void lmdb_store::store_owner(identity next) {
   auto record = encode_identity(next, settings_.codec);
-  write(record.size(),
-        [&](transaction& txn) { txn.put(main_, identity_key, record); });
+  write(record.size() + next.founding.size(), [&](transaction& txn) {
+    txn.put(main_, identity_key, record);
+    if (next.founding.empty())
+      txn.erase(main_, founding_key);
+    else
+      txn.put(main_, founding_key,
+              seal(founding_key, uint64_t{0}, next.founding));
+  });
   records_.owner = std::move(next);
 }
 

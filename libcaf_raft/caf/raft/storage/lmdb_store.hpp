@@ -46,6 +46,10 @@ struct store_settings {
 
   /// As in `node_settings`.
   std::function<uint64_t()> max_log_bytes{};
+
+  /// Whether a directory of another id is taken over, with a new incarnation, if it has
+  /// never belonged to a cluster. Otherwise it is refused.
+  bool takes_unformed = false;
 };
 
 /// Returns how many bytes of records certainly fit if this much space is
@@ -93,6 +97,8 @@ public:
   /// Stores the cluster and its initial configuration, as one commit.
   void bootstrap(cluster_id cluster, configuration_ptr initial);
 
+  void store_founding(bytes record);
+
   /// @param mark Is stored in the same transaction.
   void commit(std::span<const log_write> batch,
               const std::optional<journal_mark>& mark = std::nullopt);
@@ -124,6 +130,9 @@ public:
   bool reclaim_space();
 
 private:
+  /// Replaces the records of the owner.
+  void store_owner(identity next);
+
   using table_set = std::set<lmdb::table>;
 
   /// Opens LMDB, also for a second time, and reads the small records.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/bytes.hpp"
 #include "caf/raft/configuration.hpp"
 #include "caf/raft/data/log_write.hpp"
 #include "caf/raft/entry.hpp"
@@ -20,6 +21,8 @@ struct identity {
   cluster_id cluster;
   /// The initial configuration; null until the member belongs to a cluster.
   configuration_ptr initial;
+  /// See `log_store::store_founding`.
+  bytes founding{};
 };
 
 /// The log of one group, as found when it was opened.
@@ -51,9 +54,13 @@ public:
   virtual const identity& owner() const = 0;
 
   /// Stores the cluster and its initial configuration; durable when this
-  /// returns. The server id and the incarnation never change.
+  /// returns. The server id and the incarnation never change afterwards.
   virtual result_of<done>
   bootstrap(cluster_id cluster, configuration_ptr initial) = 0;
+
+  /// Replaces the promises that the member has made while its cluster is founded; durable
+  /// when this returns. An empty record removes them.
+  virtual result_of<done> store_founding(bytes record) = 0;
 
   /// All groups that were written to and not dropped.
   virtual std::vector<group_id> groups() const = 0;

@@ -107,7 +107,10 @@ void main_records::add(std::string_view key, bytes_view value,
   } else if (key == identity_key) {
     auto [body, tail] = unseal<identity_body>(key, value);
     owner = {body.id, body.incarnation, body.cluster,
-             decode_members(key, tail, codec)};
+             decode_members(key, tail, codec), std::move(owner.founding)};
+  } else if (key == founding_key) {
+    auto tail = unseal<uint64_t>(key, value).tail;
+    owner.founding.assign(tail.begin(), tail.end());
   } else if (key == journal_key) {
     mark = unseal<journal_mark>(key, value).body;
   } else if (key == commit_key) {

@@ -25,6 +25,7 @@
 ///
 ///     format       the version of this layout
 ///     identity     server id, incarnation, cluster, initial configuration
+///     founding     a zero and the member's promises, until its cluster has formed
 ///     commit       the number of the LMDB transaction that wrote last
 ///     journal      id of the journal, and its last block that is in LMDB;
 ///                  absent in format 1
@@ -87,6 +88,7 @@ struct journal_mark {
 /// The keys of the records that exist once.
 constexpr std::string_view format_key = "format";
 constexpr std::string_view identity_key = "identity";
+constexpr std::string_view founding_key = "founding";
 constexpr std::string_view commit_key = "commit";
 constexpr std::string_view journal_key = "journal";
 constexpr std::string_view shared_key = "logs";

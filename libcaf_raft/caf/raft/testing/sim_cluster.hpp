@@ -186,7 +186,12 @@ public:
     members_.at(id).by_majority = true;
   }
 
-  /// Whether this is a bootstrap member that has an empty directory and was
+  /// Lets the next starts of a member take from these settings how it gets into its
+  /// cluster: the list, `join`, the cluster id, the restored state and the like.
+  /// @pre They have the id of this member.
+  void give_node_settings(server_id id, node_settings cfg);
+
+  /// Whether this is a member that has an empty directory and was
   /// given only its own address. It bootstraps a cluster of its own unless a
   /// member that knows it contacts it first.
   bool may_bootstrap_alone(server_id id) const;
@@ -428,6 +433,7 @@ private:
     std::unique_ptr<sim_process> process;
     bool joins = false;
     bool by_majority = false;
+    std::shared_ptr<const node_settings> node;
     /// The addresses that it is started with; empty: those of all members.
     std::vector<std::string> addresses;
     uint64_t moves = 0;

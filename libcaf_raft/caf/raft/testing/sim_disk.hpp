@@ -259,6 +259,7 @@ private:
   incarnation_t incarnation_;
   cluster_id cluster_;
   configuration_ptr initial_;
+  bytes founding_;
   std::map<group_id, configuration_ptr> own_initials_;
   std::map<group_id, index_t> joined_;
   std::map<group_id, group_log> groups_;

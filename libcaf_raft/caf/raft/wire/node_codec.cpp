@@ -1,5 +1,6 @@
 #include "caf/raft/wire/codec.hpp"
 #include "caf/raft/wire/codec_parts.hpp"
+#include "caf/raft/wire/founding_codec.hpp"
 
 #include <node.capnp.h>
 
@@ -46,6 +47,7 @@ static_assert(same(introduction_verdict::waiting, wire_verdict::WAITING)
 // -- the handshake ------------------------------------------------------------
 
 void write(schema::Hello::Builder to, const hello& msg) {
+  to.setLineEnd('\n');
   to.setAddress(text_of(msg.address));
   if (msg.newest_configuration)
     to.getNewestConfiguration().setIndex(msg.newest_configuration->value);
@@ -85,6 +87,50 @@ void read(schema::Refusal::Reader from, refusal& msg) {
   msg = {static_cast<refusal_reason>(from.getReason()), read_text(from)};
 }
 
+// -- the founding of a cluster -------------------------------------------------
+
+void write(schema::Ballot::Builder to, const ballot& x) {
+  to.setRound(x.round);
+  to.setOwner(x.owner.value);
+}
+
+ballot read_ballot(schema::Ballot::Reader from) {
+  return {from.getRound(), incarnation_t{from.getOwner()}};
+}
+
+void write(schema::ProposedCluster::Builder to, const proposed_cluster& x) {
+  write(to.initNumber(), x.number);
+  to.setCluster(x.cluster.value);
+  write_configuration(to.initInitial(), x.initial);
+  to.setFirstTerm(x.first.term.value);
+  to.setFirstIndex(x.first.index.value);
+}
+
+proposed_cluster read_proposed(schema::ProposedCluster::Reader from) {
+  require_part(from.hasNumber() && from.hasInitial());
+  require(from.getCluster() != 0, "a proposed cluster without an id");
+  return {read_ballot(from.getNumber()),
+          cluster_id{from.getCluster()},
+          read_configuration(from.getInitial()),
+          {term_t{from.getFirstTerm()}, index_t{from.getFirstIndex()}}};
+}
+
+void write(schema::FoundingReport::Builder to, const founding_report& x) {
+  to.setState(x.state.value);
+  write(to.initPromised(), x.promised);
+  if (x.accepted)
+    write(to.initAccepted(), *x.accepted);
+}
+
+founding_report read_report(schema::FoundingReport::Reader from) {
+  require_part(from.hasPromised());
+  founding_report result{first_state_id{from.getState()},
+                         read_ballot(from.getPromised())};
+  if (from.hasAccepted())
+    result.accepted = read_proposed(from.getAccepted());
+  return result;
+}
+
 // -- after the handshake ------------------------------------------------------
 
 void write(schema::Introduce::Builder to, const introduce& msg) {
@@ -92,6 +138,8 @@ void write(schema::Introduce::Builder to, const introduce& msg) {
   auto list = to.initInitialMembers(msg.initial_members.size());
   for (uint32_t i = 0; i < msg.initial_members.size(); ++i)
     list.set(i, text_of(msg.initial_members[i]));
+  if (msg.founding)
+    write(to.initFounding(), *msg.founding);
 }
 
 void read(schema::Introduce::Reader from, introduce& msg) {
@@ -102,6 +150,8 @@ void read(schema::Introduce::Reader from, introduce& msg) {
   require(list.size() <= max_initial_members, "a list of too many members");
   for (auto x : list)
     msg.initial_members.push_back(read_address(x));
+  if (from.hasFounding())
+    msg.founding = read_report(from.getFounding());
 }
 
 void write(schema::IntroductionAnswer::Builder to,
@@ -177,6 +227,33 @@ result_of<node_message> decode_node(member_identity sender, bytes_view body) {
     node_message result;
     read_union<node_kinds>(root, sender, result,
                            [](auto from, auto& x) { read(from, x); });
+    return result;
+  });
+}
+
+bytes encode_founding(const founding_record& x) {
+  auto fill = [&](schema::FoundingRecord::Builder root) {
+    write(root.initPromised(), x.promised);
+    auto list = root.initAccepted(x.accepted.size());
+    for (uint32_t i = 0; i < x.accepted.size(); ++i)
+      write(list[i], x.accepted[i]);
+  };
+  std::vector<uint64_t> words(measure<schema::FoundingRecord>(fill));
+  words.resize(
+    build_message<schema::FoundingRecord>(words.data(), words.size(), fill));
+  auto result = std::as_bytes(std::span{words});
+  return {result.begin(), result.end()};
+}
+
+result_of<founding_record> decode_founding(bytes_view stored) {
+  if (stored.empty())
+    return founding_record{};
+  // A copy is aligned.
+  bytes copy{stored.begin(), stored.end()};
+  return read_message<schema::FoundingRecord>(copy, [](auto root) {
+    founding_record result{read_ballot(root.getPromised())};
+    for (auto x : root.getAccepted())
+      result.accepted.push_back(read_proposed(x));
     return result;
   });
 }

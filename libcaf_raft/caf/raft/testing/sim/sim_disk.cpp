@@ -157,6 +157,20 @@ public:
     return done{};
   }
 
+  result_of<done> store_founding(bytes record) override {
+    auto* disk = mount_->disk;
+    if (disk == nullptr)
+      return not_open();
+    ++disk->operations_;
+    if (disk->files_) {
+      if (auto ok = disk->files_->log().store_founding(record); !ok)
+        return ok;
+      disk->make_durable();
+    }
+    owner_.founding = disk->founding_ = std::move(record);
+    return done{};
+  }
+
   std::vector<group_id> groups() const override {
     std::vector<group_id> result;
     if (mount_->disk != nullptr)
@@ -322,7 +336,7 @@ std::shared_ptr<storage::log_store> sim_disk::open() {
   kill();
   make_durable();
   failing_ = false;
-  storage::identity owner{id_, incarnation_, cluster_, initial_};
+  storage::identity owner{id_, incarnation_, cluster_, initial_, founding_};
   if (journal_of_files_)
     open_files(owner);
   mount_ = std::make_shared<mount>();
@@ -375,6 +389,7 @@ void sim_disk::wipe(incarnation_t incarnation) {
   incarnation_ = incarnation;
   cluster_ = cluster_id{};
   initial_ = nullptr;
+  founding_.clear();
   groups_.clear();
   durable_.clear();
   unsafe_ = std::nullopt;

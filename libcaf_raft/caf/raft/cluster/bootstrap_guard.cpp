@@ -1,0 +1,139 @@
+#include "caf/raft/cluster/bootstrap_guard.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace caf::raft {
+
+namespace {
+
+/// A refused caller is taken to run for so many times the usual wait. Its next attempt may
+/// be late on a busy machine.
+constexpr int waits_for_a_caller = 4;
+
+} // namespace
+
+timespan bootstrap_guard::listening_time(std::string_view address,
+                                         timespan pause, timespan one_attempt) {
+  if (pause == timespan::zero() || address.ends_with(":0"))
+    return timespan::zero();
+  auto is_local = address.starts_with("127.") || address.starts_with("[::1]:")
+                  || address.starts_with("localhost:");
+  return is_local ? pause : pause + one_attempt;
+}
+
+void bootstrap_guard::on_listening(time_point now) {
+  quiet_since_ = quiet_since_.value_or(now);
+}
+
+void bootstrap_guard::on_member(const hello& msg, bool may_join) {
+  if (!may_join) {
+    connected_[msg.id] = fmt::format(
+      "member {} at {} belongs to the running cluster {}, which did not begin "
+      "with the restored state of this member. To go on with the restored "
+      "state, stop all members of that cluster. To join it instead, start this "
+      "member with an empty data directory",
+      msg.id.value, msg.address, to_string(msg.cluster));
+    return;
+  }
+  connected_[msg.id] = fmt::format(
+    "member {} at {} belongs to the running cluster {} and expects "
+    "member {} here, so this one bootstraps no other cluster: wait until it is "
+    "readmitted there, or stop that member",
+    msg.id.value, msg.address, to_string(msg.cluster), msg.to.value);
+}
+
+void bootstrap_guard::on_gone(server_id id, time_point now) {
+  if (connected_.erase(id) > 0)
+    start_anew(now);
+}
+
+void bootstrap_guard::on_wrong_id(const hello& msg, time_point now) {
+  on_caller(fmt::format("member {} at {} belongs to the running cluster {} and "
+                        "expects member {} here, so this one bootstraps no "
+                        "other cluster: start it as that member, with --join, "
+                        "or stop that cluster",
+                        msg.id.value, msg.address, to_string(msg.cluster),
+                        msg.to.value),
+            now);
+}
+
+void bootstrap_guard::on_etcd(bool is_restored, time_point now) {
+  if (is_restored)
+    return on_caller("a member of etcd still runs, and expects a member at "
+                     "this address. The restored cluster begins when all "
+                     "members of etcd are stopped",
+                     now);
+  has_heard_etcd_ = true;
+  lasting_ = "a member of etcd expects a member at this address. This one "
+             "cannot join etcd, and begins no empty cluster in its place. Save "
+             "a snapshot of etcd, stop all members, and restore it for each. "
+             "To begin empty, stop etcd and start this member again";
+}
+
+void bootstrap_guard::on_reached(server_id id, std::string objection,
+                                 time_point now) {
+  if (!objection.empty())
+    reached_[id] = std::move(objection);
+  else if (reached_.erase(id) > 0)
+    start_anew(now);
+}
+
+void bootstrap_guard::on_misunderstood(time_point now) {
+  misunderstands_ = true;
+  start_anew(now);
+}
+
+void bootstrap_guard::on_answer(const introduction_answer& msg) {
+  if (msg.verdict != introduction_verdict::not_a_member) {
+    if (lasting_.empty())
+      lasting_ = msg.text;
+  } else if (auto found = connected_.find(msg.from.id);
+             found != connected_.end()) {
+    // Waiting for a readmission would not help.
+    found->second = msg.text;
+  }
+}
+
+void bootstrap_guard::on_caller(std::string objection, time_point now) {
+  caller_ = std::move(objection);
+  caller_until_ = now + waits_for_a_caller * wait_;
+}
+
+void bootstrap_guard::start_anew(time_point now) {
+  if (quiet_since_)
+    quiet_since_ = now;
+}
+
+std::optional<time_point> bootstrap_guard::may_bootstrap_at() const {
+  if (!quiet_since_ || !lasting_.empty() || !connected_.empty()
+      || !reached_.empty())
+    return std::nullopt;
+  return std::max(*quiet_since_ + wait_, caller_until_);
+}
+
+std::string bootstrap_guard::objection(time_point now) const {
+  if (!lasting_.empty())
+    return lasting_;
+  if (!connected_.empty())
+    return connected_.begin()->second;
+  if (now < caller_until_)
+    return caller_;
+  return reached_.empty() ? std::string{} : reached_.begin()->second;
+}
+
+std::string bootstrap_guard::waiting_for() const {
+  if (!quiet_since_)
+    return "waiting for an address at which other members can connect";
+  if (misunderstands_)
+    return "somebody connects but cannot say who it is, perhaps a member of a "
+           "running cluster that knows this one. Check that all members use "
+           "TLS in the same way and run the same version. If there is no "
+           "cluster yet, start this member once with a bootstrap wait of zero";
+  return "listening for members of a running cluster that know this one, "
+         "before it bootstraps a new cluster";
+}
+
+} // namespace caf::raft
