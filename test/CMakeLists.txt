@@ -226,7 +226,7 @@ foreach(name http_limits http_server http_two_steps)
                FAIL_REGULAR_EXPRESSION "test cases: +0 ")
 endforeach()
 # The simulation replaces the clocks of its program, so it has one of its own.
-caf_raft_add_test_program(store LINK kvnode_api_etcd kvnode_jobs kvnode_offline
+caf_raft_add_test_program(store LINK kvnode_api_etcd kvnode_commands kvnode_jobs
                           caf_raft_test)
 caf_raft_target_allocator(test_store)
 block()

@@ -58,18 +58,12 @@ argument_list with_command_first(argument_list args) {
   return args;
 }
 
-/// @returns `nullopt` if a signal has come meanwhile.
-std::optional<options> options_of(const argument_list& args,
-                                  const environment& variables,
-                                  const sigset_t& signals) {
+options options_of(const argument_list& args, const environment& variables) {
   auto has_command = !args.empty() && args.front() == "etcd";
   if (!has_command && program_invocation_short_name != std::string_view{"etcd"})
     return parse_command_line(args, variables, list_commands()).value();
-  return options_as_etcd(
-    {args.begin() + (has_command ? 1 : 0), args.end()}, variables, [&] {
-      return await_end(signals, has_terminal(), std::chrono::milliseconds{1})
-             == 0;
-    });
+  return options_as_etcd({args.begin() + (has_command ? 1 : 0), args.end()},
+                         variables);
 }
 
 int run(const argument_list& args) {
@@ -81,12 +75,10 @@ int run(const argument_list& args) {
       return x.run({args.begin() + 1, args.end()});
     }
   environment variables = [](const char* name) { return std::getenv(name); };
-  auto opts = options_of(args, variables, signals);
-  if (!opts)
-    return EXIT_SUCCESS;
-  set_log_style({opts->format, opts->node.id});
-  prepare_rebuild(opts->node, args);
-  return serve_member(std::move(*opts), variables, signals);
+  auto opts = options_of(args, variables);
+  set_log_style({opts.format, opts.node.id});
+  prepare_rebuild(opts.node, args);
+  return serve_member(std::move(opts), variables, signals);
 }
 
 } // namespace

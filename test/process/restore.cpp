@@ -164,22 +164,42 @@ TEST_CASE("a backup that is restored on every machine gives one cluster") {
   await("the key in the archive",
         [&] { return x.run("kvnode export archive").says("saved"); });
   servers.kill_all();
-  for (size_t id = 1; id <= 3; ++id) {
-    servers.wipe(id);
-    auto restored = x.run(
-      fmt::format("kvnode restore archive --id {} --data-dir {} --cluster {}",
-                  id, servers.data_dir(id), servers.list()));
-    std::smatch found;
-    REQUIRE_MESSAGE(std::regex_search(restored.output, found,
-                                      std::regex{"--cluster-id ([0-9a-f]+)"}),
-                    restored.output);
-    servers.give_arguments(id, {"--join", "--cluster-id", found[1]});
-  }
+  auto restore_all = [&](const std::string& option) {
+    for (size_t id = 1; id <= 3; ++id) {
+      servers.wipe(id);
+      auto restored = x.run(fmt::format(
+        "kvnode restore archive --id {} --data-dir {} --cluster {} {}", id,
+        servers.data_dir(id), servers.list(), option));
+      REQUIRE_MESSAGE(restored.code == 0, restored.output);
+      CHECK(restored.says("use --on-every-member") == option.empty());
+      if (std::smatch found; std::regex_search(
+            restored.output, found, std::regex{"--cluster-id ([0-9a-f]+)"}))
+        servers.give_arguments(id, {"--join", "--cluster-id", found[1]});
+    }
+  };
   size_t keys = 1;
+  SUBCASE("a majority begins") {
+    restore_all("--on-every-member");
+    CHECK(x.run("kvnode --port 0 --data-dir " + servers.data_dir(1))
+            .says("was restored for 3 members, but --cluster has 1"));
+    servers.start(3);
+    await("the reason for waiting", [&] {
+      return servers.client(3).get("/status").body.find("to come up")
+             != std::string::npos;
+    });
+    servers.start(2);
+    await("a write", [&] {
+      return servers.client(3).put("/kv/early", "x").status == 204;
+    });
+    ++keys;
+    servers.start(1);
+  }
   SUBCASE("all start together") {
+    restore_all("");
     servers.start_all();
   }
   SUBCASE("the last one has served alone") {
+    restore_all("");
     servers.start(3);
     await("a write", [&] {
       return servers.client(3).put("/kv/early", "x").status == 204;
@@ -191,7 +211,6 @@ TEST_CASE("a backup that is restored on every machine gives one cluster") {
   servers.await_leader(seconds(120));
   CHECK(servers.await_equal().size() == keys);
   std::set<std::string> tags;
-  size_t founders = 0;
   for (size_t id = 1; id <= 3; ++id) {
     await("its health", [&] {
       auto body = servers.client(id).get("/health").body;
@@ -201,11 +220,11 @@ TEST_CASE("a backup that is restored on every machine gives one cluster") {
       tags.insert(tag.str());
       return true;
     });
-    founders
-      += std::filesystem::exists(servers.data_dir(id) + "/origin.logged");
+    await("the removal of its copy", [&] {
+      return !fs::exists(servers.data_dir(id) + "/restored-state");
+    });
   }
   CHECK(tags.size() == 1);
-  CHECK(founders == 1);
   // The printed lines still start them.
   servers.kill_all();
   servers.start_all();

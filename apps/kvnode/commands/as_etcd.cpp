@@ -3,10 +3,10 @@
 #include "kvnode/api/etcd/etcd_flags.hpp"
 #include "kvnode/api/etcd/etcd_version.hpp"
 #include "kvnode/api/etcd/flag_table.hpp"
+#include "kvnode/commands/etcd_place.hpp"
 #include "kvnode/process/origin_note.hpp"
+#include "kvnode/process/rebuild.hpp"
 
-#include <caf/raft/offline/invitation.hpp>
-#include <caf/raft/offline/stopped_member.hpp>
 #include <caf/raft/support/automatic_certificate.hpp>
 
 #include <fmt/format.h>
@@ -14,14 +14,12 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <fstream>
 
 namespace kvnode {
 
 namespace {
 
 using etcd::flag_set;
-using etcd::member_place;
 
 constexpr auto about_etcd
   = R"(Runs a member with the flags, the ETCD_* variables or the YAML file of etcd
@@ -50,7 +48,7 @@ void check_directory(const std::string& path) {
                              + " has the data of etcd, which kvnode reads only "
                                "from a snapshot. Save one, move the directory "
                                "aside, and see kvnode snapshot restore --help"};
-  if (has("/unfinished-cluster") && !has("/place"))
+  if (has("/unfinished-cluster") && !has("/log"))
     throw std::runtime_error{
       path
       + " is from a restore or recovery that was interrupted. Repeat that"};
@@ -105,104 +103,6 @@ void add_automatic_certificates(flag_set& flags) {
   }
 }
 
-// -- the place ----------------------------------------------------------------
-// The flags have no id, and `--initial-cluster` may be anything after the first start. So the
-// data directory has a note.
-
-/// @param known The other positions get the member's own address, as `--join` allows.
-member_place place_among(raft::server_id id,
-                         const std::map<raft::server_id, std::string>& known) {
-  member_place result{
-    id.value, std::vector(known.rbegin()->first.value, known.at(id)), true};
-  for (const auto& [other, address] : known)
-    result.members.at(other.value - 1) = address;
-  return result;
-}
-
-/// For a directory of a restore, or of a member with kvnode's own options.
-member_place place_in_data(const flag_set& flags) {
-  auto member = raft::offline::stopped_member::open(data_dir_of(flags)).value();
-  std::map<raft::server_id, std::string> known{
-    {member->id, peer_url_of(flags).address}};
-  if (!member->groups.empty() && member->groups.front().members)
-    for (const auto& x : member->groups.front().members->members)
-      known[x.id] = x.address;
-  // A restore without flags has left the default.
-  auto lacks_list = known.size() == 1
-                    && known[member->id]
-                         == peer_url_of(flag_set{{}, {}}).address;
-  auto own = peer_url_of(flags).address;
-  auto is_another = [&](auto& x) {
-    return x.first != member->id && x.second == own;
-  };
-  // Each member would become a cluster.
-  if (lacks_list ? etcd::items_of(flags.get("initial-cluster")).size() > 1
-                 : std::ranges::any_of(known, is_another))
-    throw std::runtime_error{
-      data_dir_of(flags)
-      + " was written for another member or list. Restore again, with the "
-        "--name and --initial-cluster of this start"};
-  if (lacks_list)
-    known[member->id] = own;
-  return place_among(member->id, known);
-}
-
-std::optional<member_place> await_place(const flag_set& flags,
-                                        const raft::node_settings& node,
-                                        const std::function<bool()>& go_on) {
-  auto own = peer_url_of(flags).address;
-  tell(STDERR_FILENO, raft::log_level::info,
-       fmt::format("waiting for a cluster to which a member at {} was added "
-                   "(etcdctl member add)",
-                   own));
-  auto found
-    = raft::offline::await_invitation(node.listen, node.tls, go_on).value();
-  if (!found)
-    return std::nullopt;
-  return place_among(found->id, {{found->id, own},
-                                 {found->sender, found->address_of_sender}});
-}
-
-/// A member has moved if its URL differs from that of its first start.
-member_place read_place(const std::string& path, const flag_set& flags) {
-  member_place result;
-  std::string first_address;
-  std::ifstream file{path};
-  file >> result.id >> result.joins >> first_address;
-  for (std::string x; file >> x;)
-    result.members.push_back(x);
-  if (result.id == 0 || result.id > result.members.size())
-    throw std::runtime_error{"cannot read " + path + ". Remove that file"};
-  if (auto own = peer_url_of(flags).address;
-      own != first_address && !flags.get("initial-advertise-peer-urls").empty())
-    std::ranges::replace(result.members,
-                         std::string{result.members[result.id - 1]}, own);
-  return result;
-}
-
-std::optional<member_place> find_place(const flag_set& flags,
-                                       const raft::node_settings& node,
-                                       const std::function<bool()>& go_on) {
-  auto note = node.data_dir + "/place";
-  std::optional<member_place> result;
-  if (!std::filesystem::exists(node.data_dir + "/LOCK"))
-    result = flags.get("initial-cluster-state") == "existing"
-               ? await_place(flags, node, go_on)
-               : initial_place(flags);
-  else if (std::filesystem::exists(note))
-    return read_place(note, flags);
-  else
-    result = place_in_data(flags);
-  if (result) {
-    make_data_dir(flags);
-    write_for_member(note,
-                     fmt::format("{} {:d} {} {}\n", result->id, result->joins,
-                                 peer_url_of(flags).address,
-                                 fmt::join(result->members, " ")));
-  }
-  return result;
-}
-
 options parse_translated(const argument_list& args,
                          const environment& variables) {
   auto result = parse_command_line(args, variables);
@@ -213,9 +113,8 @@ options parse_translated(const argument_list& args,
 
 } // namespace
 
-std::optional<options> options_as_etcd(const argument_list& args,
-                                       const environment& variables,
-                                       const std::function<bool()>& go_on) {
+options options_as_etcd(const argument_list& args,
+                        const environment& variables) {
   flag_set flags{args, variables};
   if (flags.is_on("help"))
     throw text_wanted{about_etcd + etcd::describe_flags()};
@@ -231,14 +130,19 @@ std::optional<options> options_as_etcd(const argument_list& args,
   if (auto names = ignored_flags(flags); !names.empty())
     tell(STDERR_FILENO, raft::log_level::warning,
          fmt::format("without effect in kvnode: {}", fmt::join(names, ", ")));
-  auto place = find_place(flags, early.node, go_on);
-  if (!place)
-    return std::nullopt;
-  translated.push_back(fmt::format("--id={}", place->id));
+  auto place = place_of_member(flags, variables);
+  make_data_dir(flags);
+  translated.push_back(fmt::format("--id={}", place.id));
   translated.push_back(
-    fmt::format("--cluster={}", fmt::join(place->members, ",")));
-  translated.push_back(fmt::format("--join={}", place->joins));
+    fmt::format("--cluster={}", fmt::join(place.members, ",")));
+  translated.push_back(fmt::format("--join={}", place.joins));
   auto result = parse_translated(translated, variables);
+  if (place.is_guess)
+    result.node.on_other_id = &start_again_as;
+  result.node.option_names = {{"--cluster", "--initial-cluster"},
+                              {"--id", "--name"},
+                              {"--join", "--initial-cluster-state existing"},
+                              {"--listen", "--listen-peer-urls"}};
   // Scripts wait for it.
   result.ready_line = "ready to serve client requests";
   return result;

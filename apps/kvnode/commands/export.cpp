@@ -29,6 +29,9 @@ saved_state load_stopped_member(const std::string& path,
                                 const std::set<raft::entry_id>& skipped,
                                 bool& is_damaged) {
   auto member = raft::offline::stopped_member::open(path).value();
+  if (!member->cluster)
+    throw std::runtime_error{
+      path + " has no keys to export: its member has not joined a cluster yet"};
   saved_state result{replayed_store{skipped}, {}, {}};
   for (auto& x : member->damage)
     fmt::print(stderr, "Damaged: {}\n", on_one_line(x));

@@ -3,6 +3,7 @@
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/commands/source_options.hpp"
 #include "kvnode/offline/new_cluster.hpp"
+#include "kvnode/offline/restored_start.hpp"
 #include "kvnode/offline/saved_state.hpp"
 #include "kvnode/options/member_values.hpp"
 #include "kvnode/options/option_rules.hpp"
@@ -26,6 +27,8 @@ bool has_other_files(const std::string& directory) {
     return false;
   for (auto& x : std::filesystem::directory_iterator{directory}) {
     auto name = x.path().filename();
+    if (name == restore_note_name)
+      continue;
     // A restore that has failed leaves the last two.
     if (name != "lost+found" && name != "LOCK" && name != "unfinished-cluster")
       return true;
@@ -40,12 +43,15 @@ option_rows restore_rows(restore_options& to) {
      "stdin"},
     {.name = "--data-dir",
      .value = directory_name(to.data_dir),
-     .help = "The directory of the first member; missing or empty",
+     .help = "The directory of a member; missing or empty",
      .is_required = true},
     {"--id", number_between(to.node.id.value, 1, raft::max_member_id),
      "That member's position in --cluster"},
     {"--cluster", member_addresses(to.node.members),
      "Raft addresses of all new members in order of id [127.0.0.1:9021]"},
+    {"--on-every-member", flag_for(to.on_every_member),
+     "The other members are restored from the same file, and a majority of "
+     "them begins the cluster. Otherwise this member begins it alone"},
     until_option(to.until),
     {"--above",
      number_between(to.above, 0, std::numeric_limits<int64_t>::max(),
@@ -88,15 +94,27 @@ std::string restore(const restore_options& asked) {
                                 saved.known_index, raft::index_t{asked.above}),
                               .now = std::chrono::system_clock::now(),
                               .restored_from = saved.source,
-                              .keeps_revisions = keeps_revisions})
+                              .keeps_revisions = keeps_revisions,
+                              .on_every_member = asked.on_every_member})
                 .value();
   for (auto& x : saved.findings)
     fmt::print("{}\n", on_one_line(x));
-  fmt::print("Restored as cluster {}, at revision {}. {}\nStop all members of "
-             "the former cluster.\n",
-             to_string(made.cluster), made.revision.value,
-             keeps_revisions ? "The keys have kept their revisions."
-                             : "All earlier ETags are void.");
+  const auto* of_keys = keeps_revisions ? "The keys have kept their revisions."
+                                        : "All earlier ETags are void.";
+  auto has_others = node.members.size() > 1;
+  if (has_others && asked.on_every_member)
+    fmt::print("Restored. The cluster begins when a majority of its members "
+               "has started with this state. {}\n",
+               of_keys);
+  else
+    fmt::print("Restored as cluster {}, at revision {}. {}\n",
+               to_string(made.cluster), made.revision.value, of_keys);
+  fmt::print("Stop all members of the former cluster.\n");
+  if (has_others && !asked.on_every_member)
+    fmt::print("Warning: this member will serve alone, so restore on no other "
+               "machine. Two such members that cannot reach each other become "
+               "two clusters. To restore on every machine, use "
+               "--on-every-member.\n");
   return made.instructions;
 }
 

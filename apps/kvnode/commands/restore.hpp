@@ -15,9 +15,11 @@ struct restore_options {
   bool skips_hash = false;
   /// Clients may go on with the revisions that they know of each key.
   bool keeps_revisions = false;
+  /// As in `new_cluster_settings`.
+  bool on_every_member = false;
 };
 
-/// Writes the directory of a new cluster's first member, and prints what it has.
+/// Writes the directory of a member of a new cluster, and prints what it has.
 /// @returns How to start the members.
 /// @throws std::runtime_error with a line for the operator.
 std::string restore(const restore_options& asked);

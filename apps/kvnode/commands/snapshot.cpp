@@ -119,6 +119,7 @@ int restore_snapshot(const argument_list& args) {
   asked.node.id.value = place.id;
   asked.node.members = place.members;
   asked.keeps_revisions = true;
+  asked.on_every_member = true;
   restore(asked);
   fmt::print("Then start each member as before, with `kvnode etcd` or under "
              "the name etcd.\n");

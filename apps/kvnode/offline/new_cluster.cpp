@@ -1,10 +1,10 @@
 #include "kvnode/offline/new_cluster.hpp"
 
-#include "kvnode/process/founder_choice.hpp"
+#include "kvnode/offline/restored_start.hpp"
 #include "kvnode/process/origin_note.hpp"
-#include "kvnode/process/restored_start.hpp"
 #include "kvnode/text.hpp"
 
+#include <caf/raft/restored_state.hpp>
 #include <caf/raft/stopped_member.hpp>
 
 #include <fmt/format.h>
@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <filesystem>
 #include <random>
 #include <stdexcept>
 
@@ -32,16 +33,41 @@ std::string instructions_for_all(const new_cluster_settings& cfg,
   return result;
 }
 
+std::string instructions_for_one(const new_cluster_settings& cfg) {
+  auto addresses = fmt::format("{}", fmt::join(cfg.members, ","));
+  return fmt::format(
+    "Restore the same file for each other member, with its --id. Start this "
+    "one with your other options and:\n"
+    "    kvnode --id {0} --cluster {1} --data-dir {2}\n"
+    "  With systemd, set these in /etc/kvnode.conf, then `systemctl start "
+    "kvnode`:\n"
+    "    id = {0}\n    cluster = {3}\n",
+    cfg.id.value, shell_word(addresses), shell_word(cfg.data_dir), addresses);
+}
+
+/// Returns a cluster id by which the members can tell whether their states are the same.
+/// @pre `begin_anew` was called with this revision.
+raft::cluster_id id_for_restored(replayed_store& from, version_t revision,
+                                 uint64_t source) {
+  // Each restore has another first revision.
+  from.move_beginning(version_t{uint64_t{1} << 62});
+  auto digest = from.digest(source);
+  from.move_beginning(revision);
+  return raft::restored_cluster_id(digest, std::random_device{}());
+}
+
 /// @returns A line for the operator if the note could not be written.
 std::string note_origin(const new_cluster_settings& cfg,
                         raft::cluster_id cluster,
                         const change_source::bounds& source) {
   try {
-    leave_origin_note(
-      cfg.data_dir,
-      fmt::format("begin cluster {} with {} keys of revision {}",
-                  to_string(cluster), source.keys, source.newest.value),
-      cfg.now);
+    leave_origin_note(cfg.data_dir,
+                      fmt::format("begin {} with {} keys of revision {}",
+                                  cfg.on_every_member && cfg.members.size() > 1
+                                    ? "a cluster"
+                                    : "cluster " + to_string(cluster),
+                                  source.keys, source.newest.value),
+                      cfg.now);
     return {};
   } catch (const std::runtime_error& x) {
     return fmt::format("The member cannot log who has made this cluster: {}\n",
@@ -69,6 +95,14 @@ raft::offline::first_member first_member_of(const replayed_store& from,
 }
 
 } // namespace
+
+raft::offline::first_state
+first_state_of(const std::shared_ptr<replayed_store>& from) {
+  const auto& state = from->state();
+  return {.machine = {from, &from->store()},
+          .version = state.leases.has_owners() || state.users.revision() ? 3U
+                                                                         : 2U};
+}
 
 std::string shell_word(const std::string& text) {
   auto is_plain = [](unsigned char c) {
@@ -120,32 +154,36 @@ raft::result_of<new_cluster> create_cluster(replayed_store& from,
   source.keys = from.state().live().size();
   from.begin_anew(first->index, cfg.keeps_revisions);
   // The pointer does not own the store.
-  std::shared_ptr<raft::state_machine> store{std::shared_ptr<void>{},
-                                             &from.store()};
-  std::vector<raft::offline::first_state> groups{
-    {.machine = store,
-     .version
-     = from.state().leases.has_owners() || from.state().users.revision() ? 3U
-                                                                         : 2U,
-     .skipped = cfg.skipped}};
-  auto may_have_siblings = cfg.restored_from && cfg.members.size() > 1;
-  auto made = may_have_siblings
-                ? found_cluster_as(restored_id(cfg.restored_from, source.newest,
-                                               std::random_device{}()),
-                                   member, groups)
-                : found_cluster(member, groups);
+  std::vector groups{first_state_of({std::shared_ptr<void>{}, &from})};
+  groups.front().skipped = cfg.skipped;
+  auto is_offer = cfg.restored_from && cfg.members.size() > 1;
+  raft::cluster_id id;
+  if (is_offer) {
+    id = id_for_restored(from, first->index,
+                         cfg.restored_from.value + source.newest.value
+                           + member.time_per_entry.count());
+    if (std::filesystem::create_directories(cfg.data_dir))
+      std::filesystem::permissions(cfg.data_dir,
+                                   std::filesystem::perms::owner_all);
+    mark_as_restored(cfg.data_dir, id, cfg.on_every_member);
+    // The note would keep the directory from counting as empty.
+    member.sets_aside = true;
+  }
+  auto made = is_offer ? found_cluster_as(id, member, groups)
+                       : found_cluster(member, groups);
   if (!made)
     return raft::failure{made.error().code,
                          fmt::format("cannot begin a cluster in {}: {}",
                                      on_one_line(cfg.data_dir),
                                      made.error().text)};
-  if (may_have_siblings)
-    mark_as_restored(cfg.data_dir, made->cluster);
-  else
+  if (!is_offer)
     forget_restore(cfg.data_dir);
   auto warning = note_origin(cfg, made->cluster, source);
   return new_cluster{made->cluster, first->index,
-                     warning + instructions_for_all(cfg, made->cluster),
+                     warning
+                       + (is_offer && cfg.on_every_member
+                            ? instructions_for_one(cfg)
+                            : instructions_for_all(cfg, made->cluster)),
                      made->set_aside};
 }
 

@@ -5,9 +5,11 @@
 #include "kvnode/offline/replayed_store.hpp"
 
 #include <caf/raft/error.hpp>
+#include <caf/raft/stopped_member.hpp>
 #include <caf/raft/time.hpp>
 #include <caf/raft/types.hpp>
 
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -31,11 +33,13 @@ struct new_cluster_settings {
   std::set<raft::entry_id> skipped{};
   /// Whether data in the directory is set aside instead of refused.
   bool sets_aside = false;
-  /// For a restore, the cluster that had the keys. The member then looks for other
-  /// restores from it at its first start.
+  /// For a restore, the cluster that had the keys. With several members, the directory then
+  /// only offers its state to them (restored_start.hpp).
   raft::cluster_id restored_from{};
   /// As in `replayed_store::begin_anew`.
   bool keeps_revisions = false;
+  /// For a restore: the other members get one, too, and a majority of them begins.
+  bool on_every_member = false;
 };
 
 struct new_cluster {
@@ -47,6 +51,10 @@ struct new_cluster {
   /// Where the former data of the directory is; empty if there was none.
   std::string set_aside{};
 };
+
+/// Returns a store as the library takes it for a new cluster.
+raft::offline::first_state
+first_state_of(const std::shared_ptr<replayed_store>& from);
 
 /// Returns the text as one word for a shell.
 std::string shell_word(const std::string& text);

@@ -1,5 +1,7 @@
 #include "kvnode/offline/replayed_store.hpp"
 
+#include "kvnode/store/key_table.hpp"
+
 #include <caf/raft/offline/version_switch.hpp>
 
 #include <fmt/format.h>
@@ -104,6 +106,28 @@ void replayed_store::begin_anew(version_t revision, bool keeps_revisions) {
   now.update_limits();
   now.history.set_bounds(
     {.compacted = revision, .newest = revision, .has_history = true});
+}
+
+void replayed_store::move_beginning(version_t revision) {
+  // Either all keys were last written just before the first revision, or none was.
+  auto before = state().history.bounds().newest - 1;
+  const auto* key = state().live().from("").get();
+  begin_anew(revision, key == nullptr || key->newest->modified() != before);
+}
+
+uint64_t replayed_store::digest(uint64_t seed) {
+  constexpr size_t block_bytes = 1 << 20;
+  auto view = store_->view();
+  raft::bytes block;
+  for (auto more = true; more || !block.empty();) {
+    while (more && block.size() < block_bytes)
+      more = view->read(block, block_bytes - block.size());
+    auto size = std::min(block.size(), block_bytes);
+    seed = sip_hash({seed, 0},
+                    raft::as_text(raft::bytes_view{block}.first(size)));
+    block.erase(block.begin(), block.begin() + static_cast<ptrdiff_t>(size));
+  }
+  return seed;
 }
 
 } // namespace kvnode

@@ -32,6 +32,13 @@ public:
   /// @param keeps_revisions The keys keep their `modified`, too.
   void begin_anew(version_t revision, bool keeps_revisions = false);
 
+  /// Gives the result of `begin_anew` another first revision, higher or lower. The state is
+  /// then the same as if that had been called with this one.
+  void move_beginning(version_t revision);
+
+  /// Returns a hash of what a snapshot of the state has.
+  uint64_t digest(uint64_t seed);
+
   /// Has the `loader` for a snapshot, and the `view` of the result.
   kv_store& store() {
     return *store_;

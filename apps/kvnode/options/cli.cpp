@@ -56,8 +56,8 @@ option_rows member_rows(options& to) {
     {"--bootstrap-by-majority", flag_for(to.node.bootstrap_by_majority),
      "The first start needs only a majority of the members"},
     {"--bootstrap-wait", time_between(to.node.bootstrap_wait, 0ms, one_day),
-     "How long member 1 waits at its first start for members that already know "
-     "it before it bootstraps a cluster"},
+     "How long a member waits at its first start for members that already know "
+     "it before it helps to found a cluster"},
   };
 }
 

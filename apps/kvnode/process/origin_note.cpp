@@ -69,21 +69,21 @@ void leave_origin_note(const std::string& data_dir, const std::string& action,
                      + "\n");
 }
 
-void forget_origin_note(const std::string& data_dir) {
+bool has_origin_note(const std::string& data_dir) {
   std::error_code ignored;
-  std::filesystem::remove(origin_note_in(data_dir), ignored);
+  return std::filesystem::exists(origin_note_in(data_dir), ignored);
 }
 
 void log_origin_note(const std::string& data_dir, log_output& lines) {
-  auto path = origin_note_in(data_dir);
-  std::error_code ignored;
-  if (!std::filesystem::exists(path, ignored))
+  if (!has_origin_note(data_dir))
     return;
+  auto path = origin_note_in(data_dir);
   auto text = raft::read_file(path);
   if (!text)
     return lines.say({raft::log_level::warning, {}, text.error().text});
   lines.audit(
     {.action = std::string{trimmed(*text)}, .outcome = audit_outcome::done});
+  std::error_code ignored;
   std::filesystem::rename(path, path + ".logged", ignored);
 }
 

@@ -21,8 +21,8 @@ void write_for_member(const std::string& path, std::string_view text);
 void leave_origin_note(const std::string& data_dir, const std::string& action,
                        raft::wall_time now);
 
-/// Removes the note, since that cluster never begins.
-void forget_origin_note(const std::string& data_dir);
+/// Whether there is a note that was not logged yet.
+bool has_origin_note(const std::string& data_dir);
 
 /// Writes the note to the audit log, if there is one that was not logged yet.
 void log_origin_note(const std::string& data_dir, log_output& lines);

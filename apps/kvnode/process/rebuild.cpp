@@ -2,6 +2,7 @@
 
 #include "kvnode/process/log_output.hpp"
 
+#include <caf/raft/configuration.hpp>
 #include <caf/raft/stopped_member.hpp>
 
 #include <fcntl.h>
@@ -22,6 +23,9 @@ namespace {
 /// Tells the next program of this process why it was started. The same failure
 /// again ends the process, so that it cannot restart without end.
 constexpr auto restart_variable = "CAF_RAFT_RESTARTED_AFTER";
+
+/// Tells it the id of `start_again_as`.
+constexpr auto id_variable = "CAF_RAFT_OFFERED_ID";
 
 struct restart_plan {
   std::string directory;
@@ -57,12 +61,14 @@ std::vector<char*> pointers_to(std::vector<std::string>& xs) {
 
 /// Executes kvnode again in this process, so that a service manager or a shell
 /// still has it. Blocked signals stay pending, and the new program gets them.
-[[noreturn]] void execute_again(const std::string& reason) {
+/// @param variable Gets `value` for that program.
+[[noreturn]] void execute_again(const char* variable,
+                                const std::string& value) {
   auto& plan = plan_of_restart();
   if (plan.is_forbidden)
     exit_with_failure();
-  auto prefix = std::string{restart_variable} + "=";
-  std::vector variables{prefix + reason};
+  auto prefix = std::string{variable} + "=";
+  std::vector variables{prefix + value};
   for (auto** x = environ; *x != nullptr; ++x)
     if (!std::string_view{*x}.starts_with(prefix))
       variables.emplace_back(*x);
@@ -106,7 +112,7 @@ void end_after_failure(const raft::failure& why) {
       || (before != nullptr && why.text == before))
     exit_with_failure();
   complain("starting again to examine the data directory");
-  execute_again(why.text);
+  execute_again(restart_variable, why.text);
 }
 
 void rebuild_member(const std::string& reason) {
@@ -123,7 +129,24 @@ void rebuild_member(const std::string& reason) {
              + ". Move the data directory away, and start with an empty one");
     exit_with_failure();
   }
-  execute_again({});
+  execute_again(restart_variable, {});
+}
+
+void start_again_as(raft::server_id id) {
+  auto& plan = plan_of_restart();
+  if (plan.is_forbidden)
+    return;
+  plan.ending.lock();
+  tell(STDERR_FILENO, raft::log_level::info,
+       "a running cluster expects member " + to_string(id)
+         + " at this address; starting again as that member");
+  execute_again(id_variable, to_string(id));
+}
+
+raft::server_id offered_id(const environment& variables) {
+  const auto* text = variables ? variables(id_variable) : nullptr;
+  auto id = text != nullptr ? std::strtoull(text, nullptr, 10) : 0;
+  return raft::server_id{id <= raft::max_member_id ? id : 0};
 }
 
 } // namespace kvnode

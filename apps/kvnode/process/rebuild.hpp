@@ -1,5 +1,7 @@
 #pragma once
 
+#include "kvnode/process/environment.hpp"
+
 #include <caf/raft/node_settings.hpp>
 
 #include <string>
@@ -24,5 +26,12 @@ void forbid_restart();
 /// that has lost its directory, which the others readmit (docs/operate/damage.md). With
 /// `--repair off` the process ends instead. For any thread.
 [[noreturn]] void rebuild_member(const std::string& reason);
+
+/// Starts a member that belongs to no cluster yet again, with the id that a running cluster
+/// expects at its address. Returns only if the process is shutting down.
+void start_again_as(caf::raft::server_id id);
+
+/// Returns that id in the next program; none if this process has not started again.
+caf::raft::server_id offered_id(const environment& variables);
 
 } // namespace kvnode

@@ -5,13 +5,13 @@
 #include "kvnode/api/http/route_table.hpp"
 #include "kvnode/group_reply.hpp"
 #include "kvnode/jobs/keeper.hpp"
+#include "kvnode/offline/restored_start.hpp"
 #include "kvnode/options/client_files.hpp"
 #include "kvnode/options/exposure.hpp"
 #include "kvnode/process/host_lookup.hpp"
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/process/origin_note.hpp"
 #include "kvnode/process/rebuild.hpp"
-#include "kvnode/process/restored_start.hpp"
 #include "kvnode/process/service_manager.hpp"
 #include "kvnode/process/shutdown_delay.hpp"
 #include "kvnode/process/signals.hpp"
@@ -222,7 +222,15 @@ void warn_of_reach(log_output& lines, options opts, const client_port& at,
 /// Sets what this process does when the member logs, is removed or fails.
 void handle_events(raft::node_settings& node, log_output& lines) {
   // A removed member shuts down cleanly, and at once: it cannot serve.
-  node.on_removed = [](raft::group_id) { kill(getpid(), SIGINT); };
+  node.on_removed = [&lines, path = node.data_dir](raft::group_id) {
+    lines.say({raft::log_level::warning,
+               {},
+               fmt::format("a removed member cannot serve again. For a new "
+                           "member here, remove the whole data directory {}, "
+                           "and add that member to the cluster",
+                           path)});
+    kill(getpid(), SIGINT);
+  };
   node.log_lines = [&lines](const raft::log_line& x) { lines.say(x); };
   node.on_fatal = &end_after_failure;
 }
@@ -322,11 +330,11 @@ int run_member(const process_parts& process) {
     cfg.set("raft.poll-time", raft::timespan{});
   caf::actor_system sys{cfg};
   auto patience = ask_for_time(process.manager);
-  auto node = start_node(sys, opts.node, process.lines, process.await_signal);
+  auto node_cfg = opts.node;
+  offer_restored_state(node_cfg);
+  auto node = raft::node::start(sys, std::move(node_cfg));
   if (!node)
     return complain(node.error().text);
-  if (!*node)
-    return EXIT_SUCCESS;
   auto group = (*node)->spawn_group(
     store_factory(opts, content, service.answers), opts.group);
   if (!group)

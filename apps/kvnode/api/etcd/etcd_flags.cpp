@@ -190,16 +190,14 @@ server_url peer_listener_of(const flag_set& flags) {
   });
 }
 
-member_place initial_place(const flag_set& flags) {
-  auto own = peer_url_of(flags).address;
-  auto name = flags.get("name", "default");
-  std::map<std::string, std::string> all;
+std::map<std::string, server_url> listed_members(const flag_set& flags) {
+  std::map<std::string, server_url> result;
   for (const auto& x : items_of(flags.get("initial-cluster"))) {
     auto equals = x.find('=');
     if (equals == x.npos
-        || !all
+        || !result
               .emplace(x.substr(0, equals),
-                       url_in("initial-cluster", x.substr(equals + 1)).address)
+                       url_in("initial-cluster", x.substr(equals + 1)))
               .second)
       throw std::runtime_error{
         fmt::format("--initial-cluster: '{}' is not valid. Expected one "
@@ -207,14 +205,53 @@ member_place initial_place(const flag_set& flags) {
                     x)};
   }
   // As in etcd, its own default follows the name and the URL.
-  if (all.empty() || all == decltype(all){{"default", "localhost:2380"}})
-    all = {{name, own}};
+  if (result.size() == 1 && result.begin()->first == "default"
+      && result.begin()->second.address == "localhost:2380")
+    result.clear();
+  return result;
+}
+
+/// Two hosts may be the same unless both are numbers.
+void check_own_url(const flag_set& flags) {
+  auto all = listed_members(flags);
+  auto listed = all.find(flags.get("name", "default"));
+  auto given = flags.get("initial-advertise-peer-urls");
+  if (listed == all.end() || given.empty())
+    return;
+  auto is_numeric = [](const server_url& x) {
+    return x.address.starts_with('[')
+           || x.host().find_first_not_of("0123456789.") == std::string::npos;
+  };
+  auto port_of = [](const server_url& x) {
+    return x.address.substr(x.address.rfind(':'));
+  };
+  const auto& [name, url] = *listed;
+  auto own = peer_url_of(flags);
+  auto is_of_another = std::ranges::any_of(all, [&](const auto& x) {
+    return x.second.address == own.address;
+  });
+  if (url.uses_tls != own.uses_tls
+      || (url.address != own.address
+          && (port_of(url) != port_of(own) || is_of_another
+              || (is_numeric(url) && is_numeric(own)))))
+    throw std::runtime_error{fmt::format(
+      "--initial-cluster has {}={}://{}, but --initial-advertise-peer-urls is "
+      "{}. Both must have the URL of the member with this --name",
+      name, url.uses_tls ? "https" : "http", url.address, given)};
+}
+
+member_place initial_place(const flag_set& flags) {
+  check_own_url(flags);
+  auto name = flags.get("name", "default");
+  auto all = listed_members(flags);
+  if (all.empty())
+    all = {{name, peer_url_of(flags)}};
   if (!all.contains(name))
     throw std::runtime_error{fmt::format(
       "--initial-cluster has no member with the --name '{}'", name)};
   member_place result;
-  for (const auto& [other, address] : all) {
-    result.members.push_back(address);
+  for (const auto& [other, url] : all) {
+    result.members.push_back(url.address);
     if (other == name)
       result.id = result.members.size();
   }

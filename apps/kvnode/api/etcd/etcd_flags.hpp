@@ -47,6 +47,8 @@ struct member_place {
   size_t id = 0;
   std::vector<std::string> members{};
   bool joins = false;
+  /// A running cluster may expect another id at its address.
+  bool is_guess = false;
 };
 
 std::string data_dir_of(const flag_set& flags);
@@ -56,6 +58,12 @@ server_url peer_url_of(const flag_set& flags);
 
 /// Returns the URL at which it accepts them.
 server_url peer_listener_of(const flag_set& flags);
+
+/// Returns the members in `--initial-cluster`, by their names.
+std::map<std::string, server_url> listed_members(const flag_set& flags);
+
+/// Checks that `--initial-cluster` and `--initial-advertise-peer-urls` can mean the same URL.
+void check_own_url(const flag_set& flags);
 
 /// Returns the place in a new cluster, whose ids follow the order of the names.
 member_place initial_place(const flag_set& flags);

@@ -70,6 +70,21 @@ TEST_CASE("a flag goes before its variable, and the file before both") {
                                               {"peer-cert-allowed-cn", "z"}});
 }
 
+TEST_CASE("a member's URL must not contradict its entry in the list") {
+  auto place = [](const char* url) {
+    return initial_place(
+      {{"--name=a", "--initial-advertise-peer-urls", url,
+        "--initial-cluster=a=http://10.0.0.1:1,b=http://b:1"},
+       {}});
+  };
+  for (const auto* url : {"http://10.0.0.1:1", "http://a:1"})
+    CHECK(place(url).members.front() == "10.0.0.1:1");
+  for (const auto* url :
+       {"http://10.0.0.2:1", "http://0.0.0.0:1", "http://10.0.0.1:2",
+        "https://10.0.0.1:1", "http://b:1"})
+    CHECK_THROWS_AS(place(url), std::runtime_error);
+}
+
 TEST_CASE("members agree on their ids whatever the order of their lists") {
   for (const auto* list :
        {"a=http://y:1,b=http://x:1", "b=http://x:1, a=http://y:1"}) {

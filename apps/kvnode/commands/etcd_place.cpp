@@ -1,0 +1,166 @@
+#include "kvnode/commands/etcd_place.hpp"
+
+#include "kvnode/api/etcd/flag_table.hpp"
+#include "kvnode/offline/restored_start.hpp"
+#include "kvnode/process/log_output.hpp"
+#include "kvnode/process/origin_note.hpp"
+#include "kvnode/process/rebuild.hpp"
+
+#include <caf/raft/node_address.hpp>
+#include <caf/raft/offline/stopped_member.hpp>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+
+namespace kvnode {
+
+namespace {
+
+using raft::offline::stored_membership;
+
+/// Returns the addresses in `--initial-cluster`, in the order of their names. Once a cluster
+/// has formed, that flag may be anything.
+std::vector<std::string> listed_addresses(const etcd::flag_set& flags) {
+  std::vector<std::string> result;
+  try {
+    for (const auto& [name, url] : etcd::listed_members(flags))
+      result.push_back(url.address);
+  } catch (const std::runtime_error&) {
+    result.clear();
+  }
+  return result;
+}
+
+/// Returns the list with which a cluster began, long enough to have this member. The other
+/// positions get its own address, as `--join` allows.
+std::vector<std::string> first_list(const stored_membership& stored,
+                                    const std::string& own) {
+  const auto& members = stored.initial->members;
+  std::vector result(std::max(stored.id, members.back().id).value, own);
+  for (const auto& x : members)
+    if (x.id != stored.id)
+      result[x.id.value - 1] = x.address;
+  return result;
+}
+
+/// Returns the address that the cluster last had for the member. That takes a reading of
+/// its whole log.
+std::string stored_address(const etcd::flag_set& flags, raft::server_id id) {
+  auto member = raft::offline::stopped_member::open(data_dir_of(flags));
+  if (member && !(*member)->groups.empty())
+    if (const auto& newest = (*member)->groups.front().members)
+      for (const auto& x : newest->members)
+        if (x.id == id)
+          return x.address;
+  auto listed = etcd::listed_members(flags);
+  auto own = listed.find(flags.get("name", "default"));
+  return (own != listed.end() ? own->second : peer_url_of(flags)).address;
+}
+
+/// Refuses the first start of a restored directory with the flags of another member, or
+/// with a list that the restore has not had. Each member would become a cluster.
+void check_restored_for(const etcd::flag_set& flags,
+                        const stored_membership& stored) {
+  const auto& members = stored.initial->members;
+  auto lacks_list = members.size() == 1
+                    && members.front().address
+                         == peer_url_of(etcd::flag_set{{}, {}}).address;
+  auto is_another = [&, own = peer_url_of(flags).address](const auto& x) {
+    return x.id != stored.id && x.address == own;
+  };
+  if (lacks_list ? etcd::items_of(flags.get("initial-cluster")).size() > 1
+                 : std::ranges::any_of(members, is_another))
+    throw std::runtime_error{
+      data_dir_of(flags)
+      + " was written for another member or list. Restore again, with the "
+        "--name and --initial-cluster of this start"};
+}
+
+/// As in etcd, the list of the restore counts.
+etcd::member_place place_of_restored(const etcd::flag_set& flags,
+                                     const stored_membership& stored) {
+  check_restored_for(flags, stored);
+  etcd::member_place result{stored.id.value};
+  for (const auto& x : stored.initial->members)
+    result.members.push_back(x.address);
+  if (!flags.get("initial-cluster").empty()
+      && listed_addresses(flags) != result.members)
+    tell(STDERR_FILENO, raft::log_level::warning,
+         fmt::format("--initial-cluster is ignored: {} was restored for the "
+                     "members at {}. To change that, move it aside and restore "
+                     "again",
+                     data_dir_of(flags), fmt::join(result.members, ", ")));
+  return result;
+}
+
+etcd::member_place place_in_cluster(const etcd::flag_set& flags,
+                                    const stored_membership& stored) {
+  if (has_origin_note(data_dir_of(flags)))
+    check_restored_for(flags, stored);
+  auto own = peer_url_of(flags).address;
+  if (flags.get("initial-advertise-peer-urls").empty()
+      || raft::is_wildcard(own))
+    own = stored_address(flags, stored.id);
+  auto list = first_list(stored, own);
+  // The node names the differences between the list that it gets and its cluster.
+  auto listed = listed_addresses(flags);
+  if (listed.size() == list.size() && listed[stored.id.value - 1] == own)
+    list = listed;
+  for (const auto& x : listed)
+    if (list.size() < listed.size() && std::ranges::count(list, x) == 0)
+      list.push_back(x);
+  // Two members may have had one address, one after the other.
+  for (auto i = list.begin(); i != list.end(); ++i)
+    if (std::find(list.begin(), i, *i) != i)
+      *i = own;
+  return {stored.id.value, std::move(list), true};
+}
+
+/// The members of the cluster connect to it, and say which id they expect there.
+etcd::member_place place_of_newcomer(const etcd::flag_set& flags,
+                                     raft::server_id guess) {
+  return {.id = guess.value,
+          .members = std::vector(guess.value, peer_url_of(flags).address),
+          .joins = true,
+          .is_guess = true};
+}
+
+} // namespace
+
+etcd::member_place place_of_member(const etcd::flag_set& flags,
+                                   const environment& variables) {
+  auto data_dir = data_dir_of(flags);
+  if (auto folder = folder_of_restored(data_dir)) {
+    auto stored = raft::offline::membership_of(*folder);
+    if (!stored || !stored->initial)
+      throw std::runtime_error{fmt::format(
+        "cannot read {}. Move {} aside, and restore again", *folder, data_dir)};
+    return place_of_restored(flags, *stored);
+  }
+  auto stored = raft::offline::membership_of(data_dir);
+  if (stored && stored->initial)
+    return place_in_cluster(flags, *stored);
+  // 0.3.0 would take its id from this file.
+  std::error_code ignored;
+  std::filesystem::remove(data_dir + "/place", ignored);
+  if (auto offered = offered_id(variables))
+    return place_of_newcomer(flags, offered);
+  // With a damaged log, the length of the list tells whether others can replace it.
+  auto is_damaged = !stored && std::filesystem::exists(data_dir + "/log");
+  if (flags.get("initial-cluster-state") == "existing") {
+    etcd::check_own_url(flags);
+    auto guess = is_damaged ? listed_addresses(flags).size() : 0;
+    return place_of_newcomer(
+      flags, stored ? stored->id : raft::server_id{std::max<size_t>(guess, 1)});
+  }
+  auto result = initial_place(flags);
+  result.is_guess = true;
+  return result;
+}
+
+} // namespace kvnode

@@ -1,0 +1,214 @@
+#include "kvnode/offline/restored_start.hpp"
+
+#include "kvnode/offline/new_cluster.hpp"
+#include "kvnode/process/log_output.hpp"
+#include "kvnode/process/origin_note.hpp"
+
+#include <caf/raft/backup/new_file.hpp>
+#include <caf/raft/restored_state.hpp>
+#include <caf/raft/stopped_member.hpp>
+
+#include <fmt/format.h>
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+#include <memory>
+#include <stdexcept>
+#include <thread>
+#include <utility>
+
+namespace kvnode {
+
+namespace {
+
+// The stages of a restored directory. Each is durable before the member acts on it.
+
+/// The data is where the restore has written it.
+constexpr std::string_view waits = "waits";
+/// It is in its own folder.
+constexpr std::string_view offers = "offers";
+/// The member has a cluster, and needs that folder no more.
+constexpr std::string_view joins = "joins";
+/// Only 0.3.0 writes this: the data is to be set aside, and the member joins another.
+constexpr std::string_view yields = "yields";
+
+struct restore_note {
+  std::string stage;
+  /// The id that the restore has printed.
+  raft::cluster_id own;
+  /// The cluster that the member has joined.
+  raft::cluster_id joined{};
+  bool needs_majority = false;
+};
+
+std::string note_in(const std::string& data_dir) {
+  return fmt::format("{}/{}", data_dir, restore_note_name);
+}
+
+std::string state_folder_in(const std::string& data_dir) {
+  return data_dir + "/restored-state";
+}
+
+std::string aside_folder_in(const std::string& data_dir, int number) {
+  return fmt::format("{}/before-recovery-{}", data_dir, number);
+}
+
+void save_note(const std::string& data_dir, const restore_note& x) {
+  write_for_member(note_in(data_dir),
+                   fmt::format("{} {:016x} {:016x} {:d}\n", x.stage,
+                               x.own.value, x.joined.value, x.needs_majority));
+}
+
+std::optional<restore_note> load_note(const std::string& data_dir) {
+  auto path = note_in(data_dir);
+  if (std::error_code ignored; !std::filesystem::exists(path, ignored))
+    return std::nullopt;
+  restore_note x;
+  std::ifstream file{path};
+  if (!(file >> x.stage >> std::hex >> x.own.value >> x.joined.value))
+    throw std::runtime_error{fmt::format(
+      "cannot read {}. If this member has run before, remove that file", path)};
+  // 0.3.0 has not written this.
+  file >> x.needs_majority;
+  return x;
+}
+
+/// Can be repeated after a crash.
+void move_to_state_folder(const std::string& data_dir) {
+  namespace fs = std::filesystem;
+  auto folder = state_folder_in(data_dir);
+  if (!fs::exists(folder)) {
+    auto is_whole = !fs::exists(data_dir + "/unfinished-cluster")
+                    || fs::exists(data_dir + "/log");
+    if (is_whole)
+      std::ignore = raft::offline::set_aside(data_dir).value();
+    // That is the newest of these folders, also if the process before has made it.
+    std::string aside;
+    for (int i = 1; fs::exists(aside_folder_in(data_dir, i)); ++i)
+      aside = aside_folder_in(data_dir, i);
+    if (!is_whole || aside.empty() || !fs::exists(aside + "/log"))
+      throw std::runtime_error{
+        data_dir + " is from a restore that was interrupted. Repeat that"};
+    fs::rename(aside, folder);
+  }
+  raft::in_backup::flush_name(folder);
+}
+
+/// Returns the note, once the data is where its stage needs it.
+std::optional<restore_note> settle_note(const std::string& data_dir) {
+  auto note = load_note(data_dir);
+  if (note && note->stage == waits) {
+    move_to_state_folder(data_dir);
+    note->stage = offers;
+    save_note(data_dir, *note);
+  } else if (note && note->stage == yields) {
+    std::ignore = raft::offline::set_aside(data_dir).value();
+    note->stage = joins;
+    save_note(data_dir, *note);
+  }
+  return note;
+}
+
+void remove_state_folder(const std::string& data_dir) {
+  std::error_code ignored;
+  std::filesystem::remove_all(state_folder_in(data_dir), ignored);
+}
+
+/// If this fails, the next start does it again.
+void note_joined(const std::string& data_dir, restore_note note,
+                 raft::cluster_id cluster) {
+  note.stage = joins;
+  note.joined = cluster;
+  try {
+    save_note(data_dir, note);
+    remove_state_folder(data_dir);
+  } catch (const std::exception& x) {
+    tell(STDERR_FILENO, raft::log_level::warning, x.what());
+  }
+}
+
+raft::restored_state open_restored(const raft::node_settings& cfg,
+                                   const restore_note& note) {
+  const auto& data_dir = cfg.data_dir;
+  std::shared_ptr source
+    = raft::offline::stopped_member::open(state_folder_in(data_dir)).value();
+  if (!source->damage.empty() || source->groups.empty())
+    throw std::runtime_error{fmt::format(
+      "the restored state is damaged: {}. Move {} aside, and restore again",
+      source->damage.empty() ? "it has no keys" : source->damage.front(),
+      data_dir)};
+  // With the default list, each machine would be a majority.
+  if (const auto& meant = source->groups.front().members;
+      meant && cfg.members.size() < meant->members.size())
+    throw std::runtime_error{fmt::format(
+      "{} was restored for {} members, but --cluster has {}. Start it with the "
+      "list of the restore, or move it aside and restore again",
+      data_dir, meant->members.size(), cfg.members.size())};
+  auto load = [source](raft::entry_id first)
+    -> raft::result_of<std::vector<raft::offline::first_state>> {
+    auto store = std::make_shared<replayed_store>();
+    if (auto ok = store->load(*source); !ok)
+      return ok.error();
+    store->move_beginning(first.index);
+    return std::vector{first_state_of(store)};
+  };
+  // The I/O thread must not wait for the disk.
+  auto on_joined = [data_dir, note](raft::cluster_id cluster) {
+    std::thread{note_joined, data_dir, note, cluster}.detach();
+  };
+  return {.cluster = note.own,
+          .first = source->groups.front().snapshot,
+          .load = load,
+          .on_joined = on_joined};
+}
+
+} // namespace
+
+void mark_as_restored(const std::string& data_dir, raft::cluster_id cluster,
+                      bool needs_majority) {
+  save_note(data_dir, {std::string{waits}, cluster, {}, needs_majority});
+}
+
+void forget_restore(const std::string& data_dir) {
+  std::error_code ignored;
+  std::filesystem::remove(note_in(data_dir), ignored);
+  remove_state_folder(data_dir);
+}
+
+std::optional<std::string> folder_of_restored(const std::string& data_dir) {
+  auto note = settle_note(data_dir);
+  if (!note || note->stage != offers)
+    return std::nullopt;
+  return state_folder_in(data_dir);
+}
+
+void offer_restored_state(raft::node_settings& cfg) {
+  auto note = settle_note(cfg.data_dir);
+  if (!note)
+    return;
+  // The line that the restore has printed stays valid, whichever cluster comes of it.
+  auto is_as_printed = !cfg.cluster || cfg.cluster == note->own;
+  if (note->stage == joins) {
+    remove_state_folder(cfg.data_dir);
+    cfg.cluster = is_as_printed ? note->joined : cfg.cluster;
+    cfg.join = true;
+  }
+  if (note->stage != offers)
+    return;
+  auto state = open_restored(cfg, *note);
+  state.may_begin_alone = !note->needs_majority
+                          && (!cfg.bootstrap_by_majority || cfg.cluster);
+  // Other restores must have time to connect, however little this member was told to wait.
+  if (state.may_begin_alone)
+    cfg.bootstrap_wait = std::max<raft::timespan>(
+      cfg.bootstrap_wait, 2 * raft::usual_bootstrap_wait);
+  cfg.restored = std::make_shared<const raft::restored_state>(std::move(state));
+  if (is_as_printed) {
+    cfg.cluster = {};
+    cfg.join = false;
+  }
+}
+
+} // namespace kvnode

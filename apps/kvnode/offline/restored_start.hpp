@@ -1,0 +1,40 @@
+#pragma once
+
+// The first start of a directory that a restore has written for one of several members
+// (docs/operate/restore.md). The restore cannot know which cluster the members will agree on.
+// So its data is only the state that this member offers, and a note says so. All functions
+// throw `std::runtime_error` if the note or that data cannot be read or written.
+
+#include <caf/raft/log.hpp>
+#include <caf/raft/node_settings.hpp>
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace kvnode {
+
+namespace raft = caf::raft;
+
+/// The name of the note in the data directory.
+inline constexpr std::string_view restore_note_name = "restored";
+
+/// Writes the note. Call it before the data is written, so that no member starts with
+/// that alone.
+/// @param cluster        From `raft::restored_cluster_id`.
+/// @param needs_majority Whether the other members are restored, too.
+void mark_as_restored(const std::string& data_dir, raft::cluster_id cluster,
+                      bool needs_majority);
+
+/// Takes that back, since the directory has another cluster now.
+void forget_restore(const std::string& data_dir);
+
+/// Returns the folder with the data of the restore, while the member may need it. The
+/// first call moves it there.
+std::optional<std::string> folder_of_restored(const std::string& data_dir);
+
+/// Lets a node offer the restored state in its directory, if there is one. Its folder is
+/// removed when the member has joined a cluster.
+void offer_restored_state(raft::node_settings& cfg);
+
+} // namespace kvnode

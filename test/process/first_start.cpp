@@ -1,0 +1,196 @@
+// How members that are started with the flags of etcd get into a cluster.
+
+#include "process/support/testing.hpp"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <filesystem>
+#include <fstream>
+
+using namespace harness;
+
+namespace {
+
+/// Three machines, whose members are called m1, m2 and m3.
+struct machines {
+  machines() {
+    for (size_t i = 1; i <= 3; ++i) {
+      peers[i] = free_port();
+      clients[i] = free_port();
+    }
+  }
+
+  std::string peer(size_t i) const {
+    return fmt::format("http://127.0.0.1:{}", peers[i]);
+  }
+
+  std::string list(size_t count = 3) const {
+    std::string result = "m1=" + peer(1);
+    for (size_t i = 2; i <= count; ++i)
+      result += fmt::format(",m{}={}", i, peer(i));
+    return result;
+  }
+
+  std::string directory(size_t i) const {
+    return fmt::format("{}/m{}", home.path(), i);
+  }
+
+  command kvnode(size_t i, std::vector<std::string> args) const {
+    args.insert(args.begin(), KVNODE_PATH);
+    return {.args = args,
+            .environment = {},
+            .directory = home.path(),
+            .log = directory(i) + ".log"};
+  }
+
+  /// Ends the member's former process first.
+  void start(size_t i, const std::string& members,
+             const std::string& state = "new") {
+    running[i].kill();
+    auto url = fmt::format("http://127.0.0.1:{}", clients[i]);
+    running[i] = process{kvnode(
+      i,
+      {"etcd", "--name", fmt::format("m{}", i), "--data-dir", directory(i),
+       "--initial-cluster", members, "--initial-cluster-state", state,
+       "--initial-advertise-peer-urls", peer(i), "--listen-peer-urls", peer(i),
+       "--listen-client-urls", url, "--advertise-client-urls", url})};
+  }
+
+  void restore(size_t i, const std::string& file) const {
+    auto end = process{kvnode(i, {"snapshot", "restore", file, "--name",
+                                  fmt::format("m{}", i), "--data-dir",
+                                  directory(i), "--initial-cluster", list()})}
+                 .wait(seconds(60));
+    REQUIRE_MESSAGE((end && end->code == 0), log_of(i));
+  }
+
+  void wipe(size_t i) {
+    running[i].kill();
+    std::filesystem::remove_all(directory(i));
+  }
+
+  http_client client(size_t i) const {
+    return http_client{clients[i]};
+  }
+
+  std::string log_of(size_t i) const {
+    return contents_of(directory(i) + ".log");
+  }
+
+  void await_write(size_t i) const {
+    await("a write", [&] { return client(i).put("/kv/a", "1").status == 204; });
+  }
+
+  /// Waits until `/status` has this text.
+  void await_status(size_t i, const std::string& text) const {
+    await(text, [&] {
+      return client(i).get("/status").body.find(text) != std::string::npos;
+    });
+  }
+
+  void change(const std::string& method, const json& request) const {
+    await(method, [&] {
+      return client(1)
+               .post("/v3/cluster/member/" + method, request.dump())
+               .status
+             == 200;
+    });
+  }
+
+  temporary_directory home;
+  std::array<uint16_t, 4> peers{};
+  std::array<uint16_t, 4> clients{};
+  std::array<process, 4> running;
+};
+
+} // namespace
+
+TEST_CASE("until a cluster has formed, corrected flags take effect") {
+  machines x;
+  x.start(1, x.list(2));
+  SUBCASE("the list") {
+    // Its name comes first here, so it has had another id.
+    x.start(2, fmt::format("m2={},z={}", x.peer(2), x.peer(1)));
+    x.await_status(2, "to come up");
+  }
+  SUBCASE("the state") {
+    x.start(2, x.list(2), "existing");
+    x.await_status(2, "waiting for a cluster to which a member at");
+  }
+  x.start(2, x.list(2));
+  x.await_write(2);
+}
+
+TEST_CASE("a longer list is named once a cluster has formed") {
+  machines x;
+  x.start(1, x.list(1));
+  x.await_write(1);
+  x.start(1, x.list(3));
+  await("a warning", [&] {
+    return x.log_of(1).find("(--initial-cluster) names") != std::string::npos;
+  });
+}
+
+TEST_CASE("a member gets the id that its cluster has for its address") {
+  machines x;
+  x.start(1, x.list(1));
+  x.await_write(1);
+  // Member 2 is added and removed before it ever starts.
+  x.change("add", {{"peerURLs", {x.peer(2)}}});
+  x.change("remove", {{"ID", 2}});
+  x.change("add", {{"peerURLs", {x.peer(2)}}, {"isLearner", true}});
+  // As if a member with an old configuration had reached it first.
+  x.start(2, x.list(2), "new");
+  x.await_write(2);
+  CHECK(json::parse(x.client(2).get("/status").body).at("id") == 3);
+  x.start(2, x.list(2), "new");
+  x.await_write(2);
+  x.wipe(2);
+  x.start(2, x.list(2), "existing");
+  x.await_write(2);
+}
+
+TEST_CASE("no empty cluster begins where etcd runs") {
+  machines x;
+  SUBCASE("etcd calls") {
+    x.start(1, x.list());
+    x.await_status(1, "to come up");
+    send_raw(x.peers[1], "GET /raft/stream/message/1 HTTP/1.1\r\n\r\n",
+             seconds(10));
+    x.await_status(1, "a member of etcd expects a member at this address");
+  }
+  SUBCASE("a listed address answers in HTTP") {
+    x.start(3, "m3=" + x.peer(3));
+    x.await_write(3);
+    x.peers[3] = x.clients[3];
+    x.start(1, x.list());
+    x.await_status(1, "answers in HTTP. No cluster begins");
+  }
+}
+
+TEST_CASE(
+  "restored members begin one cluster, without an error in their logs") {
+  machines x;
+  for (size_t i = 1; i <= 3; ++i)
+    x.restore(i, test_file("released/0.2.0/store.backup"));
+  SUBCASE("restored by this release") {
+    // nop
+  }
+  SUBCASE("restored by 0.3.0, whose note does not ask for a majority") {
+    for (size_t i = 1; i <= 3; ++i) {
+      auto path = x.directory(i) + "/restored";
+      auto note = contents_of(path);
+      std::ofstream{path} << note.substr(0, note.rfind(' ')) << '\n';
+    }
+  }
+  x.start(3, x.list());
+  x.start(2, x.list());
+  x.await_write(3);
+  x.start(1, x.list());
+  for (size_t i = 1; i <= 3; ++i) {
+    x.await_write(i);
+    CHECK(x.client(i).get("/kv/key0").body == "value 30");
+    CHECK_MESSAGE(x.log_of(i).find(" error") == std::string::npos, x.log_of(i));
+  }
+}
