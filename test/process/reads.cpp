@@ -27,8 +27,7 @@ TEST_CASE("every member serves each consistency, and names it") {
       });
 }
 
-TEST_CASE("a member that starts without a majority serves its snapshot only on "
-          "request") {
+TEST_CASE("a member that starts without a majority shows strangers nothing") {
   cluster servers{{.args = quick_timing()}};
   servers.start_all();
   servers.await_leader();
@@ -39,6 +38,28 @@ TEST_CASE("a member that starts without a majority serves its snapshot only on "
   REQUIRE(read_until_answered(servers, 2, "a").body == "new");
   servers.kill_all();
   servers.start(2);
+  await("the member",
+        [&] { return servers.client(2).get("/livez").status == 200; });
+  auto refusal = servers.client(2).get("/kv/a?consistency=local");
+  CHECK(refusal.status == 503);
+  for (auto* way : {"at-least:1", "kvnode export", "kvnode recover"})
+    CHECK(refusal.body.find(way) != std::string::npos);
+  CHECK(servers.client(2).get("/status").body.find(R"("new")")
+        == std::string::npos);
+  CHECK(servers.client(2).get("/kv/a?consistency=at-least:1").status == 503);
+}
+
+TEST_CASE("a member that starts without a majority serves its snapshot for a "
+          "token, on request") {
+  cluster servers{{.secured = true, .args = quick_timing()}};
+  servers.start_all();
+  servers.await_leader();
+  write_until_done(servers, "a", "old");
+  read_until_answered(servers, 2, "a");
+  REQUIRE(servers.client(2).post("/snapshot").status == 200);
+  write_until_done(servers, "a", "new");
+  servers.kill_all();
+  servers.start(2);
   http_answer answer;
   await("the snapshot", [&] {
     answer = servers.client(2).get("/kv/a?consistency=at-least:1");
@@ -46,8 +67,5 @@ TEST_CASE("a member that starts without a majority serves its snapshot only on "
   });
   CHECK(answer.body == "old");
   CHECK(servers.client(2).get("/kv?consistency=at-least:1").status == 200);
-  auto refusal = servers.client(2).get("/kv/a?consistency=local");
-  CHECK(refusal.status == 503);
-  for (auto* way : {"at-least:1", "kvnode export", "kvnode recover"})
-    CHECK(refusal.body.find(way) != std::string::npos);
+  CHECK(servers.client(2).get("/kv/a?consistency=local").status == 503);
 }

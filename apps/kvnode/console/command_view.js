@@ -16,6 +16,8 @@ const shown = (text, base64) => shortened(escaped(
 export function commandView(x) {
   if (x.op === 'unknown')
     return `a command of another version, ${byteSize(x.size ?? 0)}`;
+  if (x.op === 'hidden')
+    return `a command that only users may see, ${byteSize(x.size ?? 0)}`;
   if (x.op === 'compare' || x.op === 'report' || x.op === 'verdict')
     return [h('b', {}, x.op), x.result ? ` of the comparison: ${x.result}`
       : x.member ? ` the hash of member ${x.member}` : ' the states of the members'];

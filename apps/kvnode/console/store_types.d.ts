@@ -13,7 +13,7 @@ export interface StoreStatus extends Status {
 /** A command in the log. */
 export interface StoreCommand extends Command {
   op?: 'put' | 'delete' | 'txn' | 'grant' | 'renew' | 'revoke' | 'expire' | 'compact'
-    | 'announce' | 'compare' | 'report' | 'verdict' | 'unknown';
+    | 'announce' | 'compare' | 'report' | 'verdict' | 'hidden' | 'unknown';
   key?: string;
   key_base64?: string;
   value?: string;

@@ -7,7 +7,6 @@
 #include <crypt.h>
 
 #include <algorithm>
-#include <atomic>
 #include <thread>
 
 namespace kvnode {
@@ -16,10 +15,6 @@ namespace {
 
 /// @param setting A hash, or a salt for a new one.
 std::string run_bcrypt(const std::string& password, const char* setting) {
-  static std::vector<std::mutex> cores(
-    std::max(1U, std::thread::hardware_concurrency() / 2));
-  static std::atomic<size_t> calls = 0;
-  std::lock_guard guard{cores[calls++ % cores.size()]};
   auto memory = std::make_unique<crypt_data>();
   const auto* result = crypt_rn(password.c_str(), setting, memory.get(),
                                 sizeof(crypt_data));
@@ -27,6 +22,10 @@ std::string run_bcrypt(const std::string& password, const char* setting) {
 }
 
 } // namespace
+
+size_t places_for_hashes() {
+  return std::max(1U, std::thread::hardware_concurrency() / 2);
+}
 
 bool is_valid_password(std::string_view x) {
   return x.size() <= 72 && x.find('\0') == x.npos;
@@ -47,6 +46,12 @@ bool password_fits(const std::string& password, const std::string& hash,
   auto own = run_bcrypt(password, hash.c_str());
   return own.size() == hash.size()
          && CRYPTO_memcmp(own.data(), hash.data(), hash.size()) == 0;
+}
+
+std::string fingerprint_of(const std::string& password,
+                           const std::string& hash) {
+  static const auto secret = draw_token();
+  return hash_of_session(secret + hash + '\n' + password);
 }
 
 std::string hash_of_session(std::string_view secret) {

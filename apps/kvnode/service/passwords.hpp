@@ -9,7 +9,10 @@ namespace kvnode {
 /// bcrypt would ignore all after 72 bytes, or after a zero byte.
 bool is_valid_password(std::string_view x);
 
-// These two take long, and first wait until fewer than half of the cores do the same.
+/// Returns how many hashes may be computed at once: one for every two cores.
+size_t places_for_hashes();
+
+// These two take long, so their callers take turns in a `login_queue`.
 
 /// @returns An empty text after a failure.
 std::string hash_password(const std::string& password, unsigned cost);
@@ -17,6 +20,10 @@ std::string hash_password(const std::string& password, unsigned cost);
 /// @param hash If empty, no password fits, which takes as long as with a hash of `cost`.
 bool password_fits(const std::string& password, const std::string& hash,
                    unsigned cost);
+
+/// Returns a text that is equal for equal arguments, within this process.
+std::string fingerprint_of(const std::string& password,
+                           const std::string& hash);
 
 struct session_name {
   std::string hash;

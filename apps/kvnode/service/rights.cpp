@@ -70,6 +70,16 @@ bool keeps_role(const token_entry* token, const change_source* store) {
          && (found->is_root || token->role < token_role::admin);
 }
 
+std::optional<store_rights>
+rights_to_empty_leases(const store_request& request) {
+  constexpr std::string_view of_no_key = "\xff\xfe(no key begins with this)";
+  if (is_any_of<grant_lease>(request))
+    return store_rights{.role = token_role::write};
+  if (is_any_of<renew_lease, revoke_lease>(request))
+    return store_rights{.role = token_role::write, .prefix = of_no_key};
+  return std::nullopt;
+}
+
 bool may_send(const store_rights& client, const store_request& request) {
   return !client.user.empty()
          || (client.role == token_role::admin && client.prefix.empty())

@@ -9,6 +9,7 @@
 
 #include <caf/raft/http/tokens.hpp>
 
+#include <optional>
 #include <string_view>
 
 namespace kvnode {
@@ -36,6 +37,12 @@ bool may_use(const store_rights& client, key_range keys, bool writes,
 
 /// The same for the role that a client had at the beginning of its call.
 bool keeps_role(const token_entry* token, const change_source* store);
+
+/// The store gives leases only to users that may write some key. Returns the rights with which
+/// a member repeats a request that was denied to any other user; none if it is not for a lease.
+/// They let nobody revoke a lease with keys, but the caller has to check that for a renewal.
+std::optional<store_rights>
+rights_to_empty_leases(const store_request& request);
 
 /// Leaves the requests of users to the store.
 bool may_send(const store_rights& client, const store_request& request);

@@ -1,6 +1,7 @@
 #pragma once
 
-#include "kvnode/service/login_limit.hpp"
+#include "kvnode/service/login_queue.hpp"
+#include "kvnode/service/passwords.hpp"
 #include "kvnode/store/change_source.hpp"
 #include "kvnode/store/login_settings.hpp"
 #include "kvnode/text.hpp"
@@ -31,6 +32,8 @@ struct server_facts final : user_source {
   std::atomic<bool> has_leader = false;
   /// As in `group_news`.
   std::atomic<bool> has_caught_up = false;
+  /// A request has seen the same, perhaps a moment before the keeper.
+  mutable std::atomic<bool> has_passed_barrier = false;
   /// May be null.
   std::shared_ptr<const token_file> tokens{};
   /// How often a quiet watch with `progress_notify` is told its revision.
@@ -61,7 +64,7 @@ struct server_facts final : user_source {
   bool has_bare_keys = true;
 
   login_settings logins{};
-  mutable login_limit failed_logins;
+  mutable login_queue hashes{places_for_hashes()};
   /// Users were enabled before this start. The store knows that only when it has caught up.
   bool had_users = false;
   std::function<raft::wall_time()> wall_clock = std::chrono::system_clock::now;
@@ -76,6 +79,24 @@ struct server_facts final : user_source {
   /// Otherwise everyone may do everything.
   bool needs_token() const {
     return tokens || has_users();
+  }
+
+  /// Until then, its copy may lack the users, or have rights that were revoked long ago.
+  bool knows_users() const {
+    return has_caught_up || has_passed_barrier;
+  }
+
+  /// Whether this member can tell the rights of a client. Those of a token from the file do
+  /// not depend on the users.
+  /// @param token Null if the client has needed none so far.
+  bool can_judge(const token_entry* token) const {
+    return knows_users() || (token != nullptr && token->user == 0);
+  }
+
+  /// Whether a token is that of a user, but users have been disabled and nothing else keeps
+  /// clients out. Its open calls go on as anybody's.
+  bool is_needless(const token_entry* token) const {
+    return token != nullptr && token->user != 0 && !needs_token();
   }
 
   /// Returns the time as `user_table` counts it.

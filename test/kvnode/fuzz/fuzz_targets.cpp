@@ -36,6 +36,7 @@ class lone_member final : public http_session::host {
 public:
   explicit lone_member(bool is_grpc) {
     auto facts = std::make_shared<server_facts>();
+    facts->has_caught_up = true;
     facts->changes = store_.content;
     cfg_.open_grpc = etcd::grpc_methods(facts);
     cfg_.routes.gateway = etcd::gateway_routes(facts);

@@ -52,6 +52,7 @@ struct api_fixture {
     facts->cluster = 9;
     facts->term = 3;
     facts->has_leader = true;
+    facts->has_caught_up = true;
     facts->changes = history;
     options.gateway = etcd::gateway_routes(facts);
     options.fallback = {"/", routing::any_method, routing::for_all, [](auto&) {

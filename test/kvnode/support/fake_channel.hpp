@@ -87,8 +87,13 @@ public:
 
   /// Answers all requests, also those that the answers cause.
   void settle() {
-    for (; !asked_.empty(); asked_.pop_front())
-      asked_.front()();
+    while (!asked_.empty())
+      answer_next();
+  }
+
+  void answer_next() {
+    asked_.front()();
+    asked_.pop_front();
   }
 
   void answer(const http_answer& whole) override {
@@ -119,6 +124,7 @@ public:
 
   void request(group_request&& what, reply_handler&& then,
                raft::group_id) override {
+    requests.push_back(what);
     asked_.emplace_back([=, this] {
       if (auto* tell = std::get_if<status_handler>(&then))
         return (*tell)(&report.value);
@@ -148,6 +154,7 @@ public:
   raft::status_report report{};
 
   // Set by the call.
+  std::vector<group_request> requests;
   unsigned status = 0;
   std::vector<std::string> sent;
   std::optional<grpc_code> end;

@@ -180,9 +180,14 @@ struct checked_token {
   std::function<checked_token()> again{};
 };
 
+/// Such a method shows no data and changes nothing, or checks its client itself.
+bool is_for_probes(const method& x) {
+  return (x.shape == early || x.shape == early_answers) && x.role != admin;
+}
+
 checked_token check_caller(const server_facts& facts, const method& wanted,
                            std::string_view token,
-                           std::string_view certified_name) {
+                           std::string_view certified_name, bool is_json) {
   constexpr std::string_view scheme = "Bearer ";
   if (!token.empty() && boost::istarts_with(token, scheme))
     token = trimmed(token.substr(scheme.size()));
@@ -200,17 +205,26 @@ checked_token check_caller(const server_facts& facts, const method& wanted,
     if (wanted.json_path == "cluster/member/list"
         && (token.empty() || facts.has_users()))
       return {};
-    result.refusal = token.empty() ? error_of(store_error::user_needed)
-                                   : invalid_token();
+    // For etcd, this is a user without rights. `etcdctl endpoint health` counts the refusal
+    // as a success, and then asks for the alarms. Clients of JSON log in after `user_needed`.
+    auto is_certified = token.empty() && !certified_name.empty() && !is_json
+                        && facts.logins.by_certificate && facts.has_users();
+    if (is_certified && wanted.json_path == "maintenance/alarm")
+      return {};
+    result.refusal = is_certified    ? error_of(store_error::denied)
+                     : token.empty() ? error_of(store_error::user_needed)
+                                     : invalid_token();
   }
   auto may_change = !result.refusal
                     || (result.token && result.token->user != 0);
-  if (allowed.is_too_early
+  auto is_unknown = !facts.can_judge(result.token.get())
+                    && !is_for_probes(wanted);
+  if (allowed.is_too_early || (may_change && is_unknown)
       || (may_change
           && (wanted.shape == of_cluster || wanted.shape == of_users)))
-    result.again = [&facts, &wanted, token = std::string{token},
+    result.again = [&facts, &wanted, is_json, token = std::string{token},
                     name = std::string{certified_name}] {
-      auto last = check_caller(facts, wanted, token, name);
+      auto last = check_caller(facts, wanted, token, name, is_json);
       last.again = nullptr;
       return last;
     };
@@ -231,12 +245,15 @@ std::unique_ptr<call> open_method(const method& x, checked_token client,
   start.takes_stream = x.shape == streams;
   start.method = x.grpc_path;
   start.token = std::move(client.token);
+  auto lacks_leader = start.needs_leader && !start.facts.has_leader;
+  if (client.again && lacks_leader)
+    return refuse_call(std::move(start), error_of(raft::errc::no_leader));
   if (client.again)
     return hold_call(std::move(start), awaited_state::caught_up,
                      [&x, again = client.again](rpc_start later) {
                        return open_method(x, again(), std::move(later));
                      });
-  if (!client.refusal && start.needs_leader && !start.facts.has_leader)
+  if (!client.refusal && lacks_leader)
     client.refusal = error_of(raft::errc::no_leader);
   auto needs_store = x.shape != early && x.shape != early_answers
                      && x.shape != of_cluster;
@@ -284,7 +301,7 @@ std::string_view gateway_path(std::string_view path) {
 plan plan_method(const method& x, const http_request& request,
                  const server_facts& facts) {
   auto client = check_caller(facts, x, request.authorization.value_or(""),
-                             request.connection.certified_name);
+                             request.connection.certified_name, true);
   if (client.refusal && !client.again) {
     plan refused{json_error(*client.refusal, answers_with_stream(x))};
     refused.audit = audit_refusal(std::string{x.grpc_path},
@@ -321,7 +338,7 @@ plan plan_version(const http_request& request, const server_facts& facts) {
 }
 
 std::optional<plan> plan_gateway(const http_request& request,
-                                 const server_facts& facts) {
+                                 const server_facts& facts, bool has_methods) {
   auto whole = request.target.substr(0, request.target.find('?'));
   auto reads = request.method == http_method::get
                || request.method == http_method::head;
@@ -330,7 +347,8 @@ std::optional<plan> plan_gateway(const http_request& request,
   auto path = gateway_path(whole);
   if (path.empty())
     return std::nullopt;
-  const auto* found = find_method(&method::json_path, path);
+  const auto* found = has_methods ? find_method(&method::json_path, path)
+                                  : nullptr;
   if (request.method == http_method::post)
     return found != nullptr ? plan_method(*found, request, facts)
                             : literal_answer(404, "Not Found\n");
@@ -371,16 +389,16 @@ grpc_opener grpc_methods(std::shared_ptr<const server_facts> facts) {
     channel.count_as(static_cast<size_t>(found - all_methods));
     return open_method(
       *found,
-      check_caller(*facts, *found, head.token.value_or(""),
-                   head.certified_name),
+      check_caller(*facts, *found, head.token.value_or(""), head.certified_name,
+                   false),
       {.channel = channel, .facts = *facts, .needs_leader = head.needs_leader});
   };
 }
 
 std::function<std::optional<plan>(const http_request&)>
-gateway_routes(std::shared_ptr<const server_facts> facts) {
-  return [facts = std::move(facts)](const http_request& request) {
-    auto result = plan_gateway(request, *facts);
+gateway_routes(std::shared_ptr<const server_facts> facts, bool has_methods) {
+  return [facts = std::move(facts), has_methods](const http_request& request) {
+    auto result = plan_gateway(request, *facts, has_methods);
     return result ? std::optional{unless_diverged(std::move(*result), *facts)}
                   : std::nullopt;
   };

@@ -29,7 +29,9 @@ std::vector<method_name> method_names();
 grpc_opener grpc_methods(std::shared_ptr<const server_facts> facts);
 
 /// Returns the value for `route_options::gateway`. It must outlive its calls.
+/// @param has_methods Otherwise it serves only `/version`.
 std::function<std::optional<plan>(const http_request&)>
-gateway_routes(std::shared_ptr<const server_facts> facts);
+gateway_routes(std::shared_ptr<const server_facts> facts,
+               bool has_methods = true);
 
 } // namespace kvnode::etcd

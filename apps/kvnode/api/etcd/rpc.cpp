@@ -60,9 +60,17 @@ void rpc::keep_alarm() {
     start_.channel.set_alarm(tick);
 }
 
+void rpc::after(raft::timespan pause, std::function<void()> then) {
+  after_pause_ = std::move(then);
+  start_.channel.set_alarm(pause);
+}
+
 void rpc::on_alarm() {
+  if (after_pause_)
+    return std::exchange(after_pause_, nullptr)();
   if (start_.token && start_.token->user != 0) {
-    if (!keeps_role(start_.token.get(), start_.facts.changes.get()))
+    if (!keeps_role(start_.token.get(), start_.facts.changes.get())
+        && !start_.facts.is_needless(start_.token.get()))
       return fail(invalid_token());
   } else if (start_.token) {
     auto all = start_.facts.tokens->current();
@@ -79,7 +87,7 @@ void rpc::on_alarm() {
 }
 
 void rpc::on_stop() {
-  if (start_.is_stream || wants_ticks_)
+  if (start_.is_stream || wants_ticks_ || after_pause_)
     fail(error_of(raft::errc::removed));
 }
 
@@ -161,6 +169,8 @@ void fill_record(pb::KeyValue& to, const key_record& from) {
 // -- rights -------------------------------------------------------------------
 
 store_rights rpc::rights() const {
+  if (start_.facts.is_needless(start_.token.get()))
+    return rights_of(nullptr);
   auto result = rights_of(start_.token.get());
   result.role = start_.role;
   result.prefix = start_.prefix;
@@ -185,7 +195,39 @@ void rpc::catch_up(std::function<void()> then) {
 
 void rpc::ask(const store_request& request, receiver then,
               const request_options& how) {
-  auto admitted = admit(start_.facts, rights(), request, how);
+  auto client = rights();
+  if (client.user.empty() || !rights_to_empty_leases(request))
+    return ask_as(client, request, std::move(then), how);
+  // With `denied`, the store has also said that the user still exists.
+  ask_as(client, request,
+         [this, request, then = std::move(then)](const store_result& x) {
+           if (x.error == store_error::denied)
+             ask_for_empty_lease(request, then);
+           else if (then)
+             then(x);
+         });
+}
+
+void rpc::ask_for_empty_lease(const store_request& request,
+                              const receiver& then) {
+  auto client = *rights_to_empty_leases(request);
+  const auto* renewal = std::get_if<renew_lease>(&request);
+  if (renewal == nullptr)
+    return ask_as(client, request, then);
+  ask_as({}, describe_lease{.id = renewal->id, .wants_keys = true},
+         [this, client, request, then](const store_result& x) {
+           if (x.error != store_error::none && then)
+             then(x);
+           else if (x.leases.empty() || !x.leases.front().keys.empty())
+             fail(error_of(store_error::denied));
+           else
+             ask_as(client, request, then);
+         });
+}
+
+void rpc::ask_as(const store_rights& client, const store_request& request,
+                 receiver then, const request_options& how) {
+  auto admitted = admit(start_.facts, client, request, how);
   if (admitted.refusal != store_error::none)
     return fail(error_of(admitted.refusal));
   send(std::move(admitted), std::move(then));

@@ -101,6 +101,9 @@ public:
   /// Calls `then` when this member has all that was acknowledged, or fails the call.
   void catch_up(std::function<void()> then);
 
+  /// Calls `then` after a pause. Not for streams, which need the alarm themselves.
+  void after(raft::timespan pause, std::function<void()> then);
+
   /// Sends a request to the store. Fails the call if the token does not allow it,
   /// or if the group gives no result. If this member cannot answer a `local` read,
   /// or lacks its revision, the read is repeated as a linearizable one.
@@ -146,9 +149,14 @@ private:
   void take_objects(std::string_view body);
   void keep_alarm();
   void send(admitted_request request, receiver then);
+  void ask_as(const store_rights& client, const store_request& request,
+              receiver then, const request_options& how = {});
+  void ask_for_empty_lease(const store_request& request, const receiver& then);
 
   /// Null before `audit`.
   std::shared_ptr<raft::admin::audit_entry> audit_;
+  /// Set during `after`.
+  std::function<void()> after_pause_;
   bool has_request_ = false;
   bool has_replied_ = false;
   bool has_failed_ = false;

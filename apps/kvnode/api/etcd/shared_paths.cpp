@@ -1,6 +1,7 @@
 #include "kvnode/api/etcd/shared_paths.hpp"
 
 #include "kvnode/api/http/key_routes.hpp"
+#include "kvnode/api/http/unknown_users.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -53,14 +54,18 @@ plan plan_shared_path(plan otherwise, const http_request& request,
     return otherwise;
   auto of_key = plain_read(as_key);
   if (!of_key)
-    return read(as_key);
+    return when_users_are_known(read(as_key), as_key);
   auto result = plan_read([&facts, of_key, is_probe,
                            otherwise = std::move(otherwise)](call_channel& to) {
     read_or(to, facts, *of_key, otherwise, is_probe);
   });
   result.may_be_large = !is_probe;
   result.has_token = allowed.token != nullptr;
-  return result;
+  // The store judges the others, and probes must not wait.
+  auto is_current = of_key->request.mode.kind == raft::read_as::mode{}.kind;
+  if (is_current)
+    return result;
+  return when_users_are_known(std::move(result), as_key);
 }
 
 } // namespace

@@ -24,17 +24,73 @@ Response response_for(const rpc& call) {
   return result;
 }
 
-/// Runs `work` on a thread of its own, where it may outlive the call.
-template <class Work, class Then>
-void after_work(rpc& call, const Work& work, const Then& then) {
-  auto result = std::make_shared<decltype(work())>();
-  call.start().channel.ask(ask_work{[=] { *result = work(); }, true},
-                           [=, &call](const raft::outcome& x) {
+// -- hashes -------------------------------------------------------------------
+
+/// Computes a hash, and says whether the password is right. Runs on a thread of its own,
+/// where it may outlive the call.
+using hash_work = std::function<bool()>;
+
+/// Gives the place of an attempt back if its work is dropped, since others may wait for it.
+class chosen_attempt {
+public:
+  chosen_attempt(const server_facts& facts, login_queue::ticket attempt)
+    : facts_(facts),
+      attempt_(std::move(attempt)) {
+    // nop
+  }
+
+  chosen_attempt(const chosen_attempt&) = delete;
+  chosen_attempt& operator=(const chosen_attempt&) = delete;
+
+  ~chosen_attempt() {
+    finish(std::nullopt);
+  }
+
+  void finish(std::optional<bool> fits) {
+    if (auto x = std::exchange(attempt_, nullptr))
+      facts_.hashes.finish(x, fits, facts_.seconds());
+  }
+
+private:
+  const server_facts& facts_;
+  login_queue::ticket attempt_;
+};
+
+void follow_attempt(rpc& call, const login_queue::ticket& attempt,
+                    const hash_work& work,
+                    const std::function<void(bool)>& then) {
+  using enum login_queue::stage;
+  const auto& facts = call.start().facts;
+  auto [stage, pause] = facts.hashes.poll(attempt);
+  if (stage == right || stage == wrong)
+    return then(stage == right);
+  auto again = [=, &call] { follow_attempt(call, attempt, work, then); };
+  if (stage == waiting)
+    return call.after(pause, again);
+  auto run = [work, own = std::make_shared<chosen_attempt>(facts, attempt)] {
+    own->finish(work());
+  };
+  call.start().channel.ask(ask_work{run, true},
+                           [again, &call](const raft::outcome& x) {
                              if (x.code == raft::errc::none)
-                               then(*result);
+                               again();
                              else
-                               call.fail(error_of(raft::errc::overloaded));
+                               call.after(std::chrono::milliseconds(50), again);
                            });
+}
+
+/// Waits for a turn in the `login_queue`, for as long as the client does.
+/// @returns False if it has no room for the client.
+bool hash_in_turn(rpc& call, const std::string& user, const std::string& guess,
+                  const hash_work& work,
+                  const std::function<void(bool)>& then) {
+  const auto& facts = call.start().facts;
+  auto address = call.start().channel.client_address();
+  auto attempt = facts.hashes.join(address.substr(0, address.rfind(':')), user,
+                                   guess, facts.seconds());
+  if (attempt)
+    follow_attempt(call, attempt, work, then);
+  return attempt != nullptr;
 }
 
 // -- changes ------------------------------------------------------------------
@@ -53,13 +109,19 @@ void change_password(rpc& call, std::string_view action, user_op op,
     return call.fail({grpc_code::invalid_argument,
                       "a password has 1 to 72 bytes, none of them zero"});
   auto cost = call.start().facts.logins.password_cost;
-  after_work(
-    call, [=] { return hash_password(password, cost); },
-    [=, &call](const std::string& hash) {
-      if (hash.empty())
-        return call.fail({grpc_code::internal, "cannot hash the password"});
-      change_users(call, action, {op, name, hash});
-    });
+  auto hash = std::make_shared<std::string>();
+  auto work = [=] {
+    *hash = hash_password(password, cost);
+    return true;
+  };
+  auto then = [=, &call](bool) {
+    if (hash->empty())
+      return call.fail({grpc_code::internal, "cannot hash the password"});
+    change_users(call, action, {op, name, *hash});
+  };
+  // It is no guess, so it shares nothing with other attempts.
+  if (!hash_in_turn(call, draw_token(), {}, work, then))
+    call.fail(error_of(raft::errc::overloaded));
 }
 
 /// Returns the name of the client if it is a user.
@@ -104,31 +166,52 @@ void begin_session(rpc& call, const std::string& name, raft::index_t since) {
             });
 }
 
-void check_password(rpc& call, const std::string& name,
-                    const std::string& password) {
-  const auto& facts = call.start().facts;
-  // With the host, so that nobody elsewhere can lock a user out.
-  auto address = call.start().channel.client_address();
-  auto client = address.substr(0, address.rfind(':')) + ' ' + name;
-  if (!facts.failed_logins.may_try(client, facts.seconds())) {
-    call.audit_refusal("too many wrong passwords");
-    return call.fail(error_of(raft::errc::overloaded));
-  }
+/// @param then Gets the verdict, and `account::since`.
+/// @returns As `hash_in_turn`.
+bool check_password(rpc& call, const std::string& name,
+                    const std::string& password,
+                    const std::function<void(bool, raft::index_t)>& then) {
   auto account
     = users_of(call)->find_account(name).value_or(user_table::account{});
-  auto check = [=, &facts] {
-    auto fits = password_fits(password, account.password,
-                              facts.logins.password_cost);
-    if (!fits)
-      facts.failed_logins.count_failure(client, facts.seconds());
-    return fits;
+  auto work = [=, cost = call.start().facts.logins.password_cost] {
+    return password_fits(password, account.password, cost);
   };
-  after_work(call, check, [&call, name, since = account.since](bool fits) {
+  return hash_in_turn(call, name, fingerprint_of(password, account.password),
+                      work, [then, since = account.since](bool fits) {
+                        then(fits, since);
+                      });
+}
+
+void log_in_user(rpc& call, const std::string& name,
+                 const std::string& password) {
+  auto then = [&call, name](bool fits, raft::index_t since) {
     if (fits)
       begin_session(call, name, since);
     else
       call.fail(wrong_password());
-  });
+  };
+  if (check_password(call, name, password, then))
+    return;
+  call.audit_refusal("too many wrong passwords");
+  call.fail(error_of(raft::errc::overloaded));
+}
+
+/// A Go client of etcd 3.4 that hears "not enabled" never sends a token again, and would lose
+/// its watches when users are enabled. So a right password gets a token without any rights,
+/// which its client then replaces.
+void log_in_ahead(rpc& call, const std::string& name,
+                  const std::string& password) {
+  auto then = [&call](bool fits, raft::index_t) {
+    if (fits)
+      give_token(call, "users-are-disabled");
+    else
+      call.fail({grpc_code::failed_precondition,
+                 "etcdserver: authentication is not enabled"});
+  };
+  auto users = users_of(call);
+  if (call.start().is_json || !users || !users->find_account(name)
+      || !check_password(call, name, password, then))
+    then(false, {});
 }
 
 } // namespace
@@ -145,12 +228,11 @@ void serve_authenticate(rpc& call, pb::AuthenticateRequest& x) {
     return call.fail(wrong_password());
   call.catch_up([&call, &facts, name = x.name(), password = x.password()] {
     if (facts.changes->needs_users())
-      check_password(call, name, password);
+      log_in_user(call, name, password);
     else if (facts.tokens)
       call.fail(wrong_password());
     else
-      call.fail({grpc_code::failed_precondition,
-                 "etcdserver: authentication is not enabled"});
+      log_in_ahead(call, name, password);
   });
 }
 
@@ -162,7 +244,11 @@ void serve_auth_status(rpc& call, pb::Empty&) {
       response.set_authrevision(users->revision().value);
     call.reply(response);
   };
-  call.start().facts.has_leader ? call.catch_up(reply) : reply();
+  const auto& facts = call.start().facts;
+  if (facts.has_leader || (!facts.knows_users() && !facts.needs_token()))
+    call.catch_up(reply);
+  else
+    reply();
 }
 
 void serve_enable(rpc& call, pb::Empty&) {

@@ -169,7 +169,7 @@ private:
     void on_events(event_batch events) override {
       if (stream.may({key, end}, false))
         stream.send_events(*this, events);
-      else
+      else if (!stream.end_for_login())
         stream.cancel(id, {}, denied_reason);
     }
 
@@ -215,6 +215,15 @@ private:
     pb::WatchResponse result;
     fill(*result.mutable_header(), revision);
     result.set_watch_id(id);
+    return result;
+  }
+
+  /// If users have been enabled, a client that had no need to log in gets the chance. After
+  /// this code it opens another stream and resumes its watches; after a refusal it gives up.
+  bool end_for_login() {
+    auto result = !start_.token && start_.facts.needs_token();
+    if (result)
+      fail({grpc_code::unavailable, "users have been enabled"});
     return result;
   }
 
@@ -295,6 +304,8 @@ private:
     auto present = hub().present();
     auto topic = topic_of(x, start_.is_json);
     auto id = x.watch_id();
+    if (end_for_login())
+      return;
     if (!may({topic.key, topic.end}, false))
       audit_refusal(token_lacks_rights);
     if (auto reason = refusal_of({topic.key, topic.end}, id); !reason.empty())
@@ -382,6 +393,8 @@ private:
   }
 
   void on_tick() override {
+    if (end_for_login())
+      return;
     serve_requests(0);
     auto present = hub().present();
     auto half = (present.newest.value - present.compacted.value) / 2;

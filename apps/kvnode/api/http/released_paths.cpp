@@ -143,10 +143,9 @@ void add_released_paths(route_options& to,
   rows.emplace_back(api_row(to, "/log")).path = "/rlog";
   rows.push_back(changing_get(
     row_of({"/put/", getting, writers, write_segments}, facts), ckite));
-  rows.push_back(
-    changing_get(with_fresh_users(
-                   {"/changecluster/", getting, admins, change_cluster}, facts),
-                 ckite));
+  rows.push_back(changing_get(
+    guarded_row({"/changecluster/", getting, admins, change_cluster}, facts),
+    ckite));
   // With all other methods, these paths are the names of keys.
   auto beside_keys = [&rows](route_row x, methods allowed) {
     x.allowed = allowed;

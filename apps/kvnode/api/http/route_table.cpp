@@ -1,20 +1,23 @@
 #include "kvnode/api/http/route_table.hpp"
 
-#include "kvnode/api/http/command_view.hpp"
 #include "kvnode/api/http/released_paths.hpp"
-#include "kvnode/api/http/store_plan.hpp"
-#include "kvnode/store/user_table.hpp"
+#include "kvnode/api/http/unknown_users.hpp"
 
 #include <caf/raft/http/audit.hpp>
-#include <caf/raft/http/failures.hpp>
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace kvnode {
 
 namespace {
+
+/// They show no keys, and tell what a member waits for.
+constexpr std::string_view paths_of_state[]
+  = {"/status", "/members", "/health", "/livez",
+     "/readyz", "/explain", "/metrics"};
 
 /// The options and the recent log.
 plan support(const kv_request& x) {
@@ -30,36 +33,28 @@ plan support(const kv_request& x) {
 route_row row_of(const kv_route& x,
                  const std::shared_ptr<const server_facts>& facts) {
   auto handle = [facts, inner = x.handle](const routed_request& y) {
-    return unless_diverged(inner({y, *facts}), *facts);
+    kv_request request{y, *facts};
+    auto todo = unless_diverged(inner(request), *facts);
+    // The store judges a command by the users at its place in the log.
+    if (todo.may_write)
+      return todo;
+    return when_users_are_known(std::move(todo), request);
   };
   return {x.path, x.allowed, x.roles, handle, x.checks_prefix};
 }
 
-route_row with_fresh_users(route_row row,
-                           const std::shared_ptr<const server_facts>& facts) {
-  row.handle = [facts, inner = row.handle](const routed_request& x) {
+route_row guarded_row(route_row row,
+                      const std::shared_ptr<const server_facts>& facts) {
+  auto tells_state = std::ranges::count(paths_of_state, row.path) > 0;
+  auto is_of_member = row.path == "/snapshot";
+  row.handle = [=, inner = row.handle](const routed_request& x) {
     auto todo = inner(x);
-    auto users = facts->changes ? facts->changes->users() : nullptr;
-    // A cluster without users takes changes also at a member that cannot apply its log.
-    auto may_have_users = users
-                          && (users->revision()
-                              || (facts->has_leader && !facts->has_caught_up));
-    if (todo.answer || !todo.may_write || !may_have_users)
+    if (tells_state && !todo.may_write)
       return todo;
-    auto token = x.token != nullptr ? std::optional{*x.token} : std::nullopt;
-    auto result = plan_change([=](call_channel& to) {
-      to.ask(
-        raft::request_kind::barrier, {}, {}, [=, &to](const raft::outcome& y) {
-          if (y.code != raft::errc::none)
-            to.answer(failure_answer(y.code, request_effect::reads, y.text));
-          else if (keeps_role(token ? &*token : nullptr, facts->changes.get()))
-            carry_on(to, todo);
-          else
-            to.answer(store_refusal(store_error::session_ended));
-        });
-    });
-    result.audit = todo.audit;
-    return result;
+    auto has_own_rights = x.token != nullptr && x.token->user == 0;
+    if (todo.may_write && !is_of_member && !has_own_rights && facts->changes)
+      return with_fresh_users(std::move(todo), {x, *facts});
+    return when_users_are_known(std::move(todo), {x, *facts});
   };
   return row;
 }
@@ -83,12 +78,10 @@ void add_routes(route_options& to,
   to.rows.push_back(row_of(
     {"/support", routing::posting, routing::admins, support, false}, facts));
   reports.metric_prefix = "kvnode";
-  reports.viewer_of = [](raft::group_id) { return command_view; };
+  reports.viewer_of = [facts](raft::group_id) { return careful_viewer(facts); };
   for (auto& x :
        operation_routes(std::make_shared<operations>(std::move(reports))))
-    to.rows.push_back(x.path.starts_with("/members") || x.path == "/leadership"
-                        ? with_fresh_users(std::move(x), facts)
-                        : std::move(x));
+    to.rows.push_back(guarded_row(std::move(x), facts));
   to.tokens = facts->tokens;
   to.users = facts;
   to.no_route = "there is no such route. Keys are at /_api/kv/KEY";

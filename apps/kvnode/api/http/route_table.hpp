@@ -40,10 +40,10 @@ kv_routes comparison_routes();
 route_row row_of(const kv_route& x,
                  const std::shared_ptr<const server_facts>& facts);
 
-/// For a route that changes the cluster, which the store cannot refuse: this member first
-/// catches up, and then checks the client again.
-route_row with_fresh_users(route_row row,
-                           const std::shared_ptr<const server_facts>& facts);
+/// For a route whose requests the store does not see, and so cannot refuse. Before a change of
+/// the cluster, this member catches up and checks the client again.
+route_row guarded_row(route_row row,
+                      const std::shared_ptr<const server_facts>& facts);
 
 /// At a member that has diverged, replaces a plan that needs the group with a refusal.
 plan unless_diverged(plan x, const server_facts& facts);

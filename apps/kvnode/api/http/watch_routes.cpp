@@ -44,8 +44,9 @@ struct watch_permit {
   bool holds() {
     if (token && token->user == 0 && !follow_file())
       return false;
-    return may_use(rights_of(token ? &*token : nullptr), {key, end}, false,
-                   store);
+    const auto* own = token ? &*token : nullptr;
+    return may_use(rights_of(own), {key, end}, false, facts->changes.get())
+           || facts->is_needless(own);
   }
 
   bool follow_file() {
@@ -63,7 +64,7 @@ struct watch_permit {
   }
 
   const token_file* file = nullptr;
-  const change_source* store = nullptr;
+  const server_facts* facts = nullptr;
   /// None if the client has needed none.
   std::optional<token_entry> token{};
   /// As in `key_range`.
@@ -243,7 +244,7 @@ plan watch_keys(const kv_request& x) {
     return refuse_keys(x.prefix());
   if (x.request.method == http_method::head)
     return http_answer{};
-  watch_permit permit{x.options.tokens.get(), x.facts.changes.get(),
+  watch_permit permit{x.options.tokens.get(), &x.facts,
                       x.token != nullptr ? std::optional{*x.token}
                                          : std::nullopt,
                       topic->key, topic->end};

@@ -38,6 +38,7 @@ public:
       x.hash = hash_of("secret-" + x.name);
     facts->tokens = std::make_shared<token_file>(tokens);
     facts->changes = store.content;
+    facts->has_caught_up = true;
     facts->support = [] { return "{}"; };
     cfg.routes = kvnode::testing::routes_for(facts, true);
     cfg.routes.gateway = etcd::gateway_routes(facts);

@@ -126,6 +126,7 @@ TEST_CASE("hashing ends before writes have replaced half of the store") {
 TEST_CASE("a member that has diverged gives no keys and no backups") {
   compared_store x;
   auto facts = std::make_shared<server_facts>();
+  facts->has_caught_up = true;
   facts->changes = x.shared;
   facts->comparisons = {x.shared, &x.shared->comparisons()};
   auto options = routes_for(facts);

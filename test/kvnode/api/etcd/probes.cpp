@@ -15,7 +15,6 @@ struct probe_fixture : api_fixture {
     etcd::add_probes(options, facts);
     own_copy = &store;
     status.leader = raft::server_id{1};
-    facts->has_caught_up = true;
   }
 };
 

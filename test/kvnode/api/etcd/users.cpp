@@ -1,6 +1,11 @@
 #include "kvnode/api/http/route_table.hpp"
+#include "kvnode/api/http/unknown_users.hpp"
 #include "kvnode/store/user_table.hpp"
 #include "kvnode/support/api_fixture.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <set>
 
 using namespace kvnode;
 using namespace kvnode::testing;
@@ -12,7 +17,6 @@ struct users_fixture : api_fixture {
   users_fixture() {
     store.store.enter_version(3);
     facts->changes = store.content;
-    facts->has_caught_up = true;
     facts->logins.password_cost = 4;
     facts->wall_clock = [this] { return now; };
     add_routes(options, facts, {}, false);
@@ -150,8 +154,8 @@ TEST_CASE_FIXTURE(users_fixture, "only an aged session in use is renewed") {
 }
 
 TEST_CASE_FIXTURE(users_fixture, "passwords can be guessed only slowly") {
-  for (size_t i = 0; i < login_limit::max_failures; ++i)
-    CHECK(log_in("ann", R"(p\u0000)") == "400");
+  for (size_t i = 0; i < login_queue::max_failures; ++i)
+    CHECK(log_in("ann", fmt::format(R"(p\u0000{})", i)) == "400");
   CHECK(log_in("ann") == "429");
   CHECK(log_in("root").starts_with("Bearer"));
   now += std::chrono::seconds(1);
@@ -215,4 +219,255 @@ TEST_CASE_FIXTURE(users_fixture,
   CHECK(post("kv/txn", body).substr(0, 3) == "400");
   facts->max_parts = 200;
   CHECK(post("kv/txn", body).substr(0, 3) == "200");
+}
+
+TEST_CASE_FIXTURE(users_fixture, "an old password does not shut out the new") {
+  for (auto i = 0; i < 10; ++i)
+    CHECK(log_in("ann", "q") == "400");
+  CHECK(log_in("ann").starts_with("Bearer"));
+  as_root("auth/user/changepw", R"({"name":"ann","password":"q"})");
+  CHECK(log_in("ann", "q").starts_with("Bearer"));
+}
+
+TEST_CASE_FIXTURE(users_fixture, "a login waits while others are hashed") {
+  std::vector<login_queue::ticket> others;
+  for (size_t i = 0; i < places_for_hashes(); ++i)
+    facts->hashes.poll(
+      others.emplace_back(facts->hashes.join("h", std::to_string(i), "", 0)));
+  CHECK(post("auth/authenticate", R"({"name":"ann","password":"p"})") == "0 ");
+  others.clear();
+  running->on_alarm();
+  channel->settle();
+  CHECK(channel->status == 200);
+}
+
+TEST_CASE_FIXTURE(users_fixture,
+                  "a login that is given up leaves its hash to the others") {
+  pb::AuthenticateRequest request;
+  request.set_name("ann");
+  request.set_password("p");
+  constexpr auto path = "/etcdserverpb.Auth/Authenticate";
+  open(path);
+  deliver(request);
+  channel->answer_next();
+  fake_channel to{store};
+  auto second = methods({path}, to);
+  second->on_message(request.SerializeAsString());
+  to.settle();
+  CHECK(!to.end);
+  renew_channel();
+  second->on_alarm();
+  to.settle();
+  CHECK(to.end == grpc_code::ok);
+}
+
+TEST_CASE_FIXTURE(users_fixture, "a reader may use leases without keys") {
+  constexpr auto lease = R"({"ID":7,"TTL":60,"lease":7,"key":"YQ=="})";
+  as_root("auth/role/grant", R"({"name":"ann","perm":{"key":"YQ=="}})");
+  for (const auto* path : {"lease/grant", "lease/keepalive", "lease/timetolive",
+                           "lease/revoke", "lease/grant"})
+    CHECK(post(path, lease).substr(0, 3) == "200");
+  as_root("kv/put", lease);
+  for (const auto* path : {"kv/put", "lease/keepalive", "lease/revoke"})
+    CHECK(post(path, lease).substr(0, 3) == "403");
+}
+
+TEST_CASE_FIXTURE(users_fixture,
+                  "a certificate without a user has no rights, as in etcd") {
+  facts->logins.by_certificate = true;
+  auto code_of = [this](std::string_view path) {
+    renew_channel();
+    running = methods({.path = path, .certified_name = "probe"}, *channel);
+    deliver(pb::Empty{});
+    return channel->end;
+  };
+  CHECK(code_of("/etcdserverpb.KV/Range") == grpc_code::permission_denied);
+  CHECK(code_of("/etcdserverpb.Maintenance/Alarm") == grpc_code::ok);
+}
+
+TEST_CASE_FIXTURE(users_fixture, "a watch outlasts the switch of users") {
+  fake_thread thread{{.changes = store.content}};
+  fake_channel to{store, &thread};
+  pb::WatchRequest request;
+  request.mutable_create_request()->set_key("a");
+  auto watch_with = [&](std::string_view session) {
+    auto result = methods({"/etcdserverpb.Watch/Watch", session}, to);
+    result->on_message(request.SerializeAsString());
+    to.settle();
+    REQUIRE(to.sent.size() == 1);
+    return result;
+  };
+  auto write = [&] {
+    as_root("kv/put", R"({"key":"YQ=="})");
+    thread.watches().turn({});
+  };
+  SUBCASE("it goes on when they are disabled") {
+    auto stream = watch_with(token);
+    as_root("auth/disable", "");
+    stream->on_alarm();
+    write();
+    CHECK(!to.end);
+    pb::WatchResponse last;
+    REQUIRE(last.ParseFromString(to.sent.back()));
+    CHECK(last.events_size() == 1);
+  }
+  SUBCASE("its client is told to come again when they are enabled") {
+    as_root("auth/disable", "");
+    auto stream = watch_with("");
+    as_root("auth/enable", "");
+    root = log_in("root");
+    write();
+    CHECK(to.sent.size() == 1);
+    CHECK(to.end == grpc_code::unavailable);
+  }
+}
+
+TEST_CASE_FIXTURE(users_fixture,
+                  "a login before users are enabled gives no rights") {
+  as_root("auth/disable", "");
+  CHECK(log_in("ann") == "412");
+  auto end_with = [this](const char* password) {
+    pb::AuthenticateRequest request;
+    request.set_name("ann");
+    request.set_password(password);
+    open("/etcdserverpb.Auth/Authenticate");
+    deliver(request);
+    channel->settle();
+    return channel->end;
+  };
+  CHECK(end_with("q") == grpc_code::failed_precondition);
+  REQUIRE(end_with("p") == grpc_code::ok);
+  pb::AuthenticateResponse response;
+  REQUIRE(response.ParseFromString(channel->sent.at(0)));
+  token = "Bearer " + response.token();
+  CHECK(use("a") == allowed);
+  as_root("auth/enable", "");
+  CHECK(use("a") == "401 401 401 401");
+}
+
+// -- a member that does not know the users yet --------------------------------
+
+namespace {
+
+/// Its copy is from before the users, and it has no leader that could tell it more.
+struct unknowing_fixture : users_fixture {
+  unknowing_fixture() {
+    history->takes_senders = true;
+    facts->changes = history;
+    facts->has_caught_up = false;
+    facts->support = [] { return "{}"; };
+    failure = raft::errc::no_leader;
+    token.clear();
+    options.rows.clear();
+    options.other_rows.clear();
+    add_routes(options, facts, {}, true);
+  }
+
+  /// The store judges commands and linearizable reads when it serves them.
+  bool has_kept_closed() const {
+    auto is_harmless = [](const group_request& x) {
+      auto* y = std::get_if<ask_machine>(&x);
+      return y != nullptr && y->kind != raft::request_kind::local_query
+             && y->mode.kind == raft::read_as::kind::linearizable;
+    };
+    return channel->status != 200
+           && std::ranges::all_of(channel->requests, is_harmless);
+  }
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(unknowing_fixture,
+                  "a member that does not know the users closes each route") {
+  std::vector<std::string> paths{"/a", "/4", "/changecluster/a:1"};
+  for (const auto& x : options.rows)
+    paths.push_back(fmt::format("/_api{}", x.path));
+  for (const auto& x : options.other_rows)
+    paths.emplace_back(x.path);
+  std::set<std::string> open;
+  for (const auto& path : paths)
+    for (auto method : {http_method::get, http_method::put, http_method::post,
+                        http_method::del})
+      for (const auto* query : {"", "&consistency=local", "&watch&from=1"})
+        for (const auto* body : {"", R"({"id":4,"address":"a:4"})", "a:4"}) {
+          auto target
+            = path + (path.size() > 1 && path.back() == '/' ? "4" : "")
+              + (*query != 0 ? "?x" : "?consistency=at-least:1") + query;
+          send(request_for(method, target, body));
+          if (!has_kept_closed())
+            open.insert(
+              fmt::format("{} {}", name_of(method),
+                          path.substr(path.starts_with("/_api/") ? 5 : 0)));
+        }
+  CHECK(fmt::format("{}", fmt::join(open, ", "))
+        == "GET /explain, GET /health, GET /livez, GET /members, "
+           "GET /metrics, GET /readyz, GET /status");
+  CHECK(get("/log").find("whether users are enabled") != std::string::npos);
+  get("/version?consistency=at-least:1");
+  CHECK(has_kept_closed());
+}
+
+TEST_CASE_FIXTURE(unknowing_fixture,
+                  "a member that does not know the users closes each method") {
+  facts->has_leader = false;
+  std::vector<std::string_view> answered;
+  for (const auto& x : etcd::method_names()) {
+    open(fmt::format("/{}/{}", x.service, x.method));
+    deliver(pb::Empty{});
+    channel->settle();
+    auto* first = channel->requests.empty()
+                    ? nullptr
+                    : std::get_if<ask_machine>(&channel->requests.front());
+    if (first == nullptr || first->kind != raft::request_kind::barrier
+        || channel->end != grpc_code::unavailable)
+      answered.push_back(x.method);
+  }
+  CHECK(fmt::format("{}", fmt::join(answered, " "))
+        == "MemberList Status Alarm Downgrade Check Watch");
+}
+
+TEST_CASE_FIXTURE(unknowing_fixture,
+                  "a request waits until its member knows the users") {
+  failure = raft::errc::none;
+  auto request = request_for(http_method::post, "/snapshot");
+  SUBCASE("and is refused if there are some") {
+    auto todo = route(request, options);
+    facts->changes = store.content;
+    renew_channel();
+    running = todo.open(*channel);
+    running->on_message({});
+    channel->settle();
+    CHECK(channel->status == 401);
+  }
+  SUBCASE("and is served if there are none") {
+    CHECK(send(request).starts_with("200"));
+  }
+  SUBCASE("unless it has a token of the file") {
+    require_tokens({{"all", token_role::admin}});
+    token = "Bearer all";
+    CHECK(send(request).starts_with("200"));
+    CHECK(channel->requests.size() == 1);
+  }
+}
+
+TEST_CASE_FIXTURE(unknowing_fixture,
+                  "a member that lags catches up before it changes members") {
+  facts->has_caught_up = true;
+  send(request_for(http_method::del, "/members/4"));
+  CHECK(has_kept_closed());
+}
+
+TEST_CASE_FIXTURE(unknowing_fixture,
+                  "the log hides what a stranger may have no right to see") {
+  auto op_of = [view = careful_viewer(facts)](const request_sender& by) {
+    auto payload = encode_request(transaction{.success = {put_key{"a", "1"}}},
+                                  by);
+    return view(payload, 100).at("op").get<std::string>();
+  };
+  CHECK(op_of({}) == "hidden");
+  facts->has_caught_up = true;
+  CHECK(op_of({}) == "put");
+  CHECK(op_of({.user = "ann"}) == "hidden");
+  facts->changes = store.content;
+  CHECK(op_of({.user = "ann"}) == "put");
 }
