@@ -51,3 +51,24 @@ TEST_CASE("a listener skips addresses that this machine does not have") {
   CHECK(none.error().text
         == "this machine does not have the address 192.0.2.1:0");
 }
+
+TEST_CASE("the wildcard of IPv4 stands for both families") {
+  using list = std::vector<std::string>;
+  for (const auto& [given, bound] : std::vector<std::pair<list, list>>{
+         {{"0.0.0.0:1"}, {"0.0.0.0:1", "[::]:1"}},
+         {{"0.0.0.0:1", "[::1]:1"}, {"0.0.0.0:1", "[::1]:1"}},
+         {{"127.0.0.1:1", "0.0.0.0:1"}, {"0.0.0.0:1", "[::]:1"}},
+         {{"127.0.0.1:1", "127.0.0.1:1", "[::1]:2"},
+          {"127.0.0.1:1", "[::1]:2"}}})
+    CHECK(with_both_families(given) == bound);
+  // It does not listen, so nobody can connect.
+  auto both = tcp_listener::bind(with_both_families({"0.0.0.0:0"})).value();
+  CHECK(both.addresses().back().ends_with(":" + both.port()));
+}
+
+TEST_CASE("of several addresses to listen at, only the first may be a name") {
+  CHECK(parse_listen_addresses("a:1,http://[::1]:2").value()
+        == std::vector<std::string>{"a:1", "[::1]:2"});
+  for (const auto* x : {"", "a:1,", "127.0.0.1:1,a:1"})
+    CHECK(!parse_listen_addresses(x));
+}

@@ -404,3 +404,25 @@ TEST_CASE(
   CHECK(working_directions(good) == 2);
   CHECK_FALSE(tls_context::open(f.files, tls_purpose::members));
 }
+
+TEST_CASE("a revocation list that can keep nobody out is refused") {
+  stored_certificates f;
+  f.write(f.authority.certificate(1));
+  f.files.revoked = f.directory + "/a.crl";
+  auto list = list_with(f.authority.certificate(4));
+  f.write(f.files.revoked, pem_of(list.get()));
+  REQUIRE(tls_context::open(f.files, tls_purpose::clients));
+  SUBCASE("without an authority") {
+    f.files.authority.clear();
+  }
+  SUBCASE("of another authority") {
+    auto own = certificates_in(f.authority.certificate(1).certificate, "own");
+    X509_CRL_set_issuer_name(list.get(),
+                             X509_get_subject_name(own->front().get()));
+    X509_CRL_sign(list.get(), key_of_kind("P-256").get(), EVP_sha256());
+    f.write(f.files.revoked, pem_of(list.get()));
+  }
+  auto refused = tls_context::open(f.files, tls_purpose::clients);
+  REQUIRE(!refused);
+  CHECK(refused.error().text.find("revocation list") != std::string::npos);
+}

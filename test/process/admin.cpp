@@ -448,6 +448,7 @@ TEST_CASE("invalid settings are refused with a sentence") {
          {{.port = taken}, "cannot serve HTTP on 127.0.0.1:"},
          {{.tokens = x.home.path() + "/none"}, "/none"},
          {{.tls = {"", x.home.path() + "/key", ""}}, "certificate"},
+         {{.tls = {"", "", "", x.home.path() + "/crl"}}, "certificate"},
          {{.allowed_origins = {"example.com"}}, "the origin 'example.com'"},
          {{.routes = {{.path = "total", .handle = answer}}}, "expected a path"},
          {{.routes = {{.path = "/members/x", .handle = answer}}},

@@ -5,6 +5,7 @@
 #include "caf/raft/support/tls_context.hpp"
 #include "kvnode/commands/commands.hpp"
 
+#include <array>
 #include <fstream>
 #include <functional>
 
@@ -213,4 +214,87 @@ TEST_CASE("kvctl uses https and a token") {
   CHECK(run("http://", made, own) == 2);
   CHECK(run("https://", made, "/no/file") == 2);
   CHECK(servers.client(1).get("/kv/a").body == "b");
+}
+
+TEST_CASE("a lone member warns of a certificate that peers would refuse") {
+  cluster servers{{.members = 1, .secured = true}};
+  cluster other{{.members = 2, .secured = true}};
+  auto kvnode = servers.command_of(1);
+  auto name = other.certificates() + "/member-2";
+  for (auto& x : kvnode.args)
+    if (x.ends_with("/member-1.crt") || x.ends_with("/member-1.key"))
+      x = name + x.substr(x.rfind('.'));
+    else if (x.ends_with("/ca.crt"))
+      x = other.certificates() + "/ca.crt";
+  process child{kvnode};
+  await("the start", [&] {
+    return servers.log_of(1).find("serves HTTP") != std::string::npos;
+  });
+  CHECK(servers.log_of(1).find("would refuse") != std::string::npos);
+}
+
+TEST_CASE("each port serves only what its flag of etcd says") {
+  temporary_directory home;
+  auto url = [](uint16_t x) { return "http://127.0.0.1:" + std::to_string(x); };
+  auto [clients, http, peers, more_peers]
+    = std::array{free_port(), free_port(), free_port(), free_port()};
+  auto has_gateway = true;
+  SUBCASE("with the gateway") {
+    // nop
+  }
+  SUBCASE("without it") {
+    has_gateway = false;
+  }
+  process child{
+    {.args = {KVNODE_PATH, "etcd", "--listen-client-urls", url(clients),
+              "--listen-client-http-urls", url(http), "--listen-peer-urls",
+              url(peers) + "," + url(more_peers),
+              "--initial-advertise-peer-urls", url(peers),
+              has_gateway ? "--name=a" : "--enable-grpc-gateway=false"},
+     .environment = {},
+     .directory = home.path(),
+     .log = home.path() + "/log"}};
+  http_client plain{http};
+  await("health", [&] { return plain.get("/health").status == 200; });
+  CHECK(connect_to(more_peers, deadline{seconds(10)}));
+  for (auto port : {clients, http})
+    CHECK(http_client{port}.post("/v3/kv/range", R"({"key":"YQ=="})").status
+          == (has_gateway ? 200 : 404));
+  CHECK(plain.put("/kv/a", "1").status == (has_gateway ? 204 : 404));
+  auto serves_grpc = [&](uint16_t port) {
+    auto log = home.path() + "/" + std::to_string(port);
+    process curl{
+      {.args = {"/bin/sh", "-c",
+                "curl -si --noproxy '*' --http2-prior-knowledge -d '' "
+                "-H 'content-type: application/grpc' "
+                  + url(port) + "/etcdserverpb.KV/Range"},
+       .environment = {},
+       .directory = home.path(),
+       .log = log}};
+    REQUIRE(curl.wait(seconds(20)));
+    REQUIRE(contents_of(log).find("grpc-status") != std::string::npos);
+    return contents_of(log).find("grpc-status: 12") == std::string::npos;
+  };
+  CHECK(serves_grpc(clients));
+  CHECK(!serves_grpc(http));
+}
+
+TEST_CASE("clients get no TLS above --tls-max-version") {
+  cluster servers{
+    {.members = 1, .secured = true, .args = {"--tls-max-version", "1.2"}}};
+  servers.start_all();
+  auto connects = [&](const std::string& version) {
+    temporary_directory home;
+    process curl{{.args = {"/bin/sh", "-c",
+                           "curl -sk --noproxy '*' --tlsv" + version
+                             + " https://127.0.0.1:"
+                             + std::to_string(servers.http_port(1)) + "/livez"},
+                  .environment = {},
+                  .directory = home.path(),
+                  .log = home.path() + "/log"}};
+    auto end = curl.wait(seconds(20));
+    return end && end->code == 0;
+  };
+  await("the member", [&] { return connects("1.2"); });
+  CHECK(!connects("1.3"));
 }

@@ -13,6 +13,7 @@
 
 #include <unistd.h>
 
+#include <cstring>
 #include <filesystem>
 
 namespace kvnode {
@@ -29,6 +30,13 @@ kvnode does the same if it is started under the name etcd. Its further options
 can be set by the KVNODE_* variables.
 
 )";
+
+std::vector<std::string> variable_names() {
+  std::vector<std::string> result;
+  for (auto* i = environ; *i != nullptr; ++i)
+    result.emplace_back(*i, std::strcspn(*i, "="));
+  return result;
+}
 
 void make_data_dir(const flag_set& flags) {
   namespace fs = std::filesystem;
@@ -83,11 +91,13 @@ void add_automatic_certificates(flag_set& flags) {
     flags.set("cert-file", path + ".crt");
     flags.set("key-file", path + ".key");
   }
-  if (flags.is_on("peer-auto-tls") && peer_listener_of(flags).uses_tls
-      && flags.get("peer-cert-file").empty()) {
-    if (flags.is_on("peer-client-cert-auth")
-        || !flags.get("peer-trusted-ca-file").empty()
-        || !flags.get("peer-crl-file").empty())
+  auto checks_peers = flags.is_on("peer-client-cert-auth")
+                      || !flags.get("peer-trusted-ca-file").empty()
+                      || !flags.get("peer-crl-file").empty();
+  // Also with http: see `offers_peers_tls`.
+  if (flags.is_on("peer-auto-tls") && flags.get("peer-cert-file").empty()
+      && (peer_listener_of(flags).uses_tls || !checks_peers)) {
+    if (checks_peers)
       throw invalid_option{"--peer-auto-tls admits every peer. To check them, "
                            "set --peer-cert-file and --peer-key-file instead"};
     make_data_dir(flags);
@@ -115,7 +125,7 @@ options parse_translated(const argument_list& args,
 
 options options_as_etcd(const argument_list& args,
                         const environment& variables) {
-  flag_set flags{args, variables};
+  flag_set flags{args, variables, variable_names()};
   if (flags.is_on("help"))
     throw text_wanted{about_etcd + etcd::describe_flags()};
   if (flags.is_on("version"))
@@ -127,9 +137,8 @@ options options_as_etcd(const argument_list& args,
   auto translated = options_for(flags);
   auto early = parse_translated(translated, variables);
   set_log_style({early.format, {}});
-  if (auto names = ignored_flags(flags); !names.empty())
-    tell(STDERR_FILENO, raft::log_level::warning,
-         fmt::format("without effect in kvnode: {}", fmt::join(names, ", ")));
+  for (const auto& x : warnings_about(flags))
+    tell(STDERR_FILENO, raft::log_level::warning, x);
   auto place = place_of_member(flags, variables);
   make_data_dir(flags);
   translated.push_back(fmt::format("--id={}", place.id));

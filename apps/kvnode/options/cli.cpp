@@ -25,6 +25,12 @@ option_value tls_mode_for(raft::tls_mode& to) {
     "MODE");
 }
 
+option_value tls_version_for(raft::admin::tls_version& to) {
+  using enum raft::admin::tls_version;
+  return one_of(to, {{v1_2, {"1.2", "tls1.2"}}, {v1_3, {"1.3", "tls1.3"}}},
+                "N");
+}
+
 option_rows member_rows(options& to) {
   return {
     {"--id", number_between(to.node.id.value, 1, raft::max_member_id),
@@ -32,8 +38,8 @@ option_rows member_rows(options& to) {
     {"--cluster", member_addresses(to.node.members),
      "Raft addresses of the initial members in order of id: HOST:PORT or "
      "http://HOST:PORT [127.0.0.1:9021]"},
-    {"--listen", one_address(to.node.listen),
-     "Accept peers at this address instead of this member's entry in "
+    {"--listen", addresses_to_listen_at(to.node.listen),
+     "Accept peers at these addresses instead of this member's entry in "
      "--cluster"},
     {"--cluster-id", id_of_cluster(to.node.cluster),
      "Refuse a data directory or peers of another cluster: 16 hexadecimal "
@@ -72,6 +78,8 @@ option_rows http_rows(options& to) {
     {"--listen-clients", urls_to_listen_at(to.listen_urls),
      "Serve clients at these URLs, in place of --host, --port and "
      "--tls-clients"},
+    {"--listen-http", urls_to_listen_at(to.http_urls),
+     "Also serve clients at these URLs, but without gRPC"},
     {"--listen-metrics", urls_to_listen_at(to.metrics_urls),
      "Serve only metrics and health checks at these URLs, without a token"},
     {"--http-threads", number_between(to.http_threads, 1, 64),
@@ -99,6 +107,9 @@ option_rows http_rows(options& to) {
      one_of(to.has_bare_keys, {{true, {"on"}}, {false, {"off"}}}),
      "on: a path that is no route names a key, as in raftexample; off: it is "
      "not found"},
+    {"--json-gateway",
+     one_of(to.has_gateway, {{true, {"on"}}, {false, {"off"}}}),
+     "on: serve etcd's API also as JSON, below /v3/; off: only by gRPC"},
     {"--name", member_name(to.name),
      "This member's name in etcd's list of members [kvnode-N]"},
     {"--advertise-client-urls", urls_for_clients(to.client_urls),
@@ -144,7 +155,6 @@ option_rows backup_rows(options& to) {
 }
 
 option_rows security_rows(options& to) {
-  using enum raft::admin::tls_version;
   return {
     {"--tls-cert", file_name(to.node.tls.files.certificate),
      "Certificate of this member, then those between it and the authority"},
@@ -169,10 +179,9 @@ option_rows security_rows(options& to) {
      "Revocation list of that authority"},
     {"--tls-ciphers", cipher_names(to.ciphers),
      "Of the suites of TLS 1.2 with ECDHE and GCM or ChaCha20, use only these"},
-    {"--tls-min-version",
-     one_of(to.oldest_tls,
-            {{v1_2, {"1.2", "tls1.2"}}, {v1_3, {"1.3", "tls1.3"}}}, "N"),
+    {"--tls-min-version", tls_version_for(to.oldest_tls),
      "The oldest version of TLS that clients may use: 1.2 or 1.3"},
+    {"--tls-max-version", tls_version_for(to.newest_tls), "The newest one"},
   };
 }
 

@@ -32,6 +32,9 @@ struct client_port {
   raft::tls_mode tls = raft::tls_mode::off;
   /// As in `connection_facts`.
   bool only_monitors = false;
+  bool only_routes = false;
+  /// If the host is `0.0.0.0`, this takes IPv6 as well.
+  bool has_both_families = true;
 };
 
 /// The options from the command line, the environment and the configuration
@@ -93,6 +96,9 @@ struct options {
   bool has_open_metrics = false;
   /// If not empty, it is logged when the member has caught up.
   std::string ready_line{};
+  std::vector<std::string> http_urls{};
+  raft::admin::tls_version newest_tls = raft::admin::tls_version::v1_3;
+  bool has_gateway = true;
 
   bool serves_tls() const {
     return client_tls != raft::tls_mode::off

@@ -1,5 +1,7 @@
 #include "kvnode/options/exposure.hpp"
 
+#include <caf/raft/support/tcp_socket.hpp>
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -31,7 +33,9 @@ std::string exposure_warning(const options& opts,
     if (opts.client_tls != raft::tls_mode::required)
       problems.emplace_back("requests are not encrypted (--tls-cert)");
   }
-  if (!is_local(peers) && node.tls.peers != raft::tls_mode::required)
+  auto for_peers = raft::parse_listen_addresses(peers);
+  if ((!for_peers || !std::ranges::all_of(*for_peers, is_local))
+      && node.tls.peers != raft::tls_mode::required)
     problems.emplace_back("everyone can pose as a member (--tls-ca)");
   if (problems.empty())
     return {};

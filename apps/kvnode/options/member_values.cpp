@@ -5,9 +5,12 @@
 
 #include <caf/raft/admin/member_changes.hpp>
 #include <caf/raft/http/access.hpp>
+#include <caf/raft/http/tls_stream.hpp>
 #include <caf/raft/node_address.hpp>
+#include <caf/raft/support/tcp_socket.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <charconv>
 
@@ -68,11 +71,14 @@ std::string read_origin(const std::string& text) {
 
 } // namespace
 
-option_value one_address(std::string& to) {
+option_value addresses_to_listen_at(std::string& to) {
   auto take = [&to](const std::string& x) {
-    to = read_address(read_text(x, an_address));
+    auto all = raft::parse_listen_addresses(read_text(x, an_address));
+    if (!all)
+      throw invalid_option{all.error().text};
+    to = fmt::format("{}", fmt::join(*all, ","));
   };
-  return {"ADDR", take};
+  return {"ADDR[,ADDR...]", take};
 }
 
 option_value member_addresses(std::vector<std::string>& to) {
@@ -123,9 +129,10 @@ option_value urls_to_listen_at(std::vector<std::string>& to) {
 option_value cipher_names(std::vector<std::string>& to) {
   return list_of(
     to, "NAME", "names of cipher suites", [](const std::string& x) {
-      if (!x.starts_with("TLS_"))
+      auto name = x.ends_with("POLY1305") ? x + "_SHA256" : x;
+      if (!raft::admin::is_known_cipher(name))
         refuse_value(x, "a name such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
-      return x.ends_with("POLY1305") ? x + "_SHA256" : x;
+      return name;
     });
 }
 

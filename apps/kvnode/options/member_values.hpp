@@ -8,7 +8,8 @@
 
 namespace kvnode {
 
-option_value one_address(std::string& to);
+/// As `node_settings::listen`.
+option_value addresses_to_listen_at(std::string& to);
 
 option_value member_addresses(std::vector<std::string>& to);
 

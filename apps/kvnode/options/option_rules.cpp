@@ -132,6 +132,15 @@ void complete_encryption(options& xs) {
       "TLS between members needs --tls-cert, --tls-key and --tls-ca"};
   if (files.authority.empty() && !files.revoked.empty())
     throw invalid_option{"--tls-crl needs --tls-ca"};
+  if (xs.node.tls.peers != required && !files.revoked.empty())
+    throw invalid_option{
+      "--tls-crl keeps nobody out without --tls-peers required"};
+  if (xs.newest_tls < xs.oldest_tls)
+    throw invalid_option{"--tls-max-version is below --tls-min-version"};
+  if (xs.newest_tls == raft::admin::tls_version::v1_2 && !xs.ciphers.empty()
+      && std::ranges::none_of(xs.ciphers, raft::admin::is_good_cipher))
+    throw invalid_option{"--tls-max-version 1.2 needs a suite with ECDHE and "
+                         "GCM or ChaCha20 in --tls-ciphers"};
   auto& served = xs.client_files;
   if (served.certificate.empty() != served.key.empty())
     throw invalid_option{
@@ -146,7 +155,7 @@ void complete_encryption(options& xs) {
 
 /// An address that is listed with both schemes takes both.
 void add_ports(options& to, const std::vector<std::string>& urls,
-               bool only_monitors) {
+               bool only_monitors, bool only_routes) {
   using enum raft::tls_mode;
   for (const auto& text : urls) {
     auto url = parse_url(text).value_or(server_url{});
@@ -156,7 +165,7 @@ void add_ports(options& to, const std::vector<std::string>& urls,
     client_port next{url.host(),
                      static_cast<uint16_t>(std::stoul(
                        url.address.substr(url.address.rfind(':') + 1))),
-                     url.uses_tls ? required : off, only_monitors};
+                     url.uses_tls ? required : off, only_monitors, only_routes};
     auto same = std::ranges::find_if(to.ports, [&](auto& x) {
       return x.host == next.host && x.port == next.port && x.port != 0;
     });
@@ -171,19 +180,30 @@ void add_ports(options& to, const std::vector<std::string>& urls,
 }
 
 void complete_ports(options& xs) {
-  add_ports(xs, xs.listen_urls, false);
+  add_ports(xs, xs.listen_urls, false, false);
   if (xs.ports.empty())
     xs.ports.push_back({xs.http_host, xs.http_port, xs.client_tls});
   xs.http_host = xs.ports.front().host;
   xs.http_port = xs.ports.front().port;
   xs.client_tls = xs.ports.front().tls;
-  add_ports(xs, xs.metrics_urls, true);
+  add_ports(xs, xs.http_urls, false, true);
+  add_ports(xs, xs.metrics_urls, true, false);
+  for (auto& x : xs.ports)
+    x.has_both_families = std::ranges::none_of(xs.ports, [&](auto& y) {
+      return y.port == x.port && y.host.find(':') != y.host.npos;
+    });
   if (!xs.client_files.authority.empty() && !xs.serves_tls())
     throw invalid_option{"--tls-client-ca needs --tls-clients required"};
   if (xs.client_files.authority.empty()
       && (!xs.client_files.revoked.empty() || xs.logins.by_certificate))
     throw invalid_option{
       "--tls-client-crl and --certificate-users need --tls-client-ca"};
+  if (!xs.client_files.revoked.empty()
+      && std::ranges::count(xs.ports, raft::tls_mode::required,
+                            &client_port::tls)
+           == 0)
+    throw invalid_option{
+      "--tls-client-crl keeps nobody out unless a port requires TLS"};
 }
 
 /// Whether a path, which need not exist, is a directory or lies below it.

@@ -39,9 +39,11 @@ raft::result_of<std::vector<std::string>>
 client_ports::bind(const client_port& rules,
                    const std::vector<std::string>& addresses) {
   // Two names may have one address.
-  auto missing = addresses;
+  auto missing = rules.has_both_families ? raft::with_both_families(addresses)
+                                         : addresses;
   for (const auto& [address, known] : bound_)
-    if (known.tls == rules.tls && known.only_monitors == rules.only_monitors)
+    if (known.tls == rules.tls && known.only_monitors == rules.only_monitors
+        && known.only_routes == rules.only_routes)
       std::erase(missing, address);
   if (missing.empty())
     return addresses;
@@ -57,10 +59,12 @@ stream_opener client_ports::make_opener(const options& opts,
                                         const client_files& files) const {
   auto open = make_stream_opener(
     [bound = bound_](int fd) { return rules_for(bound, fd).tls; },
-    files.certificate, {opts.oldest_tls, opts.ciphers});
+    files.certificate, {opts.oldest_tls, opts.ciphers, opts.newest_tls});
   return [open, bound = bound_](raft::tcp_socket socket) {
     auto result = open(std::move(socket));
-    result->only_monitors = rules_for(bound, result->fd()).only_monitors;
+    auto rules = rules_for(bound, result->fd());
+    result->only_monitors = rules.only_monitors;
+    result->only_routes = rules.only_routes;
     return result;
   };
 }

@@ -48,7 +48,7 @@ make_facts(const options& opts, const client_files& files,
   result->max_value = opts.max_value;
   result->name = opts.name;
   result->max_parts = opts.max_parts;
-  result->peers_use_tls = opts.node.tls.peers != raft::tls_mode::off;
+  result->peers_use_tls = opts.node.tls.peers == raft::tls_mode::required;
   result->has_bare_keys = opts.has_bare_keys;
   result->logins = opts.logins;
   result->client_urls = client_urls_of(opts, bound, machine_name());
@@ -59,7 +59,7 @@ http_settings make_http_settings(const options& opts,
                                  const std::shared_ptr<server_facts>& facts) {
   http_settings result;
   result.open_grpc = etcd::grpc_methods(facts);
-  result.routes.gateway = etcd::gateway_routes(facts);
+  result.routes.gateway = etcd::gateway_routes(facts, opts.has_gateway);
   result.has_caught_up = [facts] { return facts->has_caught_up.load(); };
   result.has_leader = [facts] { return facts->has_leader.load(); };
   result.threads = opts.http_threads;

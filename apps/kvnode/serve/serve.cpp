@@ -219,6 +219,19 @@ void warn_of_reach(log_output& lines, options opts, const client_port& at,
     warn(text);
 }
 
+void warn_of_ciphers(log_output& lines, const options& opts) {
+  auto unused = opts.ciphers;
+  // Those of TLS 1.3 name no exchange of keys, and are always on.
+  std::erase_if(unused, [](auto& x) {
+    return raft::admin::is_good_cipher(x) || x.find("_WITH_") == x.npos;
+  });
+  if (!unused.empty())
+    lines.say({raft::log_level::warning,
+               {},
+               fmt::format("these cipher suites are too weak to be offered: {}",
+                           fmt::join(unused, ", "))});
+}
+
 /// Sets what this process does when the member logs, is removed or fails.
 void handle_events(raft::node_settings& node, log_output& lines) {
   // A removed member shuts down cleanly, and at once: it cannot serve.
@@ -360,6 +373,7 @@ int serve_member(options opts, const environment& variables,
   if (!files)
     return complain(files.error().text);
   report_left_out(opts, *files, lines);
+  warn_of_ciphers(lines, opts);
   auto await_signal = [&](std::chrono::milliseconds limit) {
     return await_end(signals, on_terminal, limit) != 0;
   };

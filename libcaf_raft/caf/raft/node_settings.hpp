@@ -32,7 +32,7 @@ struct node_settings {
   /// ids. A cluster of one member may use port 0: any free one.
   std::vector<std::string> members{"127.0.0.1:9021"};
   /// Where to accept connections from peers, if not at this member's address in
-  /// `members`.
+  /// `members`. Numeric addresses may follow, after commas.
   std::string listen{};
   /// The directory for durable state, created if it does not exist. Only one
   /// process may use it at a time.

@@ -476,3 +476,19 @@ TEST_CASE("a member announces URLs that clients can connect to") {
 TEST_CASE("the library states the version of the project to other members") {
   CHECK(to_string(caf::raft::this_release) == CAF_RAFT_VERSION);
 }
+
+TEST_CASE("a restriction that cannot take effect is refused by its name") {
+  for (auto [args, name] : std::vector<std::pair<words, std::string>>{
+         {{"--tls-ca=c", "--tls-crl=d", "--tls-peers=off"}, "--tls-crl"},
+         {{"--tls-ca=c", "--tls-crl=d", "--tls-peers=optional"}, "--tls-crl"},
+         {{"--tls-client-ca=c", "--tls-client-crl=d", "--tls-clients=optional"},
+          "--tls-client-crl"},
+         {{"--tls-ciphers=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA265"}, "SHA265"},
+         {{"--tls-ciphers=TLS_RSA_WITH_RC4_128_SHA", "--tls-max-version=1.2"},
+          "needs a suite"},
+         {{"--tls-min-version=1.3", "--tls-max-version=1.2"}, "is below"}}) {
+    args.insert(args.end(), {"--tls-cert=a", "--tls-key=b"});
+    auto message = refused(args);
+    CHECK_MESSAGE(message.find(name) != std::string::npos, message);
+  }
+}

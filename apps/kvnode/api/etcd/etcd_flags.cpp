@@ -3,6 +3,7 @@
 #include "kvnode/api/etcd/flag_table.hpp"
 #include "kvnode/text.hpp"
 
+#include <caf/raft/http/credentials.hpp>
 #include <caf/raft/support/watched_files.hpp>
 
 #include <boost/algorithm/string/case_conv.hpp>
@@ -10,6 +11,7 @@
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace kvnode::etcd {
 
@@ -39,21 +41,77 @@ std::string text_of_node(const std::string& name, const YAML::Node& x) {
     return fmt::format("{}", fmt::join(x.as<std::vector<std::string>>(), ","));
   if (is_boolean_flag(name))
     return x.as<bool>() ? "true" : "false";
-  auto result = x.as<std::string>();
-  // The file counts nanoseconds.
-  if (auto number = parse_number(result);
-      number
-      && (name == "corrupt-check-time"
-          || name == "watch-progress-notify-interval"))
-    return *number == 0 ? "" : fmt::format("{}ms", *number / 1'000'000);
-  return result;
+  return as_on_command_line(name, x.as<std::string>());
 }
 
-/// Returns the flag for a key below `SIDE-transport-security`.
-std::string flag_of_transport(const std::string& side, const std::string& key) {
-  if (key.starts_with("allowed-"))
-    return side + "-cert-" + key;
-  return side == "peer" || key == "crl-file" ? side + '-' + key : key;
+bool is_flag(const std::string& name) {
+  return std::ranges::count(flag_names(), name) > 0;
+}
+
+/// The keys of the file that are not named like their flags. Those of nested maps are joined
+/// by dots. Those without a flag have no effect in etcd either.
+constexpr std::pair<std::string_view, std::string_view> renamed_keys[] = {
+  {"snapshot-catch-up-entries", "snapshot-catchup-entries"},
+  {"hostwhitelist", "host-whitelist"},
+  {"socket-options.reuse-address", "socket-reuse-address"},
+  {"socket-options.reuse-port", "socket-reuse-port"},
+  {"discovery-config.token", "discovery-token"},
+  {"discovery-config.client.endpoints", "discovery-endpoints"},
+  {"client-transport-security.skip-client-san-verification", ""},
+  {"grpc-additional-server-options", ""},
+};
+
+/// Returns the flag for a key of the file, if there is any.
+std::string flag_of_key(const std::string& key) {
+  auto name = stable_name(key);
+  for (auto [own, flag] : renamed_keys)
+    if (name == own)
+      return std::string{flag};
+  // Only those of a discovery that is refused anyway.
+  if (name.starts_with("discovery-config."))
+    return {};
+  for (std::string side : {"client", "peer"}) {
+    auto prefix = side + "-transport-security.";
+    if (!name.starts_with(prefix))
+      continue;
+    name.erase(0, prefix.size());
+    if (name.starts_with("allowed-"))
+      return side.append("-cert-").append(name);
+    if (side == "peer" || name == "crl-file")
+      return side.append("-").append(name);
+  }
+  return name;
+}
+
+using key_visitor = std::function<void(const std::string&, const YAML::Node&)>;
+
+/// Visits the values as etcd sees them: in any case of the keys, and with merged maps first.
+void visit_keys(const YAML::Node& map, const std::string& prefix,
+                const key_visitor& each, int depth = 0) {
+  // An anchor may contain itself.
+  constexpr int max_depth = 8;
+  if (depth > max_depth)
+    throw YAML::Exception{map.Mark(), "the maps are nested too deeply"};
+  if (auto merged = map["<<"]; merged && merged.IsSequence())
+    for (auto i = merged.size(); i-- > 0;)
+      visit_keys(merged[i], prefix, each, depth + 1);
+  else if (merged)
+    visit_keys(merged, prefix, each, depth + 1);
+  for (const auto& x : map) {
+    auto own = boost::to_lower_copy(x.first.as<std::string>());
+    auto key = prefix + own;
+    if (own == "<<")
+      continue;
+    // etcd's file can reach the fields of its structs, too.
+    if (key == "clienttlsinfo" || key == "peertlsinfo")
+      throw YAML::Exception{x.first.Mark(),
+                            "expected client-transport-security or "
+                            "peer-transport-security in place of this key"};
+    if (x.second.IsMap() && !is_flag(flag_of_key(key)))
+      visit_keys(x.second, key + '.', each, depth + 1);
+    else
+      each(key, x.second);
+  }
 }
 
 } // namespace
@@ -72,19 +130,26 @@ std::vector<std::string> items_of(std::string_view list) {
 // -- reading ------------------------------------------------------------------
 
 flag_set::flag_set(const std::vector<std::string>& args,
-                   const std::function<const char*(const char*)>& variables) {
+                   const std::function<const char*(const char*)>& variables,
+                   const std::vector<std::string>& variable_names) {
+  std::ranges::copy_if(variable_names, std::back_inserter(unknown_),
+                       [](auto& x) { return x.starts_with("ETCD_"); });
   for (const auto& name : flag_names())
     for (const auto* prefix : {"ETCD_EXPERIMENTAL_", "ETCD_"}) {
       auto variable = prefix + boost::to_upper_copy(name);
       std::ranges::replace(variable, '-', '_');
+      std::erase(unknown_, variable);
       if (const auto* value = variables ? variables(variable.c_str()) : nullptr)
         set(name, value);
     }
   read_arguments(args);
   if (auto path = get("config-file");
       !path.empty() && !is_on("help") && !is_on("version")) {
-    values_.clear();
+    auto dropped = std::exchange(values_, {});
     read_file(path);
+    for (const auto& [name, value] : dropped)
+      if (name != "config-file" && get(name) != value)
+        overridden_.push_back("--" + name);
   }
 }
 
@@ -97,13 +162,12 @@ void flag_set::read_arguments(const std::vector<std::string>& args) {
                   : stable_name(flag.substr(
                     std::min(flag.find_first_not_of('-'), flag.size())));
     if (!flag.starts_with('-')
-        || (std::ranges::count(flag_names(), name) == 0 && name != "help"
-            && name != "version"))
+        || (!is_flag(name) && name != "help" && name != "version"))
       throw std::runtime_error{
         fmt::format("'{}' is not a flag of etcd (see --help)", flag)};
     if (equals != i->npos)
       set(name, i->substr(equals + 1));
-    else if (is_boolean_flag(name))
+    else if (is_boolean_flag(name) || is_obsolete_flag(name))
       set(name, "true");
     else if (++i != args.end() && !i->starts_with("--"))
       set(name, *i);
@@ -117,19 +181,17 @@ void flag_set::read_file(const std::string& path) {
     auto root = YAML::Load(raft::read_file(path).value());
     if (!root.IsMap() && !root.IsNull())
       throw std::runtime_error{path + ": expected lines like name: value"};
-    for (const auto& x : root) {
-      auto key = stable_name(x.first.as<std::string>());
-      if (!key.ends_with("-transport-security")) {
-        set(key, x.second.IsMap() ? YAML::Dump(x.second)
-                                  : text_of_node(key, x.second));
-        continue;
-      }
-      for (const auto& y : x.second) {
-        auto name = flag_of_transport(key.substr(0, key.find('-')),
-                                      y.first.as<std::string>());
-        set(name, text_of_node(name, y.second));
-      }
-    }
+    auto take = [this](const std::string& key, const YAML::Node& x) {
+      auto name = flag_of_key(key);
+      if (is_flag(name))
+        set(name, x.IsMap() ? YAML::Dump(x) : text_of_node(name, x));
+      else if (key.ends_with("-transport-security") && !x.IsNull())
+        throw YAML::Exception{x.Mark(), "expected lines like name: value"};
+      else if (!name.empty() && !x.IsNull())
+        unknown_.push_back(key);
+    };
+    if (root.IsMap())
+      visit_keys(root, {}, take);
   } catch (const YAML::Exception& x) {
     throw std::runtime_error{
       fmt::format("{}, line {}: {}", path, x.mark.line + 1, x.msg)};
@@ -256,6 +318,16 @@ member_place initial_place(const flag_set& flags) {
       result.id = result.members.size();
   }
   return result;
+}
+
+bool offers_peers_tls(const flag_set& flags) {
+  if (peer_listener_of(flags).uses_tls
+      || flags.get("peer-trusted-ca-file").empty())
+    return false;
+  return static_cast<bool>(raft::tls_context::open(
+    {flags.get("peer-cert-file"), flags.get("peer-key-file"),
+     flags.get("peer-trusted-ca-file")},
+    raft::tls_purpose::members));
 }
 
 bool serves_https(const flag_set& flags) {

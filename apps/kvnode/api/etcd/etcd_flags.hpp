@@ -15,8 +15,10 @@ namespace kvnode::etcd {
 class flag_set {
 public:
   /// Reads the command line and the variables, or only the file that one of them names.
+  /// @param variable_names Of all that are set, to find those that are unknown.
   flag_set(const std::vector<std::string>& args,
-           const std::function<const char*(const char*)>& variables);
+           const std::function<const char*(const char*)>& variables,
+           const std::vector<std::string>& variable_names = {});
 
   std::string get(const std::string& name,
                   const std::string& otherwise = {}) const;
@@ -35,11 +37,23 @@ public:
     return values_;
   }
 
+  /// The variables, or the keys of the file, that stand for no flag.
+  const std::vector<std::string>& unknown() const {
+    return unknown_;
+  }
+
+  /// The flags that were dropped for the file, with their dashes.
+  const std::vector<std::string>& overridden() const {
+    return overridden_;
+  }
+
 private:
   void read_arguments(const std::vector<std::string>& args);
   void read_file(const std::string& path);
 
   std::map<std::string, std::string> values_;
+  std::vector<std::string> unknown_;
+  std::vector<std::string> overridden_;
 };
 
 /// A member among the others, as `--id`, `--cluster` and `--join` describe it.
@@ -56,7 +70,7 @@ std::string data_dir_of(const flag_set& flags);
 /// Returns the URL at which the others reach this member.
 server_url peer_url_of(const flag_set& flags);
 
-/// Returns the URL at which it accepts them.
+/// Returns the main URL at which it accepts them.
 server_url peer_listener_of(const flag_set& flags);
 
 /// Returns the members in `--initial-cluster`, by their names.
@@ -71,11 +85,18 @@ member_place initial_place(const flag_set& flags);
 /// Returns whether any URL for clients or metrics begins with `https`.
 bool serves_https(const flag_set& flags);
 
+/// Returns whether a member with `http` for its peers has certificates for them. It then also
+/// speaks TLS, so that the others can change to `https` one by one.
+bool offers_peers_tls(const flag_set& flags);
+
 /// Returns all options except for those of the place.
 std::vector<std::string> options_for(const flag_set& flags);
 
 /// Returns the flags that have no effect, with their dashes.
 std::vector<std::string> ignored_flags(const flag_set& flags);
+
+/// Returns a line for each way in which the member does other than it was told.
+std::vector<std::string> warnings_about(const flag_set& flags);
 
 /// Replaces the names of kvnode's options in a message by those of etcd's flags.
 std::string with_etcd_names(std::string_view message);

@@ -35,7 +35,8 @@ result_of<client_files> open_files(const server_settings& cfg,
                                    const logger& say) {
   client_files result;
   auto& tls = cfg.tls;
-  if (!tls.certificate.empty() || !tls.key.empty() || !tls.authority.empty()) {
+  if (!tls.certificate.empty() || !tls.key.empty() || !tls.authority.empty()
+      || !tls.revoked.empty()) {
     auto found = open_for_clients(tls);
     if (!found)
       return found.error();
@@ -64,7 +65,7 @@ result_of<tcp_listener> listen_as(const server_settings& cfg) {
   auto found = look_up_address(address);
   if (!found)
     return refuse(found.error());
-  auto result = tcp_listener::bind(*found);
+  auto result = tcp_listener::bind(with_both_families(*found));
   if (!result)
     return refuse(result.error());
   if (auto ok = result->listen(SOMAXCONN); !ok)

@@ -27,8 +27,8 @@ void grpc_stream::open(const grpc_head& head, std::optional<timespan> timeout) {
   opened_ = session_.owner_.now();
   if (timeout)
     deadline_ = opened_ + *timeout + timeout_grace;
-  if (session_.cfg_.open_grpc
-      && !session_.owner_.facts_of_connection().only_monitors)
+  if (auto port = session_.owner_.facts_of_connection();
+      session_.cfg_.open_grpc && !port.only_monitors && !port.only_routes)
     call_ = session_.cfg_.open_grpc(head, *this);
   if (!call_)
     finish(grpc_code::unimplemented,

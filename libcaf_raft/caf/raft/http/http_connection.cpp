@@ -226,7 +226,8 @@ std::string http_connection::client_address() const {
 connection_facts http_connection::facts_of_connection() const {
   if (is_closed())
     return {.only_monitors = true};
-  return {stream_->certified_name, stream_->only_monitors};
+  return {stream_->certified_name, stream_->only_monitors,
+          stream_->only_routes};
 }
 
 } // namespace caf::raft::admin

@@ -47,6 +47,8 @@ struct connection_facts {
   std::string_view certified_name{};
   /// It may use only `route_options::monitoring_rows`.
   bool only_monitors = false;
+  /// It may use routes, but no method of gRPC.
+  bool only_routes = false;
 };
 
 /// A complete request. Points into the parser's memory.

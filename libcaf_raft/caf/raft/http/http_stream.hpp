@@ -69,6 +69,7 @@ public:
   // As in `connection_facts`.
   std::string certified_name;
   bool only_monitors = false;
+  bool only_routes = false;
 };
 
 /// Makes a stream for a socket that was accepted.

@@ -89,6 +89,8 @@ public:
       SSL_CTX_set_alpn_select_cb(next.get(), choose_offered, nullptr);
       if (rules_.oldest == tls_version::v1_2)
         allow_tls_1_2(next.get(), rules_.ciphers);
+      if (rules_.newest == tls_version::v1_2)
+        SSL_CTX_set_max_proto_version(next.get(), TLS1_2_VERSION);
       prepared_ = std::move(next);
     }
     return prepared_;
@@ -253,6 +255,15 @@ private:
 };
 
 } // namespace
+
+bool is_known_cipher(const std::string& name) {
+  // OpenSSL is often built without these.
+  for (std::string_view keys : {"TLS_RSA", "TLS_ECDHE_RSA", "TLS_ECDHE_ECDSA"})
+    for (const auto* rest : {"_WITH_RC4_128_SHA", "_WITH_3DES_EDE_CBC_SHA"})
+      if (name.starts_with(keys) && name.substr(keys.size()) == rest)
+        return true;
+  return OPENSSL_cipher_name(name.c_str()) != std::string_view{"(NONE)"};
+}
 
 bool is_good_cipher(const std::string& name) {
   std::string_view own = OPENSSL_cipher_name(name.c_str());

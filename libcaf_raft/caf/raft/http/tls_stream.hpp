@@ -15,7 +15,11 @@ struct tls_rules {
   tls_version oldest = tls_version::v1_3;
   /// The suites of TLS 1.2 that clients may use, by their names at IANA; empty: all good ones.
   std::vector<std::string> ciphers{};
+  tls_version newest = tls_version::v1_3;
 };
+
+/// Returns whether this is the name of any suite, be it a weak one or one of TLS 1.3.
+bool is_known_cipher(const std::string& name);
 
 /// Returns whether a suite of TLS 1.2 has only the parts that 1.3 has kept.
 bool is_good_cipher(const std::string& name);

@@ -13,7 +13,9 @@
 
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <future>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
@@ -56,7 +58,12 @@ public:
   void on(const listen_at& msg) {
     on(stop_accepting{});
     wanted_ = msg;
-    auto parts = split_address(msg.address);
+    auto all = parse_listen_addresses(msg.address);
+    if (!all)
+      return on_failure(all.error());
+    wanted_.address = all->front();
+    further_.assign(all->begin() + 1, all->end());
+    auto parts = split_address(wanted_.address);
     if (!parts)
       return on_failure(parts.error());
     own_ = {parts->host, parts->port, {}, cfg_.is_listen_address};
@@ -131,7 +138,10 @@ private:
 
   void open() {
     close();
-    auto sockets = tcp_listener::bind(where_to_listen(own_, nodes_elsewhere_));
+    auto addresses = where_to_listen(own_, nodes_elsewhere_);
+    std::ranges::transform(further_, std::back_inserter(addresses),
+                           numeric_address);
+    auto sockets = tcp_listener::bind(with_both_families(addresses));
     if (!sockets)
       return on_failure(sockets.error());
     if (auto ok = sockets->listen(peer_backlog); !ok)
@@ -232,6 +242,8 @@ private:
   /// Has no owner while no connections are accepted.
   listen_at wanted_;
   own_address own_;
+  /// The addresses after the first one, which is in `wanted_`.
+  std::vector<std::string> further_;
   std::vector<io::accept_handle> doormen_;
   /// Numeric addresses, for people.
   std::vector<std::string> listening_at_;

@@ -44,7 +44,8 @@ open_certificate(const node_settings& cfg, const logger& say) {
   }
   auto text = fmt::format("other members would refuse {}: {}",
                           files.certificate, problem);
-  if (cfg.tls.peers == tls_mode::required)
+  // A lone member has no peer that could refuse it.
+  if (cfg.tls.peers == tls_mode::required && cfg.members.size() > 1)
     return failure{errc::invalid_argument, text};
   say.warning(text);
   return found;

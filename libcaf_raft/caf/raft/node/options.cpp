@@ -8,8 +8,10 @@
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/node.hpp"
 #include "caf/raft/restored_state.hpp"
+#include "caf/raft/support/tcp_socket.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <filesystem>
 
@@ -73,10 +75,10 @@ result_of<done> detail::tidy(node_settings& cfg) {
     if (!seen.insert(x).second && !(cfg.join && x == own))
       return bad(fmt::format("the list of members contains {} twice", x));
   if (!cfg.listen.empty()) {
-    auto address = parse_address(cfg.listen);
-    if (!address)
-      return address.error();
-    cfg.listen = *address;
+    auto addresses = parse_listen_addresses(cfg.listen);
+    if (!addresses)
+      return addresses.error();
+    cfg.listen = fmt::format("{}", fmt::join(*addresses, ","));
   }
   cfg.bootstrap_wait = std::clamp(cfg.bootstrap_wait, timespan{}, longest_wait);
   if (auto& x = cfg.restored;
@@ -100,6 +102,9 @@ result_of<done> detail::tidy(node_settings& cfg) {
           || files.authority.empty()))
     return bad("TLS between members needs a certificate, its key, and the "
                "authority that issues the certificates of all members");
+  if (!files.revoked.empty() && cfg.tls.peers != tls_mode::required)
+    return bad("a revocation list keeps nobody out unless TLS between members "
+               "is required");
   return done{};
 }
 

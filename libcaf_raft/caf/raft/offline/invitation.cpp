@@ -92,10 +92,10 @@ await_invitation(const std::string& address, const tls_settings& tls,
                        : tls_context::open(tls.files, tls_purpose::members);
   if (!certificate)
     return certificate.error();
-  auto numeric = look_up_address(address);
+  auto numeric = look_up_address(address.substr(0, address.find(',')));
   if (!numeric)
     return numeric.error();
-  auto listener = tcp_listener::bind(*numeric);
+  auto listener = tcp_listener::bind(with_both_families(*numeric));
   if (!listener)
     return listener.error();
   if (auto ok = listener->listen(SOMAXCONN); !ok)

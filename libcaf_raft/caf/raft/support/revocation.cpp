@@ -5,6 +5,9 @@
 
 #include <openssl/pem.h>
 
+#include <fstream>
+#include <sstream>
+
 namespace caf::raft {
 
 namespace {
@@ -34,31 +37,74 @@ int verify_unrevoked(X509_STORE_CTX* check, void*) {
   return 1;
 }
 
+/// Whether this is a trusted authority, or one right below it that our own chain has.
+bool knows_issuer(SSL_CTX* context, const X509_NAME* issuer) {
+  auto is_it = [=](const X509_NAME* x) {
+    return X509_NAME_cmp(x, issuer) == 0;
+  };
+  auto* trusted = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
+  auto result = false;
+  for (int i = 0; i < sk_X509_num(trusted); ++i) {
+    auto* x = sk_X509_value(trusted, i);
+    result = result || is_it(X509_get_subject_name(x));
+  }
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(context, &chain);
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    auto* own = sk_X509_value(chain, i);
+    for (int j = 0; j < sk_X509_num(trusted); ++j)
+      result = result
+               || (is_it(X509_get_subject_name(own))
+                   && X509_check_issued(sk_X509_value(trusted, j), own)
+                        == X509_V_OK);
+  }
+  sk_X509_pop_free(trusted, X509_free);
+  return result;
+}
+
 } // namespace
 
 result_of<std::string> read_revocations(const std::string& name) {
-  openssl_ptr<BIO> file{BIO_new_file(name.c_str(), "rb")};
-  openssl_ptr<X509_CRL> der{file ? d2i_X509_CRL_bio(file.get(), nullptr)
-                                 : nullptr};
+  // `read_file` is for text, and would change the bytes of DER.
+  std::ostringstream content;
+  content << std::ifstream{name, std::ios::binary}.rdbuf();
+  auto raw = content.str();
+  const auto* next = reinterpret_cast<const unsigned char*>(raw.data());
+  const auto* end = next + raw.size();
+  std::string converted;
+  while (openssl_ptr<X509_CRL> x{d2i_X509_CRL(nullptr, &next, end - next)})
+    converted += pem_of(x.get());
   ERR_clear_error();
-  return der ? pem_of(der.get()) : read_file(name);
+  if (converted.empty())
+    return read_file(name);
+  if (next != end)
+    return cannot_use("the end of the revocation list " + name + " is damaged");
+  return converted;
 }
 
 result_of<done> refuse_revoked(SSL_CTX* to, const std::string& pem) {
+  if ((SSL_CTX_get_verify_mode(to) & SSL_VERIFY_PEER) == 0)
+    return cannot_use("a revocation list keeps nobody out without the "
+                      "authority whose certificates it revokes");
   openssl_ptr<BIO> from{
     BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()))};
   auto has_any = false;
+  auto has_effect = false;
   while (openssl_ptr<X509_CRL> x{
     PEM_read_bio_X509_CRL(from.get(), nullptr, nullptr, nullptr)}) {
     if (X509_STORE_add_crl(SSL_CTX_get_cert_store(to), x.get()) != 1)
       return cannot_use("cannot use the revocation list: " + openssl_error());
     has_any = true;
+    has_effect = has_effect || knows_issuer(to, X509_CRL_get_issuer(x.get()));
   }
   auto at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   ERR_clear_error();
   if (!has_any || !at_end)
     return cannot_use(
       "the revocation list is damaged, or neither in PEM nor in DER");
+  if (!has_effect)
+    return cannot_use("the revocation list is of another authority. If that is "
+                      "below the trusted one, add it to the file of that");
   SSL_CTX_set_cert_verify_callback(to, verify_unrevoked, nullptr);
   return done{};
 }

@@ -10,10 +10,11 @@
 
 namespace caf::raft {
 
-/// Returns the text of a file; in PEM if it has a list in DER.
+/// Returns the text of a file; in PEM if it has lists in DER.
 result_of<std::string> read_revocations(const std::string& name);
 
 /// Lets handshakes fail if one of these lists has a certificate of the other side.
+/// @returns An error if no list could ever do that.
 result_of<done> refuse_revoked(SSL_CTX* to, const std::string& pem);
 
 } // namespace caf::raft

@@ -103,6 +103,18 @@ std::string bound_address(const tcp_socket& socket) {
   return address_text(address, size);
 }
 
+std::string port_in(const std::string& address) {
+  return address.substr(address.rfind(':') + 1);
+}
+
+/// Whether there is an address of that family with this port.
+bool has_family(const std::vector<std::string>& addresses, bool is_v6,
+                const std::string& port) {
+  return std::ranges::any_of(addresses, [&](auto& x) {
+    return x.starts_with('[') == is_v6 && port_in(x) == port;
+  });
+}
+
 } // namespace
 
 // -- addresses ----------------------------------------------------------------
@@ -139,22 +151,62 @@ look_up_address(const std::string& address) {
 
 // -- listening ----------------------------------------------------------------
 
+result_of<std::vector<std::string>>
+parse_listen_addresses(const std::string& list) {
+  std::vector<std::string> result;
+  for (size_t at = 0; at <= list.size();) {
+    auto end = std::min(list.find(',', at), list.size());
+    auto address = parse_address(std::string_view{list}.substr(at, end - at));
+    if (!address)
+      return address.error();
+    if (at > 0 && numeric_address(*address).empty())
+      return failure{errc::invalid_argument,
+                     fmt::format("{} is not valid. Of several addresses to "
+                                 "listen at, only the first may have a name",
+                                 *address)};
+    result.push_back(*address);
+    at = end + 1;
+  }
+  return result;
+}
+
+std::vector<std::string>
+with_both_families(const std::vector<std::string>& addresses) {
+  std::vector<std::string> result;
+  for (const auto& x : addresses) {
+    auto wildcard = (x.starts_with('[') ? "[::]:" : "0.0.0.0:") + port_in(x);
+    if (std::ranges::count(result, x) > 0
+        || (x != wildcard && std::ranges::count(addresses, wildcard) > 0))
+      continue;
+    result.push_back(x);
+    if (x.starts_with("0.0.0.0:") && !has_family(addresses, true, port_in(x)))
+      result.push_back("[::]:" + port_in(x));
+  }
+  return result;
+}
+
 result_of<tcp_listener>
 tcp_listener::bind(const std::vector<std::string>& addresses) {
   tcp_listener result;
   failure missing{errc::invalid_argument, "no address to listen at"};
   for (auto& x : addresses) {
-    auto at = look_up(x, AI_NUMERICHOST);
+    auto is_free_port = x.ends_with(":0") && !result.sockets_.empty();
+    if (is_free_port
+        && (x != "[::]:0"
+            || !result.addresses_.front().starts_with("0.0.0.0:")))
+      continue;
+    auto at = look_up(is_free_port ? "[::]:" + result.port() : x,
+                      AI_NUMERICHOST);
     if (!at)
       return at.error();
     // Otherwise an IPv6 socket for all interfaces would also take the port of
     // the IPv4 socket.
-    auto socket = bind_socket(**at, addresses.size() > 1);
+    auto socket = bind_socket(**at, has_family(addresses, false, port_in(x)));
     if (socket) {
       result.addresses_.push_back(bound_address(*socket));
       result.sockets_.push_back(std::move(*socket));
-      if (x.ends_with(":0"))
-        break;
+    } else if (is_free_port) {
+      continue;
     } else if (socket.error().code == errc::invalid_argument) {
       missing = {errc::invalid_argument,
                  fmt::format("this machine does not have the address {}", x)};
@@ -175,8 +227,7 @@ result_of<done> tcp_listener::listen(int backlog) const {
 }
 
 std::string tcp_listener::port() const {
-  auto& address = addresses_.front();
-  return address.substr(address.rfind(':') + 1);
+  return port_in(addresses_.front());
 }
 
 std::vector<int> tcp_listener::release() {

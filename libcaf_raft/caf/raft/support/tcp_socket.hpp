@@ -29,12 +29,23 @@ std::string numeric_address(const std::string& address);
 /// @returns At least one numeric address, each once.
 result_of<std::vector<std::string>> look_up_address(const std::string& address);
 
+/// Parses addresses with commas between them. Only the first may have a name.
+/// @returns At least one.
+result_of<std::vector<std::string>>
+parse_listen_addresses(const std::string& list);
+
+/// Adds `[::]` for each `0.0.0.0`, unless there is an address of IPv6 with that port. Leaves
+/// out the addresses that another one covers.
+/// @param addresses Numeric.
+std::vector<std::string>
+with_both_families(const std::vector<std::string>& addresses);
+
 /// The sockets that accept connections: one for each address.
 class tcp_listener {
 public:
   /// Binds to all of these numeric addresses, except those of a family that
   /// this machine does not support. Of several with port 0, only the first that
-  /// works is bound. Clients are refused until `listen`.
+  /// works is bound, except that the two wildcards get the same port. Clients are refused until `listen`.
   static result_of<tcp_listener>
   bind(const std::vector<std::string>& addresses);
 

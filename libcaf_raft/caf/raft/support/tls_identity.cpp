@@ -143,7 +143,8 @@ std::string identity_problem(const certificate_names& names, server_id id,
     return "the certificate is that of a client, not of a member";
   if (!names.is_for_clients)
     return "the certificate is good for servers only, but members are also "
-           "clients of each other";
+           "clients of each other. Expected clientAuth in its "
+           "extendedKeyUsage, and digitalSignature in its keyUsage";
   auto is_named = names.members.empty()
                     ? is_at(names, host_of(address))
                     : std::ranges::count(names.members, id) > 0;

@@ -1,8 +1,13 @@
 #include "kvnode/api/etcd/etcd_flags.hpp"
 
 #include "actors/scratch_directory.hpp"
+#include "test_file.hpp"
+
+#include <caf/raft/support/automatic_certificate.hpp>
 
 #include <doctest/doctest.h>
+
+#include <boost/algorithm/string.hpp>
 
 #include <algorithm>
 #include <fstream>
@@ -10,6 +15,24 @@
 using namespace kvnode::etcd;
 
 using word_list = std::vector<std::string>;
+
+namespace {
+
+flag_set from_file(const std::string& text, word_list args = {}) {
+  scratch_directory home;
+  std::ofstream{home.path + "/etcd.yml"} << text;
+  args.push_back("--config-file=" + home.path + "/etcd.yml");
+  return {args, {}};
+}
+
+/// Returns the YAML for a key with dots.
+std::string nested(std::string key, const std::string& value) {
+  auto depth = std::ranges::count(key, '.');
+  boost::replace_all(key, ".", ": {");
+  return key + ": " + value + std::string(static_cast<size_t>(depth), '}');
+}
+
+} // namespace
 
 TEST_CASE("flags of etcd become options") {
   for (const auto& x : std::vector<std::pair<word_list, std::string>>{
@@ -24,7 +47,21 @@ TEST_CASE("flags of etcd become options") {
           "--tls-crl=a"},
          {{"--auth-token=jwt,ttl=1m"}, "--session-time=1m"},
          {{"--listen-peer-urls=https://127.0.0.1:1,https://a:1"},
-          "--listen=a:1"},
+          "--listen=a:1,127.0.0.1:1"},
+         {{"--listen-peer-urls=http://10.0.0.1:1,https://10.0.0.2:1"},
+          "--listen=10.0.0.1:1"},
+         {{"--listen-client-http-urls=http://a:1"}, "--listen-http=http://a:1"},
+         {{"--listen-client-http-urls=http://a:1",
+           "--enable-grpc-gateway=false"},
+          "--listen-metrics=http://a:1"},
+         {{"--enable-grpc-gateway=false"}, "--json-gateway=off"},
+         {{"--tls-max-version=TLS1.2"}, "--tls-max-version=TLS1.2"},
+         {{"--quota-backend-bytes=4.294967296e+09"}, "--max-data=4294967296"},
+         {{"--quota-backend-bytes=8GiB"}, "--max-data=8GiB"},
+         {{"--max-txn-ops=0x1_00"}, "--max-txn-ops=256"},
+         {{"--corrupt-check-time=1h0m0.000000s"}, "--compare-every=1h"},
+         {{"--corrupt-check-time=1500000us"}, "--compare-every=1500ms"},
+         {{"--bcrypt-cost=0"}, "--password-cost=10"},
          {{"--listen-peer-urls=https://a:1"}, "--tls-peers=required"}}) {
     CAPTURE(x.second);
     CHECK(std::ranges::count(options_for({x.first, {}}), x.second) == 1);
@@ -34,7 +71,10 @@ TEST_CASE("flags of etcd become options") {
 TEST_CASE("zero stands for the default, as in etcd") {
   for (std::string x :
        {"--watch-progress-notify-interval=0s", "--corrupt-check-time=0s",
-        "--quota-backend-bytes=0", "--auto-compaction-retention=0"})
+        "--quota-backend-bytes=0", "--auto-compaction-retention=0",
+        "--auto-compaction-retention=0h", "--quota-backend-bytes=-1",
+        "--corrupt-check-time=0m0s", "--max-request-bytes=0",
+        "--host-whitelist=a,*", "--proxy=off"})
     CHECK(options_for({{x}, {}}) == options_for({{}, {}}));
 }
 
@@ -43,7 +83,9 @@ TEST_CASE("a flag is refused if it is invalid, or promises more than we do") {
        {"--nmae=a", "a", "--name", "--client-cert-auth=yes",
         "--peer-cert-allowed-cn=a", "--force-new-cluster", "--host-whitelist=a",
         "--initial-cluster-state=old", "--listen-peer-urls=unix://a:1",
-        "--initial-advertise-peer-urls=https://a:1"}) {
+        "--initial-advertise-peer-urls=https://a:1", "--peer-cert-allowed-cn=*",
+        "--client-cert-allowed-hostname=off", "--client-crl-file=a",
+        "--peer-crl-file=a", "--auto-compaction-mode=revisoin"}) {
     CAPTURE(x);
     CHECK_THROWS_AS(options_for({{x}, {}}), std::runtime_error);
   }
@@ -93,4 +135,83 @@ TEST_CASE("members agree on their ids whatever the order of their lists") {
     CHECK(place.members == word_list{"y:1", "x:1"});
     CHECK_THROWS(initial_place({{"--initial-cluster", list}, {}}));
   }
+}
+
+TEST_CASE("each flag, variable and key of etcd is known") {
+  std::ifstream list{test_file("kvnode/data/settings_of_etcd.txt")};
+  word_list args;
+  word_list variables;
+  size_t keys = 0;
+  for (std::string line; std::getline(list, line);) {
+    CAPTURE(line);
+    auto name = line.substr(line.find(' ') + 1);
+    if (line.starts_with("key ")) {
+      CHECK(from_file(nested(name, "false")).unknown().empty());
+      ++keys;
+    } else if (!line.starts_with('#') && name != "config-file") {
+      args.push_back("--" + name);
+      if (line.starts_with("flag "))
+        args.emplace_back("x");
+      variables.push_back(
+        "ETCD_"
+        + boost::to_upper_copy(boost::replace_all_copy(name, "-", "_")));
+    }
+  }
+  CHECK(keys > 100);
+  CHECK(flag_set{args, {}, variables}.unknown() == word_list{});
+}
+
+TEST_CASE("what is unknown, dropped or beyond a limit is named") {
+  auto says = [](const flag_set& flags, const std::string& text) {
+    auto all = warnings_about(flags);
+    return all.size() == 1 && all.front().ends_with(text);
+  };
+  CHECK(warnings_about({{}, {}, {"PATH", "ETCDCTL_API", "ETCD_NAME"}}).empty());
+  CHECK(says({{}, {}, {"ETCD_CLIENT_CERT_AUT"}}, ": ETCD_CLIENT_CERT_AUT"));
+  for (const auto* key : {"nmae", "client-transport-security.client-cert-aut",
+                          "client-transport-securty.cert-file"})
+    CHECK(says(from_file(nested(key, "true")), std::string{": "} + key));
+  CHECK(says(from_file("name: a", {"--name=a", "--client-cert-auth"}),
+             ": --client-cert-auth"));
+  for (auto [line, limit] :
+       {std::pair{"max-request-bytes: 1.048576e+08", "67108864"},
+        {"max-txn-ops: 100000", "65536"},
+        {"auth-token-ttl: 999999999", "365d"},
+        {"auto-compaction-retention: '10000'", "365d"},
+        {"watch-progress-notify-interval: 1", "1ms"},
+        {"bcrypt-cost: 16", "15"}})
+    CHECK(says(from_file(line), std::string{"takes "} + limit));
+}
+
+TEST_CASE("no restriction of the file is dropped, however it is written") {
+  for (std::string x :
+       {"client-transport-security: {allowed-cn: [a]}",
+        "client-transport-security: {allowed-hostname: a}",
+        "Peer-Transport-Security: {Allowed-CN: [a]}",
+        "x: &x {allowed-cn: [a]}\nclient-transport-security: {<<: *x}",
+        "client-transport-security: [allowed-cn: a]",
+        "ClientTLSInfo: {CRLFile: a}", "discovery-config: {token: a}",
+        "x: &x {y: *x}"}) {
+    CAPTURE(x);
+    CHECK_THROWS_AS(options_for(from_file(x)), std::runtime_error);
+  }
+}
+
+TEST_CASE("a member with http for peers also speaks TLS if it has the files") {
+  scratch_directory home;
+  flag_set flags{{"--peer-cert-file", home.path + "/crt", "--peer-key-file",
+                  home.path + "/key", "--peer-trusted-ca-file",
+                  home.path + "/ca"},
+                 {}};
+  CHECK(options_for(flags) == options_for({{}, {}}));
+  namespace raft = caf::raft;
+  raft::wall_time now{std::chrono::system_clock::now()};
+  auto made = raft::automatic_certificate(
+                raft::tls_purpose::members, {"localhost"},
+                {now - std::chrono::days(1), now + std::chrono::days(1)})
+                .value();
+  std::ofstream{home.path + "/crt"} << made.certificate;
+  std::ofstream{home.path + "/key"} << made.key;
+  std::ofstream{home.path + "/ca"} << made.authority;
+  CHECK(std::ranges::count(options_for(flags), "--tls-peers=optional") == 1);
 }
