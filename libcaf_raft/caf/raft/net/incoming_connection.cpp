@@ -170,6 +170,10 @@ void incoming_connection::keep(machine_types& msg) {
   auto& known = types_[msg.group];
   if (known.text)
     type_bytes_ -= std::max(known.text->size(), least_type_bytes);
+  if (msg.description.empty()) {
+    types_.erase(msg.group);
+    return;
+  }
   type_bytes_ += std::max(msg.description.size(), least_type_bytes);
   if (type_bytes_ > max_type_bytes)
     return malformed("the descriptions of types are too large");

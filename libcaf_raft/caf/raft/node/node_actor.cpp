@@ -220,8 +220,10 @@ void node_state::on(const remove_group& msg) {
 }
 
 void node_state::on(const drop_group& msg) {
-  if (!msg.keeps_data)
+  if (!msg.keeps_data) {
     env_.unknown_groups.erase(msg.group);
+    peers_.withdraw_types(msg.group);
+  }
   tell_log_if_all_updated();
 }
 

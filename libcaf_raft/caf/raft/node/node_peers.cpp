@@ -120,6 +120,12 @@ void node_peers::forget_types(group_id group) {
     post(self_, x.handle, drop_group{group, {}});
 }
 
+void node_peers::withdraw_types(group_id group) {
+  send_frame none{wire::encode(machine_types{group, {}}), lane::urgent};
+  for (auto& [id, x] : peers_)
+    post(self_, x.handle, none);
+}
+
 peer_table node_peers::table() const {
   peer_table result;
   for (auto& [id, x] : peers_)

@@ -59,6 +59,9 @@ public:
   /// Ends that for a group that has stopped.
   void forget_types(group_id group);
 
+  /// Lets the other nodes forget them, too, when the group has left this node.
+  void withdraw_types(group_id group);
+
   bool has(server_id id) const {
     return peers_.contains(id);
   }
