@@ -1,11 +1,14 @@
 #include "caf/raft/remote/remote_client.hpp"
 
 #include "caf/raft/data/remote_protocol.hpp"
+#include "caf/raft/remote/end_watch.hpp"
 #include "net_fakes.hpp"
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <chrono>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -37,7 +40,8 @@ struct remote_client_fixture : virtual_process {
   }
 
   /// A member tells what it knows of its group.
-  void answer(collector<std::string>& member, uint64_t term, uint64_t leader) {
+  void answer(collector<std::string>& member, uint64_t term, uint64_t leader,
+              uint64_t cluster = 7) {
     auto& questions = member.all<std::string>();
     REQUIRE(!questions.empty());
     remote_request question;
@@ -47,7 +51,16 @@ struct remote_client_fixture : virtual_process {
     view.term = term;
     view.leader = leader;
     view.takes_operations = !are_too_old;
+    view.cluster = cluster_id{cluster};
     tell(client, to_remote_text(view));
+  }
+
+  static size_t commands_at(collector<std::string>& member) {
+    return static_cast<size_t>(
+      std::ranges::count_if(member.all<std::string>(), [](auto& text) {
+        remote_request x;
+        return from_remote_text(text, x) && x.kind == remote_kind::command;
+      }));
   }
 
   /// Returns the leaders that the subscriber has heard of since the last call.
@@ -72,6 +85,56 @@ TEST_CASE("a remote client knows the leader although a member that is cut off "
   // The others have none, either.
   it.answer(it.first, 2, 0);
   CHECK(it.leaders() == std::vector<uint64_t>{0});
+}
+
+TEST_CASE("a remote client stays with the cluster that has answered first") {
+  remote_client_fixture it;
+  it.answer(it.first, 2, 1);
+  it.answer(it.second, 9, 5, 8);
+  CHECK(it.leaders() == std::vector<uint64_t>{1});
+  collector<outcome> asker{it.sys.system()};
+  submit command{.payload = to_bytes("x"),
+                 .reply_to = asker.as<client_actor>()};
+  it.tell(it.client, command);
+  CHECK(it.commands_at(it.first) == 1);
+  // It waits for its own cluster, and then says what it has found instead.
+  it.tell(it.client, remote_lost{"a:1"});
+  asker.take<outcome>();
+  it.tell(it.client, command);
+  it.answer(it.second, 9, 5, 8);
+  CHECK(asker.all<outcome>().empty());
+  it.run_for(6s);
+  CHECK(it.commands_at(it.second) == 0);
+  auto got = asker.take<outcome>();
+  REQUIRE(got.size() == 1);
+  CHECK(got[0].code == errc::no_leader);
+  CHECK(got[0].text.find("b:1: belongs to another cluster")
+        != std::string::npos);
+}
+
+TEST_CASE("a remote client uses members with 0.3.0, which name no cluster") {
+  remote_client_fixture it;
+  it.answer(it.first, 2, 1);
+  it.answer(it.second, 3, 2, 0);
+  collector<outcome> asker{it.sys.system()};
+  it.tell(it.client, submit{.payload = to_bytes("x"),
+                            .reply_to = asker.as<client_actor>()});
+  CHECK(it.commands_at(it.second) == 1);
+}
+
+TEST_CASE("an actor keeps nothing of those that have stopped watching it") {
+  remote_client_fixture it;
+  auto calls = std::make_shared<int>(0);
+  auto watched = caf::actor_cast<caf::actor>(it.client);
+  auto kept = watch_end(watched, [calls] { ++*calls; });
+  for (auto i = 0; i < 3; ++i)
+    watch_end(watched, [calls] { ++*calls; });
+  CHECK(calls.use_count() == 2);
+  it.tell(it.client, close_client{});
+  CHECK(*calls == 1);
+  // It is too late for this one.
+  kept = watch_end(watched, [calls] { ++*calls; });
+  CHECK(*calls == 2);
 }
 
 TEST_CASE("a remote client says what to do about members with 0.1.0") {

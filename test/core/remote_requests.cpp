@@ -227,3 +227,33 @@ TEST_CASE_FIXTURE(two_members, "an operation is a write") {
   all.lost("a");
   check_end(all, id, errc::outcome_unknown);
 }
+
+TEST_CASE_FIXTURE(two_members, "a member that applies nothing gets a request "
+                               "only if no other one turns up") {
+  auto halted = view(2, 1, true);
+  halted.versions = machine_version_status{.problem = "it has thrown"};
+  all.seen("a", halted, t0);
+  add(remote_kind::command);
+  CHECK(take().to == "b");
+  all.lost("b");
+  all.take_ended();
+  auto client = add(remote_kind::command);
+  CHECK(all.take(t0).empty());
+  SUBCASE("one turns up") {
+    all.seen("b", view(2, 1, false), t0);
+    CHECK(take().to == "b");
+  }
+  SUBCASE("none does") {
+    all.expire(t0 + 1ms);
+    auto due = all.next_deadline();
+    CHECK(due < t0 + 1s);
+    CHECK(answer(take(due), errc::machine_failed, due) == client);
+  }
+}
+
+TEST_CASE_FIXTURE(
+  two_members, "a request goes to another member if its own has just halted") {
+  add(remote_kind::command);
+  CHECK(answer(take(), errc::machine_failed, t0) == 0);
+  CHECK(take(t0 + 100ms).to == "b");
+}

@@ -25,14 +25,20 @@ public:
                        const detail::catalog_types& types,
                        std::string description)
     : catalog_requests(owner, {}, options{}.members),
-      client_(spawn_remote_client(
-        owner->system(), io_thread_if_any(owner->system()), dial,
-        std::move(addresses), {}, {own_group, {}, actor_cast<handle>(owner)})),
+      client_(spawn_remote_client(owner->system(),
+                                  io_thread_if_any(owner->system()), dial,
+                                  std::move(addresses), {},
+                                  {own_group,
+                                   {},
+                                   actor_cast<handle>(owner),
+                                   remote_request_timeout,
+                                   cluster_})),
       groups_({owner,
                std::move(dial),
                types,
                {remote_request_timeout, /* covers_all_commands */ true},
-               std::move(description)}) {
+               std::move(description),
+               cluster_}) {
     own = typed_group<table>(client_);
   }
 
@@ -40,6 +46,10 @@ public:
 
   void on(const open& x) {
     answer_with(self, open_group(x.name));
+  }
+
+  void on(const remove& x) {
+    answer_with(self, remove_and_close(x));
   }
 
   void on(const recover_here&) {
@@ -99,8 +109,33 @@ private:
       co_return found.error();
     if (!found->group.id)
       co_return failure{errc::rejected, "there is no group of this name"};
-    co_return groups_.handle_of(
-      groups_.open(found->group, addresses_in(*found)));
+    auto result
+      = groups_.handle_of(groups_.open(found->group, addresses_in(*found)));
+    sweep();
+    co_return result;
+  }
+
+  task<result_of<group_info>> remove_and_close(remove x) {
+    auto result = co_await in_actor::request(own, x);
+    if (result)
+      groups_.close_removed(result->id);
+    co_return result;
+  }
+
+  /// Closes the idle handles of the groups that others have removed. It runs whenever the
+  /// number of handles has doubled, so it costs two queries for each of them.
+  task<> sweep() {
+    while (groups_.size() >= next_sweep_at_) {
+      next_sweep_at_ = SIZE_MAX;
+      size_t left = 0;
+      auto ids = groups_.ids();
+      for (auto id : ids)
+        if (auto* known = groups_.find(id)) {
+          co_await locate(id, known->name);
+          left += groups_.find(id) != nullptr ? 1 : 0;
+        }
+      next_sweep_at_ = std::max(first_sweep_at, 2 * left);
+    }
   }
 
   task<> locate(group_id id, std::string group) {
@@ -108,14 +143,19 @@ private:
     locating_.erase(id);
     if (found && found->group.id != id)
       groups_.close_removed(id);
-    else if (found)
+    else if (found && groups_.find(id) != nullptr)
       groups_.open(found->group, addresses_in(*found));
   }
 
+  static constexpr size_t first_sweep_at = 8;
+
+  chosen_cluster cluster_ = named_group{}.cluster;
   /// Stands in for a member of `own_group`.
   remote_client_actor client_;
   open_groups groups_;
   std::set<group_id> locating_;
+  /// The number of handles at which `sweep` runs.
+  size_t next_sweep_at_ = first_sweep_at;
 };
 
 } // namespace

@@ -22,7 +22,7 @@ open_groups::open(const group_info& x, std::vector<std::string> addresses) {
     result.client = spawn_remote_client(
       sys, io_thread_if_any(sys), env_.dial, {}, env_.description,
       {x.id, x.name, actor_cast<receiver_of<locate_group>>(env_.self),
-       env_.sessions.request_timeout});
+       env_.sessions.request_timeout, env_.cluster});
     result.front = detail::spawn_front(result.client, env_.sessions,
                                        env_.types.requests);
   }

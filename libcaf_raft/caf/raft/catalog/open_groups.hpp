@@ -19,6 +19,7 @@ public:
     detail::session_options sessions;
     /// Is compared with the types of the members; may be empty.
     std::string description{};
+    chosen_cluster cluster = named_group{}.cluster;
   };
 
   struct group {
@@ -44,6 +45,10 @@ public:
   const group* find(group_id id) const;
 
   std::vector<group_id> ids() const;
+
+  size_t size() const {
+    return all_.size();
+  }
 
   void close_removed(group_id id);
 

@@ -63,14 +63,22 @@ struct remote_answer {
   std::optional<read_as::stamp> stamp{};
   /// After `look`: false only at a member with 0.1.0, which gets no requests.
   bool takes_operations = false;
-  /// With `look`, at the leader of a group that has versions.
+  /// With `look`: at the leader of a group that has versions, and at a member that applies
+  /// nothing.
   std::optional<machine_version_status> versions{};
+  /// After `look`: none at a member that has no cluster yet, or that runs 0.3.0.
+  cluster_id cluster{};
+
+  /// After `look`: whether the member is halted, or lacks the version of its group.
+  bool applies_nothing() const {
+    return versions && !versions->problem.empty();
+  }
 
   /// They are too many for a plain struct.
   template <class Archive>
   friend void fields(Archive& ar, remote_answer& x) {
     ar(x.id, x.kind, x.code, x.content, x.term, x.index, x.text, x.leader,
-       x.leads, x.types, x.stamp, x.takes_operations, x.versions);
+       x.leads, x.types, x.stamp, x.takes_operations, x.versions, x.cluster);
   }
 };
 

@@ -8,6 +8,7 @@
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/feed.hpp"
 #include "caf/raft/node_address.hpp"
+#include "caf/raft/remote/end_watch.hpp"
 #include "caf/raft/remote/local_member.hpp"
 #include "caf/raft/remote/remote_gateway.hpp"
 #include "caf/raft/server/event_subscribers.hpp"
@@ -161,7 +162,8 @@ public:
     if (x.kind == remote_kind::look) {
       on_look(x);
     } else {
-      if (x.code == errc::no_leader || x.code == errc::removed)
+      if (x.code == errc::no_leader || x.code == errc::removed
+          || x.code == errc::machine_failed)
         looks_.doubt_leader();
       requests_.answered(std::move(x), now(self_));
     }
@@ -175,7 +177,7 @@ public:
     auto& x = i->second;
     x.is_dialed = false;
     x.problem = msg.reason;
-    x.has_answered = false;
+    x.has_answered = x.is_foreign = false;
     if (!msg.gateway) {
       // Sessions must be renewed soon after an outage (`sessions::max_grace`).
       auto most = requests_.has_leader(now(self_)) ? longest_pause
@@ -186,17 +188,18 @@ public:
     }
     x.pause = timespan{};
     x.gateway = actor_cast<strong_actor_ptr>(msg.gateway);
-    msg.gateway->attach_functor(
-      [me = std::weak_ptr{me_}, address = msg.address] {
-        if (auto to = me.lock())
-          post_from_outside(*to, remote_lost{address});
-      });
+    x.watch = watch_end(msg.gateway, [me = actor_cast<handle>(self_),
+                                      address = msg.address] {
+      post_from_outside(me, remote_lost{address});
+    });
     look_at(x);
   }
 
   void on(const remote_lost& msg) {
     if (auto i = endpoints_.find(msg.address); i != endpoints_.end()) {
       i->second.gateway = nullptr;
+      i->second.watch = nullptr;
+      i->second.is_foreign = false;
       i->second.problem = "the connection was lost";
     }
     requests_.lost(msg.address);
@@ -231,12 +234,16 @@ private:
     uint64_t look_id = 0;
     /// None if there is no connection.
     strong_actor_ptr gateway;
+    /// A connection outlives its clients, and must keep nothing of them.
+    std::shared_ptr<void> watch;
     bool is_dialed = false;
     /// Why there is no connection, or why the member is unfit; empty
     /// if all is well, or before the first attempt has ended.
     std::string problem;
     /// The member has answered on this connection.
     bool has_answered = false;
+    /// The member belongs to another cluster. It counts as unreachable.
+    bool is_foreign = false;
     /// When to try again after a failure, and how long to wait after the next.
     time_point next_dial;
     timespan pause{};
@@ -260,6 +267,7 @@ private:
     forget_silent_leader();
     status result;
     result.group = group_.id;
+    result.cluster = group_.cluster->load();
     result.term = term_;
     result.leader = leader_;
     result.members.value = members_;
@@ -347,6 +355,14 @@ private:
     // An error tells nothing about its program: the group has ended there.
     if (x.code != errc::none)
       return requests_.seen(address, {}, now(self_));
+    if (from.is_foreign || !belongs_to_us(x.cluster)) {
+      if (!std::exchange(from.is_foreign, true))
+        from.problem = fmt::format(
+          "belongs to another cluster, {}, and this client stays with {}",
+          to_string(x.cluster), to_string(group_.cluster->load()));
+      looks_.does_not_lead(address);
+      return requests_.seen(address, {}, now(self_));
+    }
     if (!std::exchange(from.has_answered, true))
       from.problem = why_unfit(x);
     if (!from.problem.empty())
@@ -365,9 +381,18 @@ private:
     know_members(address, x.content);
     if (!x.leads)
       return;
-    looks_.leads(address);
+    // The others serve its clients, so they have to be heard, too.
+    if (!x.applies_nothing())
+      looks_.leads(address);
     versions_ = x.versions.value_or(machine_version_status{});
     answer_questions();
+  }
+
+  /// The first member that names its cluster decides which one is ours.
+  bool belongs_to_us(cluster_id theirs) const {
+    cluster_id ours;
+    return !theirs || group_.cluster->compare_exchange_strong(ours, theirs)
+           || ours == theirs;
   }
 
   /// Returns why a member gets no requests, as a sentence without its subject;
@@ -468,7 +493,7 @@ private:
     for (auto& [address, x] : endpoints_) {
       if (x.problem.empty())
         return;
-      if (x.gateway)
+      if (x.gateway && !x.is_foreign)
         text = "nothing was done, since the member at " + address + " "
                + x.problem;
     }
@@ -492,16 +517,16 @@ private:
   std::string why_no_leader() const {
     std::string text
       = "no member with a leader was reached in time; nothing was done";
-    for (auto& [address, x] : endpoints_)
-      if (!x.problem.empty())
-        return fmt::format("{} ({}: {})", text, address, x.problem);
-    return text;
+    auto worst = std::ranges::max_element(endpoints_, {}, [](auto& x) {
+      return std::pair{x.second.is_foreign, !x.second.problem.empty()};
+    });
+    if (worst == endpoints_.end() || worst->second.problem.empty())
+      return text;
+    return fmt::format("{} ({}: {})", text, worst->first,
+                       worst->second.problem);
   }
 
   scheduled_actor* self_;
-  /// A connection outlives its clients, and must not keep their memory.
-  std::shared_ptr<handle> me_
-    = std::make_shared<handle>(actor_cast<handle>(self_));
   remote_dialer dial_;
   std::string types_;
   named_group group_;

@@ -75,9 +75,12 @@ public:
                          .leader = x.leader.value,
                          .leads = x.role == role_name::leader,
                          .types = x.types,
-                         .takes_operations = true};
+                         .takes_operations = true,
+                         .cluster = x.cluster};
     auto& versions = x.machine_version;
-    if (result.leads && (versions.newest > 1 || !versions.held_up_by.empty()))
+    if (!versions.problem.empty()
+        || (result.leads
+            && (versions.newest > 1 || !versions.held_up_by.empty())))
       result.versions = versions;
     if (x.members.value)
       result.content = wire::encode_configuration(*x.members.value);

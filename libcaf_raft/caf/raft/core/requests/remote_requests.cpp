@@ -1,6 +1,7 @@
 #include "caf/raft/core/requests/remote_requests.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 namespace caf::raft::core {
 
@@ -8,6 +9,9 @@ namespace {
 
 /// How long a request waits after a member has refused it.
 constexpr timespan pause_after_refusal = std::chrono::milliseconds(100);
+
+/// How long a request waits for a better member than one that applies nothing.
+constexpr timespan time_for_other_members = std::chrono::milliseconds(600);
 
 /// Whether the request was not done and never will be, and another attempt may
 /// succeed.
@@ -26,7 +30,7 @@ bool is_write(const remote_request& x) {
 
 void remote_requests::seen(const std::string& member, const remote_answer& view,
                            time_point now) {
-  members_[member] = {view, now};
+  members_[member] = {view, now, view.applies_nothing()};
 }
 
 void remote_requests::lost(const std::string& member) {
@@ -42,14 +46,14 @@ void remote_requests::lost(const std::string& member) {
 }
 
 /// Returns the leader of the newest term that is known, or else a member that
-/// follows it. Null if no member has a leader.
+/// follows it; any that applies commands before all others. Null if no member has a leader.
 const std::string* remote_requests::best_member(time_point now) const {
   const std::string* result = nullptr;
-  std::pair<uint64_t, bool> best;
+  std::tuple<bool, uint64_t, bool> best;
   for (auto& [address, x] : members_) {
     if (x.told.leader == 0 || is_silent(address, now))
       continue;
-    std::pair rank{x.told.term, x.told.leads};
+    std::tuple rank{!x.applies_nothing, x.told.term, x.told.leads};
     if (result == nullptr || rank > best) {
       result = &address;
       best = rank;
@@ -81,9 +85,12 @@ void remote_requests::add(size_t client, remote_request content,
 std::vector<remote_requests::order> remote_requests::take(time_point now) {
   std::vector<order> result;
   auto* best = best_member(now);
+  auto applies_nothing = best != nullptr && members_.at(*best).applies_nothing;
   for (auto i = waiting_.begin(); best != nullptr && i != waiting_.end();) {
     auto id = *i++;
     auto& x = open_.at(id);
+    if (applies_nothing && awaits_other_members(x, now))
+      continue;
     if (x.not_before <= now && now < x.deadline) {
       waiting_.erase(id);
       x.sent_to = *best;
@@ -111,7 +118,10 @@ void remote_requests::answered(remote_answer answer, time_point now) {
   // machine busy once more.
   auto is_too_slow = !is_write(x.content) && answer.code == errc::overloaded
                      && now - x.sent_at > x.deadline - now;
-  if (!is_repeated(answer.code) || is_too_slow) {
+  // The member has halted since it was looked at, and the others may not have.
+  auto is_halted = answer.code == errc::machine_failed
+                   && awaits_other_members(x, x.sent_at);
+  if ((!is_repeated(answer.code) && !is_halted) || is_too_slow) {
     auto& end = finish(id, answer.code, std::move(answer.text));
     end.entry = {term_t{answer.term}, index_t{answer.index}};
     end.answer = std::move(answer.content);
@@ -120,14 +130,26 @@ void remote_requests::answered(remote_answer answer, time_point now) {
     end.stamp = answer.stamp.value_or(end.stamp);
   } else if (!x.sent_to.empty() && x.attempts.back() == attempt) {
     // Ask another member, or wait until this one is looked at again.
-    if (auto member = members_.find(x.sent_to);
-        member != members_.end() && answer.code != errc::overloaded)
+    auto member = members_.find(x.sent_to);
+    if (member != members_.end() && is_halted)
+      member->second.applies_nothing = true;
+    else if (member != members_.end() && answer.code != errc::overloaded)
       member->second.told.leader = 0;
     forget_attempts(x);
     x.not_before = now + pause_after_refusal;
     next_deadline_ = std::min(next_deadline_, x.not_before);
     wait_again(id);
   }
+}
+
+/// The first call begins the wait.
+bool remote_requests::awaits_other_members(request& x, time_point now) {
+  if (!x.takes_any_at) {
+    x.takes_any_at = now
+                     + std::min(time_for_other_members, (x.deadline - now) / 2);
+    next_deadline_ = std::min(next_deadline_, *x.takes_any_at);
+  }
+  return now < *x.takes_any_at;
 }
 
 void remote_requests::wait_again(request_id id) {
@@ -156,6 +178,8 @@ void remote_requests::expire(time_point now) {
       wait_again(id);
     auto pause_end = x.not_before > now ? x.not_before : x.deadline;
     next_deadline_ = std::min({next_deadline_, x.deadline, pause_end});
+    if (x.takes_any_at > now)
+      next_deadline_ = std::min(next_deadline_, *x.takes_any_at);
   }
 }
 

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -29,6 +30,8 @@ using attempt_id = number<struct attempt_tag>;
 ///   sender repeats it (`attempts`).
 /// - A *query* changes nothing, so it is sent again whenever its answer may be
 ///   lost.
+/// - A member that applies nothing gets a request only if no other one has turned up
+///   after a while. Its refusal then says why.
 class remote_requests {
 public:
   /// Requests are not sent to a member that was not heard for this long, and
@@ -101,6 +104,7 @@ private:
     /// Its newest answer to a `look`, and when that came.
     remote_answer told;
     time_point heard;
+    bool applies_nothing = false;
   };
 
   struct request {
@@ -115,9 +119,12 @@ private:
     time_point not_before{};
     /// When it was sent last.
     time_point sent_at{};
+    /// From when on it takes a member that applies nothing; not set until it meets one.
+    std::optional<time_point> takes_any_at{};
   };
 
   const std::string* best_member(time_point now) const;
+  bool awaits_other_members(request& x, time_point now);
   bool is_silent(const std::string& member, time_point now) const;
   void wait_again(request_id id);
   void forget_attempts(request& x);
