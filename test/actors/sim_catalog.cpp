@@ -36,6 +36,15 @@ struct with_group : sharded_cluster {
       sim.crash(server_id{x}, crash_kind::power);
   }
 
+  /// Returns the only problem of the catalog, with its kind in front.
+  std::string problem(uint64_t at = 4) {
+    auto found = settle(at).problems;
+    REQUIRE(found.size() <= 1);
+    return found.empty()
+             ? ""
+             : std::string{to_string(found[0].kind)} + ": " + found[0].text;
+  }
+
   void separate(uint64_t node, const std::vector<uint64_t>& from) {
     for (auto other : ids(from)) {
       sim.network().cut(server_id{node}, other);
@@ -102,6 +111,64 @@ struct refusing : typed_machine<tally> {
   }
 
   std::shared_ptr<int> left;
+};
+
+/// Throws at each command while the test says so.
+struct ailing : typed_machine<tally_v1> {
+  explicit ailing(const bool* flag) : throws(flag) {
+    // nop
+  }
+
+  bytes apply_entry(const entry_info& entry, bytes_view command) override {
+    if (*throws)
+      throw std::bad_alloc{};
+    return typed_machine::apply_entry(entry, command);
+  }
+
+  const bool* throws;
+};
+
+/// Outlives the machines.
+struct ailments {
+  bool apply_throws = false;
+  bool factory_throws = false;
+};
+
+/// Has the group "a" on nodes 1 to 3, with the sum 1. The machines of node 1 can fail.
+struct with_ailing_node : ailments, with_group {
+  explicit with_ailing_node(in_catalog::placement_rules rules = {})
+    : with_group({.placement = rules, .halt_failed_groups = true}) {
+    other_machine = [this](const auto&) {
+      if (factory_throws)
+        throw std::runtime_error{"cannot open its files"};
+      return std::make_unique<ailing>(&apply_throws);
+    };
+    restart(server_id{1});
+    settle(2);
+    other_machine = nullptr;
+  }
+};
+
+task<> open_and_use([[maybe_unused]] caf::scheduled_actor* self,
+                    catalog_handle catalog, in_catalog::open which,
+                    bool* is_done) {
+  auto group = co_await in_actor::request(catalog, which);
+  auto sum = co_await in_actor::request(*group, total{});
+  *is_done = bool{sum};
+}
+
+task<> ask_for_cluster([[maybe_unused]] caf::scheduled_actor* self,
+                       catalog_handle catalog, cluster_id* to) {
+  const in_catalog::open which{"a"};
+  auto group = co_await in_actor::request(catalog, which);
+  auto state = co_await in_actor::request(*group, get_state{});
+  *to = state->cluster;
+}
+
+struct wordy : typed_machine<tally_v1> {
+  std::string describe_types() const override {
+    return std::string(1 << 20, 'x');
+  }
 };
 
 struct member_watcher {
@@ -314,6 +381,68 @@ TEST_CASE_FIXTURE(sharded_cluster, "idle handles cause no messages") {
   CHECK(idle_messages() < without + without / 50);
 }
 
+TEST_CASE_FIXTURE(with_group, "the handle of a client belongs to the cluster "
+                              "of its catalog before any member answers") {
+  move_to({1});
+  crash({1});
+  sim.run_for(5s);
+  cluster_id found;
+  all.spawn<tally>(
+    server_id{5},
+    [&](auto* self, const auto& catalog) {
+      return ask_for_cluster(self, catalog, &found);
+    },
+    door::client);
+  sim.run_for(5s);
+  CHECK(found == call(5, get_state{})->cluster);
+}
+
+TEST_CASE("clients and nodes keep no actors for groups that are removed") {
+  for (auto by : {door::client, door::node}) {
+    sharded_cluster it{{}, 3};
+    caf::actor_system* sys = nullptr;
+    auto actors_after = [&](int count) {
+      for (auto i = 0; i < count; ++i) {
+        auto name = std::to_string(it.sim.messages_handled());
+        it.call(1, create{name}).value();
+        auto is_done = false;
+        it.all.spawn<tally>(
+          server_id{1},
+          [&](auto* self, const auto& catalog) {
+            sys = &self->system();
+            return open_and_use(self, catalog, {name}, &is_done);
+          },
+          door::client);
+        REQUIRE(it.sim.run_until([&] { return is_done; }, 20s));
+        it.call(1, in_catalog::remove{name}, by).value();
+      }
+      it.sim.run_for(15s);
+      return sys->registry().running();
+    };
+    auto before = actors_after(1);
+    // An idle handle does not hear that another process has removed its group.
+    CHECK(actors_after(20) <= before + (by == door::client ? 0 : 16));
+  }
+}
+
+TEST_CASE("a connection keeps no types of groups that are removed") {
+  std::string log;
+  cluster_settings cfg;
+  cfg.members = 2;
+  cfg.log = [&](log_level, std::string_view line) { log += line; };
+  auto program = program_of<tally_v1>();
+  program.make = [](const auto&) { return std::make_unique<wordy>(); };
+  sim_catalog all{cfg, program};
+  all.settle(server_id{1}, 60s).value();
+  // Together they are above the limit of a connection.
+  for (auto i = 0; i < 66; ++i) {
+    all.ask(server_id{1}, create{"a", ids({1})}).value();
+    all.ask(server_id{1}, in_catalog::remove{"a"}).value();
+    all.cluster().run_for(100ms);
+  }
+  CHECK(log.find("types are too large") == std::string::npos);
+}
+
 TEST_CASE("an application hears when members start and end on its node") {
   std::string heard;
   with_group it;
@@ -363,6 +492,136 @@ TEST_CASE("a move copies the log and the snapshot no faster than it may") {
     CHECK(it.sim.now() - begin > 7s);
     CHECK(it.sim.now() - begin < 15s);
   }
+}
+
+// -- health -------------------------------------------------------------------
+
+TEST_CASE_FIXTURE(with_group, "a group whose majority has lost its directories "
+                              "is named, and can be recovered") {
+  crash({2, 3});
+  for (auto node : ids({2, 3}))
+    sim.wipe(node);
+  sim.start_all();
+  sim.run_for(15s);
+  CHECK(problem()
+        == "no_majority: 1 of 3 copies work; node 2 has lost its directory; "
+           "node 3 has lost its directory");
+  CHECK(call(4, in_catalog::get_overview{}, door::client)->problems.size()
+        == 1);
+  CHECK(call(1, in_catalog::recover_here{"a"})->find("may know more")
+        == std::string::npos);
+  CHECK(problem() == "");
+  CHECK(*use(2, "a", add{}) == 2);
+}
+
+TEST_CASE_FIXTURE(with_group, "a full disk is named until it has space again") {
+  sim.fill_disk(server_id{1}, 0);
+  SUBCASE("its node goes on") {
+    use(2, "a", add{}).value();
+  }
+  SUBCASE("its node restarts") {
+    call(2, create{"b", ids({2})}).value();
+    restart(server_id{1});
+  }
+  sim.run_for(15s);
+  CHECK(problem().starts_with(
+    "too_few_copies: 2 of 3 copies work; at node 1, the disk is full"));
+  CHECK(call(2, create{"c"})->nodes.front() != server_id{1});
+  sim.clear_disk(server_id{1});
+  sim.run_for(10s);
+  CHECK(problem() == "");
+}
+
+TEST_CASE("a node that cannot take members does not keep the groups of a lost "
+          "one from healing") {
+  with_group it{{.placement = {.replace_after = 10s, .max_moves = 1}}};
+  it.call(1, create{"b", ids({1, 2, 3})}).value();
+  it.sim.transfer(server_id{1}, in_catalog::own_group, server_id{5}, 2s,
+                  [](auto&) {});
+  it.sim.run_for(2s);
+  SUBCASE("its disk is full") {
+    it.sim.fill_disk(server_id{4}, 0);
+  }
+  SUBCASE("its disk is stuck") {
+    it.sim.stall_disk(server_id{4});
+  }
+  SUBCASE("the groups cannot reach it") {
+    it.separate(4, {2, 3});
+  }
+  SUBCASE("it cannot make state machines") {
+    it.other_machine = [](const auto&) -> std::unique_ptr<state_machine> {
+      throw std::runtime_error{"cannot open its files"};
+    };
+    it.restart(server_id{4});
+    it.other_machine = nullptr;
+  }
+  it.crash({1});
+  it.sim.run_for(15s);
+  CHECK(it.problem(5) == "");
+  for (auto* name : {"a", "b"})
+    CHECK(it.nodes_of(name) == ids({2, 3, 5}));
+}
+
+TEST_CASE("a member that halts by itself costs only that member") {
+  scratch_directory home;
+  with_ailing_node it;
+  it.apply_throws = true;
+  it.use(2, "a", as_client::once{}, add{}).value();
+  CHECK(it.problem().starts_with("halted: 2 of 3 copies work; at node 1"));
+  CHECK(*it.use(1, "a", add{}) == 3);
+  CHECK(it.all.save(server_id{1}, home.path + "/backup")->at(0).problem == "");
+  CHECK(*kept_handle{it, 1, door::client}.add_one() == 4);
+  SUBCASE("it is mended") {
+    it.apply_throws = false;
+    it.call(2, in_catalog::mend_group{"a"}).value();
+  }
+  SUBCASE("the others are lost, and it has their entries") {
+    it.crash({2, 3});
+    it.sim.run_for(10s);
+    it.apply_throws = false;
+    it.call(1, in_catalog::recover_here{"a"}).value();
+  }
+  it.sim.run_for(5s);
+  CHECK(it.problem() == "");
+  CHECK(*it.use(1, "a", local{}, total{}) == 4);
+}
+
+TEST_CASE("a member that stays halted is replaced") {
+  with_ailing_node it{{.replace_after = 20s}};
+  it.apply_throws = true;
+  it.use(2, "a", as_client::once{}, add{}).value();
+  it.sim.run_for(25s);
+  CHECK(it.problem() == "");
+  CHECK(it.nodes_of("a") == ids({2, 3, 4}));
+}
+
+TEST_CASE("a factory that throws costs only its member, and is called again") {
+  scratch_directory home;
+  with_ailing_node it;
+  it.all.save(server_id{1}, home.path + "/backup").value();
+  it.factory_throws = true;
+  it.call(1, create{"b", ids({1, 2, 3})}).value();
+  CHECK(it.problem().ends_with("cannot open its files"));
+  CHECK(*it.use(1, "b", add{}) == 1);
+  CHECK(*it.use(1, "a", add{}) == 2);
+  check_refused(it.all.restore(server_id{1}, home.path + "/backup",
+                               {.replace = true}),
+                errc::rejected, "cannot open its files");
+  it.factory_throws = false;
+  it.sim.run_for(15s);
+  CHECK(it.problem() == "");
+}
+
+TEST_CASE("an on_drop that throws is called again") {
+  auto failures = 3;
+  with_group it{{.on_drop = [&](group_id) {
+    if (failures-- > 0)
+      throw std::runtime_error{"cannot delete its files"};
+  }}};
+  it.call(1, in_catalog::remove{"a"}).value();
+  it.sim.run_for(15s);
+  CHECK(failures == -3);
+  it.check_disks();
 }
 
 // -- state machines -----------------------------------------------------------

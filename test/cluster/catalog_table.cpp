@@ -126,3 +126,23 @@ TEST_CASE("a new group has a name, and only nodes that have joined") {
   CHECK(code_for({std::string(255, 'x')}) == errc::none);
   CHECK(code_for({std::string(256, 'x')}) == errc::invalid_argument);
 }
+
+TEST_CASE("the copy of a catalog applies the commands of version 2 as that "
+          "version does") {
+  in_catalog::table_v1 first;
+  in_catalog::table_v2 old;
+  old.upgrade({}, first);
+  old.apply(index_t{1}, add_record{"a", nodes({1, 2, 3}).members, 3});
+  auto members = nodes({1, 2, 3});
+  members.voters.pop_back();
+  members.members.back().promote = members.members.back().returns = true;
+  old.apply(index_t{2}, record{"a", old.at("a").id, members, index_t{5}});
+  in_catalog::table copy;
+  REQUIRE(from_fields(to_fields(old), copy));
+  in_catalog::begin_moves command{old.plans,
+                                  {{"a", ids({1, 2, 3}), ids({1, 2, 4})}}};
+  old.apply(index_t{3}, command);
+  copy.apply(index_t{3}, command);
+  CHECK(copy.details_of("a").wanted == ids({1, 2, 4}));
+  CHECK(to_fields(copy.inherited()) == to_fields(old));
+}

@@ -1,5 +1,7 @@
 #include "caf/raft/cluster/placement.hpp"
 
+#include "caf/raft/cluster/group_health.hpp"
+#include "caf/raft/cluster/patience.hpp"
 #include "caf/raft/explain.hpp"
 
 #include <doctest/doctest.h>
@@ -32,6 +34,7 @@ struct placed {
   explicit placed(std::string_view zones = "-----") {
     in_catalog::table_v1 old;
     state.upgrade({}, old);
+    state.runs_version_3 = true;
     state.group_size = 3;
     state.rules = {.replace_after = 1s, .rebalance = true};
     for (auto zone : zones) {
@@ -99,6 +102,45 @@ struct placed {
     for (auto& x : explain_catalog(plan_placement(state)))
       result += std::string{x.code} + " ";
     return result;
+  }
+
+  /// Gives the members of group 0 faults: a letter for each, or a dash for none.
+  void break_members(std::string_view faults) {
+    for (server_id id; auto fault : faults) {
+      auto& machine = state.details["0"].members[++id].machine;
+      auto& health = state.nodes[id].contact.health;
+      if (fault == 'd')
+        health = node_health::down;
+      else if (fault == 'f')
+        health = node_health::cannot_store;
+      else if (fault == 'w')
+        state.directories[id] = incarnation_t{3};
+      else if (fault == 'h')
+        machine = {1, 1, "it has thrown", true, {term_t{1}, index_t{9}}};
+      else if (fault == 's')
+        machine.problem = in_catalog::cannot_start_text;
+      else if (fault == 'v')
+        machine.problem = "it lacks a version";
+    }
+  }
+
+  std::string problems() const {
+    std::string result;
+    for (auto& x : plan_placement(state).problems)
+      result += std::string{to_string(x.kind)} + " ";
+    return result;
+  }
+
+  /// Records that the member of group 0 at this node is on its way to a vote.
+  void add_learner(uint64_t id) {
+    auto moving = state.at("0").members;
+    moving.members.push_back({server_id{id}, std::to_string(id), {}, true});
+    report("0", moving);
+  }
+
+  void avoid(uint64_t id) {
+    state.apply(++last, in_catalog::avoid_nodes{
+                          {{"0", state.at("0").id, server_id{id}, "stuck"}}});
   }
 
   in_catalog::table state;
@@ -169,7 +211,8 @@ TEST_CASE_FIXTURE(
   node(2).is_retiring = true;
   set_health("1", node_health::lost);
   CHECK(next() == "134>345 lost_node;");
-  CHECK(findings() == "node_missing node_retiring groups_move ");
+  CHECK(findings()
+        == "node_missing node_retiring group_lacks_copies groups_move ");
   auto outdated = next_moves(state, plan_placement(state));
   begin();
   CHECK(state.apply(++last, outdated).code == errc::rejected);
@@ -300,4 +343,172 @@ TEST_CASE_FIXTURE(
   CHECK(change_of_catalog("1234")
         == change{change_kind::demote, {{server_id{1}, {}}}});
   CHECK(!change_of_catalog("2345"));
+}
+
+// -- the health of groups -----------------------------------------------------
+
+TEST_CASE("a group is judged by what its members are") {
+  struct row {
+    const char* faults;
+    size_t copies;
+    bool has_data;
+    bool can_commit;
+    const char* problems;
+  };
+  // Down, full disk, wiped, halted, cannot start, lacks the version.
+  for (auto x : {row{"---", 3, true, true, ""},
+                 {"d--", 2, true, true, "too_few_copies "},
+                 {"f--", 2, true, true, "too_few_copies "},
+                 {"w--", 2, true, true, "too_few_copies "},
+                 {"h--", 2, true, true, "halted "},
+                 {"s--", 2, true, true, "cannot_run "},
+                 {"v--", 2, true, true, "cannot_run "},
+                 {"ww-", 1, false, false, "no_majority "},
+                 {"wd-", 1, false, false, "no_majority "},
+                 {"ff-", 1, true, false, "no_majority "},
+                 {"sd-", 1, true, false, "cannot_run no_majority "},
+                 {"hv-", 1, true, true, "halted "},
+                 {"hhh", 0, true, true, "halted "}}) {
+    std::string faults = x.faults;
+    CAPTURE(faults);
+    placed it;
+    it.create("123");
+    it.break_members(faults);
+    auto health = judge_group(it.state, it.state.at("0"));
+    CHECK(health.wanted == 3);
+    CHECK(health.copies == x.copies);
+    CHECK(health.has_data == x.has_data);
+    CHECK(health.can_commit == x.can_commit);
+    CHECK(bool{health.halted_at.index} == (faults == "hhh"));
+    CHECK(it.problems() == x.problems);
+  }
+}
+
+TEST_CASE_FIXTURE(placed, "a problem says what has become of each member") {
+  create("123");
+  break_members("wf-");
+  state.disk_problems[server_id{2}] = "the disk is full";
+  CHECK(plan_placement(state).problems.at(0).text
+        == "1 of 3 copies work; node 1 has lost its directory; at node 2, the "
+           "disk is full");
+  CHECK(findings() == "node_cannot_store group_without_majority ");
+}
+
+TEST_CASE_FIXTURE(placed, "a group that has too few nodes to grow is named") {
+  set_health("345", node_health::lost);
+  CHECK(create(all) == "12");
+  CHECK(problems() == "too_few_copies ");
+}
+
+TEST_CASE_FIXTURE(placed, "a group remembers a copy that has lost its vote, "
+                          "although the move that replaces it fails") {
+  create("123");
+  auto members = state.at("0").members;
+  members.voters.pop_back();
+  members.members.back().promote = members.members.back().returns = true;
+  report("0", members);
+  CHECK(problems() == "too_few_copies ");
+  set_health("3", node_health::lost);
+  begin();
+  auto two = core::bootstrap_configuration(members_at("12"));
+  report("0", two);
+  add_learner(4);
+  set_health("4", node_health::down);
+  begin();
+  report("0", two);
+  CHECK(problems() == "too_few_copies ");
+  CHECK(next() == "12>125 too_few_members;");
+}
+
+TEST_CASE_FIXTURE(
+  placed, "a node that has failed a group is the last choice for all others") {
+  state.rules.rebalance = false;
+  create("123");
+  create("123");
+  node(1).is_retiring = true;
+  avoid(4);
+  CHECK(next() == "123>235 retiring_node;123>235 retiring_node;");
+  set_health("5", node_health::down);
+  CHECK(next() == "123>234 retiring_node;");
+  CHECK(problems() == "no_place ");
+  node(1).is_retiring = false;
+  state.rules.rebalance = true;
+  CHECK(next() == "");
+  state.apply(++last, in_catalog::remove{"0"});
+  CHECK(state.avoided.empty());
+}
+
+TEST_CASE_FIXTURE(
+  placed, "a requested move that is given up is named until the next one") {
+  create("123");
+  in_catalog::move_group request{"0",
+                                 {server_id{2}, server_id{3}, server_id{4}}};
+  state.apply(++last, request);
+  add_learner(4);
+  avoid(4);
+  CHECK(next() == "123>123 given_up;");
+  begin();
+  report("0", state.at("0").initial);
+  CHECK(findings() == "move_given_up ");
+  state.apply(++last, request);
+  CHECK(next() == "");
+  CHECK(problems() == "");
+}
+
+TEST_CASE_FIXTURE(
+  placed,
+  "a move is stuck when its new member gets no further than it has been") {
+  create("123");
+  add_learner(4);
+  in_catalog::progress_watch watch{{}};
+  status leader;
+  leader.role = role_name::leader;
+  leader.last_index = index_t{100};
+  time_point now;
+  auto is_stuck_at = [&](uint64_t entry, uint64_t chunks) {
+    leader.peers = {{server_id{4}, index_t{entry}, {}, {}}};
+    leader.symptoms.snapshots_sent = {{server_id{4}, chunks, 9}};
+    now += 20s;
+    return !watch.look(state, state.at("0"), leader, now).begun.empty();
+  };
+  for (uint64_t chunks = 0; chunks < 4; ++chunks)
+    CHECK(!is_stuck_at(0, chunks));
+  SUBCASE("the snapshot begins again") {
+    CHECK(!is_stuck_at(0, 1));
+    CHECK(is_stuck_at(0, 2));
+  }
+  SUBCASE("it catches up, and waits for another one") {
+    for (uint64_t entry : {50, 60, 100, 100, 100})
+      CHECK(!is_stuck_at(entry, 0));
+  }
+  SUBCASE("this member does not lead") {
+    leader.role = role_name::follower;
+    for (auto i = 0; i < 3; ++i)
+      CHECK(!is_stuck_at(0, 0));
+  }
+}
+
+TEST_CASE("a member that stays broken is replaced if another one works") {
+  for (auto [faults, expected] : {std::pair{"h--", "123>234 too_few_members;"},
+                                  {"f--", "123>234 too_few_members;"},
+                                  {"s--", "123>234 too_few_members;"},
+                                  {"d--", ""},
+                                  {"hhh", ""}}) {
+    placed it;
+    it.create("123");
+    it.break_members(faults);
+    in_catalog::fault_watch watch;
+    time_point now;
+    watch.look(it.state, now);
+    CHECK(watch.due(it.state, {}, now + 999ms).begun.empty());
+    CHECK(it.next() == "");
+    it.state.apply(++it.last, watch.due(it.state, {}, now + 1s));
+    CHECK(it.next() == expected);
+    // The node gets another try some time after the member has left it.
+    it.settle();
+    watch.look(it.state, now + 2s);
+    CHECK(watch.due(it.state, {}, now + 1min).ended.empty());
+    it.state.apply(++it.last, watch.due(it.state, {}, now + 3min));
+    CHECK(it.state.avoided.empty());
+  }
 }

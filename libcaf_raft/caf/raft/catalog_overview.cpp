@@ -16,7 +16,7 @@ name_among(Enum x, std::initializer_list<std::string_view> all) {
 } // namespace
 
 std::string_view to_string(node_health x) {
-  return name_among(x, {"up", "down", "lost"});
+  return name_among(x, {"up", "down", "lost", "cannot_store"});
 }
 
 std::string_view to_string(move_reason x) {
@@ -25,7 +25,8 @@ std::string_view to_string(move_reason x) {
 }
 
 std::string_view to_string(problem_kind x) {
-  return name_among(x, {"halted", "no_majority", "no_place", "cannot_run"});
+  return name_among(x, {"halted", "no_majority", "no_place", "cannot_run",
+                        "too_few_copies", "move_given_up"});
 }
 
 } // namespace caf::raft::in_catalog

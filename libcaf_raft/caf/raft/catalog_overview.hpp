@@ -18,6 +18,8 @@ enum class node_health : uint8_t {
   down,
   /// The same for `placement_rules::replace_after`.
   lost,
+  /// It answers, but its disk is full or stuck.
+  cannot_store,
 };
 
 std::string_view to_string(node_health x);
@@ -37,9 +39,10 @@ struct node_info {
 
 /// Why a group moves, the most urgent reason first.
 enum class move_reason : uint8_t {
-  /// It goes back, since the node that it was moving to cannot take it any more.
+  /// It goes back, since the node that it was moving to cannot take it.
   given_up,
   lost_node,
+  /// It lacks a member, or has one that does not work.
   too_few_members,
   retiring_node,
   /// Its majority is in one zone.
@@ -58,14 +61,19 @@ struct group_move {
 };
 
 enum class problem_kind : uint8_t {
-  /// Its state machine has thrown: see `mend_group`.
+  /// The state machine of a member has thrown: see `mend_group`.
   halted,
-  /// Too many of its nodes are down: see `recover_here`.
+  /// Too many of its nodes are down, cannot store, or have lost their directories: see
+  /// `recover_here`.
   no_majority,
   /// It has to leave a node, and no other one can take it.
   no_place,
   /// One of its members cannot start, or cannot follow it.
   cannot_run,
+  /// Fewer of its members work than it should have, and no other kind says why.
+  too_few_copies,
+  /// A `move_group` has made no progress, and was given up.
+  move_given_up,
 };
 
 std::string_view to_string(problem_kind x);
@@ -88,6 +96,7 @@ struct overview {
   std::vector<group_move> planned;
   /// No move begins, since at least half of the nodes are not up.
   bool is_paused = false;
+  /// Names every group that is below its number of copies, some more than once.
   std::vector<group_problem> problems;
   /// The oldest version of the state machine that a member may need, at a restart or for a
   /// new member. Zero without groups.

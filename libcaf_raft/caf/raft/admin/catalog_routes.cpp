@@ -189,7 +189,8 @@ plan overview_route(const groups_ptr& of, const routed_request& x) {
   if (!known)
     return failure_answer(errc::no_leader, request_effect::reads,
                           "this node has no plan: the catalog has no "
-                          "majority, or a node runs 0.2.0");
+                          "majority, this node cannot follow it, or a node "
+                          "runs 0.2.0");
   return json_answer(dump(overview_json(*known, *limit)));
 }
 

@@ -1,5 +1,8 @@
 #include "caf/raft/admin/catalog_views.hpp"
 
+#include <algorithm>
+#include <set>
+
 namespace caf::raft::admin {
 
 namespace {
@@ -52,9 +55,16 @@ void add_catalog_metrics(const in_catalog::overview& x,
   add("raft_catalog_groups", "The groups in the catalog.", x.groups);
   add("raft_catalog_moves", "The moves that are under way or planned.",
       x.moves.size() + x.planned.size());
+  std::set<std::string_view> named;
+  for (auto& y : x.problems)
+    named.insert(y.name);
   add("raft_catalog_problems",
-      "The groups that are halted, or lack a majority or a place.",
-      x.problems.size());
+      "The groups that are halted, or lack a copy, a majority or a place.",
+      named.size());
+  add("raft_catalog_groups_without_majority",
+      "The groups that can commit nothing.",
+      std::ranges::count(x.problems, in_catalog::problem_kind::no_majority,
+                         &in_catalog::group_problem::kind));
 }
 
 } // namespace

@@ -1,9 +1,10 @@
 #include "caf/raft/catalog/catalog_actor.hpp"
 
+#include "caf/raft/catalog/disk_reporter.hpp"
 #include "caf/raft/catalog/group_restorer.hpp"
 #include "caf/raft/catalog/member_duties.hpp"
 #include "caf/raft/catalog/placement_job.hpp"
-#include "caf/raft/cluster/placement.hpp"
+#include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/feed.hpp"
 #include "caf/raft/remote/remote_gateway.hpp"
 
@@ -36,7 +37,9 @@ public:
     // from the catalog's own group
     table, applied_command, as_client::feed_ended,
     // from members and handles
-    configuration_known, machine_changed, remove_group, locate_group>;
+    configuration_known, machine_changed, remove_group, locate_group,
+    // from itself
+    wake>;
   static constexpr const char* name = "raft.catalog";
 
   catalog_state(scheduled_actor* owner, group_of<table> group, host of)
@@ -56,6 +59,11 @@ public:
     auto query = typed_machine<table>::encode_query(whole_table{});
     detail::start_feed(own, self->ctrl(),
                        {.state_query = query, .state_message = decode});
+    post_self(self, wake{});
+  }
+
+  void on(wake) {
+    disk_.run();
   }
 
   // -- requests ---------------------------------------------------------------
@@ -173,8 +181,10 @@ private:
     for (auto& [group, x] : state.records) {
       auto saved = saved_group_of(state, x);
       // Waiting for each such group would hold up the others for long.
-      if (state.group_size > 0 && !has_majority(state, x.members))
-        saved.problem = "most of its nodes are not up";
+      if (auto health = judge_group(state, x);
+          state.group_size > 0 && !health.has_data)
+        saved.problem = "it has no majority: "
+                        + describe_group(state, x, health);
       result.all.emplace_back(saved, members_.handles_of(x).client);
     }
     co_return result;
@@ -184,6 +194,7 @@ private:
   local_members members_{*this};
   member_duties duties_{*this, members_};
   placement_job placement_{*this};
+  disk_reporter disk_{*this};
   group_restorer restorer_{*this, members_};
 };
 

@@ -1,5 +1,7 @@
 #include "caf/raft/catalog/catalog_copy.hpp"
 
+#include "caf/raft/cluster/group_health.hpp"
+
 namespace caf::raft::in_catalog {
 
 task<result_of<done>> catalog_copy::catch_up() {
@@ -13,6 +15,22 @@ task<result_of<done>> catalog_copy::catch_up() {
     std::ignore = co_await reached;
   }
   co_return done{};
+}
+
+task<> catalog_copy::avoid(avoid_nodes x) {
+  auto ok = co_await commit(x);
+  if (!ok)
+    co_return;
+  for (auto& y : x.begun)
+    node.actors.say.of_group(y.id).warning(
+      "the group keeps away from a node for a while: " + y.reason);
+}
+
+bool catalog_copy::note_directories(const configuration& nodes) {
+  if (state.runs_version_3)
+    return false;
+  auto before = std::exchange(state.directories, directories_of(nodes));
+  return before != state.directories;
 }
 
 void catalog_copy::wake_waiting() {

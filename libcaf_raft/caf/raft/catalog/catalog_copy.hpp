@@ -23,6 +23,14 @@ public:
   /// Waits until the copy has all commands that were committed before the call.
   task<result_of<done>> catch_up();
 
+  /// Commits and logs this command. A failure is left to the caller's next look.
+  task<> avoid(avoid_nodes x);
+
+  /// Takes the directories of the nodes from the catalog's configuration, as long as the
+  /// table has none of its own.
+  /// @returns Whether that has changed the copy.
+  bool note_directories(const configuration& nodes);
+
   server_id me() const {
     return node.actors.me.id;
   }

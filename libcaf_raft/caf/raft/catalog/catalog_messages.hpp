@@ -2,7 +2,7 @@
 
 #include "caf/raft/backup/format.hpp"
 #include "caf/raft/catalog_handle.hpp"
-#include "caf/raft/cluster/catalog_table.hpp"
+#include "caf/raft/cluster/placement.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 
 // The library's own requests to the catalog of a node.
@@ -32,9 +32,7 @@ struct backup_sources {
 /// Returns the description of a group for a backup, without its state.
 inline in_backup::saved_group saved_group_of(const table& state,
                                              const record& x) {
-  return {x.name, x.id,
-          std::max<uint64_t>(x.members.voters.size(),
-                             state.details_of(x.name).grows_to)};
+  return {x.name, x.id, wanted_copies(state, x)};
 }
 
 /// Returns as an `in_backup::record_sender`.

@@ -1,6 +1,5 @@
 #include "caf/raft/catalog/group_restorer.hpp"
-#include "caf/raft/cluster/placement.hpp"
-#include "caf/raft/core/quorum.hpp"
+#include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/offline/replayed_group.hpp"
 #include "caf/raft/server/awaited_reply.hpp"
 #include "caf/raft/server/snapshot_export.hpp"
@@ -71,6 +70,8 @@ public:
 
   scheduled_actor* self;
   offline::stored_group kept;
+  /// The state machine has thrown at the last replay.
+  bool has_failed = false;
 
 private:
   bytes content_;
@@ -78,16 +79,6 @@ private:
 };
 
 namespace {
-
-bool can_live(const table& state, const record& x, const configuration& nodes) {
-  return core::is_quorum(x.members, [&](server_id id) {
-    auto* node = core::find_member(nodes, id);
-    return node != nullptr && is_up(state, id)
-           && core::names(
-             x.members, identity_in_group({id, node->incarnation},
-                                          state.details_of(x.name, id).joined));
-  });
-}
 
 failure no_member_here(const record& x) {
   if (!x.id)
@@ -102,13 +93,15 @@ failure no_member_here(const record& x) {
                 fmt::join(nodes, ", "))};
 }
 
-std::string evidence_at(const table& state, const status& own, entry_id last) {
+std::string evidence_at(const group_health& health, const status& own,
+                        entry_id last) {
   auto& members = *own.members.value;
   offline::group_findings found;
   found.kept.last = last;
   std::string others;
   for (auto& x : members.members)
-    if (x.id != own.id && is_up(state, x.id))
+    if (x.id != own.id && health.members.contains(x.id)
+        && health.members.at(x.id) > member_state::lost_directory)
       others += fmt::format(" Node {} is up, and may know more: compare with a "
                             "dry run there.",
                             x.id.value);
@@ -125,7 +118,8 @@ task<result_of<done>> group_restorer::check_minority(record x) {
   auto nodes = co_await in_actor::request(catalog_.own, get_members{});
   if (!nodes)
     co_return nodes.error();
-  if (can_live(catalog_.state, x, *nodes))
+  catalog_.note_directories(*nodes);
+  if (judge_group(catalog_.state, x).has_data)
     co_return failure{errc::rejected,
                       "the group has a majority on nodes that are up"};
   co_return done{};
@@ -157,14 +151,32 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
     ok = co_await copy.copy_log(member);
   if (!ok)
     co_return ok.error();
-  auto halt = offline::end_before(
-    copy.kept, catalog_.state.details_of(x.name, own->id).machine.failed_entry);
-  auto evidence = evidence_at(catalog_.state, *own, copy.kept.last) + halt;
+  auto health = judge_group(catalog_.state, x);
+  auto failed = catalog_.state.details_of(x.name, own->id).machine.failed_entry;
+  auto shorter = copy.kept;
+  auto halt = offline::end_before(shorter, failed);
+  auto evidence = evidence_at(health, *own, shorter.last) + halt;
+  // Members that have got past that entry may have acknowledged it, and later ones.
+  if (health.halted_at.index)
+    copy.kept = shorter;
+  auto tries_all = copy.kept.last != shorter.last;
+  if (request.dry_run && tries_all)
+    evidence = evidence_at(health, *own, copy.kept.last)
+               + fmt::format(
+                 " Entry {} has halted the member. If it fails again, it is "
+                 "left out with the later ones.",
+                 raft::to_string(failed));
   if (request.dry_run)
     co_return evidence;
   if (std::exchange(is_busy_, true))
     co_return busy();
   ok = co_await rebuild(x, copy);
+  if (tries_all && copy.has_failed) {
+    copy.kept = shorter;
+    ok = co_await rebuild(x, copy);
+  } else if (tries_all) {
+    evidence = evidence_at(health, *own, copy.kept.last);
+  }
   is_busy_ = false;
   if (!ok)
     co_return ok.error();
@@ -179,9 +191,12 @@ task<result_of<done>> group_restorer::rebuild(record x, copied_member& from) {
   std::vector<in_backup::part> parts;
   try {
     auto& skipped = catalog_.state.details_of(x.name).skipped;
-    parts = offline::parts_of(
-      offline::replay(from, from.kept, make_machine(), skipped),
-      saved_group_of(catalog_.state, x), from.kept.last);
+    auto machine = make_machine();
+    from.has_failed = true;
+    auto state = offline::replay(from, from.kept, std::move(machine), skipped);
+    from.has_failed = false;
+    parts = offline::parts_of(state, saved_group_of(catalog_.state, x),
+                              from.kept.last);
   } catch (const std::exception& ex) {
     co_return failure{errc::rejected, ex.what()};
   }

@@ -2,6 +2,7 @@
 
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/offline/found_cluster.hpp"
+#include "caf/raft/server/applier_actor.hpp"
 #include "caf/raft/server/awaited_reply.hpp"
 
 #include <fmt/format.h>
@@ -71,8 +72,11 @@ result_of<done> group_restorer::begin(const in_backup::saved_group& x) {
                    fmt::format("this program does not run version {} of the "
                                "state machine",
                                x.state.version)};
-  auto conflict = detail::type_conflict(make_machine()->describe_types(),
-                                        x.state.types,
+  std::string types;
+  if (auto error = thrown_by([&] { types = make_machine()->describe_types(); }))
+    return failure{errc::rejected,
+                   "the state machine cannot be made: " + *error};
+  auto conflict = detail::type_conflict(types, x.state.types,
                                         detail::types_of::stored_data);
   if (node.cfg.groups.check_types && !conflict.empty())
     return failure{errc::invalid_argument,

@@ -1,7 +1,9 @@
 #include "caf/raft/catalog/local_members.hpp"
 
+#include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/entry_ids.hpp"
 #include "caf/raft/remote/remote_gateway.hpp"
+#include "caf/raft/server/applier_actor.hpp"
 #include "caf/raft/server/awaited_reply.hpp"
 
 #include <fmt/format.h>
@@ -9,6 +11,17 @@
 namespace caf::raft::in_catalog {
 
 namespace {
+
+/// The pause after a function of the application has failed.
+constexpr timespan pause_after_failure = std::chrono::seconds(10);
+
+/// Returns whether a group has a member in at least this state at another node.
+bool has_other_member(const table& state, const record& x, server_id me,
+                      member_state least) {
+  return std::ranges::any_of(judge_group(state, x).members, [&](auto& y) {
+    return y.first != me && y.second >= least;
+  });
+}
 
 /// Returns whether a member has the state of its group, and is to keep it.
 bool serves_clients(const record& x, const group_details& details,
@@ -111,31 +124,52 @@ void local_members::start(local_group& own, const record& x) {
                       details.first_version, node.cfg.halt_failed_groups,
                       node.cfg.placement.move_bytes_per_second}};
   order.cfg.skip_entries = raft::to_string(details.skipped);
+  result_of<started> result
+    = failure{errc::update_pending,
+              fmt::format("the group needs version {} of the state machine",
+                          details.first_version)};
   // As a leader, it would begin the group with an older version than the others expect.
-  auto result
-    = details.first_version <= node.types.versions.newest
-        ? node.start(order)
-        : failure{errc::update_pending,
-                  fmt::format("the group needs version {} of the state machine",
-                              details.first_version)};
-  if (!result) {
-    if (own.member.error() != result.error())
-      node.actors.say.of_group(x.id).error(result.error().text);
-    own.member = result.error();
-    auto machine = catalog_.state.details_of(x.name, catalog_.me()).machine;
-    auto text = "its member cannot start: " + result.error().text;
-    if (catalog_.state.is_upgraded
-        && std::exchange(machine.problem, text) != text)
-      catalog_.commit(report_machine{x.name, x.id, catalog_.me(), joined,
-                                     details.mended, machine});
-    return;
-  }
+  if (details.first_version <= node.types.versions.newest)
+    if (auto error = thrown_by([&] { result = node.start(order); }))
+      result = failure{errc::machine_failed,
+                       "the state machine cannot be made: " + *error};
+  if (!result)
+    return note_failed_start(own, x, result.error());
   auto gateway = actor_cast<actor>(
     spawn_remote_gateway(result->front, io_thread_if_any(self->system())));
   own.member = running{*result, x.name, joined, details.mended, gateway};
   post(self, router_, gateway_changed{x.id, gateway, false, x.name});
   tell_recorded(*own.member, x);
   tell_watchers(member_started{order.group});
+}
+
+void local_members::note_failed_start(local_group& own, const record& x,
+                                      const failure& why) {
+  auto& state = catalog_.state;
+  if (own.member.error() != why)
+    catalog_.node.actors.say.of_group(x.id).error(why.text);
+  own.member = why;
+  if (!std::exchange(own.starts_later, true))
+    start_later(x.id);
+  // Each report causes another attempt, whose text may differ again.
+  auto known = state.details_of(x.name, catalog_.me());
+  if (!state.is_upgraded
+      || known.machine.problem.starts_with(cannot_start_text))
+    return;
+  machine_state machine{known.machine.running, known.machine.needed,
+                        std::string{cannot_start_text}
+                          + why.text.substr(0, max_problem_bytes)};
+  catalog_.commit(report_machine{x.name, x.id, catalog_.me(), known.joined,
+                                 state.details_of(x.name).mended, machine});
+}
+
+task<> local_members::start_later(group_id id) {
+  co_await in_actor::sleep_for(self, pause_after_failure);
+  if (auto i = all_.find(id); i != all_.end()) {
+    i->second.starts_later = false;
+    if (auto name = i->second.name; listed(id, name) != nullptr)
+      follow(id, name);
+  }
 }
 
 void local_members::tell_recorded(running& to, const record& x) const {
@@ -172,7 +206,14 @@ task<> local_members::ended(group_id id) {
   auto keeps_data = own.keeps_data;
   if (own.member)
     tell_watchers(member_ended{own.name, id});
-  node.forget(id, keeps_data);
+  // The log stays as long as the files of the state machine may.
+  for (;;) {
+    auto error = thrown_by([&] { node.forget(id, keeps_data); });
+    if (!error)
+      break;
+    node.actors.say.of_group(id).error("on_drop has failed: " + *error);
+    co_await in_actor::sleep_for(self, pause_after_failure);
+  }
   post(self, node.actors.node, drop_group{id, {}, keeps_data});
   awaited_reply<stopped> log{self};
   post(self, node.actors.disk, drop_group{id, log.address(), keeps_data});
@@ -203,12 +244,28 @@ const open_groups::group& local_members::handles_of(const record& x) {
   auto& result = handles_.open(group, std::move(addresses));
   if (auto* own = find(x.id)) {
     auto me = identity_in_group(catalog_.node.actors.me, own->joined);
-    auto serves = serves_clients(x, catalog_.state.details_of(x.name), me);
+    auto& state = catalog_.state;
+    // If no member works, this one says why.
+    auto serves
+      = serves_clients(x, state.details_of(x.name), me)
+        && (own->applies
+            || !has_other_member(state, x, me.id, member_state::works));
     post(self, result.client, local_member_changed{own->member, serves});
     if (own->own_handle)
       *own->own_handle = result.front.id();
   }
   return result;
+}
+
+void local_members::note_machine(group_id id, const server_actor& member,
+                                 bool applies) {
+  if (auto* found = find(id); found == nullptr || found->member != member)
+    return;
+  auto& own = all_.at(id);
+  if (std::exchange(own.member->applies, applies) != applies
+      && handles_.find(id) != nullptr)
+    if (auto* x = listed(id, own.name))
+      handles_of(*x);
 }
 
 result_of<caf::message> local_members::open(const std::string& name) {
@@ -224,7 +281,10 @@ result_of<caf::message> local_members::open(const std::string& name) {
   // A member that could not start tries again.
   follow(x.id, name);
   if (auto i = all_.find(x.id);
-      i != all_.end() && i->second.use && !i->second.member)
+      i != all_.end() && i->second.use && !i->second.member
+      && !(catalog_.state.is_upgraded
+           && has_other_member(catalog_.state, x, catalog_.me(),
+                               member_state::halted)))
     return i->second.member.error();
   return handles_.handle_of(handles_of(x));
 }

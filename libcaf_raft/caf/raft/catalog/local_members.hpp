@@ -5,6 +5,9 @@
 
 namespace caf::raft::in_catalog {
 
+/// The most of an exception's text that the catalog gets, in bytes.
+inline constexpr size_t max_problem_bytes = 1024;
+
 /// Starts, stops and drops the members of this node as the catalog says, and connects them
 /// with the handles here and the clients elsewhere.
 class local_members {
@@ -18,6 +21,8 @@ public:
     actor gateway{};
     /// The configuration of its last `members_recorded`.
     std::optional<index_t> recorded{};
+    /// False while it is halted, or lacks a version.
+    bool applies = true;
   };
 
   explicit local_members(catalog_copy& catalog);
@@ -37,6 +42,9 @@ public:
 
   /// Returns null if no member of the group runs here.
   const running* find(group_id id) const;
+
+  /// Lets the handle of a group use the other members while this one applies nothing.
+  void note_machine(group_id id, const server_actor& member, bool applies);
 
   /// Keeps the data of a group that the node restores, at least until the result is released.
   std::shared_ptr<void> hold(group_id id) {
@@ -60,12 +68,16 @@ private:
     result_of<running> member = failure{};
     /// It ends only to start again.
     bool keeps_data = false;
+    /// Set while `start_later` waits.
+    bool starts_later = false;
   };
 
   local_group& local(group_id id);
   /// Returns null unless the catalog has this group under this name.
   const record* listed(group_id id, const std::string& name) const;
   void start(local_group& own, const record& x);
+  void note_failed_start(local_group& own, const record& x, const failure& why);
+  task<> start_later(group_id id);
   task<> end(group_id id, bool keeps_data, bool is_removed);
   void tell_recorded(running& to, const record& x) const;
 

@@ -1,5 +1,6 @@
 #include "caf/raft/catalog/member_duties.hpp"
 
+#include "caf/raft/cluster/patience.hpp"
 #include "caf/raft/cluster/placement.hpp"
 #include "caf/raft/server/awaited_reply.hpp"
 #include "caf/raft/server/snapshot_export.hpp"
@@ -10,9 +11,6 @@ namespace {
 
 /// How many members take a snapshot at a time to drop old versions.
 constexpr size_t max_snapshots_at_once = 8;
-
-/// The text of an exception may be of any size.
-constexpr size_t max_problem_bytes = 1024;
 
 /// Versions only rise, although a member that replays its log shows older ones.
 machine_state machine_state_of(const status& x, const machine_state& known) {
@@ -51,12 +49,14 @@ void member_duties::follow(group_id id) {
       busy_[id].has_machine_news = true;
     push_machine(id);
     push_members(id);
+    watch_progress(id);
   }
   forget_if_idle(id);
 }
 
 void member_duties::forget_if_idle(group_id id) {
   if (auto i = busy_.find(id); i != busy_.end() && !i->second.pushes_members
+                               && !i->second.watches_progress
                                && !i->second.pushes_machine)
     busy_.erase(i);
 }
@@ -108,6 +108,30 @@ task<bool> member_duties::push_members_once(group_id id) {
   co_return true;
 }
 
+task<> member_duties::watch_progress(group_id id) {
+  if (std::exchange(busy_[id].watches_progress, true))
+    co_return;
+  auto& state = catalog_.state;
+  progress_watch watch{catalog_.node.cfg};
+  for (;;) {
+    auto* own = members_.find(id);
+    if (own == nullptr
+        || !progress_watch::is_needed(state, state.at(own->name)))
+      break;
+    auto name = own->name;
+    group_actor member = own->member;
+    auto found = co_await fetch_status(self, member);
+    if (found && state.at(name).id == id) {
+      auto stuck = watch.look(state, state.at(name), *found, now(self));
+      if (!stuck.begun.empty())
+        co_await catalog_.avoid(std::move(stuck));
+    }
+    co_await pause(true);
+  }
+  busy_[id].watches_progress = false;
+  forget_if_idle(id);
+}
+
 // -- state machines -----------------------------------------------------------
 
 task<> member_duties::push_machine(group_id id) {
@@ -135,6 +159,7 @@ task<bool> member_duties::push_machine_once(group_id id) {
   auto found = co_await fetch_status(self, member);
   if (!found)
     co_return true;
+  members_.note_machine(id, own.member, found->machine_version.problem.empty());
   auto known = state.details_of(own.name, catalog_.me()).machine;
   report_machine report{own.name,      id,
                         catalog_.me(), own.joined,

@@ -7,12 +7,12 @@
 namespace caf::raft::in_catalog {
 
 /// Keeps the catalog and the members of this node in line with each other: reports their
-/// configurations and state machines, passes on the moves of their groups, and has them
-/// drop old versions. All members of a group do this, since any of them may fail, and each
+/// configurations and state machines, passes on the moves of their groups and watches their
+/// progress, and has them drop old versions. All members of a group do this, since any of them may fail, and each
 /// repeats a step until the catalog shows its effect.
 class member_duties {
 public:
-  member_duties(catalog_copy& catalog, const local_members& members)
+  member_duties(catalog_copy& catalog, local_members& members)
     : self(catalog.self),
       catalog_(catalog),
       members_(members) {
@@ -32,14 +32,16 @@ private:
   struct progress {
     /// The newest configuration that the member knows to be committed.
     placed_configuration committed;
-    /// Set while `push_members` and `push_machine` run.
+    /// Set while `push_members`, `watch_progress` and `push_machine` run.
     bool pushes_members = false;
+    bool watches_progress = false;
     bool pushes_machine = false;
     bool has_machine_news = false;
   };
 
   task<> push_members(group_id id);
   task<bool> push_members_once(group_id id);
+  task<> watch_progress(group_id id);
   task<> push_machine(group_id id);
   task<bool> push_machine_once(group_id id);
   task<> replace_log(group_actor member);
@@ -47,7 +49,7 @@ private:
   void forget_if_idle(group_id id);
 
   catalog_copy& catalog_;
-  const local_members& members_;
+  local_members& members_;
   /// Only for groups with a task.
   std::map<group_id, progress> busy_;
   size_t snapshots_ = 0;

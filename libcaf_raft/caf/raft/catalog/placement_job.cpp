@@ -1,5 +1,6 @@
 #include "caf/raft/catalog/placement_job.hpp"
 
+#include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/cluster/placement.hpp"
 
 #include <fmt/format.h>
@@ -25,10 +26,14 @@ task<> placement_job::run() {
     if (catalog_.state.node_at(own.id).profile != profile_)
       std::ignore = co_await catalog_.commit(own);
     auto member = co_await in_actor::request(catalog_.own, get_state{});
+    if (member && member->members.value
+        && catalog_.note_directories(*member->members.value))
+      plan_ = nullptr;
     auto has_changed = refresh_plan();
-    // Without a leader, the plan would go on showing lost nodes as up.
-    catalog_.node.running->set_overview(member && member->leader ? plan_
-                                                                 : nullptr);
+    // A copy that gets no news would go on showing lost nodes as up.
+    auto is_current = member && member->leader
+                      && disk_problem_of(*member).empty();
+    catalog_.node.running->set_overview(is_current ? plan_ : nullptr);
     auto leads = member && member->role == role_name::leader;
     if (leads)
       co_await lead(*member);
@@ -44,10 +49,11 @@ bool placement_job::refresh_plan() {
   if (std::exchange(planned_at_, state.last) == state.last && plan_)
     return false;
   for (auto& [id, x] : state.nodes)
-    if (is_up(state, id))
+    if (answers(state, id))
       down_since_.erase(id);
     else
       down_since_.try_emplace(id, now(self));
+  faults_.look(state, now(self));
   plan_ = std::make_shared<overview>(plan_placement(state));
   return true;
 }
@@ -61,15 +67,28 @@ task<> placement_job::lead(status own) {
         i != down_since_.end()
         && x.last_ack >= catalog_.node.cfg.catalog.election_timeout)
       x.last_ack = std::max(x.last_ack, now(self) - i->second);
+  // A node with a new directory must not count as up before that is known.
+  update_directories directories{directories_of(*own.members.value)};
+  if (state.runs_version_3 && directories.all != state.directories) {
+    auto is_known = co_await catalog_.commit(directories);
+    if (!is_known)
+      co_return;
+  }
+  refresh_plan();
   auto news = news_of_nodes(state, own, catalog_.node.cfg);
+  auto failed = faults_.due(state, catalog_.node.cfg, now(self));
   auto next = next_moves(state, *plan_);
   if (news) {
     for (auto& [id, x] : news->all)
       if (x.health != state.node_at(id).contact.health)
-        say.say(x.health == node_health::up ? log_level::info
-                                            : log_level::warning,
-                fmt::format("node {} is {}", id.value, to_string(x.health)));
+        say.say(
+          x.health == node_health::up ? log_level::info : log_level::warning,
+          x.health == node_health::cannot_store
+            ? fmt::format("node {} cannot store", id.value)
+            : fmt::format("node {} is {}", id.value, to_string(x.health)));
     std::ignore = co_await catalog_.commit(*news);
+  } else if (!failed.begun.empty() || !failed.ended.empty()) {
+    co_await catalog_.avoid(std::move(failed));
   } else if (!next.moves.empty()) {
     std::ignore = co_await catalog_.commit(next);
   } else if (change_of_nodes(*plan_, *own.members.value)) {

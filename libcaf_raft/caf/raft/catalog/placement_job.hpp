@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/catalog/catalog_copy.hpp"
+#include "caf/raft/cluster/patience.hpp"
 
 namespace caf::raft::in_catalog {
 
@@ -31,6 +32,7 @@ private:
   index_t planned_at_;
   /// Lets the time until a node is lost run on when the catalog gets another leader.
   std::map<server_id, time_point> down_since_;
+  fault_watch faults_;
 };
 
 } // namespace caf::raft::in_catalog

@@ -22,6 +22,16 @@ void explain_nodes(const overview& from, std::vector<finding>& to) {
                                 id, x.members),
                     {},
                     {x.id}});
+    else if (x.health == in_catalog::node_health::cannot_store)
+      to.push_back(
+        {"node_cannot_store",
+         log_level::warning,
+         fmt::format("The disk of node {} is full or stuck. Members left: {}.",
+                     id, x.members),
+         fmt::format("Free space there or repair the disk, or give the node "
+                     "up: kvctl catalog retire {}",
+                     id),
+         {x.id}});
     else if (x.health != in_catalog::node_health::up)
       to.push_back(
         {"node_missing",
@@ -50,7 +60,8 @@ void explain_problems(const overview& from, in_catalog::problem_kind kind,
   if (auto count = std::ranges::count(from.problems, kind, kind_of); count > 1)
     result.text += fmt::format(" kvctl catalog lists {} more.", count - 1);
   if (first->entry.index)
-    result.advice += " --skip " + to_string(first->entry);
+    result.advice += ". If no copy works and all halt again, add --skip "
+                     + to_string(first->entry);
   to.push_back(std::move(result));
 }
 
@@ -79,15 +90,16 @@ std::vector<finding> explain_catalog(const in_catalog::overview& from) {
   std::vector<finding> result;
   explain_nodes(from, result);
   explain_problems(from, problem_kind::halted,
-                   {"group_halted", level, "is halted",
+                   {"group_halted", level, "has a halted member",
                     "Correct the program, or run kvctl catalog mend NAME"},
                    result);
-  explain_problems(from, problem_kind::no_majority,
-                   {"group_without_majority", level, "has no majority",
-                    "Start its nodes. If they are lost for good, run kvctl "
-                    "catalog recover NAME at a node that is left, or restore "
-                    "the group from a backup."},
-                   result);
+  explain_problems(
+    from, problem_kind::no_majority,
+    {"group_without_majority", level, "has no majority",
+     "Start or repair its nodes. If their directories are lost for "
+     "good, run kvctl catalog recover NAME at a node that has "
+     "a copy, or restore the group from a backup."},
+    result);
   explain_problems(from, problem_kind::no_place,
                    {"group_without_place", level, "cannot move",
                     "Add a node: kvctl catalog add ADDRESS"},
@@ -95,6 +107,15 @@ std::vector<finding> explain_catalog(const in_catalog::overview& from) {
   explain_problems(from, problem_kind::cannot_run,
                    {"member_cannot_run", level, "lacks a member",
                     "Correct that and restart the node, or retire it."},
+                   result);
+  explain_problems(from, problem_kind::too_few_copies,
+                   {"group_lacks_copies", level, "has too few copies",
+                    "Unless it moves or catches up: start, repair or retire "
+                    "the nodes that have failed, or add a node."},
+                   result);
+  explain_problems(from, problem_kind::move_given_up,
+                   {"move_given_up", level, "has not moved",
+                    "Repair that node and repeat the move, or choose another."},
                    result);
   explain_moves(from, result);
   return result;

@@ -1,9 +1,7 @@
 #include "caf/raft/cluster/placement.hpp"
 
+#include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/core/quorum.hpp"
-
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <tuple>
 
@@ -17,7 +15,7 @@ bool has_node(const node_list& xs, server_id id) {
   return std::ranges::find(xs, id) != xs.end();
 }
 
-bool is_to_be_left(const table& state, server_id id) {
+bool is_to_be_left(const table_v2& state, server_id id) {
   auto& node = state.node_at(id);
   return node.is_retiring || node.contact.health == node_health::lost;
 }
@@ -38,7 +36,7 @@ node_list future_nodes(const configuration& conf) {
 
 /// Returns how many of these voters are in the zone that has the majority of a group with
 /// `size` voters; zero if no zone has it.
-size_t crowding(const table& state, const node_list& voters, size_t size) {
+size_t crowding(const table_v2& state, const node_list& voters, size_t size) {
   for (auto x : voters) {
     auto& zone = state.node_at(x).profile.zone;
     auto count = static_cast<size_t>(std::ranges::count_if(voters, [&](auto y) {
@@ -51,11 +49,10 @@ size_t crowding(const table& state, const node_list& voters, size_t size) {
 }
 
 /// Returns whether a group waits for a new member that does not run.
-bool cannot_join(const table& state, const record& x, server_id id) {
-  if (!core::is_learner(x.members, id))
-    return false;
-  auto machine = state.details_of(x.name, id).machine;
-  return !machine.problem.empty() && !machine.is_halted;
+bool cannot_join(const record& x, const group_health& health, server_id id) {
+  return core::is_learner(x.members, id)
+         && (health.is(id, member_state::cannot_start)
+             || health.is(id, member_state::cannot_follow));
 }
 
 node_list with_node(node_list xs, server_id id) {
@@ -76,7 +73,13 @@ public:
       look_at(x);
     for (auto step : {&planner::repair, &planner::spread, &planner::even_out})
       std::erase_if(movable_, [&](const group& x) { return (this->*step)(x); });
-    std::ranges::stable_sort(result_.planned, {}, &group_move::reason);
+    // Moves that are likely to fail must not keep the others waiting.
+    std::ranges::stable_sort(result_.planned, {}, [this](const group_move& x) {
+      return std::pair{is_doubtful(x), x.reason};
+    });
+    for (auto& [name, x] : health_)
+      if (x.copies < x.wanted && !named_.contains(name))
+        note(state_.records.at(name), problem_kind::too_few_copies);
     result_.groups = state_.records.size();
     return std::move(result_);
   }
@@ -86,6 +89,7 @@ private:
   struct group {
     const record* listed;
     const group_details* details;
+    const group_health* health;
     node_list voters{};
     node_list learners{};
   };
@@ -99,7 +103,7 @@ private:
         {id, x.contact.address, x.profile.zone, x.contact.health, x.is_retiring,
          static_cast<uint64_t>(members), x.profile.oldest, x.profile.newest});
       // Nodes that were replaced, or that an operator has given up, are no news.
-      if (is_up(state_, id))
+      if (answers(state_, id))
         ++up;
       else if (members > 0 && !x.is_retiring)
         ++missing;
@@ -113,51 +117,64 @@ private:
                                         : details.wanted;
     for (auto id : nodes)
       ++load_[id];
-    note_machines(x, details);
+    auto& health = health_[x.name] = judge_group(state_, x);
+    note_machines(x, details, health);
+    note_failed_nodes(x, health);
     if (!details.wanted.empty())
       result_.moves.push_back(
         {x.name, present_nodes(x.members), details.wanted, details.reason});
-    if (!has_majority(state_, x.members))
-      return note_minority(x);
+    if (!health.can_commit)
+      return note(x, problem_kind::no_majority);
     if (!details.wanted.empty())
-      return give_up_if_stuck(x, details);
-    auto& movable = movable_.emplace_back(group{&x, &details});
+      return give_up_if_stuck(x, details, health);
+    auto& movable = movable_.emplace_back(group{&x, &details, &health});
     for (auto id : nodes)
       (only_learns(x.members, id) ? movable.learners : movable.voters)
         .push_back(id);
   }
 
-  void note_machines(const record& x, const group_details& details) {
+  void note_machines(const record& x, const group_details& details,
+                     const group_health& health) {
     auto& oldest = result_.oldest_version;
     oldest = std::min(oldest == 0 ? UINT64_MAX : oldest,
                       oldest_needed(details));
-    for (auto& [id, y] : details.members)
-      if (cannot_join(state_, x, id))
-        unfit_.insert(id);
-    for (auto& [id, y] : details.members)
-      if (!y.machine.problem.empty())
-        return result_.problems.push_back(
-          {x.name,
-           y.machine.is_halted ? problem_kind::halted
-                               : problem_kind::cannot_run,
-           fmt::format("at node {}, {}", id.value, y.machine.problem),
-           y.machine.failed_entry});
+    for (auto [id, y] : health.members)
+      if (y == member_state::halted) {
+        note(x, problem_kind::halted);
+        result_.problems.back().entry
+          = state_.details_of(x.name, id).machine.failed_entry;
+        return;
+      }
+    for (auto [id, y] : health.members)
+      if (y == member_state::cannot_start || y == member_state::cannot_follow)
+        return note(x, problem_kind::cannot_run);
   }
 
-  void note_minority(const record& x) {
-    std::vector<uint64_t> left;
-    for (auto id : present_nodes(x.members))
-      if (is_up(state_, id))
-        left.push_back(id.value);
+  void note_failed_nodes(const record& x, const group_health& health) {
+    for (auto [id, y] : health.members)
+      if (cannot_join(x, health, id))
+        doubted_.insert(id);
+    if (!state_.avoided.contains(x.id))
+      return;
+    for (auto& [id, y] : state_.avoided.at(x.id)) {
+      if (core::is_voter(x.members, id))
+        continue;
+      doubted_.insert(id);
+      if (y.was_requested)
+        result_.problems.push_back(
+          {x.name, problem_kind::move_given_up, y.reason});
+    }
+  }
+
+  void note(const record& x, problem_kind kind, const std::string& cause = {}) {
+    named_.insert(x.name);
     result_.problems.push_back(
-      {x.name, problem_kind::no_majority,
-       left.empty() ? "none of its nodes is up"
-                    : fmt::format("it is left with node {}",
-                                  fmt::join(left, " and node "))});
+      {x.name, kind, cause + describe_group(state_, x, health_.at(x.name))});
   }
 
   /// A group that moves needs all its new members, and a majority among the wanted ones.
-  void give_up_if_stuck(const record& x, const group_details& details) {
+  void give_up_if_stuck(const record& x, const group_details& details,
+                        const group_health& health) {
     auto present = present_nodes(x.members);
     auto is_urgent = std::ranges::any_of(present, [this](server_id id) {
       return state_.node_at(id).contact.health == node_health::lost;
@@ -166,10 +183,10 @@ private:
     auto blocks = [&](server_id id) {
       if (core::is_voter(x.members, id) || only_learns(x.members, id))
         return false;
-      if (is_to_be_left(state_, id))
+      if (is_to_be_left(state_, id) || state_.avoids(x.id, id))
         return true;
       return !has_node(present, id)
-             && (is_up(state_, id) ? is_urgent && cannot_join(state_, x, id)
+             && (is_up(state_, id) ? is_urgent && cannot_join(x, health, id)
                                    : !is_patient);
     };
     auto back = present;
@@ -185,15 +202,16 @@ private:
 
   // Each of the three steps returns whether it is done with the group.
 
-  /// Replaces the members on nodes that are lost or retire, and adds those that are missing.
+  /// Replaces the members that stay broken and those on nodes that are lost or retire, and
+  /// adds those that are missing.
   bool repair(const group& x) {
     auto next = x;
     auto reason = move_reason::too_few_members;
     auto has_no_place = false;
     for (auto id : future_nodes(x.listed->members)) {
-      if (!is_to_be_left(state_, id))
+      if (!is_to_be_left(state_, id) && !is_given_up(x, id))
         continue;
-      if (reason != move_reason::lost_node)
+      if (is_to_be_left(state_, id) && reason != move_reason::lost_node)
         reason = is_up(state_, id) ? move_reason::retiring_node
                                    : move_reason::lost_node;
       if (std::erase(next.learners, id) == 0 && !replace(next, id))
@@ -208,9 +226,8 @@ private:
     if (x.voters.size() == 1 && next.voters.size() > 1)
       lighten(next, x.voters.front());
     if (has_no_place)
-      result_.problems.push_back(
-        {x.listed->name, problem_kind::no_place,
-         "no further node is up and runs its version"});
+      note(*x.listed, problem_kind::no_place,
+           "no further node that works runs its version; ");
     if (next.voters == x.voters && next.learners == x.learners)
       return has_no_place || !may_move_freely(x);
     return plan(next, reason);
@@ -220,7 +237,8 @@ private:
     auto before = crowding_of(x);
     if (before > 0 && is_automatic(state_.rules))
       for (auto id : fullest_first(x.voters))
-        if (auto next = x; replace(next, id) && crowding_of(next) < before)
+        if (auto next = x;
+            replace_freely(next, id) && crowding_of(next) < before)
           return plan(next, move_reason::zones);
     return false;
   }
@@ -234,17 +252,31 @@ private:
   }
 
   bool may_move_freely(const group& x) const {
-    auto is_well = [this](auto& y) {
-      return is_up(state_, y.first) && y.second.machine.problem.empty();
-    };
+    auto is_well = [](auto& y) { return y.second >= member_state::learns; };
     return !x.details->is_pinned && is_at_rest(x.listed->members)
-           && std::ranges::all_of(x.details->members, is_well);
+           && std::ranges::all_of(x.health->members, is_well);
+  }
+
+  /// Returns whether a member has been broken, or without its vote, for too long.
+  bool is_given_up(const group& x, server_id id) const {
+    auto state = x.health->members.at(id);
+    auto lags = state == member_state::learns
+                && !only_learns(x.listed->members, id);
+    return state_.rules.replace_after > timespan{} && x.health->can_heal()
+           && state_.avoids(x.listed->id, id) && (is_broken(state) || lags);
+  }
+
+  bool is_doubtful(const group_move& x) const {
+    return std::ranges::any_of(x.to, [&](server_id id) {
+      return doubted_.contains(id) && !has_node(x.from, id);
+    });
   }
 
   /// Replaces a voter if that makes the nodes more even, and the zones no worse.
   bool lighten(group& x, server_id from) {
     auto next = x;
-    if (!replace(next, from) || load_[next.voters.back()] + 2 > load_[from]
+    if (!replace_freely(next, from)
+        || load_[next.voters.back()] + 2 > load_[from]
         || crowding_of(next) > crowding_of(x))
       return false;
     x = std::move(next);
@@ -262,12 +294,19 @@ private:
     return static_cast<bool>(to);
   }
 
+  /// The same for a move that can wait for a node that is not doubted.
+  bool replace_freely(group& x, server_id from) {
+    return replace(x, from) && !doubted_.contains(x.voters.back());
+  }
+
   server_id best_node(const group& x, const node_list& others, size_t size) {
-    std::tuple<size_t, int64_t, server_id> best{SIZE_MAX, 0, server_id{}};
+    std::tuple<bool, size_t, int64_t, server_id> best{true, SIZE_MAX, 0, {}};
     for (auto& [id, node] : state_.nodes)
       if (!has_node(others, id) && !x.details->members.contains(id)
-          && !unfit_.contains(id) && can_take(state_, id, *x.details))
-        best = std::min(best, {crowding(state_, with_node(others, id), size),
+          && !state_.avoids(x.listed->id, id)
+          && can_take(state_, id, *x.details))
+        best = std::min(best, {doubted_.contains(id),
+                               crowding(state_, with_node(others, id), size),
                                load_[id], id});
     return std::get<server_id>(best);
   }
@@ -299,8 +338,11 @@ private:
   const table& state_;
   /// The members of each node after all moves.
   std::map<server_id, int64_t> load_;
-  /// The nodes with a new member that does not run get no further ones.
-  std::set<server_id> unfit_;
+  std::map<std::string, group_health> health_;
+  /// The groups that have a problem.
+  std::set<std::string> named_;
+  /// The nodes that have just failed a group. They are the last choice for all others.
+  std::set<server_id> doubted_;
   std::vector<group> movable_;
   overview result_;
 };
@@ -320,11 +362,11 @@ node_health health_of(const peer_status& x, node_health before,
 
 // -- rules of the table -------------------------------------------------------
 
-bool is_up(const table& state, server_id node) {
+bool is_up(const table_v2& state, server_id node) {
   return state.node_at(node).contact.health == node_health::up;
 }
 
-bool has_majority(const table& state, const configuration& members) {
+bool has_majority(const table_v2& state, const configuration& members) {
   return core::is_quorum(members,
                          [&](server_id id) { return is_up(state, id); });
 }
@@ -344,6 +386,17 @@ node_list present_nodes(const configuration& members) {
   return result;
 }
 
+uint64_t wanted_copies(const table_v2& state, const record& group) {
+  auto& conf = group.members;
+  // Learners with these marks are voters that have lost their directories.
+  auto count = std::ranges::count_if(conf.members, [&](const member& x) {
+    return has_node(conf.voters, x.id)
+           || (core::is_learner(conf, x.id) && (x.returns || x.leave));
+  });
+  return std::max(static_cast<uint64_t>(count),
+                  state.details_of(group.name).grows_to);
+}
+
 uint64_t oldest_needed(const group_details& group) {
   auto result = group.members.empty() ? group.first_version : UINT64_MAX;
   for (auto& [id, x] : group.members)
@@ -351,7 +404,8 @@ uint64_t oldest_needed(const group_details& group) {
   return result;
 }
 
-bool can_take(const table& state, server_id node, const group_details& group) {
+bool can_take(const table_v2& state, server_id node,
+              const group_details& group) {
   // The group switches to a version that all members run before they report it.
   auto common = UINT64_MAX;
   auto running = group.first_version;
@@ -365,7 +419,7 @@ bool can_take(const table& state, server_id node, const group_details& group) {
          && runs.oldest <= oldest_needed(group);
 }
 
-std::vector<member> first_members(const table& state,
+std::vector<member> first_members(const table_v2& state,
                                   std::vector<member> candidates) {
   std::erase_if(candidates, [&](auto& x) {
     return !state.nodes.contains(x.id) || is_to_be_left(state, x.id);
@@ -388,6 +442,11 @@ std::vector<member> first_members(const table& state,
 
 // -- the plan -----------------------------------------------------------------
 
+bool answers(const table& state, server_id node) {
+  return is_up(state, node)
+         || state.node_at(node).contact.health == node_health::cannot_store;
+}
+
 overview plan_placement(const table& state) {
   return planner{state}.run();
 }
@@ -400,8 +459,11 @@ begin_moves next_moves(const table& state, const overview& plan) {
   size_t busy = 0;
   for (auto& x : plan.moves) {
     auto& group = state.records.at(x.name);
-    auto is_stuck = [&](server_id id) { return cannot_join(state, group, id); };
-    if (x.reason != move_reason::requested && has_majority(state, group.members)
+    auto health = judge_group(state, group);
+    auto is_stuck = [&](server_id id) {
+      return cannot_join(group, health, id);
+    };
+    if (x.reason != move_reason::requested && health.can_commit
         && std::ranges::none_of(x.to, is_stuck))
       ++busy;
   }
@@ -439,6 +501,10 @@ news_of_nodes(const table& state, const status& leader, const options& cfg) {
       i->second.health = health_of(
         x, known.all.contains(x.id) ? known.all[x.id].health : node_health::up,
         cfg);
+  for (auto& [id, x] : result.all)
+    if (x.health == node_health::up || x.health == node_health::cannot_store)
+      x.health = state.disk_problems.contains(id) ? node_health::cannot_store
+                                                  : node_health::up;
   return result == known ? std::nullopt : std::optional{result};
 }
 

@@ -19,10 +19,11 @@ inline bool is_automatic(const placement_rules& x) {
   return x.rebalance || x.replace_after > timespan{};
 }
 
-bool is_up(const table& state, server_id node);
+bool is_up(const table_v2& state, server_id node);
 
-/// Returns whether the voters on nodes that are up are a quorum.
-bool has_majority(const table& state, const configuration& members);
+/// Returns whether the voters on nodes that are up are a quorum. Whether the group really
+/// has a majority is for `judge_group` to say.
+bool has_majority(const table_v2& state, const configuration& members);
 
 /// Returns whether no member is on its way in or out.
 bool is_at_rest(const configuration& members);
@@ -30,19 +31,26 @@ bool is_at_rest(const configuration& members);
 /// Returns the nodes of a group, without those that are only about to join.
 std::vector<server_id> present_nodes(const configuration& members);
 
+/// Returns how many voters a group should have.
+uint64_t wanted_copies(const table_v2& state, const record& group);
+
 /// Returns the oldest version that a member of the group needs.
 uint64_t oldest_needed(const group_details& group);
 
 /// Returns whether a node may get a member: it is up, stays, and runs every version that
 /// the group may need. So no move takes the last member that can run the group.
-bool can_take(const table& state, server_id node, const group_details& group);
+bool can_take(const table_v2& state, server_id node,
+              const group_details& group);
 
 /// Chooses the members of a new group. It prefers nodes that are up, then those that keep
 /// the majority out of one zone, then those with the fewest members.
-std::vector<member> first_members(const table& state,
+std::vector<member> first_members(const table_v2& state,
                                   std::vector<member> candidates);
 
 // -- the plan -----------------------------------------------------------------
+
+/// Returns whether the leader hears a node, whatever the state of its disk.
+bool answers(const table& state, server_id node);
 
 /// Plans all moves that are needed. Costs time for each group and node.
 overview plan_placement(const table& state);

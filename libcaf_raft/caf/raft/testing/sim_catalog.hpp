@@ -24,7 +24,8 @@ catalog_program program_of(
 
 /// A simulated cluster whose nodes run a catalog (docs/library/testing_your_machine.md).
 /// Besides the invariants of Raft and of state machines for each group, it checks that no
-/// member comes back without its data, and the rules of placement.
+/// member comes back without its data, the rules of placement, and in `settle` that the
+/// overview names each group that lacks a copy.
 ///
 /// A handle must not outlive the process of its node. So only tasks get handles, and a crash
 /// ends them.
@@ -93,7 +94,8 @@ public:
   restore(server_id at, const std::string& path,
           const in_backup::restore_options& cfg = {});
 
-  /// Runs until no move is under way or planned, and no node is being retired.
+  /// Runs until no move is under way or planned, no node is being retired, and the overview
+  /// names all groups that lack a copy. It is a violation if that alone takes a minute.
   /// @returns The last overview; a failure if that takes longer than `limit`.
   result_of<in_catalog::overview> settle(server_id at, timespan limit);
 
@@ -151,6 +153,8 @@ private:
   /// Returns null if the node is down. Starts its catalog unless that runs.
   process* process_of(server_id id);
   void spawn_task(server_id at, door by, const task_maker& make);
+  std::optional<std::string> unnamed_group(server_id at,
+                                           const in_catalog::overview& plan);
   result_of<done> run_while_up(server_id at,
                                const std::function<bool()>& is_done);
 

@@ -27,7 +27,8 @@ const inWords = code => code.replaceAll('_', ' ');
 /** @param {CatalogNode} x */
 const nodeRow = x => [
   [`Node ${x.id} `, h('span.quiet', {}, x.address)],
-  [sign(x.health === 'up' ? 'good' : 'bad'), ` ${x.health}${x.retiring ? ', retiring' : ''}`],
+  [sign(x.health === 'up' ? 'good' : 'bad'), ` ${inWords(x.health)}`,
+   x.retiring && ', retiring'],
   nameView(x.zone) ?? '–',
   number(x.members),
   x.newest_version ? [...new Set([x.oldest_version, x.newest_version])].join(' to ') : '–',

@@ -151,7 +151,7 @@ export interface CatalogNode {
   id: number;
   address: string;
   zone: string | null;
-  health: 'up' | 'down' | 'lost';
+  health: 'up' | 'down' | 'lost' | 'cannot_store';
   retiring: boolean;
   members: number;
   oldest_version: number;

@@ -58,19 +58,37 @@ private:
     auto all = begun;
     for (auto& [name, y] : state_.details)
       if (!y.wanted.empty() && y.reason != in_catalog::move_reason::requested) {
-        auto nodes = state_.records.at(name).info().nodes;
-        all += up_among(nodes) == nodes.size() ? 1 : 0;
+        all += is_untroubled(name) ? 1 : 0;
       }
     if (begun > 0 && all > state_.rules.max_moves)
       rules_.complain("more moves are under way than max_moves allows");
-    node_ids counted;
+    size_t heard = 0;
+    size_t silent = 0;
     for (auto& [id, y] : state_.nodes)
-      if (up_among({id}) == 1
-          || (!y.is_retiring && state_.load.contains(id)
-              && state_.load.at(id) > 0))
-        counted.push_back(id);
-    if (2 * up_among(counted) < counted.size())
+      if (y.contact.health == in_catalog::node_health::up
+          || y.contact.health == in_catalog::node_health::cannot_store)
+        ++heard;
+      else if (!y.is_retiring && state_.load.contains(id)
+               && state_.load.at(id) > 0)
+        ++silent;
+    if (heard < silent)
       rules_.complain("a move begins although most nodes are not up");
+  }
+
+  /// Returns whether nothing is known that could hold up the move of a group.
+  bool is_untroubled(const std::string& name) const {
+    auto is_well = [&](const member& x) {
+      auto details = state_.details_of(name, x.id);
+      auto i = state_.directories.find(x.id);
+      auto has_data
+        = !x.incarnation || i == state_.directories.end()
+          || identity_in_group({x.id, i->second}, details.joined).incarnation
+               == x.incarnation;
+      return up_among({x.id}) == 1 && has_data
+             && details.machine.problem.empty();
+    };
+    return std::ranges::all_of(state_.records.at(name).members.members,
+                               is_well);
   }
 
   void check_move(const in_catalog::group_move& x) {
@@ -83,6 +101,8 @@ private:
       auto& node = state_.node_at(id);
       if (!members.empty() && (up_among({id}) == 0 || node.is_retiring))
         complain(x.name, "moves to a node that is down or retires");
+      if (state_.avoids(state_.at(x.name).id, id))
+        complain(x.name, "moves to a node that has just failed it");
       for (auto& [other, y] : members)
         if (y.machine.running > node.profile.newest)
           complain(x.name, "moves to a node that cannot run its version");

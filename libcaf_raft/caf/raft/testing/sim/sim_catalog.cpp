@@ -2,7 +2,9 @@
 
 #include "caf/raft/catalog/catalog_actor.hpp"
 #include "caf/raft/catalog/catalog_client.hpp"
+#include "caf/raft/core/membership.hpp"
 #include "caf/raft/node/node_runtime.hpp"
+#include "caf/raft/server/snapshot_export.hpp"
 #include "caf/raft/testing/checks/checked_table.hpp"
 
 #include <fmt/format.h>
@@ -30,6 +32,34 @@ struct task_host {
   scheduled_actor* self;
   std::function<in_actor::task<>(scheduled_actor*)> work;
 };
+
+/// What the running members say of themselves.
+using statuses_by_group = std::map<group_id, std::vector<status>>;
+
+in_actor::task<> add_status(scheduled_actor* self, group_actor member,
+                            std::shared_ptr<statuses_by_group> to) {
+  auto found = co_await fetch_status(self, member);
+  if (found && found->members.value)
+    (*to)[found->group].push_back(*found);
+}
+
+/// Uses none of the rules in cluster/group_health.hpp, and nothing that the catalog knows.
+bool has_all_copies(const std::vector<status>& members) {
+  if (members.empty())
+    return false;
+  auto newest = std::ranges::max_element(members, {}, [](const status& x) {
+    return x.members.index;
+  });
+  auto& conf = *newest->members.value;
+  return std::ranges::all_of(conf.members, [&](const member& x) {
+    if (!core::is_voter(conf, x.id))
+      return !x.returns;
+    return std::ranges::any_of(members, [&](const status& y) {
+      return y.id == x.id && y.incarnation == x.incarnation && y.trouble.empty()
+             && y.machine_version.problem.empty();
+    });
+  });
+}
 
 } // namespace
 
@@ -66,8 +96,11 @@ struct sim_catalog::process : std::enable_shared_from_this<process> {
       return failure{errc::rejected, "the node is stopped"};
     };
     host.forget = [alive = weak_from_this()](group_id group, bool keeps_data) {
-      if (auto node = alive.lock(); node && !keeps_data)
+      auto node = alive.lock();
+      if (node && !keeps_data)
         node->drop(group);
+      if (node)
+        node->members.erase(group);
     };
     auto& sys = own.home_system();
     catalog = in_catalog::spawn_catalog_actor(
@@ -100,6 +133,7 @@ struct sim_catalog::process : std::enable_shared_from_this<process> {
     if (auto last = setup.machine->applied_index())
       sim.rules().on_kept(group, id, last);
     auto member = sim.runtime(id).add_group(std::move(setup));
+    members[group] = member;
     return {member, actor_cast<published_group>(raft::detail::spawn_front(
                       member, {}, program.types.requests))};
   }
@@ -117,6 +151,7 @@ struct sim_catalog::process : std::enable_shared_from_this<process> {
   group_actor own;
   catalog_program program;
   std::shared_ptr<running_groups> running = std::make_shared<running_groups>();
+  std::map<group_id, group_actor> members;
   actor catalog;
   actor client;
   std::optional<in_backup::stream> backup;
@@ -194,12 +229,16 @@ result_of<server_id> sim_catalog::add_node(server_id at) {
 result_of<in_catalog::overview> sim_catalog::settle(server_id at,
                                                     timespan limit) {
   auto is_in_flux = [this](const in_catalog::node_info& x) {
-    auto seems_up = x.health == in_catalog::node_health::up;
+    auto seems_up = x.health == in_catalog::node_health::up
+                    || x.health == in_catalog::node_health::cannot_store;
     return x.is_retiring || seems_up != sim_.is_up(x.id)
            || (seems_up && x.newest_version == 0);
   };
   failure last{errc::overloaded, "a node is joining or leaving"};
+  std::optional<std::string> unnamed;
+  auto unnamed_since = sim_.now();
   for (auto end = sim_.now() + limit; sim_.now() < end;) {
+    auto before = std::exchange(unnamed, std::nullopt);
     sim_.run_for(std::chrono::milliseconds(500));
     auto x = ask(at, in_catalog::get_overview{});
     if (!x)
@@ -207,10 +246,44 @@ result_of<in_catalog::overview> sim_catalog::settle(server_id at,
     else if (auto& moves = x->moves.empty() ? x->planned : x->moves;
              !moves.empty())
       last.text = fmt::format("group {} has yet to move", moves.front().name);
-    else if (std::ranges::none_of(x->nodes, is_in_flux))
-      return x;
+    else if (std::ranges::none_of(x->nodes, is_in_flux)) {
+      unnamed = unnamed_group(at, *x);
+      if (!unnamed)
+        return x;
+      last.text = fmt::format(
+        "group {} lacks a copy, but the overview does not name it", *unnamed);
+      if (unnamed != before)
+        unnamed_since = sim_.now();
+      else if (sim_.now() - unnamed_since >= std::chrono::minutes(1))
+        sim_.rules().complain(last.text);
+    }
   }
   return last;
+}
+
+/// Returns the first group that lacks a copy although the plan has no problem for it.
+std::optional<std::string>
+sim_catalog::unnamed_group(server_id at, const in_catalog::overview& plan) {
+  auto groups = ask(at, in_catalog::list{});
+  if (!groups)
+    return std::nullopt;
+  auto found = std::make_shared<statuses_by_group>();
+  for (auto id : sim_.ids())
+    if (auto* node = process_of(id))
+      for (auto& x : node->members)
+        spawn_task(id, door::node,
+                   [member = x.second, found](scheduled_actor* self,
+                                              const actor&) {
+                     return add_status(self, member, found);
+                   });
+  sim_.settle();
+  for (auto& x : *groups)
+    if (!has_all_copies((*found)[x.id])
+        && std::ranges::count(plan.problems, x.name,
+                              &in_catalog::group_problem::name)
+             == 0)
+      return x.name;
+  return std::nullopt;
 }
 
 result_of<in_backup::contents> sim_catalog::save(server_id at,

@@ -1,0 +1,102 @@
+#include "caf/raft/cluster/group_health.hpp"
+
+#include "caf/raft/cluster/placement.hpp"
+#include "caf/raft/core/quorum.hpp"
+
+#include <fmt/format.h>
+
+namespace caf::raft::in_catalog {
+
+namespace {
+
+member_state judge_member(const table& state, const record& group,
+                          const member& x, const member_details& details) {
+  if (!answers(state, x.id))
+    return member_state::down;
+  // A new member has no incarnation until the group has heard it.
+  if (auto i = state.directories.find(x.id);
+      x.incarnation && i != state.directories.end()
+      && identity_in_group({x.id, i->second}, details.joined).incarnation
+           != x.incarnation)
+    return member_state::lost_directory;
+  if (!is_up(state, x.id))
+    return member_state::cannot_store;
+  auto& machine = details.machine;
+  if (machine.problem.starts_with(cannot_start_text))
+    return member_state::cannot_start;
+  if (!machine.problem.empty())
+    return machine.is_halted ? member_state::halted
+                             : member_state::cannot_follow;
+  return core::is_voter(group.members, x.id) ? member_state::works
+                                             : member_state::learns;
+}
+
+} // namespace
+
+group_health judge_group(const table& state, const record& group) {
+  group_health result;
+  std::set<entry_id> halts;
+  for (auto& x : group.members.members) {
+    auto details = state.details_of(group.name, x.id);
+    auto found = result.members[x.id] = judge_member(state, group, x, details);
+    result.copies += found == member_state::works ? 1 : 0;
+    if (core::is_voter(group.members, x.id))
+      halts.insert(details.machine.failed_entry);
+  }
+  auto is_majority = [&](member_state least) {
+    return core::is_quorum(group.members, [&](server_id id) {
+      return result.members.at(id) >= least;
+    });
+  };
+  result.wanted = wanted_copies(state, group);
+  result.has_data = is_majority(member_state::cannot_store);
+  result.can_commit = is_majority(member_state::halted);
+  if (halts.size() == 1)
+    result.halted_at = *halts.begin();
+  return result;
+}
+
+std::string describe_member(const table& state, const record& group,
+                            server_id node, member_state x) {
+  switch (x) {
+    case member_state::down:
+      return fmt::format("node {} is {}", node.value,
+                         to_string(state.node_at(node).contact.health));
+    case member_state::lost_directory:
+      return fmt::format("node {} has lost its directory", node.value);
+    case member_state::cannot_store:
+      return fmt::format("at node {}, {}", node.value,
+                         state.disk_problems.contains(node)
+                           ? state.disk_problems.at(node)
+                           : "the disk takes no writes");
+    case member_state::cannot_start:
+    case member_state::halted:
+    case member_state::cannot_follow:
+      return fmt::format("at node {}, {}", node.value,
+                         state.details_of(group.name, node).machine.problem);
+    case member_state::learns:
+      return fmt::format("the member at node {} has no vote", node.value);
+    case member_state::works:
+      break;
+  }
+  return {};
+}
+
+std::string describe_group(const table& state, const record& group,
+                           const group_health& x) {
+  auto result = fmt::format("{} of {} copies work", x.copies, x.wanted);
+  for (auto [id, y] : x.members)
+    if (y != member_state::works)
+      result += "; " + describe_member(state, group, id, y);
+  return result;
+}
+
+std::map<server_id, incarnation_t> directories_of(const configuration& nodes) {
+  std::map<server_id, incarnation_t> result;
+  for (auto& x : nodes.members)
+    if (x.incarnation)
+      result[x.id] = x.incarnation;
+  return result;
+}
+
+} // namespace caf::raft::in_catalog

@@ -1,0 +1,74 @@
+#pragma once
+
+#include "caf/raft/cluster/catalog_table.hpp"
+
+// The only judgement of a group in the catalog. Placement, findings, metrics, backups,
+// recovery and the handles all go by it.
+
+namespace caf::raft::in_catalog {
+
+/// Begins the `machine_state::problem` of a member that does not run at all.
+inline constexpr std::string_view cannot_start_text
+  = "its member cannot start: ";
+
+/// What a member is. The first state that applies counts.
+enum class member_state : uint8_t {
+  /// Its node does not answer.
+  down,
+  /// Its node has another directory than the one that the group knows.
+  lost_directory,
+  /// The disk of its node is full or stuck.
+  cannot_store,
+  cannot_start,
+  // The remaining members store entries, and their votes count.
+  halted,
+  /// Its program lacks the version of the group.
+  cannot_follow,
+  /// It has no vote.
+  learns,
+  works,
+};
+
+/// Returns whether a member does not work although its node answers.
+constexpr bool is_broken(member_state x) {
+  return x > member_state::down && x < member_state::learns;
+}
+
+struct group_health {
+  std::map<server_id, member_state> members;
+  /// How many members work, and how many should.
+  size_t copies = 0;
+  size_t wanted = 0;
+  /// A majority of the voters have their data, on nodes that answer.
+  bool has_data = false;
+  /// A majority of the voters store entries.
+  bool can_commit = false;
+  /// The entry at which all voters have halted; none if one may have got past it.
+  entry_id halted_at{};
+
+  /// Returns whether the group has a member in this state at the node.
+  bool is(server_id node, member_state x) const {
+    auto i = members.find(node);
+    return i != members.end() && i->second == x;
+  }
+
+  /// Returns whether a new member could get the state from one that works.
+  bool can_heal() const {
+    return can_commit && copies > 0;
+  }
+};
+
+group_health judge_group(const table& state, const record& group);
+
+/// Says why a member does not work, as in "node 3 is down"; empty if it does.
+std::string describe_member(const table& state, const record& group,
+                            server_id node, member_state x);
+
+/// Says how many copies work and why the others do not, for people.
+std::string describe_group(const table& state, const record& group,
+                           const group_health& x);
+
+/// Returns `table::directories` for a configuration of the catalog.
+std::map<server_id, incarnation_t> directories_of(const configuration& nodes);
+
+} // namespace caf::raft::in_catalog

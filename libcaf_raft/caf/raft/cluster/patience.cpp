@@ -1,0 +1,152 @@
+#include "caf/raft/cluster/patience.hpp"
+
+#include "caf/raft/cluster/group_health.hpp"
+#include "caf/raft/cluster/placement.hpp"
+#include "caf/raft/data/snapshot.hpp"
+
+#include <fmt/format.h>
+
+namespace caf::raft::in_catalog {
+
+namespace {
+
+// In seconds, or in election timeouts if these are longer.
+constexpr int stuck_disk_after = 10;
+constexpr int stuck_move_after = 30;
+constexpr int next_try_after = 120;
+
+/// Keeps one command small.
+constexpr size_t max_places_at_once = 128;
+
+timespan stretched(int seconds, timespan election_timeout) {
+  return seconds
+         * std::clamp<timespan>(election_timeout, std::chrono::seconds(1),
+                                std::chrono::hours(24));
+}
+
+/// Returns the nodes whose members are to become voters.
+std::set<server_id> awaited_nodes(const table& state, const record& group) {
+  std::set<server_id> result;
+  for (auto id : state.details_of(group.name).wanted)
+    if (core::find_member(group.members, id) == nullptr)
+      result.insert(id);
+  for (auto& x : group.members.members)
+    if (x.promote)
+      result.insert(x.id);
+  return result;
+}
+
+std::pair<index_t, uint64_t> progress_of(const status& leader, server_id id) {
+  std::pair<index_t, uint64_t> result;
+  for (auto& x : leader.peers)
+    if (x.id == id)
+      result.first = x.match_index;
+  for (auto& x : leader.symptoms.snapshots_sent)
+    if (x.to == id)
+      result.second = x.stored;
+  return result;
+}
+
+} // namespace
+
+std::string disk_problem_of(const status& own) {
+  auto limit = stretched(stuck_disk_after, own.symptoms.election_timeout);
+  if (own.trouble.empty() && own.symptoms.log_waits > limit)
+    return "the disk is stuck: it stores nothing although writes wait";
+  return own.trouble;
+}
+
+// -- progress_watch -----------------------------------------------------------
+
+progress_watch::progress_watch(const options& cfg)
+  : patience_(stretched(stuck_move_after, cfg.groups.election_timeout)) {
+  // A move pauses after each piece, to keep to its rate.
+  auto piece
+    = std::max<size_t>({snapshot_chunk_bytes, cfg.groups.max_append_bytes,
+                        cfg.groups.max_command_bytes});
+  if (auto rate = cfg.placement.move_bytes_per_second; rate > 0)
+    patience_ += std::chrono::seconds(piece / rate);
+}
+
+bool progress_watch::is_needed(const table& state, const record& group) {
+  return state.runs_version_3 && !awaited_nodes(state, group).empty();
+}
+
+avoid_nodes progress_watch::look(const table& state, const record& group,
+                                 const status& own, time_point now) {
+  avoid_nodes result;
+  auto before = std::exchange(marks_, {});
+  if (own.role != role_name::leader)
+    return result;
+  for (auto id : awaited_nodes(state, group)) {
+    // The plan has rules of its own for nodes that are down.
+    if (id == own.id || !answers(state, id) || state.avoids(group.id, id))
+      continue;
+    auto reached = progress_of(own, id);
+    auto& x = marks_[id] = {reached, now};
+    // A snapshot that fails again and again gets no further than before.
+    if (before.contains(id) && reached <= before.at(id).best
+        && reached.first < own.last_index)
+      x = before.at(id);
+    if (now - x.since < patience_)
+      continue;
+    auto reason = fmt::format("the new member at node {} has made no progress",
+                              id.value);
+    if (auto health = judge_group(state, group);
+        health.members.contains(id) && is_broken(health.members.at(id)))
+      reason = describe_member(state, group, id, health.members.at(id));
+    result.begun.push_back({group.name, group.id, id, std::move(reason)});
+  }
+  return result;
+}
+
+// -- fault_watch --------------------------------------------------------------
+
+void fault_watch::look(const table& state, time_point now) {
+  auto faults = std::exchange(faults_, {});
+  for (auto& [name, group] : state.records) {
+    auto health = judge_group(state, group);
+    // If no member works, the nodes are hardly to blame.
+    if (!health.can_heal())
+      continue;
+    for (auto [id, x] : health.members) {
+      if (!is_broken(x))
+        continue;
+      place key{group.id, id};
+      auto is_new = std::ranges::count(present_nodes(group.members), id) == 0
+                    && state.details_of(name).reason != move_reason::requested;
+      faults_[key]
+        = {{name, group.id, id, describe_member(state, group, id, x)},
+           faults.contains(key) ? faults.at(key).since : now,
+           is_new};
+    }
+  }
+  auto known = std::exchange(avoided_since_, {});
+  for (auto& [group, nodes] : state.avoided)
+    for (auto& [id, x] : nodes) {
+      place key{group, id};
+      avoided_since_[key]
+        = known.contains(key) && !faults.contains(key) ? known.at(key) : now;
+    }
+}
+
+avoid_nodes fault_watch::due(const table& state, const options& cfg,
+                             time_point now) const {
+  avoid_nodes result;
+  if (!state.runs_version_3)
+    return result;
+  auto limit = state.rules.replace_after;
+  for (auto& [key, x] : faults_)
+    if (!state.avoids(key.first, key.second)
+        && (x.is_new || (limit > timespan{} && now - x.since >= limit))
+        && result.begun.size() < max_places_at_once)
+      result.begun.push_back(x.where);
+  auto pause = stretched(next_try_after, cfg.groups.election_timeout);
+  for (auto& [key, since] : avoided_since_)
+    if (!faults_.contains(key) && now - since >= pause
+        && result.ended.size() < max_places_at_once)
+      result.ended.push_back({{}, key.first, key.second});
+  return result;
+}
+
+} // namespace caf::raft::in_catalog

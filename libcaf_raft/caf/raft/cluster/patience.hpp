@@ -1,0 +1,62 @@
+#pragma once
+
+#include "caf/raft/cluster/catalog_table.hpp"
+#include "caf/raft/status.hpp"
+
+// When the catalog gives up on a member (docs/library/placement.md). These timers only
+// decide when a group tries another node. No group loses a voter before it has a new one.
+
+namespace caf::raft::in_catalog {
+
+/// Returns why a node takes no writes, for `report_disk`; empty if it does.
+/// @param own The status of its member of the catalog.
+std::string disk_problem_of(const status& own);
+
+/// Finds the new members of one group that make no progress. Only its leader sees that.
+class progress_watch {
+public:
+  explicit progress_watch(const options& cfg);
+
+  /// Returns whether the group waits for a new member.
+  static bool is_needed(const table& state, const record& group);
+
+  /// Call it regularly while it `is_needed`.
+  /// @param own The status of this node's member.
+  avoid_nodes look(const table& state, const record& group, const status& own,
+                   time_point now);
+
+private:
+  struct mark {
+    /// The last entry of the member, and the chunks of a snapshot that it has stored.
+    std::pair<index_t, uint64_t> best;
+    time_point since;
+  };
+
+  timespan patience_;
+  std::map<server_id, mark> marks_;
+};
+
+/// Finds the members of all groups that stay broken, and the nodes that deserve another try.
+class fault_watch {
+public:
+  /// Call it when the catalog has changed.
+  void look(const table& state, time_point now);
+
+  /// Returns the command that is due; an empty one if none is.
+  avoid_nodes due(const table& state, const options& cfg, time_point now) const;
+
+private:
+  using place = std::pair<group_id, server_id>;
+
+  struct fault {
+    failed_place where;
+    time_point since;
+    /// The catalog has chosen this member, which has no copy yet.
+    bool is_new = false;
+  };
+
+  std::map<place, fault> faults_;
+  std::map<place, time_point> avoided_since_;
+};
+
+} // namespace caf::raft::in_catalog
