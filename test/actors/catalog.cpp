@@ -307,6 +307,36 @@ TEST_CASE_FIXTURE(cluster,
   CHECK(count(3, "3", 0) == 6);
 }
 
+TEST_CASE_FIXTURE(cluster, "salvage keeps the writes that a halted member has "
+                           "stored, or says that they are missing") {
+  options.halt_failed_groups = true;
+  auto broken = [](const group_info&) { return counter{-1}; };
+  start({2, 3});
+  start_node(1);
+  at[1] = *nodes[1]->spawn_catalog<counter>(options, broken);
+  until_done(at[2], in_catalog::create{"a", ids({1, 2})});
+  REQUIRE(eventually([&] { return count(2, "a", 0) == 0; }));
+  REQUIRE(count(2, "a", 5) == 5);
+  REQUIRE(eventually([&] {
+    auto plan = until_done(at[1], in_catalog::get_overview{});
+    return !plan.problems.empty() && plan.problems[0].entry.index;
+  }));
+  nodes.clear();
+  auto cut = *in_backup::salvage(
+    {directory(1)}, base.path + "/cut",
+    caf::raft::detail::catalog_factory_of<counter>(broken));
+  CHECK(cut.text.find("0 are whole, 1 may lack") != std::string::npos);
+  auto path = base.path + "/whole";
+  auto whole = *in_backup::salvage<counter>({directory(1)}, path);
+  CHECK(whole.text.find("1 are whole") != std::string::npos);
+  for (uint64_t id : {1, 2, 3})
+    fs::remove_all(directory(id));
+  start({1, 2, 3});
+  REQUIRE(
+    eventually([&] { return bool{in_backup::restore(*nodes[1], path)}; }));
+  CHECK(count(1, "a", 0) == 5);
+}
+
 TEST_CASE_FIXTURE(cluster,
                   "groups outside of a catalog are restored as a new cluster") {
   auto backup = base.path + "/backup";

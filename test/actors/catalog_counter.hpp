@@ -18,7 +18,8 @@ struct counter {
   static constexpr bool snapshots = true;
 
   int64_t apply(caf::raft::index_t, const add& x) {
-    if (x.amount < 0)
+    // A machine that is made with a negative sum fails by itself.
+    if (x.amount < 0 || sum < 0)
       throw std::domain_error{"negative"};
     return sum += x.amount;
   }

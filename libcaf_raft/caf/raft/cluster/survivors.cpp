@@ -72,6 +72,12 @@ bool is_usable(const stored_group& x) {
 
 } // namespace
 
+const stored_group* usable_copy(const stopped_member& from, group_id group) {
+  auto i = std::ranges::find(from.groups, group, &stored_group::group);
+  return from.cluster && i != from.groups.end() && is_usable(*i) ? &*i
+                                                                 : nullptr;
+}
+
 std::optional<group_findings>
 compare_group(const survivor_list& survivors, group_id group,
               const std::map<server_id, index_t>& joined) {
@@ -79,9 +85,8 @@ compare_group(const survivor_list& survivors, group_id group,
   for (size_t i = 0; i < survivors.size(); ++i) {
     auto& x = *survivors[i];
     auto since = joined.contains(x.id) ? joined.at(x.id) : index_t{};
-    auto y = std::ranges::find(x.groups, group, &stored_group::group);
-    if (x.cluster && y != x.groups.end() && is_usable(*y))
-      all.push_back({i, identity_in_group({x.id, x.incarnation}, since), &*y});
+    if (auto* data = usable_copy(x, group))
+      all.push_back({i, identity_in_group({x.id, x.incarnation}, since), data});
   }
   return all.empty() ? std::nullopt : std::optional{compare_copies(all)};
 }

@@ -28,7 +28,7 @@ std::string end_before(stored_group& group, entry_id failed) {
     return {};
   group.last = {failed.term, failed.index - 1};
   return fmt::format(
-    " Entry {} has halted the member, and is left out with the later ones.",
+    " Entry {} has halted a member, and is left out with the later ones.",
     to_string(failed));
 }
 

@@ -1,6 +1,7 @@
 #include "caf/raft/backup.hpp"
 #include "caf/raft/backup/new_file.hpp"
 #include "caf/raft/catalog/catalog_messages.hpp"
+#include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/offline/replayed_group.hpp"
 #include "caf/raft/server/applier_actor.hpp"
 
@@ -87,10 +88,48 @@ private:
     return {{group}};
   }
 
+  /// One way to get the state of a group.
+  struct source {
+    size_t position = 0;
+    offline::stored_group data;
+    /// A sentence for the report if it leaves out entries.
+    std::string halt{};
+  };
+
+  /// Returns all ways, those with the most entries first. A member may have halted for a
+  /// reason of its own, and the others have then acknowledged the entries after that.
+  std::vector<source> sources_of(const saved_group& group) const {
+    auto halted_at = judge_group(catalog_, catalog_.at(group.name)).halted_at;
+    std::set<entry_id> halts;
+    for (auto& [id, x] : catalog_.details_of(group.name).members)
+      halts.insert(x.machine.failed_entry);
+    std::vector<source> result;
+    for (size_t i = 0; i < survivors_.size(); ++i) {
+      auto* data = offline::usable_copy(*survivors_[i], group.id);
+      if (data == nullptr)
+        continue;
+      auto is_tried_whole = true;
+      for (auto failed : halts) {
+        source shorter{i, *data};
+        shorter.halt = offline::end_before(shorter.data, failed);
+        // A copy of an older term has another entry in that place.
+        if (shorter.halt.empty() || data->last.term < failed.term)
+          continue;
+        result.push_back(std::move(shorter));
+        is_tried_whole = is_tried_whole && failed != halted_at;
+      }
+      if (is_tried_whole)
+        result.push_back({i, *data});
+    }
+    std::ranges::stable_sort(result, std::greater{}, [](const source& x) {
+      return std::pair{x.data.last, x.data.damage.empty()};
+    });
+    return result;
+  }
+
   std::vector<part> replay_best(const saved_group& group) {
-    auto& details = catalog_.details_of(group.name);
     std::map<server_id, index_t> joined;
-    for (auto& [id, x] : details.members)
+    for (auto& [id, x] : catalog_.details_of(group.name).members)
       joined[id] = x.joined;
     auto found = offline::compare_group(survivors_, group.id, joined);
     if (!found || (!found->kept.last.index && !found->is_complete))
@@ -98,18 +137,45 @@ private:
     // The copy is that of a member that the group has left behind.
     if (found->kept.last.index < catalog_.at(group.name).members_at)
       found->is_complete = false;
-    auto& best = *survivors_[found->best];
-    auto halt = offline::end_before(
-      found->kept,
-      catalog_.details_of(group.name, best.id).machine.failed_entry);
-    auto machine = make_({group.name, group.id, {best.id}});
-    offline::check_stored_types(directories_[found->best], group.id, *machine);
-    auto result = offline::parts_of(
-      offline::replay(best, found->kept, std::move(machine), details.skipped),
-      group, found->kept.last);
-    whole_ += found->is_complete ? 1 : 0;
-    text_ += offline::evidence_of(*found, best.id) + halt + "\n";
-    return result;
+    std::optional<std::string> first_error;
+    for (auto& x : sources_of(group)) {
+      // An empty copy says nothing about a group that has entries.
+      if (!x.data.last.index && found->kept.last.index)
+        continue;
+      std::vector<part> result;
+      if (auto error = thrown_by(
+            [&] { result = replay(group, x, first_error.has_value()); })) {
+        first_error = first_error.value_or(*error);
+        continue;
+      }
+      auto lacks_entries = x.data.last != found->kept.last;
+      found->is_complete = found->is_complete && !lacks_entries;
+      found->kept = x.data;
+      whole_ += found->is_complete ? 1 : 0;
+      text_ += offline::evidence_of(*found, survivors_[x.position]->id)
+               + x.halt;
+      if (lacks_entries && first_error)
+        text_ += fmt::format(" More cannot be replayed: {:?}.", *first_error);
+      text_ += '\n';
+      return result;
+    }
+    throw std::runtime_error{
+      first_error.value_or("no directory has a usable copy")};
+  }
+
+  std::vector<part> replay(const saved_group& group, const source& from,
+                           bool is_repeated) {
+    auto& owner = *survivors_[from.position];
+    auto machine = make_({group.name, group.id, {owner.id}});
+    // A machine with a disk of its own has kept what the last attempt has applied.
+    if (is_repeated && machine->applied_index())
+      machine = make_({group.name, group_id{spare_id_--}, {owner.id}});
+    offline::check_stored_types(directories_[from.position], group.id,
+                                *machine);
+    return offline::parts_of(
+      offline::replay(owner, from.data, std::move(machine),
+                      catalog_.details_of(group.name).skipped),
+      group, from.data.last);
   }
 
   std::string next_steps(size_t groups, const std::string& path) const {
@@ -142,6 +208,8 @@ private:
   bool has_whole_catalog_ = false;
   size_t whole_ = 0;
   size_t lost_ = 0;
+  /// An id that no group has.
+  uint64_t spare_id_ = UINT64_MAX;
 };
 
 } // namespace

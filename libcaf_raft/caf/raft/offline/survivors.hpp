@@ -46,6 +46,9 @@ struct findings {
 /// @returns `invalid_argument` if they are of different clusters, or of none.
 result_of<findings> compare_survivors(const survivor_list& survivors);
 
+/// Returns a survivor's data of a group; null if no state can be made of it.
+const stored_group* usable_copy(const stopped_member& from, group_id group);
+
 /// Compares the copies of one group; none if no directory has a usable one.
 /// @param joined For a group of the catalog: the index at which each member has joined it.
 std::optional<group_findings>
