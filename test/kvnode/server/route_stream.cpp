@@ -172,6 +172,27 @@ TEST_CASE_FIXTURE(routes_fixture, "routes keep their limits by HTTP/2") {
   CHECK(calls.empty());
 }
 
+TEST_CASE_FIXTURE(routes_fixture,
+                  "a refused upload has time to read why before its reset") {
+  grpc_client::fields too_long{{"content-length", "9000000"}};
+  auto& stops = send("PUT /call", "a", too_long, false);
+  auto& sends_all = send("PUT /call", "a", too_long, false);
+  auto& stays = send("PUT /call", "a", too_long, false);
+  wait(cfg.linger / 2);
+  CHECK(stops.headers[":status"] == "413");
+  CHECK(!stops.received.empty());
+  CHECK(!stops.closed);
+  client.write(stops, "", true);
+  client.write(sends_all, std::string(9'000'000 - 1, 'x'), true);
+  carry();
+  CHECK(stops.closed == NGHTTP2_NO_ERROR);
+  CHECK(sends_all.unsent.empty());
+  CHECK(!stays.closed);
+  wait(cfg.linger);
+  CHECK(stays.closed == NGHTTP2_NO_ERROR);
+  CHECK(all.pending_bytes + all.unread_bytes == 0);
+}
+
 TEST_CASE_FIXTURE(routes_fixture, "a streamed answer shows if it is complete") {
   auto& whole = send("GET /call");
   auto& broken = send("GET /call");

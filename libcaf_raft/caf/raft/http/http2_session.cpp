@@ -105,11 +105,11 @@ struct http2_session::callbacks {
   }
 
   static int on_sent(nghttp2_session* h2, const nghttp2_frame* frame, void*) {
-    // The answer is complete, so the client can stop sending (RFC 9113, 8.1).
     auto id = frame->hd.stream_id;
     if (ends_stream(*frame)
         && nghttp2_session_get_stream_remote_close(h2, id) == 0)
-      nghttp2_submit_rst_stream(h2, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR);
+      if (auto* stream = find(h2, id))
+        stream->answered_early();
     return 0;
   }
 
@@ -282,15 +282,17 @@ time_point http2_session::end_turn() {
   set_deadline(stall_by_, !output_.empty(), now + cfg_.stall_timeout);
   set_deadline(check_by_, stream_input_ + stream_output_ > 0,
                now + std::min(cfg_.stall_timeout, cfg_.pause_timeout) / 4);
+  set_deadline(reset_by_, lingering_streams_ > 0, now + cfg_.linger / 2);
   set_deadline(linger_by_, phase_ == phase_t::lingering, now + cfg_.linger);
-  return std::min({next, idle_by_, stall_by_, check_by_, linger_by_});
+  return std::min(
+    {next, idle_by_, stall_by_, check_by_, reset_by_, linger_by_});
 }
 
 void http2_session::expire() {
   auto now = owner_.now();
   calls_.expire();
-  if (check_by_ <= now) {
-    check_by_ = time_point::max();
+  if (std::min(check_by_, reset_by_) <= now) {
+    check_by_ = reset_by_ = time_point::max();
     for (auto& x : calls_.sites())
       static_cast<http2_stream&>(*x).expire();
   }

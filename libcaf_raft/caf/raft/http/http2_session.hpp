@@ -93,6 +93,9 @@ private:
   time_point stall_by_ = time_point::max();
   /// For a look at the streams that have something in their buffers.
   time_point check_by_ = time_point::max();
+  /// The same for the streams that were answered while their clients still send.
+  time_point reset_by_ = time_point::max();
+  size_t lingering_streams_ = 0;
   /// For the client to close the connection after us.
   time_point linger_by_ = time_point::max();
 

@@ -155,7 +155,21 @@ void http2_stream::reset() {
                             NGHTTP2_INTERNAL_ERROR);
 }
 
+void http2_stream::answered_early() {
+  if (!may_linger_)
+    return stop_input();
+  linger_by_ = session_.owner_.now() + session_.cfg_.linger;
+  ++session_.lingering_streams_;
+}
+
+/// The answer is complete, so the client can stop sending (RFC 9113, 8.1).
+void http2_stream::stop_input() {
+  nghttp2_submit_rst_stream(h2(), NGHTTP2_FLAG_NONE, id_, NGHTTP2_NO_ERROR);
+}
+
 void http2_stream::closed() {
+  if (std::exchange(linger_by_, std::nullopt))
+    --session_.lingering_streams_;
   count_input(0);
   session_.stream_output_ -= std::exchange(output_, {}).size();
   drop_rest();
@@ -164,9 +178,11 @@ void http2_stream::closed() {
 
 void http2_stream::expire() {
   auto now = session_.owner_.now();
-  if (!output_.empty() && moved_ + session_.cfg_.stall_timeout <= now
-      && !session_.cfg_.waits_for_reader(session_.all_.unread_bytes,
-                                         now - moved_))
+  if (linger_by_ && *linger_by_ <= now)
+    stop_input();
+  else if (!output_.empty() && moved_ + session_.cfg_.stall_timeout <= now
+           && !session_.cfg_.waits_for_reader(session_.all_.unread_bytes,
+                                              now - moved_))
     reset();
   else if (arrived_ + session_.cfg_.pause_timeout <= now)
     on_silence();

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 
@@ -22,6 +23,9 @@ public:
   virtual void receive(std::string_view arrived) = 0;
 
   virtual void end_input() = 0;
+
+  /// All of the answer was sent, but the client still sends.
+  void answered_early();
 
   /// HTTP/2 has closed the stream.
   virtual void closed();
@@ -85,6 +89,8 @@ protected:
   time_point arrived_{};
   bool has_begun_ = false;
   bool has_responded_ = false;
+  /// After an early answer, the client gets `http_settings::linger` to end the stream.
+  bool may_linger_ = false;
 
 private:
   /// The end of the body, which is not in `output_` yet.
@@ -97,6 +103,7 @@ private:
     size_t excess = 0;
   };
 
+  void stop_input();
   void resume();
   void write_pieces(size_t wanted);
   void drop_rest();
@@ -108,6 +115,8 @@ private:
   size_t input_bytes_ = 0;
   /// When the client last took something, or had all.
   time_point moved_{};
+  /// Set while it lingers.
+  std::optional<time_point> linger_by_;
   /// nghttp2 has found nothing to send, and does not ask again by itself.
   bool is_deferred_ = false;
 };

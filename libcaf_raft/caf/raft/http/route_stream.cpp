@@ -45,6 +45,8 @@ void route_stream::open(const http2_head& head, bool has_body, bool is_extra) {
     empty.status = refusal_for_memory().status;
     return answer(empty);
   }
+  // curl drops an answer that a reset follows at once, and reports an error of HTTP/2.
+  may_linger_ = true;
   is_chunked_ = has_body && !head.has_length;
   auto text = head.as_http_1(is_chunked_);
   if (!text)
@@ -59,12 +61,13 @@ void route_stream::open(const http2_head& head, bool has_body, bool is_extra) {
 }
 
 void route_stream::receive(std::string_view arrived) {
+  // Also after the answer: some clients read only when they have sent everything.
+  nghttp2_session_consume_stream(h2(), id_, arrived.size());
   if (has_ended() || arrived.empty())
     return;
   arrived_ = session_.owner_.now();
   if (arrived_ > receive_by_)
     return answer(refusal_for_delay());
-  nghttp2_session_consume_stream(h2(), id_, arrived.size());
   if (is_chunked_)
     parse(fmt::format("{:x}\r\n{}\r\n", arrived.size(), arrived));
   else
