@@ -88,11 +88,11 @@ http_answer health_answer(const status* member, const health_check& check) {
     verdict = {"stopping", "this member is shutting down"};
   else
     verdict = ailment_of(*member, check.reporters);
-  auto view = verdict
+  // Clients of etcd look at this field, and some expect it at the very beginning.
+  json view{{"health", verdict ? "false" : "true"}};
+  view.update(verdict
                 ? json{{"error", verdict->code}, {"message", verdict->text}}
-                : healthy_view(*member, check.reporters);
-  // The field that clients of etcd look at.
-  view["health"] = verdict ? "false" : "true";
+                : healthy_view(*member, check.reporters));
   // Also with an error: that it has expired may be why there is no leader.
   if (check.is_verbose && member != nullptr)
     view["certificate"] = certificate_view(*member);

@@ -24,8 +24,10 @@ TEST_CASE_FIXTURE(probe_fixture,
                   "a member without a leader is alive, but not ready") {
   CHECK(get("/readyz/linearizable_read?verbose")
         == "200 [+]linearizable_read ok\nok\n");
+  CHECK(get("/health").starts_with(R"(200 {"health":"true")"));
   status.leader = {};
   failure = raft::errc::no_leader;
+  CHECK(get("/health").starts_with(R"(503 {"health":"false")"));
   CHECK(get("/health?exclude=NOSPACE&serializable=true")
         == R"(200 {"health":"true","reason":""})");
   for (auto* path : {"/health", "/health?serializable=false", "/readyz",
