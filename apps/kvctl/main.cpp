@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include <netdb.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -88,6 +89,14 @@ std::string open_credentials(const options& opts, credentials& to) {
   return {};
 }
 
+bool has_address(const std::string& host) {
+  addrinfo* found = nullptr;
+  auto code = getaddrinfo(host.c_str(), nullptr, nullptr, &found);
+  if (code == 0)
+    freeaddrinfo(found);
+  return code != EAI_NONAME && code != EAI_NODATA;
+}
+
 environment make_environment(const credentials& me) {
   http_client client{me};
   environment result;
@@ -109,6 +118,7 @@ environment make_environment(const credentials& me) {
   result.on_terminal = isatty(STDOUT_FILENO) == 1;
   result.read_stdin = [] { return read_all(STDIN_FILENO); };
   result.input = &std::cin;
+  result.has_address = &has_address;
   return result;
 }
 

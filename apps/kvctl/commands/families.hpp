@@ -15,6 +15,7 @@ command_list lease_commands();
 command_list backup_commands();
 command_list import_commands();
 command_list member_commands();
+command_list pod_commands();
 command_list leader_commands();
 command_list status_commands();
 command_list group_commands();
@@ -32,7 +33,8 @@ inline command_list all_commands() {
        {&key_commands, &watch_commands, &txn_commands, &lock_commands,
         &lease_commands, &backup_commands, &import_commands, &member_commands,
         &leader_commands, &status_commands, &group_commands, &catalog_commands,
-        &support_commands, &compare_commands, &endpoint_commands})
+        &support_commands, &compare_commands, &endpoint_commands,
+        &pod_commands})
     for (auto& x : family())
       result.push_back(std::move(x));
   return result;

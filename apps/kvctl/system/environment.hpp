@@ -37,6 +37,8 @@ struct environment {
   std::istream* input = nullptr;
   /// Takes over the signals. Call it before the first request.
   std::function<process_control&()> take_signals;
+  /// Whether a host name may have an address: false only if the resolver knows of none.
+  std::function<bool(const std::string&)> has_address;
 };
 
 /// How a command ended.

@@ -25,6 +25,11 @@ tokens:
   # with which the chart adds and removes members.
   secretName: ""
 
+users:
+  # For a cluster with users and without tokens: a Secret with `username` and `password` of
+  # a user with the role root, as whom the chart adds and removes members.
+  secretName: ""
+
 # Kubernetes does not allow changes to the volumes of a StatefulSet.
 data:
   size: 8Gi

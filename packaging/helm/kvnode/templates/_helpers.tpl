@@ -28,7 +28,7 @@ enableServiceLinks: false
 {{ toYaml . }}
 {{- end }}
 volumes:
-{{- range $name, $x := pick .Values "tls" "tokens" }}
+{{- range $name, $x := pick .Values "tls" "tokens" "users" }}
 {{- with $x.secretName }}
   - name: {{ $name }}
     secret: {secretName: {{ quote . }}, defaultMode: 0440}
@@ -41,6 +41,19 @@ volumes:
 {{- if $x.secretName }}
 - {name: {{ $name }}, mountPath: /mnt/{{ $name }}, readOnly: true}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Only kvctl gets the password. It needs none if it has a token. */}}
+{{- define "kvnode.loginMount" -}}
+{{- if dig "users" "secretName" "" .Values.AsMap }}
+- {name: users, mountPath: /mnt/users, readOnly: true}
+{{- end }}
+{{- end }}
+
+{{- define "kvnode.login" -}}
+{{- if and (include "kvnode.loginMount" .) (not .Values.tokens.secretName) }}
+- --login=/mnt/users
 {{- end }}
 {{- end }}
 

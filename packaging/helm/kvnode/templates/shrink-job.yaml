@@ -1,12 +1,18 @@
+{{- /*
+Members are removed before their pods go, since the majority may need them. And afterwards,
+for a pod that was replaced in between and has added itself again. After an installation,
+old volumes may have brought back a larger cluster.
+*/}}
+{{- range $job, $hooks := dict "shrink" "pre-upgrade,pre-rollback,post-upgrade,post-rollback" "check" "post-install" }}
+{{- with $ }}
+---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ .Release.Name }}-shrink
+  name: {{ .Release.Name }}-{{ $job }}
   labels: {{- include "kvnode.labels" . | nindent 4 }}
   annotations:
-    # Before the pods go, since the majority may need them. And afterwards, for a pod that
-    # was replaced in between and has added itself again.
-    helm.sh/hook: pre-upgrade,pre-rollback,post-upgrade,post-rollback
+    helm.sh/hook: {{ $hooks }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   activeDeadlineSeconds: 240
@@ -18,14 +24,23 @@ spec:
         - name: shrink
           {{- include "kvnode.container" . | nindent 10 }}
           command:
-            - bash
-            - -c
-            - | {{- .Files.Get "files/shrink.sh" | trim | nindent 14 }}
+            - kvctl
+            - pod
+            - shrink
+            - {{ quote .Release.Name }}
+            - --domain=$(DOMAIN)
+            - --replicas={{ .Values.replicas }}
+            {{- if eq $job "shrink" }}
+            - --may-be-down
+            {{- end }}
+            {{- include "kvnode.login" . | indent 12 }}
           env:
             {{- include "kvnode.env" . | nindent 12 }}
-            - {name: NAME, value: {{ quote .Release.Name }}}
-            - {name: REPLICAS, value: {{ quote .Values.replicas }}}
           resources:
             requests: {cpu: 10m, memory: 64Mi}
             limits: {memory: 64Mi}
-          volumeMounts: {{- include "kvnode.secretMounts" . | indent 12 }}
+          volumeMounts:
+            {{- include "kvnode.secretMounts" . | indent 12 }}
+            {{- include "kvnode.loginMount" . | indent 12 }}
+{{- end }}
+{{- end }}

@@ -36,18 +36,23 @@ spec:
         - name: configure
           {{- include "kvnode.container" . | nindent 10 }}
           command:
-            - bash
-            - -c
-            - | {{- .Files.Get "files/configure.sh" | trim | nindent 14 }}
+            - kvctl
+            - pod
+            - prepare
+            - $(POD_NAME)
+            - --address=$(POD_NAME).$(DOMAIN):9021
+            - --cluster={{ include "kvnode.addresses" (list . "" 9021) }}
+            - --volume=/mnt/data
+            {{- with .Values.backups.restore }}
+            - {{ print "--restore=/mnt/backups/" . | quote }}
+            {{- end }}
+            {{- include "kvnode.login" . | indent 12 }}
           env:
             {{- include "kvnode.env" . | nindent 12 }}
-            - {name: INITIAL_REPLICAS, value: {{ quote .Values.initialReplicas }}}
-            - {name: INITIAL_CLUSTER, value: "{{ include "kvnode.addresses" (list . "" 9021) }}"}
-            {{- with .Values.backups.restore }}
-            - {name: RESTORE, value: {{ quote . }}}
-            {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
-          volumeMounts: {{- include "kvnode.memberMounts" . | nindent 12 }}
+          volumeMounts:
+            {{- include "kvnode.memberMounts" . | nindent 12 }}
+            {{- include "kvnode.loginMount" . | indent 12 }}
       containers:
         - name: kvnode
           {{- include "kvnode.container" . | nindent 10 }}
