@@ -167,6 +167,8 @@ metrics() {
     etcd_server_{leader_changes_seen,proposals_committed,proposals_applied}"_total $some" \
     etcd_{mvcc_db_total_size_{in,in_use_in},server_quota_backend}"_bytes $some" \
     etcd_network_peer_{sent,received}"_bytes_total{.*} $some" \
+    etcd_mvcc_{put,delete,range,txn}"_total $some" \
+    etcd_debugging_mvcc_{keys_total,current_revision}" $some" 'etcd_server_is_learner 0' \
     process_{open,max}"_fds $some" \
     etcd_network_client_grpc_{sent,received}"_bytes_total $some" \
     {etcd_disk_wal_fsync_duration_seconds_count,process_resident_memory_bytes}" $some"

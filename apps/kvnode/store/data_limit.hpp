@@ -62,6 +62,9 @@ struct store_usage {
   uint64_t refusals = 0;
   /// Neither the size nor the limit has changed since the last of them.
   bool is_refusing = false;
+  /// The keys that this process has written and deleted, also while it replayed its log.
+  uint64_t puts = 0;
+  uint64_t deletes = 0;
 };
 
 } // namespace kvnode

@@ -7,6 +7,15 @@
 
 namespace kvnode {
 
+namespace {
+
+/// Only one thread counts, which saves the lock of an atomic addition.
+void count_one(std::atomic<uint64_t>& x) {
+  x.store(x.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
+}
+
+} // namespace
+
 // -- kv_content ---------------------------------------------------------------
 
 void kv_content::swap(std::shared_ptr<kv_state>& other) {
@@ -64,6 +73,8 @@ void kv_content::publish_usage(bool has_refused) {
 store_usage kv_content::usage() const {
   store_usage result{keys_,          leases_, data_bytes_,
                      history_bytes_, limit_,  refusals_};
+  result.puts = puts_;
+  result.deletes = deletes_;
   result.is_refusing = result.refusals > 0
                        && refused_room_ == result.limit - result.data_bytes;
   return result;
@@ -172,11 +183,13 @@ void kv_writer::put(const hashed_name& name, stored_key* known,
   lock(name.part);
   auto* key = known != nullptr ? known : state_.add(name);
   content_.pending_.push_back(state_.write(*key, next));
+  count_one(content_.puts_);
 }
 
 void kv_writer::erase(stored_key& key) {
   lock(keys_ == extent::one_key ? hashed_name{key.name()}.part : 0);
   content_.pending_.push_back(state_.write(key, {.modified = revision_}));
+  count_one(content_.deletes_);
 }
 
 void kv_writer::commit() {

@@ -122,6 +122,8 @@ private:
   std::atomic<uint64_t> history_bytes_{0};
   std::atomic<uint64_t> limit_{UINT64_MAX};
   std::atomic<uint64_t> refusals_{0};
+  std::atomic<uint64_t> puts_{0};
+  std::atomic<uint64_t> deletes_{0};
   /// The room below the limit at the last refusal, modulo 2^64.
   std::atomic<uint64_t> refused_room_{0};
   comparison_table comparisons_;

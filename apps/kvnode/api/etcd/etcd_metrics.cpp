@@ -1,6 +1,7 @@
 #include "kvnode/api/etcd/etcd_metrics.hpp"
 
 #include "kvnode/api/etcd/api.hpp"
+#include "kvnode/api/etcd/etcd_version.hpp"
 #include "kvnode/capacity/capacity_watch.hpp"
 
 #include <caf/raft/http/http_counters.hpp>
@@ -56,6 +57,15 @@ void add_member_series(const raft::status& x, metric_list& to) {
              x.leader ? 1 : 0);
   add_number(to, "etcd_server_is_leader", "1 if the member leads.",
              x.role == raft::role_name::leader ? 1 : 0);
+  add_number(to, "etcd_server_is_learner", "1 if the member has no vote.",
+             x.role == raft::role_name::learner ? 1 : 0);
+  to.push_back(metric_named("etcd_server_id", gauge,
+                            "1; the label has the id of the member."));
+  to.back().samples = {{{{"server_id", fmt::format("{:x}", x.id.value)}}, 1}};
+  to.push_back(
+    metric_named("etcd_server_version", gauge,
+                 "1; the label has the version that kvnode claims."));
+  to.back().samples = {{{{"server_version", std::string{etcd_version}}}, 1}};
   add_number(to, "etcd_server_leader_changes_seen_total",
              "As raft_leader_changes_total.", x.leader_changes);
   add_number(to, "etcd_server_proposals_committed_total",
@@ -82,7 +92,31 @@ void add_size_series(const capacity_report& x, metric_list& to) {
              x.store.data_bytes);
   add_number(to, "etcd_server_quota_backend_bytes",
              "As kvnode_store_limit_bytes.", x.limit());
+  add_number(to, "etcd_mvcc_put_total", "Keys that this member has written.",
+             x.store.puts);
+  add_number(to, "etcd_mvcc_delete_total", "Keys that this member has deleted.",
+             x.store.deletes);
+  add_number(to, "etcd_debugging_mvcc_keys_total", "As kvnode_store_keys.",
+             x.store.keys);
+  to.back().kind = gauge;
 }
+
+void add_history_series(const server_facts& facts, metric_list& to) {
+  auto known = facts.changes ? facts.changes->present()
+                             : change_source::bounds{};
+  add_number(to, "etcd_debugging_mvcc_current_revision",
+             "As kvnode_store_revision.", known.newest.value);
+  add_number(to, "etcd_debugging_mvcc_compact_revision",
+             "As kvnode_store_compacted_revision.", known.compacted.value);
+  add_number(to, "etcd_debugging_mvcc_watcher_total", "As kvnode_watches.",
+             facts.watches->open.load());
+  to.back().kind = gauge;
+  add_number(to, "etcd_debugging_mvcc_slow_watcher_total",
+             "As kvnode_watches_behind.", facts.watches->behind.load());
+  to.back().kind = gauge;
+}
+
+const auto start_of_process = std::chrono::system_clock::now();
 
 void add_process_series(metric_list& to) {
   add_number(to, "process_resident_memory_bytes",
@@ -90,6 +124,9 @@ void add_process_series(metric_list& to) {
              measure_resident_memory());
   add_number(to, "process_cpu_seconds_total", "CPU time of the process.",
              static_cast<double>(std::clock()) / CLOCKS_PER_SEC);
+  add_number(to, "process_start_time_seconds",
+             "When the process started, since 1970.",
+             real_seconds{start_of_process.time_since_epoch()}.count());
   std::error_code ignored;
   std::filesystem::directory_iterator files{"/proc/self/fd", ignored};
   add_number(to, "process_open_fds", "Open files and sockets.",
@@ -195,6 +232,7 @@ void add_call_series(const http_statistics& server, metric_list& to) {
   auto times = metric_named("grpc_server_handling_seconds", histogram,
                             "Time of the calls of gRPC that have one answer.");
   uint64_t failed_writes = 0;
+  std::map<std::string_view, uint64_t> by_method;
   size_t number = 0;
   for (const auto& x : method_names()) {
     auto calls = server.calls_of(number++);
@@ -203,6 +241,7 @@ void add_call_series(const http_statistics& server, metric_list& to) {
                       {"grpc_type", std::string{x.type}}};
     started.samples.push_back({labels, static_cast<double>(calls.started)});
     add_ends(ended, labels, calls);
+    by_method[x.method] = calls.started;
     if (x.type != "unary" || calls.started == 0)
       continue;
     times.samples.push_back(
@@ -214,6 +253,11 @@ void add_call_series(const http_statistics& server, metric_list& to) {
       to.push_back(std::move(*x));
   add_number(to, "etcd_server_proposals_failed_total",
              "Writes by gRPC that have ended with Unavailable.", failed_writes);
+  add_number(to, "etcd_mvcc_range_total",
+             "Calls of Range and RangeStream by gRPC.",
+             by_method["Range"] + by_method["RangeStream"]);
+  add_number(to, "etcd_mvcc_txn_total", "Calls of Txn by gRPC.",
+             by_method["Txn"]);
   auto totals = server.totals();
   add_number(to, "etcd_network_client_grpc_received_bytes_total",
              "Size of the messages from clients of gRPC.",
@@ -234,6 +278,7 @@ void add_etcd_metrics(operations& to,
     trips->add_series(members.front(), all);
     if (facts->capacity)
       add_size_series(facts->capacity->report(), all);
+    add_history_series(*facts, all);
     add_process_series(all);
   };
   to.reporters.push_back({.metrics = add});
