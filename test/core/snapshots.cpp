@@ -201,6 +201,13 @@ TEST_CASE(
   CHECK_FALSE(installed(self.state));
 }
 
+TEST_CASE("a snapshot that conflicts with a longer log names the rest") {
+  auto self = make_follower({1, 1, 3, 3, 3}, 2);
+  auto write = install(self, snapshot(at(4, 4)));
+  REQUIRE(write);
+  CHECK(write->truncate_from == index_t{5});
+}
+
 TEST_CASE("a snapshot older than the commit index is not installed") {
   auto self = make_follower({1, 1, 3, 3}, 4);
   CHECK_FALSE(install(self, snapshot(at(3, 2))));

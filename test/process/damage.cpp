@@ -251,6 +251,24 @@ TEST_CASE("a member that has the only copy mends its log and its journal") {
   }
 }
 
+TEST_CASE("a member that has the only copy starts without covered entries") {
+  cluster servers{{.members = 1, .args = arguments({"--journal", "off"})}};
+  servers.start(1);
+  await_newest_version(servers);
+  write_until_done(servers, "a", "precious");
+  await("a snapshot",
+        [&] { return servers.client(1).post("/snapshot").status == 200; });
+  write_until_done(servers, "b", "later");
+  servers.kill(1);
+  spoil(servers.data_dir(1) + "/log/data.mdb", "precious");
+  servers.start(1);
+  CHECK(read_until_answered(servers, 1, "a").body == "precious");
+  CHECK(read_until_answered(servers, 1, "b").body == "later");
+  CHECK(has(servers.log_of(1), "wrote the log anew"));
+  servers.stop(1);
+  CHECK(kvnode_log("verify", servers.data_dir(1)).status == 0);
+}
+
 TEST_CASE(
   "a running member with a damaged record is rebuilt in the same process") {
   cluster servers{

@@ -290,7 +290,19 @@ TEST_CASE("a restore that is refused writes nothing") {
   CHECK(
     x.run("trap '' XFSZ; ulimit -f 4; kvnode restore whole --data-dir new").code
     == 1);
+  // A member that took the directory would fail later, for its address.
+  CHECK(
+    x.run("kvnode --data-dir new --cluster " + x.servers.list() + " --port 0")
+      .says("has not finished. Repeat that"));
+  // It has ended between its last two steps.
+  REQUIRE(x.run("kvnode restore whole --data-dir half && cd half && mkdir "
+                "unfinished-cluster && mv log unfinished-cluster && find . "
+                "-maxdepth 1 -type f -delete")
+            .code
+          == 0);
+  CHECK(x.run("kvnode restore whole --data-dir half").code == 0);
   CHECK(x.run("cat whole | kvnode restore - --data-dir new").code == 0);
+  CHECK(x.run("stat -c %a new").output == "700\n");
   CHECK(x.run("kvnode restore whole --data-dir new").says("is not empty"));
   // As after a restore by 0.2.0.
   auto later

@@ -1,5 +1,5 @@
 // Flipped bits in LMDB's file: they have no effect, or the store refuses the
-// file. LMDB itself has no checksums, and may crash on such a file.
+// file. LMDB itself has no checksums, and would crash on such a file.
 
 #include "storage/child.hpp"
 #include "storage/contents.hpp"
@@ -67,13 +67,6 @@ struct sample {
     return result;
   }
 
-  /// The one bit whose damage cannot be detected. Without it, the number of the
-  /// newest commit N becomes N - 2, so that commit N - 1 looks like the newest.
-  size_t believed_bit() const {
-    auto newest = number(1) > number(0) ? page : 0;
-    return (newest + 16 + 128) * 8 + 1;
-  }
-
   /// Opens a store on the file with one bit flipped.
   /// @returns The outcome.
   char with_flipped(size_t bit) const {
@@ -123,9 +116,7 @@ TEST_CASE("a flipped bit never returns wrong data") {
       where = numbers.below(2) * page + numbers.below(160);
     else if (i % 4 == 1)
       where = where / page * page + numbers.below(64);
-    auto bit = where * 8 + numbers.below(8);
-    if (bit != original.believed_bit())
-      bits.push_back(bit);
+    bits.push_back(where * 8 + numbers.below(8));
   }
   auto run = [&](size_t i) { return original.with_flipped(bits[i]); };
   outcomes result;
@@ -134,20 +125,18 @@ TEST_CASE("a flipped bit never returns wrong data") {
   CHECK(count(result, 'w') == 0);
   CHECK(count(result, 'o') == 0);
   CHECK(count(result, 'h') == 0);
+  CHECK(count(result, 'x') == 0);
   CHECK(count(result, 'r') > repeats(100));
 }
 
-TEST_CASE("damage to one bit of the meta pages costs one commit") {
+TEST_CASE("no bit of the meta pages costs a commit") {
   sample original;
-  auto newest = std::max(original.number(0), original.number(1));
-  auto believed = original.believed_bit();
   constexpr size_t size = 16 + 136;
   auto step = 8 / repeats(8);
   std::vector<size_t> bits;
   for (auto begin : {size_t{0}, page})
     for (auto bit = begin * 8; bit < (begin + size) * 8; bit += step)
-      if (bit != believed)
-        bits.push_back(bit);
+      bits.push_back(bit);
   auto run = [&](size_t i) { return original.with_flipped(bits[i]); };
   outcomes result;
   run_cases(bits.size(), run, result);
@@ -155,8 +144,5 @@ TEST_CASE("damage to one bit of the meta pages costs one commit") {
   CHECK(count(result, 'w') == 0);
   CHECK(count(result, 'o') == 0);
   CHECK(count(result, 'h') == 0);
-  outcomes exception;
-  run_cases(
-    1, [&](size_t) { return original.with_flipped(believed); }, exception);
-  CHECK(count(exception, (newest & 2) != 0 ? 'o' : 'r') == 1);
+  CHECK(count(result, 'x') == 0);
 }

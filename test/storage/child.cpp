@@ -109,8 +109,14 @@ std::string to_string(const outcomes& xs,
 }
 
 void run_cases(size_t count, const std::function<char(size_t)>& run,
-               outcomes& result) {
+               outcomes& result, std::string* order) {
   size_t next = 0;
+  auto note = [&](char outcome) {
+    ++result[outcome];
+    ++next;
+    if (order != nullptr)
+      *order += outcome;
+  };
   while (next < count) {
     child process{[&](int out) {
       auto quiet = open("/dev/null", O_WRONLY);
@@ -123,13 +129,11 @@ void run_cases(size_t count, const std::function<char(size_t)>& run,
           _exit(1);
       }
     }};
-    for (int x = process.read(); x != -1; x = process.read(), ++next)
-      ++result[static_cast<char>(x)];
+    for (int x = process.read(); x != -1; x = process.read())
+      note(static_cast<char>(x));
     auto signal = process.join();
-    if (next < count) {
-      ++result[signal == SIGALRM ? 'h' : 'x'];
-      ++next;
-    }
+    if (next < count)
+      note(signal == SIGALRM ? 'h' : 'x');
   }
 }
 

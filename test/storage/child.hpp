@@ -54,7 +54,8 @@ std::string to_string(const outcomes& xs,
 /// Runs `count` cases in child processes, without their output: LMDB may crash
 /// on a damaged file.
 /// @param run Returns the outcome of a case.
+/// @param order Gets the outcome of each case, unless it is null.
 void run_cases(size_t count, const std::function<char(size_t)>& run,
-               outcomes& result);
+               outcomes& result, std::string* order = nullptr);
 
 } // namespace caf::raft::test

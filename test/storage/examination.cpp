@@ -334,8 +334,66 @@ TEST_CASE_FIXTURE(examined_directory,
     }
     return true;
   };
-  for (size_t i = 0; i < repeats(80); ++i)
-    REQUIRE(scrub(dir.path(), plain_codec(), write) == "");
+  size_t complete = 0;
+  for (size_t i = 0; i < repeats(80); ++i) {
+    auto found
+      = guarded([&] { return scrub(dir.path(), plain_codec(), write); });
+    REQUIRE(
+      (found ? found->empty() : found.error().code == errc::outcome_unknown));
+    complete += found ? 1 : 0;
+  }
+  CHECK(complete > repeats(20));
+}
+
+TEST_CASE_FIXTURE(examined_directory,
+                  "a scrub that was always overtaken calls nothing intact") {
+  take_snapshot(1'000'000);
+  auto store = open_store(settings);
+  uint64_t next = 1;
+  auto rewrite_all = [&](size_t) {
+    for (auto n = 0; n < 4; ++n, next += 20) {
+      auto x = appending(make_entries(next, 1, 20, 300 + 8 * (next % 49)));
+      x.base = log_base{id_of(1, next - 1), nullptr, {}};
+      put(*store, x);
+    }
+    return true;
+  };
+  put(*store, appending(make_entries(next++, 1, 1)));
+  auto found
+    = guarded([&] { return scrub(dir.path(), plain_codec(), rewrite_all); });
+  REQUIRE(!found);
+  CHECK(found.error().code == errc::outcome_unknown);
+}
+
+TEST_CASE_FIXTURE(examined_directory,
+                  "a scrub finds an entry that was replaced before") {
+  write_entries();
+  auto image = image_of(data);
+  auto at
+    = as_text(image).find(as_text(make_entries(9, 1, 1).front().record()));
+  auto impostor = entry::make(index_t{9}, term_t{1}, entry_kind::command,
+                              bytes(40, std::byte{1}));
+  file::open(data, O_RDWR).write_at(at, impostor.record());
+  CHECK(contains(search(), "an entry that was replaced before"));
+  CHECK(!look().has_all_that_counts);
+}
+
+TEST_CASE_FIXTURE(examined_directory,
+                  "a log whose place in the snapshot is damaged is not kept") {
+  write_entries();
+  // It was received, and the member has crashed before it replaced its log.
+  auto files = open_snapshots(dir);
+  snapshot_head head;
+  head.last = id_of(2, 100);
+  REQUIRE(files->take(group, head));
+  REQUIRE(files->finish(group));
+  spoil(data, make_entries(100, 1, 1).front());
+  CHECK(!look().has_all_that_counts);
+  auto write = truncating(101);
+  write.base = log_base{head.last, nullptr, {}};
+  auto store = open_store(settings);
+  put(*store, write);
+  CHECK(recovered(*store).last_index == index_t{100});
 }
 
 TEST_CASE_FIXTURE(
@@ -376,4 +434,14 @@ TEST_CASE_FIXTURE(examined_directory,
   }
   CHECK(fs::exists(dir / "before-recovery-1/log"));
   CHECK(finish_setting_aside(dir.path(), before_repair) == 0);
+}
+
+TEST_CASE_FIXTURE(examined_directory,
+                  "a scrub finds a wrong count of the pages of an entry") {
+  auto xs = make_entries(1, 1, 8, 5000);
+  put(*open_store(settings), appending({xs[0]}));
+  put(*open_store(settings), appending({xs.begin() + 1, xs.end()}));
+  auto at = as_text(image_of(data)).find(as_text(xs[0].record()));
+  flip(data, at - sizeof(uint32_t), std::byte{1});
+  CHECK(contains(search(), "has an invalid header"));
 }

@@ -1,5 +1,6 @@
 // Reserved space, and what happens when the disk is full.
 
+#include "caf/raft/storage/snapshot_files.hpp"
 #include "storage/contents.hpp"
 #include "storage/io.hpp"
 
@@ -320,4 +321,42 @@ TEST_CASE_FIXTURE(fixture, "a full map does not make the store fail") {
   REQUIRE(store->commit({}));
   index -= 100;
   put(*store, next());
+}
+
+TEST_CASE("a full disk is called that, wherever a write is cut short") {
+  /// Has room for so many more bytes, in whichever file.
+  struct small_disk : fast_io {
+    size_t room = 0;
+
+    ssize_t write(int fd, std::span<const std::byte> data,
+                  off_t offset) override {
+      if (room == 0) {
+        errno = ENOSPC;
+        return -1;
+      }
+      data = data.first(std::min(data.size(), room));
+      room -= data.size();
+      return io_hooks::write(fd, data, offset);
+    }
+  };
+  auto fill = [](const temp_dir& dir) -> result_of<done> {
+    auto settings = settings_for(dir.path());
+    auto log = open_log_store(settings).value();
+    auto snapshots = open_snapshot_files(dir.path(), settings.codec).value();
+    *commit(*log, appending(make_entries(1, 1, 100)));
+    *snapshots->take(group, {});
+    return snapshots->write(group, bytes(30'000));
+  };
+  for (size_t room = 3000;; room += 3000) {
+    CAPTURE(room);
+    temp_dir dir;
+    small_disk disk;
+    disk.room = room;
+    hooked hook{disk};
+    auto result = guarded([&] { return fill(dir); });
+    if (result)
+      break;
+    CAPTURE(result.error().text);
+    CHECK(contains(result.error().text, "space"));
+  }
 }

@@ -3,6 +3,7 @@
 #include "caf/raft/storage/lmdb_pages.hpp"
 #include "caf/raft/storage/records.hpp"
 #include "storage/child.hpp"
+#include "storage/contents.hpp"
 #include "storage/counting_io.hpp"
 #include "storage/fixture.hpp"
 
@@ -278,4 +279,45 @@ TEST_CASE("meta pages of commits that are not consecutive are refused") {
   patch(data_path(dir), number, commit);
   CHECK(recovered(*open_store(settings_for(dir.path()))).last_index
         == index_t{9});
+}
+
+TEST_CASE("the store takes none of its own writes for damage") {
+  fast_io fast;
+  hooked hook{fast};
+  temp_dir dir;
+  auto settings = settings_for(dir.path());
+  settings.own_tables = 2;
+  settings.reserve_bytes = 4 << 20;
+  lmdb_store store{settings};
+  generator numbers{9};
+  contents now;
+  for (size_t i = 0; i < repeats(1200); ++i) {
+    if (i == repeats(600))
+      store.use_newest_format();
+    store.reclaim_space();
+    // Enough groups for several pages of the main table.
+    auto batch = random_batch(now, numbers, i % 3 == 0 ? 80 : 4);
+    store.commit(batch);
+    now.apply(batch);
+    REQUIRE(!store.has_met_damage());
+  }
+}
+
+TEST_CASE(
+  "a large entry with a damaged checksum is compacted without a trace") {
+  temp_dir dir;
+  auto settings = settings_for(dir.path());
+  auto store = open_store(settings);
+  auto xs = make_entries(1, 1, 3, 300'000);
+  put(*store, appending(xs));
+  auto data = file::open(data_path(dir), O_RDONLY);
+  bytes image(data.size());
+  data.read_at(0, image);
+  auto at = as_text(image).find(as_text(xs[0].record()));
+  image.at(at) ^= std::byte{1};
+  patch(data_path(dir), static_cast<off_t>(at), {&image[at], 1});
+  auto write = with_state(1, 0);
+  write.base = log_base{id_of(1, 2), nullptr, {}};
+  put(*store, write);
+  CHECK(same(recovered(*store).recent, entries{xs[2]}));
 }

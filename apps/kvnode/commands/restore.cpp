@@ -29,8 +29,10 @@ bool has_other_files(const std::string& directory) {
     auto name = x.path().filename();
     if (name == restore_note_name)
       continue;
-    // A restore that has failed leaves the last two.
-    if (name != "lost+found" && name != "LOCK" && name != "unfinished-cluster")
+    // A restore that has failed leaves the last two, and maybe its snapshot.
+    if (name != "lost+found" && name != "LOCK" && name != "unfinished-cluster"
+        && (name != "snapshots"
+            || !std::filesystem::exists(directory + "/unfinished-cluster/log")))
       return true;
   }
   return false;

@@ -89,6 +89,8 @@ private:
   enum class phase { searches, awaits_turn, hands_over };
 
   void take(const search_result& found) {
+    if (!found && found.error().code == raft::errc::outcome_unknown)
+      return stay_undecided(found.error());
     auto is_intact = found && found->empty();
     cfg_.tell(!is_intact);
     if (std::exchange(was_damaged_, !is_intact) && is_intact)
@@ -110,6 +112,14 @@ private:
                raft::request_snapshot{.time_left = scrub_snapshot_limit,
                                       .reply_to = me(),
                                       .replaces_log = true});
+  }
+
+  /// A search that has not seen everything neither raises the alert nor ends it.
+  void stay_undecided(const raft::failure& why) {
+    if (!was_damaged_)
+      return rest();
+    cfg_.log.warning("cannot tell yet whether the damage is gone: " + why.text);
+    pause(std::min<raft::timespan>(cfg_.pause, pause_after_failure));
   }
 
   void await_turn(const std::string& damage) {

@@ -10,7 +10,8 @@
 
 namespace kvnode {
 
-/// The first damage on a disk; an empty text if it is intact.
+/// The first damage on a disk; an empty text if it is intact. `outcome_unknown` if the
+/// search could not see everything.
 using search_result = caf::raft::result_of<std::string>;
 
 struct scrubber_settings {

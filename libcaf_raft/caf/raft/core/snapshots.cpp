@@ -21,6 +21,9 @@ bool covers(const raft_state& self, const entry_id& last) {
 log_write replace_log(raft_state& self, const snapshot_head_ptr& head) {
   auto result = self.next_write();
   result.base = log_base{head->last, head->members, head->members_index};
+  // A store cannot see the conflict if its entry in that place is damaged.
+  if (self.log.last_index() > head->last.index)
+    result.truncate_from = head->last.index + 1;
   self.log.reset(*result.base, result.number);
   advance_commit(self, head->last.index);
   self.snapshot = head;

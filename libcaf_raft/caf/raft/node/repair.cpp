@@ -4,6 +4,7 @@
 #include "caf/raft/node/stored_codec.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/examination.hpp"
+#include "caf/raft/storage/log_rewrite.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
 #include <algorithm>
@@ -45,7 +46,8 @@ bool needs_repair(const node_settings& cfg, const logger& say) {
     say.warning(x);
   if (found.damage.empty())
     return false;
-  if (!others_can_replace(found, cfg))
+  auto is_replaceable = others_can_replace(found, cfg);
+  if (!is_replaceable && !found.has_all_that_counts)
     throw storage::damage(
       found.damage.front()
       + ". Nothing was changed: the other members are no majority without this "
@@ -53,8 +55,14 @@ bool needs_repair(const node_settings& cfg, const logger& say) {
         "directories that are left (kvnode recover), or restore a backup");
   for (auto& x : found.damage)
     say.error(x);
-  storage::write_distrust(cfg.data_dir, found.damage.front());
-  return true;
+  if (is_replaceable) {
+    storage::write_distrust(cfg.data_dir, found.damage.front());
+    return true;
+  }
+  storage::rewrite_log(cfg.data_dir, found, stored_codec, cfg.map_bytes);
+  say.error("wrote the log anew. Nothing is lost: a snapshot covers all "
+            "entries that could not be read");
+  return false;
 }
 
 } // namespace
@@ -64,6 +72,9 @@ result_of<uint64_t> repair_directory(const node_settings& cfg,
   auto& path = cfg.data_dir;
   auto repair = [&]() -> result_of<uint64_t> {
     auto lock = storage::directory::open(path);
+    if (storage::has_unfinished_cluster(path))
+      throw storage::unusable(
+        "a restore or a recovery into it has not finished. Repeat that");
     auto repairs = storage::finish_setting_aside(path, storage::before_repair);
     if (!cfg.repair || !std::filesystem::exists(path + "/log")
         || !needs_repair(cfg, say))

@@ -7,9 +7,11 @@
 namespace caf::raft::offline {
 
 /// Prepares the data directory for a start: with `node_settings::repair`, sets its
-/// files aside if they are damaged. Finishes an interrupted repair in any case.
+/// files aside if they are damaged, or writes the log anew if the other members cannot
+/// replace it. Finishes an interrupted repair in any case, and refuses what an
+/// interrupted restore has left.
 /// @returns How often this directory was repaired so far; `storage_failed` if it
-///          is damaged and the other members cannot replace it.
+///          has lost data that the other members cannot replace.
 result_of<uint64_t> repair_directory(const node_settings& cfg,
                                      const logger& say);
 

@@ -100,18 +100,27 @@ found_cluster_as(cluster_id id, const first_member& cfg,
     founded_cluster result{id, *first_entry(cfg), {}};
     auto locked = storage::directory::open(cfg.data_dir);
     path directory = locked.path();
-    auto unfinished = directory / "unfinished-cluster";
-    remove_all(unfinished);
+    auto unfinished = directory / storage::unfinished_cluster;
+    // An earlier attempt has ended between its last two steps.
+    if (exists(unfinished / "log") && !exists(unfinished / "snapshots")
+        && !exists(directory / "log") && !cfg.sets_aside)
+      remove_all(directory / "snapshots");
     for (auto& x : directory_iterator{directory})
       if (std::string name = x.path().filename();
           !cfg.sets_aside && name != "LOCK" && name != "lost+found"
+          && name != storage::unfinished_cluster
           && !name.starts_with(storage::before_recovery.prefix))
         return failure{errc::invalid_argument, "it is not empty"};
+    // The folder stays, so that no member starts here meanwhile.
+    create_directory(unfinished);
+    for (auto& x : directory_iterator{unfinished})
+      remove_all(x);
     write_directory(unfinished, cfg, result, groups);
     give_to_owner_of(directory, unfinished);
     result.set_aside = storage::set_aside(directory, storage::before_recovery);
-    // No member starts with a log whose snapshot is missing.
-    storage::move_files({"log", "snapshots"}, unfinished, directory);
+    // The log makes it a member.
+    storage::move_files({"snapshots"}, unfinished, directory);
+    storage::move_files({"log"}, unfinished, directory);
     remove_all(unfinished);
     locked.make_durable();
     return result;

@@ -34,7 +34,8 @@ fs::path create(const std::string& path) {
   std::error_code code;
   if (path.empty())
     throw storage_error{{errc::invalid_argument, "the path is empty"}};
-  fs::create_directories(path, code);
+  if (fs::create_directories(path, code))
+    fs::permissions(path, fs::perms::owner_all, code);
   check_code(code, "cannot create it");
   auto result = fs::canonical(path, code);
   check_code(code, "cannot resolve its path");
@@ -120,6 +121,11 @@ void directory::make_durable() const {
       break;
     sync_directory(here.string());
   }
+}
+
+bool has_unfinished_cluster(const std::string& directory) {
+  return fs::exists(fs::path{directory} / unfinished_cluster)
+         && !fs::exists(directory + "/log");
 }
 
 void write_distrust(const std::string& directory, const std::string& reason) {

@@ -18,6 +18,7 @@ namespace caf::raft::storage {
 class directory {
 public:
   /// Locks the directory. Creates it, and those above it, if they are missing.
+  /// A new one has the mode 700.
   /// Throws a `storage_error` whose text calls the directory "it".
   static directory open(const std::string& path);
 
@@ -45,6 +46,12 @@ private:
 /// Moves files to another directory, in this order. Durable when this returns. Throws.
 void move_files(const std::vector<std::string>& names, const std::string& from,
                 const std::string& to);
+
+/// The folder in which a restore or a recovery writes its files. The log leaves it last.
+inline constexpr std::string_view unfinished_cluster = "unfinished-cluster";
+
+/// Whether a restore or a recovery has begun here, and has left no member.
+bool has_unfinished_cluster(const std::string& directory);
 
 /// See `offline::distrust`. Throws.
 void write_distrust(const std::string& directory, const std::string& reason);

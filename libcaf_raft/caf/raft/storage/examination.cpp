@@ -32,6 +32,16 @@ constexpr uint64_t harmless_commits = 1;
 /// Thrown to end the reading.
 struct read_enough {};
 
+/// How far the entries of a group were read. A scrub goes on there.
+struct log_progress {
+  index_t done;
+  /// The checksums of the entries after `base`; none if the log has lost some since.
+  std::optional<uint64_t> sum = 0;
+  index_t base;
+};
+
+using progress_of_logs = std::map<group_id, log_progress>;
+
 /// Calls `each` with the index and the record of a group's entries: from the pack that
 /// has `first` on.
 template <class F>
@@ -80,6 +90,8 @@ public:
         group.summary.configurations
           = {{log.base.members_index, log.base.members}};
       group.summary.term = log.state.promise.term;
+      group.promise = log.state.promise;
+      group.beginning = log.base;
       group.summary.written = log.state.last.index;
     }
   }
@@ -112,7 +124,8 @@ public:
         auto& group = group_for(x.group);
         add_write(group.journal, x);
         if (x.state)
-          group.summary.term = x.state->term;
+          group.promise = *x.state;
+        group.summary.term = group.promise.term;
         if (auto first = group.journal.truncate_from)
           group.summary.written = std::min(group.summary.written, first - 1)
                                   + group.journal.append.size();
@@ -122,26 +135,44 @@ public:
     });
   }
 
-  /// @param done The last entry of each group that needs no reading; updated.
-  void read_logs(std::map<group_id, index_t>& done) {
+  void read_logs(progress_of_logs& done) {
     auto snapshots = list_snapshots(directory_);
     for (auto& [id, group] : groups) {
       reading_ = &group;
       auto base = group.summary.base.index;
       auto covered = snapshots[id].last.index;
+      may_lack_more = may_lack_more || covered < base;
       if (covered < base)
         note(directory_ + "/snapshots",
              fmt::format("the snapshot of group {} up to entry {} is missing",
                          id.value, base.value));
-      attempt(log_path_, [&] { read_log(*reading_, covered, done); });
+      attempt(log_path_, [&] {
+        read_log(*reading_, covered, done[reading_->summary.group]);
+      });
     }
     reading_ = nullptr;
-    if (log_)
-      log_->check_free_pages();
+    if (!log_ || go_on_ != nullptr)
+      return;
+    log_->check_free_pages();
+    // A page in the wrong place may show entries that were replaced.
+    may_lack_more = may_lack_more || (lacks_sum_ && log_->has_page_twice());
+  }
+
+  /// Checks what only the whole file can show. It reads few pages, so that a running
+  /// member seldom changes them meanwhile.
+  void read_structure() {
+    attempt(log_path_, [&] {
+      auto pages = open(log_path_);
+      // Each commit changes these.
+      pages.check_free_pages();
+      pages.check_tables(go_on_ == nullptr);
+    });
   }
 
   /// The damage to parts that all groups share.
   std::vector<std::string> shared;
+  /// Whether the damage may be more than entries that cannot be read.
+  bool may_lack_more = false;
 
 private:
   examined_group& group_for(group_id id) {
@@ -193,6 +224,7 @@ private:
     auto before = findings_;
     auto pages = open(group.snapshot_path);
     std::vector<bytes> tables;
+    auto is_complete = false;
     pages.read_main([&](bytes_view key, bytes_view value) {
       if (as_text(key) == "chunks" || as_text(key) == "rest")
         tables.emplace_back(value.begin(), value.end());
@@ -200,7 +232,11 @@ private:
                || seal_of(as_text(key), value.subspan(checksum_size))
                     != read_as<uint64_t>(value))
         throw storage::damage("a record of its head fails its checksum");
+      else
+        is_complete = is_complete || is_complete_head(as_text(key), value);
     });
+    if (!is_complete && findings_ == before)
+      throw storage::damage("it is incomplete");
     // This maps the file, which a running member may truncate at any time.
     if (go_on_ == nullptr && findings_ == before) {
       snapshot_file whole{group.snapshot_path, codec_};
@@ -211,6 +247,9 @@ private:
       if (head.members)
         group.summary.configurations.push_back(
           {head.members_index, head.members});
+      group.continues_snapshot = head.last.index <= group.beginning.id.index;
+      if (!group.continues_snapshot)
+        group.beginning = {head.last, head.members, head.members_index};
     }
     for (auto& x : tables)
       pages.read_table(x, [](bytes_view key, bytes_view value) {
@@ -220,10 +259,15 @@ private:
 
   /// @param covered The entries up to this one are known to be committed.
   void read_log(examined_group& group, index_t covered,
-                std::map<group_id, index_t>& all_done) {
-    auto& done = all_done[group.summary.group];
+                log_progress& progress) {
+    auto& done = progress.done;
+    auto& sum = progress.sum;
+    if (done && progress.base != group.summary.base.index)
+      sum.reset();
+    progress.base = group.summary.base.index;
     auto& state = records_.groups[group.summary.group].state;
     auto name = [&](index_t first, index_t last, const char* problem) {
+      sum.reset();
       auto which = first == last
                      ? "entry " + to_string(first)
                      : fmt::format("entries {} to {}", first.value, last.value);
@@ -231,45 +275,55 @@ private:
                                   which, group.summary.group.value, problem,
                                   last <= covered ? "" : "not "));
     };
-    auto before = findings_;
     auto is_all = !done;
     auto next = std::max(done, group.summary.base.index) + 1;
-    uint64_t sum = 0;
     auto visit = [&](index_t index, bytes_view record) {
       if (index < next && !is_all)
         return;
       auto x = entry::parse(index, record, nullptr);
       if (!x && x.error().cause == failure_cause::newer_release)
         throw unusable(x.error().text);
+      if (!x && next > state.last.index)
+        throw storage::damage("it has bytes after the last entry of group "
+                              + to_string(group.summary.group));
       // The key of a damaged record may be wrong, too.
-      if (!x && next <= state.last.index) {
+      if (!x) {
         name(next, next, "fails its checksum");
         ++next;
-      }
-      if (!x)
         return;
+      }
       if (index > next)
         name(next, index - 1, "cannot be read");
-      sum ^= read_as<uint32_t>(record);
+      if (sum)
+        *sum ^= read_as<uint32_t>(record);
       next = index + 1;
       done = index;
       if (!group.is_replaced(index))
-        add_entry(group.summary, *x);
+        add_entry(group, *x);
     };
+    // The pack of the last entry that was read may have a damaged end.
     if (!group.table.empty())
-      visit_records(*log_, group, is_all ? index_t{} : next, visit);
+      visit_records(*log_, group, done, visit);
     if (next <= state.last.index)
       name(next, state.last.index, "cannot be read");
     for (auto& x : group.journal.append)
-      add_entry(group.summary, x);
-    if (is_all && findings_ == before && damage.empty() && sum != state.sum)
+      add_entry(group, x);
+    lacks_sum_ = lacks_sum_ || !sum;
+    if (sum && *sum != state.sum && !group.table.empty()) {
+      may_lack_more = true;
+      // Only a reading of all entries can confirm this.
+      progress = {};
       throw storage::damage("it contains an entry that was replaced before");
+    }
   }
 
   /// Extends the usable part of a log. That begins anew after a gap that the
   /// snapshot covers.
-  void add_entry(offline::stored_group& group, const entry& x) const {
+  void add_entry(examined_group& whole, const entry& x) const {
+    auto& group = whole.summary;
     auto& snapshot = group.snapshot;
+    if (x.term() == snapshot.term && x.index() >= snapshot.index)
+      whole.continues_snapshot = true;
     if (x.index() == snapshot.index && x.id() != snapshot)
       group.written = snapshot.index; // The snapshot replaces this log.
     if (group.written && x.index() > group.written)
@@ -293,6 +347,7 @@ private:
   /// The group that is blamed for damage; null for the parts that all groups share.
   examined_group* reading_ = nullptr;
   size_t findings_ = 0;
+  bool lacks_sum_ = false;
 };
 
 uint64_t newest_commit(const std::string& directory) {
@@ -325,21 +380,36 @@ void conclude(examined_group& group, const examiner& all) {
   x.members = xs.empty() ? nullptr : xs.back().value;
 }
 
+/// Whether the log is readable from the snapshot to its end.
+bool is_whole_after_snapshot(const examined_group& group) {
+  auto& x = group.summary;
+  return x.last.index == x.written
+         && (group.continues_snapshot || !x.snapshot.index
+             || x.last == x.snapshot);
+}
+
 } // namespace
 
 examination examine(const std::string& directory,
                     const configuration_codec& codec) {
   examiner found{directory, codec};
-  std::map<group_id, index_t> done;
+  progress_of_logs done;
   found.read_records();
   found.read_snapshots();
   found.read_journal();
+  auto reason = read_distrust(directory);
+  found.may_lack_more = reason || !found.damage.empty();
   found.read_logs(done);
-  if (auto reason = read_distrust(directory))
+  if (found.damage.empty())
+    found.read_structure();
+  if (reason)
     for (auto* xs : {&found.damage, &found.shared})
       xs->push_back(*reason);
-  for (auto& [id, x] : found.groups)
+  found.has_all_that_counts = !found.may_lack_more;
+  for (auto& [id, x] : found.groups) {
     conclude(x, found);
+    found.has_all_that_counts &= is_whole_after_snapshot(x);
+  }
   return std::move(static_cast<examination&>(found));
 }
 
@@ -377,31 +447,50 @@ void read_examined(const std::string& directory, const examined_group& group,
 std::string scrub(const std::string& directory,
                   const configuration_codec& codec,
                   const std::function<bool(size_t)>& go_on) {
-  enum part { snapshots, journal, logs };
-  std::map<group_id, index_t> done;
-  // The member writes meanwhile. So a finding counts only if its pages were not
-  // reused, and if another attempt, which begins there, has the same one.
-  for (auto which : {snapshots, journal, logs}) {
-    std::string before;
-    for (auto i = 0; i < scrub_attempts; ++i) {
+  enum part { snapshots, journal, logs, structure };
+  progress_of_logs done;
+  auto read = [&](examiner& found, part which) {
+    if (which == snapshots)
+      return found.read_snapshots();
+    if (which == structure)
+      return found.read_structure();
+    found.read_records();
+    which == journal ? found.read_journal() : found.read_logs(done);
+  };
+  // The member writes meanwhile. So a finding counts if two attempts have it whose pages
+  // were not reused, or if all attempts have it. A reading that is to confirm a finding
+  // begins at the same place; others go on where the member has overtaken them.
+  auto is_complete = true;
+  for (auto which : {snapshots, journal, logs, structure}) {
+    std::string suspected;
+    std::map<std::string, int> counts;
+    auto attempt = 0;
+    for (; attempt < scrub_attempts; ++attempt) {
       auto commit = newest_commit(directory);
+      auto done_before = done;
       examiner found{directory, codec, &go_on};
       try {
-        which == snapshots ? found.read_snapshots() : found.read_records();
-        if (which != snapshots)
-          which == journal ? found.read_journal() : found.read_logs(done);
+        read(found, which);
         break;
       } catch (const read_enough&) {
         if (found.damage.empty())
           return {};
       }
-      if ((which == snapshots
-           || newest_commit(directory) <= commit + harmless_commits)
-          && std::exchange(before, found.damage.front())
-               == found.damage.front())
-        return before;
+      auto& text = found.damage.front();
+      auto is_quiet = which == snapshots
+                      || newest_commit(directory) <= commit + harmless_commits;
+      if ((is_quiet && std::exchange(suspected, text) == text)
+          || ++counts[text] == scrub_attempts)
+        return text;
+      if (is_quiet)
+        done = std::move(done_before);
     }
+    is_complete = is_complete && attempt < scrub_attempts;
   }
+  if (!is_complete)
+    throw storage_error{{errc::outcome_unknown,
+                         "the member has changed its files faster than they "
+                         "could be read"}};
   return {};
 }
 

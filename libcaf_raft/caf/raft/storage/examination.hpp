@@ -23,6 +23,12 @@ struct examined_group {
   /// Empty if there is no snapshot.
   std::string snapshot_path;
   bool has_intact_snapshot = false;
+  /// With the writes of the journal.
+  hard_state promise{};
+  /// Where a log may begin that lacks all that the snapshot covers.
+  log_base beginning{};
+  /// Whether the entries after the snapshot are known to continue it.
+  bool continues_snapshot = false;
 
   /// Whether the journal has replaced the entry that LMDB has at this index.
   bool is_replaced(index_t index) const {
@@ -37,6 +43,9 @@ struct examination {
   /// As in `offline::stopped_member`.
   std::vector<std::string> damage;
   std::vector<std::string> remarks;
+  /// Whether no damage concerns the identity, a term, a vote, a snapshot, or an entry
+  /// after a snapshot.
+  bool has_all_that_counts = false;
 };
 
 /// Verifies all files of a directory that is not in use.
@@ -48,7 +57,7 @@ void read_examined(const std::string& directory, const examined_group& group,
                    index_t first, const configuration_codec& codec,
                    const std::function<bool(const entry&)>& each);
 
-/// See `offline::find_damage`.
+/// See `offline::find_damage`. Throws its errors.
 std::string scrub(const std::string& directory,
                   const configuration_codec& codec,
                   const std::function<bool(size_t)>& go_on);

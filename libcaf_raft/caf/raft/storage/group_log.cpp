@@ -8,6 +8,8 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
+#include <utility>
 
 namespace caf::raft::storage {
 
@@ -31,16 +33,43 @@ storage_error missing(group_id group, index_t index) {
 }
 
 /// Explains why `first` is not in the log.
-storage_error not_there(group_id group, record_cursor& log, index_t first) {
-  auto where = std::string{"the log is empty"};
-  if (log.move(MDB_FIRST)) {
-    auto begin = log.number();
-    if (!log.move(MDB_LAST)
-        || (begin <= first.value && first.value <= log.number()))
-      return missing(group, first);
-    where = fmt::format("the log has entries {} to {}", begin, log.number());
+storage_error not_there(group_id group, lmdb_pages& pages, index_t first) {
+  auto base_key = key_of(base_prefix, group);
+  auto state_key = key_of(state_prefix, group);
+  auto base = pages.find(base_key);
+  auto state = pages.find(state_key);
+  if (!base && !state)
+    return pages.find(commit_key)
+             ? not_available(group, first, "it has no log here")
+             : missing(group, first);
+  auto begin = unseal<entry_id>(base_key, base.value_or(bytes{})).body.index
+               + 1;
+  auto last
+    = unseal<group_state>(state_key, state.value_or(bytes{})).body.last.index;
+  if (begin <= first && first <= last)
+    return missing(group, first);
+  return not_available(group, first,
+                       begin > last
+                         ? "the log is empty"
+                         : fmt::format("the log has entries {} to {}",
+                                       begin.value, last.value));
+}
+
+/// A commit whose pages are not reused while this object exists.
+struct pinned_commit {
+  lmdb::transaction txn;
+  meta_page meta{};
+};
+
+pinned_commit pin_newest(const lmdb::environment& env, const file& data) {
+  for (;;) {
+    pinned_commit result{{env, lmdb::transaction::access::read}};
+    data.read_at(result.txn.id() % 2 * env.page_size(),
+                 std::as_writable_bytes(std::span{&result.meta, 1}));
+    // The commit after the next one overwrites this meta page.
+    if (env.newest_commit() == result.txn.id())
+      return result;
   }
-  return not_available(group, first, where);
 }
 
 constexpr size_t padded(size_t n) {
@@ -57,34 +86,43 @@ entry parse(group_id group, index_t index, bytes_view record,
   return std::move(*result);
 }
 
-/// Checks whether the log has exactly this entry.
-/// @pre `id` is between the base and the last entry.
-bool has_entry(const lmdb::transaction& txn, const group_log& log,
-               const entry_id& id) {
+/// Checks whether the log has an intact entry with this index and another term.
+bool contradicts(const lmdb::transaction& txn, const group_log& log,
+                 const entry_id& id) {
   record_cursor at{txn, log.entries};
   if (!at.find(id.index.value))
-    throw missing(log.id, id.index);
-  return parse(log.id, id.index, at.value()).id() == id;
+    return false;
+  auto found = entry::parse(id.index, at.value(), nullptr);
+  return found && found->id() != id;
 }
 
 /// A damaged record does not tell which checksum to take out of the sum.
-void correct_sum(record_cursor& at, group_log& log) {
+void correct_sum(record_cursor& at, page_guard& pages, group_log& log) {
   if (!at.has_erased_damage())
     return;
+  check_entries(pages, log);
   log.state.sum = 0;
   for (auto more = at.move(MDB_FIRST); more; more = at.move(MDB_NEXT))
     log.state.sum ^= checksum_of(at.value());
 }
 
-/// Also removes damaged entries, which a snapshot has replaced.
-/// @pre The log has entries after `last`.
-void remove_up_to(lmdb::transaction& txn, group_log& log, index_t last) {
+/// Also removes damaged entries, which a snapshot has replaced. Their damage may go on
+/// after `last`, and is then left to the next compaction.
+void remove_up_to(lmdb::transaction& txn, page_guard& pages, group_log& log,
+                  index_t last) {
   record_cursor at{txn, log.entries};
+  auto doubts_all = pages.has_seen_change();
   while (at.move(MDB_FIRST) && at.number() <= last.value)
-    at.erase_within_pack(index_t{}, last, log.state.sum);
-  if (!at.move(MDB_FIRST) || at.number() != last.value + 1)
-    throw missing(log.id, last + 1);
-  correct_sum(at, log);
+    at.erase_within_pack(index_t{}, last, log.state.sum, doubts_all);
+  correct_sum(at, pages, log);
+}
+
+/// Removes all entries.
+void end_with(lmdb::transaction& txn, page_guard& pages, group_log& log,
+              const entry_id& base) {
+  clear(txn, pages, log);
+  log.state.last = base;
+  log.state.sum = 0;
 }
 
 } // namespace
@@ -110,40 +148,57 @@ failure not_available(group_id group, index_t index,
                       group.value, reason)};
 }
 
-void begin_after(lmdb::transaction& txn, group_log& log, const log_base& base) {
+std::string table_name(const group_log& log) {
+  return log.entries.number != 0 ? std::string{shared_key}
+                                 : key_of(log_prefix, log.id);
+}
+
+void check_entries(page_guard& pages, const group_log& log, index_t first,
+                   index_t last) {
+  pages.check_entries(table_name(log), {first.value, log.entries.number},
+                      {last.value, log.entries.number});
+}
+
+void clear(lmdb::transaction& txn, page_guard& pages, const group_log& log) {
+  check_entries(pages, log);
+  txn.clear(log.entries);
+}
+
+void begin_after(lmdb::transaction& txn, page_guard& pages, group_log& log,
+                 const log_base& base) {
   if (base.id == log.base.id)
     return;
   CAF_RAFT_ASSERT(base.id.index > log.base.id.index);
-  if (base.id.index < log.state.last.index && has_entry(txn, log, base.id)) {
-    remove_up_to(txn, log, base.id.index);
-  } else {
-    txn.clear(log.entries);
-    log.state.last = base.id;
-    log.state.sum = 0;
-  }
+  check_entries(pages, log, index_t{}, base.id.index);
+  if (base.id.index < log.state.last.index && !contradicts(txn, log, base.id))
+    remove_up_to(txn, pages, log, base.id.index);
+  else
+    end_with(txn, pages, log, base.id);
   log.base = base;
 }
 
-void truncate(lmdb::transaction& txn, group_log& log, index_t from) {
+void truncate(lmdb::transaction& txn, page_guard& pages, group_log& log,
+              index_t from) {
   CAF_RAFT_ASSERT(from > log.base.id.index);
   if (from > log.state.last.index)
     return;
+  if (from == log.base.id.index + 1)
+    return end_with(txn, pages, log, log.base.id);
+  check_entries(pages, log, from - 1);
+  auto doubts_all = pages.has_seen_change();
   record_cursor at{txn, log.entries};
   auto last = log.state.last.index;
   while (at.move(MDB_LAST) && at.number() >= from.value
          && at.number() <= last.value)
-    last = last - at.erase_within_pack(from, last, log.state.sum);
+    last = last - at.erase_within_pack(from, last, log.state.sum, doubts_all);
   // The damaged end of a pack counts as one record, however many it had.
   if (last >= from && !at.has_erased_damage())
     throw missing(log.id, last);
   last = from - 1;
-  correct_sum(at, log);
-  log.state.last = log.base.id;
-  if (last > log.base.id.index) {
-    if (!at.move(MDB_LAST) || at.number() != last.value)
-      throw missing(log.id, last);
-    log.state.last = parse(log.id, last, at.value()).id();
-  }
+  correct_sum(at, pages, log);
+  if (!at.move(MDB_LAST) || at.number() != last.value)
+    throw missing(log.id, last);
+  log.state.last = parse(log.id, last, at.value()).id();
 }
 
 void append(lmdb::transaction& txn, group_log& log, std::span<const entry> xs,
@@ -167,43 +222,63 @@ void append(lmdb::transaction& txn, group_log& log, std::span<const entry> xs,
   }
 }
 
-entries copy_entries(const lmdb::environment& env, group_id group,
-                     lmdb::section from, index_t first, index_t last,
+entries copy_entries(const lmdb::environment& env, const file& data,
+                     const group_log& log, index_t first, index_t last,
                      size_t max_bytes, const configuration_codec& codec) {
-  lmdb::transaction txn{env, lmdb::transaction::access::read};
-  record_cursor at{txn, from};
-  if (!at.find(first.value))
-    throw not_there(group, at, first);
-  std::vector<bytes_view> records;
-  size_t total = 0;
-  auto index = first;
-  do {
-    if (at.number() != index.value)
-      throw missing(group, index);
-    if (index != first && total + at.value().size() > max_bytes)
-      break;
-    records.push_back(at.value());
-    total += padded(at.value().size());
-  } while (++index < last && at.move(MDB_NEXT));
-  auto memory = std::make_shared_for_overwrite<std::byte[]>(total);
-  auto* to = memory.get();
-  for (auto& record : records) {
-    std::copy_n(record.data(), record.size(), to);
-    record = {to, record.size()};
-    to += padded(record.size());
+  auto pin = pin_newest(env, data);
+  // Damage beside the wanted entries does not count.
+  std::optional<storage_error> problem;
+  lmdb_pages pages{data, env.page_size(), pin.meta, [&](auto& why) {
+                     if (why.code() != 0)
+                       throw storage_error{why};
+                     if (!problem)
+                       problem = bad_log(log.id, why.what());
+                   }};
+  auto memory = std::make_shared<bytes>();
+  std::vector<size_t> sizes;
+  auto is_enough = false;
+  auto take = [&](bytes_view key, bytes_view pack) {
+    index_t index{read_as<uint64_t>(key)};
+    if (index > first + sizes.size())
+      return pages.stop();
+    for (auto record : records_of(index, pack)) {
+      if (std::exchange(index, index + 1) != first + sizes.size())
+        continue;
+      is_enough = !sizes.empty() && memory->size() + record.size() > max_bytes;
+      if (!is_enough) {
+        append_bytes(*memory, record);
+        memory->resize(padded(memory->size()));
+        sizes.push_back(record.size());
+      }
+      is_enough = is_enough || index >= last || memory->size() >= max_bytes;
+      if (is_enough)
+        return pages.stop();
+    }
+  };
+  if (auto table = pages.find(table_name(log)))
+    pages.read_table(*table, take, {first.value, log.entries.number});
+  if (!is_enough) {
+    auto why = not_there(log.id, pages, first + sizes.size());
+    auto is_damage = why.why().cause == failure_cause::damage;
+    if (is_damage || sizes.empty())
+      throw is_damage ? problem.value_or(why) : why;
   }
   // LMDB cannot reuse pages that a reader holds, and verifying takes a while.
-  txn.commit();
+  pin.txn.commit();
+  memory->shrink_to_fit();
   entries result;
-  result.reserve(records.size());
-  for (auto& record : records)
-    result.push_back(
-      parse_entry(group, first + result.size(), record, codec, memory));
+  result.reserve(sizes.size());
+  bytes_view rest = *memory;
+  for (auto size : sizes) {
+    result.push_back(parse_entry(log.id, first + result.size(),
+                                 rest.first(size), codec, memory));
+    rest = rest.subspan(padded(size));
+  }
   return result;
 }
 
-recovered_log recover_log(const lmdb::environment& env, const group_log& log,
-                          size_t max_recent_bytes,
+recovered_log recover_log(const lmdb::environment& env, const file& data,
+                          const group_log& log, size_t max_recent_bytes,
                           const configuration_codec& codec) {
   lmdb::transaction txn{env, lmdb::transaction::access::read};
   recovered_log result;
@@ -245,8 +320,7 @@ recovered_log recover_log(const lmdb::environment& env, const group_log& log,
       break;
   }
   while (next < end) {
-    auto some = copy_entries(env, log.id, log.entries, next, end, recent_chunk,
-                             codec);
+    auto some = copy_entries(env, data, log, next, end, recent_chunk, codec);
     next = some.back().index() + 1;
     std::move(some.begin(), some.end(), std::back_inserter(result.recent));
   }

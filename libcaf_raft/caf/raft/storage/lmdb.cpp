@@ -22,7 +22,8 @@ void check(int code, std::string_view attempt) {
   if (code == MDB_SUCCESS)
     return;
   auto text = fmt::format("cannot {}: {}", attempt, mdb_strerror(code));
-  auto is_damage = code == MDB_CORRUPTED || code == MDB_PAGE_NOTFOUND;
+  auto is_damage = code == MDB_CORRUPTED || code == MDB_PAGE_NOTFOUND
+                   || code == MDB_MAP_RESIZED || code == MDB_KEYEXIST;
   throw storage_error{{.code = code_of(code),
                        .text = std::move(text),
                        .cause = is_damage ? failure_cause::damage
@@ -75,10 +76,18 @@ environment environment::open(const std::string& path, const options& xs) {
 
 uint64_t environment::used() const {
   MDB_envinfo info;
-  MDB_stat stat;
   check(mdb_env_info(env_.get(), &info), "inspect the environment");
+  return (info.me_last_pgno + 1) * page_size();
+}
+
+uint64_t environment::page_size() const {
+  MDB_stat stat;
   check(mdb_env_stat(env_.get(), &stat), "inspect the environment");
-  return (info.me_last_pgno + 1) * stat.ms_psize;
+  return stat.ms_psize;
+}
+
+uint64_t environment::newest_commit() const {
+  return transaction{*this, transaction::access::read}.id();
 }
 
 void environment::sync() {

@@ -60,6 +60,11 @@ public:
   /// The end of the last page that may be in use, in bytes.
   uint64_t used() const;
 
+  uint64_t page_size() const;
+
+  /// The number of the commit that a new transaction would see.
+  uint64_t newest_commit() const;
+
   /// Makes all commits durable.
   void sync();
 

@@ -8,6 +8,8 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <string_view>
 #include <vector>
 
 namespace caf::raft::storage {
@@ -47,6 +49,49 @@ struct meta_page {
 
 static_assert(sizeof(meta_page) == 16 + 136);
 
+// The kinds of pages.
+constexpr uint16_t inner_page = 1;
+constexpr uint16_t leaf_page = 2;
+constexpr uint16_t value_page = 4;
+
+// The flags of a record in a leaf.
+constexpr uint16_t large_value = 1;
+constexpr uint16_t table_value = 2;
+
+/// Begins a record; mdb.c calls it MDB_node.
+struct node_header {
+  uint32_t size;
+  uint16_t flags;
+  uint16_t key_size;
+};
+
+struct page_node : node_header {
+  bytes_view key;
+  /// For a large value, the number of its first page.
+  bytes_view value;
+
+  /// The page that a record of an inner page leads to.
+  uint64_t child() const {
+    return size | uint64_t{flags} << 32;
+  }
+};
+
+/// The main table has names as keys, all others have numbers.
+enum class tree_kind { main, free_pages, entries };
+
+/// Returns the records of a page, at least one. Throws unless they fill its end exactly.
+std::vector<page_node> nodes_of(bytes_view page);
+
+/// Returns the position of the last record whose key is not above this one; else zero.
+size_t child_with(const std::vector<page_node>& xs, bytes_view key,
+                  tree_kind kind);
+
+/// Returns how many pages a large value needs.
+uint64_t pages_of(const page_node& x, uint64_t page_size);
+
+/// Decodes a list of free pages. Throws if it is invalid.
+std::vector<uint64_t> free_pages_in(bytes_view list);
+
 /// Verifies `data.mdb` before LMDB opens it, since LMDB trusts the file. Of its
 /// two meta pages it uses the one with the higher number, and a file that ends
 /// too early ends the process with a signal.
@@ -55,6 +100,11 @@ static_assert(sizeof(meta_page) == 16 + 136);
 /// the pages in use, or if the meta pages do not belong to two consecutive
 /// commits. Then one of them is damaged, and LMDB might use the older one.
 void check_meta_pages(const file& data);
+
+/// Gives the newest commit its number back if its meta page has that of the commit before
+/// the last, so that LMDB would drop it. One flipped bit does that, and so does LMDB when
+/// it fails to write the page. Throws `storage_error`.
+void renumber_newest_commit(file& data);
 
 /// Reads a file of LMDB without LMDB, which trusts its pages and may crash on
 /// damaged ones. This class checks every offset before it uses it, goes on after
@@ -72,12 +122,24 @@ public:
   lmdb_pages(file data, reporter report,
              std::function<void(size_t)> on_read = {});
 
+  /// Reads a known commit, whose pages must stay as they are.
+  /// @param data Must outlive this object.
+  lmdb_pages(const file& data, uint64_t page_size, const meta_page& commit,
+             reporter report);
+
   uint64_t commit() const {
     return meta_.transaction;
   }
 
+  const meta_page& meta() const {
+    return meta_;
+  }
+
   /// Visits the main table, which includes the records of all other tables.
   void read_main(const visitor& each);
+
+  /// Returns a record of the main table, if it has one with this key.
+  std::optional<bytes> find(std::string_view key);
 
   /// Reads the main table, and returns how many other tables there are.
   unsigned count_tables();
@@ -90,13 +152,29 @@ public:
   void read_table(bytes_view table, const visitor& each,
                   lmdb::numbered_key from = {});
 
+  /// Lets a visitor end the visit.
+  void stop() {
+    is_stopped_ = true;
+  }
+
   /// Checks that no page is listed as free twice, or was read as a page in use.
   void check_free_pages();
 
-  /// Checks the pages of all tables, and the free ones.
+  /// Checks the structure of all tables, but not their values.
+  /// @param with_headers Whether to read the headers of the entries' large values.
+  void check_tables(bool with_headers = true);
+
+  /// Does that, and checks the free pages.
   void check_all();
 
+  /// Whether a page was found in two places. One of them may then show old content.
+  bool has_page_twice() const {
+    return has_page_twice_;
+  }
+
 private:
+  friend void renumber_newest_commit(file& data);
+
   struct walk;
 
   void choose_commit();
@@ -106,22 +184,32 @@ private:
   void read_page(walk& how, uint64_t number, unsigned depth, bytes_view low,
                  bytes_view high);
 
-  /// Reads the first bytes of a page, or of adjacent ones, and checks the header.
-  bytes load(uint64_t number, uint16_t kind, uint64_t size);
+  void read_value(walk& how, const page_node& x);
+
+  /// Reads the first bytes of a page, or of adjacent ones.
+  bytes load(uint64_t number, uint64_t size);
+
+  const file& data() const {
+    return borrowed_ != nullptr ? *borrowed_ : owned_;
+  }
 
   void claim(uint64_t first, uint64_t count);
 
   template <class F>
   void attempt(F f);
 
-  file data_;
+  file owned_;
+  const file* borrowed_ = nullptr;
   reporter report_;
   std::function<void(size_t)> on_read_;
   uint64_t page_size_ = 4096;
   meta_page meta_{};
   std::vector<bool> claimed_;
-  std::vector<bytes> tables_;
+  unsigned tables_ = 0;
   size_t errors_ = 0;
+  bool has_older_number_ = false;
+  bool is_stopped_ = false;
+  bool has_page_twice_ = false;
 };
 
 } // namespace caf::raft::storage

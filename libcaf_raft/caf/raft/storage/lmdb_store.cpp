@@ -77,7 +77,7 @@ void create_log(const std::string& path, const store_settings& settings) {
   fs::create_directory(aside, code);
   check_code(code, "cannot create " + aside);
   overwrite_in_place(file::open(aside, O_RDONLY | O_DIRECTORY));
-  {
+  try {
     auto env = open_lmdb(aside, settings);
     transaction txn{env, transaction::access::write};
     auto main = txn.main_table();
@@ -87,6 +87,12 @@ void create_log(const std::string& path, const store_settings& settings) {
     txn.put(main, commit_key, seal(commit_key, txn.id()));
     txn.commit();
     env.sync();
+  } catch (const storage_error& x) {
+    auto data = file::open(aside + "/data.mdb", O_RDWR | O_CREAT);
+    if (x.code() == EIO
+        && data.write_zeros(data.size(), least_overhead) < least_overhead)
+      throw x.as_full_disk();
+    throw;
   }
   sync_directory(aside);
   give_name(aside, path);
@@ -111,10 +117,11 @@ lmdb_store::lmdb_store(const store_settings& settings)
   // The page cache may still show data that the kernel failed to write back.
   data_.drop_cache();
   check_meta_pages(data_);
+  renumber_newest_commit(data_);
   load();
   // A crash may have left a hole where zeros should be. Blocks that were never
   // written count as one, too: reserving them again costs nothing.
-  reserved_end_ = data_.first_hole(env_.used());
+  reserved_end_ = data_.first_hole(pages_.used());
   if (owner().id != settings_.id) {
     store_owner({settings_.id, settings_.incarnation, cluster_id{}, nullptr});
     sync();
@@ -123,13 +130,20 @@ lmdb_store::lmdb_store(const store_settings& settings)
 
 void lmdb_store::load() {
   env_ = {};
-  lmdb_pages pages{file::open(data_.path(), O_RDONLY), [](auto&) {}};
-  env_ = open_lmdb(path() + "/log", settings_, pages.count_tables());
+  lmdb_pages pages{file::open(data_.path(), O_RDONLY), [](auto& why) {
+                     throw why.code() != 0
+                       ? why
+                       : damage(std::string{"its log is damaged: "}
+                                + why.what());
+                   }};
+  auto tables = pages.count_tables();
+  // A newer format may have any other records and tables.
+  decode_format(pages.find(format_key).value_or(bytes{}));
+  pages_.open();
+  env_ = open_lmdb(path() + "/log", settings_, tables);
   env_.check_readers();
   transaction txn{env_, transaction::access::read};
   main_ = txn.main_table();
-  // A newer format may have any other records.
-  decode_format(txn.get(main_, format_key).value_or(bytes_view{}));
   records_ = {};
   size_t count = 0;
   for (lmdb::cursor at{txn, main_}; at.move(MDB_NEXT); ++count)
@@ -165,16 +179,30 @@ void lmdb_store::write(size_t bytes, F f) {
   try {
     // LMDB counts pages as used that it never wrote, and a file that ends before
     // its last page looks truncated. So add a hole: twice what a worst case needs.
-    data_.extend_to(std::min(limit_, env_.used() + least_overhead + 4 * bytes));
+    data_.extend_to(
+      std::min(limit_, pages_.used() + least_overhead + 4 * bytes));
+    pages_.begin(bytes);
     transaction txn{env_, transaction::access::write};
+    pages_.check_number(txn);
     f(txn);
-    txn.put(main_, commit_key, seal(commit_key, txn.id()));
+    put(txn, commit_key, seal(commit_key, txn.id()));
     txn.commit();
     is_synced_ = false;
   } catch (const storage_error& x) {
-    throw x.as(is_merely_full(x, bytes) ? errc::no_space
-                                        : errc::storage_failed);
+    throw is_merely_full(x, bytes) ? x.as_full_disk()
+                                   : x.as(errc::storage_failed);
   }
+  pages_.committed();
+}
+
+void lmdb_store::put(transaction& txn, std::string_view key, bytes_view value) {
+  pages_.check_record(key);
+  txn.put(main_, key, value);
+}
+
+void lmdb_store::erase(transaction& txn, std::string_view key) {
+  pages_.check_record(key, true);
+  txn.erase(main_, key);
 }
 
 bool lmdb_store::is_merely_full(const storage_error& why, size_t bytes) {
@@ -208,6 +236,9 @@ void lmdb_store::share_tables() {
       continue;
     try {
       write(bytes, [&](transaction& txn) {
+        pages_.check_record(table_name(log), true);
+        pages_.check_place(shared_key, {0, log.id.value});
+        check_entries(pages_, log);
         lmdb::section shared{open_shared(txn), log.id.value};
         for (lmdb::cursor from{txn, log.entries}, to{txn, shared};
              from.move(MDB_NEXT);)
@@ -240,12 +271,11 @@ void lmdb_store::store_founding(bytes record) {
 void lmdb_store::store_owner(identity next) {
   auto record = encode_identity(next, settings_.codec);
   write(record.size() + next.founding.size(), [&](transaction& txn) {
-    txn.put(main_, identity_key, record);
+    put(txn, identity_key, record);
     if (next.founding.empty())
-      txn.erase(main_, founding_key);
+      erase(txn, founding_key);
     else
-      txn.put(main_, founding_key,
-              seal(founding_key, uint64_t{0}, next.founding));
+      put(txn, founding_key, seal(founding_key, uint64_t{0}, next.founding));
   });
   records_.owner = std::move(next);
 }
@@ -279,7 +309,7 @@ void lmdb_store::commit(std::span<const log_write> batch,
     }
     for (auto& [group, log] : changed)
       if (auto key = key_of(state_prefix, group); log.entries.handle != 0)
-        txn.put(main_, key, seal(key, log.state));
+        put(txn, key, seal(key, log.state));
     if (mark || format > records_.format)
       store_format(txn, format, mark.value_or(this->mark()));
     table_bytes = bytes_of(txn, tables);
@@ -298,18 +328,27 @@ void lmdb_store::commit(std::span<const log_write> batch,
 
 void lmdb_store::store_format(transaction& txn, uint64_t format,
                               journal_mark mark) {
-  txn.put(main_, format_key, seal(format_key, format));
-  txn.put(main_, journal_key, seal(journal_key, mark));
+  put(txn, format_key, seal(format_key, format));
+  put(txn, journal_key, seal(journal_key, mark));
 }
 
 void lmdb_store::prepare(transaction& txn, group_log& log, const log_write& x,
                          table_set& tables) {
   auto is_new = log.entries.handle == 0;
+  if (auto i = groups().find(log.id); i != groups().end()) {
+    auto& stored = i->second;
+    lmdb::numbered_key end{UINT64_MAX, stored.entries.number};
+    if (!pages_.check_place(table_name(stored), end))
+      throw damage(data_.path() + " is damaged: a table is missing");
+  } else {
+    pages_.check_place(key_of(log_prefix, log.id), {UINT64_MAX});
+    pages_.check_place(shared_key, {UINT64_MAX, log.id.value});
+  }
   if (x.drops) {
     if (!is_new)
-      txn.clear(log.entries);
-    txn.erase(main_, key_of(base_prefix, log.id));
-    txn.erase(main_, key_of(state_prefix, log.id));
+      clear(txn, pages_, log);
+    erase(txn, key_of(base_prefix, log.id));
+    erase(txn, key_of(state_prefix, log.id));
     log = {log.id};
     return;
   }
@@ -325,13 +364,17 @@ void lmdb_store::prepare(transaction& txn, group_log& log, const log_write& x,
   if (x.state)
     log.state.promise = *x.state;
   if (x.base)
-    begin_after(txn, log, *x.base);
+    begin_after(txn, pages_, log, *x.base);
   if (x.base || is_new) {
     auto key = key_of(base_prefix, log.id);
-    txn.put(main_, key, encode_base(key, log.base, settings_.codec));
+    put(txn, key, encode_base(key, log.base, settings_.codec));
   }
   if (x.truncate_from)
-    truncate(txn, log, x.truncate_from);
+    truncate(txn, pages_, log, x.truncate_from);
+  // In the shared table, the next entry may belong in the page before the end.
+  if (log.entries.number != 0)
+    pages_.check_place(shared_key,
+                       {log.state.last.index.value + 1, log.entries.number});
 }
 
 void lmdb_store::sync() {
@@ -347,24 +390,25 @@ void lmdb_store::sync() {
 
 // -- reading ------------------------------------------------------------------
 
-recovered_log lmdb_store::recover(group_id group,
-                                  size_t max_recent_bytes) const {
+recovered_log lmdb_store::recover(group_id group, size_t max_recent_bytes) {
   auto i = groups().find(group);
   if (i == groups().end())
     return {};
-  return recover_log(env_, i->second, max_recent_bytes, settings_.codec);
+  pages_.begin(0);
+  check_entries(pages_, i->second);
+  return recover_log(env_, data_, i->second, max_recent_bytes, settings_.codec);
 }
 
 entries lmdb_store::read(group_id group, index_t first, index_t last,
                          size_t max_bytes) const {
-  // First the table: a transaction knows only those that are older.
+  // First the table: a commit has only those that are older.
   std::unique_lock guard{groups_mutex_};
   auto i = groups().find(group);
   if (i == groups().end())
     throw storage_error{not_available(group, first, "it has no log here")};
-  auto section = i->second.entries;
+  group_log log{group, i->second.entries};
   guard.unlock();
-  return copy_entries(env_, group, section, first, last, max_bytes,
+  return copy_entries(env_, data_, log, first, last, max_bytes,
                       settings_.codec);
 }
 
@@ -392,7 +436,7 @@ size_t lmdb_store::slack_for(size_t entries) const {
 
 size_t lmdb_store::free_space() const {
   auto needed = table_bytes_ + least_overhead + for_groups();
-  auto freed = without(env_.used(), needed);
+  auto freed = without(pages_.used(), needed);
   return contiguous_space() + freed / 32 * usable_of_freed;
 }
 
@@ -408,17 +452,17 @@ bool lmdb_store::reclaim_space() {
   // free pages from being reused.
   env_.check_readers();
   auto most = settings_.max_log_bytes ? settings_.max_log_bytes() : UINT64_MAX;
-  auto left = without(std::min(limit_, most), env_.used() + reserved());
+  auto left = without(std::min(limit_, most), pages_.used() + reserved());
   return left == 0 || !reserve(std::min<uint64_t>(reserve_step, left))
          || reserved() >= wanted;
 }
 
 size_t lmdb_store::reserved() const {
-  return without(reserved_end_, env_.used());
+  return without(reserved_end_, pages_.used());
 }
 
 bool lmdb_store::reserve(size_t bytes) {
-  auto begin = std::max(reserved_end_, env_.used());
+  auto begin = std::max(reserved_end_, pages_.used());
   // With zeros each byte is written twice. Without them, a later flush has to
   // record that the blocks are in use. Behind a journal only new groups and
   // large or rare writes wait for flushes.

@@ -5,6 +5,7 @@
 #include "caf/raft/storage/group_log.hpp"
 #include "caf/raft/storage/lmdb.hpp"
 #include "caf/raft/storage/log_store.hpp"
+#include "caf/raft/storage/page_guard.hpp"
 #include "caf/raft/storage/records.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
@@ -111,7 +112,7 @@ public:
   }
 
   /// Does not sync.
-  recovered_log recover(group_id group, size_t max_recent_bytes) const;
+  recovered_log recover(group_id group, size_t max_recent_bytes);
 
   /// Reads the newest commit, as `log_store::read` does. Any thread may call
   /// this, concurrently with the writer.
@@ -129,6 +130,11 @@ public:
 
   bool reclaim_space();
 
+  /// Whether a write has met a page that is not as it was written.
+  bool has_met_damage() const {
+    return pages_.has_seen_change();
+  }
+
 private:
   /// Replaces the records of the owner.
   void store_owner(identity next);
@@ -142,6 +148,11 @@ private:
   /// @param tables Gets the table of a new group.
   void prepare(lmdb::transaction& txn, group_log& log, const log_write& x,
                table_set& tables);
+
+  /// Stores a record of the main table.
+  void put(lmdb::transaction& txn, std::string_view key, bytes_view value);
+
+  void erase(lmdb::transaction& txn, std::string_view key);
 
   void store_format(lmdb::transaction& txn, uint64_t format, journal_mark mark);
 
@@ -174,6 +185,7 @@ private:
   // then.
   directory dir_;
   file data_;
+  page_guard pages_{data_};
   lmdb::environment env_;
   lmdb::table main_ = 0;
   /// The writer locks this to change the groups, other threads to read them.

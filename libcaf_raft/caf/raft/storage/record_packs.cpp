@@ -118,7 +118,7 @@ bool record_cursor::find(uint64_t index) {
 }
 
 size_t record_cursor::erase_within_pack(index_t first, index_t last,
-                                        uint64_t& sum) {
+                                        uint64_t& sum, bool doubts_all) {
   std::vector<std::pair<index_t, bytes>> kept;
   index_t index{first_};
   for (auto record : records_) {
@@ -126,14 +126,22 @@ size_t record_cursor::erase_within_pack(index_t first, index_t last,
       kept.emplace_back(index, bytes(record.begin(), record.end()));
     } else {
       sum ^= checksum_of(record);
-      has_erased_damage_ |= record.empty()
-                            || size_of_first(record) != record.size();
+      if (doubts_all || record.size() <= max_pack_bytes)
+        has_erased_damage_ |= !entry::parse(index, record, nullptr);
     }
     ++index;
   }
   packs_.erase();
-  for (auto& [key, record] : kept)
+  for (auto& [key, record] : kept) {
+    // A damaged key makes packs overlap.
+    if (packs_.find(key.value)) {
+      has_erased_damage_ = true;
+      if (!entry::parse(key, record, nullptr))
+        continue;
+      packs_.erase();
+    }
     packs_.insert(key.value, record);
+  }
   return records_.size() - kept.size();
 }
 

@@ -57,10 +57,12 @@ public:
   /// Removes the records of this pack from `first` to `last`, both included, and stores
   /// each other one alone: a full disk may lack adjacent pages. The position is lost.
   /// @returns The number of removed records.
-  /// @param sum Is xored with their checksums.
-  size_t erase_within_pack(index_t first, index_t last, uint64_t& sum);
+  /// @param sum        Is xored with their checksums.
+  /// @param doubts_all Whether to verify records that are larger than a pack, too.
+  size_t erase_within_pack(index_t first, index_t last, uint64_t& sum,
+                           bool doubts_all);
 
-  /// Returns whether a removed record had a damaged header. `sum` is then wrong.
+  /// Returns whether a removed record was damaged. `sum` may be wrong then.
   bool has_erased_damage() const {
     return has_erased_damage_;
   }

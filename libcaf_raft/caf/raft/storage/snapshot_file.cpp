@@ -150,21 +150,18 @@ lmdb::environment open_environment(const std::string& path, unsigned flags,
     path, {.flags = flags, .map_size = map_size, .max_tables = 2});
 }
 
-/// Verifies the file before LMDB opens it.
-lmdb::environment open_complete(const std::string& path) {
-  auto data = file::open(path, O_RDONLY);
-  check_meta_pages(data);
-  return open_environment(path, MDB_RDONLY, data.size());
+[[noreturn]] void refuse_page(const storage_error& why) {
+  throw storage_error{why};
 }
 
-/// Likewise, if there is a file.
+/// Verifies the file before LMDB opens it, if there is one.
 lmdb::environment open_unfinished(const std::string& path, uint64_t limit) {
   if (std::filesystem::exists(path)) {
     auto data = file::open(path, O_RDWR);
     // The page cache may still show data that the kernel failed to write back.
     data.flush();
     data.drop_cache();
-    lmdb_pages{std::move(data), [](auto& why) { throw why; }}.check_all();
+    lmdb_pages{std::move(data), refuse_page}.check_all();
   }
   // For the checksums, and for the pages that lead to the content.
   auto overhead = limit / 16 + (16 << 20);
@@ -178,9 +175,14 @@ bytes_view decode_chunk(uint64_t number, bytes_view record) {
     throw damage(fmt::format("chunk {} is too short", number));
   auto content = record.subspan(checksum_size);
   auto crc = crc32c(static_cast<uint32_t>(number), content);
-  if (crc != read_as<uint64_t>(record))
+  if (crc != read_as<uint64_t>(record) || number > UINT32_MAX)
     throw damage(fmt::format("chunk {} fails its checksum", number));
   return content;
+}
+
+bool is_complete_head(std::string_view key, bytes_view record) {
+  return key == head_key
+         && unseal<head_body>(head_key, record).body.is_complete != 0;
 }
 
 failure bad_snapshot(const std::string& path, const std::string& problem) {
@@ -198,18 +200,20 @@ failure bad_snapshot(const std::string& path, const std::string& problem) {
 snapshot_file::snapshot_file(const std::string& path,
                              const configuration_codec& codec)
   : path_(path),
-    env_(open_complete(path)) {
-  transaction txn{env_, transaction::access::read};
+    data_(file::open(path, O_RDONLY)) {
+  lmdb_pages pages{file::open(path, O_RDONLY), refuse_page};
+  pages.check_tables(false);
+  commit_ = pages.meta();
+  auto env = open_environment(path, MDB_RDONLY, data_.size());
+  transaction txn{env, transaction::access::read};
   record_ = read_record(txn, codec);
   auto chunks = txn.open_table(chunk_table, false);
   if (!record_.is_complete || !chunks
       || txn.size(*chunks) != record_.head.chunks())
     throw damage("it is incomplete");
-  tables_.push_back(*chunks);
-  if (auto rest = open_rest(txn, record_.head))
-    tables_.push_back(*rest);
-  // Makes the handles of the tables valid for other transactions.
-  txn.commit();
+  tables_.push_back(pages.find(chunk_table).value());
+  if (open_rest(txn, record_.head))
+    tables_.push_back(pages.find("rest").value());
 }
 
 std::optional<timespan> snapshot_file::age() const {
@@ -224,10 +228,15 @@ std::optional<timespan> snapshot_file::age() const {
 result_of<bytes> snapshot_file::read(uint64_t number) const {
   CAF_RAFT_ASSERT(number < head().chunks());
   try {
-    transaction txn{env_, transaction::access::read};
+    lmdb_pages pages{data_, commit_.trees[0].page_size, commit_, refuse_page};
     bytes content;
-    for (auto table : tables_)
-      append_bytes(content, find_chunk(txn, table, number));
+    auto take = [&](bytes_view key, bytes_view value) {
+      if (read_as<uint64_t>(key) == number)
+        append_bytes(content, decode_chunk(number, value));
+      pages.stop();
+    };
+    for (auto& table : tables_)
+      pages.read_table(table, take, {number});
     if (content.size() != head().size_of_chunk(number))
       throw damage(fmt::format("chunk {} is missing", number));
     return content;
@@ -270,8 +279,8 @@ void unfinished_snapshot::add(bytes_view chunk) {
                          | SYNC_FILE_RANGE_WAIT_AFTER;
   if (sync_file_range(data_.descriptor(), 0, 0, flags) != 0
       && (errno == EIO || errno == ENOSPC))
-    throw storage_error{{errc::storage_failed, "cannot write " + data_.path()},
-                        errno};
+    throw storage_error::from_errno(errno, "cannot write " + data_.path())
+      .as(errc::storage_failed);
   // Few snapshots are ever read. So the next chunks get the memory of the earlier ones,
   // instead of pushing others' data out of the page cache.
   constexpr uint64_t cached_chunks = 8;
@@ -311,7 +320,7 @@ void unfinished_snapshot::write(F f) {
     constexpr size_t needed = 2 * snapshot_chunk_bytes;
     if (x.code() == EIO && env_.is_alive()
         && data_.write_zeros(data_.size(), needed) < needed)
-      throw x.as(errc::no_space);
+      throw x.as_full_disk();
     throw;
   }
 }

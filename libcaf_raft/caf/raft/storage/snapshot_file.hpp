@@ -3,6 +3,7 @@
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/storage/file.hpp"
 #include "caf/raft/storage/lmdb.hpp"
+#include "caf/raft/storage/lmdb_pages.hpp"
 #include "caf/raft/storage/records.hpp"
 #include "caf/raft/storage/snapshot_store.hpp"
 
@@ -69,6 +70,9 @@ struct snapshot_record {
 /// Verifies a record of the table of chunks, and returns its content.
 bytes_view decode_chunk(uint64_t number, bytes_view record);
 
+/// Whether this record of the main table is the head of a complete snapshot.
+bool is_complete_head(std::string_view key, bytes_view record);
+
 /// Reports a damaged snapshot and says what to do about it.
 failure bad_snapshot(const std::string& path, const std::string& problem);
 
@@ -97,10 +101,11 @@ public:
 
 private:
   std::string path_;
-  lmdb::environment env_;
+  file data_;
+  meta_page commit_{};
   snapshot_record record_;
-  /// `chunks`, and in some old files `rest` (snapshot_file.cpp).
-  std::vector<lmdb::table> tables_;
+  /// The records of `chunks`, and in some old files of `rest` (snapshot_file.cpp).
+  std::vector<bytes> tables_;
 };
 
 /// An incomplete snapshot, for writing. Nothing is flushed before `complete`:

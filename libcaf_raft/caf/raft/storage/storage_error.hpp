@@ -47,6 +47,14 @@ public:
     return {{.code = kind, .text = why_.text, .cause = why_.cause}, code_};
   }
 
+  /// The same error, if its cause has turned out to be a full disk. LMDB reports a write
+  /// that was cut short as EIO.
+  storage_error as_full_disk() const {
+    if (code_ != EIO)
+      return as(errc::no_space);
+    return from_errno(ENOSPC, why_.text.substr(0, why_.text.rfind(": ")));
+  }
+
   const char* what() const noexcept override {
     return why_.text.c_str();
   }
@@ -99,6 +107,10 @@ auto guarded(F&& f, std::string_view prefix = {})
     auto result = x.why();
     result.text.insert(0, prefix);
     return result;
+  } catch (const std::system_error& x) {
+    auto kind = is_no_space(x.code().value()) ? errc::no_space
+                                              : errc::storage_failed;
+    return failure{kind, std::string{prefix} + x.what()};
   } catch (const std::exception& x) {
     return failure{errc::storage_failed, std::string{prefix} + x.what()};
   }
