@@ -217,6 +217,15 @@ struct Card {
   clientUrls @2 :Data;
   maxData @3 :UInt64;
   maxDataByDisk @4 :UInt64;
+  wantsLeaseAges @5 :Bool;
+  leaseAges @6 :List(LeaseAge);
+  timedIn @7 :UInt64;
+  # Releases up to 0.3.0 ignore these three, which change no replicated state.
+}
+
+struct LeaseAge {
+  renewed @0 :UInt64;
+  milliseconds @1 :UInt64;
 }
 
 struct Comparing {
@@ -266,6 +275,9 @@ struct Result {
   historyBytes @9 :UInt64;
   hash @10 :UInt32;
   leaseCount @11 :UInt64;
+  leaseAges @12 :List(LeaseAge);
+  agedAt @13 :UInt64;
+  hasLoadedLeases @14 :Bool;
 }
 
 struct PartResult {

@@ -31,9 +31,12 @@ struct job_scene {
 
   /// Its searches find damage while `is_damaged` says so.
   void scrub(const std::function<bool()>& is_damaged) {
-    auto search = [is_damaged] {
+    scrub_with([is_damaged] {
       return search_result{std::string{is_damaged() ? "a bad entry" : ""}};
-    };
+    });
+  }
+
+  void scrub_with(const std::function<search_result()>& search) {
     start_job([&](store_process& x) {
       start_scrubber(x.group, {.pause = 1s,
                                .search = search,
@@ -144,6 +147,35 @@ TEST_CASE_FIXTURE(job_scene, "damage that a snapshot mends costs no rebuild") {
   sim.run_for(40s);
   CHECK(alert == false);
   CHECK(rebuilds == 0);
+}
+
+TEST_CASE_FIXTURE(job_scene, "an incomplete search does not change the alert") {
+  search_result next = raft::failure{raft::errc::outcome_unknown, "too busy"};
+  scrub_with([&] {
+    auto result = next;
+    next = raft::failure{raft::errc::outcome_unknown, "too busy"};
+    return result;
+  });
+  sim.run_for(5s);
+  CHECK(!alert);
+  next = std::string{"a bad entry"};
+  sim.run_for(20s);
+  CHECK(alert == true);
+  CHECK(rebuilds == 0);
+}
+
+TEST_CASE_FIXTURE(job_scene, "a restarted member learns the time of leases") {
+  members.cluster.ask(member, grant_lease{7, 60});
+  sim.run_for(20s);
+  start_job([](auto&) {});
+  auto process = members.cluster.process(member);
+  REQUIRE(sim.run_until([&] { return !process->news.awaits_lease_ages; }, 2s));
+  int64_t left = 0;
+  members.cluster.ask(member, describe_lease{7}, [&](const store_result& x) {
+    left = x.leases.at(0).seconds_left;
+  });
+  sim.run_for(500ms);
+  CHECK((left >= 38 && left <= 40));
 }
 
 TEST_CASE_FIXTURE(job_scene,

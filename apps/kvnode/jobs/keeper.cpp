@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -22,6 +23,9 @@ constexpr auto pause_with_leases = 200ms;
 constexpr auto pause_after_commit = 50ms;
 /// Clients that discover members wait for their cards.
 constexpr auto pause_without_card = 5ms;
+
+/// A leader of 0.3.0 never tells the ages of the leases.
+constexpr auto longest_wait_for_ages = 3s;
 
 /// The most leases that end in one round, so that clients' commands come between.
 constexpr uint64_t leases_per_round = 128;
@@ -70,7 +74,9 @@ public:
     if (x.id == barrier_) {
       barrier_ = {};
       news_.has_caught_up = x.code == raft::errc::none;
-      return news_.has_caught_up ? catch_up() : look_within(pause_after_commit);
+      look_within(news_.has_caught_up ? pause_without_card
+                                      : pause_after_commit);
+      return tell();
     }
     auto i = open_.find(x.id);
     auto [owner, then] = std::move(i->second);
@@ -113,6 +119,9 @@ private:
     if (!news_.has_caught_up)
       catch_up();
     auto present = cfg_.changes->present();
+    // Such a store has no leases.
+    if (!present.has_history && news_.has_caught_up)
+      await_ages(false);
     if (!present.has_history)
       return;
     history_.note(raft::now(self_), present.newest);
@@ -162,11 +171,10 @@ private:
                     && is_up_to_date(y.limits, limits);
            });
            has_card_ = found != x.members.end();
-           told_ = has_card_ ? found->limits : limits;
-           if (!has_card_)
-             send(card_, raft::request_kind::command,
-                  member_card{cfg_.id, cfg_.name, cfg_.client_urls, limits},
-                  [this](auto&, auto) { has_card_ = true; });
+           if (has_card_)
+             told_ = found->limits;
+           else
+             send_card(own_card(), [](auto) {});
          });
   }
 
@@ -211,11 +219,72 @@ private:
   }
 
   /// A new leader gives all leases their full time, so this member must report that,
-  /// too. The store hears of a term only by a request.
+  /// too. The store hears of a term, and tells of a snapshot, only by a request.
   void follow_leader() {
-    if (leases_.open == 0 && followed_term_ != news_.term)
-      send(leases_, raft::request_kind::local_query, due_leases{news_.term, 0},
-           [this, term = news_.term](auto&, auto) { followed_term_ = term; });
+    auto now = raft::now(self_);
+    auto is_waiting = news_.awaits_lease_ages && news_.has_caught_up;
+    if (leases_.open > 0
+        || (followed_term_ == news_.term && !is_waiting
+            && (leases_.seen >= committed_ || now < next_look_at_leases_)))
+      return;
+    next_look_at_leases_ = now + pause_when_idle;
+    send(leases_, raft::request_kind::local_query, due_leases{news_.term, 0},
+         [this, is_waiting, term = news_.term](const store_result& x,
+                                               raft::index_t seen) {
+           followed_term_ = term;
+           leases_.seen = seen;
+           has_leases_ = true; // It finds out if it becomes the leader.
+           if (x.has_loaded_leases && !is_waiting)
+             await_ages(true);
+           else if (is_waiting)
+             go_on_waiting(x);
+         });
+  }
+
+  void go_on_waiting(const store_result& x) {
+    auto now = raft::now(self_);
+    if (!ages_.give_up_at || x.has_loaded_leases)
+      ages_ = {.give_up_at = now + longest_wait_for_ages};
+    if (x.lease_count == 0 || now >= *ages_.give_up_at
+        || (ages_.asked_at && x.aged_at > ages_.asked_at))
+      return await_ages(false);
+    if (ages_.asked_at || card_.open > 0)
+      return look_within(pause_after_commit);
+    auto card = own_card();
+    card.wants_lease_ages = true;
+    send_card(card, [this](raft::index_t entry) { ages_.asked_at = entry; });
+  }
+
+  void await_ages(bool on) {
+    ages_ = {};
+    if (std::exchange(news_.awaits_lease_ages, on) != on)
+      tell();
+    if (on)
+      look_within(pause_without_card);
+  }
+
+  member_card own_card() const {
+    return {cfg_.id, cfg_.name, cfg_.client_urls, own_limits()};
+  }
+
+  /// @param then Gets its entry.
+  void send_card(const member_card& card,
+                 const std::function<void(raft::index_t)>& then) {
+    send(card_, raft::request_kind::command, card,
+         [this, then, limits = card.limits](auto&, raft::index_t entry) {
+           told_ = limits;
+           has_card_ = true;
+           then(entry);
+         });
+  }
+
+  void tell_ages(const std::vector<lease_age>& ages, raft::term_t term) {
+    if (ages.empty() || card_.open > 0)
+      return;
+    auto card = own_card();
+    card.lease_ages = ages;
+    card.timed_in = term;
+    send_card(card, [](auto) {});
   }
 
   void end_leases() {
@@ -224,9 +293,11 @@ private:
       return;
     send(leases_, raft::request_kind::local_query,
          due_leases{news_.term, leases_per_round},
-         [this](const store_result& x, raft::index_t seen) {
+         [this, term = news_.term](const store_result& x, raft::index_t seen) {
            leases_.seen = seen;
            has_leases_ = x.lease_count > 0;
+           await_ages(false);
+           tell_ages(x.lease_ages, term);
            if (has_leases_)
              look_within(pause_with_leases);
            auto has_more = x.due.size() == leases_per_round;
@@ -326,6 +397,13 @@ private:
   job leases_;
   bool has_leases_ = false;
   raft::term_t followed_term_{};
+  raft::time_point next_look_at_leases_{};
+  /// The wait for the ages of the leases.
+  struct {
+    std::optional<raft::time_point> give_up_at{};
+    /// The entry of the question.
+    raft::index_t asked_at{};
+  } ages_;
 
   job sessions_;
 

@@ -19,6 +19,8 @@ struct group_news {
   bool has_leader = false;
   /// At some time since its start, this member had all that was committed.
   bool has_caught_up = false;
+  /// It has not seen when its leases were renewed, and waits for the leader to tell.
+  bool awaits_lease_ages = true;
 };
 
 struct keeper_settings {

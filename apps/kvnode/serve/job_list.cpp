@@ -30,6 +30,7 @@ job keep_leases_and_history(const member_parts& member) {
     facts->cluster = x.cluster.value;
     facts->term = x.term.value;
     facts->has_leader = x.has_leader;
+    facts->awaits_lease_ages = x.awaits_lease_ages;
     if (!facts->has_caught_up.exchange(x.has_caught_up) && x.has_caught_up
         && !opts.ready_line.empty())
       opts.node.log_lines({raft::log_level::info, {}, opts.ready_line});

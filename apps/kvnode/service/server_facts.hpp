@@ -34,6 +34,7 @@ struct server_facts final : user_source {
   std::atomic<bool> has_caught_up = false;
   /// A request has seen the same, perhaps a moment before the keeper.
   mutable std::atomic<bool> has_passed_barrier = false;
+  std::atomic<bool> awaits_lease_ages = false;
   /// May be null.
   std::shared_ptr<const token_file> tokens{};
   /// How often a quiet watch with `progress_notify` is told its revision.

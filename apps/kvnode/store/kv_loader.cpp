@@ -66,6 +66,7 @@ void kv_loader::finish() {
     fresh_->history.set_bounds(bounds_);
   }
   fresh_->leases.restart_all(clock_());
+  fresh_->leases.is_loaded = true;
   fresh_->update_limits();
   of_.swap(fresh_);
 }

@@ -170,8 +170,12 @@ transaction read_transaction(schema::Transaction::Reader x, size_t depth) {
 
 // -- requests -----------------------------------------------------------------
 
+size_t words_of(const std::vector<lease_age>& xs) {
+  return words_of_list<schema::LeaseAge>(xs, [](auto&) { return size_t{0}; });
+}
+
 size_t words_of(const member_card& x) {
-  return words_of(x.name) + words_of(x.client_urls);
+  return words_of(x.name) + words_of(x.client_urls) + words_of(x.lease_ages);
 }
 
 size_t words_of_request(const store_request& x) {
@@ -192,19 +196,32 @@ size_t words_of_request(const store_request& x) {
                     capnp::sizeInWords<schema::Comparing>());
 }
 
+void fill_age(schema::LeaseAge::Builder to, const lease_age& x) {
+  to.setRenewed(x.renewed.value);
+  to.setMilliseconds(x.milliseconds);
+}
+
+lease_age read_age(schema::LeaseAge::Reader x) {
+  return {raft::index_t{x.getRenewed()}, x.getMilliseconds()};
+}
+
 void fill(schema::Card::Builder to, const member_card& x) {
   to.setId(x.id.value);
   to.setName(blob(x.name));
   to.setClientUrls(blob(x.client_urls));
   to.setMaxData(x.limits.max_data);
   to.setMaxDataByDisk(x.limits.by_disk);
+  to.setWantsLeaseAges(x.wants_lease_ages);
+  if (!x.lease_ages.empty())
+    fill_each(to.initLeaseAges(length(x.lease_ages)), x.lease_ages, fill_age);
+  to.setTimedIn(x.timed_in.value);
 }
 
 member_card read_card(schema::Card::Reader x) {
-  return {raft::server_id{x.getId()},
-          text(x.getName()),
-          text(x.getClientUrls()),
-          {x.getMaxData(), x.getMaxDataByDisk()}};
+  return {raft::server_id{x.getId()},  text(x.getName()),
+          text(x.getClientUrls()),     {x.getMaxData(), x.getMaxDataByDisk()},
+          x.getWantsLeaseAges(),       read_each(x.getLeaseAges(), read_age),
+          raft::term_t{x.getTimedIn()}};
 }
 
 void fill(schema::Lease::Builder to, const expire_lease& x) {
@@ -417,7 +434,8 @@ size_t words_of_result(const store_result& x) {
   return capnp::sizeInWords<schema::PartResult>() + words_of(x.transaction)
          + words_of_list<schema::LeaseRecord>(x.leases, of_one)
          + words_of_list<schema::Lease>(x.due, [](auto&) { return size_t{0}; })
-         + words_of_list<schema::Card>(x.members, of_one);
+         + words_of_list<schema::Card>(x.members, of_one)
+         + words_of(x.lease_ages);
 }
 
 void fill(schema::Result::Builder to, const store_result& x) {
@@ -436,6 +454,10 @@ void fill(schema::Result::Builder to, const store_result& x) {
   to.setLiveBytes(x.live_bytes);
   to.setHistoryBytes(x.history_bytes);
   to.setLeaseCount(x.lease_count);
+  if (!x.lease_ages.empty())
+    fill_each(to.initLeaseAges(length(x.lease_ages)), x.lease_ages, fill_age);
+  to.setAgedAt(x.aged_at.value);
+  to.setHasLoadedLeases(x.has_loaded_leases);
   to.setHash(x.hash);
 }
 
@@ -451,7 +473,10 @@ store_result read_result(schema::Result::Reader x) {
           .keys = x.getKeys(),
           .live_bytes = x.getLiveBytes(),
           .history_bytes = x.getHistoryBytes(),
-          .hash = x.getHash()};
+          .hash = x.getHash(),
+          .lease_ages = read_each(x.getLeaseAges(), read_age),
+          .aged_at = raft::index_t{x.getAgedAt()},
+          .has_loaded_leases = x.getHasLoadedLeases()};
 }
 
 template <class Old>

@@ -162,6 +162,12 @@ struct compact_history {
   version_t revision{};
 };
 
+/// The leases that were last renewed at this entry or before have run at least so long.
+struct lease_age {
+  raft::index_t renewed{};
+  uint64_t milliseconds = 0;
+};
+
 /// Tells where a member serves clients, and how much it can hold. One without a name
 /// and URLs removes the card.
 struct member_card {
@@ -170,6 +176,11 @@ struct member_card {
   /// URLs, separated by commas.
   std::string_view client_urls{};
   member_limits limits{};
+  /// The member has not seen when its leases were renewed, and asks the leader.
+  bool wants_lease_ages = false;
+  /// The leader's answer, by ascending entry, and the term in which it has timed them.
+  std::vector<lease_age> lease_ages{};
+  raft::term_t timed_in{};
 };
 
 // -- comparisons (docs/operate/comparing.md) ----------------------------------
@@ -259,6 +270,7 @@ struct describe_lease {
   bool wants_keys = false;
 };
 
+/// Lists them by their end, the soonest first.
 struct list_leases {};
 
 /// Asks for the size of the store and the cards of the members.
@@ -407,6 +419,12 @@ struct store_result {
   uint64_t history_bytes = 0;
   /// Of `hash_store`.
   uint32_t hash = 0;
+  /// Of `due_leases`: not empty if a member waits for them.
+  std::vector<lease_age> lease_ages{};
+  /// Of `due_leases`: the last entry that has brought the ages of leases.
+  raft::index_t aged_at{};
+  /// Of `due_leases`: since the last one, a snapshot has given all their full time.
+  bool has_loaded_leases = false;
 };
 
 // -- rules and encoding -------------------------------------------------------

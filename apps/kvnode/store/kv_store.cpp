@@ -248,7 +248,14 @@ store_result kv_store::on(const compact_history& x, const raft::entry_info&) {
   return {};
 }
 
-store_result kv_store::on(const member_card& x, const raft::entry_info&) {
+store_result kv_store::on(const member_card& x, const raft::entry_info& entry) {
+  are_ages_wanted_ = are_ages_wanted_ || x.wants_lease_ages;
+  // The leader of a later term has given all leases their full time.
+  if (!x.lease_ages.empty() && x.timed_in == term_) {
+    state().leases.take_ages(x.lease_ages, clock_());
+    are_ages_wanted_ = false;
+    aged_at_ = entry.index;
+  }
   if (x.name.empty() && x.client_urls.empty())
     state().cards.erase(x.id);
   else
@@ -402,16 +409,24 @@ store_result kv_store::on(list_leases, const raft::entry_info&) const {
     return {.error = store_error::too_much};
   store_result result;
   auto now = clock_();
-  for (auto& [id, x] : state().leases.all())
+  state().leases.by_end([&](lease_id id, const stored_lease& x) {
     result.leases.push_back({id, x.seconds, lease_table::seconds_left(x, now)});
+  });
   return result;
 }
 
 store_result kv_store::on(const due_leases& x, const raft::entry_info&) {
   see_term(x.term);
-  store_result result{.lease_count = state().leases.all().size()};
+  auto& leases = state().leases;
+  store_result result{.lease_count = leases.all().size(),
+                      .aged_at = aged_at_,
+                      .has_loaded_leases = std::exchange(leases.is_loaded,
+                                                         false)};
   if (x.term == term_)
-    result.due = state().leases.due(x, clock_());
+    result.due = leases.due(x, clock_());
+  // Only a leader asks for any that are due.
+  if (x.term == term_ && x.limit > 0 && are_ages_wanted_)
+    result.lease_ages = leases.ages(clock_());
   return result;
 }
 

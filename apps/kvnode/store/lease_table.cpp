@@ -69,6 +69,54 @@ void lease_table::restart_all(raft::time_point now) {
     restart(id, x, now);
 }
 
+std::vector<lease_age> lease_table::ages(raft::time_point now) const {
+  using namespace std::chrono;
+  std::vector<lease_age> all;
+  all.reserve(leases_.size());
+  for (auto& [id, x] : leases_) {
+    auto age = whole_microseconds(now) - (x.deadline - seconds{x.seconds});
+    all.push_back({x.renewed, static_cast<uint64_t>(
+                                std::max<int64_t>(age / milliseconds{1}, 0))});
+  }
+  std::ranges::sort(all, {}, &lease_age::renewed);
+  // Leases of about the same age share an item, which has the lowest one.
+  std::vector<lease_age> result;
+  uint64_t least_of_item = 0;
+  for (auto& x : all) {
+    if (result.empty()
+        || (x.milliseconds < least_of_item
+            && x.renewed != result.back().renewed)) {
+      auto spread = std::max<uint64_t>(250, x.milliseconds / 1000);
+      least_of_item = x.milliseconds - std::min(x.milliseconds, spread);
+      result.push_back(x);
+    }
+    result.back() = {x.renewed,
+                     std::min(x.milliseconds, result.back().milliseconds)};
+  }
+  result.resize(std::max<size_t>(result.size(), 1));
+  return result;
+}
+
+void lease_table::take_ages(const std::vector<lease_age>& xs,
+                            raft::time_point now) {
+  using namespace std::chrono;
+  for (auto& [id, x] : leases_) {
+    auto found = std::ranges::lower_bound(xs, x.renewed, {},
+                                          &lease_age::renewed);
+    if (found == xs.end())
+      continue;
+    auto age = std::min(found->milliseconds,
+                        static_cast<uint64_t>(x.seconds) * 1000);
+    auto deadline = ceil<microseconds>(now.time_since_epoch())
+                    + seconds{x.seconds}
+                    - milliseconds{static_cast<int64_t>(age)};
+    if (deadline >= x.deadline)
+      continue;
+    by_deadline_.erase({std::exchange(x.deadline, deadline), id});
+    by_deadline_.emplace(deadline, id);
+  }
+}
+
 std::vector<expire_lease> lease_table::due(const due_leases& asked,
                                            raft::time_point now) const {
   std::vector<expire_lease> result;

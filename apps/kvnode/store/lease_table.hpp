@@ -70,12 +70,29 @@ public:
   /// Gives all leases their full time again. O(n log n).
   void restart_all(raft::time_point now);
 
+  /// Returns how long the leases have run, too little by at most a quarter of a second or
+  /// a thousandth. At least one item. O(n log n).
+  std::vector<lease_age> ages(raft::time_point now) const;
+
+  /// Shortens the leases that have run longer at the leader. No effect there.
+  void take_ages(const std::vector<lease_age>& xs, raft::time_point now);
+
+  /// Calls `f` with the id of each lease and the lease, the one that ends first at first.
+  template <class F>
+  void by_end(F f) const {
+    for (auto& [deadline, id] : by_deadline_)
+      f(id, leases_.at(id));
+  }
+
   /// Returns the first leases whose time is over. O(log n) for each.
   std::vector<expire_lease> due(const due_leases& asked,
                                 raft::time_point now) const;
 
   /// Rounds down.
   static int64_t seconds_left(const stored_lease& x, raft::time_point now);
+
+  /// Set by the loader of a snapshot, which does not have the times.
+  bool is_loaded = false;
 
 private:
   void restart(lease_id id, stored_lease& x, raft::time_point now);

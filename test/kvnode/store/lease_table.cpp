@@ -191,3 +191,47 @@ TEST_CASE("the owner of a lease needs version 3, and is kept in snapshots") {
   CHECK(leases.find(2)->owner.empty());
   CHECK(keys_of(copy, 1) == "a/key");
 }
+
+TEST_CASE("leases are listed by their end") {
+  store_fixture kv;
+  for (auto [id, seconds] : {std::pair{3, 100}, {1, 300}, {4, 200}, {2, 200}}) {
+    kv.now += 1ms;
+    kv.ask(grant_lease{id, seconds});
+  }
+  std::string order;
+  for (auto& x : kv.ask(list_leases{}).leases)
+    order += std::to_string(x.id);
+  CHECK(order == "3421");
+}
+
+TEST_CASE("a member that has replayed its log takes the leader's times") {
+  store_fixture leader;
+  store_fixture late;
+  auto both = [&](const store_request& x) {
+    leader.ask(x);
+    late.ask(x);
+  };
+  for (lease_id id : {1, 2, 3}) {
+    both(grant_lease{id, 60});
+    leader.now += 10s;
+  }
+  CHECK(leader.ask(due_leases{leader.term}).lease_ages.empty());
+  both(member_card{.id = raft::server_id{2}, .wants_lease_ages = true});
+  member_card answer{.id = raft::server_id{1},
+                     .lease_ages
+                     = leader.ask(due_leases{leader.term}).lease_ages,
+                     .timed_in = leader.term};
+  both(renew_lease{2});
+  std::vector<int64_t> expected{30, 60, 50};
+  SUBCASE("in the same term") {
+  }
+  SUBCASE("but not those of an earlier term") {
+    late.term = ++leader.term;
+    expected = {60, 60, 60};
+  }
+  both(answer);
+  for (auto* kv : {&leader, &late})
+    for (lease_id id : {1, 2, 3})
+      CHECK(kv->ask(describe_lease{id}).leases.at(0).seconds_left
+            == expected.at(id - 1));
+}

@@ -110,7 +110,7 @@ constexpr method all_methods[] = {
   {"etcdserverpb.Lease/LeaseGrant", "lease/grant", writer, single, served_by<serve_grant>},
   {"etcdserverpb.Lease/LeaseKeepAlive", "lease/keepalive", writer, streams, open_keep_alive},
   {"etcdserverpb.Lease/LeaseRevoke", "lease/revoke", writer, single, served_by<serve_revoke>},
-  {"etcdserverpb.Lease/LeaseTimeToLive", "lease/timetolive", reader, single, served_by<serve_time_to_live>},
+  {"etcdserverpb.Lease/LeaseTimeToLive", "lease/timetolive", reader, single, open_time_to_live},
   {"etcdserverpb.Lease/LeaseLeases", "lease/leases", reader, single, served_by<serve_leases>},
 
   {"etcdserverpb.Watch/Watch", "watch", reader, streams, open_watch},

@@ -83,6 +83,58 @@ private:
   bool has_answered_ = false;
 };
 
+/// Waits while this member would tell more time than the leader gives.
+class time_to_live_call final : public rpc {
+public:
+  using rpc::rpc;
+
+private:
+  /// It goes on after so many, since the wait may be one for a leader.
+  static constexpr int most_ticks = 10;
+
+  void on_request(std::string_view bytes) override {
+    if (!parse(bytes, request_))
+      return;
+    if (start_.facts.awaits_lease_ages)
+      start_ticks();
+    else
+      describe();
+  }
+
+  void on_tick() override {
+    if (!has_asked_
+        && (!start_.facts.awaits_lease_ages || ++ticks_ == most_ticks))
+      describe();
+  }
+
+  void describe() {
+    has_asked_ = true;
+    ask(describe_lease{.id = request_.id(), .wants_keys = request_.keys()},
+        [this](const store_result& from) { answer(from); });
+  }
+
+  void answer(const store_result& from) {
+    if (from.error != store_error::none
+        && from.error != store_error::lease_not_found)
+      return fail(error_of(from.error));
+    pb::LeaseResponse response;
+    fill(*response.mutable_header(), from.revision);
+    response.set_id(request_.id());
+    response.set_ttl(-1);
+    for (const auto& lease : from.leases) {
+      response.set_ttl(lease.seconds_left);
+      response.set_grantedttl(lease.granted_seconds);
+      for (auto key : lease.keys)
+        response.add_keys(key.data(), key.size());
+    }
+    reply(response);
+  }
+
+  pb::LeaseRequest request_;
+  int ticks_ = 0;
+  bool has_asked_ = false;
+};
+
 } // namespace
 
 void serve_grant(rpc& call, pb::LeaseGrantRequest& x) {
@@ -99,24 +151,8 @@ void serve_revoke(rpc& call, pb::LeaseRequest& x) {
                                        [](auto&, auto&) {});
 }
 
-void serve_time_to_live(rpc& call, pb::LeaseRequest& x) {
-  auto then = [&call, id = x.id()](const store_result& from) {
-    if (from.error != store_error::none
-        && from.error != store_error::lease_not_found)
-      return call.fail(error_of(from.error));
-    pb::LeaseResponse response;
-    call.fill(*response.mutable_header(), from.revision);
-    response.set_id(id);
-    response.set_ttl(-1);
-    for (const auto& lease : from.leases) {
-      response.set_ttl(lease.seconds_left);
-      response.set_grantedttl(lease.granted_seconds);
-      for (auto key : lease.keys)
-        response.add_keys(key.data(), key.size());
-    }
-    call.reply(response);
-  };
-  call.ask(describe_lease{.id = x.id(), .wants_keys = x.keys()}, then);
+std::unique_ptr<call> open_time_to_live(rpc_start start) {
+  return std::make_unique<time_to_live_call>(std::move(start));
 }
 
 void serve_leases(rpc& call, pb::Empty&) {

@@ -29,8 +29,8 @@ std::unique_ptr<call> open_range_stream(rpc_start start);
 // lease_methods.cpp
 void serve_grant(rpc& call, pb::LeaseGrantRequest& x);
 void serve_revoke(rpc& call, pb::LeaseRequest& x);
-void serve_time_to_live(rpc& call, pb::LeaseRequest& x);
 void serve_leases(rpc& call, pb::Empty& x);
+std::unique_ptr<call> open_time_to_live(rpc_start start);
 std::unique_ptr<call> open_keep_alive(rpc_start start);
 
 // member_methods.cpp

@@ -5,6 +5,7 @@
 #include "kvnode/api/http/store_plan.hpp"
 #include "kvnode/api/http/transaction_json.hpp"
 
+#include <algorithm>
 #include <list>
 #include <string>
 #include <utility>
@@ -123,7 +124,9 @@ plan show_lease(const kv_request& x, std::string_view id) {
 plan all_leases(const kv_request& x) {
   return store_plan({x, list_leases{}}, [](const store_result& from) {
     auto all = json::array();
-    for (auto& lease : from.leases)
+    auto by_id = from.leases;
+    std::ranges::sort(by_id, {}, &lease_record::id);
+    for (auto& lease : by_id)
       all.push_back(lease_with_time(lease));
     return json_answer(dump({{"leases", std::move(all)}}));
   });

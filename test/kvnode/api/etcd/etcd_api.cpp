@@ -60,6 +60,18 @@ TEST_CASE_FIXTURE(api_fixture, "the gateway answers about keys as etcd does") {
   });
 }
 
+TEST_CASE_FIXTURE(api_fixture, "the time of a lease is told when it is known") {
+  facts->awaits_lease_ages = true;
+  post("lease/timetolive", R"({"ID":6})");
+  running->on_alarm();
+  channel->settle();
+  CHECK(channel->sent.empty());
+  facts->awaits_lease_ages = false;
+  running->on_alarm();
+  channel->settle();
+  CHECK(channel->sent.size() == 1);
+}
+
 TEST_CASE_FIXTURE(api_fixture, "the gateway answers about leases as etcd does") {
   expect({
     {"lease/grant", R"({"TTL":100,"ID":7})", R"(200 {@1,"ID":"7","TTL":"100"})"},
