@@ -155,6 +155,10 @@ struct FoundingReport {
 
   accepted @2 :ProposedCluster;
   # Missing if there is none.
+
+  firstTerm @3 :UInt64;
+  firstIndex @4 :UInt64;
+  # The least entry that may stand for its restored state.
 }
 
 struct FoundingRecord {

@@ -198,6 +198,20 @@ TEST_CASE("a member founds no cluster while it hears of a running one") {
         != std::string::npos);
 }
 
+TEST_CASE("a majority founds no cluster while a listed address refuses it") {
+  auto env = node_fixture::unformed(1);
+  env.bootstrap_by_majority = true;
+  node_fixture f{env};
+  f.link(2);
+  f.tell(f.attempt_to(3)->owner,
+         link_down{"refused", refusal{refusal_reason::wrong_id, "not me"}});
+  f.arrive({}, f.introduction(2));
+  CHECK(f.store_promises().empty());
+  f.run_for(100ms);
+  f.unlink(3);
+  CHECK(f.store_promises().size() == 1);
+}
+
 TEST_CASE("a member whose id is a guess tries the one that is expected") {
   auto env = node_fixture::unformed(1, {"a:1"});
   env.join = true;

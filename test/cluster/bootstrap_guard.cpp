@@ -149,3 +149,12 @@ TEST_CASE("only a restored cluster takes the place of etcd when that stops") {
   restored.on_etcd(true, t0 + 5s);
   CHECK(restored.may_bootstrap_at() == t0 + 5s + 4 * wait);
 }
+
+TEST_CASE("the answer of a member ends when that has no cluster either") {
+  bootstrap_guard x{t0, wait};
+  x.on_answer(answer(introduction_verdict::lost_directory));
+  x.on_unformed(server_id{3}, t0 + 5s);
+  CHECK_FALSE(x.may_bootstrap_at());
+  x.on_unformed(server_id{2}, t0 + 5s);
+  CHECK(x.may_bootstrap_at() == t0 + 5s + wait);
+}

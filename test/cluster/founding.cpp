@@ -63,7 +63,7 @@ TEST_CASE(
   REQUIRE(chosen);
   CHECK(chosen->initial.voters == ids({1, 2, 3}));
   CHECK(chosen->initial.members[0].incarnation == absent_incarnation);
-  CHECK(chosen->first == restored_founder_of(2).first);
+  CHECK(chosen->first == restored_founder_of(3).first);
   CHECK(chosen->state() == state_of_cluster(restored_founder_of(3).restored));
 }
 
@@ -150,6 +150,21 @@ TEST_CASE("members with different first states begin no cluster") {
   }
 }
 
+TEST_CASE("a restored member is not passed over because its list differs") {
+  auto begins = [](const founder& self, uint64_t its_state) {
+    founding x{self, {}};
+    x.hear_stranger(server_id{3},
+                    founding{restored_founder_of(3, its_state), {}}.report());
+    if (!self.may_begin_alone)
+      x.hear(member_sender(2), founding{self, {}}.report());
+    return x.next(t0, t0, 0).to_store || x.next(t0 + 1min, t0, 0).to_store;
+  };
+  CHECK_FALSE(begins(founder_of(1), 7));
+  CHECK_FALSE(begins(alone(1), 7));
+  CHECK_FALSE(begins(alone(1), 8));
+  CHECK(begins(restored_founder_of(1), 7));
+}
+
 TEST_CASE("a restored majority goes on without an empty member") {
   auto chosen = outcome_of(
     {founder_of(1), restored_founder_of(2), restored_founder_of(3)});
@@ -168,6 +183,8 @@ TEST_CASE("a restore begins alone only if it was told to and meets no other") {
   auto two = outcome_of({alone(2), alone(3)});
   REQUIRE(two);
   CHECK(two->initial.voters == ids({1, 2, 3}));
+  // Member 1 may have been told to expect it.
+  CHECK(two->cluster == alone(2).restored);
   founding left{alone(2), {}};
   left.hear(member_sender(3), founding{alone(3), {}}.report());
   left.forget(server_id{3});

@@ -151,6 +151,31 @@ TEST_CASE("a member gets the id that its cluster has for its address") {
   x.await_write(2);
 }
 
+TEST_CASE("a member keeps the address by which the list knows it") {
+  machines x;
+  auto list = fmt::format("m1=http://localhost:{}", x.peers[1]);
+  for (auto i = 0; i < 2; ++i) {
+    x.start(1, list);
+    x.await_write(1);
+    CHECK(x.client(1).get("/members").body.find("localhost:")
+          != std::string::npos);
+  }
+}
+
+TEST_CASE("a restore without a list does not start as one of several") {
+  machines x;
+  auto end = process{x.kvnode(1, {"snapshot", "restore",
+                                  test_file("released/0.2.0/store.backup"),
+                                  "--name", "m1", "--data-dir", x.directory(1),
+                                  "--initial-advertise-peer-urls", x.peer(1)})}
+               .wait(seconds(60));
+  REQUIRE((end && end->code == 0));
+  x.start(1, x.list());
+  CHECK(x.running[1].wait(seconds(60)).value().code == 1);
+  x.start(1, x.list(1));
+  x.await_write(1);
+}
+
 TEST_CASE("no empty cluster begins where etcd runs") {
   machines x;
   SUBCASE("etcd calls") {

@@ -50,16 +50,48 @@ std::vector<std::string> first_list(const stored_membership& stored,
 
 /// Returns the address that the cluster last had for the member. That takes a reading of
 /// its whole log.
-std::string stored_address(const etcd::flag_set& flags, raft::server_id id) {
+std::optional<std::string> stored_address(const etcd::flag_set& flags,
+                                          raft::server_id id) {
   auto member = raft::offline::stopped_member::open(data_dir_of(flags));
   if (member && !(*member)->groups.empty())
     if (const auto& newest = (*member)->groups.front().members)
       for (const auto& x : newest->members)
         if (x.id == id)
           return x.address;
+  return std::nullopt;
+}
+
+/// Returns the address of a member that has no cluster yet. The others know it by its entry
+/// in the list, which may have a name where the advertised URL has a number.
+std::string first_address(const etcd::flag_set& flags) {
+  etcd::check_own_url(flags);
   auto listed = etcd::listed_members(flags);
   auto own = listed.find(flags.get("name", "default"));
   return (own != listed.end() ? own->second : peer_url_of(flags)).address;
+}
+
+/// Returns the address of a member of a cluster. It has moved if it advertises another URL.
+std::string present_address(const etcd::flag_set& flags, raft::server_id id) {
+  auto advertised = peer_url_of(flags).address;
+  auto is_advertised = !flags.get("initial-advertise-peer-urls").empty()
+                       && !raft::is_wildcard(advertised);
+  auto first = advertised;
+  try {
+    first = first_address(flags);
+  } catch (const std::runtime_error&) {
+    // The list is outdated.
+  }
+  if (is_advertised && first == advertised)
+    return advertised;
+  auto stored = stored_address(flags, id).value_or(first);
+  return is_advertised && stored != first ? advertised : stored;
+}
+
+bool lacks_list(const stored_membership& stored) {
+  const auto& members = stored.initial->members;
+  return members.size() == 1
+         && members.front().address
+              == peer_url_of(etcd::flag_set{{}, {}}).address;
 }
 
 /// Refuses the first start of a restored directory with the flags of another member, or
@@ -67,14 +99,12 @@ std::string stored_address(const etcd::flag_set& flags, raft::server_id id) {
 void check_restored_for(const etcd::flag_set& flags,
                         const stored_membership& stored) {
   const auto& members = stored.initial->members;
-  auto lacks_list = members.size() == 1
-                    && members.front().address
-                         == peer_url_of(etcd::flag_set{{}, {}}).address;
   auto is_another = [&, own = peer_url_of(flags).address](const auto& x) {
     return x.id != stored.id && x.address == own;
   };
-  if (lacks_list ? etcd::items_of(flags.get("initial-cluster")).size() > 1
-                 : std::ranges::any_of(members, is_another))
+  if (lacks_list(stored)
+        ? etcd::items_of(flags.get("initial-cluster")).size() > 1
+        : std::ranges::any_of(members, is_another))
     throw std::runtime_error{
       data_dir_of(flags)
       + " was written for another member or list. Restore again, with the "
@@ -85,6 +115,8 @@ void check_restored_for(const etcd::flag_set& flags,
 etcd::member_place place_of_restored(const etcd::flag_set& flags,
                                      const stored_membership& stored) {
   check_restored_for(flags, stored);
+  if (lacks_list(stored))
+    return {1, {peer_url_of(flags).address}};
   etcd::member_place result{stored.id.value};
   for (const auto& x : stored.initial->members)
     result.members.push_back(x.address);
@@ -102,10 +134,7 @@ etcd::member_place place_in_cluster(const etcd::flag_set& flags,
                                     const stored_membership& stored) {
   if (has_origin_note(data_dir_of(flags)))
     check_restored_for(flags, stored);
-  auto own = peer_url_of(flags).address;
-  if (flags.get("initial-advertise-peer-urls").empty()
-      || raft::is_wildcard(own))
-    own = stored_address(flags, stored.id);
+  auto own = present_address(flags, stored.id);
   auto list = first_list(stored, own);
   // The node names the differences between the list that it gets and its cluster.
   auto listed = listed_addresses(flags);
@@ -125,7 +154,7 @@ etcd::member_place place_in_cluster(const etcd::flag_set& flags,
 etcd::member_place place_of_newcomer(const etcd::flag_set& flags,
                                      raft::server_id guess) {
   return {.id = guess.value,
-          .members = std::vector(guess.value, peer_url_of(flags).address),
+          .members = std::vector(guess.value, first_address(flags)),
           .joins = true,
           .is_guess = true};
 }
@@ -153,7 +182,6 @@ etcd::member_place place_of_member(const etcd::flag_set& flags,
   // With a damaged log, the length of the list tells whether others can replace it.
   auto is_damaged = !stored && std::filesystem::exists(data_dir + "/log");
   if (flags.get("initial-cluster-state") == "existing") {
-    etcd::check_own_url(flags);
     auto guess = is_damaged ? listed_addresses(flags).size() : 0;
     return place_of_newcomer(
       flags, stored ? stored->id : raft::server_id{std::max<size_t>(guess, 1)});

@@ -1,5 +1,6 @@
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/offline/recovery_text.hpp"
+#include "kvnode/offline/restored_start.hpp"
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/text.hpp"
 
@@ -59,6 +60,7 @@ int set_aside_to_join(const recover_options& xs) {
   if (!where)
     return complain(
       fmt::format("cannot set {} aside: {}", directory, where.error().text));
+  forget_restore(directory);
   if (where->empty())
     fmt::print("The directory has no data.\n");
   else

@@ -73,6 +73,9 @@ int run_restore(const argument_list& args) {
                   "or a snapshot of etcd",
                   restore_rows(asked)},
                  args);
+  if (asked.on_every_member && asked.node.members.size() == 1)
+    throw invalid_option{
+      "--on-every-member needs --cluster with the addresses of all members"};
   fmt::print("{}", restore(asked));
   return EXIT_SUCCESS;
 }
@@ -88,17 +91,18 @@ std::string restore(const restore_options& asked) {
       data_dir));
   auto saved = load_saved_state(asked.source, asked.until, !asked.skips_hash);
   auto keeps_revisions = asked.keeps_revisions || saved.of_etcd;
-  auto made = create_cluster(saved.store,
-                             {.data_dir = data_dir,
-                              .id = node.id,
-                              .members = node.members,
-                              .known_index = std::max(
-                                saved.known_index, raft::index_t{asked.above}),
-                              .now = std::chrono::system_clock::now(),
-                              .restored_from = saved.source,
-                              .keeps_revisions = keeps_revisions,
-                              .on_every_member = asked.on_every_member})
-                .value();
+  auto made
+    = create_cluster(
+        saved.store,
+        {.data_dir = data_dir,
+         .id = node.id,
+         .members = node.members,
+         .known_index = std::max(saved.known_index, raft::index_t{asked.above}),
+         .now = std::chrono::system_clock::now(),
+         .restored_from = std::max(saved.source, raft::cluster_id{1}),
+         .keeps_revisions = keeps_revisions,
+         .on_every_member = asked.on_every_member})
+        .value();
   for (auto& x : saved.findings)
     fmt::print("{}\n", on_one_line(x));
   const auto* of_keys = keeps_revisions ? "The keys have kept their revisions."

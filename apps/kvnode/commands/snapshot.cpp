@@ -114,6 +114,9 @@ int restore_snapshot(const argument_list& args) {
       as_in_etcd("initial-memory-map-size", "No effect"),
       as_in_etcd("wal-dir", "No effect")}},
     args);
+  // The default address tells the first start that the restore has had no list.
+  if (flags.get("initial-cluster").empty())
+    flags.set("initial-advertise-peer-urls", "");
   auto place = initial_place(flags);
   asked.data_dir = data_dir_of(flags);
   asked.node.id.value = place.id;

@@ -37,10 +37,10 @@ std::string instructions_for_one(const new_cluster_settings& cfg) {
   auto addresses = fmt::format("{}", fmt::join(cfg.members, ","));
   return fmt::format(
     "Restore the same file for each other member, with its --id. Start this "
-    "one with your other options and:\n"
+    "one with your other options, but without --join and --cluster-id:\n"
     "    kvnode --id {0} --cluster {1} --data-dir {2}\n"
-    "  With systemd, set these in /etc/kvnode.conf, then `systemctl start "
-    "kvnode`:\n"
+    "  With systemd, remove join and cluster-id from /etc/kvnode.conf, set "
+    "these, then `systemctl start kvnode`:\n"
     "    id = {0}\n    cluster = {3}\n",
     cfg.id.value, shell_word(addresses), shell_word(cfg.data_dir), addresses);
 }
@@ -156,7 +156,7 @@ raft::result_of<new_cluster> create_cluster(replayed_store& from,
   // The pointer does not own the store.
   std::vector groups{first_state_of({std::shared_ptr<void>{}, &from})};
   groups.front().skipped = cfg.skipped;
-  auto is_offer = cfg.restored_from && cfg.members.size() > 1;
+  auto is_offer = static_cast<bool>(cfg.restored_from);
   raft::cluster_id id;
   if (is_offer) {
     id = id_for_restored(from, first->index,
@@ -181,7 +181,7 @@ raft::result_of<new_cluster> create_cluster(replayed_store& from,
   auto warning = note_origin(cfg, made->cluster, source);
   return new_cluster{made->cluster, first->index,
                      warning
-                       + (is_offer && cfg.on_every_member
+                       + (cfg.on_every_member && cfg.members.size() > 1
                             ? instructions_for_one(cfg)
                             : instructions_for_all(cfg, made->cluster)),
                      made->set_aside};

@@ -33,8 +33,8 @@ struct new_cluster_settings {
   std::set<raft::entry_id> skipped{};
   /// Whether data in the directory is set aside instead of refused.
   bool sets_aside = false;
-  /// For a restore, the cluster that had the keys. With several members, the directory then
-  /// only offers its state to them (restored_start.hpp).
+  /// For a restore, the cluster that had the keys. The directory then only offers its
+  /// state to the new one (restored_start.hpp).
   raft::cluster_id restored_from{};
   /// As in `replayed_store::begin_anew`.
   bool keeps_revisions = false;

@@ -63,13 +63,17 @@ void save_note(const std::string& data_dir, const restore_note& x) {
 
 std::optional<restore_note> load_note(const std::string& data_dir) {
   auto path = note_in(data_dir);
-  if (std::error_code ignored; !std::filesystem::exists(path, ignored))
+  std::error_code ignored;
+  auto has_state = std::filesystem::exists(state_folder_in(data_dir), ignored);
+  if (!has_state && !std::filesystem::exists(path, ignored))
     return std::nullopt;
   restore_note x;
   std::ifstream file{path};
   if (!(file >> x.stage >> std::hex >> x.own.value >> x.joined.value))
     throw std::runtime_error{fmt::format(
-      "cannot read {}. If this member has run before, remove that file", path)};
+      "cannot read {}. {}", path,
+      has_state ? "Move the data directory aside, and restore again"
+                : "If this member has served before, remove that file")};
   // 0.3.0 has not written this.
   file >> x.needs_majority;
   return x;
@@ -161,6 +165,8 @@ raft::restored_state open_restored(const raft::node_settings& cfg,
   return {.cluster = note.own,
           .first = source->groups.front().snapshot,
           .load = load,
+          // Then the cluster gets the id that the restore has printed.
+          .may_begin_alone = cfg.members.size() == 1,
           .on_joined = on_joined};
 }
 
@@ -197,13 +203,21 @@ void offer_restored_state(raft::node_settings& cfg) {
   }
   if (note->stage != offers)
     return;
+  if (cfg.cluster
+      && raft::state_of_cluster(cfg.cluster)
+           != raft::state_of_cluster(note->own))
+    throw std::runtime_error{fmt::format(
+      "{} was restored for a new cluster, which cannot have the --cluster-id "
+      "{}. Remove that option",
+      cfg.data_dir, to_string(cfg.cluster))};
   auto state = open_restored(cfg, *note);
-  state.may_begin_alone = !note->needs_majority
-                          && (!cfg.bootstrap_by_majority || cfg.cluster);
-  // Other restores must have time to connect, however little this member was told to wait.
-  if (state.may_begin_alone)
+  if (cfg.members.size() > 1 && !note->needs_majority
+      && (!cfg.bootstrap_by_majority || cfg.cluster)) {
+    state.may_begin_alone = true;
+    // Other restores must have time to connect, however little this member was told to wait.
     cfg.bootstrap_wait = std::max<raft::timespan>(
       cfg.bootstrap_wait, 2 * raft::usual_bootstrap_wait);
+  }
   cfg.restored = std::make_shared<const raft::restored_state>(std::move(state));
   if (is_as_printed) {
     cfg.cluster = {};

@@ -1,6 +1,6 @@
 #pragma once
 
-// The first start of a directory that a restore has written for one of several members
+// The first start of a directory that a restore has written
 // (docs/operate/restore.md). The restore cannot know which cluster the members will agree on.
 // So its data is only the state that this member offers, and a note says so. All functions
 // throw `std::runtime_error` if the note or that data cannot be read or written.

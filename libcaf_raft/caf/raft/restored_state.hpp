@@ -23,9 +23,9 @@ constexpr cluster_id restored_cluster_id(uint64_t digest, uint64_t random) {
 /// has the same state. Give it to a node at each start until `on_joined` was called.
 struct restored_state {
   /// From `restored_cluster_id`. The cluster gets exactly this id only if this member begins
-  /// it alone.
+  /// it, with `may_begin_alone`.
   cluster_id cluster;
-  /// From `offline::first_entry`. The members agree on that of one of them.
+  /// From `offline::first_entry`. The members agree on the highest one of those present.
   entry_id first;
   /// Returns the state of each group. For the same entry, it must be the same at all
   /// members. Called on the thread of the snapshots, and may take long.

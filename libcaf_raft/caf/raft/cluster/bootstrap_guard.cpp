@@ -45,6 +45,11 @@ void bootstrap_guard::on_member(const hello& msg, bool may_join) {
     msg.id.value, msg.address, to_string(msg.cluster), msg.to.value);
 }
 
+void bootstrap_guard::on_unformed(server_id id, time_point now) {
+  if (answers_.erase(id) > 0)
+    start_anew(now);
+}
+
 void bootstrap_guard::on_gone(server_id id, time_point now) {
   if (connected_.erase(id) > 0)
     start_anew(now);
@@ -53,24 +58,28 @@ void bootstrap_guard::on_gone(server_id id, time_point now) {
 void bootstrap_guard::on_wrong_id(const hello& msg, time_point now) {
   on_caller(fmt::format("member {} at {} belongs to the running cluster {} and "
                         "expects member {} here, so this one bootstraps no "
-                        "other cluster: start it as that member, with --join, "
-                        "or stop that cluster",
+                        "other cluster: start it as that member, with --join "
+                        "and an empty data directory, or stop that cluster",
                         msg.id.value, msg.address, to_string(msg.cluster),
                         msg.to.value),
             now);
 }
 
-void bootstrap_guard::on_etcd(bool is_restored, time_point now) {
+void bootstrap_guard::on_etcd(bool is_restored, time_point now,
+                              bool is_certain) {
+  std::string who = is_certain ? "a member of etcd"
+                               : "somebody with a self-signed certificate, as "
+                                 "etcd has with --peer-auto-tls,";
+  who += " expects a member at this address. ";
   if (is_restored)
-    return on_caller("a member of etcd still runs, and expects a member at "
-                     "this address. The restored cluster begins when all "
-                     "members of etcd are stopped",
-                     now);
-  has_heard_etcd_ = true;
-  lasting_ = "a member of etcd expects a member at this address. This one "
-             "cannot join etcd, and begins no empty cluster in its place. Save "
-             "a snapshot of etcd, stop all members, and restore it for each. "
-             "To begin empty, stop etcd and start this member again";
+    return on_caller(
+      who + "The restored cluster begins when all members of etcd are stopped",
+      now);
+  of_etcd_ = who
+             + "This one cannot join etcd, and begins no empty cluster in its "
+               "place. Save a snapshot of etcd, stop all members, and restore "
+               "it for each. To begin empty, stop the caller and start this "
+               "member again";
 }
 
 void bootstrap_guard::on_reached(server_id id, std::string objection,
@@ -88,8 +97,7 @@ void bootstrap_guard::on_misunderstood(time_point now) {
 
 void bootstrap_guard::on_answer(const introduction_answer& msg) {
   if (msg.verdict != introduction_verdict::not_a_member) {
-    if (lasting_.empty())
-      lasting_ = msg.text;
+    answers_[msg.from.id] = msg.text;
   } else if (auto found = connected_.find(msg.from.id);
              found != connected_.end()) {
     // Waiting for a readmission would not help.
@@ -108,15 +116,17 @@ void bootstrap_guard::start_anew(time_point now) {
 }
 
 std::optional<time_point> bootstrap_guard::may_bootstrap_at() const {
-  if (!quiet_since_ || !lasting_.empty() || !connected_.empty()
-      || !reached_.empty())
+  if (!quiet_since_ || !of_etcd_.empty() || !answers_.empty()
+      || !connected_.empty() || !reached_.empty())
     return std::nullopt;
   return std::max(*quiet_since_ + wait_, caller_until_);
 }
 
 std::string bootstrap_guard::objection(time_point now) const {
-  if (!lasting_.empty())
-    return lasting_;
+  if (!of_etcd_.empty())
+    return of_etcd_;
+  if (!answers_.empty())
+    return answers_.begin()->second;
   if (!connected_.empty())
     return connected_.begin()->second;
   if (now < caller_until_)

@@ -46,6 +46,9 @@ public:
   /// @param may_join False if we have a restored state, and its cluster began with another.
   void on_member(const hello& msg, bool may_join = true);
 
+  /// A member without a cluster has connected.
+  void on_unformed(server_id id, time_point now);
+
   /// That member has disconnected.
   void on_gone(server_id id, time_point now);
 
@@ -56,7 +59,8 @@ public:
   /// A member of etcd has tried to connect.
   /// @param is_restored Whether we have a restored state. If not, we must not begin even
   ///                    when etcd has stopped: its clients would find their keys gone.
-  void on_etcd(bool is_restored, time_point now);
+  /// @param is_certain  False if only its certificate was like those that etcd makes itself.
+  void on_etcd(bool is_restored, time_point now, bool is_certain = true);
 
   /// Our attempt to reach a member has ended.
   /// @param objection What runs at its address, if that keeps us from founding a cluster.
@@ -79,7 +83,7 @@ public:
   std::string objection(time_point now) const;
 
   bool has_heard_etcd() const {
-    return has_heard_etcd_;
+    return !of_etcd_.empty();
   }
 
   /// Returns why the cluster may not be bootstrapped yet if there is no `objection`.
@@ -95,8 +99,11 @@ private:
   /// us.
   std::optional<time_point> quiet_since_;
   timespan wait_;
+  /// The answers of members whose cluster knows this one. Each holds until that member has
+  /// lost its cluster, too.
+  std::map<server_id, std::string> answers_;
   /// An objection that holds until this member is started again.
-  std::string lasting_;
+  std::string of_etcd_;
   /// An objection for each member that is connected to us, and for each that we reach.
   std::map<server_id, std::string> connected_;
   std::map<server_id, std::string> reached_;
@@ -104,7 +111,6 @@ private:
   std::string caller_;
   time_point caller_until_{};
   bool misunderstands_ = false;
-  bool has_heard_etcd_ = false;
 };
 
 } // namespace caf::raft

@@ -100,6 +100,11 @@ introduction_answer cluster_bootstrap::on_introduce(const introduce& msg) {
     return {self_, introduction_verdict::differs, std::move(text)};
   }
   objections_.erase(id);
+  // Its former cluster has no say any more.
+  if (auto i = answers_.find(id);
+      i != answers_.end()
+      && i->second.verdict == introduction_verdict::lost_directory)
+    answers_.erase(i);
   introductions_[id] = msg.from.incarnation;
   return {self_, introduction_verdict::waiting, waiting_for()};
 }
@@ -217,7 +222,8 @@ answer_unformed(member_identity self, const configuration& initial,
     return introduction_answer{
       self, introduction_verdict::not_a_member,
       fmt::format("member {} was removed from the cluster of {}, and ids are "
-                  "never reused: start the new member with another --id",
+                  "never reused: add a new member, and start that with an "
+                  "empty data directory",
                   msg.from.id.value, here)};
   if (known == nullptr)
     return introduction_answer{

@@ -32,7 +32,7 @@ founding::founding(founder cfg, founding_record stored)
 }
 
 founding_report founding::report() const {
-  founding_report result{state(), stored_.promised};
+  founding_report result{state(), stored_.promised, {}, cfg_.first};
   if (const auto* x = accepted())
     result.accepted = *x;
   return result;
@@ -43,11 +43,21 @@ void founding::hear(const member_identity& from,
   if (report && report->accepted && !fits(*report->accepted))
     report->accepted.reset();
   has_met_ally_ = has_met_ally_ || (report && report->state == state());
+  restored_strangers_.erase(from.id);
   others_[from.id] = {from.incarnation, std::move(report)};
+}
+
+void founding::hear_stranger(server_id id,
+                             const std::optional<founding_report>& report) {
+  forget(id);
+  if (report && report->state)
+    restored_strangers_.insert(id);
+  has_met_ally_ = has_met_ally_ || (report && report->state == state());
 }
 
 void founding::forget(server_id id) {
   others_.erase(id);
+  restored_strangers_.erase(id);
 }
 
 founding::step founding::next(time_point now, std::optional<time_point> free_at,
@@ -83,6 +93,14 @@ bool founding::has_quorum() const {
   return begins_alone() || allies().size() + 1 >= quorum();
 }
 
+std::string founding::lack_of_restored() const {
+  if (!state() || has_quorum())
+    return {};
+  return fmt::format("the cluster needs {} members that were restored from the "
+                     "same backup, and has {}; ",
+                     quorum(), allies().size() + 1);
+}
+
 /// Members with a restored state go on without empty ones, which join them later.
 std::string founding::other_state() const {
   for (const auto& [id, x] : others_) {
@@ -100,6 +118,10 @@ std::string founding::other_state() const {
              "members with the unwanted one, move their data directories "
              "aside, and restore the same backup for all";
   }
+  if (!restored_strangers_.empty() && (!state() || begins_alone()))
+    return fmt::format("member {} was restored from a backup, and has another "
+                       "--cluster list. Give all members the same list",
+                       restored_strangers_.begin()->value);
   return {};
 }
 
@@ -228,17 +250,33 @@ proposed_cluster founding::new_cluster(uint64_t random) const {
     members.push_back(
       {server_id{members.size() + 1}, address, absent_incarnation});
   members[cfg_.self.id.value - 1].incarnation = cfg_.self.incarnation;
-  for (const auto& [id, x] : allies())
+  // A restore that is older may begin below revisions that have been served since.
+  auto first = cfg_.first;
+  for (const auto& [id, x] : allies()) {
     members[id.value - 1].incarnation = x.incarnation;
+    if (x.report)
+      first = {std::max(first.term, x.report->first.term),
+               std::max(first.index, x.report->first.index)};
+  }
+  return {.cluster = new_id(random),
+          .initial = core::bootstrap_configuration(std::move(members)),
+          .first = first};
+}
+
+cluster_id founding::new_id(uint64_t random) const {
+  // Empty members may have been told to expect this one.
+  if (cfg_.may_begin_alone
+      && std::ranges::count(stored_.accepted, cfg_.restored,
+                            &proposed_cluster::cluster)
+           == 0)
+    return cfg_.restored;
   // The id is unique even if two nodes have the same seed: no other directory has our
   // incarnation.
   auto id = random ^ cfg_.self.incarnation.value;
   if (cfg_.restored)
     id = (cfg_.restored.value & state_bits_of_cluster)
          | (id & ~state_bits_of_cluster);
-  return {.cluster = cluster_id{id | 1},
-          .initial = core::bootstrap_configuration(std::move(members)),
-          .first = cfg_.first};
+  return cluster_id{id | 1};
 }
 
 std::optional<timespan> founding::pause_before_ballot() const {

@@ -6,6 +6,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,7 +61,12 @@ public:
   /// @param report Empty for a member with 0.3.0, which takes any cluster that names it.
   void hear(const member_identity& from, std::optional<founding_report> report);
 
-  /// The member has disconnected, or has another list.
+  /// Notes the report of a member whose list differs. It does not count, but it may have
+  /// a restored state that this member must not pass over.
+  void hear_stranger(server_id id,
+                     const std::optional<founding_report>& report);
+
+  /// The member has disconnected.
   void forget(server_id id);
 
   /// @param free_at From when on the member may help to found a cluster; empty if it may
@@ -72,6 +78,10 @@ public:
 
   /// Whether enough members with our state are present to begin a ballot.
   bool has_quorum() const;
+
+  /// Says how many members with our restored state are present and needed, as the beginning
+  /// of a sentence. Empty if they are enough, or if we have no such state.
+  std::string lack_of_restored() const;
 
   /// Names a member whose first state keeps this one waiting, and says what to do. Empty if
   /// there is none.
@@ -108,6 +118,7 @@ private:
   std::optional<founding_record> propose(uint64_t random) const;
 
   proposed_cluster new_cluster(uint64_t random) const;
+  cluster_id new_id(uint64_t random) const;
 
   /// Returns how long to wait for progress before we begin a ballot; empty if we must not.
   std::optional<timespan> pause_before_ballot() const;
@@ -119,6 +130,8 @@ private:
   founding_record stored_;
   std::optional<founding_record> storing_;
   others others_;
+  /// The members with a restored state and another list.
+  std::set<server_id> restored_strangers_;
   /// Another member has had our restored state since we started.
   bool has_met_ally_ = false;
   /// Since when we could have begun a ballot, and nothing has happened.

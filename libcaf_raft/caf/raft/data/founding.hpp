@@ -65,6 +65,8 @@ struct founding_report {
   first_state_id state{};
   ballot promised{};
   std::optional<proposed_cluster> accepted{};
+  /// The least entry that may stand for its restored state.
+  entry_id first{};
 
   bool operator==(const founding_report&) const = default;
 };

@@ -138,12 +138,13 @@ private:
   void on(cluster_id theirs, const bootstrapped& msg);
 
   void begin_bootstrap();
+  bool knows_only_address() const;
   void hear_member(const hello& sender);
   void hear_stranger(const incoming_closed& msg);
   void hear_link(const peer_link_changed& msg);
   void hear_gone(server_id id, bool is_last);
 
-  /// @returns Whether this member ends in order to try the id that the sender expects.
+  /// @returns Whether to close the connection without a refusal, since our id is only a guess.
   bool hear_refused(const hello& sender, const refusal& error);
 
   /// Whether we may join this cluster as far as its first state is concerned.

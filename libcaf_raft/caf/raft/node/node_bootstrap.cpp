@@ -30,6 +30,12 @@ founder founder_of(const node_setup& env) {
   return result;
 }
 
+/// etcd makes such certificates for itself. Ours always have an authority.
+bool is_about_self_signed(std::string_view tls_problem) {
+  return tls_problem.find("self-signed certificate") != tls_problem.npos
+         && tls_problem.find("chain") == tls_problem.npos;
+}
+
 void report_joined(const node_setup& env) {
   if (env.restored && env.restored->on_joined)
     env.restored->on_joined(env.cluster);
@@ -56,12 +62,16 @@ void node_state::begin_bootstrap() {
                  env_.bootstrap_wait);
   if (!env_.join && !env_.expected_cluster)
     founding_.emplace(founder_of(env_), env_.promises);
-  // A member that joins with only its own address has no reason to believe in id 1.
-  auto knows_nothing = env_.join && env_.initial_members.size() == 1;
   if (env_.on_other_id)
     id_search_.emplace(
-      env_.id, now(self_) + (knows_nothing ? timespan{} : time_to_confirm_id));
+      env_.id,
+      now(self_) + (knows_only_address() ? timespan{} : time_to_confirm_id));
   say_for_whom_we_wait();
+}
+
+/// Such a member has no reason to believe in its id.
+bool node_state::knows_only_address() const {
+  return env_.on_other_id && env_.join && env_.initial_members.size() == 1;
 }
 
 // -- what a member without a cluster learns from connections ------------------
@@ -72,16 +82,25 @@ void node_state::hear_member(const hello& sender) {
   bootstrap_->on_caller({});
   if (sender.cluster)
     guard_->on_member(sender, has_our_state(sender.cluster));
+  else
+    guard_->on_unformed(sender.id, now(self_));
   say_for_whom_we_wait();
 }
 
 bool node_state::hear_refused(const hello& sender, const refusal& error) {
-  if (!guard_ || bootstrapping_)
+  if (!bootstrap_ || !guard_ || bootstrapping_)
     return false;
   if (error.reason == refusal_reason::version)
     guard_->on_misunderstood(now(self_));
-  if (error.reason != refusal_reason::wrong_id || !sender.cluster)
+  if (error.reason != refusal_reason::wrong_id)
     return false;
+  if (!sender.cluster && knows_only_address())
+    bootstrap_->on_caller(fmt::format(
+      "the member at {} has no cluster yet, and expects this one to found it, "
+      "too. For that, start this one without --join",
+      sender.address));
+  if (!sender.cluster)
+    return knows_only_address();
   guard_->on_wrong_id(sender, now(self_));
   if (!id_search_ || !id_search_->takes(sender.to, now(self_))
       || (env_.expected_cluster && sender.cluster != env_.expected_cluster))
@@ -95,6 +114,9 @@ void node_state::hear_stranger(const incoming_closed& msg) {
     return;
   if (msg.is_etcd) {
     guard_->on_etcd(env_.restored != nullptr, now(self_));
+  } else if (msg.may_be_member && founding_
+             && is_about_self_signed(msg.reason)) {
+    guard_->on_etcd(env_.restored != nullptr, now(self_), false);
   } else if (msg.may_be_member) {
     guard_->on_misunderstood(now(self_));
     bootstrap_->on_caller("an incoming connection has failed: " + msg.reason);
@@ -115,6 +137,10 @@ void node_state::hear_link(const peer_link_changed& msg) {
     objection = fmt::format("{} belongs to the running cluster {}, so this "
                             "member bootstraps no other cluster",
                             describe(msg.id), to_string(msg.cluster));
+  else if (msg.refused)
+    objection = fmt::format("{} {}. It may belong to a running cluster, so no "
+                            "other one begins until that is mended",
+                            describe(msg.id), msg.reason);
   guard_->on_reached(msg.id, std::move(objection), now(self_));
   bootstrap_when_due();
 }
@@ -175,7 +201,7 @@ void node_state::on(cluster_id theirs, const introduce& msg) {
     if (founding_ && answer.verdict == introduction_verdict::waiting)
       founding_->hear(msg.from, msg.founding);
     else if (founding_ && !bootstrap_->is_present(msg.from.id))
-      founding_->forget(msg.from.id);
+      founding_->hear_stranger(msg.from.id, msg.founding);
     peers_.send(msg.from, answer);
     say_for_whom_we_wait();
     bootstrap_when_due();
@@ -207,9 +233,13 @@ void node_state::on(cluster_id theirs, const bootstrapped& msg) {
                                "started for cluster {}",
                                describe(msg.from.id), to_string(msg.cluster),
                                to_string(env_.expected_cluster))};
-  if (!fits)
-    return say(log_level::error, "bootstrapped by " + to_string(msg.from.id),
-               fits.error().text);
+  if (!fits) {
+    say(log_level::error, "bootstrapped by " + to_string(msg.from.id),
+        fits.error().text);
+    bootstrap_->on_answer(
+      {msg.from, introduction_verdict::differs, fits.error().text});
+    return say_for_whom_we_wait();
+  }
   if (msg.members)
     taken_in_by_ = std::make_shared<const configuration>(*msg.members);
   bootstrap(msg.cluster, msg.initial);
@@ -362,7 +392,7 @@ std::string node_state::reason_to_wait() const {
   if (!founding_) {
     if (guard_->has_heard_etcd())
       return objection;
-    if (id_search_ && env_.initial_members.size() == 1 && env_.join)
+    if (knows_only_address())
       return fmt::format("waiting for a cluster to which a member at {} was "
                          "added{}",
                          env_.address, bootstrap_->problems());
@@ -378,7 +408,7 @@ std::string node_state::reason_to_wait() const {
   if (auto text = founding_->other_state(); !text.empty())
     return text;
   if (!founding_->has_quorum())
-    return bootstrap_->waiting_for();
+    return founding_->lack_of_restored() + bootstrap_->waiting_for();
   if (auto due = guard_->may_bootstrap_at(); !due || now(self_) < *due)
     return guard_->waiting_for();
   return "agreeing on a new cluster; " + bootstrap_->waiting_for();

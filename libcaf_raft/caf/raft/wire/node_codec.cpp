@@ -117,6 +117,8 @@ proposed_cluster read_proposed(schema::ProposedCluster::Reader from) {
 
 void write(schema::FoundingReport::Builder to, const founding_report& x) {
   to.setState(x.state.value);
+  to.setFirstTerm(x.first.term.value);
+  to.setFirstIndex(x.first.index.value);
   write(to.initPromised(), x.promised);
   if (x.accepted)
     write(to.initAccepted(), *x.accepted);
@@ -126,6 +128,7 @@ founding_report read_report(schema::FoundingReport::Reader from) {
   require_part(from.hasPromised());
   founding_report result{first_state_id{from.getState()},
                          read_ballot(from.getPromised())};
+  result.first = {term_t{from.getFirstTerm()}, index_t{from.getFirstIndex()}};
   if (from.hasAccepted())
     result.accepted = read_proposed(from.getAccepted());
   return result;
