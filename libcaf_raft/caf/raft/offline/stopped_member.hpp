@@ -100,7 +100,8 @@ std::optional<stored_membership> membership_of(const std::string& directory);
 /// the page cache. It takes no lock, and holds up no write (docs/operate/damage.md).
 /// @param go_on Called with the number of bytes after each read. It may sleep,
 ///              and ends the search by returning false.
-/// @returns The first damage; empty if there is none.
+/// @returns The first damage; empty if there is none. `outcome_unknown` if it has found
+///          none, but the member has changed some parts faster than they were read.
 result_of<std::string> find_damage(const std::string& directory,
                                    const std::function<bool(size_t)>& go_on);
 
