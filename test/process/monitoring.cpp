@@ -4,6 +4,7 @@
 #include "process/support/testing.hpp"
 
 #include <fstream>
+#include <regex>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -37,7 +38,10 @@ TEST_CASE("the metrics of a leader follow the conventions of Prometheus") {
   CHECK(metrics.body.find("\nraft_peer_lag_entries{peer=")
         != std::string::npos);
   temporary_directory home;
-  std::ofstream{home.path() + "/metrics"} << metrics.body;
+  // These are gauges whose names etcd has chosen.
+  std::regex of_etcd{"(etcd_debugging_mvcc_[a-z_]+)_total"};
+  std::ofstream{home.path() + "/metrics"}
+    << std::regex_replace(metrics.body, of_etcd, "$1");
   check_with_promtool(home.path(), "check metrics <metrics");
 }
 
