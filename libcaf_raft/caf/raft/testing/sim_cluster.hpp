@@ -433,7 +433,7 @@ private:
     std::unique_ptr<sim_process> process;
     bool joins = false;
     bool by_majority = false;
-    std::shared_ptr<const node_settings> node;
+    std::shared_ptr<const node_settings> of_node;
     /// The addresses that it is started with; empty: those of all members.
     std::vector<std::string> addresses;
     uint64_t moves = 0;

@@ -113,12 +113,12 @@ struct process_settings {
   unsigned balance_rate = 0;
   bool bootstrap_by_majority = false;
   /// If set, says how the member gets into its cluster, in place of the fields above.
-  std::shared_ptr<const node_settings> node{};
+  std::shared_ptr<const node_settings> of_node{};
 
   CAF_RAFT_ALL_MEMBERS(member, addresses, join, groups, cfg, make_machine, seed,
                        now, log, application, tls, is_first_release,
                        make_machine_of, date_lag, shows_states, release,
-                       balance_rate, bootstrap_by_majority, node)
+                       balance_rate, bootstrap_by_majority, of_node)
 };
 
 /// The process of a member between a start and its end: all its real actors in

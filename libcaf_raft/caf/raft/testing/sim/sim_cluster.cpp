@@ -151,7 +151,7 @@ void sim_cluster::start(server_id id) {
       cfg.addresses.push_back(present_address(other));
   cfg.join = x.joins;
   cfg.bootstrap_by_majority = x.by_majority;
-  cfg.node = x.node;
+  cfg.of_node = x.of_node;
   cfg.groups = groups_of(id);
   cfg.cfg = settings_of(id);
   auto is_old = cfg_.make_first_machine && x.starts < id.value % 3;

@@ -21,7 +21,8 @@ void sim_cluster::give_addresses(server_id id,
 void sim_cluster::give_node_settings(server_id id, node_settings cfg) {
   CAF_RAFT_ASSERT(cfg.id == id);
   give_addresses(id, cfg.members);
-  members_.at(id).node = std::make_shared<const node_settings>(std::move(cfg));
+  members_.at(id).of_node
+    = std::make_shared<const node_settings>(std::move(cfg));
 }
 
 std::string sim_cluster::present_address(server_id id) const {

@@ -288,8 +288,8 @@ sim_process::sim_process(sim_network& net, sim_disk& disk,
   parts.node.balance_rate = cfg.balance_rate;
   parts.node.bootstrap_wait = usual_bootstrap_wait;
   parts.node.bootstrap_by_majority = cfg.bootstrap_by_majority;
-  if (cfg.node)
-    take_bootstrap_settings(parts.node, *cfg.node);
+  if (cfg.of_node)
+    take_bootstrap_settings(parts.node, *cfg.of_node);
   parts.node.net = transport_;
   parts.node.place = placement::scheduled;
   parts.node.say = logger{cfg.log, to_string(cfg.member) + " "};
