@@ -405,6 +405,17 @@ TEST_CASE(
   CHECK_FALSE(tls_context::open(f.files, tls_purpose::members));
 }
 
+TEST_CASE("an authority can be replaced although the list is still its own") {
+  stored_certificates f;
+  f.write(f.authority.certificate(1));
+  f.files.revoked = f.directory + "/a.crl";
+  f.write(f.files.revoked, pem_of(list_with(f.authority.certificate(4)).get()));
+  auto context = tls_context::open(f.files, tls_purpose::clients).value();
+  // Any certificate with another name will do.
+  f.write(f.files.authority, f.authority.certificate(2).certificate);
+  CHECK(context->refresh().value());
+}
+
 TEST_CASE("a revocation list that can keep nobody out is refused") {
   stored_certificates f;
   f.write(f.authority.certificate(1));

@@ -174,6 +174,9 @@ void add_ports(options& to, const std::vector<std::string>& urls,
     else if (same->only_monitors != only_monitors)
       throw invalid_option{"--listen-metrics: clients are served at "
                            + url.address};
+    else if (same->tls != next.tls && same->only_routes != only_routes)
+      throw invalid_option{"--listen-http: clients are served at " + url.address
+                           + " with another scheme"};
     else if (same->tls != next.tls)
       same->tls = optional;
   }

@@ -4,6 +4,8 @@
 #include "kvnode/store/comparison_table.hpp"
 #include "kvnode/store/user_table.hpp"
 
+#include <algorithm>
+
 namespace kvnode {
 
 user_source::search_result
@@ -27,9 +29,15 @@ server_facts::find_user(std::string_view token,
                        : users->find_user(certified_name);
   if (!found)
     return {.is_too_early = is_too_early};
+  // By this, a request that has waited can look for its session again.
+  raft::admin::token_hash hash{};
+  if (session)
+    std::ranges::copy(std::string_view{session->hash}.substr(0, hash.size()),
+                      hash.begin());
   return {std::make_shared<token_entry>(
     token_entry{.name = std::move(found->name),
                 .role = found->is_root ? token_role::admin : token_role::write,
+                .hash = hash,
                 .user = found->since.value})};
 }
 

@@ -183,6 +183,9 @@ void flag_set::read_file(const std::string& path) {
       throw std::runtime_error{path + ": expected lines like name: value"};
     auto take = [this](const std::string& key, const YAML::Node& x) {
       auto name = flag_of_key(key);
+      // Two keys may stand for one flag, and an empty one must not take back the other.
+      if (is_flag(name) && (x.IsNull() || (x.IsScalar() && x.Scalar().empty())))
+        return;
       if (is_flag(name))
         set(name, x.IsMap() ? YAML::Dump(x) : text_of_node(name, x));
       else if (key.ends_with("-transport-security") && !x.IsNull())

@@ -4,6 +4,7 @@
 #include "kvnode/api/http/unknown_users.hpp"
 
 #include <caf/raft/http/audit.hpp>
+#include <caf/raft/http/failures.hpp>
 
 #include <fmt/format.h>
 
@@ -35,7 +36,12 @@ route_row row_of(const kv_route& x,
   auto handle = [facts, inner = x.handle](const routed_request& y) {
     kv_request request{y, *facts};
     auto todo = unless_diverged(inner(request), *facts);
-    // The store judges a command by the users at its place in the log.
+    // The store judges a command by the users at its place in the log, but it does not
+    // see the session.
+    if (todo.may_write && y.token != nullptr && !facts->can_judge(y.token))
+      return plan{failure_answer(
+        raft::errc::no_leader, request_effect::reads,
+        "this member has not caught up, so it cannot check the user yet")};
     if (todo.may_write)
       return todo;
     return when_users_are_known(std::move(todo), request);

@@ -82,7 +82,8 @@ result_of<std::string> read_revocations(const std::string& name) {
   return converted;
 }
 
-result_of<done> refuse_revoked(SSL_CTX* to, const std::string& pem) {
+result_of<done> refuse_revoked(SSL_CTX* to, const std::string& pem,
+                               SSL_CTX* before) {
   if ((SSL_CTX_get_verify_mode(to) & SSL_VERIFY_PEER) == 0)
     return cannot_use("a revocation list keeps nobody out without the "
                       "authority whose certificates it revokes");
@@ -95,7 +96,9 @@ result_of<done> refuse_revoked(SSL_CTX* to, const std::string& pem) {
     if (X509_STORE_add_crl(SSL_CTX_get_cert_store(to), x.get()) != 1)
       return cannot_use("cannot use the revocation list: " + openssl_error());
     has_any = true;
-    has_effect = has_effect || knows_issuer(to, X509_CRL_get_issuer(x.get()));
+    const auto* issuer = X509_CRL_get_issuer(x.get());
+    has_effect = has_effect || knows_issuer(to, issuer)
+                 || (before != nullptr && knows_issuer(before, issuer));
   }
   auto at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   ERR_clear_error();

@@ -14,7 +14,10 @@ namespace caf::raft {
 result_of<std::string> read_revocations(const std::string& name);
 
 /// Lets handshakes fail if one of these lists has a certificate of the other side.
+/// @param before The context that `to` replaces; may be null. A list of its authority is
+///               no error, since the removal of that authority must take effect.
 /// @returns An error if no list could ever do that.
-result_of<done> refuse_revoked(SSL_CTX* to, const std::string& pem);
+result_of<done> refuse_revoked(SSL_CTX* to, const std::string& pem,
+                               SSL_CTX* before);
 
 } // namespace caf::raft

@@ -216,7 +216,7 @@ tls_context::loaded tls_context::load(const tls_texts& texts) const {
       try_handshake(context, context);
   }
   if (!texts.revoked.empty())
-    refuse_revoked(context, texts.revoked).value();
+    refuse_revoked(context, texts.revoked, current().get()).value();
   return result;
 }
 

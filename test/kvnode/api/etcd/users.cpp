@@ -450,6 +450,23 @@ TEST_CASE_FIXTURE(unknowing_fixture,
   }
 }
 
+TEST_CASE_FIXTURE(users_fixture,
+                  "a session that has ended unknown to a member is of no use") {
+  facts->has_caught_up = false;
+  CHECK(send(request_for(http_method::put, "/kv/a", "x")).starts_with("503"));
+  auto request = request_for(http_method::get, "/kv/a");
+  request.authorization = token;
+  auto todo = route(request, options);
+  facts->has_caught_up = true;
+  as_root("auth/disable", "");
+  as_root("auth/enable", "");
+  renew_channel();
+  running = todo.open(*channel);
+  running->on_message({});
+  channel->settle();
+  CHECK(channel->status == 401);
+}
+
 TEST_CASE_FIXTURE(unknowing_fixture,
                   "a member that lags catches up before it changes members") {
   facts->has_caught_up = true;
