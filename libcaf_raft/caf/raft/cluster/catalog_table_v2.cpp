@@ -253,8 +253,13 @@ std::string table_v2::why_not_skipped(const mend_group& x) const {
   auto& members = records.at(x.name).members;
   if (!has_majority(*this, members))
     return "most of the group's nodes are not up";
+  // One whose disk has filled up since may have applied it, too.
+  auto is_heard = [this](server_id id) {
+    return is_up(*this, id)
+           || node_at(id).contact.health == node_health::cannot_store;
+  };
   for (auto& [id, y] : details.at(x.name).members)
-    if (is_up(*this, id) && core::is_voter(members, id)
+    if (is_heard(id) && core::is_voter(members, id)
         && y.machine.failed_entry != x.skip)
       return fmt::format("the member at node {} has not halted at entry {}",
                          id.value, raft::to_string(x.skip));

@@ -15,6 +15,11 @@ namespace caf::raft {
 /// can be written, since a snapshot frees space in the log.
 constexpr auto snapshot_retry_interval = std::chrono::seconds(10);
 
+/// The log may still have space then, so nothing else tells that the member is stuck.
+constexpr std::string_view cannot_receive_text
+  = "the snapshot that this member needs cannot be stored; its disk may be "
+    "full";
+
 void member_snapshots::describe(status& to, time_point now) const {
   to.snapshot = history_;
   if (newest_)
@@ -24,6 +29,8 @@ void member_snapshots::describe(status& to, time_point now) const {
   to.symptoms.is_loading = is_loading_;
   to.symptoms.takes_snapshot = begun_at_.has_value();
   to.symptoms.snapshot_problem = problem_;
+  if (to.trouble.empty() && problem_ == cannot_receive_text)
+    to.trouble = problem_;
 }
 
 // -- at the start -------------------------------------------------------------
@@ -132,6 +139,9 @@ void member_snapshots::on(const disk_space& msg, time_point now) {
 
 void member_snapshots::on(const entries_applied& msg, time_point now) {
   applied_ = msg.last;
+  // Another leader still had the entries.
+  if (problem_ == cannot_receive_text)
+    problem_.clear();
   retention_.applied(msg.count, msg.bytes, msg.history_bytes);
   if (retention_.is_due() || is_disk_short_)
     take_if_due(now);
@@ -228,6 +238,10 @@ void member_snapshots::close() {
 // -- receiving a snapshot -----------------------------------------------------
 
 void member_snapshots::on(const chunk_received& msg, time_point now) {
+  if (msg.code == errc::no_space)
+    problem_ = cannot_receive_text;
+  else if (msg.complete && problem_ == cannot_receive_text)
+    problem_.clear();
   // Note a newer snapshot even if it is never installed: it has replaced the
   // older one on disk.
   if (msg.complete && note_stored(*msg.head, now)) {
