@@ -164,6 +164,19 @@ TEST_CASE("a founder sends each promise when it is durable, and not before") {
   CHECK(chosen[0].cluster == proposal->accepted->cluster);
 }
 
+TEST_CASE("a member announces its cluster while it stores the restored state") {
+  auto env = node_fixture::formed_one(1);
+  env.promises.accepted
+    = {{{}, env.cluster, *env.initial, {term_t{5}, index_t{9}}}};
+  node_fixture f{env};
+  auto group = f.add_group();
+  CHECK(f.attempt_to(2)->me.cluster == env.cluster);
+  auto asked = f.store_promises();
+  REQUIRE(asked.size() == 1);
+  CHECK(asked[0].keeps_founding);
+  CHECK(group.take<formed>().empty());
+}
+
 TEST_CASE("a member that joins founds no cluster") {
   auto env = node_fixture::unformed(1, {"a:1"});
   env.join = true;
@@ -327,7 +340,8 @@ TEST_CASE("a lost directory is logged as an error and reported to groups") {
                                     "lost"});
   auto waiting = group.take<not_formed>();
   REQUIRE(waiting.size() == 1);
-  CHECK(waiting[0].waiting_for == "the directory of member 2 was lost");
+  CHECK(
+    waiting[0].waiting_for.starts_with("the directory of member 2 was lost"));
 }
 
 TEST_CASE("a member with an expected cluster id accepts no other cluster") {

@@ -99,7 +99,8 @@ TEST_CASE("a member that a running cluster knows never bootstraps another") {
     x.on_answer(answer(verdict));
     x.on_gone(server_id{2}, t0 + 1s);
     CHECK_FALSE(x.may_bootstrap_at());
-    CHECK(x.objection(t0 + 1h) == "the text of member 2");
+    CHECK(x.objection(t0 + 1h).starts_with(
+      "the text of member 2. If that cluster was stopped"));
   }
 }
 
@@ -157,4 +158,13 @@ TEST_CASE("the answer of a member ends when that has no cluster either") {
   CHECK_FALSE(x.may_bootstrap_at());
   x.on_unformed(server_id{2}, t0 + 5s);
   CHECK(x.may_bootstrap_at() == t0 + 5s + wait);
+}
+
+TEST_CASE("a doubtful caller is forgotten once all members have no cluster") {
+  bootstrap_guard x{t0, wait};
+  x.on_etcd(false, t0, false);
+  x.on_unformed(server_id{2}, t0);
+  CHECK_FALSE(x.may_bootstrap_at());
+  x.on_unformed(server_id{}, t0);
+  CHECK(x.may_bootstrap_at());
 }

@@ -162,6 +162,10 @@ TEST_CASE("a restored member is not passed over because its list differs") {
   CHECK_FALSE(begins(founder_of(1), 7));
   CHECK_FALSE(begins(alone(1), 7));
   CHECK_FALSE(begins(alone(1), 8));
+  auto only = restored_founder_of(1);
+  only.list.resize(1);
+  only.may_begin_alone = true;
+  CHECK_FALSE(begins(only, 7));
   CHECK(begins(restored_founder_of(1), 7));
 }
 

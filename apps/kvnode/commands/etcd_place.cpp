@@ -99,8 +99,14 @@ bool lacks_list(const stored_membership& stored) {
 void check_restored_for(const etcd::flag_set& flags,
                         const stored_membership& stored) {
   const auto& members = stored.initial->members;
-  auto is_another = [&, own = peer_url_of(flags).address](const auto& x) {
-    return x.id != stored.id && x.address == own;
+  auto listed = listed_addresses(flags);
+  auto own = peer_url_of(flags).address;
+  auto is_another = [&](const auto& x) {
+    if (x.id != stored.id)
+      return x.address == own;
+    // The directory is a copy of that of another member in the list.
+    return x.address != own && std::ranges::count(listed, x.address) > 0
+           && std::ranges::count(listed, own) > 0;
   };
   if (lacks_list(stored)
         ? etcd::items_of(flags.get("initial-cluster")).size() > 1
@@ -153,8 +159,12 @@ etcd::member_place place_in_cluster(const etcd::flag_set& flags,
 /// The members of the cluster connect to it, and say which id they expect there.
 etcd::member_place place_of_newcomer(const etcd::flag_set& flags,
                                      raft::server_id guess) {
+  auto own = first_address(flags);
+  // That is the URL of `member add`.
+  if (!flags.get("initial-advertise-peer-urls").empty())
+    own = peer_url_of(flags).address;
   return {.id = guess.value,
-          .members = std::vector(guess.value, first_address(flags)),
+          .members = std::vector(guess.value, own),
           .joins = true,
           .is_guess = true};
 }

@@ -75,11 +75,16 @@ void bootstrap_guard::on_etcd(bool is_restored, time_point now,
     return on_caller(
       who + "The restored cluster begins when all members of etcd are stopped",
       now);
-  of_etcd_ = who
-             + "This one cannot join etcd, and begins no empty cluster in its "
-               "place. Save a snapshot of etcd, stop all members, and restore "
-               "it for each. To begin empty, stop the caller and start this "
-               "member again";
+  // A doubt ends when the whole list is known to have no cluster, under no id.
+  (is_certain ? of_etcd_ : answers_[server_id{}])
+    = who
+      + "This one cannot join etcd, and begins no empty cluster in its "
+        "place. Save a snapshot of etcd, stop all members, and restore "
+        "it for each. To begin empty, stop the caller and start this "
+        "member again"
+      + (is_certain
+           ? ""
+           : ", or give the caller a certificate that this member trusts");
 }
 
 void bootstrap_guard::on_reached(server_id id, std::string objection,
@@ -125,8 +130,14 @@ std::optional<time_point> bootstrap_guard::may_bootstrap_at() const {
 std::string bootstrap_guard::objection(time_point now) const {
   if (!of_etcd_.empty())
     return of_etcd_;
-  if (!answers_.empty())
-    return answers_.begin()->second;
+  if (!answers_.empty()) {
+    const auto& [id, text] = *answers_.begin();
+    return !id || !connected_.empty() || !reached_.empty()
+             ? text
+             : text
+                 + ". If that cluster was stopped for good, start this member "
+                   "again";
+  }
   if (!connected_.empty())
     return connected_.begin()->second;
   if (now < caller_until_)

@@ -96,8 +96,8 @@ bool founding::has_quorum() const {
 std::string founding::lack_of_restored() const {
   if (!state() || has_quorum())
     return {};
-  return fmt::format("the cluster needs {} members that were restored from the "
-                     "same backup, and has {}; ",
+  return fmt::format("the cluster needs a majority of {} members that were "
+                     "restored from the same backup, and has {}; ",
                      quorum(), allies().size() + 1);
 }
 
@@ -118,7 +118,8 @@ std::string founding::other_state() const {
              "members with the unwanted one, move their data directories "
              "aside, and restore the same backup for all";
   }
-  if (!restored_strangers_.empty() && (!state() || begins_alone()))
+  if (!restored_strangers_.empty()
+      && (!state() || cfg_.may_begin_alone || quorum() == 1))
     return fmt::format("member {} was restored from a backup, and has another "
                        "--cluster list. Give all members the same list",
                        restored_strangers_.begin()->value);

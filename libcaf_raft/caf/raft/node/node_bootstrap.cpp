@@ -36,6 +36,13 @@ bool is_about_self_signed(std::string_view tls_problem) {
          && tls_problem.find("chain") == tls_problem.npos;
 }
 
+bool are_all_present(const cluster_bootstrap& known, const node_setup& env) {
+  for (server_id id{1}; id.value <= env.initial_members.size(); ++id)
+    if (id != env.id && !known.is_present(id))
+      return false;
+  return true;
+}
+
 void report_joined(const node_setup& env) {
   if (env.restored && env.restored->on_joined)
     env.restored->on_joined(env.cluster);
@@ -47,7 +54,7 @@ void node_state::begin_bootstrap() {
   if (is_formed() && env_.promises != founding_record{}) {
     // The process before has ended while it stored the cluster.
     auto initial = std::exchange(env_.initial, nullptr);
-    return bootstrap(std::exchange(env_.cluster, {}), *initial);
+    return bootstrap(env_.cluster, *initial);
   }
   if (!env_.id || env_.id.value > env_.initial_members.size())
     return;
@@ -202,6 +209,8 @@ void node_state::on(cluster_id theirs, const introduce& msg) {
       founding_->hear(msg.from, msg.founding);
     else if (founding_ && !bootstrap_->is_present(msg.from.id))
       founding_->hear_stranger(msg.from.id, msg.founding);
+    if (guard_ && are_all_present(*bootstrap_, env_))
+      guard_->on_unformed(server_id{}, now(self_));
     peers_.send(msg.from, answer);
     say_for_whom_we_wait();
     bootstrap_when_due();
@@ -246,7 +255,7 @@ void node_state::on(cluster_id theirs, const bootstrapped& msg) {
 }
 
 void node_state::on(founding_stored) {
-  if (!founding_ || bootstrapping_)
+  if (!founding_ || (bootstrapping_ && !first_entry_))
     return;
   founding_->on_stored();
   introduce_to_all();
@@ -255,6 +264,9 @@ void node_state::on(founding_stored) {
 
 void node_state::on(const cluster_bootstrapped& msg) {
   if (auto first = std::exchange(first_entry_, std::nullopt)) {
+    // Storing the state may take long. The others must hear of this cluster meanwhile.
+    env_.cluster = msg.cluster;
+    peers_.set_hello(me());
     bootstrap_cluster next{msg.cluster, msg.initial,
                            actor_cast<node_actor>(self_)};
     return post(self_, env_.snapshotter,
