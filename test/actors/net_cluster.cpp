@@ -187,6 +187,8 @@ TEST_CASE("three nodes bootstrap a cluster and reconnect after restarts") {
 TEST_CASE("nodes of different clusters refuse each other") {
   auto addresses = free_addresses(2);
   running_node one{unformed(1, {addresses[0]})};
+  // It would found no cluster once it has heard the other one.
+  auto ours = wait_until_formed(one);
   running_node two{[&] {
     // Belongs to another cluster, whose member 1 had the same address.
     auto initial = std::make_shared<configuration>();
@@ -198,7 +200,6 @@ TEST_CASE("nodes of different clusters refuse each other") {
     env.initial = initial;
     return env;
   }()};
-  auto ours = wait_until_formed(one);
   CHECK(ours.cluster != cluster_id{12345});
   for (auto* x : {&one, &two}) {
     auto line = x->seen->wait_for<std::string>([](auto& text) {

@@ -93,8 +93,8 @@ void move_to_state_folder(const std::string& data_dir) {
     for (int i = 1; fs::exists(aside_folder_in(data_dir, i)); ++i)
       aside = aside_folder_in(data_dir, i);
     if (!is_whole || aside.empty() || !fs::exists(aside + "/log"))
-      throw std::runtime_error{
-        data_dir + " is from a restore that was interrupted. Repeat that"};
+      throw std::runtime_error{"a restore into " + data_dir
+                               + " has not finished. Repeat that"};
     fs::rename(aside, folder);
   }
   raft::in_backup::flush_name(folder);
