@@ -73,6 +73,9 @@ struct sample {
     fast_io fast;
     hooked hook{fast};
     auto damaged = file;
+    // The image lacks the zeros at the end of the file.
+    if (damaged.data.size() <= bit / 8)
+      damaged.data.resize(bit / 8 + 1);
     damaged.data[bit / 8] ^= static_cast<std::byte>(1 << bit % 8);
     write_file(path(), damaged);
     auto store = open_log_store(settings);
