@@ -73,6 +73,7 @@ foreach(header IN LISTS headers)
   install(FILES libcaf_raft/${header}
           DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/${directory})
 endforeach()
+install(DIRECTORY libcaf_raft/released/caf DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 install(EXPORT caf_raft NAMESPACE caf_raft:: DESTINATION ${package}
         FILE caf_raftTargets.cmake)
 

@@ -14,7 +14,8 @@ function(caf_raft_public_headers root result)
                http/http_server http/http_settings http/request_fields http/routes
                http/protocol_session http/text http/tls_stream http/tokens http/worker_part
                backup/new_file offline/invitation offline/version_switch
-               offline/stopped_member support/automatic_certificate
+               offline/found_cluster offline/stopped_member offline/survivors
+               support/automatic_certificate
                support/certificate_authority support/countdown
                support/pem support/plain_text support/repeated_task support/tcp_socket
                support/tls_identity support/watched_files)

@@ -70,6 +70,11 @@ function(caf_raft_add_library name)
 endfunction()
 
 caf_raft_add_library(caf_raft)
+if(NOT PROJECT_IS_TOP_LEVEL)
+  # The include paths of earlier releases, which our own code must not use.
+  target_include_directories(
+    caf_raft INTERFACE $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/released>)
+endif()
 
 # The lowest layer alone, without CAF: enough for a state machine, such as kvnode's store.
 add_library(caf_raft_base STATIC EXCLUDE_FROM_ALL $<TARGET_OBJECTS:caf_raft_data>)

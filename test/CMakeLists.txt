@@ -142,7 +142,8 @@ add_test(NAME compile_errors
                  -D INCLUDE=${PROJECT_SOURCE_DIR}/libcaf_raft
                  -D FILE=${CMAKE_CURRENT_SOURCE_DIR}/compile_errors/machines.cpp
                  -P ${CMAKE_CURRENT_SOURCE_DIR}/compile_errors.cmake)
-set(caf_includes "$<TARGET_PROPERTY:caf_raft_actors,INCLUDE_DIRECTORIES>")
+set(released_headers ${PROJECT_SOURCE_DIR}/libcaf_raft/released)
+set(caf_includes "$<TARGET_PROPERTY:caf_raft,INCLUDE_DIRECTORIES>")
 add_test(NAME compile_errors/unregistered
          COMMAND ${CMAKE_COMMAND} -D COMPILER=${CMAKE_CXX_COMPILER}
                  -D "INCLUDE=${caf_includes}" -D LINES=50
@@ -154,7 +155,7 @@ add_test(NAME compile_errors/optimized
                  ${CMAKE_CURRENT_SOURCE_DIR}/compile_errors/optimized.cpp)
 add_test(NAME compile_errors/released
          COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-only
-                 "-I$<JOIN:${caf_includes},;-I>"
+                 "-I$<JOIN:${caf_includes},;-I>" -I${released_headers}
                  ${CMAKE_CURRENT_SOURCE_DIR}/compile_errors/released.cpp
          COMMAND_EXPAND_LISTS)
 set_tests_properties(compile_errors compile_errors/unregistered compile_errors/released
@@ -164,6 +165,7 @@ set_tests_properties(compile_errors compile_errors/unregistered compile_errors/r
 foreach(name application structs)
   add_executable(released_${name} released/${name}.cpp)
   target_link_libraries(released_${name} PRIVATE caf_raft_test)
+  target_include_directories(released_${name} PRIVATE ${released_headers})
   target_compile_options(released_${name} PRIVATE -UCAF_RAFT_NO_TRANSITIVE_INCLUDES
                                                   $<$<CONFIG:RelWithDebInfo>:-O0>)
 endforeach()
@@ -215,7 +217,7 @@ if(CAF_RAFT_SANITIZE MATCHES fuzzer)
   target_link_libraries(kvnode_fuzzer PRIVATE ${fuzzed} -fsanitize=fuzzer)
 endif()
 target_sources(linted PRIVATE kvnode/libfuzzer.cpp)
-target_include_directories(linted PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+target_include_directories(linted PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${released_headers})
 # The HTTP server must behave the same on the node's thread and on others.
 foreach(name http_limits http_server http_two_steps)
   add_test(NAME kvnode/server/${name}_on_threads

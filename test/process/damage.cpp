@@ -2,7 +2,9 @@
 
 #include "process/support/testing.hpp"
 
-#include "caf/raft/stopped_member.hpp"
+#include "caf/raft/offline/found_cluster.hpp"
+#include "caf/raft/offline/stopped_member.hpp"
+#include "caf/raft/offline/survivors.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

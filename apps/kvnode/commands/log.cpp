@@ -5,7 +5,9 @@
 #include "kvnode/text.hpp"
 
 #include <caf/raft/admin/json_views.hpp>
-#include <caf/raft/stopped_member.hpp>
+#include <caf/raft/offline/found_cluster.hpp>
+#include <caf/raft/offline/stopped_member.hpp>
+#include <caf/raft/offline/survivors.hpp>
 
 #include <fmt/format.h>
 

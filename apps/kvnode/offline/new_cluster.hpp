@@ -5,7 +5,9 @@
 #include "kvnode/offline/replayed_store.hpp"
 
 #include <caf/raft/error.hpp>
-#include <caf/raft/stopped_member.hpp>
+#include <caf/raft/offline/found_cluster.hpp>
+#include <caf/raft/offline/stopped_member.hpp>
+#include <caf/raft/offline/survivors.hpp>
 #include <caf/raft/time.hpp>
 #include <caf/raft/types.hpp>
 

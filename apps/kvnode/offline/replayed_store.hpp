@@ -3,7 +3,9 @@
 #include "kvnode/store/kv_store.hpp"
 
 #include <caf/raft/entry.hpp>
-#include <caf/raft/stopped_member.hpp>
+#include <caf/raft/offline/found_cluster.hpp>
+#include <caf/raft/offline/stopped_member.hpp>
+#include <caf/raft/offline/survivors.hpp>
 
 #include <memory>
 #include <set>

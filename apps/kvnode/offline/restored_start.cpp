@@ -5,8 +5,10 @@
 #include "kvnode/process/origin_note.hpp"
 
 #include <caf/raft/backup/new_file.hpp>
+#include <caf/raft/offline/found_cluster.hpp>
+#include <caf/raft/offline/stopped_member.hpp>
+#include <caf/raft/offline/survivors.hpp>
 #include <caf/raft/restored_state.hpp>
-#include <caf/raft/stopped_member.hpp>
 
 #include <fmt/format.h>
 

@@ -2,7 +2,9 @@
 
 #include "kvnode/process/damage_counts.hpp"
 
-#include <caf/raft/stopped_member.hpp>
+#include <caf/raft/offline/found_cluster.hpp>
+#include <caf/raft/offline/stopped_member.hpp>
+#include <caf/raft/offline/survivors.hpp>
 
 #include <sys/stat.h>
 

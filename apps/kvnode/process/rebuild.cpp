@@ -3,7 +3,9 @@
 #include "kvnode/process/log_output.hpp"
 
 #include <caf/raft/configuration.hpp>
-#include <caf/raft/stopped_member.hpp>
+#include <caf/raft/offline/found_cluster.hpp>
+#include <caf/raft/offline/stopped_member.hpp>
+#include <caf/raft/offline/survivors.hpp>
 
 #include <fcntl.h>
 #include <sys/prctl.h>

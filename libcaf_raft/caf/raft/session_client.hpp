@@ -1,7 +1,6 @@
 #pragma once
 
 #include "caf/raft/client.hpp"
-#include "caf/raft/detail/type_ids.hpp"
 #include "caf/raft/once.hpp"
 
 #include <chrono>

@@ -5,8 +5,8 @@
 // group.hpp includes this file.
 
 #include "caf/raft/actor.hpp"
+#include "caf/raft/client.hpp"
 #include "caf/raft/compat/message_types.hpp"
-#include "caf/raft/detail/type_ids.hpp"
 #include "caf/raft/list.hpp"
 #include "caf/raft/typed_machine.hpp"
 

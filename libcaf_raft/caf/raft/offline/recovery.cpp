@@ -1,4 +1,4 @@
-#include "caf/raft/offline/recovery.hpp"
+#include "caf/raft/recovery.hpp"
 
 #include "caf/raft/entry_ids.hpp"
 #include "caf/raft/offline/replayed_group.hpp"

@@ -2,8 +2,8 @@
 
 // The messages of the simulated network to the actors that own a byte stream.
 
+#include "caf/raft/actor.hpp"
 #include "caf/raft/bytes.hpp"
-#include "caf/raft/compat.hpp"
 #include "caf/raft/data/release.hpp"
 
 #include <memory>

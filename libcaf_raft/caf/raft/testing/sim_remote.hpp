@@ -1,7 +1,7 @@
 #pragma once
 
+#include "caf/raft/actor.hpp"
 #include "caf/raft/client.hpp"
-#include "caf/raft/compat.hpp"
 #include "caf/raft/testing/sim_cluster.hpp"
 #include "caf/raft/testing/sim_system.hpp"
 
