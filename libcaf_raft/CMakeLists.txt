@@ -33,7 +33,8 @@ caf_raft_collect_sources(storage caf/raft/storage/*.cpp)
 caf_raft_collect_sources(wire caf/raft/wire/*.cpp)
 caf_raft_collect_sources(actors caf/raft/server/*.cpp caf/raft/node/*.cpp
                          caf/raft/offline/*.cpp caf/raft/net/*.cpp caf/raft/remote/*.cpp
-                         caf/raft/compat/*.cpp caf/raft/support/*.cpp caf/raft/catalog/*.cpp)
+                         caf/raft/compat/*.cpp caf/raft/support/*.cpp caf/raft/catalog/*.cpp
+                         caf/raft/handle/*.cpp caf/raft/recovery/*.cpp)
 caf_raft_collect_sources(testing caf/raft/testing/*/*.cpp)
 
 caf_raft_add_layer(data SOURCES ${data}

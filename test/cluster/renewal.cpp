@@ -1,4 +1,4 @@
-#include "caf/raft/cluster/renewal.hpp"
+#include "caf/raft/data/renewal.hpp"
 
 #include "core/fixture.hpp"
 

@@ -4,7 +4,7 @@
 #include "caf/raft/client.hpp"
 #include "caf/raft/compat/machine_messages.hpp"
 #include "caf/raft/compat/read_words.hpp"
-#include "caf/raft/detail/group_front.hpp"
+#include "caf/raft/handle/group_front.hpp"
 #include "caf/raft/session_client.hpp"
 #include "caf/raft/typed_machine.hpp"
 

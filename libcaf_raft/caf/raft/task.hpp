@@ -2,7 +2,7 @@
 
 // Coroutines in actors (docs/library/coroutines.md).
 
-#include "caf/raft/detail/coroutines.hpp"
+#include "caf/raft/handle/coroutines.hpp"
 
 namespace caf::raft::in_actor {
 

@@ -1,7 +1,7 @@
 #include "caf/raft/catalog/group_restorer.hpp"
 #include "caf/raft/cluster/group_health.hpp"
+#include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/offline/replayed_group.hpp"
-#include "caf/raft/server/awaited_reply.hpp"
 #include "caf/raft/server/snapshot_export.hpp"
 
 #include <fmt/format.h>

@@ -1,9 +1,9 @@
 #include "caf/raft/catalog/group_restorer.hpp"
 
 #include "caf/raft/detail/type_tree.hpp"
+#include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/offline/found_cluster.hpp"
 #include "caf/raft/server/applier_actor.hpp"
-#include "caf/raft/server/awaited_reply.hpp"
 
 #include <fmt/format.h>
 

@@ -2,9 +2,9 @@
 
 #include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/entry_ids.hpp"
+#include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/remote/remote_gateway.hpp"
 #include "caf/raft/server/applier_actor.hpp"
-#include "caf/raft/server/awaited_reply.hpp"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 
 #include "caf/raft/cluster/patience.hpp"
 #include "caf/raft/cluster/placement.hpp"
-#include "caf/raft/server/awaited_reply.hpp"
+#include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/server/snapshot_export.hpp"
 
 namespace caf::raft::in_catalog {

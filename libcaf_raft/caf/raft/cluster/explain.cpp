@@ -1,8 +1,8 @@
 #include "caf/raft/explain.hpp"
 
-#include "caf/raft/cluster/renewal.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/quorum.hpp"
+#include "caf/raft/data/renewal.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

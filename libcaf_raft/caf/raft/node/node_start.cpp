@@ -4,7 +4,7 @@
 #include "caf/raft/net/tcp_transport.hpp"
 #include "caf/raft/node/node_impl.hpp"
 #include "caf/raft/node/repair.hpp"
-#include "caf/raft/node/stored_codec.hpp"
+#include "caf/raft/offline/stored_codec.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
 

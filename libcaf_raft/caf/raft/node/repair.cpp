@@ -1,7 +1,7 @@
 #include "caf/raft/node/repair.hpp"
 
 #include "caf/raft/cluster/admission.hpp"
-#include "caf/raft/node/stored_codec.hpp"
+#include "caf/raft/offline/stored_codec.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/examination.hpp"
 #include "caf/raft/storage/log_rewrite.hpp"

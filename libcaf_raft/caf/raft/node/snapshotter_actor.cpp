@@ -1,6 +1,6 @@
 #include "caf/raft/node/disk_actors.hpp"
 
-#include "caf/raft/node/first_snapshots.hpp"
+#include "caf/raft/offline/first_snapshots.hpp"
 #include "caf/raft/restored_state.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 

@@ -1,8 +1,8 @@
 #include "caf/raft/offline/found_cluster.hpp"
 
-#include "caf/raft/node/first_snapshots.hpp"
-#include "caf/raft/node/stored_codec.hpp"
 #include "caf/raft/node_address.hpp"
+#include "caf/raft/offline/first_snapshots.hpp"
+#include "caf/raft/offline/stored_codec.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"

@@ -1,7 +1,7 @@
 #include "caf/raft/offline/stopped_member.hpp"
 
 #include "caf/raft/core/ledger/ledger.hpp"
-#include "caf/raft/node/stored_codec.hpp"
+#include "caf/raft/offline/stored_codec.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/examination.hpp"
 #include "caf/raft/storage/lmdb_pages.hpp"

@@ -15,7 +15,7 @@ namespace caf::raft {
 /// gets the next ones when it has handled those before, so a slow one costs no
 /// memory and delays no other.
 ///
-/// Feeds (remote/feed.cpp) keep their places themselves, and poll for each page.
+/// Feeds (handle/feed.cpp) keep their places themselves, and poll for each page.
 class applied_subscriptions {
 public:
   /// @param self Must forward every `log_read` to `take`.

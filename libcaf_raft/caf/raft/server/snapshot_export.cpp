@@ -2,7 +2,7 @@
 
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/data/feed_protocol.hpp"
-#include "caf/raft/server/awaited_reply.hpp"
+#include "caf/raft/handle/awaited_reply.hpp"
 
 namespace caf::raft {
 

@@ -1,6 +1,6 @@
 #include "caf/raft/support/tls_context.hpp"
 
-#include "caf/raft/cluster/renewal.hpp"
+#include "caf/raft/data/renewal.hpp"
 #include "caf/raft/detail/absolute_name.hpp"
 #include "caf/raft/support/pem.hpp"
 #include "caf/raft/support/revocation.hpp"

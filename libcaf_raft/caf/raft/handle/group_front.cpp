@@ -1,4 +1,4 @@
-#include "caf/raft/detail/group_front.hpp"
+#include "caf/raft/handle/group_front.hpp"
 
 #include "caf/raft/group.hpp"
 

@@ -1,4 +1,4 @@
-#include "caf/raft/node/first_snapshots.hpp"
+#include "caf/raft/offline/first_snapshots.hpp"
 
 #include "caf/raft/offline/replayed_group.hpp"
 

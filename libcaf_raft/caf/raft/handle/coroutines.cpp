@@ -1,4 +1,4 @@
-#include "caf/raft/detail/coroutines.hpp"
+#include "caf/raft/handle/coroutines.hpp"
 
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/server/applier_actor.hpp"

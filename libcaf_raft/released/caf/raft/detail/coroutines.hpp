@@ -1,0 +1,5 @@
+#pragma once
+
+// An include path of earlier releases.
+
+#include "caf/raft/handle/coroutines.hpp"

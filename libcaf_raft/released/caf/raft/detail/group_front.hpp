@@ -1,0 +1,5 @@
+#pragma once
+
+// An include path of earlier releases.
+
+#include "caf/raft/handle/group_front.hpp"
