@@ -1,7 +1,8 @@
 #include "caf/raft/handle/coroutines.hpp"
 
+#include "caf/raft/assert.hpp"
 #include "caf/raft/data/deadline.hpp"
-#include "caf/raft/server/applier_actor.hpp"
+#include "caf/raft/detail/thrown_by.hpp"
 
 namespace caf::raft::detail {
 

@@ -3,6 +3,7 @@
 // Begins a cluster with the state of an earlier one (docs/operate/recovery.md).
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/data/first_state.hpp"
 #include "caf/raft/detail/bindings.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/state_machine.hpp"
@@ -36,20 +37,6 @@ struct first_member {
 
   CAF_RAFT_ALL_MEMBERS(data_dir, id, members, known, now, sets_aside,
                        time_per_entry)
-};
-
-/// The state with which a group begins.
-struct first_state {
-  group_id group{1};
-  /// Has the state, and must have snapshots.
-  std::shared_ptr<state_machine> machine;
-  /// The version that the machine runs.
-  uint64_t version = 1;
-  /// The entries of `settings::skip_entries`.
-  std::set<entry_id> skipped{};
-  /// The library's own state, and the latest time in the log; from a recovery.
-  bytes ledger{};
-  wall_time time{};
 };
 
 struct founded_cluster {

@@ -1,9 +1,10 @@
 #pragma once
 
 #include "caf/raft/core/ledger/ledger.hpp"
+#include "caf/raft/data/first_state.hpp"
 #include "caf/raft/data/operation.hpp"
-#include "caf/raft/offline/found_cluster.hpp"
-#include "caf/raft/offline/stopped_member.hpp"
+#include "caf/raft/data/stored_group.hpp"
+#include "caf/raft/detail/thrown_by.hpp"
 #include "caf/raft/server/server_setup.hpp"
 
 #include <exception>
@@ -14,20 +15,6 @@
 #include <vector>
 
 namespace caf::raft {
-
-/// Calls a function of the application.
-/// @returns What it threw, for people; `nullopt` if nothing.
-template <class F>
-std::optional<std::string> thrown_by(F f) {
-  try {
-    f();
-    return std::nullopt;
-  } catch (const std::exception& x) {
-    return x.what();
-  } catch (...) {
-    return "an exception that is not a std::exception";
-  }
-}
 
 /// Owns the state machine. Applies the entries that the roles release, in order
 /// and each exactly once, and answers queries. Reads entries from the log if

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/offline/stopped_member.hpp"
+#include "caf/raft/data/stored_group.hpp"
 #include "caf/raft/storage/records.hpp"
 
 #include <functional>
