@@ -17,8 +17,10 @@ endif()
 # The tests that have real threads. With the thread sanitizer, only these are compiled
 # (scripts/check-threads).
 string(JOIN | threaded_tests
-       "actors/(application|busy_groups|catalog|io_turn|real_node|recovery)"
-       "actors/net_(cluster|countdown|listener|names|repeated_task|tcp)"
+       "support/(countdown|io_turn|listener|repeated_task)"
+       "net/(names|tcp)"
+       "node/(application|busy_groups|cluster|real_node|recovery)"
+       "catalog/catalog"
        "storage/(log|log_base|log_with_journal|log_base_with_journal)"
        "http/event_loop"
        "kvnode/(server/.*|store/change_log|store/kv_content|process/program_output)"
@@ -114,28 +116,32 @@ endfunction()
 caf_raft_repeat_with(journal log log_base)
 caf_raft_repeat_with(packs bit_flips examination full_disk log log_base)
 caf_raft_add_test_program(wire HEADERS test_headers LINK caf_raft_wire caf_raft_data)
-caf_raft_add_test_program(actors HEADERS test_headers_caf LINK caf_raft_test)
-caf_raft_target_allocator(test_actors)
-# The linker keeps the first copy of each template. That of a test is not optimized, and
-# would slow down the simulations, so the libraries come first.
-target_link_options(test_actors PRIVATE
-  "LINKER:--whole-archive,$<TARGET_FILE:caf_raft_test>,$<TARGET_FILE:caf_raft>,--no-whole-archive")
-if(TARGET CAF::openssl)
-  target_link_libraries(test_actors PRIVATE CAF::openssl)
-  # Not __has_include, which may find the header of another CAF.
-  target_compile_definitions(test_actors PRIVATE TEST_CAF_OPENSSL)
-endif()
-if(TEST actors/sim_swarm)
+# Tests of actors link all layers, since most of them run in the simulation.
+foreach(folder support handle net server catalog node sim)
+  caf_raft_add_test_program(${folder} HEADERS test_headers_caf LINK caf_raft_test)
+  if(NOT TARGET test_${folder})
+    continue()
+  endif()
+  caf_raft_target_allocator(test_${folder})
+  # The linker keeps the first copy of each template. That of a test is not optimized, and
+  # would slow down the simulations, so the libraries come first.
+  target_link_options(test_${folder} PRIVATE
+    "LINKER:--whole-archive,$<TARGET_FILE:caf_raft_test>,$<TARGET_FILE:caf_raft>,--no-whole-archive")
+  if(TARGET CAF::openssl)
+    target_link_libraries(test_${folder} PRIVATE CAF::openssl)
+    # Not __has_include, which may find the header of another CAF.
+    target_compile_definitions(test_${folder} PRIVATE TEST_CAF_OPENSSL)
+  endif()
+endforeach()
+if(TEST sim/swarm)
   # The longest test begins first.
-  set_tests_properties(actors/sim_swarm PROPERTIES COST 2000)
+  set_tests_properties(sim/swarm PROPERTIES COST 2000)
 endif()
 # Compiles the code in the README with warnings as errors.
 caf_raft_extract_code(${PROJECT_SOURCE_DIR}/README.md
                       ${CMAKE_CURRENT_BINARY_DIR}/readme)
-target_include_directories(test_actors
-                           PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/readme)
-set_source_files_properties(actors/application.cpp PROPERTIES COMPILE_OPTIONS
-                                                              -Werror)
+target_include_directories(test_node PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/readme)
+set_source_files_properties(node/application.cpp PROPERTIES COMPILE_OPTIONS -Werror)
 # An invalid state machine must cause one readable compile error.
 add_test(NAME compile_errors
          COMMAND ${CMAKE_COMMAND} -D COMPILER=${CMAKE_CXX_COMPILER}
@@ -243,7 +249,7 @@ file(GLOB counted CONFIGURE_DEPENDS
      ${PROJECT_SOURCE_DIR}/libcaf_raft/caf/raft/core/*.cpp
      ${PROJECT_SOURCE_DIR}/libcaf_raft/caf/raft/core/*/*.cpp
      ${PROJECT_SOURCE_DIR}/libcaf_raft/caf/raft/server/applier_actor.cpp)
-add_executable(swarm_counted EXCLUDE_FROM_ALL actors/sim_swarm.cpp ${counted})
+add_executable(swarm_counted EXCLUDE_FROM_ALL sim/swarm.cpp ${counted})
 # Otherwise the linter would check these files twice.
 set_target_properties(swarm_counted PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
 # gcov needs the paths of this checkout, and ccache may have the objects of another.

@@ -4,7 +4,7 @@
 
 #include "caf/raft/admin.hpp"
 
-#include "actors/catalog_counter.hpp"
+#include "fixtures/catalog_counter.hpp"
 #include "process/support/testing.hpp"
 
 #include "caf/raft/running_groups.hpp"

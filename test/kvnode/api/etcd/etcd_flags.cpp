@@ -1,6 +1,6 @@
 #include "kvnode/api/etcd/etcd_flags.hpp"
 
-#include "actors/scratch_directory.hpp"
+#include "fixtures/scratch_directory.hpp"
 #include "test_file.hpp"
 
 #include <caf/raft/support/automatic_certificate.hpp>

@@ -1,0 +1,819 @@
+// Compiled alone, since it registers a state machine.
+//
+// Scenes of the catalog on simulated nodes. sim_sharded.cpp has its swarm.
+
+#include "fixtures/refusals.hpp"
+#include "fixtures/scratch_directory.hpp"
+#include "fixtures/tally.hpp"
+
+namespace sharded_test {
+
+namespace {
+
+using in_catalog::create;
+using in_catalog::move_group;
+
+/// Has the group "a" on nodes 1 to 3, with the sum 1.
+struct with_group : sharded_cluster {
+  explicit with_group(in_catalog::options cfg = {}, uint64_t seed = 1)
+    : sharded_cluster(std::move(cfg), 5, seed) {
+    REQUIRE(*use(1, "a", add{}) == 1);
+    sim.run_for(1s);
+  }
+
+  void move_to(const std::vector<uint64_t>& nodes, uint64_t at = 5) {
+    call(at, move_group{"a", ids(nodes)}).value();
+    settle(at);
+    REQUIRE(nodes_of("a", at) == ids(nodes));
+  }
+
+  std::vector<server_id> nodes_of(const std::string& name, uint64_t at = 5) {
+    return call(at, in_catalog::list{name})->at(0).nodes;
+  }
+
+  void crash(std::initializer_list<uint64_t> nodes) {
+    for (auto x : nodes)
+      sim.crash(server_id{x}, crash_kind::power);
+  }
+
+  /// Returns the only problem of the catalog, with its kind in front.
+  std::string problem(uint64_t at = 4) {
+    auto found = settle(at).problems;
+    REQUIRE(found.size() <= 1);
+    return found.empty()
+             ? ""
+             : std::string{to_string(found[0].kind)} + ": " + found[0].text;
+  }
+
+  void separate(uint64_t node, const std::vector<uint64_t>& from) {
+    for (auto other : ids(from)) {
+      sim.network().cut(server_id{node}, other);
+      sim.network().cut(other, server_id{node});
+    }
+  }
+
+  group_id id = call(1, create{"a"})->id;
+};
+
+/// Opens "a" once, and adds one whenever the test asks for it.
+struct kept_handle {
+  kept_handle(sharded_cluster& in, uint64_t at, door by) : sim(in.sim) {
+    in.all.spawn<tally>(
+      server_id{at},
+      [to = state](caf::scheduled_actor* self, const catalog_handle& catalog) {
+        return serve(self, catalog, to);
+      },
+      by);
+  }
+
+  result_of<int64_t> add_one() const {
+    state->reset();
+    REQUIRE(sim.run_until([this] { return state->has_value(); }, 20s));
+    return **state;
+  }
+
+  using answer = std::optional<result_of<int64_t>>;
+
+  static task<> serve(caf::scheduled_actor* self, catalog_handle catalog,
+                      std::shared_ptr<answer> to) {
+    const in_catalog::open which{"a"};
+    const add one;
+    auto group = co_await in_actor::request(catalog, which);
+    for (;;) {
+      co_await in_actor::sleep_for(self, 1s);
+      if (!*to)
+        *to = co_await in_actor::request(*group, one);
+    }
+  }
+
+  sim_cluster& sim;
+  std::shared_ptr<answer> state = std::make_shared<answer>(0);
+};
+
+task<> use_once([[maybe_unused]] caf::scheduled_actor* self,
+                catalog_handle catalog, int count) {
+  for (auto i = 0; i < count; ++i) {
+    const in_catalog::open which{std::to_string(i)};
+    auto group = co_await in_actor::request(catalog, which);
+    auto sum = co_await in_actor::request(*group, total{});
+    CHECK(sum);
+  }
+}
+
+/// Refuses a number of snapshots.
+struct refusing : typed_machine<tally> {
+  explicit refusing(std::shared_ptr<int> count) : left(std::move(count)) {
+    // nop
+  }
+
+  std::unique_ptr<state_view> view() override {
+    return (*left)-- > 0 ? nullptr : typed_machine::view();
+  }
+
+  std::shared_ptr<int> left;
+};
+
+/// Throws at each command while the test says so.
+struct ailing : typed_machine<tally_v1> {
+  explicit ailing(const bool* flag) : throws(flag) {
+    // nop
+  }
+
+  bytes apply_entry(const entry_info& entry, bytes_view command) override {
+    if (*throws)
+      throw std::bad_alloc{};
+    return typed_machine::apply_entry(entry, command);
+  }
+
+  const bool* throws;
+};
+
+/// Outlives the machines.
+struct ailments {
+  bool apply_throws = false;
+  bool factory_throws = false;
+};
+
+/// Has the group "a" on nodes 1 to 3, with the sum 1. The machines of node 1 can fail.
+struct with_ailing_node : ailments, with_group {
+  explicit with_ailing_node(in_catalog::placement_rules rules = {})
+    : with_group({.placement = rules, .halt_failed_groups = true}) {
+    other_machine = [this](const auto&) {
+      if (factory_throws)
+        throw std::runtime_error{"cannot open its files"};
+      return std::make_unique<ailing>(&apply_throws);
+    };
+    restart(server_id{1});
+    settle(2);
+    other_machine = nullptr;
+  }
+};
+
+task<> open_and_use([[maybe_unused]] caf::scheduled_actor* self,
+                    catalog_handle catalog, in_catalog::open which,
+                    bool* is_done) {
+  auto group = co_await in_actor::request(catalog, which);
+  auto sum = co_await in_actor::request(*group, total{});
+  *is_done = bool{sum};
+}
+
+task<> ask_for_cluster([[maybe_unused]] caf::scheduled_actor* self,
+                       catalog_handle catalog, cluster_id* to) {
+  const in_catalog::open which{"a"};
+  auto group = co_await in_actor::request(catalog, which);
+  auto state = co_await in_actor::request(*group, get_state{});
+  *to = state->cluster;
+}
+
+struct wordy : typed_machine<tally_v1> {
+  std::string describe_types() const override {
+    return std::string(1 << 20, 'x');
+  }
+};
+
+struct member_watcher {
+  using handle
+    = receiver_of<in_catalog::member_started, in_catalog::member_ended>;
+  static constexpr const char* name = "test.watcher";
+
+  member_watcher(caf::scheduled_actor*, std::string* to) : heard(to) {
+    // nop
+  }
+
+  void on(const in_catalog::member_started& x) const {
+    *heard += "+" + x.group.name;
+  }
+
+  void on(const in_catalog::member_ended& x) const {
+    *heard += "-" + x.name;
+  }
+
+  std::string* heard;
+};
+
+task<> watch(std::string* to, caf::scheduled_actor* self,
+             catalog_handle catalog) {
+  in_catalog::watch_members request{
+    spawn_at<member_watcher>(self->system(), placement::scheduled, to)};
+  std::ignore = co_await in_actor::request(catalog, request);
+  co_await in_actor::sleep_for(self, 1h);
+}
+
+task<> demote([[maybe_unused]] caf::scheduled_actor* self,
+              catalog_handle catalog, server_id node, int* count) {
+  change wanted{change_kind::demote, {{node, {}}}};
+  auto result = co_await in_actor::request(catalog, wanted);
+  *count += result ? 1 : 0;
+}
+
+} // namespace
+
+// -- members ------------------------------------------------------------------
+
+TEST_CASE("a move ends although all nodes crash at any of its steps") {
+  for (uint64_t messages = 0; messages < 2400; messages += 300) {
+    CAPTURE(messages);
+    with_group it{{}, messages + 1};
+    it.call(1, move_group{"a", ids({3, 4, 5})}).value();
+    it.sim.after(messages, [&] { it.crash({1, 2, 3, 4, 5}); });
+    REQUIRE(it.sim.run_until([&] { return !it.sim.is_up(server_id{1}); }, 60s));
+    it.sim.start_all();
+    it.settle();
+    it.check_disks();
+    CHECK(it.nodes_of("a") == ids({3, 4, 5}));
+    CHECK(*it.use(1, "a", add{}) == 2);
+  }
+}
+
+TEST_CASE_FIXTURE(with_group, "the members of a removed group stop at once") {
+  crash({3});
+  sim.run_for(10s);
+  call(1, in_catalog::remove{"a"}).value();
+  sim.run_for(100ms);
+  CHECK(all.dropped_members() == 2);
+}
+
+TEST_CASE_FIXTURE(sharded_cluster,
+                  "a node that restarts does not start a group that "
+                  "it has dropped") {
+  // That holds up the switch of the catalog's version, at which a feed gets the state.
+  sim.crash(server_id{5}, crash_kind::process);
+  call(1, create{"a"}).value();
+  use(1, "a", add{}).value();
+  call(1, in_catalog::remove{"a"}).value();
+  REQUIRE(sim.run_until([&] { return all.dropped_members() == 3; }, 5s));
+  restart(server_id{2});
+  // The log of the catalog still has the command that created the group.
+  CHECK(call(2, in_catalog::list{})->empty());
+  check_disks();
+}
+
+TEST_CASE("a simulated catalog leaves its thread free to stop real nodes") {
+  sharded_cluster{}.call(1, in_catalog::list{}).value();
+  caf::actor_system_config cfg;
+  caf::actor_system sys{cfg};
+  CHECK(
+    caf::raft::detail::may_wait(sys, "stop", caf::raft::detail::all_groups));
+}
+
+TEST_CASE_FIXTURE(
+  with_group, "a new group commits without waiting for an election timeout") {
+  auto begin = sim.now();
+  CHECK(*use(call(1, create{"b"})->nodes[0].value, "b", add{}) == 1);
+  CHECK(sim.now() - begin < 250ms);
+}
+
+TEST_CASE_FIXTURE(with_group,
+                  "a node with an empty directory does not count in "
+                  "its groups until they have readmitted it") {
+  // Only nodes 1 and 2 have the second command, and then only node 1.
+  crash({3});
+  sim.run_for(5s);
+  REQUIRE(*use(1, "a", add{}) == 2);
+  crash({1, 2});
+  sim.wipe(server_id{2});
+  sim.start(server_id{2});
+  sim.start(server_id{3});
+  call(2, in_catalog::list{}).value();
+  CHECK(!use(3, "a", total{}));
+  sim.start(server_id{1});
+  sim.run_for(15s);
+  check_disks();
+  CHECK(*use(2, "a", total{}) == 2);
+  CHECK(call(2, get_members{})->voters.size() == 5);
+}
+
+// -- returns ------------------------------------------------------------------
+
+TEST_CASE_FIXTURE(with_group, "a group returns to its nodes again and again") {
+  for (auto i = 0; i < 3; ++i) {
+    move_to({3, 4, 5});
+    move_to({1, 2, 3});
+  }
+  crash({3});
+  sim.run_for(3s);
+  CHECK(*use(1, "a", add{}) == 2);
+}
+
+TEST_CASE_FIXTURE(with_group, "a member that has returned does not vote in the "
+                              "place of the former one") {
+  crash({2});
+  move_to({3, 4, 5});
+  REQUIRE(*use(5, "a", add{}) == 2);
+  move_to({1, 3, 4});
+  auto& disk = sim.disk(server_id{1});
+  CHECK(disk.identity_in(id).incarnation != disk.incarnation());
+  sim.start(server_id{2});
+  check_disks();
+}
+
+TEST_CASE_FIXTURE(with_group, "a member that has missed a return votes for the "
+                              "member that has returned") {
+  move_to({2, 3, 4});
+  sim.run_for(1s);
+  // After a restart it would not know that the removal is committed.
+  separate(2, {1, 3, 4, 5});
+  call(5, move_group{"a", ids({1, 2, 3})}).value();
+  sim.run_for(20s);
+  REQUIRE(nodes_of("a") == ids({1, 2, 3}));
+  crash({3});
+  // As the leader, it would need no vote.
+  restart(server_id{1});
+  // Otherwise the entries that were held back would arrive.
+  for (auto other : ids({1, 3, 4}))
+    sim.network().break_connections(server_id{2}, other);
+  sim.network().mend_all();
+  sim.run_for(10s);
+  CHECK(*use(1, "a", add{}) == 2);
+}
+
+TEST_CASE_FIXTURE(with_group, "a move that was given up uses up no node") {
+  sim.stall_disk(server_id{4});
+  call(1, move_group{"a", ids({2, 3, 4})}).value();
+  sim.run_for(5s);
+  REQUIRE(nodes_of("a") == ids({1, 2, 3, 4}));
+  move_to({1, 2, 3});
+  sim.release_disk(server_id{4});
+  move_to({2, 3, 4});
+  CHECK(*use(4, "a", add{}) == 2);
+}
+
+// -- handles ------------------------------------------------------------------
+
+TEST_CASE("a handle follows its group, and says when that is removed") {
+  for (auto by : {door::node, door::client}) {
+    with_group it;
+    it.move_to({1});
+    kept_handle handle{it, 1, by};
+    int64_t sum = 1;
+    for (uint64_t node : {1, 4, 5, 1, 2}) {
+      it.move_to({node});
+      CHECK(*handle.add_one() == ++sum);
+    }
+    it.call(2, in_catalog::remove{"a"}).value();
+    it.call(2, create{"a"}).value();
+    it.sim.run_for(1s);
+    check_refused(handle.add_one(), errc::rejected,
+                  by == door::client ? "was removed" : "has ended");
+  }
+}
+
+TEST_CASE_FIXTURE(sharded_cluster, "idle handles cause no messages") {
+  constexpr auto count = 30;
+  for (auto i = 0; i < count; ++i)
+    call(1, create{std::to_string(i)}).value();
+  auto idle_messages = [&] {
+    sim.run_for(15s);
+    auto before = sim.messages_handled();
+    sent = 0;
+    sim.run_for(10s);
+    CHECK(sent == 0);
+    return sim.messages_handled() - before;
+  };
+  auto without = idle_messages();
+  for (auto by : {door::node, door::client})
+    all.spawn<tally>(
+      server_id{5},
+      [](caf::scheduled_actor* self, const catalog_handle& catalog) {
+        return use_once(self, catalog, count);
+      },
+      by);
+  CHECK(idle_messages() < without + without / 50);
+}
+
+TEST_CASE_FIXTURE(with_group, "the handle of a client belongs to the cluster "
+                              "of its catalog before any member answers") {
+  move_to({1});
+  crash({1});
+  sim.run_for(5s);
+  cluster_id found;
+  all.spawn<tally>(
+    server_id{5},
+    [&](auto* self, const auto& catalog) {
+      return ask_for_cluster(self, catalog, &found);
+    },
+    door::client);
+  sim.run_for(5s);
+  CHECK(found == call(5, get_state{})->cluster);
+}
+
+TEST_CASE("clients and nodes keep no actors for groups that are removed") {
+  for (auto by : {door::client, door::node}) {
+    sharded_cluster it{{}, 3};
+    caf::actor_system* sys = nullptr;
+    auto actors_after = [&](int count) {
+      for (auto i = 0; i < count; ++i) {
+        auto name = std::to_string(it.sim.messages_handled());
+        it.call(1, create{name}).value();
+        auto is_done = false;
+        it.all.spawn<tally>(
+          server_id{1},
+          [&](auto* self, const auto& catalog) {
+            sys = &self->system();
+            return open_and_use(self, catalog, {name}, &is_done);
+          },
+          door::client);
+        REQUIRE(it.sim.run_until([&] { return is_done; }, 20s));
+        it.call(1, in_catalog::remove{name}, by).value();
+      }
+      it.sim.run_for(15s);
+      return sys->registry().running();
+    };
+    auto before = actors_after(1);
+    // An idle handle does not hear that another process has removed its group.
+    CHECK(actors_after(20) <= before + (by == door::client ? 0 : 16));
+  }
+}
+
+TEST_CASE("a connection keeps no types of groups that are removed") {
+  std::string log;
+  cluster_settings cfg;
+  cfg.members = 2;
+  cfg.log = [&](log_level, std::string_view line) { log += line; };
+  auto program = program_of<tally_v1>();
+  program.make = [](const auto&) { return std::make_unique<wordy>(); };
+  sim_catalog all{cfg, program};
+  all.settle(server_id{1}, 60s).value();
+  // Together they are above the limit of a connection.
+  for (auto i = 0; i < 66; ++i) {
+    all.ask(server_id{1}, create{"a", ids({1})}).value();
+    all.ask(server_id{1}, in_catalog::remove{"a"}).value();
+    all.cluster().run_for(100ms);
+  }
+  CHECK(log.find("types are too large") == std::string::npos);
+}
+
+TEST_CASE("an application hears when members start and end on its node") {
+  std::string heard;
+  with_group it;
+  it.all.spawn<tally>(server_id{1}, std::bind_front(&watch, &heard));
+  it.move_to({2, 3, 4});
+  it.move_to({1, 2, 3});
+  it.call(1, in_catalog::remove{"a"}).value();
+  it.sim.run_for(1s);
+  CHECK(heard == "+a-a+a-a");
+}
+
+// -- placement ----------------------------------------------------------------
+
+TEST_CASE_FIXTURE(with_group, "nothing moves by itself unless the application "
+                              "asks for that") {
+  crash({1});
+  sim.run_for(60s);
+  CHECK(nodes_of("a") == ids({1, 2, 3}));
+  CHECK(call(2, create{"b"})->nodes == ids({2, 4, 5}));
+}
+
+TEST_CASE("a lost node is replaced after its time, and gets its share again") {
+  with_group it{{.placement = {.replace_after = 20s, .rebalance = true}}};
+  for (auto* name : {"b", "c", "d", "e"})
+    it.call(1, create{name}).value();
+  it.crash({1});
+  it.sim.run_for(18s);
+  CHECK(it.nodes_of("a") == ids({1, 2, 3}));
+  it.sim.run_for(6s);
+  CHECK(it.settle(2).nodes.at(0).members == 0);
+  it.sim.start(server_id{1});
+  auto plan = it.settle(2);
+  for (auto& x : plan.nodes)
+    CHECK(x.members == 3);
+  it.check_disks();
+}
+
+TEST_CASE("a move copies the log and the snapshot no faster than it may") {
+  for (uint64_t entries : {0, 4}) {
+    with_group it{
+      {.groups = {.max_append_bytes = 100'000, .snapshot_entries = entries},
+       .placement = {.move_bytes_per_second = 100'000}}};
+    for (auto i = 0; i < 12; ++i)
+      it.use(1, "a", add{1, std::string(80'000, 'x')}).value();
+    auto begin = it.sim.now();
+    it.move_to({1, 2, 3, 4});
+    CHECK(it.sim.now() - begin > 7s);
+    CHECK(it.sim.now() - begin < 15s);
+  }
+}
+
+// -- health -------------------------------------------------------------------
+
+TEST_CASE_FIXTURE(with_group, "a group whose majority has lost its directories "
+                              "is named, and can be recovered") {
+  crash({2, 3});
+  for (auto node : ids({2, 3}))
+    sim.wipe(node);
+  sim.start_all();
+  sim.run_for(15s);
+  CHECK(problem()
+        == "no_majority: 1 of 3 copies work; node 2 has lost its directory; "
+           "node 3 has lost its directory");
+  CHECK(call(4, in_catalog::get_overview{}, door::client)->problems.size()
+        == 1);
+  CHECK(call(1, in_catalog::recover_here{"a"})->find("may know more")
+        == std::string::npos);
+  CHECK(problem() == "");
+  CHECK(*use(2, "a", add{}) == 2);
+}
+
+TEST_CASE_FIXTURE(with_group, "a full disk is named until it has space again") {
+  sim.fill_disk(server_id{1}, 0);
+  SUBCASE("its node goes on") {
+    use(2, "a", add{}).value();
+  }
+  SUBCASE("its node restarts") {
+    call(2, create{"b", ids({2})}).value();
+    restart(server_id{1});
+  }
+  sim.run_for(15s);
+  CHECK(problem().starts_with(
+    "too_few_copies: 2 of 3 copies work; at node 1, the disk is full"));
+  CHECK(call(2, create{"c"})->nodes.front() != server_id{1});
+  sim.clear_disk(server_id{1});
+  sim.run_for(10s);
+  CHECK(problem() == "");
+}
+
+TEST_CASE("a node that cannot take members does not keep the groups of a lost "
+          "one from healing") {
+  with_group it{{.placement = {.replace_after = 10s, .max_moves = 1}}};
+  it.call(1, create{"b", ids({1, 2, 3})}).value();
+  it.sim.transfer(server_id{1}, in_catalog::own_group, server_id{5}, 2s,
+                  [](auto&) {});
+  it.sim.run_for(2s);
+  SUBCASE("its disk is full") {
+    it.sim.fill_disk(server_id{4}, 0);
+  }
+  SUBCASE("its disk is stuck") {
+    it.sim.stall_disk(server_id{4});
+  }
+  SUBCASE("the groups cannot reach it") {
+    it.separate(4, {2, 3});
+  }
+  SUBCASE("it cannot make state machines") {
+    it.other_machine = [](const auto&) -> std::unique_ptr<state_machine> {
+      throw std::runtime_error{"cannot open its files"};
+    };
+    it.restart(server_id{4});
+    it.other_machine = nullptr;
+  }
+  it.crash({1});
+  it.sim.run_for(15s);
+  CHECK(it.problem(5) == "");
+  for (auto* name : {"a", "b"})
+    CHECK(it.nodes_of(name) == ids({2, 3, 5}));
+}
+
+TEST_CASE("a member that halts by itself costs only that member") {
+  scratch_directory home;
+  with_ailing_node it;
+  it.apply_throws = true;
+  it.use(2, "a", as_client::once{}, add{}).value();
+  CHECK(it.problem().starts_with("halted: 2 of 3 copies work; at node 1"));
+  CHECK(*it.use(1, "a", add{}) == 3);
+  CHECK(it.all.save(server_id{1}, home.path + "/backup")->at(0).problem == "");
+  CHECK(*kept_handle{it, 1, door::client}.add_one() == 4);
+  SUBCASE("it is mended") {
+    it.apply_throws = false;
+    it.call(2, in_catalog::mend_group{"a"}).value();
+  }
+  SUBCASE("the others are lost, and it has their entries") {
+    it.crash({2, 3});
+    it.sim.run_for(10s);
+    it.apply_throws = false;
+    it.call(1, in_catalog::recover_here{"a"}).value();
+  }
+  it.sim.run_for(5s);
+  CHECK(it.problem() == "");
+  CHECK(*it.use(1, "a", local{}, total{}) == 4);
+}
+
+TEST_CASE("a member that stays halted is replaced") {
+  with_ailing_node it{{.replace_after = 20s}};
+  it.apply_throws = true;
+  it.use(2, "a", as_client::once{}, add{}).value();
+  it.sim.run_for(25s);
+  CHECK(it.problem() == "");
+  CHECK(it.nodes_of("a") == ids({2, 3, 4}));
+}
+
+TEST_CASE("a factory that throws costs only its member, and is called again") {
+  scratch_directory home;
+  with_ailing_node it;
+  it.all.save(server_id{1}, home.path + "/backup").value();
+  it.factory_throws = true;
+  it.call(1, create{"b", ids({1, 2, 3})}).value();
+  CHECK(it.problem().ends_with("cannot open its files"));
+  CHECK(*it.use(1, "b", add{}) == 1);
+  CHECK(*it.use(1, "a", add{}) == 2);
+  check_refused(it.all.restore(server_id{1}, home.path + "/backup",
+                               {.replace = true}),
+                errc::rejected, "cannot open its files");
+  it.factory_throws = false;
+  it.sim.run_for(15s);
+  CHECK(it.problem() == "");
+}
+
+TEST_CASE("an on_drop that throws is called again") {
+  auto failures = 3;
+  with_group it{{.on_drop = [&](group_id) {
+    if (failures-- > 0)
+      throw std::runtime_error{"cannot delete its files"};
+  }}};
+  it.call(1, in_catalog::remove{"a"}).value();
+  it.sim.run_for(15s);
+  CHECK(failures == -3);
+  it.check_disks();
+}
+
+// -- state machines -----------------------------------------------------------
+
+TEST_CASE("a command that throws halts only its group, until it is skipped") {
+  with_group it{{.halt_failed_groups = true}};
+  it.call(1, create{"b", ids({1, 2, 3})}).value();
+  check_refused(it.call(1, in_catalog::mend_group{"a"}), errc::rejected,
+                "not halted");
+  CHECK(!it.use(1, "a", add{-7}));
+  check_refused(it.use(5, "a", total{}), errc::machine_failed, "halted");
+  check_refused(it.use(1, "a", local{}, total{}), errc::machine_failed,
+                "halted");
+  CHECK(*it.use(1, "b", add{}) == 1);
+  auto problem = it.settle().problems.at(0);
+  CHECK(problem.name == "a");
+  CHECK(problem.text.ends_with("negative"));
+  // Trying again does not help here.
+  it.call(4, in_catalog::mend_group{"a"}).value();
+  it.sim.run_for(10s);
+  CHECK(it.settle().problems.at(0).entry == problem.entry);
+  check_refused(it.call(4,
+                        in_catalog::mend_group{"a", {term_t{1}, index_t{2}}}),
+                errc::rejected, "has not halted at");
+  it.call(4, in_catalog::mend_group{"a", problem.entry}).value();
+  it.sim.run_for(5s);
+  CHECK(*it.use(2, "a", add{}) == 2);
+  it.move_to({3, 4, 5});
+  CHECK(*it.use(5, "a", local{}, total{}) == 2);
+  CHECK(it.settle().problems.empty());
+}
+
+TEST_CASE_FIXTURE(with_group,
+                  "a new group begins at the newest version that all "
+                  "its members run") {
+  for (auto node : ids({1, 2, 3}))
+    update(node);
+  sim.run_for(5s);
+  auto newer = call(1, create{"b", ids({1, 2, 3})})->id;
+  // No switch could come, since that needs all members.
+  crash({(newer.value + 1) % 3 + 1});
+  call(5, create{"c", ids({4, 5})}).value();
+  sim.run_for(3s);
+  for (auto* name : {"b", "c"})
+    use(5, name, add{}).value();
+  CHECK(*use(5, "b", first_version{}) == 2);
+  CHECK(*use(5, "c", first_version{}) == 1);
+  check_refused(call(5, move_group{"b", ids({4})}), errc::rejected, "version");
+}
+
+TEST_CASE_FIXTURE(with_group,
+                  "a quiet group needs an old version until that is "
+                  "dropped") {
+  check_refused(call(1, in_catalog::drop_versions{2}), errc::update_pending,
+                "does not run version 2");
+  for (auto node : sim.ids())
+    update(node);
+  sim.run_for(20s);
+  CHECK(settle().oldest_version == 1);
+  call(1, in_catalog::drop_versions{2}).value();
+  sim.run_for(5s);
+  REQUIRE(settle().oldest_version == 2);
+  for (auto node : sim.ids())
+    update(node);
+  settle();
+  move_to({3, 4, 5});
+  CHECK(*use(5, "a", add{}) == 2);
+}
+
+TEST_CASE_FIXTURE(with_group,
+                  "a refused snapshot is asked for again, after a pause") {
+  auto refusals = std::make_shared<int>(0);
+  other_machine = [=](auto&) { return std::make_unique<refusing>(refusals); };
+  for (auto node : sim.ids())
+    update(node);
+  sim.run_for(20s);
+  *refusals = 1000;
+  call(1, in_catalog::drop_versions{2}).value();
+  sim.run_for(5s);
+  CHECK(*refusals > 970);
+  CHECK(settle().oldest_version == 1);
+  *refusals = 0;
+  sim.run_for(5s);
+  CHECK(settle().oldest_version == 2);
+}
+
+// -- backups and recovery -----------------------------------------------------
+
+TEST_CASE(
+  "a backup has what was acknowledged, and names the groups that it lacks") {
+  scratch_directory home;
+  auto path = home.path + "/backup";
+  with_group it{{.halt_failed_groups = true}};
+  // More often than there are members, so that one of them has an older snapshot.
+  index_t before;
+  for (auto i = 0; i < 4; ++i) {
+    it.use(1, "a", add{0}).value();
+    auto saved = it.all.save(server_id{5}, path)->at(0).state.last.index;
+    CHECK(saved > std::exchange(before, saved));
+  }
+  it.use(1, "a", add{1, std::string(600'000, 'x')}).value();
+  it.call(1, create{"halted"}).value();
+  CHECK(!it.use(1, "halted", add{-1}));
+  CHECK(it.all.save(server_id{5}, path)->at(1).problem != "");
+  sharded_cluster other{{}, 3};
+  other.settle();
+  auto report = *other.all.restore(server_id{2}, path);
+  CHECK(report.restored == std::vector<std::string>{"a"});
+  CHECK(report.left_out.at(0).name == "halted");
+  other.settle();
+  other.sim.crash(server_id{2}, crash_kind::power);
+  other.sim.run_for(5s);
+  CHECK(*other.use(1, "a", add{}) == 3);
+  CHECK(other.all.restore(server_id{1}, path)->kept.size() == 1);
+  CHECK(*other.use(1, "a", total{}) == 3);
+}
+
+TEST_CASE("a restore that is cut short leaves the old group or the new one") {
+  scratch_directory home;
+  auto path = home.path + "/backup";
+  std::set<int64_t> sums;
+  for (uint64_t messages = 50; messages < 900; messages += 70) {
+    CAPTURE(messages);
+    with_group it{{}, messages};
+    it.all.save(server_id{1}, path).value();
+    it.use(1, "a", add{}).value();
+    it.sim.after(messages, [&] { it.crash({1}); });
+    std::ignore = it.all.restore(server_id{1}, path, {.replace = true});
+    it.sim.run_for(5s);
+    it.sim.start_all();
+    it.settle();
+    sums.insert(*it.use(2, "a", total{}));
+  }
+  CHECK(sums == std::set<int64_t>{1, 2});
+}
+
+TEST_CASE_FIXTURE(with_group,
+                  "a group without a majority is recovered from the "
+                  "member that is left") {
+  check_refused(call(1, in_catalog::recover_here{"a"}), errc::rejected,
+                "has a majority");
+  all.ask_group<tally>(server_id{1}, "a", make_snapshot{}).value();
+  use(1, "a", add{}).value();
+  crash({2, 3});
+  // Now it does not know that its last entry is committed.
+  restart(server_id{1});
+  sim.run_for(10s);
+  CHECK(settle().problems.at(0).kind == in_catalog::problem_kind::no_majority);
+  check_refused(call(4, in_catalog::recover_here{"a"}), errc::rejected,
+                "no member");
+  CHECK(call(1, in_catalog::recover_here{"a", true})->find("may be missing")
+        != std::string::npos);
+  CHECK(nodes_of("a") == ids({1, 2, 3}));
+  call(1, in_catalog::recover_here{"a"}).value();
+  CHECK(settle().problems.empty());
+  CHECK(nodes_of("a") == ids({1, 4, 5}));
+  sim.start_all();
+  check_disks();
+  CHECK(*use(2, "a", add{}) == 3);
+}
+
+TEST_CASE_FIXTURE(with_group,
+                  "a member that is only cut off does not replace its group") {
+  // Node 1 is still to reach the leader of the catalog.
+  sim.transfer(server_id{1}, in_catalog::own_group, server_id{5}, 2s,
+               [](auto&) {});
+  sim.run_for(2s);
+  separate(1, {2, 3});
+  sim.run_for(10s);
+  check_refused(call(1, in_catalog::recover_here{"a"}), errc::rejected,
+                "has a majority on nodes that are up");
+  CHECK(call(4, in_catalog::list{})->at(0).id == id);
+}
+
+TEST_CASE("a halted group is recovered up to the entry that has halted it") {
+  with_group it{{.halt_failed_groups = true}};
+  CHECK(!it.use(1, "a", add{-7}));
+  it.crash({2, 3});
+  it.settle();
+  it.sim.run_for(5s);
+  it.call(1, in_catalog::recover_here{"a"}).value();
+  CHECK(*it.use(1, "a", add{}) == 2);
+}
+
+TEST_CASE_FIXTURE(with_group, "a change of the nodes waits for another one") {
+  auto demoted = 0;
+  for (auto id : ids({4, 5}))
+    all.spawn<tally>(id, [id, &demoted](auto* self, const auto& catalog) {
+      return demote(self, catalog, id, &demoted);
+    });
+  sim.run_for(5s);
+  CHECK(demoted == 2);
+}
+
+} // namespace sharded_test

@@ -1,0 +1,213 @@
+#include "caf/raft/remote/remote_client.hpp"
+
+#include "caf/raft/data/remote_protocol.hpp"
+#include "caf/raft/remote/end_watch.hpp"
+#include "fixtures/net_fakes.hpp"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <string>
+#include <vector>
+
+using namespace caf::raft;
+using namespace net;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// A remote client that is connected to two members. The test stands in for
+/// these.
+struct remote_client_fixture : virtual_process {
+  size_t dials = 0;
+  bool are_too_old = false;
+  collector<std::string> first{sys.system()};
+  collector<std::string> second{sys.system()};
+  collector<group_event> subscriber{sys.system()};
+  remote_client_actor client;
+
+  remote_client_fixture() {
+    auto dial = [this](const dial_remote&) { ++dials; };
+    client = spawn_remote_client(sys.system(), placement::scheduled, dial,
+                                 {"a:1", "b:1"});
+    run();
+    tell(client, remote_found{"a:1", first.as<caf::actor>(), {}});
+    tell(client, remote_found{"b:1", second.as<caf::actor>(), {}});
+    tell(client, subscribe{subscriber.as<subscriber_actor>()});
+    leaders();
+  }
+
+  /// A member tells what it knows of its group.
+  void answer(collector<std::string>& member, uint64_t term, uint64_t leader,
+              uint64_t cluster = 7) {
+    auto& questions = member.all<std::string>();
+    REQUIRE(!questions.empty());
+    remote_request question;
+    REQUIRE(from_remote_text(questions.back(), question));
+    remote_answer view;
+    view.id = question.id;
+    view.term = term;
+    view.leader = leader;
+    view.takes_operations = !are_too_old;
+    view.cluster = cluster_id{cluster};
+    tell(client, to_remote_text(view));
+  }
+
+  static size_t commands_at(collector<std::string>& member) {
+    return static_cast<size_t>(
+      std::ranges::count_if(member.all<std::string>(), [](auto& text) {
+        remote_request x;
+        return from_remote_text(text, x) && x.kind == remote_kind::command;
+      }));
+  }
+
+  /// Returns the leaders that the subscriber has heard of since the last call.
+  std::vector<uint64_t> leaders() {
+    std::vector<uint64_t> result;
+    for (auto& x : subscriber.take<group_event>())
+      result.push_back(x.leader.value);
+    return result;
+  }
+};
+
+} // namespace
+
+TEST_CASE("a remote client knows the leader although a member that is cut off "
+          "does not") {
+  remote_client_fixture it;
+  for (auto i = 0; i < 3; ++i) {
+    it.answer(it.first, 2, 1);
+    it.answer(it.second, 2, 0);
+  }
+  CHECK(it.leaders() == std::vector<uint64_t>{1});
+  // The others have none, either.
+  it.answer(it.first, 2, 0);
+  CHECK(it.leaders() == std::vector<uint64_t>{0});
+}
+
+TEST_CASE("a remote client stays with the cluster that has answered first") {
+  remote_client_fixture it;
+  it.answer(it.first, 2, 1);
+  it.answer(it.second, 9, 5, 8);
+  CHECK(it.leaders() == std::vector<uint64_t>{1});
+  collector<outcome> asker{it.sys.system()};
+  submit command{.payload = to_bytes("x"),
+                 .reply_to = asker.as<client_actor>()};
+  it.tell(it.client, command);
+  CHECK(it.commands_at(it.first) == 1);
+  // It waits for its own cluster, and then says what it has found instead.
+  it.tell(it.client, remote_lost{"a:1"});
+  asker.take<outcome>();
+  it.tell(it.client, command);
+  it.answer(it.second, 9, 5, 8);
+  CHECK(asker.all<outcome>().empty());
+  it.run_for(6s);
+  CHECK(it.commands_at(it.second) == 0);
+  auto got = asker.take<outcome>();
+  REQUIRE(got.size() == 1);
+  CHECK(got[0].code == errc::no_leader);
+  CHECK(got[0].text.find("b:1: belongs to another cluster")
+        != std::string::npos);
+}
+
+TEST_CASE("a remote client uses members with 0.3.0, which name no cluster") {
+  remote_client_fixture it;
+  it.answer(it.first, 2, 1);
+  it.answer(it.second, 3, 2, 0);
+  collector<outcome> asker{it.sys.system()};
+  it.tell(it.client, submit{.payload = to_bytes("x"),
+                            .reply_to = asker.as<client_actor>()});
+  CHECK(it.commands_at(it.second) == 1);
+}
+
+TEST_CASE("an actor keeps nothing of those that have stopped watching it") {
+  remote_client_fixture it;
+  auto calls = std::make_shared<int>(0);
+  auto watched = caf::actor_cast<caf::actor>(it.client);
+  auto kept = watch_end(watched, [calls] { ++*calls; });
+  for (auto i = 0; i < 3; ++i)
+    watch_end(watched, [calls] { ++*calls; });
+  CHECK(calls.use_count() == 2);
+  it.tell(it.client, close_client{});
+  CHECK(*calls == 1);
+  // It is too late for this one.
+  kept = watch_end(watched, [calls] { ++*calls; });
+  CHECK(*calls == 2);
+}
+
+TEST_CASE("a remote client says what to do about members with 0.1.0") {
+  remote_client_fixture it;
+  it.are_too_old = true;
+  it.answer(it.first, 2, 1);
+  it.answer(it.second, 2, 1);
+  collector<outcome> asker{it.sys.system()};
+  it.tell(it.client, submit{.payload = to_bytes("x"),
+                            .reply_to = asker.as<client_actor>()});
+  auto got = asker.take<outcome>();
+  REQUIRE(got.size() == 1);
+  CHECK(got[0].code == errc::invalid_argument);
+  CHECK(got[0].text.ends_with("update it to version 0.2.0 first"));
+}
+
+TEST_CASE("a remote client waits if the groups end just as it connects") {
+  remote_client_fixture it;
+  for (auto* member : {&it.first, &it.second}) {
+    remote_request question;
+    REQUIRE(from_remote_text(member->all<std::string>().at(0), question));
+    it.tell(it.client, to_remote_text(remote_answer{.id = question.id,
+                                                    .code = errc::no_leader}));
+  }
+  collector<outcome> asker{it.sys.system()};
+  it.tell(it.client, submit{.payload = to_bytes("x"),
+                            .reply_to = asker.as<client_actor>()});
+  CHECK(asker.take<outcome>().empty());
+}
+
+TEST_CASE("a remote client refuses a barrier, since it has no state to read") {
+  remote_client_fixture it;
+  collector<outcome> asker{it.sys.system()};
+  it.tell(
+    it.client,
+    submit{
+      request_id{7}, request_kind::barrier, {}, 1s, asker.as<client_actor>()});
+  auto got = asker.take<outcome>();
+  REQUIRE(got.size() == 1);
+  CHECK(got[0].code == errc::rejected);
+}
+
+TEST_CASE("a subscriber of a remote group is told when no leader is known any "
+          "more") {
+  remote_client_fixture it;
+  it.answer(it.first, 2, 1);
+  CHECK(it.leaders() == std::vector<uint64_t>{1});
+  SUBCASE("all members are gone") {
+    it.tell(it.client, remote_lost{"a:1"});
+    it.tell(it.client, remote_lost{"b:1"});
+    // They may be back soon.
+    it.run_for(1s);
+    CHECK(it.leaders().empty());
+    it.run_for(2s);
+  }
+  SUBCASE("the members do not answer") {
+    it.run_for(3s);
+  }
+  SUBCASE("this process leaves") {
+    collector<stopped> end{it.sys.system()};
+    it.tell(it.client, stop_group{1s, end.as<stop_listener>()});
+    CHECK(end.take<stopped>().size() == 1);
+  }
+  CHECK(it.leaders() == std::vector<uint64_t>{0});
+}
+
+TEST_CASE("a remote client without a leader connects again within a second") {
+  remote_client_fixture it;
+  it.tell(it.client, remote_lost{"a:1"});
+  for (auto i = 0; i < 6; ++i) {
+    it.dials = 0;
+    it.tell(it.client, remote_found{"a:1", {}, "refused"});
+    it.run_for(900ms);
+    CHECK(it.dials == 1);
+  }
+}

@@ -1,0 +1,160 @@
+// What members say about the causes of real trouble. test/cluster/explain.cpp has
+// every finding.
+
+#include "fixtures/sim_fixture.hpp"
+
+#include "caf/raft/explain.hpp"
+
+#include <doctest/doctest.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+using namespace caf::raft;
+using namespace caf::raft::testing;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr group_id one{1};
+
+struct asked_cluster : sim_cluster {
+  using sim_cluster::sim_cluster;
+
+  std::vector<finding> explanation_of(server_id id) {
+    auto found = std::make_shared<std::optional<status>>();
+    ask_status(
+      id, one, [=](const status& x) { *found = x; }, true);
+    REQUIRE(run_until([&] { return found->has_value(); }, 1s));
+    return explain(**found);
+  }
+
+  /// Waits until a member names this cause.
+  /// @returns The members that it blames.
+  std::vector<server_id> await(server_id id, std::string_view code) {
+    // Not `run_until`, which `explanation_of` uses.
+    for (int i = 0; i < 600; ++i) {
+      for (auto& x : explanation_of(id))
+        if (x.code == code)
+          return x.members;
+      run_for(100ms);
+    }
+    FAIL((std::string{code} + " is not named"));
+    return {};
+  }
+
+  server_id await_leader() {
+    REQUIRE(run_until([this] { return bool{leader()}; }, 30s));
+    return leader();
+  }
+
+  void write(server_id at) {
+    auto done = std::make_shared<bool>(false);
+    submit(at, one, request_kind::command, to_bytes("put a 1"), 5s,
+           [=](const outcome& x) { *done = x.code == errc::none; });
+    REQUIRE(run_until([&] { return *done; }, 10s));
+  }
+};
+
+} // namespace
+
+TEST_CASE("the last member names those that are missing for a majority") {
+  asked_cluster sim{seeded(3)};
+  sim.start_all();
+  auto last = sim.await_leader();
+  std::vector<server_id> others;
+  for (auto id : sim.ids())
+    if (id != last) {
+      sim.crash(id, crash_kind::process);
+      others.push_back(id);
+    }
+  CHECK(sim.await(last, "no_majority") == others);
+}
+
+TEST_CASE("a member whose log is too short learns why it gets no vote") {
+  asked_cluster sim{seeded(4)};
+  // Member 3 remembers the leader for a minute, and hardly ever campaigns.
+  auto patient = sim.usual_settings();
+  patient.election_timeout = 60s;
+  patient.election_jitter = 6000s;
+  sim.set_settings(server_id{3}, patient);
+  sim.start_all();
+  auto leader = sim.await_leader();
+  REQUIRE(leader != server_id{3});
+  server_id behind{3 - leader.value};
+  sim.write(leader);
+  sim.crash(behind, crash_kind::process);
+  sim.write(leader);
+  sim.crash(leader, crash_kind::process);
+  sim.start(behind);
+  std::vector<server_id> third{server_id{3}};
+  CHECK(sim.await(behind, "vote_refused_has_leader") == third);
+  sim.run_for(60s);
+  CHECK(sim.await(behind, "vote_refused_newer_log") == third);
+}
+
+TEST_CASE("a member notices that its own disk hangs") {
+  asked_cluster sim{seeded(5)};
+  sim.start_all();
+  auto leader = sim.await_leader();
+  server_id follower{leader.value % 3 + 1};
+  sim.stall_disk(follower);
+  sim.write(leader);
+  sim.await(follower, "disk_stuck");
+  sim.release_disk(follower);
+  sim.run_for(1s);
+  CHECK(sim.explanation_of(follower).empty());
+}
+
+TEST_CASE("a member without a cluster names whom it cannot reach") {
+  auto cfg = seeded(6);
+  cfg.formed = false;
+  asked_cluster sim{cfg};
+  sim.start(server_id{1});
+  auto missing = sim.await(server_id{1}, "unreachable");
+  CHECK(missing == std::vector{server_id{2}, server_id{3}});
+  CHECK(sim.explanation_of(server_id{1}).front().code == "no_cluster");
+}
+
+TEST_CASE("a member that the leader does not hear names the leader") {
+  asked_cluster sim{seeded(7)};
+  sim.start_all();
+  auto leader = sim.await_leader();
+  server_id follower{leader.value % 3 + 1};
+  sim.write(follower);
+  sim.network().cut(follower, leader);
+  CHECK(sim.await(follower, "leader_unreachable") == std::vector{leader});
+}
+
+TEST_CASE("a learner notices that its leader is silent") {
+  asked_cluster sim{seeded(8)};
+  sim.start_all();
+  auto leader = sim.await_leader();
+  server_id learner{leader.value % 3 + 1};
+  sim.change(leader, one, {change_kind::demote, {{learner, {}}}, {}, false},
+             false, 5s, [](const members_changed&) { /* nop */ });
+  sim.run_for(1s);
+  sim.network().cut(leader, learner);
+  CHECK(sim.await(learner, "leader_unreachable") == std::vector{leader});
+}
+
+TEST_CASE("the leader stays reachable when idle, and over a reconnect") {
+  asked_cluster sim{seeded(9)};
+  sim.start_all();
+  auto leader = sim.await_leader();
+  server_id follower{leader.value % 3 + 1};
+  sim.write(follower);
+  size_t unreachable = 0;
+  for (auto i = 1; i <= 1000; ++i) {
+    if (i % 200 == 0)
+      sim.network().break_connections(follower, leader);
+    sim.ask_status(follower, one, [&](const status& x) {
+      unreachable += x.symptoms.is_leader_unreachable ? 1 : 0;
+    });
+    sim.run_for(10ms);
+  }
+  CHECK(unreachable == 0);
+}

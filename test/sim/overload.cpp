@@ -1,0 +1,128 @@
+// Clients that write more than the links of a cluster carry.
+
+#include "fixtures/sim_fixture.hpp"
+
+#include <doctest/doctest.h>
+
+#include <map>
+#include <string>
+#include <vector>
+
+using namespace caf::raft;
+using namespace caf::raft::testing;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr group_id group{1};
+
+/// The links from the leader, or to it, carry 128 KB a second.
+struct overloaded_cluster : sim_cluster {
+  std::map<errc, size_t> outcomes;
+
+  explicit overloaded_cluster(bool to_leader, size_t members = 3,
+                              uint64_t seed = 11)
+    : sim_cluster(make_settings(members, seed)) {
+    start_and_elect(*this);
+    run_for(1s);
+    auto first = leader(group);
+    for (auto id : ids())
+      if (id != first)
+        network().limit_rate(to_leader ? id : first, to_leader ? first : id,
+                             128'000);
+  }
+
+  static cluster_settings make_settings(size_t members, uint64_t seed) {
+    cluster_settings result;
+    result.members = members;
+    result.seed = seed;
+    return result;
+  }
+
+  void write(server_id at, const std::string& value) {
+    submit(at, group, request_kind::command, to_bytes("put k " + value), 5s,
+           [this](const outcome& x) { ++outcomes[x.code]; });
+  }
+
+  /// Writes 512 KB a second, at these members in turn.
+  void write_for(timespan time, const std::vector<server_id>& at, size_t size) {
+    std::string value(size, 'x');
+    auto pause = timespan{1s} * static_cast<int64_t>(size) / 512'000;
+    size_t turn = 0;
+    for (auto end = now() + time; now() < end; run_for(pause))
+      write(at[turn++ % at.size()], value);
+  }
+};
+
+} // namespace
+
+TEST_CASE("an overloaded cluster commits as much as its links carry and "
+          "refuses the rest") {
+  enum class clients_of { leader, follower, all } where = clients_of::all;
+  size_t members = 3;
+  size_t size = 64'000;
+  uint64_t seed = 11;
+  SUBCASE("for clients of the leader") {
+    where = clients_of::leader;
+  }
+  SUBCASE("for clients of another member") {
+    where = clients_of::follower;
+  }
+  SUBCASE("for clients of all members") {
+    // nop
+  }
+  SUBCASE("for small commands at all members") {
+    size = 8'000;
+  }
+  // Only in about half of these runs does a command reach the leader too late.
+  for (uint64_t run = 1; run <= 6; ++run) {
+    auto name = "for clients of seven members, run " + std::to_string(run);
+    SUBCASE(name.c_str()) {
+      members = 7;
+      seed = run;
+    }
+  }
+  overloaded_cluster sim{false, members, seed};
+  auto first = sim.leader(group);
+  auto at = sim.ids();
+  if (where == clients_of::leader)
+    at = {first};
+  else if (where == clients_of::follower)
+    at = {first == at[0] ? at[1] : at[0]};
+  // Longer than any request waits. Only the second half is representative.
+  sim.write_for(30s, at, size);
+  sim.outcomes.clear();
+  sim.write_for(30s, at, size);
+  // Three quarters of what the links carry.
+  CHECK(sim.outcomes[errc::none] * size > 30 * 96'000);
+  CHECK(sim.outcomes[errc::overloaded] > 100);
+  CHECK(sim.outcomes[errc::outcome_unknown] == 0);
+  CHECK(sim.leader(group) == first);
+  // No commands are left whose clients have given up.
+  REQUIRE(sim.run_until([&] { return sim.open_requests() == 0; }, 5s));
+  auto committed = sim.view(first).commit_index;
+  sim.run_for(10s);
+  CHECK(sim.view(first).commit_index == committed);
+}
+
+TEST_CASE("commands that queue before the answers of followers do not depose "
+          "the leader") {
+  overloaded_cluster sim{true};
+  auto first = sim.leader(group);
+  auto term = sim.view(first).term;
+  // Each link would need eight seconds. While a large message arrives, its
+  // sender counts as alive, but these are small.
+  std::string value(1000, 'x');
+  for (int i = 0; i < 1000; ++i)
+    for (auto id : sim.ids())
+      if (id != first) {
+        sim.write(id, value);
+        sim.run_for(10us);
+      }
+  REQUIRE(sim.run_until([&] { return sim.open_requests() == 0; }, 10s));
+  CHECK(sim.leader(group) == first);
+  CHECK(sim.view(first).term == term);
+  CHECK(sim.outcomes[errc::none] > 200);
+  CHECK(sim.outcomes[errc::overloaded] > 200);
+  CHECK(sim.outcomes[errc::outcome_unknown] == 0);
+}
