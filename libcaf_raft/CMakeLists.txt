@@ -1,6 +1,5 @@
-# One library, built layer by layer. Each layer is an object library that sees only
-# the lower ones, and its tests link no others: a call upwards does not link.
-# (scripts/check-layers checks the includes.)
+# One library, built layer by layer. Each folder is an object library. scripts/check-layers
+# refuses an include upwards, and the targets link_LAYER refuse a call upwards.
 
 # Precompiled for the library and for kvnode: without CAF, and with it.
 set(headers <fmt/format.h> <algorithm> <charconv> <chrono> <deque> <filesystem>
@@ -12,52 +11,74 @@ caf_raft_add_precompiled(
 set_target_properties(caf_raft_std_headers caf_raft_actor_headers
                       PROPERTIES POSITION_INDEPENDENT_CODE ON)
 
+# Adds caf_raft_NAME with the sources of the folder NAME, or with those given. It may call
+# the layers that it is ABOVE, and all below them. A COLD layer is optimized less.
+#
+#     caf_raft_add_layer(NAME [COLD] [SOURCES FILE...] [ABOVE LAYER...] [LINK LIBRARY...])
 function(caf_raft_add_layer name)
-  cmake_parse_arguments(PARSE_ARGV 1 layer "" HEADERS "SOURCES;LINK")
-  if(NOT layer_HEADERS)
-    set(layer_HEADERS caf_raft_std_headers)
+  cmake_parse_arguments(PARSE_ARGV 1 layer COLD "" "SOURCES;ABOVE;LINK")
+  set(target caf_raft_${name})
+  if(NOT layer_SOURCES)
+    caf_raft_collect_sources(layer_SOURCES caf/raft/${name}/*.cpp caf/raft/${name}/*/*.cpp)
   endif()
-  add_library(caf_raft_${name} OBJECT ${layer_SOURCES})
-  set_target_properties(caf_raft_${name} PROPERTIES
-                        POSITION_INDEPENDENT_CODE ON)
-  target_link_libraries(caf_raft_${name} PUBLIC ${layer_LINK})
-  caf_raft_target_precompiled_by(caf_raft_${name} ${layer_HEADERS})
-  caf_raft_target_joined(caf_raft_${name})
+  list(TRANSFORM layer_ABOVE PREPEND caf_raft_)
+  set(layers ${target})
+  foreach(lower ${layer_ABOVE})
+    get_target_property(more ${lower} CAF_RAFT_LAYERS)
+    list(APPEND layers ${more})
+  endforeach()
+  list(REMOVE_DUPLICATES layers)
+
+  add_library(${target} OBJECT ${layer_SOURCES})
+  set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON
+                                             CAF_RAFT_LAYERS "${layers}")
+  target_link_libraries(${target} PUBLIC ${layer_ABOVE} ${layer_LINK})
+  if(caf_raft_compat IN_LIST layers)
+    caf_raft_target_precompiled_by(${target} caf_raft_actor_headers)
+  else()
+    caf_raft_target_precompiled_by(${target} caf_raft_std_headers)
+  endif()
+  caf_raft_target_joined(${target})
+  if(layer_COLD)
+    caf_raft_target_quickly_built(${target})
+  endif()
+
+  # Links the layer without those above it. Sanitizers leave symbols of their own undefined.
+  if(CAF_RAFT_TESTS AND NOT CAF_RAFT_SANITIZE)
+    add_library(link_${name} MODULE)
+    target_link_libraries(link_${name} PRIVATE ${layers})
+    target_link_options(link_${name} PRIVATE LINKER:--no-undefined,--strip-all)
+  endif()
 endfunction()
 
 caf_raft_collect_sources(data caf/raft/*.cpp caf/raft/data/*.cpp
                          caf/raft/detail/*.cpp caf/raft/backup/*.cpp)
-caf_raft_collect_sources(core caf/raft/core/*.cpp caf/raft/core/*/*.cpp)
-caf_raft_collect_sources(cluster caf/raft/cluster/*.cpp)
-caf_raft_collect_sources(storage caf/raft/storage/*.cpp)
-caf_raft_collect_sources(wire caf/raft/wire/*.cpp)
-caf_raft_collect_sources(actors caf/raft/server/*.cpp caf/raft/node/*.cpp
-                         caf/raft/offline/*.cpp caf/raft/net/*.cpp caf/raft/remote/*.cpp
-                         caf/raft/compat/*.cpp caf/raft/support/*.cpp caf/raft/catalog/*.cpp
-                         caf/raft/handle/*.cpp caf/raft/recovery/*.cpp)
-caf_raft_collect_sources(testing caf/raft/testing/*/*.cpp)
-
-caf_raft_add_layer(data SOURCES ${data}
-                   LINK fmt::fmt PkgConfig::CAF_RAFT_ISAL)
+caf_raft_add_layer(data SOURCES ${data} LINK fmt::fmt PkgConfig::CAF_RAFT_ISAL)
 target_include_directories(caf_raft_data PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-caf_raft_add_layer(core SOURCES ${core} LINK caf_raft_data)
-caf_raft_add_layer(cluster SOURCES ${cluster} LINK caf_raft_core)
-caf_raft_add_layer(storage SOURCES ${storage}
-                   LINK caf_raft_data PkgConfig::CAF_RAFT_LMDB)
-caf_raft_add_layer(wire SOURCES ${wire} LINK caf_raft_data CapnProto::capnp)
+caf_raft_add_layer(core ABOVE data)
+caf_raft_add_layer(cluster ABOVE core)
+caf_raft_add_layer(storage ABOVE data LINK PkgConfig::CAF_RAFT_LMDB)
+caf_raft_add_layer(wire ABOVE data LINK CapnProto::capnp)
 caf_raft_target_schema(caf_raft_wire raft code members node configuration)
-caf_raft_add_layer(
-  actors SOURCES ${actors} HEADERS caf_raft_actor_headers
-  LINK caf_raft_cluster caf_raft_storage caf_raft_wire CAF::core CAF::io OpenSSL::SSL)
+caf_raft_add_layer(support ABOVE data LINK OpenSSL::SSL)
+caf_raft_add_layer(compat ABOVE data LINK CAF::core CAF::io)
+caf_raft_add_layer(handle ABOVE compat support cluster storage wire)
+caf_raft_add_layer(server ABOVE handle)
+caf_raft_add_layer(net ABOVE handle)
+caf_raft_add_layer(offline COLD ABOVE server net)
+caf_raft_add_layer(remote ABOVE offline)
+caf_raft_add_layer(catalog COLD ABOVE remote)
+caf_raft_add_layer(node ABOVE catalog)
+caf_raft_add_layer(recovery COLD ABOVE node)
 
 # caf_raft_add_library(NAME [SHARED EXCLUDE_FROM_ALL]): the library from the
 # objects of all layers.
 function(caf_raft_add_library name)
-  add_library(
-    ${name} ${ARGN}
-    $<TARGET_OBJECTS:caf_raft_data> $<TARGET_OBJECTS:caf_raft_core>
-    $<TARGET_OBJECTS:caf_raft_cluster> $<TARGET_OBJECTS:caf_raft_storage>
-    $<TARGET_OBJECTS:caf_raft_wire> $<TARGET_OBJECTS:caf_raft_actors>)
+  # The cold layers come last, since the linker keeps the first copy of each template.
+  set(objects data core cluster storage wire support compat handle server net remote node
+              offline catalog recovery)
+  list(TRANSFORM objects REPLACE ".+" "$<TARGET_OBJECTS:caf_raft_\\0>")
+  add_library(${name} ${ARGN} ${objects})
   add_library(caf_raft::${name} ALIAS ${name})
   target_compile_features(${name} PUBLIC cxx_std_20)
   target_include_directories(
@@ -83,6 +104,7 @@ target_include_directories(caf_raft_base PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(caf_raft_base PUBLIC fmt::fmt PkgConfig::CAF_RAFT_ISAL)
 
 # The simulation: the same actors on virtual time, a seeded network and disk.
+caf_raft_collect_sources(testing caf/raft/testing/*/*.cpp)
 add_library(caf_raft_test ${testing})
 add_library(caf_raft::caf_raft_test ALIAS caf_raft_test)
 target_link_libraries(caf_raft_test PUBLIC caf_raft)
@@ -99,21 +121,26 @@ if(CAF_RAFT_ADMIN)
   find_package(Boost 1.74 REQUIRED) # Beast, headers only
   # By itself, since kvnode's store uses it without CAF.
   caf_raft_add_layer(text SOURCES caf/raft/http/text.cpp
-                     LINK caf_raft_data Boost::headers CapnProto::kj)
-  caf_raft_collect_sources(admin caf/raft/http/*.cpp caf/raft/admin/*.cpp)
-  list(FILTER admin EXCLUDE REGEX "/http/text.cpp$")
-  add_library(caf_raft_admin ${admin} $<TARGET_OBJECTS:caf_raft_text>)
+                     ABOVE data LINK Boost::headers CapnProto::kj)
+  caf_raft_collect_sources(http caf/raft/http/*.cpp)
+  list(FILTER http EXCLUDE REGEX "/http/text.cpp$")
+  caf_raft_add_layer(http SOURCES ${http} ABOVE text recovery
+                     LINK nlohmann_json::nlohmann_json PkgConfig::CAF_RAFT_NGHTTP2)
+  caf_raft_collect_sources(admin caf/raft/admin/*.cpp)
+  caf_raft_add_layer(admin_routes COLD SOURCES ${admin} ABOVE http
+                     LINK PkgConfig::CAF_RAFT_PROMETHEUS)
+  target_compile_definitions(caf_raft_admin_routes
+                             PRIVATE CAF_RAFT_VERSION="${PROJECT_VERSION}")
+  caf_raft_target_embedded_list(caf_raft_admin_routes admin_console
+                                ${CMAKE_CURRENT_SOURCE_DIR}/caf/raft/admin/console)
+  add_library(caf_raft_admin $<TARGET_OBJECTS:caf_raft_text> $<TARGET_OBJECTS:caf_raft_http>
+                             $<TARGET_OBJECTS:caf_raft_admin_routes>)
   add_library(caf_raft::admin ALIAS caf_raft_admin)
   set_target_properties(caf_raft_admin PROPERTIES EXPORT_NAME admin)
   target_link_libraries(
     caf_raft_admin PUBLIC caf_raft nlohmann_json::nlohmann_json
     PRIVATE $<BUILD_INTERFACE:Boost::headers> PkgConfig::CAF_RAFT_NGHTTP2
             PkgConfig::CAF_RAFT_PROMETHEUS)
-  target_compile_definitions(caf_raft_admin PRIVATE CAF_RAFT_VERSION="${PROJECT_VERSION}")
-  caf_raft_target_embedded_list(caf_raft_admin admin_console
-                                ${CMAKE_CURRENT_SOURCE_DIR}/caf/raft/admin/console)
-  caf_raft_target_precompiled_by(caf_raft_admin caf_raft_actor_headers)
-  caf_raft_target_joined(caf_raft_admin)
   list(APPEND libraries caf_raft_admin)
 endif()
 
