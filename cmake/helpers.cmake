@@ -230,6 +230,17 @@ function(caf_raft_include_files file)
   file(CONFIGURE OUTPUT ${file} CONTENT "${lines}" @ONLY)
 endfunction()
 
+# Sets the variable to the size of equal groups that have about `wanted` of `count` files
+# each. A small last group would cost almost as much as a full one.
+function(caf_raft_group_size variable count wanted)
+  math(EXPR groups "(${count} + ${wanted} / 2) / ${wanted}")
+  if(groups EQUAL 0)
+    set(groups 1)
+  endif()
+  math(EXPR size "(${count} + ${groups} - 1) / ${groups}")
+  set(${variable} ${size} PARENT_SCOPE)
+endfunction()
+
 # Compiles several files of a library together, since the headers that they include take
 # longer to compile than their own code. Their helpers in unnamed namespaces need
 # different names. CMake's UNITY_BUILD would include them by absolute paths.
@@ -243,8 +254,9 @@ function(caf_raft_target_joined target)
   endif()
   set_source_files_properties(${sources} PROPERTIES HEADER_FILE_ONLY ON)
   math(EXPR last "${count} - 1")
-  foreach(first RANGE 0 ${last} ${CAF_RAFT_JOIN_SIZE})
-    list(SUBLIST sources ${first} ${CAF_RAFT_JOIN_SIZE} group)
+  caf_raft_group_size(size ${count} ${CAF_RAFT_JOIN_SIZE})
+  foreach(first RANGE 0 ${last} ${size})
+    list(SUBLIST sources ${first} ${size} group)
     set(file ${CMAKE_CURRENT_BINARY_DIR}/unity_${target}_${first}.cxx)
     caf_raft_include_files(${file} ${group})
     target_sources(${target} PRIVATE ${file})
@@ -305,9 +317,11 @@ function(caf_raft_join_tests variable name)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${ARGN})
   # Tests have more code for each header than a library.
   math(EXPR group_size "${CAF_RAFT_JOIN_SIZE} * 2 / 3")
-  if(group_size LESS 8)
-    set(group_size 8)
+  if(group_size LESS 12)
+    set(group_size 12)
   endif()
+  list(LENGTH ARGN count)
+  caf_raft_group_size(group_size ${count} ${group_size})
   set(directory ${CMAKE_CURRENT_BINARY_DIR}/joined)
   set(result)
   set(support)
