@@ -1,11 +1,12 @@
 cmake_minimum_required(VERSION 3.25)
 
-# A plain `cmake -B build` gives the same build as scripts/test: optimized, with line
-# numbers. Our own assertions (assert.hpp) are on in every build. As a part of another
-# project (PROJECT_IS_TOP_LEVEL is off) we leave these choices to that project.
+# A plain `cmake -B build` gives the same build as scripts/test: optimized, with the names
+# of functions but no line numbers. Our own assertions (assert.hpp) are on in every build,
+# and name their place. As a part of another project (PROJECT_IS_TOP_LEVEL is off) we leave
+# these choices to that project.
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR AND NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Kind of build" FORCE)
-  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG" CACHE STRING
+  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -DNDEBUG" CACHE STRING
       "Flags of a RelWithDebInfo build")
 endif()
 
@@ -72,8 +73,8 @@ if(PROJECT_IS_TOP_LEVEL)
     add_link_options(-fuse-ld=mold)
   endif()
 else()
-  # Debug information, if the parent project wants it, would be most of the output. As in
-  # our own build, it has line numbers, but no variables.
+  # Debug information, if the parent project wants it, would be most of the output. So
+  # it has line numbers, but no variables.
   add_compile_options($<$<CONFIG:Debug,RelWithDebInfo>:-g1> -gz)
   # The parent project may hide its symbols, but applications need ours.
   if(BUILD_SHARED_LIBS)

@@ -69,7 +69,7 @@ target_include_directories(kvnode_api_etcd SYSTEM PUBLIC ${generated})
 
 caf_raft_add_kvnode_folder(serve kvnode_api_etcd kvnode_jobs kvnode_offline kvnode_options)
 # These leave their work to other folders, and CLI11 takes long to optimize.
-foreach(folder process options offline commands serve)
+foreach(folder capacity jobs backup archive process options offline commands serve)
   caf_raft_target_quickly_built(kvnode_${folder})
 endforeach()
 
