@@ -106,7 +106,7 @@ struct Request {
     revoke @3 :Lease;
     expire @4 :Lease;
     compact @5 :UInt64;
-    card @6 :Card;
+    memberRecord @6 :MemberRecord;
     describeLease @7 :Lease;
     listLeases @8 :Void;
     describeStore @9 :Void;
@@ -211,7 +211,7 @@ struct Lease {
   wantsKeys @5 :Bool;
 }
 
-struct Card {
+struct MemberRecord {
   id @0 :UInt64;
   name @1 :Data;
   clientUrls @2 :Data;
@@ -269,7 +269,7 @@ struct Result {
   transaction @3 :PartResult;
   leases @4 :List(LeaseRecord);
   due @5 :List(Lease);
-  members @6 :List(Card);
+  members @6 :List(MemberRecord);
   keys @7 :UInt64;
   liveBytes @8 :UInt64;
   historyBytes @9 :UInt64;

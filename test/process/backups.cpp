@@ -121,7 +121,7 @@ void add_ballast(const cluster& servers, size_t megabytes) {
 void start(cluster& servers) {
   servers.start_all();
   servers.await_leader();
-  await_cards(servers);
+  await_member_records(servers);
 }
 
 std::vector<std::string> files_in(const std::string& directory,

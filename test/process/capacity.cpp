@@ -127,7 +127,7 @@ TEST_CASE("a client that writes without end does not exhaust the memory") {
   for (size_t id = 1; id <= servers.size(); ++id)
     servers.use_program(id, program);
   servers.start_all();
-  await_cards(servers);
+  await_member_records(servers);
   write_until_done(servers, "a", "kept");
   auto sizes = short_run() ? std::vector<size_t>{300'000}
                            : std::vector<size_t>{30, 700'000, 3000, 30};
@@ -165,7 +165,7 @@ TEST_CASE("a client that writes without end does not exhaust the memory") {
 TEST_CASE("deletes work on a full disk, also after a restart") {
   cluster servers{{.members = 1, .faulty_disks = true}};
   servers.start(1);
-  await_cards(servers);
+  await_member_records(servers);
   auto client = servers.client(1);
   for (int i = 0; i < 20; ++i)
     write_until_done(servers, std::to_string(i), "v");

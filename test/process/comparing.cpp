@@ -24,7 +24,7 @@ void restart_with(cluster& servers, const std::vector<std::string>& args) {
 void make_last_member_diverge(cluster& servers) {
   servers.start_all();
   servers.await_leader();
-  await_cards(servers);
+  await_member_records(servers);
   write_until_done(servers, "lost", "value");
   auto page = servers.client(servers.await_leader()).get("/log?limit=1000");
   auto entries = json::parse(page.body).at("entries");

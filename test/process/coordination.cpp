@@ -84,7 +84,7 @@ TEST_CASE("kvctl holds a lock until its job has ended, and leaves other "
           "processes alone") {
   cluster servers{{.members = 1}};
   servers.start_all();
-  await_cards(servers);
+  await_member_records(servers);
   temporary_directory home;
   auto has = [&](const char* name) {
     return std::filesystem::exists(home.path() + "/" + name);
@@ -120,7 +120,7 @@ TEST_CASE(
   "a contender that leaves before its key is written does not block the lock") {
   cluster servers{{.members = 1}};
   servers.start_all();
-  await_cards(servers);
+  await_member_records(servers);
   auto client = servers.client(1);
   auto lock = [](int lease) {
     return R"({"name":"bg==","lease":)" + std::to_string(lease) + "}";

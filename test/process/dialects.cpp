@@ -186,7 +186,7 @@ TEST_CASE(
     cluster servers{options};
     servers.start_all();
     servers.await_leader();
-    await_cards(servers);
+    await_member_records(servers);
     auto url = [&](size_t id) {
       return "http://localhost:" + std::to_string(servers.http_port(id));
     };

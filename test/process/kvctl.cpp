@@ -357,7 +357,7 @@ TEST_CASE("kvctl support collects all members, with the audit log and without "
   cluster servers{{.secured = true, .args = {"--log-level", "error"}}};
   servers.start_all();
   auto leader = servers.await_leader();
-  await_cards(servers);
+  await_member_records(servers);
   temporary_directory home;
   std::ofstream{home.path() + "/token"} << servers.access().token;
   auto next = leader % 3 + 1;

@@ -134,7 +134,7 @@ struct proxied_member {
   void check_watches() {
     if (!installed("/usr/bin/etcdctl") || !installed("/usr/bin/curl"))
       return;
-    await_cards(servers);
+    await_member_records(servers);
     REQUIRE(http_client{port}.put("/kv/a", "seen").status == 204);
     auto url = "http://127.0.0.1:" + std::to_string(port);
     std::vector<std::string> commands[]

@@ -31,7 +31,7 @@ struct archived_store {
     : servers(options_for(members, listens_first)) {
     servers.start_all();
     servers.await_leader();
-    await_cards(servers);
+    await_member_records(servers);
     await("a base", [&] { return run("kvnode archive archive").code == 0; });
   }
 

@@ -109,7 +109,7 @@ TEST_CASE("a requested snapshot is on disk when it is acknowledged") {
   cluster servers{{.args = quick_timing()}};
   servers.start_all();
   auto leader = servers.await_leader();
-  await_cards(servers);
+  await_member_records(servers);
   write_many(servers, leader, 30, 7, 10);
   auto answer = servers.client(leader).post("/snapshot", "");
   REQUIRE(answer.status == 200);

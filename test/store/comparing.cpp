@@ -174,7 +174,7 @@ TEST_CASE("the snapshot of a disputed member gives it no majority") {
   for (auto i = 0; i < 2; ++i) {
     x.sim.start(third);
     x.sim.run_for(20s);
-    REQUIRE(x.has_stray_card(third));
+    REQUIRE(x.has_stray_record(third));
     CHECK(x.news_at(right).verdict.hashes.size() == 3);
     CHECK(conclusion_of(x.news_at(right).verdict) == comparison_result::split);
     x.sim.crash(third, crash_kind::process);

@@ -79,7 +79,7 @@ bool adds_no_data(raft::bytes_view command) {
          || std::holds_alternative<expire_lease>(request)
          || std::holds_alternative<renew_lease>(request)
          || std::holds_alternative<compact_history>(request)
-         || std::holds_alternative<member_card>(request);
+         || std::holds_alternative<member_record>(request);
 }
 
 } // namespace kvnode

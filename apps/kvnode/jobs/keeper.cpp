@@ -21,8 +21,8 @@ constexpr auto pause_when_idle = 1s;
 constexpr auto pause_with_leases = 200ms;
 /// Limits how far history can grow beyond its size before the leader notices.
 constexpr auto pause_after_commit = 50ms;
-/// Clients that discover members wait for their cards.
-constexpr auto pause_without_card = 5ms;
+/// Clients that discover members wait for their member records.
+constexpr auto pause_without_member_record = 5ms;
 
 /// A leader of 0.3.0 never tells the ages of the leases.
 constexpr auto longest_wait_for_ages = 3s;
@@ -55,7 +55,8 @@ public:
   void on(const raft::group_event& x) {
     committed_ = x.commit_index;
     if (x.kind == raft::group_event::kind_t::commit)
-      return look_within(has_card_ ? pause_after_commit : pause_without_card);
+      return look_within(has_member_record_ ? pause_after_commit
+                                            : pause_without_member_record);
     // Its role comes first. Until it is known as the leader, no lease can be renewed.
     leads_ = x.role == raft::role_name::leader && x.leader;
     news_.term = x.term;
@@ -67,14 +68,14 @@ public:
   void on(const raft::status_report& x) {
     news_.cluster = x.value.cluster;
     tell();
-    remove_former_cards(x.value);
+    remove_former_member_records(x.value);
   }
 
   void on(const raft::outcome& x) {
     if (x.id == barrier_) {
       barrier_ = {};
       news_.has_caught_up = x.code == raft::errc::none;
-      look_within(news_.has_caught_up ? pause_without_card
+      look_within(news_.has_caught_up ? pause_without_member_record
                                       : pause_after_commit);
       return tell();
     }
@@ -125,14 +126,15 @@ private:
     if (!present.has_history)
       return;
     history_.note(raft::now(self_), present.newest);
-    has_card_ = has_card_ && is_up_to_date(told_, own_limits());
-    if (!has_card_ && news_.has_leader)
-      announce_card();
+    has_member_record_ = has_member_record_
+                         && is_up_to_date(told_, own_limits());
+    if (!has_member_record_ && news_.has_leader)
+      announce_member_record();
     renew_sessions();
     if (leads_) {
       end_leases();
       limit_history();
-      look_at_cards();
+      look_at_member_records();
     } else if (news_.has_leader) {
       follow_leader();
     }
@@ -158,11 +160,11 @@ private:
     raft::wake_at(self_, when, keeper_alarm{});
   }
 
-  void announce_card() {
-    if (card_.open > 0)
+  void announce_member_record() {
+    if (member_record_.open > 0)
       return;
-    // A local copy could show a card that a later entry has replaced.
-    send(card_, raft::request_kind::query, describe_store{},
+    // A local copy could show a member record that a later entry has replaced.
+    send(member_record_, raft::request_kind::query, describe_store{},
          [this](const store_result& x, raft::index_t) {
            auto limits = own_limits();
            auto found = std::ranges::find_if(x.members, [&](auto& y) {
@@ -170,11 +172,11 @@ private:
                     && y.client_urls == cfg_.client_urls
                     && is_up_to_date(y.limits, limits);
            });
-           has_card_ = found != x.members.end();
-           if (has_card_)
+           has_member_record_ = found != x.members.end();
+           if (has_member_record_)
              told_ = found->limits;
            else
-             send_card(own_card(), [](auto) {});
+             send_member_record(own_member_record(), [](auto) {});
          });
   }
 
@@ -183,38 +185,39 @@ private:
   }
 
   /// The limits of a member must not outlive it.
-  void look_at_cards() {
-    if (!cfg_.limits || cards_.open > 0 || cards_.seen >= committed_
-        || raft::now(self_) < next_look_at_cards_)
+  void look_at_member_records() {
+    if (!cfg_.limits || member_records_.open > 0
+        || member_records_.seen >= committed_
+        || raft::now(self_) < next_look_at_member_records_)
       return;
-    next_look_at_cards_ = raft::now(self_) + pause_when_idle;
-    send(cards_, raft::request_kind::local_query, describe_store{},
+    next_look_at_member_records_ = raft::now(self_) + pause_when_idle;
+    send(member_records_, raft::request_kind::local_query, describe_store{},
          [this](const store_result& x, raft::index_t seen) {
-           cards_.seen = seen;
-           card_owners_.clear();
+           member_records_.seen = seen;
+           member_record_owners_.clear();
            for (auto& y : x.members)
-             card_owners_.push_back(y.id);
+             member_record_owners_.push_back(y.id);
            raft::post(self_, group_, raft::get_status{.reply_to = me()});
          });
   }
 
-  /// A card comes after the entry that has added its member, and ids are not used
+  /// A member record comes after the entry that has added its member, and ids are not used
   /// again. So if a later, committed configuration lacks the member, it is gone.
-  void remove_former_cards(const raft::status& x) {
+  void remove_former_member_records(const raft::status& x) {
     // Without a result, the next look tries again.
-    auto seen = std::exchange(cards_.seen, {});
+    auto seen = std::exchange(member_records_.seen, {});
     if (!x.members.value || x.members.index > x.commit_index
         || x.commit_index < seen)
-      return card_owners_.clear();
+      return member_record_owners_.clear();
     auto is_member = [&](raft::server_id id) {
       return std::ranges::any_of(x.members.value->members,
                                  [&](auto& y) { return y.id == id; });
     };
-    std::erase_if(card_owners_, is_member);
-    if (card_owners_.empty())
-      cards_.seen = seen;
-    for (auto id : std::exchange(card_owners_, {}))
-      send(cards_, raft::request_kind::command, member_card{id},
+    std::erase_if(member_record_owners_, is_member);
+    if (member_record_owners_.empty())
+      member_records_.seen = seen;
+    for (auto id : std::exchange(member_record_owners_, {}))
+      send(member_records_, raft::request_kind::command, member_record{id},
            [](auto&, auto) {});
   }
 
@@ -248,11 +251,12 @@ private:
     if (x.lease_count == 0 || now >= *ages_.give_up_at
         || (ages_.asked_at && x.aged_at > ages_.asked_at))
       return await_ages(false);
-    if (ages_.asked_at || card_.open > 0)
+    if (ages_.asked_at || member_record_.open > 0)
       return look_within(pause_after_commit);
-    auto card = own_card();
-    card.wants_lease_ages = true;
-    send_card(card, [this](raft::index_t entry) { ages_.asked_at = entry; });
+    auto record = own_member_record();
+    record.wants_lease_ages = true;
+    send_member_record(record,
+                       [this](raft::index_t entry) { ages_.asked_at = entry; });
   }
 
   void await_ages(bool on) {
@@ -260,31 +264,31 @@ private:
     if (std::exchange(news_.awaits_lease_ages, on) != on)
       tell();
     if (on)
-      look_within(pause_without_card);
+      look_within(pause_without_member_record);
   }
 
-  member_card own_card() const {
+  member_record own_member_record() const {
     return {cfg_.id, cfg_.name, cfg_.client_urls, own_limits()};
   }
 
   /// @param then Gets its entry.
-  void send_card(const member_card& card,
-                 const std::function<void(raft::index_t)>& then) {
-    send(card_, raft::request_kind::command, card,
-         [this, then, limits = card.limits](auto&, raft::index_t entry) {
+  void send_member_record(const member_record& record,
+                          const std::function<void(raft::index_t)>& then) {
+    send(member_record_, raft::request_kind::command, record,
+         [this, then, limits = record.limits](auto&, raft::index_t entry) {
            told_ = limits;
-           has_card_ = true;
+           has_member_record_ = true;
            then(entry);
          });
   }
 
   void tell_ages(const std::vector<lease_age>& ages, raft::term_t term) {
-    if (ages.empty() || card_.open > 0)
+    if (ages.empty() || member_record_.open > 0)
       return;
-    auto card = own_card();
-    card.lease_ages = ages;
-    card.timed_in = term;
-    send_card(card, [](auto) {});
+    auto record = own_member_record();
+    record.lease_ages = ages;
+    record.timed_in = term;
+    send_member_record(record, [](auto) {});
   }
 
   void end_leases() {
@@ -385,14 +389,14 @@ private:
   /// Zero unless one is under way.
   raft::request_id barrier_{};
 
-  job card_;
-  bool has_card_ = false;
+  job member_record_;
+  bool has_member_record_ = false;
   member_limits told_;
 
-  job cards_;
-  raft::time_point next_look_at_cards_{};
-  /// Of the state at `cards_.seen`.
-  std::vector<raft::server_id> card_owners_;
+  job member_records_;
+  raft::time_point next_look_at_member_records_{};
+  /// Of the state at `member_records_.seen`.
+  std::vector<raft::server_id> member_record_owners_;
 
   job leases_;
   bool has_leases_ = false;

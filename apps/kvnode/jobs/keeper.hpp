@@ -24,7 +24,7 @@ struct group_news {
 };
 
 struct keeper_settings {
-  /// The content of this member's `member_card`.
+  /// The content of this member's `member_record`.
   raft::server_id id{};
   std::string name{};
   std::string client_urls{};
@@ -38,8 +38,9 @@ struct keeper_settings {
 };
 
 /// Starts the actor that sends a member's own commands, once the store runs version
-/// 2: its card and the renewals of sessions, and as a leader the ends of leases, the compactions
-/// of history and the removal of the cards of former members. It ends with the group.
+/// 2: its record and the renewals of sessions, and as a leader the ends of leases, the
+/// compactions of history and the removal of the records of former members. It ends with
+/// the group.
 ///
 /// It needs no proof of leadership, since its commands are harmless if they come late:
 /// an `expire_lease` names its term, and a revision that was old stays old.

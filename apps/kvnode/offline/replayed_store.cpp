@@ -102,7 +102,7 @@ void replayed_store::begin_anew(version_t revision, bool keeps_revisions) {
   }
   for (auto& [id, lease] : now.leases.all())
     now.leases.renew(id, revision - 1, std::chrono::steady_clock::now());
-  now.cards.clear();
+  now.member_records.clear();
   now.update_limits();
   now.history.set_bounds(
     {.compacted = revision, .newest = revision, .has_history = true});

@@ -25,9 +25,9 @@ public:
   /// @returns The reason if a member would stop at it.
   raft::result_of<raft::done> apply(const raft::entry& x);
 
-  /// Turns the state into the first one of a new cluster, in version 2, without cards
-  /// of members. `revision` becomes the newest revision, and the history begins there.
-  /// Each key was last written just before it, and keeps its `created`, by which
+  /// Turns the state into the first one of a new cluster, in version 2, without member
+  /// records of members. `revision` becomes the newest revision, and the history begins
+  /// there. Each key was last written just before it, and keeps its `created`, by which
   /// etcd's locks are ordered. So all earlier `If-Match` fail, and watches from earlier
   /// revisions are told that these are compacted.
   /// @pre `revision - 1` is above every entry that was applied. There is no view.

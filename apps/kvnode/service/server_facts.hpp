@@ -41,7 +41,7 @@ struct server_facts final : user_source {
   raft::timespan progress_interval = std::chrono::seconds(5);
   /// The history of this member's store. Null: it has none.
   std::shared_ptr<const change_source> changes{};
-  /// This member's card, which the store may not have yet. No name: unknown.
+  /// This member's record, which the store may not have yet. No name: unknown.
   std::string name{};
   std::string client_urls{};
   /// The largest value that a put may have, in bytes.

@@ -31,7 +31,7 @@ kv_loader::kv_loader(kv_content& of, store_clock clock)
 
 void kv_loader::write(raft::bytes_view from) {
   for (raft::bytes_view whole; next_ != item::end; begun_.clear()) {
-    auto has_texts = next_ == item::card || next_ == item::user
+    auto has_texts = next_ == item::member || next_ == item::user
                      || next_ == item::record
                      || (next_ == item::lease && has_owners_);
     if (!has_numbers_) {
@@ -77,7 +77,7 @@ size_t kv_loader::numbers_of_next() const {
       return bounds_.has_history ? 4 : 1;
     case item::lease:
       return has_owners_ ? 6 : 4;
-    case item::card:
+    case item::member:
       return has_limits_ ? 5 : 3;
     case item::user:
     case item::record:
@@ -117,15 +117,15 @@ void kv_loader::take_item(std::string_view first, std::string_view second) {
     take_head();
   } else if (next_ == item::lease) {
     take_lease(first);
-  } else if (next_ == item::card) {
+  } else if (next_ == item::member) {
     raft::server_id id{numbers_[2]};
-    auto& cards = fresh_->cards;
-    if (!cards.empty() && id <= cards.rbegin()->first)
+    auto& member_records = fresh_->member_records;
+    if (!member_records.empty() && id <= member_records.rbegin()->first)
       refuse("its members are not in order");
-    cards[id] = {std::string{first}, std::string{second}};
+    member_records[id] = {std::string{first}, std::string{second}};
     if (has_limits_)
-      cards[id].limits = {numbers_[3], numbers_[4]};
-    --cards_left_;
+      member_records[id].limits = {numbers_[3], numbers_[4]};
+    --member_records_left_;
   } else if (next_ == item::user) {
     take_user_change(first, second);
   } else {
@@ -133,8 +133,8 @@ void kv_loader::take_item(std::string_view first, std::string_view second) {
   }
   if (leases_left_ > 0)
     next_ = item::lease;
-  else if (cards_left_ > 0)
-    next_ = item::card;
+  else if (member_records_left_ > 0)
+    next_ = item::member;
   else if (has_users_left_)
     next_ = item::user;
   else
@@ -162,7 +162,7 @@ void kv_loader::take_head() {
   bounds_.compacted = version_t{numbers_[0]};
   bounds_.newest = version_t{numbers_[1]};
   leases_left_ = numbers_[2];
-  cards_left_ = numbers_[3];
+  member_records_left_ = numbers_[3];
   if (!bounds_.newest || bounds_.compacted > bounds_.newest)
     refuse("its revisions are not in order");
   fresh_->history.set_bounds(bounds_);

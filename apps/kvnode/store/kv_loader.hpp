@@ -30,9 +30,9 @@ public:
   void finish() override;
 
 private:
-  /// Each has some numbers. Those of a card, a user, a record or a lease with owners begin with the sizes of two
-  /// texts, which follow.
-  enum class item { format, head, lease, card, user, record, end };
+  /// Each has some numbers. Those of a member record, a user, a record or a lease with
+  /// owners begin with the sizes of two texts, which follow.
+  enum class item { format, head, lease, member, user, record, end };
 
   size_t numbers_of_next() const;
   bool gather(raft::bytes_view& from, size_t size, raft::bytes_view& whole);
@@ -59,7 +59,7 @@ private:
   /// The first bytes of its numbers or texts.
   raft::bytes begun_;
   uint64_t leases_left_ = 0;
-  uint64_t cards_left_ = 0;
+  uint64_t member_records_left_ = 0;
   bool has_users_left_ = false;
   /// Only format 1 states how many there are.
   uint64_t records_left_ = UINT64_MAX;

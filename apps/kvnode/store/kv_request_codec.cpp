@@ -174,7 +174,7 @@ size_t words_of(const std::vector<lease_age>& xs) {
   return words_of_list<schema::LeaseAge>(xs, [](auto&) { return size_t{0}; });
 }
 
-size_t words_of(const member_card& x) {
+size_t words_of(const member_record& x) {
   return words_of(x.name) + words_of(x.client_urls) + words_of(x.lease_ages);
 }
 
@@ -182,8 +182,9 @@ size_t words_of_request(const store_request& x) {
   size_t result = capnp::sizeInWords<schema::Request>();
   if (auto* parts = std::get_if<transaction>(&x))
     return result + words_of(*parts);
-  if (auto* card = std::get_if<member_card>(&x))
-    return result + capnp::sizeInWords<schema::Card>() + words_of(*card);
+  if (auto* record = std::get_if<member_record>(&x))
+    return result + capnp::sizeInWords<schema::MemberRecord>()
+           + words_of(*record);
   if (auto* verdict = std::get_if<comparison_verdict>(&x))
     return result + words_of_verdict(*verdict);
   if (auto* y = std::get_if<user_change>(&x))
@@ -205,7 +206,7 @@ lease_age read_age(schema::LeaseAge::Reader x) {
   return {raft::index_t{x.getRenewed()}, x.getMilliseconds()};
 }
 
-void fill(schema::Card::Builder to, const member_card& x) {
+void fill(schema::MemberRecord::Builder to, const member_record& x) {
   to.setId(x.id.value);
   to.setName(blob(x.name));
   to.setClientUrls(blob(x.client_urls));
@@ -217,7 +218,7 @@ void fill(schema::Card::Builder to, const member_card& x) {
   to.setTimedIn(x.timed_in.value);
 }
 
-member_card read_card(schema::Card::Reader x) {
+member_record read_member_record(schema::MemberRecord::Reader x) {
   return {raft::server_id{x.getId()},  text(x.getName()),
           text(x.getClientUrls()),     {x.getMaxData(), x.getMaxDataByDisk()},
           x.getWantsLeaseAges(),       read_each(x.getLeaseAges(), read_age),
@@ -265,8 +266,8 @@ struct request_filler {
     to.setCompact(x.revision.value);
   }
 
-  void operator()(const member_card& x) {
-    fill(to.initCard(), x);
+  void operator()(const member_record& x) {
+    fill(to.initMemberRecord(), x);
   }
 
   void operator()(const describe_lease& x) {
@@ -333,8 +334,8 @@ store_request read_request(schema::Request::Reader x) {
       return read_expiry(x.getExpire());
     case schema::Request::COMPACT:
       return compact_history{version_t{x.getCompact()}};
-    case schema::Request::CARD:
-      return read_card(x.getCard());
+    case schema::Request::MEMBER_RECORD:
+      return read_member_record(x.getMemberRecord());
     case schema::Request::DESCRIBE_LEASE: {
       auto lease = x.getDescribeLease();
       return describe_lease{lease.getId(), lease.getWantsKeys()};
@@ -434,7 +435,7 @@ size_t words_of_result(const store_result& x) {
   return capnp::sizeInWords<schema::PartResult>() + words_of(x.transaction)
          + words_of_list<schema::LeaseRecord>(x.leases, of_one)
          + words_of_list<schema::Lease>(x.due, [](auto&) { return size_t{0}; })
-         + words_of_list<schema::Card>(x.members, of_one)
+         + words_of_list<schema::MemberRecord>(x.members, of_one)
          + words_of(x.lease_ages);
 }
 
@@ -469,7 +470,7 @@ store_result read_result(schema::Result::Reader x) {
           .leases = read_each(x.getLeases(), read_lease_record),
           .due = read_each(x.getDue(), read_expiry),
           .lease_count = x.getLeaseCount(),
-          .members = read_each(x.getMembers(), read_card),
+          .members = read_each(x.getMembers(), read_member_record),
           .keys = x.getKeys(),
           .live_bytes = x.getLiveBytes(),
           .history_bytes = x.getHistoryBytes(),

@@ -169,8 +169,8 @@ struct lease_age {
 };
 
 /// Tells where a member serves clients, and how much it can hold. One without a name
-/// and URLs removes the card.
-struct member_card {
+/// and URLs removes the member record.
+struct member_record {
   raft::server_id id{};
   std::string_view name{};
   /// URLs, separated by commas.
@@ -273,7 +273,7 @@ struct describe_lease {
 /// Lists them by their end, the soonest first.
 struct list_leases {};
 
-/// Asks for the size of the store and the cards of the members.
+/// Asks for the size of the store and the records of the members.
 struct describe_store {};
 
 /// Asks for a checksum of the keys at a revision; zero: the newest.
@@ -291,7 +291,7 @@ struct due_leases {
 
 using store_request
   = std::variant<transaction, grant_lease, renew_lease, revoke_lease,
-                 expire_lease, compact_history, member_card, describe_lease,
+                 expire_lease, compact_history, member_record, describe_lease,
                  list_leases, describe_store, hash_store, due_leases,
                  compare_states, report_hash, comparison_verdict, hash_piece,
                  user_change>;
@@ -413,7 +413,7 @@ struct store_result {
   /// Of `due_leases`: all leases, due or not.
   uint64_t lease_count = 0;
   /// Of `describe_store`.
-  std::vector<member_card> members{};
+  std::vector<member_record> members{};
   uint64_t keys = 0;
   uint64_t live_bytes = 0;
   uint64_t history_bytes = 0;

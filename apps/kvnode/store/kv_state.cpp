@@ -24,8 +24,8 @@ uint64_t kv_state::cost_of(const stored_key& key) {
 
 void kv_state::update_limits() {
   std::vector<member_limits> all;
-  all.reserve(cards.size());
-  for (auto& [id, x] : cards)
+  all.reserve(member_records.size());
+  for (auto& [id, x] : member_records)
     all.push_back(x.limits);
   limits_ = limits_of_cluster(all);
 }

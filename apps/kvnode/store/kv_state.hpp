@@ -15,7 +15,7 @@
 
 namespace kvnode {
 
-struct stored_card {
+struct stored_member_record {
   std::string name;
   std::string client_urls;
   member_limits limits{};
@@ -89,7 +89,7 @@ public:
     return limits_;
   }
 
-  /// Must follow each change of the `cards`.
+  /// Must follow each change of the `member_records`.
   void update_limits();
 
   /// Returns a name that no key comes after, not even a deleted one.
@@ -119,7 +119,7 @@ public:
   change_log history;
   lease_table leases;
   user_table users;
-  std::map<raft::server_id, stored_card> cards;
+  std::map<raft::server_id, stored_member_record> member_records;
 
 private:
   key_order* order_for(const stored_version* x);

@@ -248,7 +248,8 @@ store_result kv_store::on(const compact_history& x, const raft::entry_info&) {
   return {};
 }
 
-store_result kv_store::on(const member_card& x, const raft::entry_info& entry) {
+store_result kv_store::on(const member_record& x,
+                          const raft::entry_info& entry) {
   are_ages_wanted_ = are_ages_wanted_ || x.wants_lease_ages;
   // The leader of a later term has given all leases their full time.
   if (!x.lease_ages.empty() && x.timed_in == term_) {
@@ -257,10 +258,10 @@ store_result kv_store::on(const member_card& x, const raft::entry_info& entry) {
     aged_at_ = entry.index;
   }
   if (x.name.empty() && x.client_urls.empty())
-    state().cards.erase(x.id);
+    state().member_records.erase(x.id);
   else
-    state().cards[x.id] = {std::string{x.name}, std::string{x.client_urls},
-                           x.limits};
+    state().member_records[x.id] = {std::string{x.name},
+                                    std::string{x.client_urls}, x.limits};
   state().update_limits();
   return {};
 }
@@ -273,8 +274,9 @@ store_result kv_store::on(describe_store, const raft::entry_info&) const {
   store_result result{.keys = size(),
                       .live_bytes = state().live_bytes(),
                       .history_bytes = state().history.bytes()};
-  for (auto& [id, card] : state().cards)
-    result.members.push_back({id, card.name, card.client_urls, card.limits});
+  for (auto& [id, record] : state().member_records)
+    result.members.push_back(
+      {id, record.name, record.client_urls, record.limits});
   return result;
 }
 

@@ -108,7 +108,7 @@ private:
   store_result on(const revoke_lease& x, const raft::entry_info& entry);
   store_result on(const expire_lease& x, const raft::entry_info& entry);
   store_result on(const compact_history& x, const raft::entry_info&);
-  store_result on(const member_card& x, const raft::entry_info& entry);
+  store_result on(const member_record& x, const raft::entry_info& entry);
   store_result on(const describe_lease& x, const origin& query) const;
   store_result on(list_leases, const raft::entry_info&) const;
   store_result on(describe_store, const raft::entry_info&) const;

@@ -58,7 +58,7 @@ void kv_view::write_head() {
   auto has_users = static_cast<bool>(state_->users.revision());
   auto has_owners = has_users || state_->leases.has_owners();
   auto has_limits = has_owners
-                    || std::ranges::any_of(state_->cards, [](auto& x) {
+                    || std::ranges::any_of(state_->member_records, [](auto& x) {
                          return x.second.limits != member_limits{};
                        });
   auto format = has_users    ? format_with_users
@@ -66,7 +66,7 @@ void kv_view::write_head() {
                 : has_limits ? format_with_limits
                              : format_with_history;
   add_numbers(head_, {format, bounds_.compacted.value, bounds_.newest.value,
-                      leases.size(), state_->cards.size()});
+                      leases.size(), state_->member_records.size()});
   for (auto& [id, x] : leases) {
     if (has_owners)
       add_numbers(head_, {x.owner.size(), 0});
@@ -75,7 +75,7 @@ void kv_view::write_head() {
                  x.renewed.value, uint64_t{x.ends_with_keys}});
     add(head_, x.owner);
   }
-  for (auto& [id, x] : state_->cards) {
+  for (auto& [id, x] : state_->member_records) {
     add_numbers(head_, {x.name.size(), x.client_urls.size(), id.value});
     if (has_limits)
       add_numbers(head_, {x.limits.max_data, x.limits.by_disk});

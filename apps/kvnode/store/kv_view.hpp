@@ -31,7 +31,7 @@ public:
   /// a millisecond); it then returns less than was asked for.
   static constexpr size_t max_passed_over = 4096;
 
-  /// Copies the leases, cards and users, but no key.
+  /// Copies the leases, member records and users, but no key.
   explicit kv_view(std::shared_ptr<kv_state> of);
 
   ~kv_view() override;

@@ -60,7 +60,7 @@ bool is_of_job(const request_sender& by, const store_request& x) {
   if (auto* y = std::get_if<user_change>(&x))
     return by == request_sender{} && y->op == user_op::renew_session;
   return by == request_sender{}
-         && is_any_of<expire_lease, compact_history, member_card,
+         && is_any_of<expire_lease, compact_history, member_record,
                       describe_store, due_leases, compare_states, report_hash,
                       comparison_verdict, hash_piece>(x);
 }

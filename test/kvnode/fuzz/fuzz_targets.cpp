@@ -209,7 +209,7 @@ bool take_state(std::string_view input) {
 std::string state_sample() {
   direct_store x;
   for (auto& request : std::vector<store_request>{
-         grant_lease{1, 10}, member_card{raft::server_id{1}, "name", "url"},
+         grant_lease{1, 10}, member_record{raft::server_id{1}, "name", "url"},
          transaction{.success = {put_key{"a", "1", 1}, put_key{"b", "2"}}},
          compact_history{version_t{4}},
          transaction{.success = {put_key{"a", "3"}, delete_keys{{"b"}}}}})

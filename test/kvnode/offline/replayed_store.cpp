@@ -55,7 +55,7 @@ TEST_CASE("a new beginning keeps keys and leases, but no revision") {
   old.put("b");
   old.put("gone");
   old.one(delete_keys{{"gone"}});
-  old.ask(member_card{raft::server_id{1}, "one", "http://one:1"});
+  old.ask(member_record{raft::server_id{1}, "one", "http://one:1"});
   replayed_store replay;
   load(replay.store(), bytes_of(old.store));
   replay.begin_anew(version_t{1000});

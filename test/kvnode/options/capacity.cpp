@@ -130,7 +130,7 @@ TEST_CASE("commands without puts and grants add no data") {
   transaction puts{.failure = {put_key{"a"}}};
   for (auto& x : std::vector<store_request>{deletes, revoke_lease{},
                                             expire_lease{}, renew_lease{},
-                                            compact_history{}, member_card{}})
+                                            compact_history{}, member_record{}})
     CHECK(adds_no_data(encode_request(x)));
   for (auto& x : std::vector<store_request>{
          puts, transaction{.success = {deletes, puts}}, grant_lease{}})

@@ -379,7 +379,7 @@ TEST_CASE("the switch gives the same state after a log and after a snapshot") {
 TEST_CASE("a snapshot of format 2 has the documented bytes") {
   store_fixture kv;
   kv.ask(grant_lease{9, 30});
-  kv.ask(member_card{raft::server_id{7}, "n", "url"});
+  kv.ask(member_record{raft::server_id{7}, "n", "url"});
   kv.put("a", "xy", 9);
   kv.one(delete_keys{{"a"}});
   kv.ask(compact_history{kv.last});
@@ -399,7 +399,7 @@ TEST_CASE("a snapshot of format 2 has the documented bytes") {
 TEST_CASE("a damaged snapshot of format 2 is refused or loaded as it is") {
   store_fixture kv;
   kv.ask(grant_lease{1, 30});
-  kv.ask(member_card{raft::server_id{7}, "n", "url"});
+  kv.ask(member_record{raft::server_id{7}, "n", "url"});
   kv.put("a", "1", 1);
   kv.put("b", "2", 1);
   kv.put("a", "3");

@@ -216,11 +216,11 @@ TEST_CASE("a member that has replayed its log takes the leader's times") {
     leader.now += 10s;
   }
   CHECK(leader.ask(due_leases{leader.term}).lease_ages.empty());
-  both(member_card{.id = raft::server_id{2}, .wants_lease_ages = true});
-  member_card answer{.id = raft::server_id{1},
-                     .lease_ages
-                     = leader.ask(due_leases{leader.term}).lease_ages,
-                     .timed_in = leader.term};
+  both(member_record{.id = raft::server_id{2}, .wants_lease_ages = true});
+  member_record answer{.id = raft::server_id{1},
+                       .lease_ages
+                       = leader.ask(due_leases{leader.term}).lease_ages,
+                       .timed_in = leader.term};
   both(renew_lease{2});
   std::vector<int64_t> expected{30, 60, 50};
   SUBCASE("in the same term") {

@@ -140,10 +140,10 @@ http_answer read_until_answered(const cluster& servers, size_t id,
   return result;
 }
 
-void await_cards(const cluster& servers) {
-  // A member lists its own card before it is committed, so ask two.
+void await_member_records(const cluster& servers) {
+  // A member lists its own record before it is committed, so ask two.
   for (size_t id : {size_t{1}, servers.size()})
-    await("the cards of all members", [&] {
+    await("the records of all members", [&] {
       auto listed = servers.client(id).post("/v3/cluster/member/list");
       if (listed.status != 200)
         return false;

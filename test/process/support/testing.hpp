@@ -70,7 +70,7 @@ http_answer read_until_answered(const cluster& servers, size_t id,
 
 /// Waits until all members have announced themselves. After that, a new cluster adds
 /// no entries by itself.
-void await_cards(const cluster& servers);
+void await_member_records(const cluster& servers);
 
 /// Stops the clients and checks the results: all members have the same
 /// contents, no acknowledged write is missing, and the history is linearizable.

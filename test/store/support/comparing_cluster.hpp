@@ -20,11 +20,11 @@ namespace kvnode::testing {
 
 using namespace std::chrono_literals;
 
-/// A state diverges by getting a card with this id. No answer to a client shows it, but
-/// snapshots keep and spread it.
-inline constexpr raft::server_id stray_card{99};
+/// A state diverges by getting a member record with this id. No answer to a client shows
+/// it, but snapshots keep and spread it.
+inline constexpr raft::server_id stray_record{99};
 
-/// Checks that only members with a stray card are named or rebuilt.
+/// Checks that only members with a stray member record are named or rebuilt.
 struct comparing_cluster {
   comparing_cluster(uint64_t seed, raft::timespan interval,
                     history_limits limits = {.age = 2s},
@@ -49,20 +49,20 @@ struct comparing_cluster {
     sim.run_for(1s);
   }
 
-  bool has_stray_card(raft::server_id id) {
+  bool has_stray_record(raft::server_id id) {
     auto x = cluster.process(id);
-    return x && x->content->state()->cards.contains(stray_card);
+    return x && x->content->state()->member_records.contains(stray_record);
   }
 
   void diverge(raft::server_id id) {
-    cluster.process(id)->content->state()->cards[stray_card]
+    cluster.process(id)->content->state()->member_records[stray_record]
       = {std::to_string(++strays), ""};
-    had_stray_card.insert(id);
+    had_stray_record.insert(id);
   }
 
   /// Then the majority may be wrong.
   bool has_spread() const {
-    return 2 * had_stray_card.size() > sim.ids().size();
+    return 2 * had_stray_record.size() > sim.ids().size();
   }
 
   comparison_news news_at(raft::server_id id) {
@@ -72,18 +72,18 @@ struct comparing_cluster {
 
   void check_names() {
     for (auto id : sim.ids())
-      if (has_stray_card(id))
-        had_stray_card.insert(id);
+      if (has_stray_record(id))
+        had_stray_record.insert(id);
     for (auto id : sim.ids())
       for (auto named : diverged_in(news_at(id).verdict))
-        if (!had_stray_card.contains(named) && !has_spread())
+        if (!had_stray_record.contains(named) && !has_spread())
           cluster.complain(fmt::format("member {} is named", named.value));
   }
 
   void rebuild(raft::server_id id) {
     if (!sim.is_up(id))
       return;
-    if (!has_stray_card(id) && !has_spread())
+    if (!has_stray_record(id) && !has_spread())
       cluster.complain(fmt::format("member {} is rebuilt in vain", id.value));
     if (!rebuilt.empty() && rebuilt.back() != id && !is_voter(rebuilt.back()))
       cluster.complain("two members are rebuilt at once");
@@ -145,13 +145,13 @@ struct comparing_cluster {
     same_everywhere(sim, only_group, encode_request(describe_store{}),
                     sim.ids());
     for (auto id : sim.ids()) {
-      CHECK((has_spread() || !has_stray_card(id)));
+      CHECK((has_spread() || !has_stray_record(id)));
       CHECK(diverged_in(news_at(id).verdict).empty());
     }
   }
 
   tally seen;
-  std::set<raft::server_id> had_stray_card;
+  std::set<raft::server_id> had_stray_record;
   std::vector<raft::server_id> rebuilt;
   std::vector<raft::configuration> known_members;
   std::map<raft::server_id, std::string> errors;

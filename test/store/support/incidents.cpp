@@ -109,7 +109,7 @@ void copy_disputed_state(comparing_cluster& x) {
   }
   sim.start(voters.back());
   sim.run_for(15s);
-  x.seen["disputed state copied"] += x.has_stray_card(voters.back()) ? 1 : 0;
+  x.seen["disputed state copied"] += x.has_stray_record(voters.back()) ? 1 : 0;
 }
 
 /// Returns the size of the values that a member has in its memory although they are compacted.

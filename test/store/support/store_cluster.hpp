@@ -46,7 +46,7 @@ struct store_process {
   watch_hub hub{content, [this] { next_turn = {}; }};
   /// By the number of their client.
   std::map<size_t, std::unique_ptr<watch>> watches;
-  /// The URLs on its card, which are new at each start.
+  /// The URLs on its record, which are new at each start.
   std::string urls;
 };
 

@@ -60,7 +60,7 @@ std::vector<pb::AlarmMember::AlarmType> alarms_of(const server_facts& facts) {
   return result;
 }
 
-void fill_card(pb::Member& to, const member_card& from) {
+void fill_member_record(pb::Member& to, const member_record& from) {
   to.set_name(on_one_line(from.name));
   std::vector<std::string> urls;
   boost::split(urls, from.client_urls, [](char x) { return x == ','; });
@@ -83,11 +83,11 @@ pb::MemberListResponse list_of_members(const rpc& call,
                       + on_one_line(member.address));
     to.set_islearner(is_learner(all, member.id));
     if (member.id == facts.member && !facts.name.empty())
-      fill_card(to, {member.id, facts.name, facts.client_urls});
+      fill_member_record(to, {member.id, facts.name, facts.client_urls});
     else
-      for (const auto& card : store.members)
-        if (card.id == member.id)
-          fill_card(to, card);
+      for (const auto& record : store.members)
+        if (record.id == member.id)
+          fill_member_record(to, record);
   }
   return result;
 }
@@ -129,8 +129,8 @@ std::optional<rpc_error> objection_to(const raft::change& x,
     return std::nullopt;
   if (!is_learner(all, wanted.id))
     return not_now("etcdserver: can only promote a learner member");
-  // A member sends its card when it has caught up.
-  if (std::ranges::count(store.members, wanted.id, &member_card::id) == 0)
+  // A member sends its record when it has caught up.
+  if (std::ranges::count(store.members, wanted.id, &member_record::id) == 0)
     return not_now("etcdserver: can only promote a learner member which is in "
                    "sync with leader");
   return std::nullopt;
@@ -157,7 +157,7 @@ void reply_to_change(rpc& call, const raft::change& x,
   call.reply(response);
 }
 
-/// The cards are read first, since this member may remove itself.
+/// The member records are read first, since this member may remove itself.
 void change_member(rpc& call, const raft::change& x) {
   call.audit(action_of(x));
   with_members(call, [&call, x](auto& all, auto& store) {

@@ -70,7 +70,7 @@ json request_view(const store_request& from, size_t max_value) {
     return {{"op", "expire"}, {"lease", std::to_string(x->id)}};
   if (auto* x = std::get_if<compact_history>(&from))
     return {{"op", "compact"}, {"revision", x->revision.value}};
-  if (auto* x = std::get_if<member_card>(&from))
+  if (auto* x = std::get_if<member_record>(&from))
     return {{"op", "announce"}, {"member", x->id.value}};
   if (auto* x = std::get_if<user_change>(&from))
     return {{"op", x->is_about_session() ? "login" : "users"}};

@@ -241,8 +241,8 @@ TEST_CASE_FIXTURE(api_fixture, "a call waits for the switch of the store") {
 
 TEST_CASE_FIXTURE(api_fixture, "members and status need no leader") {
   store.run(raft::request_kind::command,
-            encode_request(member_card{raft::server_id{2}, "<two>",
-                                       "http://a:1,http://b:1"}));
+            encode_request(member_record{raft::server_id{2}, "<two>",
+                                         "http://a:1,http://b:1"}));
   own_copy = &store;
   failure = raft::errc::no_leader;
   status.members.value

@@ -26,7 +26,7 @@ struct full_store : store_fixture {
   }
 
   void set_limit(uint64_t bytes) {
-    ask(member_card{raft::server_id{1}, "one", "", {bytes, 1 << 30}});
+    ask(member_record{raft::server_id{1}, "one", "", {bytes, 1 << 30}});
   }
 
   answer::kind_t plain_put(std::string_view key, size_t size) {
@@ -147,7 +147,7 @@ TEST_CASE("a snapshot of format 2 is loaded, and has no limit") {
 
 TEST_CASE("one result takes at most an eighth of the limit") {
   store_fixture kv;
-  kv.ask(member_card{raft::server_id{1}, "one", "", {136 << 20}});
+  kv.ask(member_record{raft::server_id{1}, "one", "", {136 << 20}});
   for (int i = 0; i < 18; ++i)
     kv.put(std::to_string(i), std::string(1 << 20, 'v'));
   CHECK(kv.run(read_keys{all_keys}).error == store_error::too_much);
@@ -156,7 +156,7 @@ TEST_CASE("one result takes at most an eighth of the limit") {
 
 TEST_CASE("lists of leases and of their keys have the limit of a result") {
   store_fixture kv;
-  kv.ask(member_card{raft::server_id{1}, "one", "", {100 << 20}});
+  kv.ask(member_record{raft::server_id{1}, "one", "", {100 << 20}});
   kv.ask(grant_lease{1, 10});
   for (int i = 0; i < 700; ++i)
     kv.put(std::to_string(i) + std::string(4000, '\1'), "", 1);
