@@ -56,17 +56,20 @@ void server_state::on(const change_members& msg) {
     return post(
       self_, msg.reply_to,
       members_changed{msg.id, ok.error().code, ok.error().text, {}, {}});
-  core::wish details{.what = msg.what, .wait_for_voters = msg.wait_for_voters};
-  accept({.id = msg.id, .listener = msg.reply_to}, msg.time_left,
-         {.kind = open_kind::change,
-          .details = std::make_unique<core::wish>(std::move(details))});
+  core::control_request details{.what = msg.what,
+                                .wait_for_voters = msg.wait_for_voters};
+  accept(
+    {.id = msg.id, .listener = msg.reply_to}, msg.time_left,
+    {.kind = open_kind::change,
+     .details = std::make_unique<core::control_request>(std::move(details))});
 }
 
 void server_state::on(const transfer_leadership& msg) {
-  core::wish details{.successor = msg.to};
-  accept({msg.id, msg.reply_to}, msg.time_left,
-         {.kind = open_kind::transfer,
-          .details = std::make_unique<core::wish>(std::move(details))});
+  core::control_request details{.successor = msg.to};
+  accept(
+    {msg.id, msg.reply_to}, msg.time_left,
+    {.kind = open_kind::transfer,
+     .details = std::make_unique<core::control_request>(std::move(details))});
 }
 
 void server_state::on(const ask_is_leader& msg) {
@@ -90,7 +93,8 @@ void server_state::accept(waiting_clients::client from, timespan time_left,
   else if (removed_at_ && !is_about_leader)
     // A handle of the catalog turns to the other members.
     open_.refuse(x, env_.catalog ? errc::no_leader : errc::removed);
-  else if (!versions_.problem().empty() && !is_about_leader && !is_wish(x.kind))
+  else if (!versions_.problem().empty() && !is_about_leader
+           && !is_control_request(x.kind))
     open_.refuse(x, versions_.is_halted() ? errc::machine_failed
                                           : errc::update_pending);
   else if (x.is_operation && !is_client_operation(x.payload))
@@ -132,7 +136,7 @@ void server_state::forward_requests() {
   if (auto attempt = open_.request_read_index())
     ask(to.leader,
         read_index{env_.me, to.term, attempt, open_.accepts_lease()});
-  for (auto& [id, x] : open_.take_wishes(to))
+  for (auto& [id, x] : open_.take_control_requests(to))
     if (x->kind == open_kind::change)
       ask(to.leader, request_change{env_.me, to.term, id, x->details->what});
     else

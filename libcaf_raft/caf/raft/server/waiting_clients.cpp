@@ -61,9 +61,9 @@ const char* reason_of(const core::ended_request& x) {
     return find_reason(reasons_of_changes, x.code);
   if (x.kind == core::open_kind::still_leads)
     return "this member does not lead";
-  if (is_wish(x.kind) && x.is_ended_by_stop)
+  if (is_control_request(x.kind) && x.is_ended_by_stop)
     return "this member is stopping";
-  if (is_wish(x.kind))
+  if (is_control_request(x.kind))
     return find_reason(reasons_of_leadership, x.code,
                        "the leader refused: the member is no voter or cannot "
                        "be reached, or another transfer is in progress");
@@ -111,7 +111,7 @@ void waiting_clients::answer(std::vector<core::ended_request> requests,
                            core::losses_survived(members)});
       continue;
     }
-    if (x.code == errc::none && !is_wish(x.kind))
+    if (x.code == errc::none && !is_control_request(x.kind))
       (x.kind == core::open_kind::command ? writes_ : reads_).add(x.times);
     outcome result{to.id,   x.code, std::move(x.answer), x.entry, text_of(x),
                    x.times, x.stamp};

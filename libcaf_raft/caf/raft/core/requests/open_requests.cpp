@@ -30,7 +30,7 @@ void open_requests::add(new_request&& x) {
     return refuse(x, errc::too_large);
   auto max_bytes = std::max(cfg_.max_open_bytes, cfg_.max_command_bytes);
   auto is_full = size() >= cfg_.max_open_requests || bytes_ + kept > max_bytes;
-  if (is_full && !is_wish(x.kind))
+  if (is_full && !is_control_request(x.kind))
     return refuse(x, errc::overloaded);
   auto& queue = queue_for(x);
   auto i = queue.insert(queue.end(), request{std::move(x)});
@@ -40,8 +40,8 @@ void open_requests::add(new_request&& x) {
   bytes_ += i->payload.size();
   if (i->kind == open_kind::local_query)
     i->mode.kind = read_as::kind::local;
-  if (is_wish(i->kind)) {
-    ++wishes_;
+  if (is_control_request(i->kind)) {
+    ++control_requests_;
     settle(i);
   } else if (i->kind != open_kind::command
              && i->mode.kind != read_as::kind::linearizable) {
@@ -52,9 +52,9 @@ void open_requests::add(new_request&& x) {
 /// Returns the list at whose end a new request waits.
 open_requests::request_list& open_requests::queue_for(const new_request& x) {
   if (x.kind == open_kind::who_leads)
-    return pending_wishes_;
+    return pending_control_requests_;
   if (x.kind != open_kind::command)
-    return x.details ? waiting_wishes_ : waiting_queries_;
+    return x.details ? waiting_control_requests_ : waiting_queries_;
   auto is_before = [&](const request& y) { return y.source == x.source; };
   auto must_queue = is_large_command(x.payload.size())
                     || std::any_of(large_.begin(), large_.end(), is_before);
@@ -102,10 +102,11 @@ std::vector<proposal> open_requests::take_commands(leader_of_term to,
 }
 
 std::vector<std::pair<request_id, const new_request*>>
-open_requests::take_wishes(leader_of_term to) {
+open_requests::take_control_requests(leader_of_term to) {
   std::vector<std::pair<request_id, const new_request*>> result;
-  while (now_ >= retry_wishes_at_ && !waiting_wishes_.empty()) {
-    auto i = waiting_wishes_.begin();
+  while (now_ >= retry_control_requests_at_
+         && !waiting_control_requests_.empty()) {
+    auto i = waiting_control_requests_.begin();
     send(i, sent_[to]);
     result.emplace_back(i->id, &*i);
   }
@@ -130,11 +131,11 @@ void open_requests::place_returned() {
 
 void open_requests::refuse_writes(errc code, bool has_reserve) {
   auto needs_space = [&](const request& x) {
-    if (is_wish(x.kind))
+    if (is_control_request(x.kind))
       return x.kind == open_kind::change && !x.details->what.dry_run;
     return !has_reserve || x.is_operation || !cfg_.frees_space(x.payload);
   };
-  for (auto* queue : {&returned_, &small_, &large_, &waiting_wishes_})
+  for (auto* queue : {&returned_, &small_, &large_, &waiting_control_requests_})
     for (auto next = queue->begin(); next != queue->end();)
       if (auto i = next++; needs_space(*i))
         finish(i, code);
@@ -176,7 +177,8 @@ open_requests::take_answer(open_kind kind, request_id id, errc code) {
       continue;
     if (code != errc::no_leader)
       return i;
-    auto& retry_at = is_wish(kind) ? retry_wishes_at_ : retry_commands_at_;
+    auto& retry_at = is_control_request(kind) ? retry_control_requests_at_
+                                              : retry_commands_at_;
     if (retry_at <= now_)
       retry_at = now_ + cfg_.heartbeat_interval / 2;
     take_back(*i);
@@ -191,7 +193,7 @@ void open_requests::take_back(iterator i) {
     finish(i, errc::no_leader);
   else
     move(i, request_stage::waiting,
-         is_wish(i->kind) ? waiting_wishes_ : returned_);
+         is_control_request(i->kind) ? waiting_control_requests_ : returned_);
 }
 
 // -- changes of leadership ----------------------------------------------------
@@ -199,15 +201,15 @@ void open_requests::take_back(iterator i) {
 void open_requests::leader_is(leader_of_term x) {
   leader_ = x;
   lacks_room_ = false;
-  retry_commands_at_ = retry_wishes_at_ = retry_reads_at_ = {};
-  for (auto i : all_wishes())
+  retry_commands_at_ = retry_control_requests_at_ = retry_reads_at_ = {};
+  for (auto i : all_control_requests())
     settle(i);
 }
 
 void open_requests::role_ended() {
   leader_is({});
   refused_up_to({me_, any_term});
-  for (auto i : all_wishes())
+  for (auto i : all_control_requests())
     if (i->kind == open_kind::still_leads)
       give_up(i);
 }
@@ -247,7 +249,7 @@ void open_requests::applied(index_t last, std::vector<applied_answer> answers) {
   finish_applied(answers);
   releases_.forget_up_to(last);
   run_reads();
-  settle_wishes();
+  settle_control_requests();
 }
 
 /// Ends the commands whose index was applied.
@@ -277,8 +279,8 @@ time_point open_requests::next_deadline() const {
   if (!deadlines_.empty())
     result = std::min(result, deadlines_.begin()->first);
   auto retry_large_at = large_.empty() ? now_ : window_.pause_end();
-  for (auto x :
-       {retry_large_at, retry_commands_at_, retry_wishes_at_, retry_reads_at_})
+  for (auto x : {retry_large_at, retry_commands_at_, retry_control_requests_at_,
+                 retry_reads_at_})
     if (x > now_)
       result = std::min(result, x);
   return std::min(result, ask_again_at_.value_or(result));
@@ -301,7 +303,7 @@ void open_requests::expire(bool gets_entries) {
                    || (i->list == &confirmed_queries_ && gets_entries);
     auto& end = is_late ? finish(i, errc::overloaded) : give_up(i);
     end.is_late_read = is_late;
-    end.found_machine_busy = is_busy && !is_wish(end.kind)
+    end.found_machine_busy = is_busy && !is_control_request(end.kind)
                              && (is_late || end.code == errc::outcome_unknown);
   }
   for (auto* queue : {&small_, &large_})
@@ -322,7 +324,7 @@ void open_requests::close() {
 std::optional<time_point> open_requests::oldest() const {
   std::optional<time_point> result;
   for (auto& [deadline, i] : deadlines_)
-    if (!is_wish(i->kind) && (!result || i->at.arrived < *result))
+    if (!is_control_request(i->kind) && (!result || i->at.arrived < *result))
       result = i->at.arrived;
   return result;
 }
@@ -371,8 +373,8 @@ ended_request& open_requests::finish(iterator i, errc code) {
   result.code = code;
   result.client = i->client;
   result.entry = i->entry;
-  if (is_wish(i->kind))
-    --wishes_;
+  if (is_control_request(i->kind))
+    --control_requests_;
   else if (code == errc::none && i->kind == open_kind::command)
     result.times = command_stages(i->at, releases_.find(i->entry.index), now_);
   else if (code == errc::none)

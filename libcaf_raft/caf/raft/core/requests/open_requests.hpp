@@ -30,7 +30,7 @@ struct leader_of_term {
 };
 
 /// The first four are those of `request_kind`. The others are rare: they are
-/// called *wishes*, and the limits for open requests do not apply to them.
+/// called *control requests*, and the limits for open requests do not apply to them.
 enum class open_kind : uint8_t {
   command,
   query,
@@ -44,12 +44,12 @@ enum class open_kind : uint8_t {
   still_leads,
 };
 
-constexpr bool is_wish(open_kind x) {
+constexpr bool is_control_request(open_kind x) {
   return x >= open_kind::change;
 }
 
 /// The content of a change of the members, or of a transfer.
-struct wish {
+struct control_request {
   change what{};
   bool wait_for_voters = false;
   /// The next leader; none until the leader has chosen one.
@@ -65,7 +65,7 @@ struct new_request {
   /// Commands from one source are sent in their order.
   uint64_t source = 0;
   /// Only for a change or a transfer.
-  std::unique_ptr<wish> details{};
+  std::unique_ptr<control_request> details{};
   /// A command whose payload is an operation.
   bool is_operation = false;
   /// Only for a query or a barrier. Its kind becomes that by which it is served.
@@ -170,9 +170,9 @@ public:
     return std::exchange(ended_, {});
   }
 
-  /// The number of open requests, without wishes.
+  /// The number of open requests, without control requests.
   size_t size() const {
-    return deadlines_.size() - wishes_;
+    return deadlines_.size() - control_requests_;
   }
 
   /// The size of the payloads that are kept.
@@ -207,7 +207,7 @@ public:
 
   bool has_waiting() const {
     return has_waiting_commands() || has_waiting_queries()
-           || !waiting_wishes_.empty();
+           || !waiting_control_requests_.empty();
   }
 
   /// Takes the waiting commands for which there is room, in order of arrival,
@@ -221,7 +221,7 @@ public:
   /// Takes the waiting changes and transfers, with their numbers. The pointers
   /// are valid until the next event.
   std::vector<std::pair<request_id, const new_request*>>
-  take_wishes(leader_of_term to);
+  take_control_requests(leader_of_term to);
 
   /// Ends the waiting commands and changes instead of sending them.
   /// @param has_reserve Whether commands that free space may still be sent.
@@ -276,7 +276,7 @@ public:
   /// answers, may be lost.
   void connection_lost(server_id member);
 
-  /// Returns whether that leader has yet to answer a command or a wish.
+  /// Returns whether that leader has yet to answer a command or a control request.
   bool awaits_answer(leader_of_term from) const {
     auto i = sent_.find(from);
     return i != sent_.end() && !i->second.empty();
@@ -387,10 +387,10 @@ private:
   bool is_proven(const read_as::mode& mode, time_point current_at) const;
   void end_read(iterator i, index_t index, bytes answer);
 
-  // -- wishes (open_wishes.cpp) -----------------------------------------------
+  // -- control requests (open_control_requests.cpp) ---------------------------
 
-  std::vector<iterator> all_wishes() const;
-  void settle_wishes();
+  std::vector<iterator> all_control_requests() const;
+  void settle_control_requests();
   void settle(iterator i);
   void settle_change(iterator i);
 
@@ -412,7 +412,7 @@ private:
   size_t bytes_ = 0;
   std::vector<ended_request> ended_;
   leader_of_term leader_;
-  /// Commands and wishes without an answer, in order of their numbers.
+  /// Commands and control requests without an answer, in order of their numbers.
   std::map<leader_of_term, request_list> sent_;
   /// The last entry that the state machine has applied, and the last one that a
   /// snapshot has skipped.
@@ -458,14 +458,14 @@ private:
   /// if no such time is known.
   time_point current_at_{};
 
-  // -- wishes -----------------------------------------------------------------
+  // -- control requests -------------------------------------------------------
 
-  size_t wishes_ = 0;
-  request_list waiting_wishes_;
+  size_t control_requests_ = 0;
+  request_list waiting_control_requests_;
   /// These need not be sent.
-  request_list pending_wishes_;
+  request_list pending_control_requests_;
   configuration_ptr committed_;
-  /// The configurations that were committed while wishes are open. The answer of
+  /// The configurations that were committed while control requests are open. The answer of
   /// the leader may arrive after the commit.
   std::set<entry_id> reached_;
 
@@ -473,9 +473,9 @@ private:
 
   /// The leader has refused commands: it is transferring leadership, or does
   /// not lead any more. Do not send commands before this time. The same for
-  /// wishes and reads.
+  /// control requests and reads.
   time_point retry_commands_at_{};
-  time_point retry_wishes_at_{};
+  time_point retry_control_requests_at_{};
   time_point retry_reads_at_{};
   /// When to ask for a read index again, since the answer may be lost.
   std::optional<time_point> ask_again_at_;

@@ -38,7 +38,7 @@ void open_requests::decided(const change_result& msg) {
   i->entry = msg.entry;
   // If nothing had to be appended, the change is already committed.
   move(i, msg.entry.index ? request_stage::accepted : request_stage::confirmed,
-       pending_wishes_);
+       pending_control_requests_);
   settle(i);
 }
 
@@ -48,7 +48,7 @@ void open_requests::decided(const transfer_result& msg) {
     finish(*i, msg.code).text = msg.text;
   } else if (i) {
     (*i)->details->successor = msg.to;
-    move(*i, request_stage::accepted, pending_wishes_);
+    move(*i, request_stage::accepted, pending_control_requests_);
     // The election may have been noticed before this answer.
     settle(*i);
   }
@@ -58,8 +58,8 @@ void open_requests::committed(configuration_ptr newest,
                               const std::vector<entry_id>& reached) {
   committed_ = std::move(newest);
   reached_.insert(reached.begin(), reached.end());
-  settle_wishes();
-  if (wishes_ == 0)
+  settle_control_requests();
+  if (control_requests_ == 0)
     reached_.clear();
 }
 
@@ -69,24 +69,26 @@ bool open_requests::delays_stop() const {
            || (i->kind == open_kind::transfer && !leader_.leader
                && i->stage != request_stage::waiting);
   };
-  return size() > 0 || std::ranges::any_of(all_wishes(), is_awaited);
+  return size() > 0 || std::ranges::any_of(all_control_requests(), is_awaited);
 }
 
 /// Looks at all open requests, so it is only for rare events.
-std::vector<open_requests::iterator> open_requests::all_wishes() const {
+std::vector<open_requests::iterator>
+open_requests::all_control_requests() const {
   std::vector<iterator> result;
   for (auto& [deadline, i] : deadlines_)
-    if (is_wish(i->kind))
+    if (is_control_request(i->kind))
       result.push_back(i);
   return result;
 }
 
-void open_requests::settle_wishes() {
-  for (auto next = pending_wishes_.begin(); next != pending_wishes_.end();)
+void open_requests::settle_control_requests() {
+  for (auto next = pending_control_requests_.begin();
+       next != pending_control_requests_.end();)
     settle(next++);
 }
 
-/// Ends a wish if it is fulfilled.
+/// Ends a control request if it is fulfilled.
 void open_requests::settle(iterator i) {
   auto leader = leader_.leader;
   if (i->kind == open_kind::change)

@@ -11,21 +11,22 @@ namespace {
 constexpr server_id third{3};
 
 /// Client 1 has a change or a transfer, which is sent to the other member.
-struct sent_wish : requests_fixture {
+struct sent_control_request : requests_fixture {
   request_id id;
 
-  explicit sent_wish(open_kind kind, server_id successor = {}) {
+  explicit sent_control_request(open_kind kind, server_id successor = {}) {
     open.leader_is({other, term_t{1}});
     open.add({.kind = kind,
               .client = 1,
               .deadline = deadline,
-              .details = std::make_unique<wish>(wish{.successor = successor})});
+              .details = std::make_unique<control_request>(
+                control_request{.successor = successor})});
     id = send();
     REQUIRE(id);
   }
 
   request_id send() {
-    auto taken = open.take_wishes({other, term_t{1}});
+    auto taken = open.take_control_requests({other, term_t{1}});
     return taken.empty() ? request_id{} : taken[0].first;
   }
 
@@ -50,7 +51,7 @@ struct sent_wish : requests_fixture {
 } // namespace
 
 TEST_CASE("a change is done when its entry is committed") {
-  sent_wish x{open_kind::change};
+  sent_control_request x{open_kind::change};
   SUBCASE("after the answer of the leader") {
     x.append_change(at(1, 1));
     CHECK(x.ended().empty());
@@ -65,7 +66,7 @@ TEST_CASE("a change is done when its entry is committed") {
 }
 
 TEST_CASE("a change whose entry was replaced is sent again") {
-  sent_wish x{open_kind::change};
+  sent_control_request x{open_kind::change};
   x.append_change(at(1, 1));
   CHECK(x.apply({at(1, 2)}).empty());
   CHECK(x.send() > x.id);
@@ -73,7 +74,7 @@ TEST_CASE("a change whose entry was replaced is sent again") {
 
 TEST_CASE("a change whose entry is skipped by a snapshot has an unknown "
           "outcome") {
-  sent_wish x{open_kind::change};
+  sent_control_request x{open_kind::change};
   SUBCASE("after the answer of the leader") {
     x.append_change(at(4, 1));
     x.open.applied(index_t{8}, {});
@@ -86,7 +87,7 @@ TEST_CASE("a change whose entry is skipped by a snapshot has an unknown "
 }
 
 TEST_CASE("a transfer is done when the successor leads") {
-  sent_wish x{open_kind::transfer};
+  sent_control_request x{open_kind::transfer};
   x.open.decided(transfer_result{{}, term_t{1}, x.id, errc::none, third});
   x.open.role_ended();
   CHECK(x.open.delays_stop());
@@ -99,33 +100,33 @@ TEST_CASE("a transfer is done when the successor leads") {
 
 TEST_CASE("changes and transfers are sent again only if they had no effect") {
   for (auto kind : {open_kind::change, open_kind::transfer}) {
-    sent_wish lost{kind};
+    sent_control_request lost{kind};
     lost.open.connection_lost(other);
     CHECK(lost.code() == errc::outcome_unknown);
-    sent_wish refused{kind, third};
+    sent_control_request refused{kind, third};
     refused.open.refused_up_to({other, term_t{1}});
     CHECK(refused.send() > refused.id);
   }
 }
 
 TEST_CASE("a transfer to anybody is not repeated at the next leader") {
-  sent_wish refused{open_kind::transfer};
+  sent_control_request refused{open_kind::transfer};
   refused.open.decided(
     transfer_result{{}, term_t{1}, refused.id, errc::no_leader, {}});
   CHECK(refused.code() == errc::no_leader);
-  sent_wish unanswered{open_kind::transfer};
+  sent_control_request unanswered{open_kind::transfer};
   unanswered.open.refused_up_to({other, term_t{1}});
   CHECK(unanswered.code() == errc::no_leader);
 }
 
 TEST_CASE("an answer of another kind matches no request") {
-  sent_wish x{open_kind::transfer};
+  sent_control_request x{open_kind::transfer};
   x.append_change(at(1, 1));
   CHECK(!x.appended(x.id, errc::no_space, {}));
   CHECK(x.expire(5s) == endings{{1, errc::outcome_unknown, {}, ""}});
 }
 
-TEST_CASE("wishes do not count as open requests") {
+TEST_CASE("control requests do not count as open requests") {
   settings cfg;
   cfg.max_open_requests = 1;
   requests_fixture x{cfg};
