@@ -1,4 +1,4 @@
-# The messages between nodes: handshake, bootstrap and pulses. See raft.capnp for
+# The messages between nodes: handshake, bootstrap and node heartbeats. See raft.capnp for
 # the rules for changes to this file.
 
 @0xe5a1d3c97b60f482;
@@ -18,7 +18,7 @@ struct NodeMessage {
     introductionAnswer @4 :IntroductionAnswer;
     bootstrapped @5 :Bootstrapped;
     machineTypes @6 :MachineTypes;
-    pulse @7 :Pulse;
+    nodeHeartbeat @7 :NodeHeartbeat;
     relayedText @8 :RelayedText;
   }
 }
@@ -210,12 +210,12 @@ struct MachineTypes {
   # In the format of detail/type_tree.hpp.
 }
 
-struct Pulse {
+struct NodeHeartbeat {
   # A sign of life of a node with several groups, in place of the heartbeats of
   # those that sleep.
 
   hears @0 :Bool;
-  # Whether the pulses of the receiver arrive at the sender.
+  # Whether the node heartbeats of the receiver arrive at the sender.
 
   leads @1 :UInt64;
   # How many groups the sender leads.

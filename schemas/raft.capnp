@@ -73,7 +73,7 @@ struct Envelope {
   # is not fit to. The byte is free here, too.
 
   sleeps @26 :Bool;
-  # With a heartbeat: pulses speak for the leader, so the follower may sleep. With
+  # With a heartbeat: node heartbeats speak for the leader, so the follower may sleep. With
   # the answer: it does.
 
   drains @27 :Bool;

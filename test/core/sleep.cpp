@@ -16,14 +16,14 @@ struct idle_leader {
   idle_leader() {
     commit_first(self, 2);
     acknowledge_at(self, 3, self.first_own.value);
-    self.has_pulses = true;
+    self.has_node_heartbeats = true;
     ask_all(self, t0);
     answers(2, self.round, true);
     answers(3, self.round, true);
   }
 
   bool is_quiet() const {
-    return pulses_suffice(self, connected, cfg);
+    return node_heartbeats_suffice(self, connected, cfg);
   }
 
   read_queue::confirmed_reads answers(uint64_t id, round_t round, bool sleeps) {
@@ -83,11 +83,12 @@ TEST_CASE_FIXTURE(idle_leader,
   CHECK(!skips(100ms));
 }
 
-TEST_CASE_FIXTURE(idle_leader,
-                  "pulses do not suffice while a leader waits for answers") {
+TEST_CASE_FIXTURE(
+  idle_leader,
+  "node heartbeats do not suffice while a leader waits for answers") {
   CHECK(is_quiet());
   SUBCASE("its node sends none") {
-    self.has_pulses = false;
+    self.has_node_heartbeats = false;
   }
   SUBCASE("a follower has woken") {
     answers(3, round_t{}, false);
@@ -113,7 +114,7 @@ TEST_CASE_FIXTURE(idle_leader,
                   "a follower that cannot be reached needs no heartbeats") {
   end_sleep(record_of(self, 3), t0);
   CHECK(!is_quiet());
-  CHECK(pulses_suffice(self, {server_id{2}}, cfg));
+  CHECK(node_heartbeats_suffice(self, {server_id{2}}, cfg));
   record_of(self, 3).is_silent = true;
   CHECK(is_quiet());
   answers(3, round_t{}, false);
@@ -137,7 +138,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(idle_leader,
-                  "a sleeper counts as heard until its last pulse") {
+                  "a sleeper counts as heard until its last node heartbeat") {
   CHECK(has_quorum(self, t0 + 2h, cfg));
   end_sleep(record_of(self, 2), t0 + 1h);
   end_sleep(record_of(self, 3), t0 + 1h);
@@ -214,7 +215,8 @@ TEST_CASE_FIXTURE(idle_leader,
   CHECK(not_before(true, true) <= t0);
 }
 
-TEST_CASE("a follower that wakes counts its timeout from the last pulse") {
+TEST_CASE(
+  "a follower that wakes counts its timeout from the last node heartbeat") {
   auto self = follower_of_1(2, 1, 0);
   self.sleeps = true;
   CHECK(!election_due(self, t0 + 1h));

@@ -1,4 +1,4 @@
-// Idle groups sleep, while pulses between their nodes speak for them.
+// Idle groups sleep, while heartbeats between their nodes speak for them.
 
 #include "fixtures/idle_cluster.hpp"
 
@@ -21,7 +21,7 @@ TEST_CASE("100 idle groups cost no more than two, and wake in a round trip") {
   };
   idle_cluster two{with_groups(2)};
   idle_cluster sim{with_groups(100)};
-  // Pulses that arrive in pieces take more turns. A timer for each group would
+  // Node heartbeats that arrive in pieces take more turns. A timer for each group would
   // take hundreds.
   CHECK(idle_turns(sim) < idle_turns(two) + 100);
   auto terms = sim.terms_at(server_id{1});

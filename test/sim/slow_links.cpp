@@ -206,7 +206,7 @@ TEST_CASE("at 100 KB/s heartbeats and votes pass the endless data of a group") {
   REQUIRE(lead_other(sim.follower));
   busy = sim.leader;
   auto before = sim.network().bytes_carried(busy, sim.follower);
-  // Beside pulses, a busy group sends one round in each election timeout.
+  // Beside node heartbeats, a busy group sends one round in each election timeout.
   for (int i = 0; i < 30; ++i) {
     for (size_t total = 0; total < 1 << 20; total += size)
       sim.put(busy, "k", size);

@@ -45,7 +45,7 @@ struct follower {
   };
 
   std::optional<untaken_entries> untaken;
-  /// Pulses speak for the leader, and `election_deadline` is void (sleep.hpp).
+  /// Node heartbeats speak for the leader, and `election_deadline` is void (sleep.hpp).
   bool sleeps = false;
   /// This node takes no leadership that another member can take.
   bool drains = false;

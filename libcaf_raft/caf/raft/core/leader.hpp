@@ -73,9 +73,9 @@ struct peer_record {
   /// forgotten with the connection, and when the named one answers.
   incarnation_t unformed{};
   priority_offer offer{};
-  /// It has answered that it is asleep, and pulses speak for it.
+  /// It has answered that it is asleep, and node heartbeats speak for it.
   bool sleeps = false;
-  /// It was asleep when the pulses of its node stopped, and has not answered since.
+  /// It was asleep when the heartbeats of its node stopped, and has not answered since.
   bool is_silent = false;
   /// Its last answer said that it takes no leadership.
   bool drains = false;
@@ -125,8 +125,8 @@ struct leader {
   /// A `timeout_now` was sent. It may arrive at any later time, even if the
   /// transfer is abandoned, and the election that it starts ignores all pledges.
   bool has_released_pledges = false;
-  /// This node sends pulses, so heartbeats let followers sleep (sleep.hpp).
-  bool has_pulses = false;
+  /// This node sends node heartbeats, so heartbeats let followers sleep (sleep.hpp).
+  bool has_node_heartbeats = false;
   /// As in `joined_members`.
   std::optional<index_t> recorded;
 };

@@ -101,7 +101,7 @@ heartbeat heartbeat_for(const leader& self, const peer_record& to) {
     result.acknowledged = to.progress.match_index();
     result.incarnation = known->incarnation;
   }
-  result.sleeps = self.has_pulses && !to.leaves;
+  result.sleeps = self.has_node_heartbeats && !to.leaves;
   return result;
 }
 

@@ -8,9 +8,11 @@
 
 namespace caf::raft::core {
 
-bool pulses_suffice(const leader& self, const std::set<server_id>& connected,
-                    const settings& cfg) {
-  if (!self.has_pulses || self.transfer_in_progress || !is_settled(self))
+bool node_heartbeats_suffice(const leader& self,
+                             const std::set<server_id>& connected,
+                             const settings& cfg) {
+  if (!self.has_node_heartbeats || self.transfer_in_progress
+      || !is_settled(self))
     return false;
   for (auto& [id, x] : self.peers) {
     if (x.leaves || (connected.contains(id) && !x.sleeps && !x.is_silent))

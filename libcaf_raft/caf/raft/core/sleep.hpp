@@ -3,7 +3,7 @@
 #include "caf/raft/core/follower.hpp"
 #include "caf/raft/core/leader.hpp"
 
-// On nodes with several groups, the pulses between the nodes stand in for heartbeats
+// On nodes with several groups, node heartbeats stand in for heartbeats
 // and their answers (docs/internals/roles.md).
 //
 // The heartbeats of such a leader let the followers sleep: they keep no election
@@ -13,15 +13,16 @@
 // leader.
 //
 // Sleep only decides when members campaign and step down. No read, lease or commit
-// relies on it, so a wrong pulse costs time, but never safety.
+// relies on it, so a wrong node heartbeat costs time, but never safety.
 
 namespace caf::raft::core {
 
 /// Returns whether a leader can do without regular heartbeats: all members that they
 /// would reach sleep, and are a quorum with it, and no change of the members or
 /// transfer is under way or to be expected.
-bool pulses_suffice(const leader& self, const std::set<server_id>& connected,
-                    const settings& cfg);
+bool node_heartbeats_suffice(const leader& self,
+                             const std::set<server_id>& connected,
+                             const settings& cfg);
 
 /// Returns whether a leader has nothing to do: its log is committed, all followers
 /// that sleep have it, and no read is open.
@@ -35,12 +36,12 @@ bool is_idle(const leader& self);
 bool skips_heartbeats(const leader& self, const std::set<server_id>& connected,
                       timespan since, const settings& cfg);
 
-/// Notes that pulses no longer speak for a follower.
+/// Notes that node heartbeats no longer speak for a follower.
 /// @param heard When they last did.
 void end_sleep(peer_record& peer, time_point heard);
 
 /// Wakes a follower.
-/// @param heard When pulses last spoke for its leader.
+/// @param heard When node heartbeats last spoke for its leader.
 /// @returns The message that tells the leader. It answers no round, so it confirms
 ///          no read and pledges nothing.
 heartbeat_result end_sleep(follower& self, time_point heard, timespan timeout);

@@ -105,7 +105,7 @@ struct heartbeat {
   bool unheard = false;
   /// The priority for the answer. Not sent: the follower's server sets it.
   uint8_t own_priority = 0;
-  /// Pulses speak for the leader, so the follower may sleep (core/sleep.hpp).
+  /// Node heartbeats speak for the leader, so the follower may sleep (core/sleep.hpp).
   bool sleeps = false;
 };
 
@@ -375,13 +375,16 @@ struct machine_types {
 };
 
 /// A sign of life of a node with several groups, in place of the heartbeats of
-/// those that sleep (cluster/pulse_watch.hpp).
-struct pulse {
-  /// The pulses of the receiver arrive at the sender.
+/// those that sleep (cluster/node_heartbeat_watch.hpp).
+struct node_heartbeat {
+  /// The node heartbeats of the receiver arrive at the sender.
   bool hears = false;
   /// How many groups the sender leads.
   uint64_t leads = 0;
 };
+
+/// Its name up to 0.3.0.
+using pulse = node_heartbeat;
 
 /// A message between a handle at one node and a member at another
 /// (data/remote_protocol.hpp). Nodes with 0.2.0 do not know it.
@@ -394,7 +397,7 @@ struct relayed_text {
 
 using node_message
   = std::variant<hello, welcome, refusal, introduce, introduction_answer,
-                 bootstrapped, machine_types, pulse, relayed_text>;
+                 bootstrapped, machine_types, node_heartbeat, relayed_text>;
 
 template <class T, class Variant>
 constexpr bool is_kind_in = false;

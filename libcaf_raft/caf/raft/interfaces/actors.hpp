@@ -18,7 +18,7 @@
 
 #include "caf/raft/actor.hpp"
 #include "caf/raft/client.hpp"
-#include "caf/raft/cluster/pulse_watch.hpp"
+#include "caf/raft/cluster/node_heartbeat_watch.hpp"
 #include "caf/raft/compat/message_types.hpp"
 #include "caf/raft/data/durable.hpp"
 #include "caf/raft/data/log_write.hpp"
@@ -305,8 +305,8 @@ using role_actor = receiver_of<
   // from the server
   append_commands, await_commit, read_index, request_transfer, request_change,
   commit_known, member_seen, report_role, disk_space, peer_changed, new_peers,
-  pulse_changed, node_pulses, snapshot_stored, chunk_received, members_recorded,
-  end_role,
+  node_heartbeat_changed, node_heartbeats, snapshot_stored, chunk_received,
+  members_recorded, end_role,
   // from the log (or an earlier role), its reader, the snapshotter and itself
   log_stored, log_read, chunk_read, role_wake>;
 
@@ -343,7 +343,7 @@ using server_actor = receiver_of<
   subscribe_applied, submit_batch,
   // from the node and the connections
   formed, not_formed, received, peer_changed, new_peers, member_seen,
-  pulse_changed, node_pulses, connections_reported,
+  node_heartbeat_changed, node_heartbeats, connections_reported,
   // from the catalog
   members_recorded,
   // from the log and its reader
@@ -454,13 +454,13 @@ struct add_group {
   server_actor server;
   /// The `announcement` of its state machine; empty if there is none.
   std::string types{};
-  /// From its settings, for the pace of pulses.
+  /// From its settings, for the pace of node heartbeats.
   timespan heartbeat_interval = settings{}.heartbeat_interval;
   timespan election_timeout = settings{}.election_timeout;
 };
 
-/// To itself: the next pulses are due.
-struct pulse_due {};
+/// To itself: the next node heartbeats are due.
+struct node_heartbeat_due {};
 
 /// A group has stopped on this node.
 struct remove_group {
@@ -511,8 +511,8 @@ using node_actor
   = receiver_of<hello_received, node_message_received, incoming_closed,
                 peer_link_changed, add_group, remove_group, drop_group,
                 configuration_known, report_connections, cluster_bootstrapped,
-                founding_stored, listening, pulse_due, leadership_known,
-                drain_node, use_relay, wake, stop>;
+                founding_stored, listening, node_heartbeat_due,
+                leadership_known, drain_node, use_relay, wake, stop>;
 
 /// To the acceptor: accepts connections for a node at this address instead of
 /// the previous one.

@@ -79,9 +79,9 @@ struct snapshot_stored {
   bool replaces_log = false;
 };
 
-/// This node sends pulses. It says so again when it begins or ceases to drain, and
+/// This node sends node heartbeats. It says so again when it begins or ceases to drain, and
 /// when its date was set.
-struct node_pulses {
+struct node_heartbeats {
   bool drains = false;
 };
 

@@ -202,14 +202,14 @@ void node_state::on(const raft::add_group& msg) {
     if (is_ours(x))
       post(self_, msg.server,
            member_seen{.member = {x.id, x.incarnation}, .address = x.address});
-  pulses_.add_group(msg.heartbeat_interval, msg.election_timeout);
-  for (auto& [id, x] : told_pulses_)
+  node_heartbeats_.add_group(msg.heartbeat_interval, msg.election_timeout);
+  for (auto& [id, x] : told_node_heartbeats_)
     post(self_, msg.server, x);
-  // For a single group, pulses would cost as much as its heartbeats.
-  if (sends_pulses_)
-    post(self_, msg.server, node_pulses{drain_.on});
+  // For a single group, node heartbeats would cost as much as its heartbeats.
+  if (sends_node_heartbeats_)
+    post(self_, msg.server, node_heartbeats{drain_.on});
   else if (routes_->servers.size() > 1)
-    announce_pulses();
+    announce_node_heartbeats();
 }
 
 void node_state::on(const remove_group& msg) {

@@ -97,7 +97,7 @@ public:
   void on(const cluster_bootstrapped& msg);
   void on(founding_stored);
   void on(listening);
-  void on(pulse_due);
+  void on(node_heartbeat_due);
   void on(const leadership_known& msg);
   void on(const drain_node& msg);
   void on(const use_relay& msg);
@@ -124,10 +124,10 @@ private:
       post(self_, server, msg);
   }
 
-  // -- pulses and balance (node_pulses.cpp) -----------------------------------
+  // -- node heartbeats and balance (node_heartbeats.cpp) ----------------------
 
-  void announce_pulses();
-  void on_pulse(const node_message_received& msg);
+  void announce_node_heartbeats();
+  void on_node_heartbeat(const node_message_received& msg);
   void give_away_leaderships(time_point time);
 
   // -- bootstrap (node_bootstrap.cpp) -----------------------------------------
@@ -215,11 +215,11 @@ private:
   std::set<server_id> connected_;
   /// The log was sent `all_updated`.
   bool are_all_updated_ = false;
-  pulse_watch pulses_;
+  node_heartbeat_watch node_heartbeats_;
   /// The newest change for each node, for groups that start later.
-  std::map<server_id, pulse_changed> told_pulses_;
+  std::map<server_id, node_heartbeat_changed> told_node_heartbeats_;
   /// Set when the second group starts, or a drain.
-  bool sends_pulses_ = false;
+  bool sends_node_heartbeats_ = false;
   /// The date at which the steady clock was zero. It changes if the date is set.
   wall_time clock_origin_{};
   /// The groups that this node leads, by their roles.

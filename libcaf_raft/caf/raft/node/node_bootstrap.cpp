@@ -182,8 +182,8 @@ void node_state::on(const node_message_received& msg) {
     on(msg.cluster, *x);
   else if (auto* x = std::get_if<bootstrapped>(&msg.body))
     on(msg.cluster, *x);
-  else if (std::holds_alternative<pulse>(msg.body))
-    on_pulse(msg);
+  else if (std::holds_alternative<node_heartbeat>(msg.body))
+    on_node_heartbeat(msg);
   else if (is_formed() && msg.cluster == env_.cluster)
     post(self_, relay_, msg);
 }

@@ -99,7 +99,7 @@ public:
 
   void on(const request_vote& msg) {
     auto time = now();
-    // The sender may know better than pulses that the leader has gone.
+    // The sender may know better than node heartbeats that the leader has gone.
     wake_up(time, follower_.timeout);
     core::on_candidacy(follower_, msg, time);
     // A member that has voted waits for the outcome of the election (§3.4).
@@ -128,12 +128,12 @@ public:
 
   // -- sleep ------------------------------------------------------------------
 
-  void on(const pulse_changed& msg) {
+  void on(const node_heartbeat_changed& msg) {
     if (msg.id == follower_.state.leader)
       wake_up(msg.last, core::timeout_in_turn(follower_, cfg()));
   }
 
-  void on(node_pulses msg) {
+  void on(node_heartbeats msg) {
     if (std::exchange(follower_.drains, msg.drains) != msg.drains)
       wake_up(now(), follower_.timeout);
   }

@@ -410,7 +410,8 @@ void leader_state::on_heartbeat_due() {
   CAF_RAFT_ASSERT(!over());
   tell_node();
   auto is_quiet = !stops_ && !disk_is_full_
-                  && core::pulses_suffice(leader_, setup_.connected, cfg());
+                  && core::node_heartbeats_suffice(leader_, setup_.connected,
+                                                   cfg());
   falls_asleep_ = is_quiet && core::is_idle(leader_);
   // A busy group needs few rounds, to measure distances and find stalled followers.
   auto since = time - asked_all_at_;
@@ -488,8 +489,8 @@ void leader_state::on(end_role) {
 }
 
 void leader_state::resign() {
-  // Otherwise pulses would go on speaking for this leader.
-  if (std::exchange(leader_.has_pulses, false))
+  // Otherwise node heartbeats would go on speaking for this leader.
+  if (std::exchange(leader_.has_node_heartbeats, false))
     heartbeat_round();
   post(self_, env_.node, leadership_known{actor_cast<role_actor>(self_)});
   // The next role may vote.

@@ -38,8 +38,8 @@ public:
   void on(const member_seen& msg);
   void on(const request_transfer& msg);
   void on(const disk_space& msg);
-  void on(const pulse_changed& msg);
-  void on(node_pulses msg);
+  void on(const node_heartbeat_changed& msg);
+  void on(node_heartbeats msg);
 
   void on(const members_recorded& msg) {
     leader_.recorded = msg.index;

@@ -117,14 +117,14 @@ void leader_state::tell_node() {
          leadership_known{actor_cast<role_actor>(self_), next});
 }
 
-void leader_state::on(node_pulses msg) {
-  leader_.has_pulses = true;
+void leader_state::on(node_heartbeats msg) {
+  leader_.has_node_heartbeats = true;
   drains_ = msg.drains;
 }
 
 /// A follower whose node has fallen silent gets no heartbeats. Otherwise one dead
 /// node would wake all groups of the others.
-void leader_state::on(const pulse_changed& msg) {
+void leader_state::on(const node_heartbeat_changed& msg) {
   if (auto* peer = core::find_peer(leader_, msg.id)) {
     auto is_silent = peer->sleeps && msg.connection == 0;
     core::end_sleep(*peer, msg.last);

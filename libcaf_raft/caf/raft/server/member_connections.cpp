@@ -18,11 +18,12 @@ void member_connections::send(server_id to, const message& msg) const {
          send_frame{wire::encode(group_, msg, joined_), core::lane_of(msg)});
 }
 
-bool member_connections::has_pulses(const member_identity& x) const {
-  auto pulses = pulses_on_.find(x.id);
+bool member_connections::has_node_heartbeats(const member_identity& x) const {
+  auto node_heartbeats = node_heartbeats_on_.find(x.id);
   auto messages = spoke_on_.find(x);
-  return pulses != pulses_on_.end() && messages != spoke_on_.end()
-         && pulses->second == messages->second;
+  return node_heartbeats != node_heartbeats_on_.end()
+         && messages != spoke_on_.end()
+         && node_heartbeats->second == messages->second;
 }
 
 bool member_connections::takes_requests(server_id id, term_t term) const {

@@ -27,8 +27,8 @@ public:
 
   void changed(const peer_changed& msg);
 
-  void changed(const pulse_changed& msg) {
-    pulses_on_[msg.id] = msg.connection;
+  void changed(const node_heartbeat_changed& msg) {
+    node_heartbeats_on_[msg.id] = msg.connection;
   }
 
   // -- to the others ----------------------------------------------------------
@@ -66,14 +66,14 @@ public:
     return connection <=> std::exchange(newest, std::max(newest, connection));
   }
 
-  /// Returns whether pulses pass between this node and another one.
-  bool pulses_pass(server_id id) const {
-    return pulses_on_.contains(id) && pulses_on_.at(id) != 0;
+  /// Returns whether node heartbeats pass between this node and another one.
+  bool node_heartbeats_pass(server_id id) const {
+    return node_heartbeats_on_.contains(id) && node_heartbeats_on_.at(id) != 0;
   }
 
-  /// Returns whether pulses speak for another member: they arrive on the same
+  /// Returns whether node heartbeats speak for another member: they arrive on the same
   /// connection as its messages, so none of these is lost unnoticed.
-  bool has_pulses(const member_identity& x) const;
+  bool has_node_heartbeats(const member_identity& x) const;
 
   /// A member has sent a shutdown notice: it does not lead this term or an
   /// earlier one.
@@ -88,7 +88,7 @@ private:
   peer_table peers_;
   std::set<server_id> connected_;
   std::map<member_identity, uint64_t> spoke_on_;
-  std::map<server_id, uint64_t> pulses_on_;
+  std::map<server_id, uint64_t> node_heartbeats_on_;
   std::map<server_id, term_t> left_in_;
 };
 

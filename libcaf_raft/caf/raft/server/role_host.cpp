@@ -55,7 +55,7 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
   setup.draw = draw;
   // Groups that cannot elect a leader must not hold up the elections of others.
   auto answers = [&](server_id id) {
-    return id == env_->me.id || others.pulses_pass(id);
+    return id == env_->me.id || others.node_heartbeats_pass(id);
   };
   if (env_->limit.is_one_of_many() && kind_ != core::role_kind::follower
       && !is_repeated && core::is_quorum(from.state->members(), answers))

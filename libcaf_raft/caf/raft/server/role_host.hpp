@@ -52,7 +52,7 @@ public:
     return bool{sleeps_under_};
   }
 
-  /// Ends the sleep if it relies on the pulses of this member, which have spoken
+  /// Ends the sleep if it relies on the node heartbeats of this member, which have spoken
   /// for it until `last`.
   void wake(server_id member, time_point last) {
     if (member != sleeps_under_)

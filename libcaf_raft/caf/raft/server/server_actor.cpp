@@ -54,7 +54,7 @@ uint64_t server_state::draw() {
 void server_state::turn_ends() {
   auto has_forwarded = std::exchange(has_forwarded_, false);
   if (open_.has_waiting() && !forward_pending_)
-    forward_soon(pulses_ && !has_forwarded);
+    forward_soon(node_heartbeats_ && !has_forwarded);
   if (forwarded_.has_waiting() && !roles_.is_ending())
     forwarded_.pass_on(now_);
   if (auto queries = open_.take_ready_queries(); !queries.empty())
@@ -250,7 +250,7 @@ void server_state::dispatch(message& msg) {
       from_leader(x);
     },
     [&](heartbeat_result& x) {
-      x.sleeps = x.sleeps && others_.has_pulses(x.from);
+      x.sleeps = x.sleeps && others_.has_node_heartbeats(x.from);
       roles_.tell(x);
     },
     [&](install_snapshot& x) { from_leader(x); },
@@ -421,14 +421,14 @@ void server_state::on(const new_peers& msg) {
   roles_.tell(msg);
 }
 
-void server_state::on(const pulse_changed& msg) {
+void server_state::on(const node_heartbeat_changed& msg) {
   others_.changed(msg);
   roles_.leader().wake(msg.id, msg.last);
   roles_.tell(msg);
 }
 
-void server_state::on(node_pulses msg) {
-  pulses_ = msg;
+void server_state::on(node_heartbeats msg) {
+  node_heartbeats_ = msg;
   look_at_clock_ = now_;
   roles_.tell(msg);
 }

@@ -69,8 +69,8 @@ public:
   void on(received& msg);
   void on(const peer_changed& msg);
   void on(const new_peers& msg);
-  void on(const pulse_changed& msg);
-  void on(node_pulses msg);
+  void on(const node_heartbeat_changed& msg);
+  void on(node_heartbeats msg);
   void on(const member_seen& msg);
   void on(const members_recorded& msg);
   void on(connections_reported& msg);
@@ -233,8 +233,8 @@ private:
   time_point wake_at_ = time_point::max();
   uint64_t wake_generation_ = 0;
   std::optional<member_shutdown> shutdown_;
-  /// Empty if the node sends no pulses.
-  std::optional<node_pulses> pulses_;
+  /// Empty if the node sends no node heartbeats.
+  std::optional<node_heartbeats> node_heartbeats_;
 
   // -- known before the first role --------------------------------------------
 

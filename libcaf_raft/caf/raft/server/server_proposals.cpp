@@ -27,9 +27,9 @@ void server_state::propose_if_needed() {
       || !own_.may_begin(now_, applied_index_))
     return;
   if (auto wall = wall_now(env_.cfg); *next_due_ > wall) {
-    // The wall clock may be set meanwhile. A node that sends pulses reports that.
-    timespan pause = pulses_ ? std::chrono::minutes(1)
-                             : env_.cfg.election_timeout / 2;
+    // The wall clock may be set meanwhile. A node that sends node heartbeats reports that.
+    timespan pause = node_heartbeats_ ? std::chrono::minutes(1)
+                                      : env_.cfg.election_timeout / 2;
     look_at_clock_ = now_ + std::min(*next_due_ - wall, pause);
   } else {
     own_.is_open = true;

@@ -74,7 +74,7 @@ uint8_t server_state::offered_priority(index_t commit) {
 /// that in the answers to heartbeats. So does one whose disk is full, or that cannot
 /// follow the group, which keeps leaderships away from it (`core::succession_of`).
 bool server_state::may_sleep(const heartbeat& msg) const {
-  return msg.sleeps && others_.has_pulses(msg.from)
+  return msg.sleeps && others_.has_node_heartbeats(msg.from)
          && msg.own_priority == env_.cfg.priority && disk_space_.problem.empty()
          && versions_.problem().empty();
 }
@@ -88,8 +88,8 @@ void server_state::start_role(next_tenure next) {
   // two roles.
   snapshots_.tell_role();
   roles_.tell(disk_space_);
-  if (pulses_)
-    roles_.tell(*pulses_);
+  if (node_heartbeats_)
+    roles_.tell(*node_heartbeats_);
   if (joined_.recorded)
     roles_.tell(members_recorded{*joined_.recorded});
   for (auto& [id, unused] : questions_)

@@ -25,7 +25,7 @@ constexpr std::tuple node_kinds{
   &node_builder::initIntroductionAnswer,
   &node_builder::initBootstrapped,
   &node_builder::initMachineTypes,
-  &node_builder::initPulse,
+  &node_builder::initNodeHeartbeat,
   &node_builder::initRelayedText,
 };
 
@@ -194,12 +194,12 @@ void read(schema::MachineTypes::Reader from, machine_types& msg) {
   msg = {group_id{from.getGroup()}, {text.begin(), text.size()}};
 }
 
-void write(schema::Pulse::Builder to, const pulse& msg) {
+void write(schema::NodeHeartbeat::Builder to, const node_heartbeat& msg) {
   to.setHears(msg.hears);
   to.setLeads(msg.leads);
 }
 
-void read(schema::Pulse::Reader from, pulse& msg) {
+void read(schema::NodeHeartbeat::Reader from, node_heartbeat& msg) {
   msg = {from.getHears(), from.getLeads()};
 }
 

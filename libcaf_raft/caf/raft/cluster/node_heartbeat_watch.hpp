@@ -11,26 +11,26 @@
 
 namespace caf::raft {
 
-/// The pulses between this node and another one have begun, have stopped, or go on
+/// The heartbeats between this node and another one have begun, have stopped, or go on
 /// by another connection. In each case messages may have been lost, so groups that
 /// sleep stop relying on that node.
-struct pulse_changed {
+struct node_heartbeat_changed {
   server_id id;
   /// The number of the connection on which they arrive, as in `admitted`; zero if
   /// they have stopped in either direction.
   uint64_t connection = 0;
-  /// When the earlier pulses last passed in both directions.
+  /// When the earlier node heartbeats last passed in both directions.
   time_point last{};
 
-  bool operator==(const pulse_changed&) const = default;
+  bool operator==(const node_heartbeat_changed&) const = default;
 };
 
-/// Decides with which other nodes pulses pass in both directions. It counts ticks
+/// Decides with which other nodes node heartbeats pass in both directions. It counts ticks
 /// instead of time, so that a node that was held up does not take the others for
-/// silent before it has read their pulses.
-class pulse_watch {
+/// silent before it has read their node heartbeats.
+class node_heartbeat_watch {
 public:
-  /// Makes the pulses quick enough for a group with these settings.
+  /// Makes the node heartbeats quick enough for a group with these settings.
   void add_group(timespan heartbeat_interval, timespan election_timeout) {
     interval_ = std::min(interval_, heartbeat_interval);
     timeout_ = std::min(timeout_, election_timeout);
@@ -47,7 +47,7 @@ public:
     return timeout_;
   }
 
-  /// Returns how many groups the other nodes lead. A node is left out until pulses
+  /// Returns how many groups the other nodes lead. A node is left out until node heartbeats
   /// have passed for five election timeouts, since it may fail again.
   std::map<server_id, size_t> loads(time_point now) const {
     std::map<server_id, size_t> result;
@@ -57,20 +57,21 @@ public:
     return result;
   }
 
-  /// Returns whether the pulses of a node arrive.
+  /// Returns whether the heartbeats of a node arrive.
   bool hears(server_id id) const {
     return nodes_.contains(id);
   }
 
-  /// Handles a pulse. It is ignored while others of that node arrive on a newer
+  /// Handles a node heartbeat. It is ignored while others of that node arrive on a newer
   /// connection.
-  std::optional<pulse_changed> on_pulse(server_id id, uint64_t connection,
-                                        pulse msg, time_point now) {
+  std::optional<node_heartbeat_changed>
+  on_node_heartbeat(server_id id, uint64_t connection, node_heartbeat msg,
+                    time_point now) {
     auto& x = nodes_[id];
     if (connection < x.connection)
       return std::nullopt;
     auto is_steady = msg.hears || connection == x.steady_on;
-    pulse_changed result{id, is_steady ? connection : 0, x.last};
+    node_heartbeat_changed result{id, is_steady ? connection : 0, x.last};
     x.connection = connection;
     x.silent = 0;
     x.leads = msg.leads;
@@ -86,10 +87,11 @@ public:
 
   /// Returns the nodes that have been silent, or have not heard this one, for half
   /// of the shortest election timeout. Each is returned once.
-  std::vector<pulse_changed> tick(time_point now) {
-    // Ticks and pulses are not in step, so one tick without a pulse means nothing.
+  std::vector<node_heartbeat_changed> tick(time_point now) {
+    // Ticks and node heartbeats are not in step, so one tick without a node heartbeat
+    // means nothing.
     auto limit = std::max<int64_t>(timeout_ / 2 / interval_, 2);
-    std::vector<pulse_changed> result;
+    std::vector<node_heartbeat_changed> result;
     for (auto& [id, x] : nodes_) {
       ++x.silent;
       if (++x.deaf > limit && std::exchange(x.steady_on, 0) != 0)
@@ -102,9 +104,9 @@ public:
 private:
   struct contact {
     uint64_t connection = 0;
-    /// The same while pulses pass in both directions, otherwise zero.
+    /// The same while node heartbeats pass in both directions, otherwise zero.
     uint64_t steady_on = 0;
-    /// The ticks since its last pulse, and since the last one that had `hears`.
+    /// The ticks since its last node heartbeat, and since the last one that had `hears`.
     int64_t silent = 0;
     int64_t deaf = 0;
     /// When that one arrived.

@@ -1,4 +1,4 @@
-#include "caf/raft/cluster/pulse_watch.hpp"
+#include "caf/raft/cluster/node_heartbeat_watch.hpp"
 
 #include <doctest/doctest.h>
 
@@ -9,18 +9,20 @@ namespace {
 
 constexpr server_id other{2};
 
-using changes = std::vector<pulse_changed>;
+using changes = std::vector<node_heartbeat_changed>;
 
-/// Pulses pass in both directions with `other`, on connection 7, since `begin`.
+/// Node heartbeats pass in both directions with `other`, on connection 7, since `begin`.
 struct watched_node {
   watched_node() {
     watch.add_group(200ms, 1s);
     watch.add_group(100ms, 3s);
-    REQUIRE(arrives(7, true) == pulse_changed{other, 7});
+    REQUIRE(arrives(7, true) == node_heartbeat_changed{other, 7});
   }
 
-  std::optional<pulse_changed> arrives(uint64_t connection, bool hears) {
-    return watch.on_pulse(other, connection, pulse{hears}, now);
+  std::optional<node_heartbeat_changed> arrives(uint64_t connection,
+                                                bool hears) {
+    return watch.on_node_heartbeat(other, connection, node_heartbeat{hears},
+                                   now);
   }
 
   changes tick(timespan after = 100ms) {
@@ -35,12 +37,12 @@ struct watched_node {
 
   const time_point begin{100s};
   time_point now = begin;
-  pulse_watch watch;
+  node_heartbeat_watch watch;
 };
 
 } // namespace
 
-TEST_CASE_FIXTURE(watched_node, "pulses that go on change nothing") {
+TEST_CASE_FIXTURE(watched_node, "node heartbeats that go on change nothing") {
   CHECK(watch.interval() == 100ms);
   for (auto i = 0; i < 3; ++i) {
     wait();
@@ -61,12 +63,13 @@ TEST_CASE_FIXTURE(watched_node,
   CHECK(!arrives(7, false));
   CHECK(tick() == changes{{other, 0, begin}});
   CHECK(watch.hears(other));
-  CHECK(arrives(7, true) == pulse_changed{other, 7, begin});
+  CHECK(arrives(7, true) == node_heartbeat_changed{other, 7, begin});
 }
 
-TEST_CASE_FIXTURE(watched_node, "pulses on a new connection are a change") {
-  CHECK(arrives(8, true) == pulse_changed{other, 8, begin});
-  CHECK(arrives(9, false) == pulse_changed{other, 0, begin});
+TEST_CASE_FIXTURE(watched_node,
+                  "node heartbeats on a new connection are a change") {
+  CHECK(arrives(8, true) == node_heartbeat_changed{other, 8, begin});
+  CHECK(arrives(9, false) == node_heartbeat_changed{other, 0, begin});
 }
 
 TEST_CASE_FIXTURE(watched_node,
@@ -74,7 +77,7 @@ TEST_CASE_FIXTURE(watched_node,
   wait();
   CHECK(!arrives(6, true));
   CHECK(tick().size() == 1);
-  CHECK(arrives(6, true) == pulse_changed{other, 6});
+  CHECK(arrives(6, true) == node_heartbeat_changed{other, 6});
 }
 
 TEST_CASE_FIXTURE(watched_node, "time in which we were held up is no silence") {
@@ -85,9 +88,10 @@ TEST_CASE_FIXTURE(watched_node, "time in which we were held up is no silence") {
   CHECK(found == changes{{other, 0, now - 600ms}});
 }
 
-TEST_CASE_FIXTURE(watched_node,
-                  "the load of a node counts when its pulses have lasted") {
-  watch.on_pulse(other, 7, pulse{true, 12}, now);
+TEST_CASE_FIXTURE(
+  watched_node,
+  "the load of a node counts when its node heartbeats have lasted") {
+  watch.on_node_heartbeat(other, 7, node_heartbeat{true, 12}, now);
   CHECK(watch.loads(begin + 4999ms).empty());
   CHECK(watch.loads(begin + 5s).at(other) == 12);
   now += 5s;
