@@ -3,7 +3,7 @@
 #include "caf/raft/testing/same_everywhere.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
 #include "kvnode/capacity/shares.hpp"
-#include "kvnode/jobs/keeper.hpp"
+#include "kvnode/jobs/store_jobs.hpp"
 #include "kvnode/store/kv_store.hpp"
 #include "seeds.hpp"
 #include "store/support/store_cluster.hpp"
@@ -154,7 +154,7 @@ private:
   raft::testing::cluster_settings
   settings_for(uint64_t seed, uint64_t unit,
                const std::function<void(raft::settings&)>& adjust) {
-    raft::init_global_meta_objects<caf::id_block::kvnode_keeper>();
+    raft::init_global_meta_objects<caf::id_block::kvnode_jobs>();
     raft::testing::cluster_settings result;
     result.seed = seed;
     result.group.snapshot_ratio = 0;
@@ -170,13 +170,13 @@ private:
     };
     result.application = [this, unit](server_id id, raft::group_id,
                                       const raft::group_actor& group) {
-      start_keeper(group, {.id = id,
-                           .name = "member",
-                           .history = {.bytes = 4000},
-                           .changes = contents_[id],
-                           .limits = [id, unit] {
-                             return member_limits{id.value * unit};
-                           }});
+      start_store_jobs(group, {.id = id,
+                               .name = "member",
+                               .history = {.bytes = 4000},
+                               .changes = contents_[id],
+                               .limits = [id, unit] {
+                                 return member_limits{id.value * unit};
+                               }});
       return std::make_shared<raft::group_actor>(group);
     };
     return result;

@@ -62,7 +62,7 @@ struct group_script {
   group_news news{};
 };
 
-/// Stands for the group of a keeper, and ends with the real one.
+/// Stands for the group of the store's jobs, and ends with the real one.
 class played_group {
 public:
   using handle = raft::receiver_of<raft::subscribe, raft::submit,
@@ -104,9 +104,9 @@ private:
   std::shared_ptr<group_script> script_;
 };
 
-/// Runs a keeper for some seconds, at a member in the role of a leader.
+/// Runs the store's jobs for some seconds, at a member in the role of a leader.
 /// @param known The leader that clients are told of.
-group_script run_keeper(raft::server_id known, raft::errc barrier_result) {
+group_script run_store_jobs(raft::server_id known, raft::errc barrier_result) {
   auto script = std::make_shared<group_script>();
   script->event = {.term = raft::term_t{1},
                    .role = raft::role_name::leader,
@@ -120,9 +120,9 @@ group_script run_keeper(raft::server_id known, raft::errc barrier_result) {
                                               script);
     process.group->attach_functor(
       [group] { raft::post_from_outside(group, raft::stopped{}); });
-    start_keeper(caf::actor_cast<raft::group_actor>(group),
-                 {.changes = process.content,
-                  .tell = [script](auto& news) { script->news = news; }});
+    start_store_jobs(caf::actor_cast<raft::group_actor>(group),
+                     {.changes = process.content,
+                      .tell = [script](auto& news) { script->news = news; }});
   });
   x.sim.run_for(5s);
   return *script;
@@ -131,15 +131,17 @@ group_script run_keeper(raft::server_id known, raft::errc barrier_result) {
 } // namespace
 
 TEST_CASE("the time of leases begins only when the leader takes requests") {
-  CHECK(!run_keeper({}, raft::errc::none).was_asked_for_leases);
-  CHECK(run_keeper(raft::server_id{1}, raft::errc::none).was_asked_for_leases);
+  CHECK(!run_store_jobs({}, raft::errc::none).was_asked_for_leases);
+  CHECK(
+    run_store_jobs(raft::server_id{1}, raft::errc::none).was_asked_for_leases);
 }
 
 TEST_CASE("a member has not caught up until a barrier succeeds") {
-  auto late = run_keeper(raft::server_id{1}, raft::errc::no_leader);
+  auto late = run_store_jobs(raft::server_id{1}, raft::errc::no_leader);
   CHECK(!late.news.has_caught_up);
   CHECK(late.barriers > 1);
-  CHECK(run_keeper(raft::server_id{1}, raft::errc::none).news.has_caught_up);
+  CHECK(
+    run_store_jobs(raft::server_id{1}, raft::errc::none).news.has_caught_up);
 }
 
 TEST_CASE_FIXTURE(job_scene, "damage that a snapshot mends costs no rebuild") {

@@ -1,6 +1,6 @@
 #include "kvnode/jobs/comparer.hpp"
 
-#include "kvnode/jobs/keeper.hpp"
+#include "kvnode/jobs/store_jobs.hpp"
 #include "kvnode/store/comparison_rule.hpp"
 
 #include <algorithm>
@@ -41,7 +41,7 @@ constexpr auto named_members_are_shown_for = 1h;
 class state_comparer {
 public:
   using handle = raft::receiver_of<raft::outcome, raft::status_report,
-                                   raft::stopped, keeper_alarm>;
+                                   raft::stopped, job_alarm>;
   static constexpr const char* name = "kvnode.comparer";
 
   state_comparer(caf::scheduled_actor* self, raft::group_actor group,
@@ -56,7 +56,7 @@ public:
     ask_status();
   }
 
-  void on(keeper_alarm) {
+  void on(job_alarm) {
     look_at_table();
     if (seen_.is_hashing)
       send(raft::request_kind::local_query, hash_piece{});
@@ -257,7 +257,7 @@ private:
   }
 
   void pause(raft::timespan length) {
-    raft::wake_at(self_, raft::now(self_) + length, keeper_alarm{});
+    raft::wake_at(self_, raft::now(self_) + length, job_alarm{});
   }
 
   handle me() const {

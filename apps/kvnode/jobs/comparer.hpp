@@ -29,7 +29,7 @@ struct comparer_settings {
 /// has the store hash its state, reports the hash, and acts on verdicts. At the
 /// leader it also begins and decides them. It ends with the group.
 ///
-/// Its timer is that of the keeper, whose type ids must be registered.
+/// Its timer is `job_alarm`, whose type id must be registered.
 void start_comparer(const raft::group_actor& group, comparer_settings settings);
 
 } // namespace kvnode

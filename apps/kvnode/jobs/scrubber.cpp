@@ -1,7 +1,7 @@
 #include "kvnode/jobs/scrubber.hpp"
 
-#include "kvnode/jobs/keeper.hpp"
 #include "kvnode/jobs/rebuild_turn.hpp"
+#include "kvnode/jobs/store_jobs.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -31,7 +31,7 @@ constexpr auto least_wait_for_turn = 1min;
 class disk_scrubber {
 public:
   using handle = raft::receiver_of<raft::outcome, raft::status_report,
-                                   raft::stopped, keeper_alarm>;
+                                   raft::stopped, job_alarm>;
   static constexpr const char* name = "kvnode.scrubber";
 
   disk_scrubber(caf::scheduled_actor* self, raft::group_actor group,
@@ -45,7 +45,7 @@ public:
     rest();
   }
 
-  void on(keeper_alarm) {
+  void on(job_alarm) {
     if (phase_ == phase::awaits_turn)
       ask_status();
     else if (auto found = cfg_.search())
@@ -154,7 +154,7 @@ private:
   }
 
   void pause(raft::timespan length) {
-    raft::wake_at(self_, raft::now(self_) + length, keeper_alarm{});
+    raft::wake_at(self_, raft::now(self_) + length, job_alarm{});
   }
 
   handle me() const {

@@ -33,7 +33,7 @@ struct scrubber_settings {
 /// damage with a new snapshot, or else with a rebuild when the others can do without
 /// this member (docs/operate/damage.md). It ends with the group.
 ///
-/// Its timer is that of the keeper, whose type ids must be registered.
+/// Its timer is `job_alarm`, whose type id must be registered.
 void start_scrubber(const caf::raft::group_actor& group,
                     scrubber_settings settings);
 

@@ -5,8 +5,8 @@
 #include "kvnode/backup/backup_service.hpp"
 #include "kvnode/capacity/capacity_watch.hpp"
 #include "kvnode/jobs/comparer.hpp"
-#include "kvnode/jobs/keeper.hpp"
 #include "kvnode/jobs/scrubber.hpp"
+#include "kvnode/jobs/store_jobs.hpp"
 #include "kvnode/process/damage_counts.hpp"
 #include "kvnode/process/disk_search.hpp"
 #include "kvnode/process/origin_note.hpp"
@@ -35,14 +35,15 @@ job keep_leases_and_history(const member_parts& member) {
         && !opts.ready_line.empty())
       opts.node.log_lines({raft::log_level::info, {}, opts.ready_line});
   };
-  start_keeper(member.group,
-               {.id = facts->member,
-                .name = facts->name,
-                .client_urls = facts->client_urls,
-                .history = member.opts.history,
-                .changes = facts->changes,
-                .tell = tell,
-                .limits = [facts] { return facts->capacity->report().own; }});
+  start_store_jobs(member.group, {.id = facts->member,
+                                  .name = facts->name,
+                                  .client_urls = facts->client_urls,
+                                  .history = member.opts.history,
+                                  .changes = facts->changes,
+                                  .tell = tell,
+                                  .limits = [facts] {
+                                    return facts->capacity->report().own;
+                                  }});
   return {.reports = store_reporter(facts)};
 }
 

@@ -4,7 +4,7 @@
 #include "kvnode/api/etcd/probes.hpp"
 #include "kvnode/api/http/route_table.hpp"
 #include "kvnode/group_reply.hpp"
-#include "kvnode/jobs/keeper.hpp"
+#include "kvnode/jobs/store_jobs.hpp"
 #include "kvnode/offline/restored_start.hpp"
 #include "kvnode/options/client_files.hpp"
 #include "kvnode/options/exposure.hpp"
@@ -364,7 +364,7 @@ int run_member(const process_parts& process) {
 
 int serve_member(options opts, const environment& variables,
                  const sigset_t& signals) {
-  raft::init_global_meta_objects<caf::id_block::kvnode_keeper>();
+  raft::init_global_meta_objects<caf::id_block::kvnode_jobs>();
   log_output lines{opts.level};
   service_manager manager{variables, getpid()};
   handle_events(opts.node, lines);

@@ -32,7 +32,7 @@ struct server_facts final : user_source {
   std::atomic<bool> has_leader = false;
   /// As in `group_news`.
   std::atomic<bool> has_caught_up = false;
-  /// A request has seen the same, perhaps a moment before the keeper.
+  /// A request has seen the same, perhaps a moment before the store's jobs.
   mutable std::atomic<bool> has_passed_barrier = false;
   std::atomic<bool> awaits_lease_ages = false;
   /// May be null.

@@ -258,7 +258,7 @@ void sim_fronts::member::send(raft::group_id,
       ++cluster.seen["read repeated"];
     last_sent_ = std::max(last_sent_, x.id);
     // The simulation counts commands by their bytes, and must not take one of the
-    // keeper's for a repetition.
+    // job's for a repetition.
     if (x.kind == raft::request_kind::command)
       x.payload.resize(x.payload.size() + 8);
     auto keep = [to = std::weak_ptr{replies_},

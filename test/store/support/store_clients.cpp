@@ -191,7 +191,7 @@ void store_clients::compact() {
   auto revision = draw_past();
   cluster_.truth.allow_compaction(revision);
   // Not by `sim_cluster::submit`, which counts commands by their bytes, and would take
-  // a keeper's equal one for a repetition of this one.
+  // a job's equal one for a repetition of this one.
   if (auto process = cluster_.process(cluster_.any_member()))
     raft::post_from_outside(
       process->group,

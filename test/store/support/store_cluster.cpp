@@ -1,6 +1,6 @@
 #include "store/support/store_cluster.hpp"
 
-#include "kvnode/jobs/keeper.hpp"
+#include "kvnode/jobs/store_jobs.hpp"
 #include "kvnode/store/kv_store.hpp"
 
 #include <caf/raft/node.hpp>
@@ -200,7 +200,7 @@ store_cluster::store_cluster(uint64_t seed, history_limits limits,
 raft::testing::cluster_settings
 store_cluster::settings_for(uint64_t seed, history_limits limits,
                             const store_options& options) {
-  raft::init_global_meta_objects<caf::id_block::kvnode_keeper>();
+  raft::init_global_meta_objects<caf::id_block::kvnode_jobs>();
   raft::testing::cluster_settings result;
   result.seed = seed;
   result.members = seed % 3 == 0 ? 5 : 3;
@@ -231,12 +231,12 @@ store_cluster::settings_for(uint64_t seed, history_limits limits,
       if (x.has_leader)
         truth.elected(x.term, sim.now());
     };
-    start_keeper(group, {.id = id,
-                         .name = "member",
-                         .client_urls = starting_->urls,
-                         .history = limits,
-                         .changes = starting_->content,
-                         .tell = tell});
+    start_store_jobs(group, {.id = id,
+                             .name = "member",
+                             .client_urls = starting_->urls,
+                             .history = limits,
+                             .changes = starting_->content,
+                             .tell = tell});
     processes_[id] = starting_;
     if (on_start)
       on_start(id, *starting_);

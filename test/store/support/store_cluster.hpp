@@ -2,7 +2,7 @@
 
 #include "caf/raft/testing/sim_cluster.hpp"
 #include "caf/raft/testing/swarm_plan.hpp"
-#include "kvnode/jobs/keeper.hpp"
+#include "kvnode/jobs/store_jobs.hpp"
 #include "kvnode/store/answer_budget.hpp"
 #include "kvnode/store/kv_content.hpp"
 #include "kvnode/store/kv_transaction.hpp"
@@ -39,7 +39,7 @@ struct store_process {
   std::shared_ptr<answer_budget> answers;
   /// The newest revision of the cluster when it started.
   version_t needed;
-  /// The last news of its keeper.
+  /// The last news of its jobs.
   group_news news;
   /// When the hub wants its next turn.
   raft::time_point next_turn{};
@@ -60,7 +60,7 @@ struct store_options {
   bool compares_states = true;
 };
 
-/// A simulated cluster whose members run the real store, keeper and hub of watches.
+/// A simulated cluster whose members run the real store, jobs and hub of watches.
 class store_cluster {
 public:
   using result_handler = std::function<void(const store_result&)>;
@@ -100,7 +100,7 @@ public:
 
   tally& seen;
   true_history truth;
-  /// Is called when a leader has found that a lease is due, before its keeper
+  /// Is called when a leader has found that a lease is due, before its lease job
   /// hears of that.
   std::function<void(raft::server_id, const expire_lease&)> on_due;
   /// Is called at each start of a member, to start further actors.
@@ -118,7 +118,7 @@ private:
                                                const store_options& options);
 
   std::map<raft::server_id, std::weak_ptr<store_process>> processes_;
-  /// Between the creation of a member's store and that of its keeper.
+  /// Between the creation of a member's store and that of its jobs.
   std::shared_ptr<store_process> starting_;
   size_t starts_ = 0;
 

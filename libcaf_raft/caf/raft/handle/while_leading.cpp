@@ -10,13 +10,13 @@ namespace caf::raft {
 namespace {
 
 /// Starts and stops the work of a leader as its lease says (core/work_lease).
-class work_keeper {
+class work_supervisor {
 public:
   using handle = receiver_of<group_event, outcome, work_ended, stopped, wake>;
-  static constexpr const char* name = "raft.work_keeper";
+  static constexpr const char* name = "raft.work_supervisor";
 
-  work_keeper(scheduled_actor* self, leadership_source group,
-              leader_work make_work, timespan lease)
+  work_supervisor(scheduled_actor* self, leadership_source group,
+                  leader_work make_work, timespan lease)
     : self_(self),
       group_(std::move(group)),
       make_work_(std::move(make_work)),
@@ -26,7 +26,7 @@ public:
     post(self_, group_, subscribe{me_});
   }
 
-  ~work_keeper() {
+  ~work_supervisor() {
     stop_work();
   }
 
@@ -119,7 +119,7 @@ actor while_leading(const leadership_source& group, leader_work work,
                     timespan lease) {
   auto& sys = group.home_system();
   // The I/O thread is never busy for long.
-  return actor_cast<actor>(spawn_at<work_keeper>(
+  return actor_cast<actor>(spawn_at<work_supervisor>(
     sys, io_thread_if_any(sys), group, std::move(work), lease));
 }
 

@@ -1,4 +1,4 @@
-#include "kvnode/jobs/keeper.hpp"
+#include "kvnode/jobs/store_jobs.hpp"
 
 #include "kvnode/store/history_rule.hpp"
 #include "kvnode/store/user_table.hpp"
@@ -33,15 +33,15 @@ constexpr size_t sessions_per_round = 128;
 
 /// Each job asks the store, and then sends the commands that follow from the answer.
 /// It has one such round at a time. After a failure, the next look tries again.
-class store_keeper {
+class store_jobs {
 public:
   using handle
     = raft::receiver_of<raft::group_event, raft::outcome, raft::status_report,
-                        raft::stopped, keeper_alarm>;
-  static constexpr const char* name = "kvnode.keeper";
+                        raft::stopped, job_alarm>;
+  static constexpr const char* name = "kvnode.store_jobs";
 
-  store_keeper(caf::scheduled_actor* self, raft::group_actor group,
-               keeper_settings settings)
+  store_jobs(caf::scheduled_actor* self, raft::group_actor group,
+             store_job_settings settings)
     : self_(self),
       group_(std::move(group)),
       cfg_(std::move(settings)),
@@ -94,7 +94,7 @@ public:
     self_->quit();
   }
 
-  void on(keeper_alarm) {
+  void on(job_alarm) {
     // An earlier timer may have replaced this one.
     if (raft::now(self_) < next_look_)
       return;
@@ -157,7 +157,7 @@ private:
     if (when >= next_look_)
       return;
     next_look_ = when;
-    raft::wake_at(self_, when, keeper_alarm{});
+    raft::wake_at(self_, when, job_alarm{});
   }
 
   void announce_member_record() {
@@ -378,7 +378,7 @@ private:
 
   caf::scheduled_actor* self_;
   raft::group_actor group_;
-  keeper_settings cfg_;
+  store_job_settings cfg_;
   group_news news_;
   bool leads_ = false;
   raft::index_t committed_{};
@@ -419,10 +419,11 @@ private:
 
 } // namespace
 
-void start_keeper(const raft::group_actor& group, keeper_settings settings) {
+void start_store_jobs(const raft::group_actor& group,
+                      store_job_settings settings) {
   auto& sys = group.home_system();
-  raft::spawn_at<store_keeper>(sys, raft::io_thread_if_any(sys), group,
-                               std::move(settings));
+  raft::spawn_at<store_jobs>(sys, raft::io_thread_if_any(sys), group,
+                             std::move(settings));
 }
 
 } // namespace kvnode

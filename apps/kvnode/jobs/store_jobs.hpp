@@ -23,7 +23,7 @@ struct group_news {
   bool awaits_lease_ages = true;
 };
 
-struct keeper_settings {
+struct store_job_settings {
   /// The content of this member's `member_record`.
   raft::server_id id{};
   std::string name{};
@@ -44,13 +44,14 @@ struct keeper_settings {
 ///
 /// It needs no proof of leadership, since its commands are harmless if they come late:
 /// an `expire_lease` names its term, and a revision that was old stays old.
-void start_keeper(const raft::group_actor& group, keeper_settings settings);
+void start_store_jobs(const raft::group_actor& group,
+                      store_job_settings settings);
 
-/// The keeper's message to itself.
-struct keeper_alarm {};
+/// A job's message to itself.
+struct job_alarm {};
 
 } // namespace kvnode
 
-CAF_BEGIN_TYPE_ID_BLOCK(kvnode_keeper, caf::raft::first_application_type_id)
-CAF_RAFT_ADD_MESSAGE(kvnode_keeper, kvnode::keeper_alarm)
-CAF_END_TYPE_ID_BLOCK(kvnode_keeper)
+CAF_BEGIN_TYPE_ID_BLOCK(kvnode_jobs, caf::raft::first_application_type_id)
+CAF_RAFT_ADD_MESSAGE(kvnode_jobs, kvnode::job_alarm)
+CAF_END_TYPE_ID_BLOCK(kvnode_jobs)
