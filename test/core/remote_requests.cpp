@@ -20,10 +20,10 @@ remote_answer view(uint64_t term, uint64_t leader, bool leads) {
 /// Members "a", which leads term 2, and "b", which follows it.
 struct two_members {
   two_members() {
-    look(t0);
+    probe(t0);
   }
 
-  void look(time_point now) {
+  void probe(time_point now) {
     all.seen("a", view(2, 1, true), now);
     all.seen("b", view(2, 1, false), now);
   }
@@ -184,11 +184,11 @@ TEST_CASE(
   CHECK(expire(x.all, t0 + 2s) == 0);
   SUBCASE("before") {
     CHECK(x.answer(first, errc::none, t0 + 3s) == id);
-    x.look(t0 + 3s);
+    x.probe(t0 + 3s);
     CHECK(x.all.take(t0 + 3s).empty());
   }
   SUBCASE("or after that") {
-    x.look(t0 + 2s);
+    x.probe(t0 + 2s);
     auto second = x.take(t0 + 2s);
     // An old refusal says nothing about the present attempt.
     CHECK(!x.answer(first, errc::no_leader, t0 + 3s));

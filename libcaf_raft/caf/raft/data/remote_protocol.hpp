@@ -19,7 +19,7 @@ namespace caf::raft {
 
 enum class remote_kind : uint8_t {
   /// Asks what the member knows of its group.
-  look,
+  probe,
   command,
   query,
   local_query,
@@ -31,11 +31,11 @@ enum class remote_kind : uint8_t {
 struct remote_request {
   /// Chosen by the client; the answer repeats it.
   uint64_t id = 0;
-  remote_kind kind = remote_kind::look;
+  remote_kind kind = remote_kind::probe;
   bytes payload{};
   /// How long the client waits, in nanoseconds.
   timespan::rep time_left = 0;
-  /// With `look`: whether the answer should describe the state machine.
+  /// With `probe`: whether the answer should describe the state machine.
   bool wants_types = false;
   /// With `query`, unless it is linearizable.
   std::optional<read_as::mode> mode{};
@@ -46,30 +46,30 @@ struct remote_request {
 
 struct remote_answer {
   uint64_t id = 0;
-  remote_kind kind = remote_kind::look;
+  remote_kind kind = remote_kind::probe;
   errc code = errc::none;
-  /// The answer of the state machine; after `look`, the encoded configuration.
+  /// The answer of the state machine; after `probe`, the encoded configuration.
   bytes content{};
-  /// The entry of a command; after `look`, the term of the member.
+  /// The entry of a command; after `probe`, the term of the member.
   uint64_t term = 0;
   uint64_t index = 0;
   std::string text{};
-  /// After `look`: the leader of the term, and whether it is this member.
+  /// After `probe`: the leader of the term, and whether it is this member.
   uint64_t leader = 0;
   bool leads = false;
   /// If it was wanted: see `status::types`.
   std::string types{};
   /// After a query.
   std::optional<read_as::stamp> stamp{};
-  /// After `look`: false only at a member with 0.1.0, which gets no requests.
+  /// After `probe`: false only at a member with 0.1.0, which gets no requests.
   bool takes_operations = false;
-  /// With `look`: at the leader of a group that has versions, and at a member that applies
+  /// With `probe`: at the leader of a group that has versions, and at a member that applies
   /// nothing.
   std::optional<machine_version_status> versions{};
-  /// After `look`: none at a member that has no cluster yet, or that runs 0.3.0.
+  /// After `probe`: none at a member that has no cluster yet, or that runs 0.3.0.
   cluster_id cluster{};
 
-  /// After `look`: whether the member is halted, or lacks the version of its group.
+  /// After `probe`: whether the member is halted, or lacks the version of its group.
   bool applies_nothing() const {
     return versions && !versions->problem.empty();
   }

@@ -1,7 +1,7 @@
 #include "caf/raft/remote/remote_client.hpp"
 
 #include "caf/raft/cluster/listening.hpp"
-#include "caf/raft/core/requests/look_schedule.hpp"
+#include "caf/raft/core/requests/probe_schedule.hpp"
 #include "caf/raft/core/requests/remote_requests.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/data/release.hpp"
@@ -41,7 +41,7 @@ public:
     for (auto& x : addresses)
       endpoint_at(x).is_given = true;
     if (!group_.id)
-      looks_.want_all();
+      probes_.want_all();
     send_requests();
   }
 
@@ -70,13 +70,13 @@ public:
 
   void on(const get_status& msg) {
     auto time = now(self_);
-    if (looks_.is_outdated(time))
-      questions_due_ = time + core::look_schedule::interval;
+    if (probes_.is_outdated(time))
+      questions_due_ = time + core::probe_schedule::interval;
     if (time < questions_due_)
       questions_.push_back(msg);
     else
       report(msg);
-    looks_.want_all();
+    probes_.want_all();
     send_requests();
   }
 
@@ -159,12 +159,12 @@ public:
     remote_answer x;
     if (!from_remote_text(text, x))
       return;
-    if (x.kind == remote_kind::look) {
-      on_look(x);
+    if (x.kind == remote_kind::probe) {
+      on_probe(x);
     } else {
       if (x.code == errc::no_leader || x.code == errc::removed
           || x.code == errc::machine_failed)
-        looks_.doubt_leader();
+        probes_.doubt_leader();
       requests_.answered(std::move(x), now(self_));
     }
     send_requests();
@@ -192,7 +192,7 @@ public:
                                       address = msg.address] {
       post_from_outside(me, remote_lost{address});
     });
-    look_at(x);
+    send_probe(x);
   }
 
   void on(const remote_lost& msg) {
@@ -203,10 +203,10 @@ public:
       i->second.problem = "the connection was lost";
     }
     requests_.lost(msg.address);
-    looks_.does_not_lead(msg.address);
+    probes_.does_not_lead(msg.address);
     // Members may be replaced one by one, and no catalog would tell.
     if (group_.name.empty())
-      looks_.want_all();
+      probes_.want_all();
     send_requests();
   }
 
@@ -230,8 +230,8 @@ private:
 
   /// An address where a member publishes the group, or has done so.
   struct endpoint {
-    /// All looks at this member have this id.
-    uint64_t look_id = 0;
+    /// All probes of this member have this id.
+    uint64_t probe_id = 0;
     /// None if there is no connection.
     strong_actor_ptr gateway;
     /// A connection outlives its clients, and must keep nothing of them.
@@ -304,8 +304,8 @@ private:
   /// Adds the endpoint if it is new.
   endpoint& endpoint_at(const std::string& address) {
     auto& result = endpoints_[address];
-    if (result.look_id == 0)
-      result.look_id = ++last_look_id_;
+    if (result.probe_id == 0)
+      result.probe_id = ++last_probe_id_;
     return result;
   }
 
@@ -314,10 +314,10 @@ private:
            || (!local_.may_answer() && !subscribers_.alive().empty());
   }
 
-  void look_at_members(time_point time) {
+  void probe_members(time_point time) {
     if (time >= questions_due_)
       answer_questions();
-    auto leader = looks_.begin(time);
+    auto leader = probes_.begin(time);
     if (leader.empty())
       post(self_, group_.catalog, locate_group{group_.id});
     for (auto& [address, x] : endpoints_)
@@ -328,13 +328,13 @@ private:
 
   void reach(const std::string& address, endpoint& x) {
     if (x.gateway)
-      look_at(x);
+      send_probe(x);
     else if (now(self_) >= x.next_dial && !std::exchange(x.is_dialed, true))
       dial_({address, actor_cast<handle>(self_)});
   }
 
-  void look_at(const endpoint& x) {
-    send(x, {.id = x.look_id, .wants_types = !x.has_answered});
+  void send_probe(const endpoint& x) {
+    send(x, {.id = x.probe_id, .wants_types = !x.has_answered});
   }
 
   void send(const endpoint& to, remote_request x) {
@@ -343,15 +343,15 @@ private:
     post_as_sender(self_, to.gateway, to_remote_text(x));
   }
 
-  void on_look(const remote_answer& x) {
+  void on_probe(const remote_answer& x) {
     auto i = std::ranges::find_if(endpoints_, [&](auto& y) {
-      return y.second.look_id == x.id;
+      return y.second.probe_id == x.id;
     });
     if (i == endpoints_.end() || !i->second.gateway)
       return;
     auto& [address, from] = *i;
     if (!x.leads)
-      looks_.does_not_lead(address);
+      probes_.does_not_lead(address);
     // An error tells nothing about its program: the group has ended there.
     if (x.code != errc::none)
       return requests_.seen(address, {}, now(self_));
@@ -360,7 +360,7 @@ private:
         from.problem = fmt::format(
           "belongs to another cluster, {}, and this client stays with {}",
           to_string(x.cluster), to_string(group_.cluster->load()));
-      looks_.does_not_lead(address);
+      probes_.does_not_lead(address);
       return requests_.seen(address, {}, now(self_));
     }
     if (!std::exchange(from.has_answered, true))
@@ -383,7 +383,7 @@ private:
       return;
     // The others serve its clients, so they have to be heard, too.
     if (!x.applies_nothing())
-      looks_.leads(address);
+      probes_.leads(address);
     versions_ = x.versions.value_or(machine_version_status{});
     answer_questions();
   }
@@ -397,10 +397,10 @@ private:
 
   /// Returns why a member gets no requests, as a sentence without its subject;
   /// empty if it gets them.
-  std::string why_unfit(const remote_answer& look) const {
-    if (!look.takes_operations)
+  std::string why_unfit(const remote_answer& probe) const {
+    if (!probe.takes_operations)
       return release_problem(library_release{});
-    auto conflict = detail::type_conflict(types_, look.types,
+    auto conflict = detail::type_conflict(types_, probe.types,
                                           detail::types_of::published_group);
     return conflict.empty() ? conflict : "has other types: " + conflict;
   }
@@ -475,13 +475,13 @@ private:
   /// Sends what can be sent, answers what has ended, and sets the timer.
   void send_requests() {
     auto time = now(self_);
-    if (time >= looks_.due(is_used()))
-      look_at_members(time);
+    if (time >= probes_.due(is_used()))
+      probe_members(time);
     refuse_if_no_member_fits();
     for (auto& x : requests_.take(time))
       send(endpoints_.at(x.to), std::move(x.content));
     answer_clients();
-    auto next = std::min(looks_.due(is_used()), requests_.next_deadline());
+    auto next = std::min(probes_.due(is_used()), requests_.next_deadline());
     if (armed_for_ <= next)
       return;
     armed_for_ = next;
@@ -534,11 +534,11 @@ private:
   std::optional<close_client> closed_;
   stop_listener stop_listener_;
   std::map<std::string, endpoint> endpoints_;
-  uint64_t last_look_id_ = 0;
+  uint64_t last_probe_id_ = 0;
   core::remote_requests requests_;
   waiting_clients clients_{self_};
-  core::look_schedule looks_;
-  /// They have come while this client was idle, and wait for one round of looks.
+  core::probe_schedule probes_;
+  /// They have come while this client was idle, and wait for one round of probes.
   std::vector<get_status> questions_;
   time_point questions_due_ = time_point::min();
   time_point armed_for_ = time_point::max();

@@ -52,7 +52,7 @@ public:
     auto payload = std::exchange(x.payload, {});
     open_[id] = {x, msg.reply};
     auto me = actor_cast<handle>(self_);
-    if (x.kind == remote_kind::look)
+    if (x.kind == remote_kind::probe)
       return post(self_, group_, get_status{id, me});
     auto kind = std::ranges::find(remote_kinds, x.kind) - remote_kinds.begin();
     post(self_, group_,
@@ -156,8 +156,8 @@ public:
     auto& client = self_->current_sender();
     if (!from_remote_text(msg.text, x))
       return;
-    auto is_look = x.kind == remote_kind::look;
-    auto is_question = client && is_look && x.id == group_question;
+    auto is_probe = x.kind == remote_kind::probe;
+    auto is_question = client && is_probe && x.id == group_question;
     auto group = x.group ? x.group : unnamed_group;
     if (is_question && !from_fields(x.payload, group.value))
       return;
@@ -168,8 +168,8 @@ public:
       send_as(gateway, client, to_remote_text(answer));
     } else if (gateway) {
       post(self_, actor_cast<remote_gateway_actor>(gateway), std::move(msg));
-    } else if (is_question || !is_look || x.group) {
-      // To a client with 0.2.0, any answer to a look would say that the types fit.
+    } else if (is_question || !is_probe || x.group) {
+      // To a client with 0.2.0, any answer to a probe would say that the types fit.
       answer.code = errc::no_leader;
       answer.text = "group " + to_string(group)
                     + " is not published at this port";

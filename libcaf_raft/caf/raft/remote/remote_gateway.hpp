@@ -14,7 +14,7 @@
 
 namespace caf::raft {
 
-/// The question for a group is a `look` with this id, which no other one has, and
+/// The question for a group is a `probe` with this id, which no other one has, and
 /// with the group as its payload. The answer has that group as its `index`. A
 /// gateway that is published alone answers with an index of zero.
 inline constexpr uint64_t group_question = 0;
@@ -22,7 +22,7 @@ inline constexpr uint64_t group_question = 0;
 /// The kinds in the order of `request_kind`. A barrier is never sent.
 inline constexpr std::array remote_kinds{
   remote_kind::command, remote_kind::query,     remote_kind::local_query,
-  remote_kind::look,    remote_kind::operation, remote_kind::feed};
+  remote_kind::probe,   remote_kind::operation, remote_kind::feed};
 
 /// Spawns an actor that publishes the group of this member to processes that
 /// are no members: forwards their requests, and returns the outcomes. It ends

@@ -118,7 +118,7 @@ void remote_requests::answered(remote_answer answer, time_point now) {
   // machine busy once more.
   auto is_too_slow = !is_write(x.content) && answer.code == errc::overloaded
                      && now - x.sent_at > x.deadline - now;
-  // The member has halted since it was looked at, and the others may not have.
+  // The member has halted since it was probed, and the others may not have.
   auto is_halted = answer.code == errc::machine_failed
                    && awaits_other_members(x, x.sent_at);
   if ((!is_repeated(answer.code) && !is_halted) || is_too_slow) {
@@ -129,7 +129,7 @@ void remote_requests::answered(remote_answer answer, time_point now) {
       end.stamp.kind = read_as::kind::local;
     end.stamp = answer.stamp.value_or(end.stamp);
   } else if (!x.sent_to.empty() && x.attempts.back() == attempt) {
-    // Ask another member, or wait until this one is looked at again.
+    // Ask another member, or wait until this one is probed again.
     auto member = members_.find(x.sent_to);
     if (member != members_.end() && is_halted)
       member->second.applies_nothing = true;

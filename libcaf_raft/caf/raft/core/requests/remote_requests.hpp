@@ -51,7 +51,7 @@ public:
 
   // -- members, by their addresses --------------------------------------------
 
-  /// A member has answered a `look`.
+  /// A member has answered a `probe`.
   void seen(const std::string& member, const remote_answer& view,
             time_point now);
 
@@ -89,7 +89,7 @@ public:
   void refuse_all(errc code, const std::string& text);
 
   /// When to call `expire` and `take` at the latest; `time_point::max()` if there is
-  /// no need. Members must be looked at more often than once in `max_silence`.
+  /// no need. Members must be probed more often than once in `max_silence`.
   time_point next_deadline() const {
     return next_deadline_;
   }
@@ -101,7 +101,7 @@ public:
 
 private:
   struct member_view {
-    /// Its newest answer to a `look`, and when that came.
+    /// Its newest answer to a `probe`, and when that came.
     remote_answer told;
     time_point heard;
     bool applies_nothing = false;

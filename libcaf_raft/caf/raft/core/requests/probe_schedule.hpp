@@ -10,7 +10,7 @@ namespace caf::raft::core {
 
 /// Decides when a remote client asks which members for their leader. It asks none while
 /// it is idle, and only the leader as long as that answers.
-class look_schedule {
+class probe_schedule {
 public:
   static constexpr timespan interval = std::chrono::milliseconds(500);
 
