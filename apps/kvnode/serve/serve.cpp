@@ -300,7 +300,7 @@ int serve_clients(const process_parts& process, raft::node& node,
   add_routes(http_cfg.routes, member.facts, std::move(reports), opts.ckite);
   etcd::add_probes(http_cfg.routes, member.facts);
   add_monitoring_routes(http_cfg.routes, opts);
-  http_server http{sys, group_front{group}, http_cfg, *sockets};
+  http_server http{sys, group_target{group}, http_cfg, *sockets};
   announce_start(describe_member(opts, process.ports.main_address(),
                                  node.address()),
                  process.manager, lines);

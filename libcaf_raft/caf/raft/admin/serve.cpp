@@ -139,7 +139,7 @@ public:
     http.audit = audit_;
     auto find = [groups](group_id id) {
       auto found = groups->find(id);
-      return found ? group_front{found->member} : group_front{};
+      return found ? group_target{found->member} : group_target{};
     };
     http_.emplace(of.system(), group_finder{find}, http, listener->release());
     refusal_counts_.emplace(audit_log::interval,

@@ -72,7 +72,7 @@ http_server::http_server(actor_system& sys, group_finder groups,
   workers.back()->post([&acceptor = *parts_->acceptor] { acceptor.begin(); });
 }
 
-http_server::http_server(actor_system& sys, const group_front& group,
+http_server::http_server(actor_system& sys, const group_target& group,
                          const http_settings& cfg,
                          const std::vector<int>& listeners)
   : http_server(sys, group_finder{[group](group_id) { return group; }}, cfg,

@@ -24,7 +24,7 @@ public:
               const std::vector<int>& listeners);
 
   /// The same for a single group.
-  http_server(actor_system& sys, const group_front& group,
+  http_server(actor_system& sys, const group_target& group,
               const http_settings& cfg, const std::vector<int>& listeners);
 
   /// Drops all connections. Returns when no thread uses this object.

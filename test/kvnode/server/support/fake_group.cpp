@@ -12,7 +12,7 @@ fake_group_state::fake_group_state(caf::scheduled_actor* self,
   // nop
 }
 
-group_front::behavior_type fake_group_state::make_behavior() {
+group_target::behavior_type fake_group_state::make_behavior() {
   return {
     [this](const raft::submit_batch& msg) { on(msg); },
     [this](const raft::get_status& msg) { on(msg); },

@@ -52,7 +52,7 @@ private:
 /// A group of one member without Raft: applies commands at once.
 class fake_group_state {
 public:
-  using handle = group_front;
+  using handle = group_target;
   static constexpr const char* name = "fake_group";
 
   fake_group_state(caf::scheduled_actor* self,
