@@ -16,7 +16,7 @@ foreach(part "" _MAJOR _MINOR _PATCH _TWEAK)
     set(CMAKE_PROJECT_VERSION${part} "")
   endif()
 endforeach()
-project(caf_raft VERSION 0.3.0 LANGUAGES CXX
+project(caf_raft VERSION 0.4.0 LANGUAGES CXX
         DESCRIPTION "Raft consensus as CAF actors")
 
 option(CAF_RAFT_WERROR "Treat warnings as errors" OFF)

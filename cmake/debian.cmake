@@ -1,6 +1,6 @@
 # `cpack`, started in the build directory, makes packages for Debian:
 #
-#   libcaf-raft0.3    the shared library
+#   libcaf-raft0.4    the shared library
 #   libcaf-raft-dev   headers, both kinds of library, packages for CMake and pkg-config,
 #                     the manual and the examples
 #   kvnode            kvnode and kvctl with a systemd service, from packaging/debian/, and

@@ -31,7 +31,7 @@ die() {
 }
 
 # The commit of the release before this one.
-previous_release=cf454470
+previous_release=b5b4b195
 
 # compile ARGUMENT...: `cmake --build` on all cores; in a soak, at idle priority.
 compile() {

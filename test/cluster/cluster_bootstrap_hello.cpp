@@ -86,12 +86,12 @@ TEST_CASE("a connection is refused with the reason") {
   SUBCASE("a release before the previous one") {
     msg.release = previous_release - 1;
     reason = refusal_reason::version;
-    expect({"too old", "update it to version 0.2.0 first"});
+    expect({"too old", "update it to version 0.3.0 first"});
   }
   SUBCASE("0.1.0, which states no release") {
     msg.release = {};
     reason = refusal_reason::version;
-    expect({"too old", "update it to version 0.2.0 first"});
+    expect({"too old", "update it to version 0.3.0 first"});
   }
   SUBCASE("meant for another member") {
     msg.to = server_id{3};

@@ -148,7 +148,7 @@ TEST_CASE("a remote client says what to do about members with 0.1.0") {
   auto got = asker.take<outcome>();
   REQUIRE(got.size() == 1);
   CHECK(got[0].code == errc::invalid_argument);
-  CHECK(got[0].text.ends_with("update it to version 0.2.0 first"));
+  CHECK(got[0].text.ends_with("update it to version 0.3.0 first"));
 }
 
 TEST_CASE("a remote client waits if the groups end just as it connects") {

@@ -327,19 +327,3 @@ TEST_CASE("a group that is added later learns where the members are") {
   CHECK(seen[0].member == member_of(2));
   CHECK(seen[0].address == f.hello_of(2, ours).address);
 }
-
-TEST_CASE("a stopped group keeps the format of the log until it is dropped") {
-  formed_node f;
-  placed_configuration members{index_t{1}, initial_of_three()};
-  for (uint64_t id : {1, 2}) {
-    f.add_group(id);
-    f.tell(f.node, configuration_known{group_id{id}, members, members});
-  }
-  f.tell(f.node, remove_group{group_id{2}});
-  f.link(2, ours);
-  f.link(3, ours);
-  f.tell(f.node, drop_group{group_id{2}, {}, /* keeps_data */ true});
-  CHECK(f.log.take<all_updated>().empty());
-  f.tell(f.node, drop_group{group_id{2}, {}});
-  CHECK(f.log.take<all_updated>().size() == 1);
-}

@@ -73,12 +73,12 @@ struct mixed_cluster {
 
 } // namespace
 
-TEST_CASE("a member of the previous release takes part, and shows as 0.2.0") {
+TEST_CASE("a member of the previous release takes part, and shows as 0.3.0") {
   mixed_cluster x{1};
   CHECK(x.status_of(first).version == to_string(this_release));
   CHECK(x.link(first, third).version == to_string(this_release));
   x.restart_third(sim_release::previous);
-  CHECK(x.link(first, third).version == "0.2.0");
+  CHECK(x.link(first, third).version == "0.3.0");
   CHECK(x.link(third, first).connected);
   CHECK(x.status_of(third).leader == x.sim.leader());
   CHECK(x.lines_with("too old") == 0);
@@ -121,43 +121,9 @@ TEST_CASE("a refused member is not taken for too old once it is updated") {
   }
 }
 
-TEST_CASE("directories keep their format until all members are updated") {
-  auto notices = 0;
-  cluster_settings cfg;
-  cfg.log = [&](log_level, std::string_view line) {
-    notices += line.ends_with("that 0.2.0 cannot open") ? 1 : 0;
-  };
-  sim_cluster sim{cfg};
-  sim.set_release(third, sim_release::previous);
-  sim.start_all();
-  sim.run_for(10s);
-  REQUIRE(sim.leader());
-  CHECK(!sim.disk(first).has_newest_format());
-  // A member that is down may come back with either release.
-  sim.crash(third, crash_kind::process);
-  sim.crash(first, crash_kind::process);
+TEST_CASE("a directory gets the newest format without waiting for others") {
+  sim_cluster sim{cluster_settings{}};
   sim.start(first);
-  sim.run_for(10s);
-  CHECK(!sim.disk(first).has_newest_format());
-  sim.set_release(third, sim_release::current);
-  sim.start(third);
-  sim.run_for(10s);
+  sim.run_for(1s);
   CHECK(sim.disk(first).has_newest_format());
-  // The others have got the format in their first run, on an empty directory.
-  CHECK(notices == 1);
-}
-
-TEST_CASE("a node that restarts waits for the members of all its groups") {
-  cluster_settings cfg;
-  cfg.groups = {one, group_id{2}};
-  cfg.nodes_of[one].members = {first};
-  sim_cluster sim{cfg};
-  sim.set_release(third, sim_release::previous);
-  sim.start_all();
-  for (auto i = 0; i < 5; ++i) {
-    sim.run_for(10s);
-    CHECK(!sim.disk(first).has_newest_format());
-    sim.crash(first, crash_kind::process);
-    sim.start(first);
-  }
 }

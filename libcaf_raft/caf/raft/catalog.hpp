@@ -99,7 +99,7 @@ struct remove {
 
 // -- operations ---------------------------------------------------------------
 
-// These fail with `update_pending` while a node runs 0.2.0.
+// These fail with `update_pending` until a catalog of 0.2.0 has been upgraded.
 
 /// Begins to move a group to these nodes, where it then stays, as after `create`. Without
 /// nodes, it lets the catalog choose again. Returns the `group_info` before the move.

@@ -189,8 +189,7 @@ plan overview_route(const groups_ptr& of, const routed_request& x) {
   if (!known)
     return failure_answer(errc::no_leader, request_effect::reads,
                           "this node has no plan: the catalog has no "
-                          "majority, this node cannot follow it, or a node "
-                          "runs 0.2.0");
+                          "majority, or this node cannot follow it");
   return json_answer(dump(overview_json(*known, *limit)));
 }
 

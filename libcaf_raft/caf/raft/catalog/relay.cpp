@@ -79,7 +79,7 @@ public:
       if (msg.address == relay_address(id))
         result.gateway = actor_cast<actor>(x.stand_in);
     if (!result.gateway)
-      result.reason = "it is not connected, or runs 0.2.0";
+      result.reason = "it is not connected";
     post(self_, msg.reply_to, std::move(result));
   }
 

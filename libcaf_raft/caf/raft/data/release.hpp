@@ -14,10 +14,10 @@ namespace caf::raft {
 using library_release = number<struct library_release_tag>;
 
 /// The same as the version of the project in CMakeLists.txt.
-inline constexpr library_release this_release{3'000};
+inline constexpr library_release this_release{4'000};
 
 /// The oldest release that `this_release` forms clusters with.
-inline constexpr library_release previous_release{2'000};
+inline constexpr library_release previous_release{3'000};
 
 /// Returns "1.2.3".
 std::string to_string(library_release x);

@@ -161,9 +161,6 @@ struct stop_log {
   stop_listener reply_to;
 };
 
-/// All members run this release or a later one, so none goes back to the one before.
-struct all_updated {};
-
 /// To itself: commit the queued writes.
 struct drain {};
 
@@ -176,7 +173,7 @@ struct seal_if_idle {};
 using log_actor
   = receiver_of<recover_group, report_stored, store, store_founding,
                 bootstrap_cluster, drain, sync_if_idle, seal_if_idle, wake,
-                drop_group, all_updated, stop_log>;
+                drop_group, stop_log>;
 
 /// The answer to `read_log`.
 struct log_read {

@@ -79,7 +79,9 @@ public:
       fatal_(std::move(fatal)),
       // Commits made while the store was opened have no clients to notify.
       newest_commit_(store_->durable_commits()) {
-    // nop
+    // The previous release opens this format, so the member can still go back to it.
+    if (store_->use_newest_format() && !store_->groups().empty())
+      say_.info("the log is about to get a format that 0.2.0 cannot open");
   }
 
   void on(const recover_group& msg) {
@@ -124,12 +126,6 @@ public:
   void on(const bootstrap_cluster& msg) {
     bootstrapping_ = msg;
     bootstrap();
-  }
-
-  void on(all_updated) {
-    if (store_->use_newest_format() && !is_new_)
-      say_.info("no member runs 0.2.0, so the log is about to get a format "
-                "that 0.2.0 cannot open");
   }
 
   void on(drain) {
@@ -429,8 +425,6 @@ private:
   std::shared_ptr<storage::log_store> store_;
   logger say_;
   fatal_handler fatal_;
-  /// The store had no groups when it was opened.
-  bool is_new_ = store_->groups().empty();
   std::map<group_id, client> groups_;
   /// The writes that are not committed yet.
   std::vector<log_write> queue_;

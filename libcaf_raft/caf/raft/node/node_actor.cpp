@@ -15,9 +15,6 @@ namespace {
 /// members, and few enough to limit the cost of unknown nodes.
 constexpr size_t max_peers = 128;
 
-constexpr library_release first_release_with_relay{3'000};
-constexpr library_release first_release_with_packs{3'000};
-
 } // namespace
 
 node_state::node_state(scheduled_actor* self, node_setup env)
@@ -205,7 +202,7 @@ void node_state::on(const raft::add_group& msg) {
   node_heartbeats_.add_group(msg.heartbeat_interval, msg.election_timeout);
   for (auto& [id, x] : told_node_heartbeats_)
     post(self_, msg.server, x);
-  // For a single group, node heartbeats would cost as much as its heartbeats.
+  // For a single group, node heartbeats would cost as much as its own.
   if (sends_node_heartbeats_)
     post(self_, msg.server, node_heartbeats{drain_.on});
   else if (routes_->servers.size() > 1)
@@ -216,15 +213,11 @@ void node_state::on(const remove_group& msg) {
   forget_members(msg.group);
   routes_->servers.erase(msg.group);
   peers_.forget_types(msg.group);
-  env_.unknown_groups.insert(msg.group);
 }
 
 void node_state::on(const drop_group& msg) {
-  if (!msg.keeps_data) {
-    env_.unknown_groups.erase(msg.group);
+  if (!msg.keeps_data)
     peers_.withdraw_types(msg.group);
-  }
-  tell_log_if_all_updated();
 }
 
 void node_state::on(const configuration_known& msg) {
@@ -234,8 +227,6 @@ void node_state::on(const configuration_known& msg) {
   count_members(known_[msg.group] = {msg.newest, msg.committed}, 1);
   keep_peers();
   peers_.set_hello(me());
-  env_.unknown_groups.erase(msg.group);
-  tell_log_if_all_updated();
 }
 
 void node_state::on(const report_connections& msg) {
@@ -319,21 +310,6 @@ void node_state::tell_links() {
       tell_servers(peer_changed{.id = id, .connected = true});
   connected_ = std::move(connected);
   tell_relay();
-  tell_log_if_all_updated();
-}
-
-/// A node that is not connected may run any release. One that joins does not know all
-/// members before a configuration names it.
-void node_state::tell_log_if_all_updated() {
-  auto is_updated = [this](server_id id) {
-    return peers_.release_of(id) >= first_release_with_packs;
-  };
-  if (are_all_updated_ || known_.empty() || !env_.unknown_groups.empty()
-      || connected_.size() < peers_.size()
-      || !std::ranges::all_of(connected_, is_updated) || !is_known())
-    return;
-  are_all_updated_ = true;
-  post(self_, env_.disk, all_updated{});
 }
 
 void node_state::on(const use_relay& msg) {
@@ -346,9 +322,8 @@ void node_state::tell_relay() {
   if (!relay_)
     return;
   auto usable = peers_.table();
-  std::erase_if(usable, [this, heard = inbound_ids()](auto& x) {
-    return !heard.contains(x.first)
-           || peers_.release_of(x.first) < first_release_with_relay;
+  std::erase_if(usable, [heard = inbound_ids()](auto& x) {
+    return !heard.contains(x.first);
   });
   post(self_, relay_, relay_peers{std::move(usable)});
 }

@@ -63,8 +63,6 @@ struct node_setup {
   bool bootstrap_by_majority = false;
   /// If set, gets each hello that is refused because it is from another cluster.
   std::function<void(const hello&)> on_foreign{};
-  /// The groups in the data directory whose members are unknown, since they do not run.
-  std::set<group_id> unknown_groups{};
   /// What the data directory stores about the founding of the cluster.
   founding_record promises{};
   snapshotter_actor snapshotter{};
@@ -116,7 +114,6 @@ private:
   void tell_peers();
   void tell_links();
   void tell_relay();
-  void tell_log_if_all_updated();
 
   template <class T>
   void tell_servers(const T& msg) {
@@ -213,8 +210,6 @@ private:
   configuration_ptr taken_in_by_;
   /// The connected peers, as last reported to the servers.
   std::set<server_id> connected_;
-  /// The log was sent `all_updated`.
-  bool are_all_updated_ = false;
   node_heartbeat_watch node_heartbeats_;
   /// The newest change for each node, for groups that start later.
   std::map<server_id, node_heartbeat_changed> told_node_heartbeats_;

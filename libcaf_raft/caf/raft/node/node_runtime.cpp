@@ -72,8 +72,6 @@ node_runtime::node_runtime(actor_system& sys,
   auto both
     = std::make_shared<std::pair<std::shared_ptr<void>, decltype(snapshots)>>(
       store, std::move(snapshots));
-  for (auto id : store->groups())
-    node.unknown_groups.insert(id);
   // An event loop is woken less often than a detached actor (compat/io_turn.hpp).
   auto of_log = where == placement::detached ? start_thread(sys_) : where;
   node.disk = spawn_log_actor(sys_, of_log, store, node.say, server.fatal);

@@ -96,7 +96,7 @@ public:
     return done{};
   }
 
-  /// Lets later commits use a format that the release before cannot open.
+  /// Lets later commits use a format that 0.2.0 cannot open.
   /// @returns Whether files of an older format are affected.
   virtual bool use_newest_format() {
     return false;

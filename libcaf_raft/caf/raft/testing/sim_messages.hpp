@@ -14,7 +14,7 @@ namespace caf::raft::testing {
 /// The release that a simulated member claims to run in its handshakes.
 enum class sim_release {
   current,
-  /// The one before, 0.2.0.
+  /// The one before, 0.3.0.
   previous,
   /// 0.1.0, which the others refuse.
   first,
