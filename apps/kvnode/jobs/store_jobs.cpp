@@ -3,6 +3,8 @@
 #include "kvnode/store/history_rule.hpp"
 #include "kvnode/store/user_table.hpp"
 
+#include <caf/raft/alarm.hpp>
+
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -94,12 +96,9 @@ public:
     self_->quit();
   }
 
-  void on(job_alarm) {
-    // An earlier timer may have replaced this one.
-    if (raft::now(self_) < next_look_)
-      return;
-    next_look_ = raft::time_point::max();
-    look();
+  void on(job_alarm msg) {
+    if (alarm_.take(msg))
+      look();
   }
 
 private:
@@ -153,11 +152,7 @@ private:
   }
 
   void look_within(raft::timespan pause) {
-    auto when = raft::now(self_) + pause;
-    if (when >= next_look_)
-      return;
-    next_look_ = when;
-    raft::wake_at(self_, when, job_alarm{});
+    alarm_.ring_by(self_, raft::now(self_) + pause);
   }
 
   void announce_member_record() {
@@ -382,7 +377,7 @@ private:
   group_news news_;
   bool leads_ = false;
   raft::index_t committed_{};
-  raft::time_point next_look_ = raft::time_point::max();
+  raft::alarm<job_alarm> alarm_;
   raft::request_id last_request_{};
   std::map<raft::request_id, std::pair<job*, result_handler>> open_;
 

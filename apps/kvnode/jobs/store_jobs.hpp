@@ -48,7 +48,9 @@ void start_store_jobs(const raft::group_actor& group,
                       store_job_settings settings);
 
 /// A job's message to itself.
-struct job_alarm {};
+struct job_alarm {
+  uint64_t generation = 0;
+};
 
 } // namespace kvnode
 

@@ -99,7 +99,7 @@ namespace caf::raft::detail {
 
 /// The timer of a `session_client`.
 struct sessions_due {
-  time_point at;
+  uint64_t generation = 0;
 };
 
 } // namespace caf::raft::detail

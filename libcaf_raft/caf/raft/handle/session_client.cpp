@@ -1,5 +1,6 @@
 #include "caf/raft/session_client.hpp"
 
+#include "caf/raft/alarm.hpp"
 #include "caf/raft/core/ledger/sessions.hpp"
 #include "caf/raft/core/requests/attempts.hpp"
 #include "caf/raft/core/requests/remote_requests.hpp"
@@ -87,10 +88,9 @@ public:
   }
 
   void on(detail::sessions_due msg) override {
-    if (msg.at != armed_for_)
+    if (!alarm_.take(msg))
       return;
     now_ = now(env_.host);
-    armed_for_ = time_point::max();
     for_calls([&](const call& x) { return x.due <= now_; },
               [&](call& x) { go_on(x); });
     auto next = time_point::max();
@@ -240,8 +240,7 @@ private:
   }
 
   void wake_by(time_point time) {
-    if (time < armed_for_)
-      wake_at(env_.host, armed_for_ = time, detail::sessions_due{time});
+    alarm_.ring_by(env_.host, time);
   }
 
   /// `fun` may add calls, and end any.
@@ -441,7 +440,7 @@ private:
 
   setup env_;
   time_point now_;
-  time_point armed_for_ = time_point::max();
+  alarm<detail::sessions_due> alarm_;
   std::map<request_id, call> calls_;
   /// The memory of calls that have ended. It is too large for malloc's fast bins.
   std::vector<decltype(calls_)::node_type> spare_;

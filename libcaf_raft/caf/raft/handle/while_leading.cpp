@@ -1,5 +1,6 @@
 #include "caf/raft/while_leading.hpp"
 
+#include "caf/raft/alarm.hpp"
 #include "caf/raft/core/work_lease.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 
@@ -56,9 +57,9 @@ public:
     self_->quit();
   }
 
-  /// An outdated timer does no harm: nothing is due.
-  void on(wake) {
-    look();
+  void on(wake msg) {
+    if (alarm_.take(msg))
+      look();
   }
 
 private:
@@ -74,11 +75,8 @@ private:
       stop_work();
     else if (!work_ && term && term != done_for_)
       begin_work(term);
-    auto next = lease_.next_change(time);
-    if (next && (armed_for_ <= time || *next < armed_for_)) {
-      armed_for_ = *next;
-      wake_at(self_, *next, wake{});
-    }
+    if (auto next = lease_.next_change(time))
+      alarm_.ring_by(self_, *next);
   }
 
   void begin_work(term_t term) {
@@ -109,8 +107,7 @@ private:
   term_t works_for_;
   /// The term in which the actor has ended by itself.
   term_t done_for_;
-  /// The time of the last timer that was set.
-  time_point armed_for_;
+  alarm<wake> alarm_;
 };
 
 } // namespace

@@ -1,5 +1,6 @@
 #include "caf/raft/remote/remote_client.hpp"
 
+#include "caf/raft/alarm.hpp"
 #include "caf/raft/cluster/listening.hpp"
 #include "caf/raft/core/requests/probe_schedule.hpp"
 #include "caf/raft/core/requests/remote_requests.hpp"
@@ -211,9 +212,8 @@ public:
   }
 
   void on(wake msg) {
-    if (msg.generation != wake_generation_)
+    if (!alarm_.take(msg))
       return;
-    armed_for_ = time_point::max();
     auto time = now(self_);
     requests_.expire(time);
     forget_silent_leader();
@@ -482,10 +482,7 @@ private:
       send(endpoints_.at(x.to), std::move(x.content));
     answer_clients();
     auto next = std::min(probes_.due(is_used()), requests_.next_deadline());
-    if (armed_for_ <= next)
-      return;
-    armed_for_ = next;
-    wake_at(self_, next, wake{++wake_generation_});
+    alarm_.ring_by(self_, next);
   }
 
   void refuse_if_no_member_fits() {
@@ -541,8 +538,7 @@ private:
   /// They have come while this client was idle, and wait for one round of probes.
   std::vector<get_status> questions_;
   time_point questions_due_ = time_point::min();
-  time_point armed_for_ = time_point::max();
-  uint64_t wake_generation_ = 0;
+  alarm<wake> alarm_;
   // The state of the group, as the newest answer has told it.
   term_t term_;
   server_id leader_;

@@ -100,17 +100,15 @@ void server_state::set_timer() {
     moved_.empty() ? never : next_move_report_at(),
     next_proposal_at(),
   });
-  if (nearest >= wake_at_)
+  if (nearest >= alarm_.due())
     return;
   // A timer cannot be cancelled, so those for far deadlines would pile up.
-  wake_at_ = std::min(nearest, now_ + std::chrono::minutes(1));
-  wake_at(self_, wake_at_, wake{++wake_generation_});
+  alarm_.ring_by(self_, std::min(nearest, now_ + std::chrono::minutes(1)));
 }
 
 void server_state::on(wake msg) {
-  if (msg.generation != wake_generation_)
+  if (!alarm_.take(msg))
     return;
-  wake_at_ = time_point::max();
   subscriptions_.expire(now_);
   open_.expire(roles_.leader().id() && disk_space_.problem.empty());
 }

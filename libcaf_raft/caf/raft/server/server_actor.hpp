@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/alarm.hpp"
 #include "caf/raft/core/joined_members.hpp"
 #include "caf/raft/core/priority.hpp"
 #include "caf/raft/core/requests/open_requests.hpp"
@@ -229,9 +230,7 @@ private:
   member_versions versions_{env_, roles_};
   /// The time of the present turn.
   time_point now_{};
-  /// When the newest timer fires, and its number.
-  time_point wake_at_ = time_point::max();
-  uint64_t wake_generation_ = 0;
+  alarm<wake> alarm_;
   std::optional<member_shutdown> shutdown_;
   /// Empty if the node sends no node heartbeats.
   std::optional<node_heartbeats> node_heartbeats_;
