@@ -167,6 +167,9 @@ add_test(NAME compile_errors/released
 set_tests_properties(compile_errors compile_errors/unregistered compile_errors/released
                      compile_errors/optimized PROPERTIES LABELS unit TIMEOUT 300)
 
+add_test(NAME layers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/layers.sh)
+set_tests_properties(layers PROPERTIES LABELS unit TIMEOUT 300)
+
 # Programs that were written for 0.2.0, compiled as their authors do.
 foreach(name application structs)
   add_executable(released_${name} released/${name}.cpp)
