@@ -4,8 +4,6 @@
 
 #include <algorithm>
 
-// Dereferencing a failure throws it.
-
 namespace caf::raft {
 
 namespace {
@@ -16,16 +14,16 @@ void write_first_snapshot(storage::snapshot_store& to, snapshot_head head,
   head.ledger_size = content.size();
   head.time = x.time;
   auto view = view_of_state(x);
-  *to.take(x.group, head);
+  to.take(x.group, head).value();
   for (auto more = true; more || !content.empty();) {
     while (more && content.size() < snapshot_chunk_bytes)
       more = view->read(content, snapshot_chunk_bytes - content.size());
     auto size = std::min(content.size(), snapshot_chunk_bytes);
     if (size > 0)
-      *to.write(x.group, bytes_view{content}.first(size));
+      to.write(x.group, bytes_view{content}.first(size)).value();
     content.erase(content.begin(), content.begin() + size);
   }
-  *to.finish(x.group);
+  to.finish(x.group).value();
 }
 
 } // namespace

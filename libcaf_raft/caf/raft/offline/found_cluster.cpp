@@ -54,9 +54,9 @@ void write_directory(const path& where, const first_member& cfg,
   auto snapshots = storage::open_snapshot_files(where, disk.codec).value();
   auto bases = write_first_snapshots(*snapshots, identity.first, members,
                                      groups);
-  *log->bootstrap(identity.cluster, members);
-  *log->commit(bases);
-  *log->sync();
+  log->bootstrap(identity.cluster, members).value();
+  log->commit(bases).value();
+  log->sync().value();
 }
 
 /// If root has written the files, the member's user could not read them.

@@ -89,7 +89,7 @@ result_of<contents> save(node& from, const std::string& path) {
       auto piece = source.read(std::chrono::seconds(1));
       if (!piece)
         return piece.error();
-      *whole.add(*piece);
+      whole.add(*piece).value();
       file.write(*piece);
     }
     auto result = whole.finish();
