@@ -197,9 +197,10 @@ private:
                 {"version", 4},
                 {"magic", 8},
                 {"ring", 8},
-                {"blocks", 8}});
+                {"blocks", 8},
+                {"has blanks", 8}});
     for (auto offset = page; offset < image_.size(); offset += page)
-      if (read_as<journal_block>(at(offset)).ring != 0)
+      if (read_as<journal_block>(at(offset)).number != 0)
         add_struct("block " + std::to_string(offset / page), offset,
                    {{"checksum", 4},
                     {"size", 4},

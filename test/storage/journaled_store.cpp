@@ -377,3 +377,14 @@ TEST_CASE_FIXTURE(fixture, "the journal accepts only what fits into LMDB") {
   put(*store, some());
   CHECK(recovered(*store).last_index == index_t{next + 4});
 }
+
+TEST_CASE_FIXTURE(fixture, "a compaction mends an erased journal") {
+  write(5);
+  file::open(dir / "journal", O_RDWR).write_at(0, bytes(small_journal));
+  auto compaction = appending({});
+  compaction.base = log_base{{term_t{1}, index_t{2}}, nullptr, {}};
+  put(*store, compaction);
+  write(2);
+  reopen();
+  CHECK(same(recovered(*store).recent, make_entries(3, 1, 5)));
+}

@@ -45,8 +45,11 @@ struct fixture {
   fast_io io;
   hooked hook{io};
 
+  bytes blank;
+
   fixture() {
     tail_journal::create(dir.path(), ring, small_journal);
+    blank = read(block, block);
   }
 
   std::string path() const {
@@ -86,9 +89,9 @@ struct fixture {
     return (number % blocks + 1) * block;
   }
 
-  /// Clears a block, as if it had never been written.
-  void erase(uint64_t number) const {
-    patch(place_of(number), bytes(block));
+  /// Makes a block blank, as if it had never been written.
+  void unwrite(uint64_t number) const {
+    patch(place_of(number), blank);
   }
 
   void flip(uint64_t offset, std::byte mask = std::byte{1}) const {
@@ -192,7 +195,7 @@ TEST_CASE_FIXTURE(fixture, "an incomplete batch is ignored") {
     go_on(before).write(content(1, count * capacity));
     for (uint64_t i = 0; i < count; ++i)
       if ((there >> i & 1) == 0)
-        erase(before + 1 + i);
+        unwrite(before + 1 + i);
     auto result = open().recover(before);
     CHECK(result.batches.empty());
     // If any block was written, no number of the batch is reused.
@@ -210,7 +213,7 @@ TEST_CASE_FIXTURE(fixture, "a block that was written in part is ignored") {
   go_on().write(content(1, capacity));
   auto was = read(place_of(1), block);
   for (size_t sector = 0; sector < block; sector += 512) {
-    patch(place_of(1) + sector, bytes(512));
+    patch(place_of(1) + sector, bytes_view{blank}.subspan(sector, 512));
     CHECK(found().empty());
     patch(place_of(1), was);
     CHECK(found().size() == 1);
@@ -248,11 +251,11 @@ TEST_CASE_FIXTURE(fixture, "damage before the last batch is an error") {
   CHECK(found().size() == 4);
 }
 
-TEST_CASE_FIXTURE(fixture, "blocks of another ring or position are ignored") {
+TEST_CASE_FIXTURE(fixture, "blocks of another ring or position are not used") {
   go_on().write(content(1, 10));
   auto good = read(place_of(1), block);
   SUBCASE("another position") {
-    patch(place_of(1), bytes(block));
+    unwrite(1);
     patch(place_of(2), good);
     CHECK(found().empty());
   }
@@ -260,7 +263,7 @@ TEST_CASE_FIXTURE(fixture, "blocks of another ring or position are ignored") {
     fs::remove(path());
     tail_journal::create(dir.path(), ring + 1, small_journal);
     patch(place_of(1), good);
-    CHECK(open(ring + 1).recover(0).batches.empty());
+    CHECK(contains(why_not(0, ring + 1), "block 1 is erased"));
   }
 }
 
@@ -302,4 +305,46 @@ TEST_CASE("a new journal has real blocks before it gets its name") {
   auto made = file::open(dir / "journal", O_RDONLY);
   CHECK(made.size() == small_journal);
   CHECK(made.first_hole(0) == small_journal);
+}
+
+TEST_CASE_FIXTURE(fixture, "an erased end is damage, wherever it begins") {
+  {
+    auto journal = go_on();
+    journal.write(content(1, 10));
+    journal.write(content(2, 3 * capacity));
+  }
+  auto whole = read(0, small_journal);
+  for (auto filler : {std::byte{0}, std::byte{0xff}})
+    for (auto from = place_of(1); from < place_of(5); from += 512) {
+      CAPTURE(from);
+      patch(from, bytes(small_journal - from, filler));
+      CHECK(contains(why_not(), "is erased"));
+      patch(0, whole);
+    }
+  CHECK(found().size() == 2);
+}
+
+TEST_CASE_FIXTURE(fixture, "two unreadable batches are no interrupted write") {
+  {
+    auto journal = go_on();
+    journal.write(content(1, 10));
+    journal.write({});
+  }
+  for (uint64_t number : {1, 2})
+    flip(place_of(number) + 100, std::byte{3});
+  CHECK(contains(why_not(), "the later block 2 was written"));
+}
+
+TEST_CASE_FIXTURE(fixture, "a ring of zeros is read, and gets blank blocks") {
+  go_on().write(content(1, 10));
+  auto header = read(0, block);
+  header[32] = std::byte{0};
+  patch(0, header);
+  patch(0, view_of(crc32c(0, bytes_view{header}.subspan(4))));
+  patch(place_of(2), bytes(small_journal - place_of(2)));
+  CHECK(found().size() == 1);
+  go_on().mend();
+  CHECK(found(1).empty());
+  patch(place_of(2), bytes(block));
+  CHECK(contains(why_not(1), "block 2 is erased"));
 }

@@ -215,7 +215,8 @@ void overwrite_in_place(const file& target) {
   (void) ioctl(target.descriptor(), FS_IOC_SETFLAGS, &wanted);
 }
 
-void create_in_place(const std::string& path, size_t size, bytes_view header) {
+void create_in_place(const std::string& path, size_t size,
+                     const std::function<void(file&)>& fill) {
   auto aside = path + ".new";
   std::error_code ignored;
   fs::remove(aside, ignored);
@@ -225,7 +226,8 @@ void create_in_place(const std::string& path, size_t size, bytes_view header) {
     throw storage_error{
       {errc::no_space,
        fmt::format("there is no space for {}, {} bytes", path, size)}};
-  out.write_at(0, header);
+  if (fill)
+    fill(out);
   // The file gets its blocks only now.
   out.flush();
   give_name(aside, path);

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 
@@ -95,9 +96,9 @@ void overwrite_in_place(const file& target);
 /// Creates or replaces a file of zeros in real blocks, which are overwritten in
 /// place. It is complete and flushed before it gets its name. Throws
 /// `storage_error`: `no_space` if there is no space for it.
-/// @param header Replaces the first zeros.
+/// @param fill Replaces zeros before that; may be empty.
 void create_in_place(const std::string& path, size_t size,
-                     bytes_view header = {});
+                     const std::function<void(file&)>& fill = {});
 
 /// Creates LMDB's lock file if it is missing, and replaces one whose blocks
 /// btrfs would copy. LMDB writes to this file through a mapping, so a missing

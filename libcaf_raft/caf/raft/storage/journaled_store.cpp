@@ -248,6 +248,7 @@ private:
       journal_.emplace(lmdb_.path(), new_ring);
     }
     journal_->restart(lmdb_.mark().taken);
+    journal_->mend();
   }
 
   // -- writing, with a journal ------------------------------------------------
@@ -307,6 +308,9 @@ private:
     journal_->restart(journal_->newest());
     journal_is_broken_ = false;
     needs_seal_ = false;
+    // A member compacts its log to get rid of damage.
+    if (std::ranges::any_of(batch, [](auto& x) { return x.base.has_value(); }))
+      journal_->mend();
   }
 
   /// Copies the journal to LMDB if there is enough in it.

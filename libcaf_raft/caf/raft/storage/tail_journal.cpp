@@ -26,7 +26,9 @@ struct file_header {
   uint64_t magic;
   uint64_t ring;
   uint64_t blocks;
-  std::array<std::byte, 4064> zeros;
+  /// 1 if unused blocks are blank. Releases up to 0.3.0 write 0, and ignore it.
+  uint64_t has_blanks;
+  std::array<std::byte, 4056> zeros;
 };
 
 static_assert(sizeof(file_header) == tail_journal::block_size);
@@ -69,6 +71,32 @@ constexpr uint64_t blocks_for(size_t bytes) {
 template <class Block>
 uint32_t crc_of(const Block& x) {
   return crc32c(0, view_of(x).subspan(sizeof(x.crc)));
+}
+
+/// How many blocks are read or written in one call.
+constexpr uint64_t blocks_at_a_time = 256;
+
+file_header header_of_ring(uint64_t ring, uint64_t blocks) {
+  file_header result{0, journal_version, journal_magic, ring, blocks, 1, {}};
+  result.crc = crc_of(result);
+  return result;
+}
+
+void write_blanks(file& to, uint64_t ring, uint64_t blocks) {
+  journal_block blank{};
+  blank.ring = ring;
+  blank.crc = crc_of(blank);
+  const std::vector some(blocks_at_a_time, blank);
+  for (uint64_t place = 0; place < blocks; place += blocks_at_a_time) {
+    auto count = std::min(blocks_at_a_time, blocks - place);
+    to.write_at((place + 1) * sizeof(blank),
+                std::as_bytes(std::span{some}.first(count)));
+  }
+}
+
+/// Allows for the one flipped bit that a checksum can correct.
+bool has_ring(const journal_block& x, uint64_t ring) {
+  return std::popcount(x.ring ^ ring) <= 1;
 }
 
 /// The valid blocks of a ring, by their numbers.
@@ -180,10 +208,11 @@ void tail_journal::create(const std::string& directory, uint64_t ring,
                           size_t size) {
   CAF_RAFT_ASSERT(ring != 0 && size / block_size > least_blocks);
   auto blocks = size / block_size - 1;
-  file_header header{0, journal_version, journal_magic, ring, blocks, {}};
-  header.crc = crc_of(header);
   create_in_place(directory + "/journal", (blocks + 1) * block_size,
-                  view_of(header));
+                  [&](file& to) {
+                    write_blanks(to, ring, blocks);
+                    to.write_at(0, view_of(header_of_ring(ring, blocks)));
+                  });
   sync_directory(directory);
 }
 
@@ -212,6 +241,7 @@ tail_journal::tail_journal(const std::string& directory, uint64_t ring,
                      " lost, acknowledged entries may be lost, and this"
                      " directory cannot be used");
   blocks_ = header.blocks;
+  has_blanks_ = header.has_blanks != 0;
   if (blocks_ < least_blocks || in.size() < size())
     throw damage(path + " is truncated");
   file_ = mode == access::read ? std::move(in)
@@ -220,8 +250,9 @@ tail_journal::tail_journal(const std::string& directory, uint64_t ring,
 
 tail_journal::recovered tail_journal::recover(uint64_t taken) const {
   recovered result;
-  constexpr uint64_t blocks_at_a_time = 256;
   found_blocks found;
+  // The first block of the newest batch that was begun, even if it is unreadable.
+  uint64_t begun = 0;
   auto cached = mode_ == access::write ? file::open(file_.path(), O_RDONLY)
                                        : file{};
   auto& in = mode_ == access::write ? cached : file_;
@@ -232,12 +263,14 @@ tail_journal::recovered tail_journal::recover(uint64_t taken) const {
     if (in.read_at(place_of(place), to) < to.size())
       throw damage(file_.path() + " is truncated");
     for (auto& x : some) {
-      auto is_bad = std::popcount(x.ring ^ ring_) <= 1 && x.crc != crc_of(x);
+      auto is_bad = has_ring(x, ring_) && x.crc != crc_of(x);
       auto is_valid = !is_bad || correct_one_bit(x);
       if (x.ring == ring_ && x.number > taken && x.number % blocks_ == place
           && x.size <= capacity) {
         if (is_valid)
           found.emplace(x.number, x);
+        else if (x.first <= x.number && x.number - x.first < x.count)
+          begun = std::max(begun, x.first);
         if (is_bad)
           result.remarks.push_back(fmt::format(
             "block {} of {} {}", x.number, file_.path(),
@@ -268,6 +301,16 @@ tail_journal::recovered tail_journal::recover(uint64_t taken) const {
         file_.path(), next, number);
     result.newest = std::max(result.newest, next + block.count - 1);
   }
+  if (result.damage.empty() && begun > next)
+    result.damage = fmt::format(
+      "{} is damaged: block {} is missing, but the later block {} was written",
+      file_.path(), next, begun);
+  // The block after an incomplete batch would show that it was acknowledged.
+  if (result.damage.empty() && has_blanks_)
+    if (auto erased = first_erased(next, std::max(next, result.newest) + 1))
+      result.damage = fmt::format(
+        "{} is damaged: block {} is erased, and may have had the last writes",
+        file_.path(), erased);
   if (mode_ == access::write && !result.damage.empty())
     throw damage(result.damage);
   return result;
@@ -277,6 +320,38 @@ void tail_journal::restart(uint64_t newest) {
   CAF_RAFT_ASSERT(newest >= newest_);
   newest_ = newest;
   released_ = newest;
+}
+
+uint64_t tail_journal::first_erased(uint64_t first, uint64_t last) const {
+  for (auto number = first; number <= last; ++number) {
+    journal_block x{};
+    file_.read_at(place_of(number), std::as_writable_bytes(std::span{&x, 1}));
+    if (!has_ring(x, ring_))
+      return number;
+  }
+  return 0;
+}
+
+void tail_journal::mend() {
+  CAF_RAFT_ASSERT(released_ == newest_);
+  auto wanted = header_of_ring(ring_, blocks_);
+  bytes found(block_size);
+  file_.read_at(0, found);
+  if (std::ranges::equal(found, view_of(wanted))
+      && first_erased(newest_ + 1, newest_ + 2) == 0)
+    return;
+  try {
+    auto to = file::open(file_.path(), O_RDWR);
+    write_blanks(to, ring_, blocks_);
+    // The header must not promise blanks before they are durable.
+    to.flush();
+    to.write_at(0, view_of(wanted));
+    to.flush();
+    has_blanks_ = true;
+  } catch (const storage_error& x) {
+    if (x.why().code != errc::no_space)
+      throw;
+  }
 }
 
 bool tail_journal::can_hold(size_t bytes) const {

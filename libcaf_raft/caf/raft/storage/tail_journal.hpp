@@ -54,6 +54,9 @@ struct journal_block {
 /// size of the ring. No number is used twice, which tells new blocks from those
 /// of an earlier lap or an earlier process.
 ///
+/// Unused blocks are blank: they have the id of the ring and the number zero. An
+/// interrupted write leaves that id as it is, so a block without it was erased.
+///
 /// All functions throw `storage_error`. Calls must not overlap.
 class tail_journal {
 public:
@@ -73,7 +76,7 @@ public:
   /// With `read`, nothing is changed, and reads bypass the page cache.
   enum class access { read, write };
 
-  /// Creates a ring of zeros in real blocks, or replaces one. Durable, with its
+  /// Creates a ring of blank blocks, or replaces one. Durable, with its
   /// name, when this returns. After a crash the new ring is complete or not
   /// there at all.
   /// @param directory The file gets the name "journal" in it.
@@ -91,12 +94,19 @@ public:
   /// corrected in memory.
   /// @returns All complete batches up to the first incomplete one. Writing that
   ///          one was interrupted, so it was never acknowledged. But if there
-  ///          are blocks of a later batch, the journal is damaged, and this
-  ///          throws unless the journal was opened only to read it.
+  ///          are blocks of a later batch, or erased ones in their place, the
+  ///          journal is damaged, and this throws unless the journal was opened
+  ///          only to read it.
   recovered recover(uint64_t taken) const;
 
   /// Continues after block `newest`. All blocks of the ring are free then.
   void restart(uint64_t newest);
+
+  /// Writes the header anew and makes all blocks blank, if the header is damaged or
+  /// the next blocks are erased. So a ring of 0.3.0, whose unused blocks are zeros,
+  /// gets blank ones, too. Does nothing if the disk is too full for that.
+  /// @pre All blocks are free.
+  void mend();
 
   /// In bytes, as created.
   size_t size() const {
@@ -136,10 +146,14 @@ private:
 
   uint64_t place_of(uint64_t number) const;
 
+  /// Returns the first erased block from `first` to `last`; zero if there is none.
+  uint64_t first_erased(uint64_t first, uint64_t last) const;
+
   file file_;
   uint64_t ring_;
   access mode_;
   uint64_t blocks_ = 0;
+  bool has_blanks_ = false;
   uint64_t newest_ = 0;
   uint64_t released_ = 0;
   /// The blocks of the newest batch.
