@@ -270,16 +270,15 @@ TEST_CASE("a member that has the only copy starts without covered entries") {
 }
 
 TEST_CASE(
-  "a running member with a damaged record is rebuilt in the same process") {
-  cluster servers{
-    {.args = arguments({"--journal", "off", "--scrub-every", "200"})}};
+  "a running member with lasting damage is rebuilt in the same process") {
+  cluster servers{{.args = arguments({"--scrub-every", "200"})}};
   servers.start_all();
   await_newest_version(servers);
   write_until_done(servers, "a", "precious");
   auto before = servers.await_equal();
   auto id = servers.await_leader();
   auto pid = servers.process(id).pid();
-  spoil(servers.data_dir(id) + "/log/data.mdb", "identity");
+  fs::remove(servers.data_dir(id) + "/journal");
   await_mended(servers, id);
   CHECK(fs::exists(servers.data_dir(id) + "/damaged-1/DAMAGED"));
   CHECK(servers.process(id).pid() == pid);

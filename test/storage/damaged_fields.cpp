@@ -542,7 +542,7 @@ struct damaged_directory {
                    faults[i].bit ? std::to_string(*faults[i].bit) : "all", ": ",
                    names.at(order[i]));
     CHECK(count(found, 'k') > 0);
-    CHECK(count(found, 's') > 0);
+    CHECK((count(found, 's') > 0 || when == moment::running));
   }
 
   /// No step is a multiple of five, so that each way has its turn.
@@ -595,4 +595,21 @@ TEST_CASE_FIXTURE(
     CHECK_NOTHROW(member.start(false));
   }
   CHECK(tried == 20);
+}
+
+TEST_CASE_FIXTURE(damaged_directory,
+                  "the main table of a running member is mended") {
+  size_t number = 0;
+  for (auto& x : fields) {
+    if (!contains(x.name, "data.mdb, main") || number++ % step_of(1) != 0)
+      continue;
+    INFO(x.name);
+    temp_dir dir;
+    auto member = begin(dir);
+    spoil(dir.path(), x, std::nullopt);
+    CHECK_NOTHROW(go_on(member));
+    CHECK(member.is_intact());
+    CHECK_NOTHROW(member.start(false));
+  }
+  CHECK(number > 50);
 }

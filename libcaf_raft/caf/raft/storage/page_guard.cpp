@@ -64,6 +64,12 @@ void page_guard::mend_metas() {
   }
 }
 
+void page_guard::mend_main_table() {
+  for (auto& [number, content] : main_pages_)
+    if (read(number, page_size_) != content)
+      data_.write_at(number * page_size_, content);
+}
+
 void page_guard::verify_all() {
   auto refuse = [&](const storage_error& why) {
     throw why.code() != 0 ? why
@@ -71,6 +77,7 @@ void page_guard::verify_all() {
   };
   lmdb_pages{data_, page_size_, newest(), refuse}.check_all();
   sums_.clear();
+  main_pages_.clear();
   kept_.clear();
   learn_all_trees();
 }
@@ -83,6 +90,7 @@ void page_guard::checking(F f) {
     f();
   } catch (const page_changed&) {
     has_seen_change_ = true;
+    mend_main_table();
     verify_all();
   }
 }
@@ -266,6 +274,7 @@ void page_guard::forget_freed() {
     if (!compared_.contains(number))
       compare(number, read(number, page_size_));
     sums_[number] = 0;
+    main_pages_.erase(number);
   }
 }
 
@@ -276,12 +285,18 @@ void page_guard::learn_all_trees() {
   learn(main.root, main.depth, tree_kind::main);
 }
 
+void page_guard::remember(uint64_t number, bytes_view content, tree_kind kind) {
+  sums_[number] = sum_of_page(content);
+  if (kind == tree_kind::main)
+    main_pages_[number].assign(content.begin(), content.end());
+}
+
 void page_guard::learn(uint64_t number, unsigned depth, tree_kind kind) {
   // A commit copies all pages that lead to a new one.
   if (depth == 0 || sums_.at(number) != 0)
     return;
   auto page = read(number, page_size_);
-  sums_[number] = sum_of_page(page);
+  remember(number, page, kind);
   for (auto& x : nodes_of(page)) {
     if (depth > 1) {
       learn(x.child(), depth - 1, kind);
@@ -293,8 +308,8 @@ void page_guard::learn(uint64_t number, unsigned depth, tree_kind kind) {
       auto first = read_as<uint64_t>(x.value);
       auto end = first + (is_entry ? 1 : pages_of(x, page_size_));
       for (auto i = first; i < end && sums_.at(i) == 0; ++i)
-        sums_[i]
-          = sum_of_page(read(i, is_entry ? start_of_large_entry : page_size_));
+        remember(i, read(i, is_entry ? start_of_large_entry : page_size_),
+                 kind);
     }
   }
 }

@@ -19,7 +19,8 @@ namespace caf::raft::storage {
 /// The guard remembers a checksum of each page that a commit has written. If a page has
 /// changed since, it verifies the structure of the whole file, and throws `storage_error`
 /// unless that is sound. Damaged content passes, since it has checksums of its own and
-/// must be removable. Meta pages and the headers of large entries are mended in place.
+/// must be removable. Meta pages and the headers of large entries are mended in place. So
+/// is the main table, which no snapshot can replace: the guard keeps a copy of its pages.
 ///
 /// Only for the writer. All checks look at the newest commit, also during a transaction.
 class page_guard {
@@ -91,6 +92,8 @@ private:
 
   void mend_metas();
 
+  void mend_main_table();
+
   void verify_all();
 
   /// Runs `f`, and verifies the whole file if that meets a changed page.
@@ -119,6 +122,8 @@ private:
 
   void learn_all_trees();
 
+  void remember(uint64_t number, bytes_view content, tree_kind kind);
+
   /// Forgets the pages that the newest commit has freed.
   void forget_freed();
 
@@ -127,6 +132,8 @@ private:
   std::array<meta_page, 2> metas_{};
   /// By page; zero for free pages, and for all but the first one of a large entry.
   std::vector<uint32_t> sums_;
+  /// The pages of the main table, as they were written.
+  std::unordered_map<uint64_t, bytes> main_pages_;
   /// The pages that were compared for this transaction, and some of their contents.
   std::unordered_set<uint64_t> compared_;
   std::unordered_map<uint64_t, parsed_page> kept_;
