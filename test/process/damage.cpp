@@ -66,14 +66,18 @@ struct printed {
   std::string text;
 };
 
-printed kvnode_log(const std::string& action, const std::string& directory,
-                   const std::vector<std::string>& more = {}) {
+printed run_kvnode(const std::vector<std::string>& args) {
   temporary_directory home;
-  command run{
-    {KVNODE_PATH, "log", action, directory}, {}, {}, home.path() + "/out"};
-  run.args.insert(run.args.end(), more.begin(), more.end());
+  command run{{KVNODE_PATH}, {}, {}, home.path() + "/out"};
+  run.args.insert(run.args.end(), args.begin(), args.end());
   auto end = process{run}.wait(seconds(60));
   return {end.value().code.value_or(-1), contents_of(run.log)};
+}
+
+printed kvnode_log(const std::string& action, const std::string& directory,
+                   std::vector<std::string> more = {}) {
+  more.insert(more.begin(), {"log", action, directory});
+  return run_kvnode(more);
 }
 
 std::string damage_in(const std::string& directory) {
@@ -396,4 +400,30 @@ TEST_CASE(
   }
   MESSAGE(fmt::format("flipped bits: {}", counts));
   CHECK(counts["stopped found"] > 0);
+}
+
+TEST_CASE("a lone member without its log says so, and is recovered") {
+  cluster servers{{.members = 1, .args = arguments({})}};
+  servers.start(1);
+  await_newest_version(servers);
+  write_until_done(servers, "a", "precious");
+  await("a snapshot",
+        [&] { return servers.client(1).post("/snapshot").status == 200; });
+  servers.stop(1);
+  auto directory = servers.data_dir(1);
+  fs::remove_all(directory + "/log");
+  for (const auto* repairs : {"on", "off"}) {
+    auto start = servers.command_of(1);
+    start.args.insert(start.args.end(), {"--repair", repairs});
+    CHECK(process{start}.wait(seconds(30)).value().code == 1);
+    CHECK(!fs::exists(directory + "/log"));
+  }
+  CHECK(has(servers.log_of(1), "is missing"));
+  auto exported = run_kvnode({"export", directory});
+  CHECK(exported.status == 2);
+  CHECK(has(exported.text, "precious"));
+  auto recovered = run_kvnode({"recover", directory, "--yes", "--lost", "1"});
+  CHECK(has(recovered.text, "Acknowledged writes may be missing"));
+  servers.start(1);
+  CHECK(read_until_answered(servers, 1, "a").body == "precious");
 }

@@ -613,3 +613,28 @@ TEST_CASE_FIXTURE(damaged_directory,
   }
   CHECK(number > 50);
 }
+
+TEST_CASE_FIXTURE(damaged_directory,
+                  "no field of the main table hides the data from a recovery") {
+  temp_dir dir;
+  auto member = begin(dir);
+  member.write_through();
+  member.write(own, 3, 40);
+  member.stop();
+  size_t tried = 0;
+  for (auto& x : field_list{dir.path()}.all) {
+    if (!contains(x.name, "data.mdb, main"))
+      continue;
+    INFO(x.name);
+    ++tried;
+    spoil(dir.path(), x, std::nullopt);
+    auto found = examine(dir.path(), plain_codec());
+    CHECK(found.owner.cluster == cluster_id{3});
+    auto last = index_t{covered};
+    read_examined(dir.path(), found.groups.at(own), last + 1, plain_codec(),
+                  [&](const entry& y) { return y.index() == ++last; });
+    CHECK(last == member.last(own));
+    spoil(dir.path(), x, std::nullopt);
+  }
+  CHECK(tried > 50);
+}

@@ -190,7 +190,9 @@ etcd::member_place place_of_member(const etcd::flag_set& flags,
   if (auto offered = offered_id(variables))
     return place_of_newcomer(flags, offered);
   // With a damaged log, the length of the list tells whether others can replace it.
-  auto is_damaged = !stored && std::filesystem::exists(data_dir + "/log");
+  auto is_damaged = !stored
+                    && (std::filesystem::exists(data_dir + "/log")
+                        || std::filesystem::exists(data_dir + "/snapshots"));
   if (flags.get("initial-cluster-state") == "existing") {
     auto guess = is_damaged ? listed_addresses(flags).size() : 0;
     return place_of_newcomer(

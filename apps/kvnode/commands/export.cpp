@@ -29,7 +29,7 @@ saved_state load_stopped_member(const std::string& path,
                                 const std::set<raft::entry_id>& skipped,
                                 bool& is_damaged) {
   auto member = raft::offline::stopped_member::open(path).value();
-  if (!member->cluster)
+  if (!member->cluster && member->groups.empty())
     throw std::runtime_error{
       path + " has no keys to export: its member has not joined a cluster yet"};
   saved_state result{replayed_store{skipped}, {}, {}};
@@ -39,8 +39,10 @@ saved_state load_stopped_member(const std::string& path,
   *result.store.load(*member);
   auto& state = result.store.state();
   result.findings = {fmt::format(
-    "Member {} of cluster {}, last written at {}: revision {}, {} keys.",
-    member->id.value, to_string(member->cluster),
+    "{}, last written at {}: revision {}, {} keys.",
+    member->cluster ? fmt::format("Member {} of cluster {}", member->id.value,
+                                  to_string(member->cluster))
+                    : "A member of an unknown cluster",
     exact_time(member->last_write), state.history.bounds().newest.value,
     state.live().size())};
   for (auto& x : member->groups)

@@ -41,9 +41,12 @@ void print_extent(const stored_group& x) {
 }
 
 void print_findings(const stopped_member& member) {
-  fmt::print("member {} of {}\n", member.id.value,
-             member.cluster ? "cluster " + to_string(member.cluster)
-                            : "no cluster");
+  if (!member.incarnation)
+    fmt::print("damage hides whose directory this is\n");
+  else
+    fmt::print("member {} of {}\n", member.id.value,
+               member.cluster ? "cluster " + to_string(member.cluster)
+                              : "no cluster");
   for (auto& x : member.groups)
     print_extent(x);
   for (auto& x : member.remarks)

@@ -96,7 +96,8 @@ result_of<findings> compare_survivors(const survivor_list& survivors) {
   std::map<group_id, std::vector<group_copy>> copies;
   for (size_t i = 0; i < survivors.size(); ++i) {
     auto& x = *survivors[i];
-    if (!x.cluster)
+    // Damage may hide the cluster. Such a directory is never mixed with others.
+    if (!x.cluster && (survivors.size() > 1 || !x.id || x.damage.empty()))
       continue;
     if (result.cluster && result.cluster != x.cluster)
       return failure{errc::invalid_argument,

@@ -76,8 +76,14 @@ result_of<uint64_t> repair_directory(const node_settings& cfg,
       throw storage::unusable(
         "a restore or a recovery into it has not finished. Repeat that");
     auto repairs = storage::finish_setting_aside(path, storage::before_repair);
-    if (!cfg.repair || !std::filesystem::exists(path + "/log")
-        || !needs_repair(cfg, say))
+    if (!storage::has_member_data(path))
+      return repairs;
+    if (!cfg.repair && !std::filesystem::exists(path + "/log"))
+      throw storage::damage(
+        "it has files of a member, but its log is missing. If the other "
+        "members are a majority, empty it. Otherwise recover the cluster, or "
+        "restore a backup");
+    if (!cfg.repair || !needs_repair(cfg, say))
       return repairs;
     auto folder = storage::set_aside(path, storage::before_repair);
     say.error("moved all data of this member to " + folder

@@ -21,7 +21,8 @@ class examined_member : public stopped_member {
 public:
   explicit examined_member(const std::string& directory) : path_(directory) {
     namespace fs = std::filesystem;
-    if (!fs::exists(path_ + "/log"))
+    if (!storage::has_member_data(path_)
+        || storage::has_unfinished_cluster(path_))
       throw storage::unusable("it is no data directory of a member");
     // A copy may lack this file, and may be on a medium that is read-only.
     if (fs::exists(path_ + "/LOCK")) {
@@ -35,7 +36,8 @@ public:
     cluster = found_.owner.cluster;
     damage = found_.damage;
     remarks = found_.remarks;
-    for (auto* name : {"/log/data.mdb", "/journal"})
+    // Without a log, the data is as old as its snapshots.
+    for (auto* name : {"/log/data.mdb", id ? "/journal" : "/snapshots"})
       if (fs::exists(path_ + name))
         last_write = std::max<wall_time>(
           last_write,
@@ -47,6 +49,9 @@ public:
       else
         groups.back().lacks_snapshot = x.second.summary.snapshot.index
                                        || x.second.summary.base.index;
+      if (auto& known = x.second.summary.members;
+          !id && known && known->members.size() == 1)
+        id = known->members.front().id;
     }
   }
 
@@ -119,7 +124,10 @@ stopped_member::open(const std::string& directory) {
   if (!result)
     return failure{errc::rejected,
                    "cannot read " + directory + ": " + result.error().text};
-  if (!(*result)->id)
+  auto has_snapshot = [](auto& x) {
+    return x.snapshot.index && !x.lacks_snapshot;
+  };
+  if (!(*result)->id && std::ranges::none_of((*result)->groups, has_snapshot))
     return failure{errc::storage_failed, "cannot tell whose directory this is: "
                                            + (*result)->damage.at(0)};
   return result;

@@ -128,6 +128,12 @@ bool has_unfinished_cluster(const std::string& directory) {
          && !fs::exists(directory + "/log");
 }
 
+bool has_member_data(const std::string& directory) {
+  auto snapshots = directory + "/snapshots";
+  return fs::exists(directory + "/log") || fs::exists(directory + "/journal")
+         || (fs::exists(snapshots) && !fs::is_empty(snapshots));
+}
+
 void write_distrust(const std::string& directory, const std::string& reason) {
   auto to = file::open(fs::path{directory} / distrust_file,
                        O_WRONLY | O_CREAT | O_TRUNC);

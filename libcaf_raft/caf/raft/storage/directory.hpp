@@ -53,6 +53,10 @@ inline constexpr std::string_view unfinished_cluster = "unfinished-cluster";
 /// Whether a restore or a recovery has begun here, and has left no member.
 bool has_unfinished_cluster(const std::string& directory);
 
+/// Whether a member has stored anything here. It creates its log first, so a journal or a
+/// snapshot without a log is what damage has left, and no empty directory.
+bool has_member_data(const std::string& directory);
+
 /// See `offline::distrust`. Throws.
 void write_distrust(const std::string& directory, const std::string& reason);
 

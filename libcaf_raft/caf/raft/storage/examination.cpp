@@ -72,6 +72,8 @@ public:
   void read_records() {
     attempt(log_path_, [&] {
       log_.emplace(open(log_path_));
+      if (reads_previous_commit)
+        log_->use_previous_commit();
       log_->read_main([&](bytes_view key, bytes_view value) {
         records_.add(as_text(key), value, codec_);
       });
@@ -173,6 +175,7 @@ public:
   std::vector<std::string> shared;
   /// Whether the damage may be more than entries that cannot be read.
   bool may_lack_more = false;
+  bool reads_previous_commit = false;
 
 private:
   examined_group& group_for(group_id id) {
@@ -306,8 +309,13 @@ private:
       visit_records(*log_, group, done, visit);
     if (next <= state.last.index)
       name(next, state.last.index, "cannot be read");
-    for (auto& x : group.journal.append)
+    for (auto& x : group.journal.append) {
+      // The newest commit may have replaced the entries before this one.
+      if (reads_previous_commit && x.term() != group.summary.last.term
+          && has_had_others(group))
+        break;
       add_entry(group, x);
+    }
     lacks_sum_ = lacks_sum_ || !sum;
     if (sum && *sum != state.sum && !group.table.empty()) {
       may_lack_more = true;
@@ -315,6 +323,13 @@ private:
       progress = {};
       throw storage::damage("it contains an entry that was replaced before");
     }
+  }
+
+  /// Only another member can make this one replace entries.
+  bool has_had_others(const examined_group& group) const {
+    auto has_others = [](auto& x) { return x.value->members.size() > 1; };
+    return !owner.initial || owner.initial->members.size() > 1
+           || std::ranges::any_of(group.summary.configurations, has_others);
   }
 
   /// Extends the usable part of a log. That begins anew after a gap that the
@@ -388,6 +403,34 @@ bool is_whole_after_snapshot(const examined_group& group) {
              || x.last == x.snapshot);
 }
 
+/// One damaged page of the newest commit can hide the owner and all entries. This takes
+/// them from the commit before, for a recovery. The directory remains damaged.
+void add_previous_commit(examination& to, const std::string& directory,
+                         const configuration_codec& codec) {
+  examiner before{directory, codec};
+  before.reads_previous_commit = true;
+  progress_of_logs done;
+  before.read_records();
+  before.read_snapshots();
+  before.read_journal();
+  before.read_logs(done);
+  if (!to.owner.id && before.owner.cluster)
+    to.owner = before.owner;
+  for (auto& [id, x] : before.groups) {
+    conclude(x, before);
+    auto [i, is_new] = to.groups.try_emplace(id);
+    auto& known = i->second.summary;
+    if (!known.members)
+      known.members = x.summary.members;
+    if (!is_new && (known.damage.empty() || x.summary.last <= known.last))
+      continue;
+    x.summary.damage = is_new ? to.damage : known.damage;
+    x.summary.term = std::max(x.summary.term, known.term);
+    x.summary.written = std::max(x.summary.written, known.written);
+    i->second = std::move(x);
+  }
+}
+
 } // namespace
 
 examination examine(const std::string& directory,
@@ -410,12 +453,20 @@ examination examine(const std::string& directory,
     conclude(x, found);
     found.has_all_that_counts &= is_whole_after_snapshot(x);
   }
+  auto is_about_log = [&](auto& x) {
+    return x.starts_with(directory + "/log/");
+  };
+  if (!found.has_all_that_counts
+      && std::ranges::any_of(found.damage, is_about_log))
+    add_previous_commit(found, directory, codec);
   return std::move(static_cast<examination&>(found));
 }
 
 void read_examined(const std::string& directory, const examined_group& group,
                    index_t first, const configuration_codec& codec,
                    const std::function<bool(const entry&)>& each) {
+  if (first > group.summary.last.index)
+    return;
   auto next = first;
   auto give = [&](index_t index, bytes_view record) {
     if (next > group.summary.last.index)

@@ -212,6 +212,7 @@ void lmdb_pages::choose_commit() {
   auto is_swapped = is_sound ? other == metas[0].transaction + 1
                              : other > writer_of(metas[0]);
   choose(metas[is_swapped ? 1 : 0]);
+  previous_ = metas[is_swapped ? 0 : 1];
   has_older_number_ = is_sound && is_swapped;
   if (has_older_number_)
     report_(damage("its newest meta page has the number of an older commit"));

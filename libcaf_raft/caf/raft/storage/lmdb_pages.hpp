@@ -135,6 +135,12 @@ public:
     return meta_;
   }
 
+  /// Turns to the commit before the newest one. LMDB has not reused its pages yet.
+  /// @pre The first constructor was used, and nothing was read.
+  void use_previous_commit() {
+    meta_ = previous_;
+  }
+
   /// Visits the main table, which includes the records of all other tables.
   void read_main(const visitor& each);
 
@@ -204,6 +210,7 @@ private:
   std::function<void(size_t)> on_read_;
   uint64_t page_size_ = 4096;
   meta_page meta_{};
+  meta_page previous_{};
   std::vector<bool> claimed_;
   unsigned tables_ = 0;
   size_t errors_ = 0;
