@@ -162,13 +162,33 @@ TEST_CASE("a member keeps the address by which the list knows it") {
   }
 }
 
-TEST_CASE("a restore without a list does not start as one of several") {
+TEST_CASE("a restore for one member does not start with a longer --cluster") {
   machines x;
-  auto end = process{x.kvnode(1, {"snapshot", "restore",
-                                  test_file("released/0.2.0/store.backup"),
-                                  "--name", "m1", "--data-dir", x.directory(1),
-                                  "--initial-advertise-peer-urls", x.peer(1)})}
-               .wait(seconds(60));
+  auto run = [&](std::vector<std::string> args) {
+    args.insert(args.end(), {"--data-dir", x.directory(1)});
+    return process{x.kvnode(1, args)}.wait(seconds(60)).value().code;
+  };
+  REQUIRE(run({"restore", test_file("released/0.2.0/store.backup")}) == 0);
+  CHECK(run({"--id", "1", "--port", std::to_string(x.clients[1]), "--cluster",
+             fmt::format("127.0.0.1:{},127.0.0.1:{}", x.peers[1], x.peers[2])})
+        == 1);
+  CHECK(x.log_of(1).find("restored for a list of 1") != std::string::npos);
+}
+
+TEST_CASE("a snapshot restored for one does not start as one of several") {
+  machines x;
+  std::string place;
+  SUBCASE("without a list") {
+    place = "--initial-advertise-peer-urls=" + x.peer(1);
+  }
+  SUBCASE("with a list of one") {
+    place = "--initial-cluster=" + x.list(1);
+  }
+  auto end
+    = process{x.kvnode(1, {"snapshot", "restore",
+                           test_file("released/0.2.0/store.backup"), "--name",
+                           "m1", "--data-dir", x.directory(1), place})}
+        .wait(seconds(60));
   REQUIRE((end && end->code == 0));
   x.start(1, x.list());
   CHECK(x.running[1].wait(seconds(60)).value().code == 1);

@@ -126,6 +126,14 @@ etcd::member_place place_of_restored(const etcd::flag_set& flags,
   etcd::member_place result{stored.id.value};
   for (const auto& x : stored.initial->members)
     result.members.push_back(x.address);
+  // A majority of the shorter list need not be one of the longer list.
+  if (auto count = listed_addresses(flags).size();
+      count > result.members.size())
+    throw std::runtime_error{fmt::format(
+      "--initial-cluster has {} members, but {} was restored only for {}. The "
+      "others would not be in its cluster. Start it with the list of the "
+      "restore, or move it aside and restore again with this list",
+      count, data_dir_of(flags), fmt::join(result.members, ", "))};
   if (!flags.get("initial-cluster").empty()
       && listed_addresses(flags) != result.members)
     tell(STDERR_FILENO, raft::log_level::warning,

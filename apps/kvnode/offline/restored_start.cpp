@@ -143,13 +143,17 @@ raft::restored_state open_restored(const raft::node_settings& cfg,
       "the restored state is damaged: {}. Move {} aside, and restore again",
       source->damage.empty() ? "it has no keys" : source->damage.front(),
       data_dir)};
-  // With the default list, each machine would be a majority.
-  if (const auto& meant = source->groups.front().members;
-      meant && cfg.members.size() < meant->members.size())
+  // With the default list, at the start or at the restore, each machine would be a
+  // majority.
+  const auto& meant = source->groups.front().members;
+  if (auto count = meant ? meant->members.size() : 0;
+      cfg.members.size() < count
+      || (count == 1 && cfg.members.size() > 1 && !note.needs_majority))
     throw std::runtime_error{fmt::format(
-      "{} was restored for {} members, but --cluster has {}. Start it with the "
-      "list of the restore, or move it aside and restore again",
-      data_dir, meant->members.size(), cfg.members.size())};
+      "{} was restored for a list of {}, but --cluster has {}. Start it with "
+      "the "
+      "list of the restore, or move it aside and restore again with this list",
+      data_dir, count, cfg.members.size())};
   auto load = [source](raft::entry_id first)
     -> raft::result_of<std::vector<raft::offline::first_state>> {
     auto store = std::make_shared<replayed_store>();
