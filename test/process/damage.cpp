@@ -68,14 +68,18 @@ struct printed {
   std::string text;
 };
 
-printed kvnode_log(const std::string& action, const std::string& directory,
-                   const std::vector<std::string>& more = {}) {
+printed run_kvnode(const std::vector<std::string>& args) {
   temporary_directory home;
-  command run{
-    {KVNODE_PATH, "log", action, directory}, {}, {}, home.path() + "/out"};
-  run.args.insert(run.args.end(), more.begin(), more.end());
+  command run{{KVNODE_PATH}, {}, {}, home.path() + "/out"};
+  run.args.insert(run.args.end(), args.begin(), args.end());
   auto end = process{run}.wait(seconds(60));
   return {end.value().code.value_or(-1), contents_of(run.log)};
+}
+
+printed kvnode_log(const std::string& action, const std::string& directory,
+                   std::vector<std::string> more = {}) {
+  more.insert(more.begin(), {"log", action, directory});
+  return run_kvnode(more);
 }
 
 std::string damage_in(const std::string& directory) {
@@ -272,16 +276,15 @@ TEST_CASE("a member that has the only copy starts without covered entries") {
 }
 
 TEST_CASE(
-  "a running member with a damaged record is rebuilt in the same process") {
-  cluster servers{
-    {.args = arguments({"--journal", "off", "--scrub-every", "200"})}};
+  "a running member with lasting damage is rebuilt in the same process") {
+  cluster servers{{.args = arguments({"--scrub-every", "200"})}};
   servers.start_all();
   await_newest_version(servers);
   write_until_done(servers, "a", "precious");
   auto before = servers.await_equal();
   auto id = servers.await_leader();
   auto pid = servers.process(id).pid();
-  spoil(servers.data_dir(id) + "/log/data.mdb", "identity");
+  fs::remove(servers.data_dir(id) + "/journal");
   await_mended(servers, id);
   CHECK(fs::exists(servers.data_dir(id) + "/damaged-1/DAMAGED"));
   CHECK(servers.process(id).pid() == pid);
@@ -399,4 +402,30 @@ TEST_CASE(
   }
   MESSAGE(fmt::format("flipped bits: {}", counts));
   CHECK(counts["stopped found"] > 0);
+}
+
+TEST_CASE("a lone member without its log says so, and is recovered") {
+  cluster servers{{.members = 1, .args = arguments({})}};
+  servers.start(1);
+  await_newest_version(servers);
+  write_until_done(servers, "a", "precious");
+  await("a snapshot",
+        [&] { return servers.client(1).post("/snapshot").status == 200; });
+  servers.stop(1);
+  auto directory = servers.data_dir(1);
+  fs::remove_all(directory + "/log");
+  for (const auto* repairs : {"on", "off"}) {
+    auto start = servers.command_of(1);
+    start.args.insert(start.args.end(), {"--repair", repairs});
+    CHECK(process{start}.wait(seconds(30)).value().code == 1);
+    CHECK(!fs::exists(directory + "/log"));
+  }
+  CHECK(has(servers.log_of(1), "is missing"));
+  auto exported = run_kvnode({"export", directory});
+  CHECK(exported.status == 2);
+  CHECK(has(exported.text, "precious"));
+  auto recovered = run_kvnode({"recover", directory, "--yes", "--lost", "1"});
+  CHECK(has(recovered.text, "Acknowledged writes may be missing"));
+  servers.start(1);
+  CHECK(read_until_answered(servers, 1, "a").body == "precious");
 }

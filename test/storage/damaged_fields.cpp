@@ -197,9 +197,10 @@ private:
                 {"version", 4},
                 {"magic", 8},
                 {"ring", 8},
-                {"blocks", 8}});
+                {"blocks", 8},
+                {"has blanks", 8}});
     for (auto offset = page; offset < image_.size(); offset += page)
-      if (read_as<journal_block>(at(offset)).ring != 0)
+      if (read_as<journal_block>(at(offset)).number != 0)
         add_struct("block " + std::to_string(offset / page), offset,
                    {{"checksum", 4},
                     {"size", 4},
@@ -541,7 +542,7 @@ struct damaged_directory {
                    faults[i].bit ? std::to_string(*faults[i].bit) : "all", ": ",
                    names.at(order[i]));
     CHECK(count(found, 'k') > 0);
-    CHECK(count(found, 's') > 0);
+    CHECK((count(found, 's') > 0 || when == moment::running));
   }
 
   /// No step is a multiple of five, so that each way has its turn.
@@ -594,4 +595,46 @@ TEST_CASE_FIXTURE(
     CHECK_NOTHROW(member.start(false));
   }
   CHECK(tried == 20);
+}
+
+TEST_CASE_FIXTURE(damaged_directory,
+                  "the main table of a running member is mended") {
+  size_t number = 0;
+  for (auto& x : fields) {
+    if (!contains(x.name, "data.mdb, main") || number++ % step_of(1) != 0)
+      continue;
+    INFO(x.name);
+    temp_dir dir;
+    auto member = begin(dir);
+    spoil(dir.path(), x, std::nullopt);
+    CHECK_NOTHROW(go_on(member));
+    CHECK(member.is_intact());
+    CHECK_NOTHROW(member.start(false));
+  }
+  CHECK(number > 50);
+}
+
+TEST_CASE_FIXTURE(damaged_directory,
+                  "no field of the main table hides the data from a recovery") {
+  temp_dir dir;
+  auto member = begin(dir);
+  member.write_through();
+  member.write(own, 3, 40);
+  member.stop();
+  size_t tried = 0;
+  for (auto& x : field_list{dir.path()}.all) {
+    if (!contains(x.name, "data.mdb, main"))
+      continue;
+    INFO(x.name);
+    ++tried;
+    spoil(dir.path(), x, std::nullopt);
+    auto found = examine(dir.path(), plain_codec());
+    CHECK(found.owner.cluster == cluster_id{3});
+    auto last = index_t{covered};
+    read_examined(dir.path(), found.groups.at(own), last + 1, plain_codec(),
+                  [&](const entry& y) { return y.index() == ++last; });
+    CHECK(last == member.last(own));
+    spoil(dir.path(), x, std::nullopt);
+  }
+  CHECK(tried > 50);
 }
