@@ -18,13 +18,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The longest pauses between two looks at the store.
+// The longest pauses between two runs of the jobs.
 constexpr auto pause_when_idle = 1s;
 constexpr auto pause_with_leases = 200ms;
 /// Limits how far history can grow beyond its size before the leader notices.
 constexpr auto pause_after_commit = 50ms;
-/// Clients that discover members wait for their member records.
-constexpr auto pause_without_member_record = 5ms;
+/// Clients that discover members wait for their records.
+constexpr auto pause_without_record = 5ms;
 
 /// A leader of 0.3.0 never tells the ages of the leases.
 constexpr auto longest_wait_for_ages = 3s;
@@ -33,204 +33,246 @@ constexpr auto longest_wait_for_ages = 3s;
 constexpr uint64_t leases_per_round = 128;
 constexpr size_t sessions_per_round = 128;
 
-/// Each job asks the store, and then sends the commands that follow from the answer.
-/// It has one such round at a time. After a failure, the next look tries again.
-class store_jobs {
-public:
-  using handle
-    = raft::receiver_of<raft::group_event, raft::outcome, raft::status_report,
-                        raft::stopped, job_alarm>;
-  static constexpr const char* name = "kvnode.store_jobs";
+using store_jobs_actor
+  = raft::receiver_of<raft::group_event, raft::outcome, raft::status_report,
+                      raft::stopped, job_alarm>;
 
-  store_jobs(caf::scheduled_actor* self, raft::group_actor group,
-             store_job_settings settings)
-    : self_(self),
-      group_(std::move(group)),
-      cfg_(std::move(settings)),
-      history_(cfg_.history) {
-    // This also keeps the actor alive as long as the group.
-    group_->attach_functor(
-      [to = me()] { raft::post_from_outside(to, raft::stopped{}); });
-    raft::post(self_, group_, raft::subscribe{me()});
+/// What the jobs share: their actor, and its view of the group.
+struct job_context {
+  using outcome_handler = std::function<void(const raft::outcome&)>;
+
+  caf::scheduled_actor* self;
+  raft::group_actor group;
+  store_job_settings cfg;
+  group_news news{};
+  bool leads = false;
+  raft::index_t committed{};
+  raft::alarm<job_alarm> alarm{};
+  raft::request_id last_request{};
+  std::map<raft::request_id, outcome_handler> open{};
+
+  store_jobs_actor me() const {
+    return caf::actor_cast<store_jobs_actor>(self);
   }
 
-  void on(const raft::group_event& x) {
-    committed_ = x.commit_index;
-    if (x.kind == raft::group_event::kind_t::commit)
-      return look_within(has_member_record_ ? pause_after_commit
-                                            : pause_without_member_record);
-    // Its role comes first. Until it is known as the leader, no lease can be renewed.
-    leads_ = x.role == raft::role_name::leader && x.leader;
-    news_.term = x.term;
-    news_.has_leader = static_cast<bool>(x.leader);
-    catch_up();
-    look();
+  raft::time_point now() const {
+    return raft::now(self);
   }
 
-  void on(const raft::status_report& x) {
-    news_.cluster = x.value.cluster;
-    tell();
-    remove_former_member_records(x.value);
+  /// Lets all jobs run again after this pause, or sooner.
+  void run_within(raft::timespan pause) {
+    alarm.ring_by(self, now() + pause);
   }
 
-  void on(const raft::outcome& x) {
-    if (x.id == barrier_) {
-      barrier_ = {};
-      news_.has_caught_up = x.code == raft::errc::none;
-      look_within(news_.has_caught_up ? pause_without_member_record
-                                      : pause_after_commit);
-      return tell();
-    }
-    auto i = open_.find(x.id);
-    auto [owner, then] = std::move(i->second);
-    open_.erase(i);
-    --owner->open;
-    if (x.code != raft::errc::none)
-      return;
-    auto result = decode_result(x.answer);
-    if (result && result->error != store_error::not_switched)
-      then(*result, x.entry.index);
-  }
-
-  void on(raft::stopped) {
-    self_->quit();
-  }
-
-  void on(job_alarm msg) {
-    if (alarm_.take(msg))
-      look();
-  }
-
-private:
-  struct job {
-    /// Requests without an outcome.
-    size_t open = 0;
-    /// The last entry of the state that it has seen.
-    raft::index_t seen{};
-  };
-
-  using result_handler
-    = std::function<void(const store_result&, raft::index_t)>;
-
-  void look() {
-    if (!news_.cluster)
-      raft::post(self_, group_, raft::get_status{.reply_to = me()});
-    look_within(pause_when_idle);
-    if (!news_.has_caught_up)
-      catch_up();
-    auto present = cfg_.changes->present();
-    // Such a store has no leases.
-    if (!present.has_history && news_.has_caught_up)
-      await_ages(false);
-    if (!present.has_history)
-      return;
-    history_.note(raft::now(self_), present.newest);
-    has_member_record_ = has_member_record_
-                         && is_up_to_date(told_, own_limits());
-    if (!has_member_record_ && news_.has_leader)
-      announce_member_record();
-    renew_sessions();
-    if (leads_) {
-      end_leases();
-      limit_history();
-      look_at_member_records();
-    } else if (news_.has_leader) {
-      follow_leader();
-    }
-  }
-
-  void catch_up() {
-    tell();
-    if (!news_.has_leader || news_.has_caught_up || barrier_)
-      return;
-    barrier_ = ++last_request_;
-    raft::post(self_, group_,
-               raft::submit{.id = barrier_,
-                            .kind = raft::request_kind::barrier,
-                            .payload = {},
+  void submit(raft::request_kind kind, raft::bytes payload,
+              outcome_handler then) {
+    open.emplace(++last_request, std::move(then));
+    raft::post(self, group,
+               raft::submit{.id = last_request,
+                            .kind = kind,
+                            .payload = std::move(payload),
                             .reply_to = me()});
   }
 
-  void look_within(raft::timespan pause) {
-    alarm_.ring_by(self_, raft::now(self_) + pause);
+  void ask_status() const {
+    raft::post(self, group, raft::get_status{.reply_to = me()});
   }
 
-  void announce_member_record() {
-    if (member_record_.open > 0)
+  void tell_news() const {
+    if (cfg.tell)
+      cfg.tell(news);
+  }
+};
+
+/// A job asks the store, and then sends the commands that follow from the answer. It has
+/// one such round at a time. After a failure, its next run tries again.
+class store_job {
+public:
+  explicit store_job(job_context& context) : ctx_(context) {
+    // nop
+  }
+
+  bool is_busy() const {
+    return open_ > 0;
+  }
+
+protected:
+  /// Gets a result, and the last entry of the state that gave it.
+  using result_handler
+    = std::function<void(const store_result&, raft::index_t)>;
+
+  void send(raft::request_kind kind, const store_request& request,
+            result_handler then = {}) {
+    ++open_;
+    ctx_.submit(kind, encode_request(request),
+                [this, then = std::move(then)](const raft::outcome& x) {
+                  --open_;
+                  if (x.code != raft::errc::none || !then)
+                    return;
+                  auto result = decode_result(x.answer);
+                  if (result && result->error != store_error::not_switched)
+                    then(*result, x.entry.index);
+                });
+  }
+
+  bool has_seen_all() const {
+    return seen_ >= ctx_.committed;
+  }
+
+  job_context& ctx_;
+  /// The last entry of the state that the job has seen.
+  raft::index_t seen_{};
+
+private:
+  /// Requests without an outcome.
+  size_t open_ = 0;
+};
+
+/// Keeps this member's record in the store up to date.
+class own_record_job : public store_job {
+public:
+  using store_job::store_job;
+
+  void run() {
+    is_stored_ = is_stored_ && is_up_to_date(told_, own_limits());
+    if (is_stored_ || !ctx_.news.has_leader || is_busy())
       return;
-    // A local copy could show a member record that a later entry has replaced.
-    send(member_record_, raft::request_kind::query, describe_store{},
+    // A local copy could show a record that a later entry has replaced.
+    send(raft::request_kind::query, describe_store{},
          [this](const store_result& x, raft::index_t) {
-           auto limits = own_limits();
+           auto own = record();
            auto found = std::ranges::find_if(x.members, [&](auto& y) {
-             return y.id == cfg_.id && y.name == cfg_.name
-                    && y.client_urls == cfg_.client_urls
-                    && is_up_to_date(y.limits, limits);
+             return y.id == own.id && y.name == own.name
+                    && y.client_urls == own.client_urls
+                    && is_up_to_date(y.limits, own.limits);
            });
-           has_member_record_ = found != x.members.end();
-           if (has_member_record_)
+           is_stored_ = found != x.members.end();
+           if (is_stored_)
              told_ = found->limits;
            else
-             send_member_record(own_member_record(), [](auto) {});
+             store(own, [](auto) {});
          });
   }
 
+  bool is_stored() const {
+    return is_stored_;
+  }
+
+  member_record record() const {
+    return {ctx_.cfg.id, ctx_.cfg.name, ctx_.cfg.client_urls, own_limits()};
+  }
+
+  /// @param then Gets the entry of the record.
+  void store(const member_record& x,
+             const std::function<void(raft::index_t)>& then) {
+    send(raft::request_kind::command, x,
+         [this, then, limits = x.limits](auto&, raft::index_t entry) {
+           told_ = limits;
+           is_stored_ = true;
+           then(entry);
+         });
+  }
+
+private:
   member_limits own_limits() const {
-    return cfg_.limits ? cfg_.limits() : member_limits{};
+    return ctx_.cfg.limits ? ctx_.cfg.limits() : member_limits{};
   }
 
-  /// The limits of a member must not outlive it.
-  void look_at_member_records() {
-    if (!cfg_.limits || member_records_.open > 0
-        || member_records_.seen >= committed_
-        || raft::now(self_) < next_look_at_member_records_)
+  bool is_stored_ = false;
+  member_limits told_;
+};
+
+/// Removes the records of former members, whose limits must not outlive them.
+class former_records_job : public store_job {
+public:
+  using store_job::store_job;
+
+  void run() {
+    if (!ctx_.cfg.limits || is_busy() || has_seen_all()
+        || ctx_.now() < next_run_)
       return;
-    next_look_at_member_records_ = raft::now(self_) + pause_when_idle;
-    send(member_records_, raft::request_kind::local_query, describe_store{},
+    next_run_ = ctx_.now() + pause_when_idle;
+    send(raft::request_kind::local_query, describe_store{},
          [this](const store_result& x, raft::index_t seen) {
-           member_records_.seen = seen;
-           member_record_owners_.clear();
+           seen_ = seen;
+           owners_.clear();
            for (auto& y : x.members)
-             member_record_owners_.push_back(y.id);
-           raft::post(self_, group_, raft::get_status{.reply_to = me()});
+             owners_.push_back(y.id);
+           ctx_.ask_status();
          });
   }
 
-  /// A member record comes after the entry that has added its member, and ids are not used
+  /// A record comes after the entry that has added its member, and ids are not used
   /// again. So if a later, committed configuration lacks the member, it is gone.
-  void remove_former_member_records(const raft::status& x) {
-    // Without a result, the next look tries again.
-    auto seen = std::exchange(member_records_.seen, {});
+  void on(const raft::status& x) {
+    // Without a result, the next run tries again.
+    auto seen = std::exchange(seen_, {});
     if (!x.members.value || x.members.index > x.commit_index
         || x.commit_index < seen)
-      return member_record_owners_.clear();
+      return owners_.clear();
     auto is_member = [&](raft::server_id id) {
       return std::ranges::any_of(x.members.value->members,
                                  [&](auto& y) { return y.id == id; });
     };
-    std::erase_if(member_record_owners_, is_member);
-    if (member_record_owners_.empty())
-      member_records_.seen = seen;
-    for (auto id : std::exchange(member_record_owners_, {}))
-      send(member_records_, raft::request_kind::command, member_record{id},
-           [](auto&, auto) {});
+    std::erase_if(owners_, is_member);
+    if (owners_.empty())
+      seen_ = seen;
+    for (auto id : std::exchange(owners_, {}))
+      send(raft::request_kind::command, member_record{id});
+  }
+
+private:
+  raft::time_point next_run_{};
+  /// The members that have a record in the state at `seen_`.
+  std::vector<raft::server_id> owners_;
+};
+
+/// Ends the leases that are due, and lets followers learn their ages. The question for
+/// the ages, and its answer, travel in member records.
+class lease_job : public store_job {
+public:
+  lease_job(job_context& context, own_record_job& own)
+    : store_job(context),
+      own_(own) {
+    // nop
+  }
+
+  void run_at_leader() {
+    if (is_busy() || !ctx_.leads || (!has_leases_ && has_seen_all()))
+      return;
+    auto term = ctx_.news.term;
+    send(raft::request_kind::local_query, due_leases{term, leases_per_round},
+         [this, term](const store_result& x, raft::index_t seen) {
+           seen_ = seen;
+           has_leases_ = x.lease_count > 0;
+           await_ages(false);
+           tell_ages(x.lease_ages, term);
+           if (has_leases_)
+             ctx_.run_within(pause_with_leases);
+           auto has_more = x.due.size() == leases_per_round;
+           for (auto& due : x.due)
+             send(raft::request_kind::command, due,
+                  [this, has_more](auto&, auto) {
+                    if (has_more)
+                      run_at_leader();
+                  });
+         });
   }
 
   /// A new leader gives all leases their full time, so this member must report that,
   /// too. The store hears of a term, and tells of a snapshot, only by a request.
-  void follow_leader() {
-    auto now = raft::now(self_);
-    auto is_waiting = news_.awaits_lease_ages && news_.has_caught_up;
-    if (leases_.open > 0
-        || (followed_term_ == news_.term && !is_waiting
-            && (leases_.seen >= committed_ || now < next_look_at_leases_)))
+  void run_at_follower() {
+    auto term = ctx_.news.term;
+    auto is_waiting = ctx_.news.awaits_lease_ages && ctx_.news.has_caught_up;
+    if (is_busy()
+        || (followed_term_ == term && !is_waiting
+            && (has_seen_all() || ctx_.now() < next_run_)))
       return;
-    next_look_at_leases_ = now + pause_when_idle;
-    send(leases_, raft::request_kind::local_query, due_leases{news_.term, 0},
-         [this, is_waiting, term = news_.term](const store_result& x,
-                                               raft::index_t seen) {
+    next_run_ = ctx_.now() + pause_when_idle;
+    send(raft::request_kind::local_query, due_leases{term, 0},
+         [this, is_waiting, term](const store_result& x, raft::index_t seen) {
            followed_term_ = term;
-           leases_.seen = seen;
+           seen_ = seen;
            has_leases_ = true; // It finds out if it becomes the leader.
            if (x.has_loaded_leases && !is_waiting)
              await_ages(true);
@@ -239,177 +281,205 @@ private:
          });
   }
 
+  void await_ages(bool on) {
+    ages_ = {};
+    if (std::exchange(ctx_.news.awaits_lease_ages, on) != on)
+      ctx_.tell_news();
+    if (on)
+      ctx_.run_within(pause_without_record);
+  }
+
+private:
   void go_on_waiting(const store_result& x) {
-    auto now = raft::now(self_);
+    auto now = ctx_.now();
     if (!ages_.give_up_at || x.has_loaded_leases)
       ages_ = {.give_up_at = now + longest_wait_for_ages};
     if (x.lease_count == 0 || now >= *ages_.give_up_at
         || (ages_.asked_at && x.aged_at > ages_.asked_at))
       return await_ages(false);
-    if (ages_.asked_at || member_record_.open > 0)
-      return look_within(pause_after_commit);
-    auto record = own_member_record();
-    record.wants_lease_ages = true;
-    send_member_record(record,
-                       [this](raft::index_t entry) { ages_.asked_at = entry; });
-  }
-
-  void await_ages(bool on) {
-    ages_ = {};
-    if (std::exchange(news_.awaits_lease_ages, on) != on)
-      tell();
-    if (on)
-      look_within(pause_without_member_record);
-  }
-
-  member_record own_member_record() const {
-    return {cfg_.id, cfg_.name, cfg_.client_urls, own_limits()};
-  }
-
-  /// @param then Gets its entry.
-  void send_member_record(const member_record& record,
-                          const std::function<void(raft::index_t)>& then) {
-    send(member_record_, raft::request_kind::command, record,
-         [this, then, limits = record.limits](auto&, raft::index_t entry) {
-           told_ = limits;
-           has_member_record_ = true;
-           then(entry);
-         });
+    if (ages_.asked_at || own_.is_busy())
+      return ctx_.run_within(pause_after_commit);
+    auto question = own_.record();
+    question.wants_lease_ages = true;
+    own_.store(question,
+               [this](raft::index_t entry) { ages_.asked_at = entry; });
   }
 
   void tell_ages(const std::vector<lease_age>& ages, raft::term_t term) {
-    if (ages.empty() || member_record_.open > 0)
+    if (ages.empty() || own_.is_busy())
       return;
-    auto record = own_member_record();
-    record.lease_ages = ages;
-    record.timed_in = term;
-    send_member_record(record, [](auto) {});
+    auto answer = own_.record();
+    answer.lease_ages = ages;
+    answer.timed_in = term;
+    own_.store(answer, [](auto) {});
   }
 
-  void end_leases() {
-    if (leases_.open > 0 || !leads_
-        || (!has_leases_ && leases_.seen >= committed_))
-      return;
-    send(leases_, raft::request_kind::local_query,
-         due_leases{news_.term, leases_per_round},
-         [this, term = news_.term](const store_result& x, raft::index_t seen) {
-           leases_.seen = seen;
-           has_leases_ = x.lease_count > 0;
-           await_ages(false);
-           tell_ages(x.lease_ages, term);
-           if (has_leases_)
-             look_within(pause_with_leases);
-           auto has_more = x.due.size() == leases_per_round;
-           for (auto& due : x.due)
-             send(leases_, raft::request_kind::command, due,
-                  [this, has_more](auto&, auto) {
-                    if (has_more)
-                      end_leases();
-                  });
-         });
-  }
-
-  /// After a failure, the next use of a session asks again.
-  void renew_sessions() {
-    if (sessions_.open > 0 || !news_.has_leader || !cfg_.changes->needs_users())
-      return;
-    for (const auto& [hash, end] :
-         cfg_.changes->users()->take_renewals(sessions_per_round))
-      send(sessions_, raft::request_kind::command,
-           user_change{.op = user_change::op_t::renew_session,
-                       .text = hash,
-                       .number = end},
-           [](auto&, auto) {});
-  }
-
-  void limit_history() {
-    if (compaction_.open > 0)
-      return;
-    if (compaction_.seen >= committed_)
-      return compact();
-    send(compaction_, raft::request_kind::local_query, describe_store{},
-         [this](const store_result& x, raft::index_t seen) {
-           compaction_.seen = seen;
-           history_bytes_ = x.history_bytes;
-           std::vector<member_limits> all;
-           all.reserve(x.members.size());
-           for (auto& y : x.members)
-             all.push_back(y.limits);
-           most_history_ = limits_of_cluster(all).history;
-           // After a client's compaction meanwhile, the size is too large.
-           if (x.compacted == cfg_.changes->present().compacted)
-             compact();
-         });
-  }
-
-  void compact() {
-    // The entry causes the next look.
-    if (auto revision = history_.wanted(*cfg_.changes, history_bytes_,
-                                        most_history_))
-      send(compaction_, raft::request_kind::command, compact_history{revision},
-           [](auto&, auto) {});
-  }
-
-  /// @param then Gets the result and the last entry of the state that gave it.
-  void send(job& owner, raft::request_kind kind, const store_request& request,
-            result_handler then) {
-    ++owner.open;
-    open_.emplace(++last_request_, std::pair{&owner, std::move(then)});
-    raft::post(self_, group_,
-               raft::submit{.id = last_request_,
-                            .kind = kind,
-                            .payload = encode_request(request),
-                            .reply_to = me()});
-  }
-
-  void tell() const {
-    if (cfg_.tell)
-      cfg_.tell(news_);
-  }
-
-  handle me() const {
-    return caf::actor_cast<handle>(self_);
-  }
-
-  caf::scheduled_actor* self_;
-  raft::group_actor group_;
-  store_job_settings cfg_;
-  group_news news_;
-  bool leads_ = false;
-  raft::index_t committed_{};
-  raft::alarm<job_alarm> alarm_;
-  raft::request_id last_request_{};
-  std::map<raft::request_id, std::pair<job*, result_handler>> open_;
-
-  /// Zero unless one is under way.
-  raft::request_id barrier_{};
-
-  job member_record_;
-  bool has_member_record_ = false;
-  member_limits told_;
-
-  job member_records_;
-  raft::time_point next_look_at_member_records_{};
-  /// Of the state at `member_records_.seen`.
-  std::vector<raft::server_id> member_record_owners_;
-
-  job leases_;
+  own_record_job& own_;
   bool has_leases_ = false;
   raft::term_t followed_term_{};
-  raft::time_point next_look_at_leases_{};
+  raft::time_point next_run_{};
   /// The wait for the ages of the leases.
   struct {
     std::optional<raft::time_point> give_up_at{};
     /// The entry of the question.
     raft::index_t asked_at{};
   } ages_;
+};
 
-  job sessions_;
+/// Renews the sessions that were used at this member. After a failure, the next use of a
+/// session asks again.
+class session_job : public store_job {
+public:
+  using store_job::store_job;
 
-  job compaction_;
-  history_rule history_;
-  uint64_t history_bytes_ = 0;
-  uint64_t most_history_ = UINT64_MAX;
+  void run() {
+    const auto& changes = *ctx_.cfg.changes;
+    if (is_busy() || !ctx_.news.has_leader || !changes.needs_users())
+      return;
+    for (const auto& [hash, end] :
+         changes.users()->take_renewals(sessions_per_round))
+      send(raft::request_kind::command,
+           user_change{.op = user_change::op_t::renew_session,
+                       .text = hash,
+                       .number = end});
+  }
+};
+
+/// Compacts the history when it is too old or too large.
+class history_job : public store_job {
+public:
+  using store_job::store_job;
+
+  /// Followers note the times of revisions, too, since they may become the leader.
+  void note_revision() {
+    rule_.note(ctx_.now(), ctx_.cfg.changes->present().newest);
+  }
+
+  void run() {
+    if (is_busy())
+      return;
+    if (has_seen_all())
+      return compact();
+    send(raft::request_kind::local_query, describe_store{},
+         [this](const store_result& x, raft::index_t seen) {
+           seen_ = seen;
+           bytes_ = x.history_bytes;
+           std::vector<member_limits> all;
+           all.reserve(x.members.size());
+           for (auto& y : x.members)
+             all.push_back(y.limits);
+           most_bytes_ = limits_of_cluster(all).history;
+           // After a client's compaction meanwhile, the size is too large.
+           if (x.compacted == ctx_.cfg.changes->present().compacted)
+             compact();
+         });
+  }
+
+private:
+  void compact() {
+    // The entry causes the next run.
+    if (auto revision = rule_.wanted(*ctx_.cfg.changes, bytes_, most_bytes_))
+      send(raft::request_kind::command, compact_history{revision});
+  }
+
+  history_rule rule_{ctx_.cfg.history};
+  uint64_t bytes_ = 0;
+  uint64_t most_bytes_ = UINT64_MAX;
+};
+
+/// Follows the group, and runs the jobs that fit the role of its member.
+class store_jobs {
+public:
+  using handle = store_jobs_actor;
+  static constexpr const char* name = "kvnode.store_jobs";
+
+  store_jobs(caf::scheduled_actor* self, raft::group_actor group,
+             store_job_settings settings)
+    : ctx_{self, std::move(group), std::move(settings)} {
+    // This also keeps the actor alive as long as the group.
+    ctx_.group->attach_functor(
+      [to = ctx_.me()] { raft::post_from_outside(to, raft::stopped{}); });
+    raft::post(self, ctx_.group, raft::subscribe{ctx_.me()});
+  }
+
+  void on(const raft::group_event& x) {
+    ctx_.committed = x.commit_index;
+    if (x.kind == raft::group_event::kind_t::commit)
+      return ctx_.run_within(own_record_.is_stored() ? pause_after_commit
+                                                     : pause_without_record);
+    // Its role comes first. Until it is known as the leader, no lease can be renewed.
+    ctx_.leads = x.role == raft::role_name::leader && x.leader;
+    ctx_.news.term = x.term;
+    ctx_.news.has_leader = static_cast<bool>(x.leader);
+    catch_up();
+    run();
+  }
+
+  void on(const raft::status_report& x) {
+    ctx_.news.cluster = x.value.cluster;
+    ctx_.tell_news();
+    former_records_.on(x.value);
+  }
+
+  void on(const raft::outcome& x) {
+    ctx_.open.extract(x.id).mapped()(x);
+  }
+
+  void on(raft::stopped) const {
+    ctx_.self->quit();
+  }
+
+  void on(job_alarm msg) {
+    if (ctx_.alarm.take(msg))
+      run();
+  }
+
+private:
+  void run() {
+    if (!ctx_.news.cluster)
+      ctx_.ask_status();
+    ctx_.run_within(pause_when_idle);
+    if (!ctx_.news.has_caught_up)
+      catch_up();
+    if (!ctx_.cfg.changes->present().has_history) {
+      // Such a store has no leases.
+      if (ctx_.news.has_caught_up)
+        leases_.await_ages(false);
+      return;
+    }
+    history_.note_revision();
+    own_record_.run();
+    sessions_.run();
+    if (ctx_.leads) {
+      leases_.run_at_leader();
+      history_.run();
+      former_records_.run();
+    } else if (ctx_.news.has_leader) {
+      leases_.run_at_follower();
+    }
+  }
+
+  void catch_up() {
+    ctx_.tell_news();
+    if (!ctx_.news.has_leader || ctx_.news.has_caught_up || awaits_barrier_)
+      return;
+    awaits_barrier_ = true;
+    ctx_.submit(raft::request_kind::barrier, {}, [this](const auto& x) {
+      awaits_barrier_ = false;
+      ctx_.news.has_caught_up = x.code == raft::errc::none;
+      ctx_.run_within(ctx_.news.has_caught_up ? pause_without_record
+                                              : pause_after_commit);
+      ctx_.tell_news();
+    });
+  }
+
+  job_context ctx_;
+  bool awaits_barrier_ = false;
+  own_record_job own_record_{ctx_};
+  former_records_job former_records_{ctx_};
+  lease_job leases_{ctx_, own_record_};
+  session_job sessions_{ctx_};
+  history_job history_{ctx_};
 };
 
 } // namespace
