@@ -27,6 +27,25 @@ namespace caf::raft {
 
 namespace {
 
+/// The kind of group that a client serves, which decides how it finds the members.
+enum class client_mode {
+  /// A group without a catalog. The client connects at once, and learns of further members
+  /// from the answers to its probes.
+  published_group,
+  /// The catalog's own group. The client's owner tells it where the nodes are.
+  catalog,
+  /// A group in a catalog, which knows where its members are. A process may have thousands
+  /// of these clients, so an unused one sends nothing.
+  group_in_catalog,
+};
+
+client_mode mode_for(const named_group& group) {
+  if (!group.id)
+    return client_mode::published_group;
+  return group.name.empty() ? client_mode::catalog
+                            : client_mode::group_in_catalog;
+}
+
 class remote_client_state {
 public:
   using handle = remote_client_actor;
@@ -41,7 +60,7 @@ public:
       group_(std::move(group)) {
     for (auto& x : addresses)
       endpoint_at(x).is_given = true;
-    if (!group_.id)
+    if (finds_members_itself())
       probes_.want_all();
     send_requests();
   }
@@ -206,7 +225,7 @@ public:
     requests_.lost(msg.address);
     probes_.does_not_lead(msg.address);
     // Members may be replaced one by one, and no catalog would tell.
-    if (group_.name.empty())
+    if (mode_ != client_mode::group_in_catalog)
       probes_.want_all();
     send_requests();
   }
@@ -309,6 +328,10 @@ private:
     return result;
   }
 
+  bool finds_members_itself() const {
+    return mode_ == client_mode::published_group;
+  }
+
   bool is_used() const {
     return !requests_.empty() || !questions_.empty()
            || (!local_.may_answer() && !subscribers_.alive().empty());
@@ -321,7 +344,7 @@ private:
     if (leader.empty())
       post(self_, group_.catalog, locate_group{group_.id});
     for (auto& [address, x] : endpoints_)
-      if (leader.empty() ? !group_.id || x.is_listed || x.is_given
+      if (leader.empty() ? finds_members_itself() || x.is_listed || x.is_given
                          : address == leader)
         reach(address, x);
   }
@@ -425,7 +448,7 @@ private:
     if (!found)
       return;
     members_ = *found;
-    if (group_.id)
+    if (!finds_members_itself())
       return;
     auto port = told_by.substr(told_by.rfind(':'));
     std::set<std::string> present;
@@ -444,7 +467,7 @@ private:
   void keep_endpoints(const std::set<std::string>& present) {
     for (auto& address : present)
       if (auto& x = endpoint_at(address);
-          !x.is_listed && !x.is_given && (!group_.id || is_used()))
+          !x.is_listed && !x.is_given && (finds_members_itself() || is_used()))
         reach(address, x);
     for (auto& [address, x] : endpoints_)
       x.is_listed = present.contains(address);
@@ -527,6 +550,7 @@ private:
   remote_dialer dial_;
   std::string types_;
   named_group group_;
+  client_mode mode_ = mode_for(group_);
   local_member local_{self_};
   std::optional<close_client> closed_;
   stop_listener stop_listener_;
