@@ -65,6 +65,8 @@ public:
     send_requests();
   }
 
+  /// A member in this process gets requests first, which saves the network. Subscriptions
+  /// and the stop also concern this actor, since the member may move to another node.
   template <class T>
   void take(T& msg) {
     using type = std::remove_const_t<T>;
@@ -88,6 +90,8 @@ public:
     send_requests();
   }
 
+  /// An idle client sends no probes, so its view may be old. The question then waits for
+  /// the leader to answer a probe, but no longer than one round.
   void on(const get_status& msg) {
     auto time = now(self_);
     if (probes_.is_outdated(time))
@@ -197,6 +201,8 @@ public:
     auto& x = i->second;
     x.is_dialed = false;
     x.problem = msg.reason;
+    // Another program may listen there by now, so its types and cluster are checked
+    // again.
     x.has_answered = x.is_foreign = false;
     if (!msg.gateway) {
       // Sessions must be renewed soon after an outage (`sessions::max_grace`).
@@ -332,6 +338,8 @@ private:
     return mode_ == client_mode::published_group;
   }
 
+  /// Returns whether anybody needs to know the leader. Subscribers do not count while a
+  /// local member sends them its events.
   bool is_used() const {
     return !requests_.empty() || !questions_.empty()
            || (!local_.may_answer() && !subscribers_.alive().empty());
@@ -392,6 +400,7 @@ private:
       return;
     auto time = now(self_);
     requests_.seen(address, x, time);
+    // A member that is behind would bring back a former leader and former members.
     if (term_t{x.term} < term_)
       return;
     auto is_newer = term_t{x.term} > term_;
@@ -428,6 +437,7 @@ private:
     return conflict.empty() ? conflict : "has other types: " + conflict;
   }
 
+  /// Nobody tells a client that it is cut off, so silence has to count as "no leader".
   void forget_silent_leader() {
     if (now(self_) - leader_named_at_ >= core::remote_requests::max_silence)
       know_leader(server_id{});
@@ -443,6 +453,8 @@ private:
             index_t{}};
   }
 
+  /// A configuration has only the addresses for Raft. So the client assumes that all
+  /// members publish the group at the same port as the member that has answered.
   void know_members(const std::string& told_by, bytes_view members) {
     auto found = wire::decode_configuration(members);
     if (!found)
@@ -508,6 +520,9 @@ private:
     alarm_.ring_by(self_, next);
   }
 
+  /// Waiting does not help if all members that answer have other types, so requests fail
+  /// at once. Members that are unreachable or foreign are no reason for that by
+  /// themselves.
   void refuse_if_no_member_fits() {
     std::string text;
     for (auto& [address, x] : endpoints_) {
@@ -534,6 +549,8 @@ private:
     clients_.answer(std::move(ended), {});
   }
 
+  /// Names one problem. A member of another cluster comes first, since that needs an
+  /// operator.
   std::string why_no_leader() const {
     std::string text
       = "no member with a leader was reached in time; nothing was done";

@@ -48,6 +48,7 @@ public:
     remote_request x;
     if (!from_remote_text(msg.text, x) || x.kind > remote_kind::operation)
       return;
+    // Clients number their requests independently, so their ids may be equal.
     auto id = ++last_;
     auto payload = std::exchange(x.payload, {});
     open_[id] = {x, msg.reply};
@@ -105,6 +106,7 @@ private:
     auto& [request, reply] = asked.mapped();
     x.id = request.id;
     x.kind = request.kind;
+    // The description is long, and a client needs it only once for each connection.
     if (!request.wants_types)
       x.types.clear();
     if (x.kind != remote_kind::query && x.kind != remote_kind::local_query)
@@ -136,6 +138,8 @@ public:
       anon_send_exit(x.gateway, exit_reason::user_shutdown);
   }
 
+  /// A group may be published again before the end of its former gateway is reported.
+  /// That report must not remove the new gateway.
   void on(const gateway_changed& msg) {
     auto before = gateway_of(msg.group, msg.name);
     if (!msg.has_ended) {
@@ -185,6 +189,8 @@ private:
              : actor{};
   }
 
+  /// Only text passes between processes, so a client gets the handle of a gateway as the
+  /// sender of an answer.
   void send_as(const strong_actor_ptr& from, const strong_actor_ptr& to,
                std::string text) {
     to->enqueue(detail::parcel_from(from, make_message_id(), std::move(text)),

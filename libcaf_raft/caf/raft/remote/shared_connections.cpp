@@ -110,6 +110,7 @@ private:
   size_t connecting_ = 0;
 };
 
+/// All dialers of a middleman share this, so the actor stops with the last client.
 struct connections_owner {
   ~connections_owner() {
     post_from_outside(connections, stop{});
