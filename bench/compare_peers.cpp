@@ -75,8 +75,6 @@ public:
         for (auto& x : all_)
           show(*x, request, connections);
     fmt::print("ratio: kvnode's value divided by this one, run by run\n");
-    for (auto& x : all_)
-      show_promises(*x);
   }
 
   std::string plot_of_rates() const {
@@ -113,31 +111,8 @@ private:
                .done;
   }
 
-  /// The request, marked if this server guarantees less than the others.
-  static std::string label_of(const contender& server,
-                              const std::string& request) {
-    if (request == "put" && !server.promised().committed_puts)
-      return "put, early";
-    if (request == "get" && !server.promised().linearizable_gets)
-      return "get, stale";
-    return request;
-  }
-
-  static void show_promises(const contender& server) {
-    if (!server.promised().committed_puts)
-      fmt::print(
-        "put, early: {} answers before the write is committed, and the "
-        "requests go to a member that may be a follower\n",
-        server.name());
-    if (!server.promised().linearizable_gets)
-      fmt::print(
-        "get, stale: {} reads the local copy of a member, which may be "
-        "stale\n",
-        server.name());
-  }
-
-  /// Waits until writes that were answered early are committed, so that their
-  /// CPU time counts here and they do not slow down the next server.
+  /// Waits for the work that the server has put off, so that its CPU time counts here
+  /// and it does not slow down the next server.
   void measure(size_t server, const std::string& request, size_t connections,
                request_maker next) {
     auto& x = *all_[server];
@@ -172,9 +147,9 @@ private:
     fmt::print(
       "{:10} {:7} {:11} | {:28} {:6.2f} | {:24} {:6.2f} | {:24} {:6.2f} | "
       "{:.0f}\n",
-      label_of(server, request), connections, server.name(),
-      got_.show(name("rate"), 0), ratio("rate"), got_.show(name("p50_ms")),
-      ratio("p50_ms"), got_.show(name("p99_ms")), ratio("p99_ms"),
+      request, connections, server.name(), got_.show(name("rate"), 0),
+      ratio("rate"), got_.show(name("p50_ms")), ratio("p50_ms"),
+      got_.show(name("p99_ms")), ratio("p99_ms"),
       got_.median_of(name("cpu_us")));
   }
 
@@ -183,13 +158,9 @@ private:
                       const char* solid, const char* dashed = nullptr) const {
     auto title = (request == "put" ? "PUT: " : "GET: ") + unit;
     line_panel result{title, "clients", dashed != nullptr, {}};
-    for (auto& x : all_) {
-      auto label = label_of(*x, request);
-      if (label != request)
-        result.title += fmt::format(" ({}: {})", x->name(), label);
+    for (auto& x : all_)
       result.curves.push_back({x->name(), points_of(x->name(), request, solid),
                                points_of(x->name(), request, dashed)});
-    }
     return result;
   }
 

@@ -3,7 +3,6 @@
 #include "etcd.hpp"
 #include "hashicorp.hpp"
 #include "load.hpp"
-#include "raftexample.hpp"
 
 #include "process/support/cluster.hpp"
 
@@ -80,8 +79,7 @@ peer peer_of(const std::string& name) {
 
 std::vector<peer> all_peers() {
   return {peer_of<etcd_cluster>("etcd"),
-          peer_of<hashicorp_cluster>("hashicorp"),
-          peer_of<raftexample_cluster>("raftexample")};
+          peer_of<hashicorp_cluster>("hashicorp")};
 }
 
 } // namespace
@@ -92,10 +90,6 @@ contender::~contender() {
 
 void contender::settle() {
   // nop
-}
-
-promises contender::promised() const {
-  return {};
 }
 
 std::vector<std::string> peer_names() {

@@ -12,14 +12,6 @@ namespace bench {
 /// Returns the next request as the bytes to send.
 using request_maker = std::function<std::string()>;
 
-/// The guarantees of a contender's answers.
-struct promises {
-  /// A write is answered after it was committed.
-  bool committed_puts = true;
-  /// Reads are linearizable; otherwise they may be stale.
-  bool linearizable_gets = true;
-};
-
 /// A key-value server with three members on loopback and their data on one
 /// disk.
 class contender {
@@ -37,8 +29,6 @@ public:
 
   /// The CPU time that all members have used, in seconds.
   virtual double cpu() const = 0;
-
-  virtual promises promised() const;
 
   virtual request_maker puts(size_t value_bytes, size_t keys) const = 0;
 
