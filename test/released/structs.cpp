@@ -1,19 +1,62 @@
-// The public structs as 0.2.0 has them. Programs name their members in structured
+// The public structs of all releases. Programs name their members in structured
 // bindings and in initializers, so none may be removed, renamed or moved. A new one
 // comes last, and needs CAF_RAFT_BOUND_MEMBERS (detail/bindings.hpp).
 
+#include "caf/raft/admin.hpp"
+#include "caf/raft/admin/health.hpp"
+#include "caf/raft/admin/operations.hpp"
+#include "caf/raft/admin/reporter.hpp"
 #include "caf/raft/all.hpp"
+#include "caf/raft/backup.hpp"
+#include "caf/raft/backup/format.hpp"
+#include "caf/raft/backup/new_file.hpp"
+#include "caf/raft/backup/restore_steps.hpp"
+#include "caf/raft/catalog.hpp"
+#include "caf/raft/catalog_overview.hpp"
+#include "caf/raft/client.hpp"
+#include "caf/raft/http/access.hpp"
+#include "caf/raft/http/audit.hpp"
+#include "caf/raft/http/call.hpp"
+#include "caf/raft/http/credentials.hpp"
+#include "caf/raft/http/group_request.hpp"
+#include "caf/raft/http/grpc_tally.hpp"
+#include "caf/raft/http/http_counters.hpp"
+#include "caf/raft/http/http_message.hpp"
+#include "caf/raft/http/http_parser.hpp"
+#include "caf/raft/http/http_settings.hpp"
+#include "caf/raft/http/http_stream.hpp"
+#include "caf/raft/http/protocol_session.hpp"
+#include "caf/raft/http/request_fields.hpp"
+#include "caf/raft/http/routes.hpp"
+#include "caf/raft/http/tls_stream.hpp"
+#include "caf/raft/http/tokens.hpp"
+#include "caf/raft/node.hpp"
+#include "caf/raft/offline/invitation.hpp"
+#include "caf/raft/offline/version_switch.hpp"
 #include "caf/raft/recovery.hpp"
 #include "caf/raft/remote_group.hpp"
+#include "caf/raft/running_groups.hpp"
+#include "caf/raft/support/certificate_authority.hpp"
+#include "caf/raft/support/tcp_socket.hpp"
+#include "caf/raft/support/tls_context.hpp"
+#include "caf/raft/support/tls_identity.hpp"
+#include "caf/raft/symptoms.hpp"
 #include "caf/raft/testing/election_trial.hpp"
 #include "caf/raft/testing/history.hpp"
 #include "caf/raft/testing/linearizability.hpp"
+#include "caf/raft/testing/machine_probe.hpp"
 #include "caf/raft/testing/machine_trial.hpp"
 #include "caf/raft/testing/run_events.hpp"
+#include "caf/raft/testing/sim_catalog.hpp"
 #include "caf/raft/testing/sim_cluster.hpp"
+#include "caf/raft/testing/sim_disk.hpp"
+#include "caf/raft/testing/sim_member.hpp"
+#include "caf/raft/testing/sim_messages.hpp"
+#include "caf/raft/testing/sim_system.hpp"
 #include "caf/raft/testing/swarm_shrink.hpp"
 #include "caf/raft/testing/timeline_page.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdio>
 #include <memory>
@@ -40,18 +83,30 @@ void check(const char* type, bool is_as_released) {
   do {                                                                         \
     static_assert(std::is_aggregate_v<caf::raft::type>);                       \
     struct by_name : caf::raft::type {                                         \
-      auto addresses() const {                                                 \
+      auto member_addresses() const {                                          \
         return addresses_of(__VA_ARGS__);                                      \
       }                                                                        \
     };                                                                         \
     caf::raft::detail::place_for<by_name> storage_;                            \
     auto& [__VA_ARGS__] = static_cast<caf::raft::type&>(storage_.value);       \
-    check(#type, addresses_of(__VA_ARGS__) == storage_.value.addresses());     \
+    check(#type,                                                               \
+          addresses_of(__VA_ARGS__) == storage_.value.member_addresses());     \
   } while (false)
 
-} // namespace
+/// Checks the order of members that are hidden from bindings, beginning with the last
+/// member that is not.
+#define RELEASED_LATER(type, ...)                                              \
+  do {                                                                         \
+    struct by_name : caf::raft::type {                                         \
+      auto member_addresses() const {                                          \
+        return addresses_of(__VA_ARGS__);                                      \
+      }                                                                        \
+    };                                                                         \
+    caf::raft::detail::place_for<by_name> storage_;                            \
+    check(#type, std::ranges::is_sorted(storage_.value.member_addresses()));   \
+  } while (false)
 
-int main() {
+void check_0_2_0() {
   RELEASED(in_catalog::options, groups, catalog, members, on_drop);
   RELEASED(in_catalog::group_info, name, id, nodes);
   RELEASED(in_catalog::create, name, nodes);
@@ -236,5 +291,135 @@ int main() {
   // This one has a constructor.
   auto [session, number] = caf::raft::as_client::operation_id{{}, 7};
   check("operation_id", !session && number == 7);
+}
+
+void check_0_3_0() {
+  RELEASED_LATER(failure, text, operation, cause);
+  RELEASED_LATER(machine_version_status, left_behind, is_halted, failed_entry);
+  RELEASED_LATER(connection_status, version, traffic);
+  RELEASED_LATER(snapshot_status, last_duration, received);
+  RELEASED_LATER(outcome, times, stamp, operation);
+  RELEASED_LATER(in_catalog::options, on_drop, placement, zone,
+                 halt_failed_groups);
+  RELEASED_LATER(request_snapshot, reply_to, replaces_log);
+  RELEASED_LATER(entry_info, time, client, version);
+  RELEASED_LATER(tls_files, authority, revoked);
+  RELEASED_LATER(node_settings, balance_rate, bootstrap_by_majority);
+  RELEASED_LATER(offline::first_member, sets_aside, time_per_entry);
+  RELEASED(admin::entity_tags, any, versions);
+  RELEASED(admin::connection_facts, certified_name, only_monitors);
+  RELEASED(admin::http_request, method, target, if_match, if_none_match, accept,
+           body, announces_body, is_partial, keep_alive, http_1_0,
+           authorization, host, origin, is_cross_origin, user_agent,
+           last_event_id, needs_leader, connection);
+  RELEASED(admin::http_answer, status, content, text, view, version, allow,
+           timing, depends_on_accept, header, stamp);
+  RELEASED(admin::answer_form, head, last, http_1_0, header);
+  RELEASED(admin::token_entry, name, role, hash, prefix, user);
+  RELEASED(admin::user_source::search_result, user, is_too_early);
+  RELEASED(admin::permission, refusal, token, reason, owner, is_too_early);
+  RELEASED(admin::allowed_origin, origin, header);
+  RELEASED(admin::origin_rules, allowed, hosts, is_encrypted);
+  RELEASED(peer_traffic, sent_bytes, received_bytes, failures);
+  RELEASED(admin::ask_machine, kind, payload, mode, undo);
+  RELEASED(admin::ask_status, connections, is_urgent);
+  RELEASED(admin::ask_log, from, limit);
+  RELEASED(admin::ask_leadership, to);
+  RELEASED(admin::ask_change, change, wait_for_voters);
+  RELEASED(admin::ask_work, run, may_block);
+  RELEASED(admin::server_view, cfg, statistics, part);
+  RELEASED(admin::grpc_head, path, token, needs_leader, certified_name);
+  RELEASED(admin::routed_request, request, rest, query, options, token);
+  RELEASED(admin::routing::methods, bits, names);
+  RELEASED(admin::routing::needed_roles, get, put, post, del);
+  RELEASED(admin::route_row, path, allowed, roles, handle, checks_prefix,
+           always_changes, shares_path, refusal);
+  RELEASED(admin::route_options, tokens, origins, rows, no_route, other_rows,
+           gateway, fallback, monitoring_rows, users);
+  RELEASED(in_catalog::node_info, id, address, zone, health, is_retiring,
+           members, oldest_version, newest_version);
+  RELEASED(in_catalog::group_move, name, from, to, reason);
+  RELEASED(in_catalog::group_problem, name, kind, text, entry);
+  RELEASED(in_catalog::overview, nodes, groups, moves, planned, is_paused,
+           problems, oldest_version);
+  RELEASED(admin::ailment, code, text);
+  RELEASED(admin::reporter, status, findings, metrics, health);
+  RELEASED(in_catalog::placement_rules, replace_after, rebalance, max_moves,
+           move_bytes_per_second);
+  RELEASED(in_catalog::move_group, name, nodes);
+  RELEASED(in_catalog::retire_node, id, cancel);
+  RELEASED(in_catalog::mend_group, name, skip);
+  RELEASED(in_catalog::drop_versions, below);
+  RELEASED(in_catalog::recover_here, name, dry_run);
+  RELEASED(in_catalog::member_started, group);
+  RELEASED(in_catalog::member_ended, name, id);
+  RELEASED(in_catalog::watch_members, who);
+  RELEASED(foreign_member, id, cluster, is_initial);
+  RELEASED(admin::application_request, method, rest, query, body, token, group);
+  RELEASED(admin::application_route, path, methods, roles, handle);
+  RELEASED(admin::server_settings, name, host, port, tokens, tls,
+           allowed_origins, routes, reporters, describe_command, console);
+  RELEASED(admin::health_check, reporters, is_stopping, is_verbose);
+  RELEASED(admin::operations, metric_prefix, reporters, viewer_of, groups,
+           server_metrics);
+  RELEASED(in_backup::saved_group, name, id, voters, state, problem);
+  RELEASED(in_backup::part, group, number, chunk);
+  RELEASED(in_backup::restore_options, only, replace);
+  RELEASED(in_backup::restore_report, restored, kept, left_out);
+  RELEASED(running_group, id, name, member);
+  RELEASED(in_backup::salvage_report, groups, text);
+  RELEASED(in_backup::file_settings, mode, replaces_link);
+  RELEASED(admin::audit_line, action, token, client, outcome, reason, count);
+  RELEASED(certificate_names, members, hosts, addresses, is_for_servers,
+           is_for_clients);
+  RELEASED(tls_texts, certificate, key, authority);
+  RELEASED_LATER(tls_texts, authority, revoked);
+  RELEASED(certificate_period, from, until);
+  RELEASED(tls_context::loaded, context, period, names);
+  RELEASED(admin::client_files, certificate, tokens);
+  RELEASED(admin::method_counts, started, ended, below, time);
+  RELEASED(admin::http_counters, connections, requests, grpc_received_bytes,
+           grpc_sent_bytes);
+  RELEASED(admin::http_parser::limits, max_header, max_body, max_header_lines);
+  RELEASED(admin::http_parser::progress, state, consumed);
+  RELEASED(host_and_port, host, port);
+  RELEASED(admin::transfer, state, bytes);
+  RELEASED(admin::http_settings, threads, max_on_io_thread, make_part,
+           open_grpc, has_caught_up, has_leader, open_stream, limits, routes,
+           audit, request_timeout, status_timeout, handshake_timeout,
+           receive_timeout, pause_timeout, idle_timeout, stall_timeout,
+           patience, push_timeout, linger, max_connections,
+           max_http2_connections, max_open_requests, max_streams,
+           max_call_requests, max_unread_bytes, max_held_bytes,
+           max_pending_bytes, max_waiting_bytes, max_all_waiting_bytes,
+           large_reads_wait);
+  RELEASED(admin::byte_queue, text, taken);
+  RELEASED(admin::read_conditions, only, known);
+  RELEASED(admin::tls_rules, oldest, ciphers);
+  RELEASED(offline::invitation, id, sender, address_of_sender);
+  RELEASED(offline::version_switch, version, from);
+  RELEASED(certificate_request, name, hosts, member, period);
+  RELEASED(testing::observed_query, query, before, after);
+  RELEASED(testing::machine_input, commands, queries);
+  RELEASED(testing::machine_input::command, entry, content);
+  RELEASED(testing::machine_flaw, kind, query);
+  RELEASED(testing::drifting_clock, origin, own_origin, drift_ppm);
+  RELEASED(testing::sim_disk::group_log, state, base, base_configuration,
+           base_configuration_index, log);
+  RELEASED(testing::stream_bytes, content);
+  RELEASED(testing::stream_ended, reason);
+  RELEASED(testing::process_settings, member, addresses, join, groups, cfg,
+           make_machine, seed, now, log, application, tls, is_first_release,
+           make_machine_of, date_lag, shows_states, release, balance_rate);
+  RELEASED_LATER(testing::process_settings, balance_rate,
+                 bootstrap_by_majority);
+  RELEASED(testing::catalog_program, options, types, make);
+}
+
+} // namespace
+
+int main() {
+  check_0_2_0();
+  check_0_3_0();
   return exit_status;
 }

@@ -2,6 +2,7 @@
 
 // HTTP requests and answers as values, without sockets or parsing.
 
+#include "caf/raft/detail/bindings.hpp"
 #include "caf/raft/read_mode.hpp"
 #include "caf/raft/types.hpp"
 
@@ -49,6 +50,8 @@ struct connection_facts {
   bool only_monitors = false;
   /// It may use routes, but no method of gRPC.
   bool only_routes = false;
+
+  CAF_RAFT_ALL_MEMBERS(certified_name, only_monitors, only_routes)
 };
 
 /// A complete request. Points into the parser's memory.
@@ -150,3 +153,5 @@ http_answer error_answer(unsigned status, std::string_view code,
 http_answer bad_request(std::string_view message);
 
 } // namespace caf::raft::admin
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::admin::connection_facts, 2)

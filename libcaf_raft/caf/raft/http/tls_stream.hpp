@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/detail/bindings.hpp"
 #include "caf/raft/http/http_stream.hpp"
 #include "caf/raft/support/tls_context.hpp"
 #include "caf/raft/tls.hpp"
@@ -16,6 +17,8 @@ struct tls_rules {
   /// The suites of TLS 1.2 that clients may use, by their names at IANA; empty: all good ones.
   std::vector<std::string> ciphers{};
   tls_version newest = tls_version::v1_3;
+
+  CAF_RAFT_ALL_MEMBERS(oldest, ciphers, newest)
 };
 
 /// Returns whether this is the name of any suite, be it a weak one or one of TLS 1.3.
@@ -40,3 +43,5 @@ stream_opener make_stream_opener(tls_mode mode,
                                  tls_version oldest = tls_version::v1_3);
 
 } // namespace caf::raft::admin
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::admin::tls_rules, 2)
