@@ -20,7 +20,7 @@ install(FILES ${debian}/kvnode.conf DESTINATION /etc COMPONENT kvnode EXCLUDE_FR
 install(FILES ${debian}/kvnode.service DESTINATION /usr/lib/systemd/system
         COMPONENT kvnode EXCLUDE_FROM_ALL)
 
-# CMake does not strip archives. Three quarters of ours are debug information.
+# CMake does not strip archives, most of which is debug information if the build has any.
 install(CODE "
   if(CMAKE_INSTALL_DO_STRIP)
     execute_process(
