@@ -25,6 +25,9 @@ if command -v ninja >/dev/null \
   export CMAKE_GENERATOR=${CMAKE_GENERATOR:-Ninja}
 fi
 
+# Ninja's progress: the steps that are done, all steps, and the seconds so far.
+export NINJA_STATUS=${NINJA_STATUS:-'[%f/%t] %es '}
+
 die() {
   echo "${0##*/}: $*" >&2
   exit 1
@@ -42,6 +45,14 @@ compile() {
 build() {
   cmake --preset "$1" >/dev/null
   compile --preset "$1" ${2:+--target "${@:2}"}
+}
+
+# announce TEXT MINUTES: says what begins, and how long so many minutes of CPU time take here.
+announce() {
+  local cores
+  cores=$(nproc)
+  echo "$1 The first time, this takes about $((($2 + cores - 1) / cores + 1)) minutes" \
+    "with $cores cores; later, only changes are compiled."
 }
 
 # build_older COMMIT TARGET...: builds another commit; sets `older` to its build tree.
