@@ -170,7 +170,7 @@ set_tests_properties(compile_errors compile_errors/unregistered compile_errors/r
 add_test(NAME layers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/layers.sh)
 set_tests_properties(layers PROPERTIES LABELS unit TIMEOUT 300)
 
-# Programs that were written for 0.2.0, compiled as their authors do.
+# Programs that were written for earlier releases, compiled as their authors do.
 foreach(name application structs)
   add_executable(released_${name} released/${name}.cpp)
   target_link_libraries(released_${name} PRIVATE caf_raft_test)
@@ -179,13 +179,18 @@ foreach(name application structs)
                                                   $<$<CONFIG:RelWithDebInfo>:-O0>)
 endforeach()
 add_test(NAME released/structs COMMAND released_structs)
-foreach(name groups catalog)
-  add_test(NAME released/${name}
-           COMMAND released_application check-${name}
-                   ${CMAKE_CURRENT_SOURCE_DIR}/released/0.2.0/${name}.tar.gz)
+set_tests_properties(released/structs PROPERTIES LABELS unit TIMEOUT 300)
+function(caf_raft_check_released version kind file)
+  add_test(NAME released/${version}/${kind}
+           COMMAND released_application check-${kind}
+                   ${CMAKE_CURRENT_SOURCE_DIR}/released/${version}/${file})
+  set_tests_properties(released/${version}/${kind} PROPERTIES LABELS unit TIMEOUT 300)
+endfunction()
+foreach(version 0.2.0 0.3.0)
+  caf_raft_check_released(${version} groups groups.tar.gz)
+  caf_raft_check_released(${version} catalog catalog.tar.gz)
 endforeach()
-set_tests_properties(released/structs released/groups released/catalog
-                     PROPERTIES LABELS unit TIMEOUT 300)
+caf_raft_check_released(0.3.0 backup catalog.backup)
 
 # For scripts/check-broker.
 add_executable(broker_load EXCLUDE_FROM_ALL broker/load.cpp)

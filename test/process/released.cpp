@@ -68,6 +68,42 @@ void check_lease(const cluster& servers) {
   CHECK(read_until_answered(servers, 1, "leased").status == 404);
 }
 
+void check_directory(const std::string& version) {
+  CAPTURE(version);
+  cluster servers{{.members = 1}};
+  unpack(version + "/store", servers.data_dir(1));
+  servers.start(1);
+  check_contents(servers);
+  write_until_done(servers, "new", "value");
+  servers.kill(1);
+  servers.start(1);
+  check_contents(servers);
+  auto created = await_etcd_key(servers, 1, "a2V5MQ==").at("create_revision");
+  auto past = etcd_range(servers, 1,
+                         "a2V5MQ==", std::stoull(created.get<std::string>()));
+  CHECK(json::parse(past.body).at("kvs").at(0).at("value")
+        == "dmFsdWUgMQ=="); // "value 1"
+  check_lease(servers);
+}
+
+void check_restored(const std::string& source) {
+  CAPTURE(source);
+  temporary_directory home;
+  cluster servers{{.members = 1}};
+  auto end
+    = process{{.args = {KVNODE_PATH, "restore", source, "--data-dir",
+                        servers.data_dir(1), "--cluster", servers.list()},
+               .environment = {},
+               .directory = home.path(),
+               .log = home.path() + "/output"}}
+        .wait(seconds(60));
+  INFO(contents_of(home.path() + "/output"));
+  REQUIRE((end && end->code == 0));
+  servers.start(1);
+  check_contents(servers);
+  check_lease(servers);
+}
+
 } // namespace
 
 TEST_CASE("a directory of the first release opens with all its data") {
@@ -108,46 +144,39 @@ TEST_CASE("etcd's clients see the keys of the first release, without a past") {
   CHECK(later.at("version") != "1");
 }
 
-TEST_CASE("a directory of 0.2.0 opens with its keys, history and leases") {
-  cluster servers{{.members = 1}};
-  unpack("0.2.0/store", servers.data_dir(1));
-  servers.start(1);
-  check_contents(servers);
-  write_until_done(servers, "new", "value");
-  servers.kill(1);
-  servers.start(1);
-  check_contents(servers);
-  auto created = await_etcd_key(servers, 1, "a2V5MQ==").at("create_revision");
-  auto past = etcd_range(servers, 1,
-                         "a2V5MQ==", std::stoull(created.get<std::string>()));
-  CHECK(json::parse(past.body).at("kvs").at(0).at("value")
-        == "dmFsdWUgMQ=="); // "value 1"
-  check_lease(servers);
+TEST_CASE("a directory of each release opens with keys, history and leases") {
+  for (const auto* version : {"0.2.0", "0.3.0"})
+    check_directory(version);
 }
 
-TEST_CASE("a backup and an archive of 0.2.0 are restored with all their data") {
-  temporary_directory home;
-  std::string source = test_file("released/0.2.0/store.backup");
-  SUBCASE("the backup") {
-    // nop
+TEST_CASE("the backup and the archive of each release are restored") {
+  for (std::string version : {"0.2.0", "0.3.0"}) {
+    check_restored(test_file("released/" + version + "/store.backup"));
+    temporary_directory archive;
+    unpack(version + "/archive", archive.path());
+    check_restored(archive.path());
   }
-  SUBCASE("the archive") {
-    source = home.path() + "/archive";
-    unpack("0.2.0/archive", source);
-  }
+}
+
+TEST_CASE("the users of 0.3.0 keep their passwords and their rights") {
   cluster servers{{.members = 1}};
-  auto end
-    = process{{.args = {KVNODE_PATH, "restore", source, "--data-dir",
-                        servers.data_dir(1), "--cluster", servers.list()},
-               .environment = {},
-               .directory = home.path(),
-               .log = home.path() + "/output"}}
-        .wait(seconds(60));
-  INFO(contents_of(home.path() + "/output"));
-  REQUIRE((end && end->code == 0));
+  unpack("0.3.0/users", servers.data_dir(1));
   servers.start(1);
-  check_contents(servers);
-  check_lease(servers);
+  http_answer login;
+  await("a login", [&] {
+    login = servers.client(1).post("/v3/auth/authenticate",
+                                   R"({"name":"ann","password":"hers"})");
+    return login.status == 200;
+  });
+  auto token = json::parse(login.body).at("token").get<std::string>();
+  auto read = [&](const std::string& key) {
+    return servers.client(1).send(
+      {.target = "/kv/" + key,
+       .headers = {{"Authorization", "Bearer " + token}}});
+  };
+  CHECK(read("key1").body == "value 1");
+  CHECK(read("key2").status == 403);
+  CHECK(servers.client(1).get("/kv/key1").status == 401);
 }
 
 // scripts/check-update builds the older program and runs this.

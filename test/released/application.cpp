@@ -1,10 +1,14 @@
-// A program for 0.2.0. scripts/write-released-data builds it with that release, and
+// A program for 0.3.0. scripts/write-released-data builds it with that release, and
 // lets it write directories. Built with this one, it checks that they open whole.
 //
 //     application write-groups DIRECTORY     application check-groups TAR_FILE
 //     application write-catalog DIRECTORY    application check-catalog TAR_FILE
+//     application write-backup DIRECTORY     application check-backup BACKUP_FILE
+//
+// The backup is that of a catalog, and is written to DIRECTORY.backup.
 
 #include "caf/raft/all.hpp"
+#include "caf/raft/backup.hpp"
 
 #include <fmt/format.h>
 
@@ -96,8 +100,10 @@ void use_groups(node& me, bool writes) {
   }
 }
 
-void use_catalog(node& me, bool writes) {
+void use_catalog(node& me, bool writes, const std::string& backup) {
   auto catalog = *me.spawn_catalog<account>({.members = 1});
+  if (!writes && !backup.empty())
+    in_backup::restore(me, backup).value();
   for (int64_t i = 1; i <= accounts; ++i) {
     auto name = fmt::format("account-{}", i);
     if (writes)
@@ -112,17 +118,22 @@ void use_catalog(node& me, bool writes) {
   }
   check(ask(catalog, in_catalog::list{})->size() == accounts,
         "the catalog has all groups but the removed one");
+  if (writes && !backup.empty())
+    in_backup::save(me, backup).value();
 }
 
 void run(caf::actor_system& sys, std::string_view command,
-         const std::string& directory) {
+         const std::string& directory, const std::string& backup) {
   auto me = node::start(sys, {.members = {"127.0.0.1:0"},
                               .data_dir = directory,
                               .bootstrap_wait = {},
                               .journal_bytes = 256 << 10})
               .value();
   auto writes = command.starts_with("write-");
-  (command.ends_with("-catalog") ? use_catalog : use_groups)(*me, writes);
+  if (command.ends_with("-groups"))
+    use_groups(*me, writes);
+  else
+    use_catalog(*me, writes, backup);
   // As after a crash, the newest entries are only in the journal.
   if (writes)
     std::_Exit(EXIT_SUCCESS);
@@ -137,14 +148,17 @@ int main(int argc, char** argv) {
   configure(cfg);
   caf::actor_system sys{cfg};
   std::string_view command = argv[1];
+  std::string path = argv[2];
+  auto is_backup = command.ends_with("-backup");
   if (command.starts_with("write-"))
-    run(sys, command, argv[2]);
+    run(sys, command, path, is_backup ? path + ".backup" : "");
   std::string copy = std::filesystem::temp_directory_path() / "released-XXXXXX";
   check(mkdtemp(copy.data()) != nullptr, "there is a temporary directory");
-  auto unpack = fmt::format("tar -xzf '{}' -C '{}'", argv[2], copy);
-  check(std::system(unpack.c_str()) == 0, "the file can be unpacked");
+  auto unpack = fmt::format("tar -xzf '{}' -C '{}'", path, copy);
+  check(is_backup || std::system(unpack.c_str()) == 0,
+        "the file can be unpacked");
   // The second start reads what this release has added.
-  run(sys, command, copy);
-  run(sys, command, copy);
+  run(sys, command, copy, is_backup ? path : "");
+  run(sys, command, copy, "");
   std::filesystem::remove_all(copy);
 }
