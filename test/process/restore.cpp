@@ -181,7 +181,7 @@ TEST_CASE("a backup that is restored on every machine gives one cluster") {
   SUBCASE("a majority begins") {
     restore_all("--on-every-member");
     CHECK(x.run("kvnode --port 0 --data-dir " + servers.data_dir(1))
-            .says("was restored for 3 members, but --cluster has 1"));
+            .says("was restored for a list of 3, but --cluster has 1"));
     servers.start(3);
     await("the reason for waiting", [&] {
       return servers.client(3).get("/status").body.find("to come up")
