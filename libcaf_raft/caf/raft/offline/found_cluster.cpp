@@ -1,8 +1,8 @@
 #include "caf/raft/offline/found_cluster.hpp"
 
-#include "caf/raft/node/first_snapshots.hpp"
-#include "caf/raft/node/stored_codec.hpp"
 #include "caf/raft/node_address.hpp"
+#include "caf/raft/offline/first_snapshots.hpp"
+#include "caf/raft/offline/stored_codec.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
@@ -54,9 +54,9 @@ void write_directory(const path& where, const first_member& cfg,
   auto snapshots = storage::open_snapshot_files(where, disk.codec).value();
   auto bases = write_first_snapshots(*snapshots, identity.first, members,
                                      groups);
-  *log->bootstrap(identity.cluster, members);
-  *log->commit(bases);
-  *log->sync();
+  log->bootstrap(identity.cluster, members).value();
+  log->commit(bases).value();
+  log->sync().value();
 }
 
 /// If root has written the files, the member's user could not read them.

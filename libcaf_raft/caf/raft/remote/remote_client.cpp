@@ -1,7 +1,8 @@
 #include "caf/raft/remote/remote_client.hpp"
 
+#include "caf/raft/alarm.hpp"
 #include "caf/raft/cluster/listening.hpp"
-#include "caf/raft/core/requests/look_schedule.hpp"
+#include "caf/raft/core/requests/probe_schedule.hpp"
 #include "caf/raft/core/requests/remote_requests.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/data/release.hpp"
@@ -26,6 +27,25 @@ namespace caf::raft {
 
 namespace {
 
+/// The kind of group that a client serves, which decides how it finds the members.
+enum class client_mode {
+  /// A group without a catalog. The client connects at once, and learns of further members
+  /// from the answers to its probes.
+  published_group,
+  /// The catalog's own group. The client's owner tells it where the nodes are.
+  catalog,
+  /// A group in a catalog, which knows where its members are. A process may have thousands
+  /// of these clients, so an unused one sends nothing.
+  group_in_catalog,
+};
+
+client_mode mode_for(const named_group& group) {
+  if (!group.id)
+    return client_mode::published_group;
+  return group.name.empty() ? client_mode::catalog
+                            : client_mode::group_in_catalog;
+}
+
 class remote_client_state {
 public:
   using handle = remote_client_actor;
@@ -40,11 +60,13 @@ public:
       group_(std::move(group)) {
     for (auto& x : addresses)
       endpoint_at(x).is_given = true;
-    if (!group_.id)
-      looks_.want_all();
+    if (finds_members_itself())
+      probes_.want_all();
     send_requests();
   }
 
+  /// A member in this process gets requests first, which saves the network. Subscriptions
+  /// and the stop also concern this actor, since the member may move to another node.
   template <class T>
   void take(T& msg) {
     using type = std::remove_const_t<T>;
@@ -68,15 +90,17 @@ public:
     send_requests();
   }
 
+  /// An idle client sends no probes, so its view may be old. The question then waits for
+  /// the leader to answer a probe, but no longer than one round.
   void on(const get_status& msg) {
     auto time = now(self_);
-    if (looks_.is_outdated(time))
-      questions_due_ = time + core::look_schedule::interval;
+    if (probes_.is_outdated(time))
+      questions_due_ = time + core::probe_schedule::interval;
     if (time < questions_due_)
       questions_.push_back(msg);
     else
       report(msg);
-    looks_.want_all();
+    probes_.want_all();
     send_requests();
   }
 
@@ -159,12 +183,12 @@ public:
     remote_answer x;
     if (!from_remote_text(text, x))
       return;
-    if (x.kind == remote_kind::look) {
-      on_look(x);
+    if (x.kind == remote_kind::probe) {
+      on_probe(x);
     } else {
       if (x.code == errc::no_leader || x.code == errc::removed
           || x.code == errc::machine_failed)
-        looks_.doubt_leader();
+        probes_.doubt_leader();
       requests_.answered(std::move(x), now(self_));
     }
     send_requests();
@@ -177,6 +201,8 @@ public:
     auto& x = i->second;
     x.is_dialed = false;
     x.problem = msg.reason;
+    // Another program may listen there by now, so its types and cluster are checked
+    // again.
     x.has_answered = x.is_foreign = false;
     if (!msg.gateway) {
       // Sessions must be renewed soon after an outage (`sessions::max_grace`).
@@ -192,7 +218,7 @@ public:
                                       address = msg.address] {
       post_from_outside(me, remote_lost{address});
     });
-    look_at(x);
+    send_probe(x);
   }
 
   void on(const remote_lost& msg) {
@@ -203,17 +229,16 @@ public:
       i->second.problem = "the connection was lost";
     }
     requests_.lost(msg.address);
-    looks_.does_not_lead(msg.address);
+    probes_.does_not_lead(msg.address);
     // Members may be replaced one by one, and no catalog would tell.
-    if (group_.name.empty())
-      looks_.want_all();
+    if (mode_ != client_mode::group_in_catalog)
+      probes_.want_all();
     send_requests();
   }
 
   void on(wake msg) {
-    if (msg.generation != wake_generation_)
+    if (!alarm_.take(msg))
       return;
-    armed_for_ = time_point::max();
     auto time = now(self_);
     requests_.expire(time);
     forget_silent_leader();
@@ -230,8 +255,8 @@ private:
 
   /// An address where a member publishes the group, or has done so.
   struct endpoint {
-    /// All looks at this member have this id.
-    uint64_t look_id = 0;
+    /// All probes of this member have this id.
+    uint64_t probe_id = 0;
     /// None if there is no connection.
     strong_actor_ptr gateway;
     /// A connection outlives its clients, and must keep nothing of them.
@@ -304,37 +329,43 @@ private:
   /// Adds the endpoint if it is new.
   endpoint& endpoint_at(const std::string& address) {
     auto& result = endpoints_[address];
-    if (result.look_id == 0)
-      result.look_id = ++last_look_id_;
+    if (result.probe_id == 0)
+      result.probe_id = ++last_probe_id_;
     return result;
   }
 
+  bool finds_members_itself() const {
+    return mode_ == client_mode::published_group;
+  }
+
+  /// Returns whether anybody needs to know the leader. Subscribers do not count while a
+  /// local member sends them its events.
   bool is_used() const {
     return !requests_.empty() || !questions_.empty()
            || (!local_.may_answer() && !subscribers_.alive().empty());
   }
 
-  void look_at_members(time_point time) {
+  void probe_members(time_point time) {
     if (time >= questions_due_)
       answer_questions();
-    auto leader = looks_.begin(time);
+    auto leader = probes_.begin(time);
     if (leader.empty())
       post(self_, group_.catalog, locate_group{group_.id});
     for (auto& [address, x] : endpoints_)
-      if (leader.empty() ? !group_.id || x.is_listed || x.is_given
+      if (leader.empty() ? finds_members_itself() || x.is_listed || x.is_given
                          : address == leader)
         reach(address, x);
   }
 
   void reach(const std::string& address, endpoint& x) {
     if (x.gateway)
-      look_at(x);
+      send_probe(x);
     else if (now(self_) >= x.next_dial && !std::exchange(x.is_dialed, true))
       dial_({address, actor_cast<handle>(self_)});
   }
 
-  void look_at(const endpoint& x) {
-    send(x, {.id = x.look_id, .wants_types = !x.has_answered});
+  void send_probe(const endpoint& x) {
+    send(x, {.id = x.probe_id, .wants_types = !x.has_answered});
   }
 
   void send(const endpoint& to, remote_request x) {
@@ -343,15 +374,15 @@ private:
     post_as_sender(self_, to.gateway, to_remote_text(x));
   }
 
-  void on_look(const remote_answer& x) {
+  void on_probe(const remote_answer& x) {
     auto i = std::ranges::find_if(endpoints_, [&](auto& y) {
-      return y.second.look_id == x.id;
+      return y.second.probe_id == x.id;
     });
     if (i == endpoints_.end() || !i->second.gateway)
       return;
     auto& [address, from] = *i;
     if (!x.leads)
-      looks_.does_not_lead(address);
+      probes_.does_not_lead(address);
     // An error tells nothing about its program: the group has ended there.
     if (x.code != errc::none)
       return requests_.seen(address, {}, now(self_));
@@ -360,7 +391,7 @@ private:
         from.problem = fmt::format(
           "belongs to another cluster, {}, and this client stays with {}",
           to_string(x.cluster), to_string(group_.cluster->load()));
-      looks_.does_not_lead(address);
+      probes_.does_not_lead(address);
       return requests_.seen(address, {}, now(self_));
     }
     if (!std::exchange(from.has_answered, true))
@@ -369,6 +400,7 @@ private:
       return;
     auto time = now(self_);
     requests_.seen(address, x, time);
+    // A member that is behind would bring back a former leader and former members.
     if (term_t{x.term} < term_)
       return;
     auto is_newer = term_t{x.term} > term_;
@@ -383,7 +415,7 @@ private:
       return;
     // The others serve its clients, so they have to be heard, too.
     if (!x.applies_nothing())
-      looks_.leads(address);
+      probes_.leads(address);
     versions_ = x.versions.value_or(machine_version_status{});
     answer_questions();
   }
@@ -397,14 +429,15 @@ private:
 
   /// Returns why a member gets no requests, as a sentence without its subject;
   /// empty if it gets them.
-  std::string why_unfit(const remote_answer& look) const {
-    if (!look.takes_operations)
+  std::string why_unfit(const remote_answer& probe) const {
+    if (!probe.takes_operations)
       return release_problem(library_release{});
-    auto conflict = detail::type_conflict(types_, look.types,
+    auto conflict = detail::type_conflict(types_, probe.types,
                                           detail::types_of::published_group);
     return conflict.empty() ? conflict : "has other types: " + conflict;
   }
 
+  /// Nobody tells a client that it is cut off, so silence has to count as "no leader".
   void forget_silent_leader() {
     if (now(self_) - leader_named_at_ >= core::remote_requests::max_silence)
       know_leader(server_id{});
@@ -420,12 +453,14 @@ private:
             index_t{}};
   }
 
+  /// A configuration has only the addresses for Raft. So the client assumes that all
+  /// members publish the group at the same port as the member that has answered.
   void know_members(const std::string& told_by, bytes_view members) {
     auto found = wire::decode_configuration(members);
     if (!found)
       return;
     members_ = *found;
-    if (group_.id)
+    if (!finds_members_itself())
       return;
     auto port = told_by.substr(told_by.rfind(':'));
     std::set<std::string> present;
@@ -444,7 +479,7 @@ private:
   void keep_endpoints(const std::set<std::string>& present) {
     for (auto& address : present)
       if (auto& x = endpoint_at(address);
-          !x.is_listed && !x.is_given && (!group_.id || is_used()))
+          !x.is_listed && !x.is_given && (finds_members_itself() || is_used()))
         reach(address, x);
     for (auto& [address, x] : endpoints_)
       x.is_listed = present.contains(address);
@@ -475,19 +510,19 @@ private:
   /// Sends what can be sent, answers what has ended, and sets the timer.
   void send_requests() {
     auto time = now(self_);
-    if (time >= looks_.due(is_used()))
-      look_at_members(time);
+    if (time >= probes_.due(is_used()))
+      probe_members(time);
     refuse_if_no_member_fits();
     for (auto& x : requests_.take(time))
       send(endpoints_.at(x.to), std::move(x.content));
     answer_clients();
-    auto next = std::min(looks_.due(is_used()), requests_.next_deadline());
-    if (armed_for_ <= next)
-      return;
-    armed_for_ = next;
-    wake_at(self_, next, wake{++wake_generation_});
+    auto next = std::min(probes_.due(is_used()), requests_.next_deadline());
+    alarm_.ring_by(self_, next);
   }
 
+  /// Waiting does not help if all members that answer have other types, so requests fail
+  /// at once. Members that are unreachable or foreign are no reason for that by
+  /// themselves.
   void refuse_if_no_member_fits() {
     std::string text;
     for (auto& [address, x] : endpoints_) {
@@ -514,6 +549,8 @@ private:
     clients_.answer(std::move(ended), {});
   }
 
+  /// Names one problem. A member of another cluster comes first, since that needs an
+  /// operator.
   std::string why_no_leader() const {
     std::string text
       = "no member with a leader was reached in time; nothing was done";
@@ -530,19 +567,19 @@ private:
   remote_dialer dial_;
   std::string types_;
   named_group group_;
+  client_mode mode_ = mode_for(group_);
   local_member local_{self_};
   std::optional<close_client> closed_;
   stop_listener stop_listener_;
   std::map<std::string, endpoint> endpoints_;
-  uint64_t last_look_id_ = 0;
+  uint64_t last_probe_id_ = 0;
   core::remote_requests requests_;
   waiting_clients clients_{self_};
-  core::look_schedule looks_;
-  /// They have come while this client was idle, and wait for one round of looks.
+  core::probe_schedule probes_;
+  /// They have come while this client was idle, and wait for one round of probes.
   std::vector<get_status> questions_;
   time_point questions_due_ = time_point::min();
-  time_point armed_for_ = time_point::max();
-  uint64_t wake_generation_ = 0;
+  alarm<wake> alarm_;
   // The state of the group, as the newest answer has told it.
   term_t term_;
   server_id leader_;

@@ -48,11 +48,12 @@ public:
     remote_request x;
     if (!from_remote_text(msg.text, x) || x.kind > remote_kind::operation)
       return;
+    // Clients number their requests independently, so their ids may be equal.
     auto id = ++last_;
     auto payload = std::exchange(x.payload, {});
     open_[id] = {x, msg.reply};
     auto me = actor_cast<handle>(self_);
-    if (x.kind == remote_kind::look)
+    if (x.kind == remote_kind::probe)
       return post(self_, group_, get_status{id, me});
     auto kind = std::ranges::find(remote_kinds, x.kind) - remote_kinds.begin();
     post(self_, group_,
@@ -105,6 +106,7 @@ private:
     auto& [request, reply] = asked.mapped();
     x.id = request.id;
     x.kind = request.kind;
+    // The description is long, and a client needs it only once for each connection.
     if (!request.wants_types)
       x.types.clear();
     if (x.kind != remote_kind::query && x.kind != remote_kind::local_query)
@@ -136,6 +138,8 @@ public:
       anon_send_exit(x.gateway, exit_reason::user_shutdown);
   }
 
+  /// A group may be published again before the end of its former gateway is reported.
+  /// That report must not remove the new gateway.
   void on(const gateway_changed& msg) {
     auto before = gateway_of(msg.group, msg.name);
     if (!msg.has_ended) {
@@ -156,8 +160,8 @@ public:
     auto& client = self_->current_sender();
     if (!from_remote_text(msg.text, x))
       return;
-    auto is_look = x.kind == remote_kind::look;
-    auto is_question = client && is_look && x.id == group_question;
+    auto is_probe = x.kind == remote_kind::probe;
+    auto is_question = client && is_probe && x.id == group_question;
     auto group = x.group ? x.group : unnamed_group;
     if (is_question && !from_fields(x.payload, group.value))
       return;
@@ -168,8 +172,8 @@ public:
       send_as(gateway, client, to_remote_text(answer));
     } else if (gateway) {
       post(self_, actor_cast<remote_gateway_actor>(gateway), std::move(msg));
-    } else if (is_question || !is_look || x.group) {
-      // To a client with 0.2.0, any answer to a look would say that the types fit.
+    } else if (is_question || !is_probe || x.group) {
+      // To a client with 0.2.0, any answer to a probe would say that the types fit.
       answer.code = errc::no_leader;
       answer.text = "group " + to_string(group)
                     + " is not published at this port";
@@ -185,6 +189,8 @@ private:
              : actor{};
   }
 
+  /// Only text passes between processes, so a client gets the handle of a gateway as the
+  /// sender of an answer.
   void send_as(const strong_actor_ptr& from, const strong_actor_ptr& to,
                std::string text) {
     to->enqueue(detail::parcel_from(from, make_message_id(), std::move(text)),

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/alarm.hpp"
 #include "caf/raft/core/joined_members.hpp"
 #include "caf/raft/core/priority.hpp"
 #include "caf/raft/core/requests/open_requests.hpp"
@@ -69,8 +70,8 @@ public:
   void on(received& msg);
   void on(const peer_changed& msg);
   void on(const new_peers& msg);
-  void on(const pulse_changed& msg);
-  void on(node_pulses msg);
+  void on(const node_heartbeat_changed& msg);
+  void on(node_heartbeats msg);
   void on(const member_seen& msg);
   void on(const members_recorded& msg);
   void on(connections_reported& msg);
@@ -229,12 +230,10 @@ private:
   member_versions versions_{env_, roles_};
   /// The time of the present turn.
   time_point now_{};
-  /// When the newest timer fires, and its number.
-  time_point wake_at_ = time_point::max();
-  uint64_t wake_generation_ = 0;
+  alarm<wake> alarm_;
   std::optional<member_shutdown> shutdown_;
-  /// Empty if the node sends no pulses.
-  std::optional<node_pulses> pulses_;
+  /// Empty if the node sends no node heartbeats.
+  std::optional<node_heartbeats> node_heartbeats_;
 
   // -- known before the first role --------------------------------------------
 

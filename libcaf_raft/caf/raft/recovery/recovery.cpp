@@ -1,0 +1,118 @@
+#include "caf/raft/recovery.hpp"
+
+#include "caf/raft/entry_ids.hpp"
+#include "caf/raft/offline/replayed_group.hpp"
+#include "caf/raft/storage/storage_error.hpp"
+
+// Dereferencing a failure throws it, and `storage::guarded` returns it again.
+
+namespace caf::raft::offline {
+
+namespace {
+
+first_state replay_group(examination& from, const group_findings& found,
+                         const group_programs& groups) {
+  auto group = found.kept.group;
+  if (!groups.contains(group))
+    throw storage::unusable("no program is given for group "
+                            + to_string(group));
+  auto& [make, cfg] = groups.at(group);
+  auto machine = make();
+  if (cfg.check_types)
+    check_stored_types(from.directories[found.best], group, *machine);
+  return replay(*from.survivors[found.best], found.kept, std::move(machine),
+                parse_entry_ids(cfg.skip_entries).value());
+}
+
+result_of<std::vector<first_state>> replay_all(examination& from,
+                                               const group_programs& groups) {
+  if (!from.found.refusal.empty())
+    return failure{errc::rejected, from.found.refusal};
+  return storage::guarded([&] {
+    std::vector<first_state> result;
+    result.reserve(from.found.groups.size());
+    for (auto& x : from.found.groups)
+      result.push_back(replay_group(from, x, groups));
+    return result;
+  });
+}
+
+} // namespace
+
+result_of<examination> examine(const std::vector<std::string>& directories,
+                               const std::set<server_id>& lost) {
+  survivor_list survivors;
+  for (auto& x : directories) {
+    auto opened = stopped_member::open(x);
+    if (!opened)
+      return opened.error();
+    survivors.push_back(std::move(*opened));
+  }
+  auto found = compare_survivors(survivors);
+  if (!found)
+    return found.error();
+  if (found->refusal.empty())
+    found->refusal = still_running(*found, lost);
+  return examination{directories, std::move(survivors), std::move(*found)};
+}
+
+result_of<founded_cluster> recover(examination from,
+                                   const group_programs& groups) {
+  auto states = replay_all(from, groups);
+  if (!states)
+    return states.error();
+  first_member first{from.directories.front(), from.survivors.front()->id,
+                     from.found.members, from.found.known,
+                     std::chrono::system_clock::now()};
+  first.sets_aside = true;
+  from.survivors.front().reset();
+  return found_cluster(first, *states);
+}
+
+result_of<done> dry_run(actor_system& sys, examination& from,
+                        const group_programs& groups,
+                        const std::string& scratch, const group_check& check) {
+  first_member first{scratch,
+                     server_id{1},
+                     {trial_address},
+                     from.found.known,
+                     std::chrono::system_clock::now()};
+  if (auto states = replay_all(from, groups); !states)
+    return states.error();
+  else if (auto made = found_cluster(first, *states); !made)
+    return made.error();
+  return try_out(sys, scratch, groups, check);
+}
+
+result_of<done> try_out(actor_system& sys, const std::string& data_dir,
+                        const group_programs& groups,
+                        const group_check& check) {
+  return storage::guarded([&]() -> result_of<done> {
+    auto here = node::start(sys,
+                            {.members = {trial_address}, .data_dir = data_dir})
+                  .value();
+    for (auto& [id, x] : groups) {
+      auto group = *here->spawn_group(x.make, x.cfg, id);
+      auto served = await_outcome(group, request_kind::barrier);
+      if (served.code != errc::none)
+        return failure{served.code, served.text};
+      if (check)
+        *check(id, group);
+    }
+    return done{};
+  });
+}
+
+outcome await_outcome(const group_actor& group, request_kind kind,
+                      bytes payload) {
+  // A large state takes long to load.
+  constexpr auto patience = std::chrono::minutes(10);
+  scoped_actor self{group.home_system()};
+  post_from_outside(group, submit{request_id{1}, kind, std::move(payload),
+                                  patience, actor_cast<client_actor>(self)});
+  outcome result;
+  self->receive([&](outcome& x) { result = std::move(x); });
+  return result;
+}
+
+} // namespace caf::raft::offline
