@@ -24,7 +24,7 @@ export default [
   },
   {
     files: ['eslint.config.js', 'libcaf_raft/caf/raft/admin/console/**',
-            'apps/kvnode/console/**', 'test/{console,memory}/**'],
+            'apps/kvnode/console/**', 'test/{console,memory}/**', 'scripts/*.js'],
     languageOptions: {sourceType: 'module'},
     // tsc knows all names (scripts/check-console).
     rules: {'no-undef': 'off'},
