@@ -63,8 +63,7 @@ int main() {
   leader = (leader + 2) % 3; // Nodes are numbered from 0.
   auto& other = groups[(leader + 1) % 3];
   caf::scoped_actor worker{nodes.system()};
-  auto me = caf::actor_cast<raft::applied_subscriber>(worker);
-  raft::post_from_outside(other, raft::subscribe_applied{me, raft::index_t{1}});
+  raft::as_client::follow_commands(other, worker, raft::index_t{1});
   std::vector<raft::wall_time> runs;
   auto work = [&]<class Command>(const Command& x) {
     if constexpr (std::is_same_v<Command, run>) {
