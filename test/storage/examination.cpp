@@ -445,3 +445,37 @@ TEST_CASE_FIXTURE(examined_directory,
   flip(data, at - sizeof(uint32_t), std::byte{1});
   CHECK(contains(search(), "has an invalid header"));
 }
+
+TEST_CASE_FIXTURE(examined_directory,
+                  "no damage hides that a cluster has grown") {
+  settings = with_journal(settings);
+  settings.notes_members = true;
+  auto grown = voters({1, 2, 3});
+  auto change = entry::make(index_t{3}, term_t{1}, grown,
+                            plain_codec().encode(*grown));
+  auto write = [&] {
+    auto store = open_store(settings);
+    REQUIRE(store->bootstrap(cluster_id{3}, voters({1})));
+    put(*store, appending(make_entries(1, 1, 2)));
+    put(*store, appending({change}));
+  };
+  SUBCASE("the journal is lost") {
+    write();
+    fs::remove(dir / "journal");
+  }
+  SUBCASE("the log is lost") {
+    write();
+    fs::remove_all(dir / "log");
+  }
+  SUBCASE("an earlier release has stored the entry") {
+    settings.notes_members = false;
+    write();
+    settings.notes_members = true;
+    recovered(*open_store(settings));
+    spoil(data, change);
+  }
+  auto found = look();
+  CHECK(!found.damage.empty());
+  CHECK(found.owner.cluster == cluster_id{3});
+  CHECK(found.groups.at(group).summary.members->voters == grown->voters);
+}

@@ -159,6 +159,9 @@ new_cluster_settings plan_recovery(const recover_options& xs,
   for (auto& x : members)
     if (!x.empty() && std::ranges::count(members, x) > 1)
       throw std::runtime_error{"--address: two members would be at " + x};
+  if (!result.id)
+    throw std::runtime_error{
+      "damage hides whose the first directory is. Name another one first"};
   if (result.id.value > members.size() || members[result.id.value - 1].empty())
     throw std::runtime_error{fmt::format(
       "the first directory is that of member {0}, which the cluster does not "

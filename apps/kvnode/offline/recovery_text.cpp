@@ -50,7 +50,7 @@ std::string describe_survivor(const examination& x, size_t position) {
   auto& member = *x.survivors[position];
   auto result = fmt::format(
     "  {}: member {}", on_one_line(x.directories[position]), member.id.value);
-  if (member.groups.empty())
+  if (!member.cluster || member.groups.empty())
     return result + ", no data\n";
   auto& group = member.groups.front();
   result += fmt::format(", up to revision {} of term {}, last written {}\n",
@@ -72,10 +72,8 @@ std::string describe_survivor(const examination& x, size_t position) {
 
 std::string describe_findings(const examination& x) {
   auto& found = x.found.groups.front();
-  auto result = fmt::format("These directories of {} are left:\n",
-                            x.found.cluster
-                              ? "cluster " + to_string(x.found.cluster)
-                              : "an unknown cluster");
+  auto result = fmt::format("These directories of cluster {} are left:\n",
+                            to_string(x.found.cluster));
   for (size_t i = 0; i < x.survivors.size(); ++i)
     result += describe_survivor(x, i);
   if (!found.lost.empty())

@@ -186,7 +186,8 @@ result_of<done> node::impl::start() {
                                .reserve_bytes = cfg.reserve_bytes,
                                .journal_bytes = cfg.journal_bytes,
                                .max_log_bytes = cfg.max_log_bytes,
-                               .takes_unformed = true};
+                               .takes_unformed = true,
+                               .notes_members = true};
   auto store = storage::open_log_store(disk);
   if (!store)
     return store.error();

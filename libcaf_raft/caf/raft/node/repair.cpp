@@ -78,12 +78,13 @@ result_of<uint64_t> repair_directory(const node_settings& cfg,
     auto repairs = storage::finish_setting_aside(path, storage::before_repair);
     if (!storage::has_member_data(path))
       return repairs;
-    if (!cfg.repair && !std::filesystem::exists(path + "/log"))
+    auto is_set_aside = cfg.repair && needs_repair(cfg, say);
+    if (!is_set_aside && !std::filesystem::exists(path + "/log"))
       throw storage::damage(
         "it has files of a member, but its log is missing. If the other "
         "members are a majority, empty it. Otherwise recover the cluster, or "
         "restore a backup");
-    if (!cfg.repair || !needs_repair(cfg, say))
+    if (!is_set_aside)
       return repairs;
     auto folder = storage::set_aside(path, storage::before_repair);
     say.error("moved all data of this member to " + folder

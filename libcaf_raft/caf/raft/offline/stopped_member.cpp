@@ -37,7 +37,8 @@ public:
     damage = found_.damage;
     remarks = found_.remarks;
     // Without a log, the data is as old as its snapshots.
-    for (auto* name : {"/log/data.mdb", id ? "/journal" : "/snapshots"})
+    for (auto* name : {"/log/data.mdb",
+                       fs::exists(path_ + "/log") ? "/journal" : "/snapshots"})
       if (fs::exists(path_ + name))
         last_write = std::max<wall_time>(
           last_write,
@@ -49,9 +50,6 @@ public:
       else
         groups.back().lacks_snapshot = x.second.summary.snapshot.index
                                        || x.second.summary.base.index;
-      if (auto& known = x.second.summary.members;
-          !id && known && known->members.size() == 1)
-        id = known->members.front().id;
     }
   }
 
@@ -146,6 +144,11 @@ std::optional<stored_membership> membership_of(const std::string& directory) {
     });
   });
   auto& owner = found.owner;
+  // The answer must be that of the repair, which has further ways to find the owner.
+  std::ignore = storage::guarded([&] {
+    if (!owner.id && storage::has_member_data(directory))
+      owner = storage::examine(directory, stored_codec).owner;
+  });
   if (!owner.id)
     return std::nullopt;
   return stored_membership{owner.id, owner.cluster, owner.initial};

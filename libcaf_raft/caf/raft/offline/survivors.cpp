@@ -96,8 +96,7 @@ result_of<findings> compare_survivors(const survivor_list& survivors) {
   std::map<group_id, std::vector<group_copy>> copies;
   for (size_t i = 0; i < survivors.size(); ++i) {
     auto& x = *survivors[i];
-    // Damage may hide the cluster. Such a directory is never mixed with others.
-    if (!x.cluster && (survivors.size() > 1 || !x.id || x.damage.empty()))
+    if (!x.cluster)
       continue;
     if (result.cluster && result.cluster != x.cluster)
       return failure{errc::invalid_argument,

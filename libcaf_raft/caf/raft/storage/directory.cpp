@@ -2,6 +2,7 @@
 
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/detail/type_tree.hpp"
+#include "caf/raft/storage/member_note.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
 #include <fmt/format.h>
@@ -47,16 +48,6 @@ dev_t device_of(const fs::path& path) {
   return stat(path.c_str(), &info) == 0 ? info.st_dev : dev_t{};
 }
 
-/// @returns Empty if there is no such file.
-std::string read_whole(const std::string& path) {
-  if (!fs::exists(path))
-    return {};
-  auto from = file::open(path, O_RDONLY);
-  bytes content(from.size());
-  content.resize(from.read_at(0, content));
-  return std::string{as_text(content)};
-}
-
 constexpr auto distrust_file = "DAMAGED";
 
 /// Has the files while they are being set aside.
@@ -67,7 +58,8 @@ constexpr auto unfinished_folder = "/damaged.new";
 std::vector<std::string> data_files(const std::string& directory) {
   std::vector<std::string> result;
   for (auto& x : fs::directory_iterator{directory})
-    if (x.path().extension() == ".types")
+    if (x.path().extension() == ".types"
+        || x.path().filename() == member_note_name)
       result.push_back(x.path().filename());
   for (auto* name : {distrust_file, "snapshots", "journal", "log"})
     if (fs::exists(fs::path{directory} / name))
@@ -211,14 +203,10 @@ result_of<done> keep_types(const std::string& directory, group_id group,
     if (found.empty() && theirs && *theirs == wanted
         && link(twin.c_str(), path.c_str()) == 0)
       return done{};
-    if (wanted.empty()) {
+    if (wanted.empty())
       fs::remove(path);
-    } else {
-      auto to = file::open(path + ".new", O_WRONLY | O_CREAT | O_TRUNC);
-      to.write_at(0, as_bytes(wanted));
-      to.flush();
-      give_name(to.path(), path);
-    }
+    else
+      write_whole(path, as_bytes(wanted));
     sync_directory(directory);
     return done{};
   });

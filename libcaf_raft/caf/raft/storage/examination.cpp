@@ -3,6 +3,7 @@
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/group_log.hpp"
 #include "caf/raft/storage/lmdb_pages.hpp"
+#include "caf/raft/storage/member_note.hpp"
 #include "caf/raft/storage/record_packs.hpp"
 #include "caf/raft/storage/snapshot_file.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
@@ -431,6 +432,27 @@ void add_previous_commit(examination& to, const std::string& directory,
   }
 }
 
+/// The last configuration that can be read need not be the newest one.
+void add_member_note(examination& to, const std::string& directory,
+                     const configuration_codec& codec) {
+  auto note = read_member_note(directory, codec);
+  if (!note || (to.owner.id && to.owner.incarnation != note->owner.incarnation))
+    return;
+  if (!to.owner.id)
+    to.owner = note->owner;
+  for (auto& [id, newest] : note->groups) {
+    auto [i, is_new] = to.groups.try_emplace(id);
+    auto& x = i->second.summary;
+    x.group = id;
+    if (is_new)
+      x.damage = to.damage;
+    if (!x.damage.empty()
+        && (x.configurations.empty()
+            || x.configurations.back().index < newest.index))
+      x.members = newest.value;
+  }
+}
+
 } // namespace
 
 examination examine(const std::string& directory,
@@ -459,6 +481,8 @@ examination examine(const std::string& directory,
   if (!found.has_all_that_counts
       && std::ranges::any_of(found.damage, is_about_log))
     add_previous_commit(found, directory, codec);
+  if (!found.has_all_that_counts && !found.damage.empty())
+    add_member_note(found, directory, codec);
   return std::move(static_cast<examination&>(found));
 }
 

@@ -215,6 +215,22 @@ void overwrite_in_place(const file& target) {
   (void) ioctl(target.descriptor(), FS_IOC_SETFLAGS, &wanted);
 }
 
+std::string read_whole(const std::string& path) {
+  if (!fs::exists(path))
+    return {};
+  auto from = file::open(path, O_RDONLY);
+  bytes content(from.size());
+  content.resize(from.read_at(0, content));
+  return std::string{as_text(content)};
+}
+
+void write_whole(const std::string& path, bytes_view content) {
+  auto to = file::open(path + ".new", O_WRONLY | O_CREAT | O_TRUNC);
+  to.write_at(0, content);
+  to.flush();
+  give_name(to.path(), path);
+}
+
 void create_in_place(const std::string& path, size_t size,
                      const std::function<void(file&)>& fill) {
   auto aside = path + ".new";

@@ -84,6 +84,12 @@ void sync_directory(const std::string& path);
 /// Gives a file or directory that was made under another name its final one.
 void give_name(const std::string& aside, const std::string& path);
 
+/// Returns the content of a small file; empty if there is no such file.
+std::string read_whole(const std::string& path);
+
+/// Creates or replaces a small file. It is complete and flushed before it gets its name.
+void write_whole(const std::string& path, bytes_view content);
+
 // Copy-on-write file systems never overwrite a block: they write its new
 // content to another one. On a full disk there is no other one, so reserved
 // space is of no use. btrfs can be told to overwrite the blocks of a file.

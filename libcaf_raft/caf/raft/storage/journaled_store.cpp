@@ -1,6 +1,7 @@
 #include "caf/raft/storage/journaled_store.hpp"
 
 #include "caf/raft/assert.hpp"
+#include "caf/raft/storage/member_note.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 #include "caf/raft/storage/tail_journal.hpp"
 
@@ -36,7 +37,11 @@ constexpr size_t large_batch = 256 << 10;
 /// their errors into values, and refuses everything after a failure.
 class journaled_store : public log_store {
 public:
-  explicit journaled_store(const store_settings& xs) : lmdb_(xs) {
+  explicit journaled_store(const store_settings& xs)
+    : lmdb_(xs),
+      codec_(xs.codec) {
+    if (xs.notes_members)
+      open_note();
     if (has_journal())
       take_over_what_was_left();
     lmdb_.share_tables();
@@ -66,6 +71,7 @@ public:
     return attempt([&] {
       lmdb_.bootstrap(cluster, std::move(initial));
       sync_lmdb();
+      save_note();
     });
   }
 
@@ -95,7 +101,11 @@ public:
     });
     if (!ok)
       return ok.error();
-    return guarded([&] { return lmdb_.recover(group, max_recent_bytes); });
+    return guarded([&] {
+      auto result = lmdb_.recover(group, max_recent_bytes);
+      correct_note(group, result.configurations);
+      return result;
+    });
   }
 
   result_of<done> commit(std::span<const log_write> batch) override {
@@ -107,6 +117,7 @@ public:
       ++commits_;
       // The flush of a commit of LMDB makes only the previous one durable.
       durable_ = journal_ ? commits_ : commits_ - 1;
+      add_to_note(batch);
     });
   }
 
@@ -202,6 +213,41 @@ private:
   void sync_lmdb() {
     lmdb_.sync();
     durable_ = commits_;
+  }
+
+  // -- the note of the members ------------------------------------------------
+
+  void open_note() {
+    note_ = read_member_note(lmdb_.path(), codec_);
+    if (!note_ || note_->owner.incarnation != lmdb_.owner().incarnation)
+      note_ = member_note{};
+  }
+
+  void save_note() {
+    if (!note_ || !owner().cluster)
+      return;
+    note_->owner = owner();
+    write_member_note(lmdb_.path(), *note_, codec_);
+  }
+
+  void add_to_note(std::span<const log_write> batch) {
+    auto has_changed = false;
+    for (auto& x : batch)
+      has_changed |= note_ && note_->add(x);
+    if (has_changed)
+      save_note();
+  }
+
+  /// A crash, a truncation or an earlier release may have left the note behind.
+  void correct_note(group_id group,
+                    const std::vector<placed_configuration>& stored) {
+    if (!note_ || group > member_note::last_group)
+      return;
+    if (stored.empty() || !stored.back().value)
+      note_->groups.erase(group);
+    else
+      note_->groups[group] = stored.back();
+    save_note();
   }
 
   // -- opening ----------------------------------------------------------------
@@ -341,6 +387,9 @@ private:
   }
 
   lmdb_store lmdb_;
+  configuration_codec codec_;
+  /// `nullopt` if the settings ask for none.
+  std::optional<member_note> note_;
   /// `nullopt` if the settings ask for none.
   std::optional<tail_journal> journal_;
   /// For each group the sum of the writes that are in the journal, but not in LMDB.

@@ -51,6 +51,9 @@ struct store_settings {
   /// Whether a directory of another id is taken over, with a new incarnation, if it has
   /// never belonged to a cluster. Otherwise it is refused.
   bool takes_unformed = false;
+
+  /// Whether to keep a `member_note` beside the log.
+  bool notes_members = false;
 };
 
 /// Returns how many bytes of records certainly fit if this much space is

@@ -156,6 +156,15 @@ inline void append_bytes(bytes& to, bytes_view xs) {
   to.insert(to.end(), xs.begin(), xs.end());
 }
 
+/// Removes the next bytes from `rest`, and returns them. Throws if it is too short.
+inline bytes_view take_bytes(bytes_view& rest, uint64_t size) {
+  if (size > rest.size())
+    throw damage("a record is truncated");
+  auto result = rest.first(size);
+  rest = rest.subspan(size);
+  return result;
+}
+
 /// In bytes. The checksum takes four of them; the others keep the body aligned.
 constexpr size_t checksum_size = 8;
 

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <bit>
 #include <fcntl.h>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <optional>
@@ -132,15 +133,6 @@ bool correct_one_bit(journal_block& x) {
   }
   // The bit may be one of the checksum itself.
   return std::has_single_bit(difference);
-}
-
-/// Removes the next bytes from the rest of a batch, and returns them.
-bytes_view take_bytes(bytes_view& rest, uint64_t size) {
-  if (size > rest.size())
-    throw damage("a batch in the journal is truncated");
-  auto result = rest.first(size);
-  rest = rest.subspan(size);
-  return result;
 }
 
 } // namespace
@@ -341,6 +333,9 @@ void tail_journal::mend() {
       && first_erased(newest_ + 1, newest_ + 2) == 0)
     return;
   try {
+    // A missing file stays damage.
+    if (!std::filesystem::exists(file_.path()))
+      return;
     auto to = file::open(file_.path(), O_RDWR);
     write_blanks(to, ring_, blocks_);
     // The header must not promise blanks before they are durable.

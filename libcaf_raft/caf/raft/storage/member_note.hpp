@@ -1,0 +1,40 @@
+#pragma once
+
+#include "caf/raft/storage/records.hpp"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace caf::raft::storage {
+
+inline constexpr std::string_view member_note_name = "members";
+
+/// Says whose a directory is, and who the other members are. The log says that, too. But
+/// a damaged log may hide that its cluster has grown, and then passes for the only copy.
+/// Only the examination of a damaged directory uses the note.
+struct member_note {
+  /// The whole note is written for each change. So it has only the lowest groups, which
+  /// include the catalog; that knows the members of the others.
+  static constexpr group_id last_group{8};
+
+  identity owner;
+  /// The newest configuration of each group that has stored one, committed or not.
+  std::map<group_id, placed_configuration> groups{};
+
+  /// Takes over the configurations of a write.
+  /// @returns Whether the note may have changed.
+  bool add(const log_write& x);
+};
+
+/// @returns `nullopt` if the note is missing or damaged.
+std::optional<member_note> read_member_note(const std::string& directory,
+                                            const configuration_codec& codec);
+
+/// Durably replaces the note, unless it has this content or the disk is full. Throws
+/// `storage_error`.
+void write_member_note(const std::string& directory, const member_note& x,
+                       const configuration_codec& codec);
+
+} // namespace caf::raft::storage
