@@ -479,3 +479,28 @@ TEST_CASE_FIXTURE(examined_directory,
   CHECK(found.owner.cluster == cluster_id{3});
   CHECK(found.groups.at(group).summary.members->voters == grown->voters);
 }
+
+TEST_CASE("an interrupted recovery leaves the old data or the new") {
+  const std::string fresh = "unfinished-cluster/";
+  const std::vector<std::pair<std::string, std::string>> moves{
+    {"snapshots", fresh + "former/snapshots"},
+    {"journal", fresh + "former/journal"},
+    {"log", fresh + "former/log"},
+    {fresh + "snapshots", "snapshots"},
+    {fresh + "log", "log"}};
+  for (size_t count = 0; count <= moves.size(); ++count) {
+    CAPTURE(count);
+    temp_dir dir;
+    fs::create_directories(dir / (fresh + "former"));
+    for (auto& [from, to] : moves)
+      write_whole(dir / from, as_bytes(from));
+    for (auto& [from, to] : std::span{moves}.first(count))
+      fs::rename(dir / from, dir / to);
+    settle_unfinished_cluster(dir.path());
+    auto is_new = count == moves.size();
+    for (std::string name : {"snapshots", "log"})
+      CHECK(read_whole(dir / name) == (is_new ? fresh + name : name));
+    CHECK(fs::exists(dir / (is_new ? "before-recovery-1/journal" : "journal")));
+    CHECK(!fs::exists(dir / fresh));
+  }
+}

@@ -27,7 +27,7 @@ bool has_other_files(const std::string& directory) {
     return false;
   for (auto& x : std::filesystem::directory_iterator{directory}) {
     auto name = x.path().filename();
-    if (name == restore_note_name)
+    if (name.stem() == restore_note_name)
       continue;
     // A restore that has failed leaves the last two, and maybe its snapshot.
     if (name != "lost+found" && name != "LOCK" && name != "unfinished-cluster"

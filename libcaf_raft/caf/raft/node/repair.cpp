@@ -72,6 +72,7 @@ result_of<uint64_t> repair_directory(const node_settings& cfg,
   auto& path = cfg.data_dir;
   auto repair = [&]() -> result_of<uint64_t> {
     auto lock = storage::directory::open(path);
+    storage::settle_unfinished_cluster(path);
     if (storage::has_unfinished_cluster(path))
       throw storage::unusable(
         "a restore or a recovery into it has not finished. Repeat that");

@@ -101,7 +101,8 @@ found_cluster_as(cluster_id id, const first_member& cfg,
     auto locked = storage::directory::open(cfg.data_dir);
     path directory = locked.path();
     auto unfinished = directory / storage::unfinished_cluster;
-    // An earlier attempt has ended between its last two steps.
+    storage::settle_unfinished_cluster(directory);
+    // An attempt by 0.3.0 has ended between its last two steps.
     if (exists(unfinished / "log") && !exists(unfinished / "snapshots")
         && !exists(directory / "log") && !cfg.sets_aside)
       remove_all(directory / "snapshots");
@@ -117,11 +118,7 @@ found_cluster_as(cluster_id id, const first_member& cfg,
       remove_all(x);
     write_directory(unfinished, cfg, result, groups);
     give_to_owner_of(directory, unfinished);
-    result.set_aside = storage::set_aside(directory, storage::before_recovery);
-    // The log makes it a member.
-    storage::move_files({"snapshots"}, unfinished, directory);
-    storage::move_files({"log"}, unfinished, directory);
-    remove_all(unfinished);
+    result.set_aside = storage::install_unfinished_cluster(directory);
     locked.make_durable();
     return result;
   });
@@ -130,6 +127,7 @@ found_cluster_as(cluster_id id, const first_member& cfg,
 result_of<std::string> set_aside(const std::string& data_dir) {
   return storage::guarded([&] {
     auto locked = storage::directory::open(data_dir);
+    storage::settle_unfinished_cluster(locked.path());
     return storage::set_aside(locked.path(), storage::before_recovery);
   });
 }

@@ -21,8 +21,10 @@ class examined_member : public stopped_member {
 public:
   explicit examined_member(const std::string& directory) : path_(directory) {
     namespace fs = std::filesystem;
-    if (!storage::has_member_data(path_)
-        || storage::has_unfinished_cluster(path_))
+    if (storage::is_half_installed(path_))
+      throw storage::unusable(
+        "a restore or a recovery into it has not finished. Repeat that");
+    if (!storage::has_member_data(path_))
       throw storage::unusable("it is no data directory of a member");
     // A copy may lack this file, and may be on a medium that is read-only.
     if (fs::exists(path_ + "/LOCK")) {

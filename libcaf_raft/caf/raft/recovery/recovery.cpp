@@ -2,6 +2,7 @@
 
 #include "caf/raft/entry_ids.hpp"
 #include "caf/raft/offline/replayed_group.hpp"
+#include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
 // Dereferencing a failure throws it, and `storage::guarded` returns it again.
@@ -43,6 +44,12 @@ result_of<examination> examine(const std::vector<std::string>& directories,
                                const std::set<server_id>& lost) {
   survivor_list survivors;
   for (auto& x : directories) {
+    auto settled = storage::guarded([&] {
+      if (storage::is_half_installed(x))
+        storage::settle_unfinished_cluster(storage::directory::open(x).path());
+    });
+    if (!settled)
+      return settled.error();
     auto opened = stopped_member::open(x);
     if (!opened)
       return opened.error();

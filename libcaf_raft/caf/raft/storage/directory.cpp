@@ -72,6 +72,11 @@ std::string folder_in(const std::string& directory,
   return fmt::format("{}/{}{}", directory, folders.prefix, number);
 }
 
+/// Has the old data while a new cluster is being installed.
+fs::path former_data_in(const std::string& directory) {
+  return fs::path{directory} / unfinished_cluster / "former";
+}
+
 } // namespace
 
 directory directory::open(const std::string& path) {
@@ -118,6 +123,46 @@ void directory::make_durable() const {
 bool has_unfinished_cluster(const std::string& directory) {
   return fs::exists(fs::path{directory} / unfinished_cluster)
          && !fs::exists(directory + "/log");
+}
+
+std::string install_unfinished_cluster(const std::string& directory) {
+  auto former = former_data_in(directory);
+  auto unfinished = former.parent_path();
+  finish_setting_aside(directory, before_recovery);
+  fs::create_directory(former);
+  sync_directory(unfinished);
+  move_files(data_files(directory), directory, former);
+  move_files({"snapshots"}, unfinished, directory);
+  // The log makes it a member.
+  move_files({"log"}, unfinished, directory);
+  return settle_unfinished_cluster(directory);
+}
+
+bool is_half_installed(const std::string& directory) {
+  return fs::exists(former_data_in(directory));
+}
+
+std::string settle_unfinished_cluster(const std::string& directory) {
+  auto former = former_data_in(directory);
+  auto unfinished = former.parent_path();
+  std::string result;
+  if (fs::exists(former) && fs::exists(unfinished / "log")) {
+    if (!fs::exists(unfinished / "snapshots"))
+      move_files({"snapshots"}, directory, unfinished);
+    move_files(data_files(former), former, directory);
+    fs::remove(former);
+    sync_directory(unfinished);
+  } else if (fs::exists(former) && !fs::is_empty(former)) {
+    result = folder_in(directory, before_recovery,
+                       finish_setting_aside(directory, before_recovery) + 1);
+    give_name(former, result);
+    sync_directory(directory);
+  }
+  // Otherwise the folder keeps a member from taking the directory for an empty one. It
+  // does no harm if it stays, as when root has made it.
+  if (std::error_code ignored; fs::exists(directory + "/log"))
+    fs::remove_all(unfinished, ignored);
+  return result;
 }
 
 bool has_member_data(const std::string& directory) {

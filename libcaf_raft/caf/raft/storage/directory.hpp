@@ -53,6 +53,19 @@ inline constexpr std::string_view unfinished_cluster = "unfinished-cluster";
 /// Whether a restore or a recovery has begun here, and has left no member.
 bool has_unfinished_cluster(const std::string& directory);
 
+/// Replaces the data of a locked directory by the complete files in `unfinished_cluster`.
+/// After a crash, `settle_unfinished_cluster` leaves either the old data or the new. Throws.
+/// @returns The folder that has the old data; empty if there was none.
+std::string install_unfinished_cluster(const std::string& directory);
+
+/// Whether `install_unfinished_cluster` has begun to move files, and has not ended.
+bool is_half_installed(const std::string& directory);
+
+/// Takes that back, or finishes it if the new log is in place. The directory must be
+/// locked. Throws.
+/// @returns The folder that has got the old data, if any.
+std::string settle_unfinished_cluster(const std::string& directory);
+
 /// Whether a member has stored anything here. It creates its log first, so a journal or a
 /// snapshot without a log is what damage has left, and no empty directory.
 bool has_member_data(const std::string& directory);
