@@ -239,3 +239,18 @@ TEST_CASE(
     CHECK_MESSAGE(x.log_of(i).find(" error") == std::string::npos, x.log_of(i));
   }
 }
+
+TEST_CASE("a member whose note of the restore is damaged does not start") {
+  machines x;
+  x.restore(1, test_file("released/0.2.0/store.backup"));
+  auto path = x.directory(1) + "/restored";
+  auto intact = contents_of(path);
+  for (auto place : {size_t{0}, intact.size() - 2}) {
+    auto note = intact;
+    note[place] ^= 1;
+    std::ofstream{path} << note;
+    x.start(1, x.list());
+    CHECK(x.running[1].wait(seconds(60)).value().code == 1);
+  }
+  CHECK(x.log_of(1).find("and restore again") != std::string::npos);
+}

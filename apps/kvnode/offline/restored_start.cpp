@@ -59,8 +59,9 @@ std::string aside_folder_in(const std::string& data_dir, int number) {
 
 void save_note(const std::string& data_dir, const restore_note& x) {
   write_for_member(note_in(data_dir),
-                   fmt::format("{} {:016x} {:016x} {:d}\n", x.stage,
-                               x.own.value, x.joined.value, x.needs_majority));
+                   fmt::format("{} {:016x} {:016x} {}\n", x.stage, x.own.value,
+                               x.joined.value,
+                               x.needs_majority ? "majority" : "alone"));
 }
 
 std::optional<restore_note> load_note(const std::string& data_dir) {
@@ -71,13 +72,21 @@ std::optional<restore_note> load_note(const std::string& data_dir) {
     return std::nullopt;
   restore_note x;
   std::ifstream file{path};
-  if (!(file >> x.stage >> std::hex >> x.own.value >> x.joined.value))
-    throw std::runtime_error{fmt::format(
-      "cannot read {}. {}", path,
-      has_state ? "Move the data directory aside, and restore again"
-                : "If this member has served before, remove that file")};
+  auto is_whole
+    = !(file >> x.stage >> std::hex >> x.own.value >> x.joined.value).fail();
   // 0.3.0 has not written this.
-  file >> x.needs_majority;
+  std::string begins = "alone";
+  file >> begins;
+  x.needs_majority = begins == "majority";
+  // With a word that means nothing, the member would serve the restored data alone.
+  if (!is_whole || (!x.needs_majority && begins != "alone")
+      || (x.stage != waits && x.stage != offers && x.stage != joins
+          && x.stage != yields))
+    throw std::runtime_error{
+      fmt::format("cannot read {}. {}", path,
+                  has_state || has_origin_note(data_dir)
+                    ? "Move the data directory aside, and restore again"
+                    : "If this member has served before, remove that file")};
   return x;
 }
 
