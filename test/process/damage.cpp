@@ -424,6 +424,11 @@ TEST_CASE("a lone member without its log says so, and is recovered") {
   auto exported = run_kvnode({"export", directory});
   CHECK(exported.status == 2);
   CHECK(has(exported.text, "precious"));
+  // As if the lost entries had enabled users.
+  std::ofstream{directory + "/has-users"}.flush();
+  CHECK(has(run_kvnode({"recover", directory, "--yes", "--lost", "1"}).text,
+            "would let everybody in"));
+  fs::remove(directory + "/has-users");
   auto recovered = run_kvnode({"recover", directory, "--yes", "--lost", "1"});
   CHECK(has(recovered.text, "Acknowledged writes may be missing"));
   servers.start(1);

@@ -2,6 +2,7 @@
 #include "kvnode/offline/recovery_text.hpp"
 #include "kvnode/offline/restored_start.hpp"
 #include "kvnode/process/log_output.hpp"
+#include "kvnode/process/origin_note.hpp"
 #include "kvnode/text.hpp"
 
 #include <caf/raft/entry_ids.hpp>
@@ -219,6 +220,17 @@ int try_recovery(replayed_store& store, new_cluster_settings cfg) {
   return EXIT_SUCCESS;
 }
 
+/// Throws if a member knew of users that the recovered store would not have.
+void refuse_to_drop_users(const std::vector<std::string>& directories) {
+  for (auto& x : directories)
+    if (auto mark = users_mark_in(x); std::filesystem::exists(mark))
+      throw std::runtime_error{fmt::format(
+        "this store had users enabled, but the data that is left has not, so "
+        "the new cluster would let everybody in. To recover nevertheless, "
+        "remove {}, and enable users before clients can reach it",
+        mark)};
+}
+
 bool operator_agrees() {
   if (isatty(STDIN_FILENO) == 0 || isatty(STDOUT_FILENO) == 0)
     return false;
@@ -253,7 +265,9 @@ int recover_from(const recover_options& xs) {
   }
   std::fflush(stdout);
   replayed_store store{cfg.skipped};
-  *store.load(*from.survivors[found.best]);
+  store.load(*from.survivors[found.best]).value();
+  if (!store.state().users.is_enabled() && !found.is_complete)
+    refuse_to_drop_users(xs.directories);
   if (xs.dry_run)
     return try_recovery(store, cfg);
   std::map<raft::server_id, std::string> others;

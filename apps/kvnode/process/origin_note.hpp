@@ -12,6 +12,11 @@
 
 namespace kvnode {
 
+/// Returns the path of the file that exists while a member's store has users enabled.
+inline std::string users_mark_in(const std::string& data_dir) {
+  return data_dir + "/has-users";
+}
+
 /// Replaces a file in a data directory durably, and gives it to the directory's owner.
 /// @throws std::runtime_error
 void write_for_member(const std::string& path, std::string_view text);

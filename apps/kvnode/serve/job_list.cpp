@@ -94,7 +94,7 @@ job report_capacity(const member_parts& member) {
 /// A member applies its log only when it has a leader. Until then, a file has to tell it that
 /// it must not show that log to everyone.
 job remember_users(const member_parts& member) {
-  auto mark = member.opts.node.data_dir + "/has-users";
+  auto mark = users_mark_in(member.opts.node.data_dir);
   member.facts->had_users = std::filesystem::exists(mark);
   auto look = [mark, facts = member.facts,
                is_marked = member.facts->had_users]() mutable {
