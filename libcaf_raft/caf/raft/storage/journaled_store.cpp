@@ -241,7 +241,7 @@ private:
   /// A crash, a truncation or an earlier release may have left the note behind.
   void correct_note(group_id group,
                     const std::vector<placed_configuration>& stored) {
-    if (!note_ || group > member_note::last_group)
+    if (!note_ || !member_note::covers(group))
       return;
     if (stored.empty() || !stored.back().value)
       note_->groups.erase(group);

@@ -1,5 +1,6 @@
 #include "caf/raft/storage/member_note.hpp"
 
+#include "caf/raft/catalog.hpp"
 #include "caf/raft/storage/file.hpp"
 
 #include <cerrno>
@@ -50,8 +51,12 @@ bytes encode_note(const member_note& x, const configuration_codec& codec) {
 
 } // namespace
 
+bool member_note::covers(group_id group) {
+  return group <= group_id{8} || group == in_catalog::own_group;
+}
+
 bool member_note::add(const log_write& x) {
-  if (x.group > last_group)
+  if (!covers(x.group))
     return false;
   if (x.drops)
     return groups.erase(x.group) > 0;

@@ -15,9 +15,9 @@ inline constexpr std::string_view member_note_name = "members";
 /// a damaged log may hide that its cluster has grown, and then passes for the only copy.
 /// Only the examination of a damaged directory uses the note.
 struct member_note {
-  /// The whole note is written for each change. So it has only the lowest groups, which
-  /// include the catalog; that knows the members of the others.
-  static constexpr group_id last_group{8};
+  /// The whole note is written for each change. So it has only the groups 1 to 8 and the
+  /// catalog, which knows the members of its own groups.
+  static bool covers(group_id group);
 
   identity owner;
   /// The newest configuration of each group that has stored one, committed or not.
