@@ -314,3 +314,18 @@ TEST_CASE("messages name the options that the operator has used") {
                            {"--join", "--state --join"}})
         == "--initial-cluster, not --cluster-id; --state --join");
 }
+
+TEST_CASE("a member follows no cluster that is strange to most of its list") {
+  auto msg = bootstrapped_by(2);
+  CHECK(check_same_members(addresses, msg));
+  CHECK(check_same_members({"host1:9021"}, msg));
+  CHECK(check_same_members({"host1:9021", "host4:9021"}, msg));
+  const std::vector<std::string> other{"host1:9021", "host4:9021",
+                                       "host5:9021"};
+  auto refused = check_same_members(other, msg);
+  REQUIRE(!refused);
+  CHECK(contains(refused.error().text, "host4:9021, host5:9021"));
+  msg.members = conf({1, 4, 5});
+  CHECK(check_same_members(other, msg));
+  CHECK(check_same_members(addresses, msg));
+}

@@ -270,6 +270,27 @@ std::string list_problem(const std::vector<std::string>& list,
     count, count == 1 ? "" : "s", fmt::join(unknown, ", "));
 }
 
+result_of<done> check_same_members(const std::vector<std::string>& list,
+                                   const bootstrapped& msg) {
+  auto strangers = list;
+  for (auto& x : msg.initial.members)
+    std::erase(strangers, x.address);
+  if (msg.members)
+    for (auto& x : msg.members->members)
+      std::erase(strangers, x.address);
+  if (2 * strangers.size() <= list.size())
+    return done{};
+  return failure{errc::wrong_cluster,
+                 fmt::format("the running cluster {} expects a member at this "
+                             "address, but does not know "
+                             "{}, which --cluster names. To begin another "
+                             "cluster, remove this member from the "
+                             "running one, and start it again. To return to "
+                             "the running one, start it with --join",
+                             to_string(msg.cluster),
+                             fmt::join(strangers, ", "))};
+}
+
 std::optional<refusal> check_hello(const hello& self,
                                    const placed_configuration& committed,
                                    const hello& msg) {

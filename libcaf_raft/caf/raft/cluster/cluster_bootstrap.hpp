@@ -122,6 +122,12 @@ answer_unformed(member_identity self, const configuration& initial,
 std::string list_problem(const std::vector<std::string>& list,
                          const configuration& members);
 
+/// Checks whether a member that may bootstrap by majority should follow a running cluster
+/// that knows its address. It must not if most of its list is strange to that cluster:
+/// those members can begin another one, and clients would take both for one.
+result_of<done> check_same_members(const std::vector<std::string>& list,
+                                   const bootstrapped& msg);
+
 /// Checks whether to accept a connection (docs/library/membership.md, "Who is let in").
 /// The sender's release must not be too old. The protocol versions must match,
 /// so must the id that the sender expects here, and the cluster ids, if both

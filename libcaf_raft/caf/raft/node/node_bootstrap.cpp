@@ -236,6 +236,8 @@ void node_state::on(cluster_id theirs, const bootstrapped& msg) {
       || !has_our_state(theirs))
     return;
   auto fits = bootstrap_->check(msg);
+  if (fits && founding_ && env_.bootstrap_by_majority)
+    fits = check_same_members(env_.initial_members, msg);
   if (fits && env_.expected_cluster && msg.cluster != env_.expected_cluster)
     fits = failure{errc::wrong_cluster,
                    fmt::format("{} belongs to cluster {}, but this member was "
