@@ -138,6 +138,10 @@ TEST_CASE("members with different first states begin no cluster") {
     founding x{founder_of(2), {}};
     x.hear(member_sender(1), founding{restored_founder_of(1), {}}.report());
     CHECK(has(x.other_state(), "member 1 at host1:9021 was restored"));
+    x.forget(server_id{1});
+    CHECK(has(x.other_state(), "was restored"));
+    x.hear(member_sender(1), founding{founder_of(1), {}}.report());
+    CHECK(x.other_state().empty());
   }
   SUBCASE("two backups") {
     CHECK_FALSE(outcome_of({restored_founder_of(1), restored_founder_of(2),

@@ -49,13 +49,21 @@ void founding::hear(const member_identity& from,
 
 void founding::hear_stranger(server_id id,
                              const std::optional<founding_report>& report) {
-  forget(id);
+  others_.erase(id);
+  restored_strangers_.erase(id);
   if (report && report->state)
     restored_strangers_.insert(id);
   has_met_ally_ = has_met_ally_ || (report && report->state == state());
 }
 
 void founding::forget(server_id id) {
+  // A restored member may only be restarting. Its state must not yield to an empty one.
+  auto found = others_.find(id);
+  auto was_restored = restored_strangers_.contains(id)
+                      || (found != others_.end() && found->second.report
+                          && found->second.report->state);
+  if (was_restored && !state())
+    return;
   others_.erase(id);
   restored_strangers_.erase(id);
 }
@@ -112,7 +120,8 @@ std::string founding::other_state() const {
       return name
              + " was restored from a backup, so this member helps to begin no "
                "empty cluster: it joins when the restored members have begun. "
-               "Restore the same backup for a majority of the members";
+               "Restore the same backup for a majority of the members. To "
+               "begin empty, stop that member and start this one again";
     return name
            + " was restored from another backup than this member. Stop the "
              "members with the unwanted one, move their data directories "
