@@ -254,3 +254,31 @@ TEST_CASE("a member whose note of the restore is damaged does not start") {
   }
   CHECK(x.log_of(1).find("and restore again") != std::string::npos);
 }
+
+TEST_CASE("files that were moved by hand do not pass for another directory") {
+  machines x;
+  x.start(1, x.list(1));
+  x.await_write(1);
+  x.running[1].kill();
+  auto is_refused = [&](size_t i, const std::string& reason) {
+    x.start(i, x.list());
+    CHECK(x.running[i].wait(seconds(60)).value().code == 1);
+    return x.log_of(i).find(reason) != std::string::npos;
+  };
+  std::filesystem::copy(x.directory(1), x.directory(2),
+                        std::filesystem::copy_options::recursive);
+  CHECK(is_refused(2, "If it is a copy"));
+  x.restore(3, test_file("released/0.2.0/store.backup"));
+  std::filesystem::copy(x.directory(3) + "/restored", x.directory(1));
+  CHECK(is_refused(1, "the log of another cluster"));
+}
+
+TEST_CASE("a directory that was set aside for a cluster founds no other") {
+  machines x;
+  std::filesystem::create_directory(x.directory(1));
+  process aside{x.kvnode(1, {"recover", "--set-aside-for", "00000000000000ab",
+                             x.directory(1)})};
+  REQUIRE(aside.wait(seconds(60)).value().code == 0);
+  x.start(1, x.list(1));
+  x.await_status(1, "waiting for a cluster to which a member at");
+}

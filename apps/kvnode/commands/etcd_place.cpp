@@ -144,11 +144,31 @@ etcd::member_place place_of_restored(const etcd::flag_set& flags,
   return result;
 }
 
+/// Refuses the directory of a member that the list names beside this one. It is a copy, and
+/// that of a lone voter would serve beside its original.
+void check_not_a_copy(const etcd::flag_set& flags,
+                      const stored_membership& stored, const std::string& own) {
+  auto listed = listed_addresses(flags);
+  for (const auto& x : stored.initial->members)
+    if (x.id == stored.id && x.address != own
+        && std::ranges::count(listed, own) > 0
+        && std::ranges::count(listed, x.address) > 0
+        && stored_address(flags, x.id) == x.address)
+      throw std::runtime_error{
+        fmt::format("{} belongs to the member at {}, which --initial-cluster "
+                    "names beside this "
+                    "one. If it is a copy, start with an empty directory. If "
+                    "that member has "
+                    "moved here, take its former address from the list",
+                    data_dir_of(flags), x.address)};
+}
+
 etcd::member_place place_in_cluster(const etcd::flag_set& flags,
                                     const stored_membership& stored) {
   if (has_origin_note(data_dir_of(flags)))
     check_restored_for(flags, stored);
   auto own = present_address(flags, stored.id);
+  check_not_a_copy(flags, stored, own);
   auto list = first_list(stored, own);
   // The node names the differences between the list that it gets and its cluster.
   auto listed = listed_addresses(flags);

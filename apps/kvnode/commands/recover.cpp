@@ -61,7 +61,8 @@ int set_aside_to_join(const recover_options& xs) {
   if (!where)
     return complain(
       fmt::format("cannot set {} aside: {}", directory, where.error().text));
-  forget_restore(directory);
+  mark_as_joining(directory,
+                  raft::cluster_id{std::stoull(xs.set_aside_for, nullptr, 16)});
   if (where->empty())
     fmt::print("The directory has no data.\n");
   else

@@ -151,6 +151,9 @@ describe_next_steps(const new_cluster_settings& cfg, const new_cluster& made,
                 : ", with an empty directory:\n";
     result += how_to_start(cfg, made.cluster, id, directory);
   }
+  result
+    += "\nMembers with etcd's flags start with their former flags instead. One "
+       "with an empty\ndirectory needs --initial-cluster-state existing.\n";
   if (voters < 3)
     result += "\nWith fewer than three voters, none may fail. Add more: "
               "kvctl member add ADDRESS\n";

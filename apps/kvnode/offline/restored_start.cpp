@@ -14,10 +14,12 @@
 
 #include <unistd.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <memory>
 #include <stdexcept>
+#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -72,6 +74,9 @@ std::optional<restore_note> load_note(const std::string& data_dir) {
     return std::nullopt;
   restore_note x;
   std::ifstream file{path};
+  if (!file && errno == EACCES)
+    throw std::system_error{errno, std::generic_category(),
+                            "cannot read " + path};
   auto is_whole
     = !(file >> x.stage >> std::hex >> x.own.value >> x.joined.value).fail();
   // 0.3.0 has not written this.
@@ -115,6 +120,12 @@ void move_to_state_folder(const std::string& data_dir) {
 std::optional<restore_note> settle_note(const std::string& data_dir) {
   auto note = load_note(data_dir);
   if (note && note->stage == waits) {
+    if (auto stored = raft::offline::membership_of(data_dir);
+        stored && stored->cluster != note->own)
+      throw std::runtime_error{fmt::format(
+        "{} has files of a restore, but the log of another cluster. Move it "
+        "aside, and restore again. To go on with that log instead, remove {}",
+        data_dir, note_in(data_dir))};
     move_to_state_folder(data_dir);
     note->stage = offers;
     save_note(data_dir, *note);
@@ -196,6 +207,10 @@ void forget_restore(const std::string& data_dir) {
   std::error_code ignored;
   std::filesystem::remove(note_in(data_dir), ignored);
   remove_state_folder(data_dir);
+}
+
+void mark_as_joining(const std::string& data_dir, raft::cluster_id cluster) {
+  save_note(data_dir, {std::string{joins}, cluster, cluster});
 }
 
 std::optional<std::string> folder_of_restored(const std::string& data_dir) {

@@ -29,6 +29,9 @@ void mark_as_restored(const std::string& data_dir, raft::cluster_id cluster,
 /// Takes that back, since the directory has another cluster now.
 void forget_restore(const std::string& data_dir);
 
+/// Makes the member of an emptied directory join this cluster, whatever its options say.
+void mark_as_joining(const std::string& data_dir, raft::cluster_id cluster);
+
 /// Returns the folder with the data of the restore, while the member may need it. The
 /// first call moves it there.
 std::optional<std::string> folder_of_restored(const std::string& data_dir);
