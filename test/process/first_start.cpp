@@ -282,3 +282,22 @@ TEST_CASE("a directory that was set aside for a cluster founds no other") {
   x.start(1, x.list(1));
   x.await_status(1, "waiting for a cluster to which a member at");
 }
+
+TEST_CASE("a learner that is down is not reported as promoted") {
+  machines x;
+  x.start(1, x.list(1));
+  x.await_write(1);
+  x.change("add", {{"peerURLs", {x.peer(2)}}, {"isLearner", true}});
+  x.start(2, x.list(2), "existing");
+  auto answers = [&](const std::string& method, const json& request,
+                     const char* text) {
+    auto answer = x.client(1).post("/v3/cluster/member/" + method,
+                                   request.dump());
+    return answer.body.find(text) != std::string::npos;
+  };
+  await("its name", [&] { return answers("list", json::object(), "m2"); });
+  x.running[2].kill();
+  await("the error", [&] {
+    return answers("promote", {{"ID", 2}}, "is not in sync");
+  });
+}

@@ -165,10 +165,15 @@ void change_member(rpc& call, const raft::change& x) {
       return call.fail(*error);
     auto then = [&call, x, before = list_of_members(call, all, store)](
                   const raft::members_changed& y) {
-      if (y.code == raft::errc::none)
-        reply_to_change(call, x, y.members, before);
-      else
+      if (y.code != raft::errc::none)
         call.fail(error_of(y.code, y.text));
+      else if (x.kind == raft::change_kind::promote
+               && is_learner(y.members, x.members.front().id))
+        call.fail({grpc_code::deadline_exceeded,
+                   "the learner is not in sync with the leader. It will become "
+                   "a voter when it has caught up"});
+      else
+        reply_to_change(call, x, y.members, before);
     };
     call.start().channel.ask(ask_change{x,
                                         x.kind == raft::change_kind::promote},
