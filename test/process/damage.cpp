@@ -434,3 +434,12 @@ TEST_CASE("a lone member without its log says so, and is recovered") {
   servers.start(1);
   CHECK(read_until_answered(servers, 1, "a").body == "precious");
 }
+
+TEST_CASE("a member whose log is taken away stops") {
+  cluster servers{{.members = 1, .args = arguments({})}};
+  servers.start(1);
+  write_until_done(servers, "a", "precious");
+  fs::remove(servers.data_dir(1) + "/log/data.mdb");
+  CHECK(servers.process(1).wait(seconds(60)).value().code == 1);
+  CHECK(has(servers.log_of(1), "was removed or replaced"));
+}

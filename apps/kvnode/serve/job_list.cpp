@@ -14,7 +14,10 @@
 
 #include <caf/raft/support/repeated_task.hpp>
 
+#include <sys/stat.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -160,11 +163,32 @@ job scrub_disk(const member_parts& member) {
           .wind_down = [search] { search->stop(); }};
 }
 
+/// Open files outlive their names, so the member would go on acknowledging writes that no
+/// later start finds.
+job watch_data_directory(const member_parts& member) {
+  auto path = member.opts.node.data_dir + "/log/data.mdb";
+  struct stat opened = {};
+  if (stat(path.c_str(), &opened) != 0)
+    return {};
+  auto look = [path, opened, say = member.opts.node.log_lines] {
+    struct stat found = {};
+    if (stat(path.c_str(), &found) == 0 ? found.st_ino == opened.st_ino
+                                        : errno != ENOENT)
+      return;
+    auto text = path + " was removed or replaced";
+    say({raft::log_level::error, {}, "this member must stop: " + text});
+    end_after_failure({raft::errc::storage_failed, text});
+  };
+  return {.state = std::make_shared<raft::repeated_task>(
+            raft::file_check_interval, look)};
+}
+
 constexpr std::pair<job_start, job (*)(const member_parts&)> all_jobs[] = {
   {job_start::with_group, keep_leases_and_history},
   {job_start::with_group, compare_states},
   {job_start::with_group, report_capacity},
   {job_start::with_group, remember_users},
+  {job_start::with_group, watch_data_directory},
   {job_start::when_log_is_read, take_backups},
   {job_start::when_log_is_read, scrub_disk},
   {job_start::when_log_is_read, archive_log},
