@@ -52,6 +52,13 @@ struct with_group : sharded_cluster {
     }
   }
 
+  /// Keeps the leader of the catalog away from the faults of a test.
+  void lead_catalog_at_node_5() {
+    sim.transfer(server_id{1}, in_catalog::own_group, server_id{5}, 2s,
+                 [](auto&) {});
+    sim.run_for(2s);
+  }
+
   group_id id = call(1, create{"a"})->id;
 };
 
@@ -532,13 +539,46 @@ TEST_CASE_FIXTURE(with_group, "a full disk is named until it has space again") {
   CHECK(problem() == "");
 }
 
+TEST_CASE(
+  "a member without room for its snapshot is named until it has caught up") {
+  with_group it{
+    {.groups = {.snapshot_entries = 4, .snapshot_keep_entries = 1}}};
+  it.lead_catalog_at_node_5();
+  it.separate(3, {1, 2});
+  it.sim.run_for(4s);
+  for (auto i = 0; i < 30; ++i)
+    it.use(1, "a", add{}).value();
+  // The log has its reserve, so the node goes on following the catalog.
+  it.sim.disk(server_id{3}).snapshots().fill();
+  for (auto node : ids({1, 2}))
+    it.sim.network().break_connections(node, server_id{3});
+  it.sim.network().mend_all();
+  it.sim.run_for(20s);
+  CHECK(
+    it.problem().starts_with("too_few_copies: 2 of 3 copies work; at node 3, "
+                             "the member does not store the snapshot"));
+  CHECK(*it.use(3, "a", add{}) == 32);
+  it.sim.clear_disk(server_id{3});
+  it.sim.run_for(15s);
+  CHECK(it.problem() == "");
+}
+
+TEST_CASE("a member that only its group cannot reach is replaced") {
+  with_group it{{.placement = {.replace_after = 10s}}};
+  it.lead_catalog_at_node_5();
+  it.separate(3, {1, 2});
+  it.sim.run_for(5s);
+  it.use(1, "a", add{}).value();
+  it.sim.run_for(30s);
+  CHECK(it.problem() == "");
+  CHECK(std::ranges::count(it.nodes_of("a"), server_id{3}) == 0);
+}
+
 TEST_CASE("a node that cannot take members does not keep the groups of a lost "
           "one from healing") {
   with_group it{{.placement = {.replace_after = 10s, .max_moves = 1}}};
   it.call(1, create{"b", ids({1, 2, 3})}).value();
-  it.sim.transfer(server_id{1}, in_catalog::own_group, server_id{5}, 2s,
-                  [](auto&) {});
-  it.sim.run_for(2s);
+  it.lead_catalog_at_node_5();
   SUBCASE("its disk is full") {
     it.sim.fill_disk(server_id{4}, 0);
   }
@@ -785,10 +825,7 @@ TEST_CASE_FIXTURE(with_group,
 
 TEST_CASE_FIXTURE(with_group,
                   "a member that is only cut off does not replace its group") {
-  // Node 1 is still to reach the leader of the catalog.
-  sim.transfer(server_id{1}, in_catalog::own_group, server_id{5}, 2s,
-               [](auto&) {});
-  sim.run_for(2s);
+  lead_catalog_at_node_5();
   separate(1, {2, 3});
   sim.run_for(10s);
   check_refused(call(1, in_catalog::recover_here{"a"}), errc::rejected,

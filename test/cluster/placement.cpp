@@ -119,6 +119,8 @@ struct placed {
         machine = {1, 1, "it has thrown", true, {term_t{1}, index_t{9}}};
       else if (fault == 's')
         machine.problem = in_catalog::cannot_start_text;
+      else if (fault == 'b')
+        state.stalled[state.at("0").id][id] = "it stays behind";
       else if (fault == 'v')
         machine.problem = "it lacks a version";
     }
@@ -488,10 +490,50 @@ TEST_CASE_FIXTURE(
   }
 }
 
+TEST_CASE_FIXTURE(placed, "a voter that does not catch up is no copy") {
+  create("123");
+  in_catalog::stall_watch watch{{}};
+  status leader;
+  leader.role = role_name::leader;
+  time_point now;
+  // The log grows by 100 entries for each look.
+  auto copies_at = [&](uint64_t entry, uint64_t chunks = 0) {
+    leader.last_index = leader.last_index + 100;
+    leader.peers = {{server_id{3}, index_t{entry}, {}, {}}};
+    leader.symptoms.snapshots_sent = {{server_id{3}, chunks, 9}};
+    now += 6s;
+    if (auto news = watch.look(state, state.at("0"), leader, now))
+      state.apply(++last, *news);
+    return judge_group(state, state.at("0")).copies;
+  };
+  for (uint64_t chunks : {1, 2, 3, 1})
+    CHECK(copies_at(0, chunks) == 3);
+  SUBCASE("until it has caught up, also under another leader") {
+    CHECK(copies_at(0, 2) == 2);
+    watch = in_catalog::stall_watch{{}};
+    CHECK(copies_at(50) == 2);
+    CHECK(copies_at(600) == 3);
+    CHECK(!watch.is_waiting());
+  }
+  SUBCASE("and no part of a majority") {
+    copies_at(0);
+    break_members("d--");
+    CHECK(problems() == "no_majority ");
+    state.apply(++last, in_catalog::remove{"0"});
+    CHECK(state.stalled.empty());
+  }
+  SUBCASE("a fault of its whole node needs no report") {
+    break_members("--f");
+    copies_at(0);
+    CHECK(state.stalled.empty());
+  }
+}
+
 TEST_CASE("a member that stays broken is replaced if another one works") {
   for (auto [faults, expected] : {std::pair{"h--", "123>234 too_few_members;"},
                                   {"f--", "123>234 too_few_members;"},
                                   {"s--", "123>234 too_few_members;"},
+                                  {"b--", "123>234 too_few_members;"},
                                   {"d--", ""},
                                   {"hhh", ""}}) {
     placed it;

@@ -239,8 +239,10 @@ task<> local_members::ended(group_id id) {
 const open_groups::group& local_members::handles_of(const record& x) {
   auto group = x.info();
   std::vector<std::string> addresses;
-  std::ranges::transform(group.nodes, std::back_inserter(addresses),
-                         &relay_address);
+  // A stalled member would take a request, and never apply it.
+  for (auto id : group.nodes)
+    if (!catalog_.state.is_stalled(x.id, id))
+      addresses.push_back(relay_address(id));
   auto& result = handles_.open(group, std::move(addresses));
   if (auto* own = find(x.id)) {
     auto me = identity_in_group(catalog_.node.actors.me, own->joined);
@@ -248,7 +250,7 @@ const open_groups::group& local_members::handles_of(const record& x) {
     // If no member works, this one says why.
     auto serves
       = serves_clients(x, state.details_of(x.name), me)
-        && (own->applies
+        && ((own->applies && !state.is_stalled(x.id, me.id))
             || !has_other_member(state, x, me.id, member_state::works));
     post(self, result.client, local_member_changed{own->member, serves});
     if (own->own_handle)

@@ -113,16 +113,24 @@ task<> member_duties::watch_progress(group_id id) {
     co_return;
   auto& state = catalog_.state;
   progress_watch watch{catalog_.node.cfg};
+  stall_watch stalls{catalog_.node.cfg};
   for (;;) {
     auto* own = members_.find(id);
+    // Followers watch, too: whoever leads next has to take back a report.
+    auto may_stall = std::exchange(busy_[id].suspects_stall, false)
+                     || stalls.is_waiting() || state.stalled.contains(id);
     if (own == nullptr
-        || !progress_watch::is_needed(state, state.at(own->name)))
+        || !(may_stall
+             || progress_watch::is_needed(state, state.at(own->name))))
       break;
     auto name = own->name;
     group_actor member = own->member;
     auto found = co_await fetch_status(self, member);
     if (found && state.at(name).id == id) {
       auto stuck = watch.look(state, state.at(name), *found, now(self));
+      auto report = stalls.look(state, state.at(name), *found, now(self));
+      if (report)
+        std::ignore = co_await catalog_.commit(*report);
       if (!stuck.begun.empty())
         co_await catalog_.avoid(std::move(stuck));
     }
@@ -160,6 +168,12 @@ task<bool> member_duties::push_machine_once(group_id id) {
   if (!found)
     co_return true;
   members_.note_machine(id, own.member, found->machine_version.problem.empty());
+  if (std::ranges::any_of(found->peers, [&](const peer_status& x) {
+        return x.match_index < found->last_index && is_up(state, x.id);
+      })) {
+    busy_[id].suspects_stall = true;
+    watch_progress(id);
+  }
   auto known = state.details_of(own.name, catalog_.me()).machine;
   report_machine report{own.name,      id,
                         catalog_.me(), own.joined,

@@ -37,6 +37,8 @@ private:
     bool watches_progress = false;
     bool pushes_machine = false;
     bool has_machine_news = false;
+    /// The member leads, and a voter may be behind it.
+    bool suspects_stall = false;
   };
 
   task<> push_members(group_id id);

@@ -12,7 +12,7 @@ void table::upgrade(const entry_info& entry, table_v2& old) {
 // -- groups and moves ---------------------------------------------------------
 
 group_info table::apply(index_t index, const remove& x) {
-  avoided.erase(at(x.name).id);
+  forget(at(x.name).id);
   return table_v2::apply(index, x);
 }
 
@@ -20,8 +20,23 @@ verdict table::apply(index_t index, const add_restored& x) {
   auto before = at(x.name).id;
   auto result = table_v2::apply(index, x);
   if (at(x.name).id != before)
-    avoided.erase(before);
+    forget(before);
   return result;
+}
+
+void table::forget(group_id group) {
+  avoided.erase(group);
+  stalled.erase(group);
+}
+
+/// A deposed leader may overwrite the report of its successor, which then reports again.
+verdict table::apply(index_t index, const report_stalled& x) {
+  last = index;
+  if (x.voters.empty())
+    stalled.erase(x.id);
+  else if (at(x.name).id == x.id)
+    stalled[x.id] = x.voters;
+  return {};
 }
 
 verdict table::apply(index_t index, const begin_moves& x) {
@@ -120,6 +135,11 @@ overview table_v2::query(get_overview) const {
 bool table::avoids(group_id group, server_id node) const {
   auto i = avoided.find(group);
   return i != avoided.end() && i->second.contains(node);
+}
+
+bool table::is_stalled(group_id group, server_id node) const {
+  auto i = stalled.find(group);
+  return i != stalled.end() && i->second.contains(node);
 }
 
 } // namespace caf::raft::in_catalog

@@ -4,7 +4,7 @@
 
 // The replicated state of the catalog. Beside the state of version 2, it has what tells a
 // member that works from one whose node is merely up: the directories and disks of the
-// nodes, and the nodes that have failed a group.
+// nodes, the voters that do not catch up, and the nodes that have failed a group.
 //
 // The types in this file are stored. A change of them needs another version.
 
@@ -20,6 +20,14 @@ struct report_disk {
   server_id node;
   incarnation_t directory;
   std::string problem;
+};
+
+/// From the leader of a group: all its voters that do not catch up.
+struct report_stalled {
+  std::string name;
+  group_id id;
+  /// With the reasons, for people.
+  std::map<server_id, std::string> voters{};
 };
 
 /// A node at which the member of a group does not work, or makes no progress.
@@ -47,8 +55,9 @@ struct avoidance {
 /// The state machine. It also serves as the copy of the older versions, whose rules it
 /// follows until `upgrade`.
 struct table
-  : in_machine::next_version<
-      table_v2, raft::list<update_directories, report_disk, avoid_nodes>> {
+  : in_machine::next_version<table_v2,
+                             raft::list<update_directories, report_disk,
+                                        avoid_nodes, report_stalled>> {
   using table_v2::upgrade;
   void upgrade(const entry_info& entry, table_v2& old);
 
@@ -60,6 +69,7 @@ struct table
   verdict apply(index_t index, const update_directories& x);
   verdict apply(index_t index, const report_disk& x);
   verdict apply(index_t index, const avoid_nodes& x);
+  verdict apply(index_t index, const report_stalled& x);
 
   using table_v2::query;
   overview query(get_overview) const;
@@ -70,22 +80,27 @@ struct table
 
   bool avoids(group_id group, server_id node) const;
 
+  bool is_stalled(group_id group, server_id node) const;
+
   bool runs_version_3 = false;
   std::map<server_id, incarnation_t> directories;
   /// Has only the nodes with a problem.
   std::map<server_id, std::string> disk_problems;
   /// Has only the groups that avoid a node.
   std::map<group_id, std::map<server_id, avoidance>> avoided;
+  /// Has only the groups with such voters; see `report_stalled`.
+  std::map<group_id, std::map<server_id, std::string>> stalled;
 
   /// Begins like the older versions, since all answer `whole_table`.
   template <class Archive>
   friend void fields(Archive& ar, table& x) {
     ar(x.records, x.load, x.last, x.is_upgraded, x.details, x.nodes, x.rules,
        x.group_size, x.plans, x.least_version, x.runs_version_3, x.directories,
-       x.disk_problems, x.avoided);
+       x.disk_problems, x.avoided, x.stalled);
   }
 
 private:
+  void forget(group_id group);
   void keep_size(const record& group, uint64_t copies);
   void stop_avoiding(server_id node);
 };

@@ -24,6 +24,8 @@ member_state judge_member(const table& state, const record& group,
   auto& machine = details.machine;
   if (machine.problem.starts_with(cannot_start_text))
     return member_state::cannot_start;
+  if (state.is_stalled(group.id, x.id))
+    return member_state::stalled;
   if (!machine.problem.empty())
     return machine.is_halted ? member_state::halted
                              : member_state::cannot_follow;
@@ -74,6 +76,9 @@ std::string describe_member(const table& state, const record& group,
     case member_state::cannot_follow:
       return fmt::format("at node {}, {}", node.value,
                          state.details_of(group.name, node).machine.problem);
+    case member_state::stalled:
+      return fmt::format("at node {}, {}", node.value,
+                         state.stalled.at(group.id).at(node));
     case member_state::learns:
       return fmt::format("the member at node {} has no vote", node.value);
     case member_state::works:

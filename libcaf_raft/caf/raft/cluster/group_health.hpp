@@ -20,6 +20,8 @@ enum class member_state : uint8_t {
   /// The disk of its node is full or stuck.
   cannot_store,
   cannot_start,
+  /// It lacks entries, and its leader has found that it does not catch up.
+  stalled,
   // The remaining members store entries, and their votes count.
   halted,
   /// Its program lacks the version of the group.

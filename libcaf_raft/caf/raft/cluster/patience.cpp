@@ -12,6 +12,7 @@ namespace {
 
 // In seconds, or in election timeouts if these are longer.
 constexpr int stuck_disk_after = 10;
+constexpr int stalled_voter_after = 10;
 constexpr int stuck_move_after = 30;
 constexpr int next_try_after = 120;
 
@@ -45,6 +46,16 @@ std::pair<index_t, uint64_t> progress_of(const status& leader, server_id id) {
     if (x.to == id)
       result.second = x.stored;
   return result;
+}
+
+std::string why_stalled(const status& leader, server_id id) {
+  auto needs_snapshot = std::ranges::count(leader.symptoms.snapshots_sent, id,
+                                           &snapshot_transfer::to)
+                        > 0;
+  return fmt::format(
+    "the member does not store the {} that it needs: check its "
+    "disk space, and its connection to node {}",
+    needs_snapshot ? "snapshot" : "entries", leader.id.value);
 }
 
 } // namespace
@@ -98,6 +109,45 @@ avoid_nodes progress_watch::look(const table& state, const record& group,
     result.begun.push_back({group.name, group.id, id, std::move(reason)});
   }
   return result;
+}
+
+// -- stall_watch --------------------------------------------------------------
+
+stall_watch::stall_watch(const options& cfg)
+  : patience_(stretched(stalled_voter_after, cfg.groups.election_timeout)) {
+  // nop
+}
+
+std::optional<report_stalled>
+stall_watch::look(const table& state, const record& group, const status& own,
+                  time_point now) {
+  auto before = std::exchange(marks_, {});
+  auto expected
+    = std::exchange(expected_, std::nullopt).value_or(own.last_index);
+  if (own.role != role_name::leader || !state.runs_version_3)
+    return std::nullopt;
+  expected_ = own.last_index;
+  report_stalled result{group.name, group.id};
+  auto known = state.stalled.contains(group.id) ? state.stalled.at(group.id)
+                                                : result.voters;
+  auto health = judge_group(state, group);
+  for (auto& peer : own.peers) {
+    auto id = peer.id;
+    if (!core::is_voter(group.members, id) || peer.match_index >= expected)
+      continue;
+    // Progress does not clear it: each new attempt at a snapshot may store a few chunks.
+    if (known.contains(id))
+      result.voters[id] = known.at(id);
+    // A fault of a whole node is known already, and must not cost a report for each group.
+    if (health.members.at(id) <= member_state::stalled)
+      continue;
+    auto& x = marks_[id] = {progress_of(own, id), now};
+    if (before.contains(id) && x.best <= before.at(id).best)
+      x = before.at(id);
+    if (now - x.since >= patience_)
+      result.voters[id] = why_stalled(own, id);
+  }
+  return result.voters == known ? std::nullopt : std::optional{result};
 }
 
 // -- fault_watch --------------------------------------------------------------

@@ -12,6 +12,13 @@ namespace caf::raft::in_catalog {
 /// @param own The status of its member of the catalog.
 std::string disk_problem_of(const status& own);
 
+/// The furthest that a member has got, and since when it has got no further.
+struct progress_mark {
+  /// The last entry of the member, and the chunks of a snapshot that it has stored.
+  std::pair<index_t, uint64_t> best;
+  time_point since;
+};
+
 /// Finds the new members of one group that make no progress. Only its leader sees that.
 class progress_watch {
 public:
@@ -26,14 +33,32 @@ public:
                    time_point now);
 
 private:
-  struct mark {
-    /// The last entry of the member, and the chunks of a snapshot that it has stored.
-    std::pair<index_t, uint64_t> best;
-    time_point since;
-  };
-
   timespan patience_;
-  std::map<server_id, mark> marks_;
+  std::map<server_id, progress_mark> marks_;
+};
+
+/// Finds the voters of one group that do not catch up although their nodes are up. It goes
+/// by what they acknowledge, so the cause does not matter: a disk without room for the
+/// snapshot, a broken link to the leader, a member that hangs.
+class stall_watch {
+public:
+  explicit stall_watch(const options& cfg);
+
+  /// Returns the report that is due; none if the table has just that.
+  /// @param own The status of this node's member. Only a leader reports.
+  std::optional<report_stalled> look(const table& state, const record& group,
+                                     const status& own, time_point now);
+
+  /// Returns whether a voter was behind at the last look, so that another one is needed.
+  bool is_waiting() const {
+    return !marks_.empty();
+  }
+
+private:
+  timespan patience_;
+  /// The end of the leader's log at the last look. Under load, no voter has the present end.
+  std::optional<index_t> expected_;
+  std::map<server_id, progress_mark> marks_;
 };
 
 /// Finds the members of all groups that stay broken, and the nodes that deserve another try.

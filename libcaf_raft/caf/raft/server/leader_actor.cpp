@@ -413,6 +413,8 @@ void leader_state::on_heartbeat_due() {
                   && core::node_heartbeats_suffice(leader_, setup_.connected,
                                                    cfg());
   falls_asleep_ = is_quiet && core::is_idle(leader_);
+  if (env_.catalog)
+    tell_catalog_of_lag(time);
   // A busy group needs few rounds, to measure distances and find stalled followers.
   auto since = time - asked_all_at_;
   auto skips = env_.limit.is_one_of_many()
@@ -423,6 +425,25 @@ void leader_state::on_heartbeat_due() {
   changed_ = {.commit = true, .reads = true, .log = true};
   may_compact_ = true;
   has_timer_ = false;
+}
+
+/// Has the catalog look at this group when a follower stays behind. If the catalog asked
+/// all its leaders regularly, it would wake the groups that sleep.
+void leader_state::tell_catalog_of_lag(time_point time) {
+  // A node that is down lags in all its groups, and for long.
+  constexpr int timeouts_until_repeated = 5;
+  auto is_last_chance = falls_asleep_ && !lag_check_.has_told;
+  if (time < lag_check_.next && !is_last_chance)
+    return;
+  auto end = leader_.state.log.last_index();
+  auto expected = falls_asleep_ ? end : lag_check_.log_end;
+  auto lags = std::ranges::any_of(leader_.peers, [expected](auto& x) {
+    return x.second.progress.match_index() < expected;
+  });
+  auto pause = (lags ? timeouts_until_repeated : 1) * cfg().election_timeout;
+  lag_check_ = {end, lags, time + pause};
+  if (lags)
+    post(self_, env_.catalog, machine_changed{env_.group});
 }
 
 // -- other events -------------------------------------------------------------

@@ -103,6 +103,7 @@ private:
   // -- heartbeats and reads ---------------------------------------------------
 
   void on_heartbeat_due();
+  void tell_catalog_of_lag(time_point time);
   void ask_for_reads();
   void heartbeat_round();
   void send_heartbeat(const core::peer_record& peer);
@@ -175,6 +176,15 @@ private:
   /// If the disk is full or stuck, do not try to transfer leadership again
   /// before this time.
   time_point next_step_aside_;
+
+  /// The last run of `tell_catalog_of_lag`.
+  struct lag_check {
+    index_t log_end{};
+    bool has_told = false;
+    time_point next{};
+  };
+
+  lag_check lag_check_;
 };
 
 } // namespace caf::raft
