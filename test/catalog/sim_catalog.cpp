@@ -539,6 +539,34 @@ TEST_CASE_FIXTURE(with_group, "a full disk is named until it has space again") {
   CHECK(problem() == "");
 }
 
+TEST_CASE("a node with a full disk drops the groups that it no longer has") {
+  std::map<group_id, int> drops;
+  with_group it{{.on_drop = [&](group_id x) { ++drops[x]; }}};
+  it.lead_catalog_at_node_5();
+  it.sim.fill_disk(server_id{1}, 0);
+  auto brief = it.call(2, create{"brief", ids({1, 2, 3})})->id;
+  it.call(2, in_catalog::remove{"brief"}).value();
+  SUBCASE("it is removed") {
+    it.call(2, in_catalog::remove{"a"}).value();
+  }
+  SUBCASE("it is removed while the node is down") {
+    it.crash({1});
+    it.call(2, in_catalog::remove{"a"}).value();
+    it.sim.start_all();
+  }
+  SUBCASE("it moves away") {
+    it.move_to({2, 3, 4});
+  }
+  it.sim.run_for(20s);
+  CHECK(!it.sim.disk(server_id{1}).groups().contains(it.id));
+  // The commands that the node has missed must not take effect once more.
+  auto before = drops[brief];
+  it.sim.clear_disk(server_id{1});
+  it.sim.run_for(10s);
+  CHECK(drops[brief] == before);
+  it.check_disks();
+}
+
 TEST_CASE(
   "a member without room for its snapshot is named until it has caught up") {
   with_group it{

@@ -103,6 +103,10 @@ public:
 
   /// The first state, or one that replaces commands that this node has missed.
   void on(table& msg) {
+    // After a full disk, the own member is behind the table that was fetched. Going back
+    // would start members again whose data is gone.
+    if (msg.last < state.last)
+      return;
     state = std::move(msg);
     members_.follow_all();
     look_at_machines();
@@ -112,6 +116,8 @@ public:
   }
 
   void on(const applied_command& msg) {
+    if (msg.entry.index() <= state.last)
+      return;
     std::map<group_id, std::string> changed{{state.node_at(me()).reserved, {}}};
     auto least_version = state.least_version;
     visit_command<table>(msg, [&](const auto& x) {
@@ -194,7 +200,7 @@ private:
   local_members members_{*this};
   member_duties duties_{*this, members_};
   placement_job placement_{*this};
-  disk_reporter disk_{*this};
+  disk_reporter disk_{*this, [this](table& x) { on(x); }};
   group_restorer restorer_{*this, members_};
 };
 

@@ -12,6 +12,9 @@ task<> disk_reporter::run() {
   auto me = catalog_.node.actors.me;
   auto& listed = catalog_.state.disk_problems;
   std::string reported;
+  // A table with thousands of groups has megabytes.
+  constexpr int looks_for_a_fetch = 3;
+  uint64_t looks_with_problem = 0;
   for (;;) {
     co_await in_actor::sleep_for(self,
                                  catalog_.node.cfg.catalog.election_timeout);
@@ -19,21 +22,37 @@ task<> disk_reporter::run() {
     if (!own || !own->members.value)
       continue;
     report_disk report{me.id, me.incarnation, disk_problem_of(*own)};
+    auto has_problem = !report.problem.empty();
+    if (has_problem && ++looks_with_problem % looks_for_a_fetch == 0)
+      co_await fetch_table(own->members.value);
     // The catalog may have the report of an earlier run.
     if (report.problem == reported
         && (!reported.empty() || !listed.contains(me.id)))
       continue;
-    auto is_taken = co_await send(report, own->members.value);
-    if (is_taken)
+    auto answer = co_await ask<verdict>(report, own->members.value,
+                                        has_problem);
+    if (answer && answer->code == errc::none)
       reported = report.problem;
   }
 }
 
-task<bool> disk_reporter::send(report_disk x, configuration_ptr nodes) {
+/// The read is linearizable, so it may also be the first state of the copy.
+task<> disk_reporter::fetch_table(configuration_ptr nodes) {
+  auto last = co_await ask<uint64_t>(last_command{}, nodes, true);
+  if (!last || *last <= catalog_.state.last.value)
+    co_return;
+  auto whole = co_await ask<table>(whole_table{}, nodes, true);
+  if (whole && whole->last > catalog_.state.last)
+    on_table_(*whole);
+}
+
+template <class Answer, class Request>
+task<result_of<Answer>>
+disk_reporter::ask(Request x, configuration_ptr nodes, bool avoids_own) {
   std::vector<std::string> addresses;
   addresses.reserve(nodes->members.size());
   for (auto& y : nodes->members)
-    if (y.id != x.node || x.problem.empty())
+    if (y.id != catalog_.me() || !avoids_own)
       addresses.push_back(relay_address(y.id));
   auto& sys = self->system();
   client_ = spawn_remote_client(sys, io_thread_if_any(sys),
@@ -48,7 +67,7 @@ task<bool> disk_reporter::send(report_disk x, configuration_ptr nodes) {
     result = co_await in_actor::request(others, x);
   }
   post(self, std::exchange(client_, nullptr), close_client{});
-  co_return result && result->code == errc::none;
+  co_return result;
 }
 
 } // namespace caf::raft::in_catalog

@@ -7,11 +7,16 @@ namespace caf::raft::in_catalog {
 /// Tells the catalog when the disk of this node takes no writes, and when it does again.
 /// This node's member of the catalog has that disk, too. So the report goes through the
 /// other nodes, and does not wait for the copy.
+///
+/// Meanwhile it also fetches the table from them. Otherwise the node would never hear that
+/// a group was removed or has moved away, which is what frees its disk.
 class disk_reporter {
 public:
-  explicit disk_reporter(catalog_copy& catalog)
+  /// @param on_table Gets each fetched table that is newer than the copy.
+  disk_reporter(catalog_copy& catalog, std::function<void(table&)> on_table)
     : self(catalog.self),
-      catalog_(catalog) {
+      catalog_(catalog),
+      on_table_(std::move(on_table)) {
     // nop
   }
 
@@ -26,11 +31,17 @@ public:
   scheduled_actor* self;
 
 private:
-  /// @returns Whether the catalog has taken it.
-  task<bool> send(report_disk x, configuration_ptr nodes);
+  task<> fetch_table(configuration_ptr nodes);
+
+  /// Sends a request to the catalog's group.
+  /// @param avoids_own Leaves out the member at this node.
+  template <class Answer, class Request>
+  task<result_of<Answer>>
+  ask(Request x, configuration_ptr nodes, bool avoids_own);
 
   catalog_copy& catalog_;
-  /// Set while a report is on its way.
+  std::function<void(table&)> on_table_;
+  /// Set while a request is on its way.
   remote_client_actor client_;
 };
 

@@ -214,6 +214,26 @@ private:
     return receipts_.size() - queue_.size();
   }
 
+  /// Moves the first write that deletes a group to the front of the queue, since it frees
+  /// the space for which the others wait. The group's earlier writes are discarded.
+  /// @returns False if there is none.
+  bool advance_drop() {
+    auto drop = std::ranges::find_if(queue_, &log_write::drops);
+    if (drop == queue_.end())
+      return false;
+    auto first = std::ssize(receipts_) - std::ssize(queue_);
+    auto passed = drop - queue_.begin();
+    auto own = receipts_.begin() + first + passed;
+    std::rotate(queue_.begin(), drop, drop + 1);
+    std::rotate(own - passed, own, own + 1);
+    for (auto i = passed; i > 0; --i)
+      if (auto x = queue_.begin() + i; x->group == queue_.front().group) {
+        queue_.erase(x);
+        receipts_.erase(receipts_.begin() + first + i);
+      }
+    return true;
+  }
+
   /// Commits the queued writes up to the first change between small and large
   /// commands, since no small write should wait for the bytes of a large one.
   /// @returns Whether a batch was committed.
@@ -221,10 +241,13 @@ private:
     if (failed_ || queue_.empty())
       return false;
     auto space = store_->free_space();
+    auto only_drops = is_blocked_ && advance_drop();
     auto is_large = has_large_command(queue_.front());
     auto end = std::find_if(queue_.begin(), queue_.end(), [&](auto& x) {
       return has_large_command(x) != is_large;
     });
+    if (only_drops)
+      end = queue_.begin() + 1;
     std::span batch{queue_.begin(), end};
     // Without the journal, a small commit would become durable only with this one.
     if (is_large && !newest_is_large_)
