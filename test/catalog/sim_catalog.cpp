@@ -807,6 +807,29 @@ TEST_CASE(
   CHECK(*other.use(1, "a", total{}) == 3);
 }
 
+TEST_CASE_FIXTURE(with_group,
+                  "a backup begins before its first group answers") {
+  scratch_directory home;
+  lead_catalog_at_node_5();
+  separate(1, {2, 3});
+  separate(2, {3});
+  sim.at(sim.now() + 1s, [this] { crash({4}); });
+  CHECK(!all.save(server_id{4}, home.path + "/backup"));
+  CHECK(std::filesystem::file_size(home.path + "/backup") > 0);
+}
+
+TEST_CASE("a backup does not wait for a group in which no member runs") {
+  scratch_directory home;
+  with_ailing_node it;
+  it.factory_throws = true;
+  it.call(1, create{"b", ids({1})}).value();
+  it.settle();
+  auto begin = it.sim.now();
+  auto saved = *it.all.save(server_id{2}, home.path + "/backup");
+  CHECK(saved.at(1).problem.ends_with("cannot open its files"));
+  CHECK(it.sim.now() - begin < 1s);
+}
+
 TEST_CASE("a restore that is cut short leaves the old group or the new one") {
   scratch_directory home;
   auto path = home.path + "/backup";

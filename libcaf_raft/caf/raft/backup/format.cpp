@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
+#include <utility>
 
 namespace caf::raft::in_backup {
 
@@ -74,8 +75,13 @@ result_of<part> decode(std::string_view record) {
   return result;
 }
 
+std::string writer::begin() {
+  return std::string{std::exchange(has_begun_, true) ? "" : first_line};
+}
+
 std::string writer::add(const part& x) {
-  return count_++ == 0 ? std::string{first_line} + encode(x) : encode(x);
+  ++count_;
+  return begin() + encode(x);
 }
 
 std::string writer::finish() {

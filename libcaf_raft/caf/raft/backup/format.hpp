@@ -45,11 +45,15 @@ result_of<part> decode(std::string_view record);
 /// Returns the bytes of a backup, piece by piece.
 class writer {
 public:
+  /// Returns the first line, unless it was returned before. `add` calls it, too.
+  std::string begin();
+
   std::string add(const part& x);
 
   std::string finish();
 
 private:
+  bool has_begun_ = false;
   uint64_t count_ = 0;
 };
 

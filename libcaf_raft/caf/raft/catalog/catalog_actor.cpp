@@ -191,6 +191,8 @@ private:
           state.group_size > 0 && !health.has_data)
         saved.problem = "it has no majority: "
                         + describe_group(state, x, health);
+      else if (state.group_size > 0 && !health.may_have_state())
+        saved.problem = describe_group(state, x, health);
       result.all.emplace_back(saved, members_.handles_of(x).client);
     }
     co_return result;

@@ -54,6 +54,15 @@ struct group_health {
     return i != members.end() && i->second == x;
   }
 
+  /// Returns whether any member may have a state machine that runs.
+  bool may_have_state() const {
+    return std::ranges::any_of(members, [](auto& x) {
+      return x.second >= member_state::learns
+             || x.second == member_state::cannot_store
+             || x.second == member_state::stalled;
+    });
+  }
+
   /// Returns whether a new member could get the state from one that works.
   bool can_heal() const {
     return can_commit && copies > 0;

@@ -76,6 +76,8 @@ private:
     for (auto& x : local_)
       if (!catalog_ || x.id < in_catalog::own_group)
         sources->all.emplace_back(saved_group{.id = x.id}, x.member);
+    // Clients limit the time until the first byte, and the first group may take minutes.
+    pass_on(file_.begin());
     for (auto& x : sources->all) {
       auto ok = co_await save_or_name(x.first, x.second);
       if (!ok)
@@ -136,7 +138,10 @@ private:
   void write(const part& x) {
     ++parts_;
     last_progress_ = now(self);
-    auto piece = file_.add(x);
+    pass_on(file_.add(x));
+  }
+
+  void pass_on(std::string_view piece) {
     std::lock_guard guard{to_->mutex};
     to_->unread += piece;
     to_->changed.notify_all();
