@@ -12,14 +12,15 @@ user_source::search_result
 server_facts::find_user(std::string_view token,
                         std::string_view certified_name) const {
   auto session = parse_session_token(token);
+  // Such a client is right if the users were disabled meanwhile.
   if (!session
       && (!token.empty() || certified_name.empty() || !logins.by_certificate))
-    return {};
+    return {.is_too_early = !tokens && has_users() && doubts_users()};
   auto users = changes ? changes->users() : nullptr;
   if (!users)
-    return {};
+    return {.is_too_early = doubts_users()};
   auto is_too_early
-    = !has_caught_up
+    = doubts_users()
       || (session
           && session->entry > users->revision()
           // A restore loses sessions, and jumps beyond their entries.

@@ -71,7 +71,7 @@ struct server_facts final : user_source {
   std::function<raft::wall_time()> wall_clock = std::chrono::system_clock::now;
 
   bool has_users() const override {
-    return (had_users && !has_caught_up) || (changes && changes->needs_users());
+    return (had_users && !knows_users()) || (changes && changes->needs_users());
   }
 
   search_result find_user(std::string_view token,
@@ -85,6 +85,12 @@ struct server_facts final : user_source {
   /// Until then, its copy may lack the users, or have rights that were revoked long ago.
   bool knows_users() const {
     return has_caught_up || has_passed_barrier;
+  }
+
+  /// Whether this member has reason to think that it has missed changes of the users. It
+  /// then tells no client that its credentials are wrong or missing.
+  bool doubts_users() const {
+    return !knows_users() || !has_leader;
   }
 
   /// Whether this member can tell the rights of a client. Those of a token from the file do

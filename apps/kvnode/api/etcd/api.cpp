@@ -219,7 +219,11 @@ checked_token check_caller(const server_facts& facts, const method& wanted,
                     || (result.token && result.token->user != 0);
   auto is_unknown = !facts.can_judge(result.token.get())
                     && !is_for_probes(wanted);
-  if (allowed.is_too_early || (may_change && is_unknown)
+  // A session that is newer than our copy shows that users were enabled meanwhile.
+  auto is_ahead = !facts.needs_token() && !is_for_probes(wanted)
+                  && parse_session_token(token)
+                  && facts.find_user(token, {}).is_too_early;
+  if (allowed.is_too_early || is_ahead || (may_change && is_unknown)
       || (may_change
           && (wanted.shape == of_cluster || wanted.shape == of_users)))
     result.again = [&facts, &wanted, is_json, token = std::string{token},

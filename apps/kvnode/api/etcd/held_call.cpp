@@ -45,7 +45,8 @@ public:
     held_bytes_ += sizeof(std::string) + bytes.size();
     // Anybody can make up a session that is unknown so far.
     if (held_bytes_ > guaranteed_bytes && is_from_stranger())
-      refuse(invalid_token());
+      refuse(start_.facts.doubts_users() ? error_of(raft::errc::no_leader)
+                                         : invalid_token());
     else if (messages_.size() == 1)
       begin_to_wait();
     else if (held_bytes_ > max_held_bytes)
@@ -103,10 +104,10 @@ private:
       return start_.channel.set_alarm(pause);
     start_.channel.ask(raft::request_kind::barrier, {}, {},
                        [this](const raft::outcome& x) {
-                         if (x.code == raft::errc::none)
-                           go_on();
-                         else
-                           refuse(error_of(x.code, x.text));
+                         if (x.code != raft::errc::none)
+                           return refuse(error_of(x.code, x.text));
+                         start_.facts.has_passed_barrier = true;
+                         go_on();
                        });
   }
 

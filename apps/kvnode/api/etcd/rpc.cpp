@@ -249,6 +249,11 @@ void rpc::send(admitted_request request, receiver then) {
       return send(std::move(*again), std::move(then));
     if (x.code != raft::errc::none)
       return fail(error_of(x.code, x.text));
+    // Clients answer `user_needed` with a login, but these need none.
+    if (x.result.error == store_error::user_needed
+        && (start_.token || start_.facts.logins.by_certificate))
+      return fail({grpc_code::unavailable,
+                   "this member had not heard that users are enabled"});
     if (then)
       then(x.result);
   };

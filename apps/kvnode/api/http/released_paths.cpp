@@ -88,7 +88,8 @@ plan change_member(const kv_request& x) {
   auto result
     = with_version_of(x, id, [=, &facts = x.facts](version_t current) -> plan {
         if (!keeps_role(token ? &*token : nullptr, facts.changes.get()))
-          return store_refusal(store_error::session_ended);
+          return store_refusal(token ? store_error::session_ended
+                                     : store_error::user_needed);
         if (!current)
           return todo;
         return error_answer(

@@ -36,6 +36,10 @@ http_answer store_refusal(store_error why) {
     case store_error::denied:
       return error_answer(403, "forbidden", text);
     case store_error::user_needed:
+      // This member has let the request pass without a look at its credentials.
+      return error_answer(503, "catching_up",
+                          "this member had not heard that users are enabled; "
+                          "nothing was done. Repeat the request");
     case store_error::session_ended:
       return unauthorized(text);
     case store_error::no_space:

@@ -35,6 +35,8 @@ struct users_fixture : api_fixture {
     as_root("auth/enable", "");
     root = log_in("root");
     token = log_in("ann");
+    // Tests stand in for a restart by clearing `has_caught_up`.
+    facts->has_passed_barrier = false;
   }
 
   void as_root(std::string_view path, std::string_view body) {
@@ -104,7 +106,7 @@ TEST_CASE_FIXTURE(users_fixture,
   history->takes_senders = true;
   facts->changes = history;
   token.clear();
-  CHECK(use("a") == "400 400 401 401");
+  CHECK(use("a") == "400 400 503 503");
   for (const auto* path : {"auth/disable", "kv/compaction", "lease/grant"})
     CHECK(post(path, "") == expanded("400 !3 user name is empty"));
 }
@@ -437,7 +439,8 @@ TEST_CASE_FIXTURE(unknowing_fixture,
     running = todo.open(*channel);
     running->on_message({});
     channel->settle();
-    CHECK(channel->status == 401);
+    CHECK(channel->status == 503);
+    CHECK(send(request).starts_with("401"));
   }
   SUBCASE("and is served if there are none") {
     CHECK(send(request).starts_with("200"));
@@ -487,4 +490,45 @@ TEST_CASE_FIXTURE(unknowing_fixture,
   CHECK(op_of({.user = "ann"}) == "hidden");
   facts->changes = store.content;
   CHECK(op_of({.user = "ann"}) == "put");
+}
+
+TEST_CASE_FIXTURE(
+  users_fixture,
+  "a member that has missed auth enable lets right clients try again") {
+  direct_store old;
+  old.store.enter_version(3);
+  facts->changes = old.content;
+  SUBCASE("with a session") {
+    CHECK(get("/kv/a").starts_with("503"));
+    failure = raft::errc::no_leader;
+    post("kv/put", R"({"key":"YQ=="})");
+    CHECK(std::get<ask_machine>(channel->requests.at(0)).kind
+          == raft::request_kind::barrier);
+    failure = raft::errc::none;
+  }
+  SUBCASE("with a token of the file") {
+    require_tokens({{"all", token_role::admin}});
+    token = "Bearer all";
+    CHECK(use("a") == "503 503 503 503");
+  }
+  facts->changes = store.content;
+  CHECK(use("a") == allowed);
+}
+
+TEST_CASE_FIXTURE(
+  users_fixture, "a member that may have missed auth disable demands no user") {
+  token.clear();
+  failure = raft::errc::no_leader;
+  SUBCASE("it is cut off") {
+    facts->has_leader = false;
+    CHECK(use("a") == "503 503 503 503");
+  }
+  SUBCASE("it has started again") {
+    facts->had_users = true;
+    facts->has_caught_up = false;
+    CHECK(use("a") == "503 503 503 503");
+    failure = raft::errc::none;
+    as_root("auth/disable", "");
+    CHECK(use("a") == allowed);
+  }
 }
