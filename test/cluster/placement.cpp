@@ -554,3 +554,15 @@ TEST_CASE("a member that stays broken is replaced if another one works") {
     CHECK(it.state.avoided.empty());
   }
 }
+
+TEST_CASE(
+  "no entry is skipped that a member with a full disk may have applied") {
+  for (auto [faults, expected] :
+       {std::pair{"hhh", errc::none}, {"hhf", errc::rejected}}) {
+    placed it;
+    it.create("123");
+    it.break_members(faults);
+    in_catalog::mend_group request{"0", {term_t{1}, index_t{9}}};
+    CHECK(it.state.apply(++it.last, request).code == expected);
+  }
+}

@@ -133,3 +133,26 @@ TEST_CASE("the status counts the bytes and the failures of each connection") {
   sim.run_for(10s);
   CHECK(traffic(leader, other).failures > before.failures + 2);
 }
+
+TEST_CASE("a member has trouble while it cannot store the leader's snapshot") {
+  auto cfg = seeded(1);
+  cfg.group.snapshot_keep_entries = 0;
+  sim_cluster sim{cfg};
+  server_id late{start_and_elect(sim).value % 3 + 1};
+  sim.crash(late, crash_kind::process);
+  sim.run_for(3s);
+  // Each leader writes an entry.
+  for (auto i = 0; i < 3; ++i) {
+    sim.transfer(elected(sim), group_id{1}, {}, 2s, [](auto&) {});
+    sim.run_for(2s);
+  }
+  sim.snapshot(elected(sim), group_id{1}, 2s, [](auto&) {});
+  sim.run_for(3s);
+  sim.disk(late).snapshots().fill();
+  sim.start(late);
+  sim.run_for(3s);
+  CHECK(status_at(sim, late).trouble.starts_with("the snapshot that"));
+  sim.clear_disk(late);
+  sim.run_for(15s);
+  CHECK(status_at(sim, late).trouble == "");
+}

@@ -60,21 +60,29 @@ public:
   }
 
   /// Gives a member a new directory.
-  void restore(server_id id, const std::string& value) {
+  /// @param is_alone The list of the restore has only this member.
+  void restore(server_id id, const std::string& value, bool is_alone = false) {
     std::filesystem::remove_all(directory(id));
     replayed_store saved;
     saved.store().apply(
       raft::index_t{5},
       encode(command{.key = "saved", .value = raft::as_bytes(value)}));
+    auto members = is_alone ? std::vector{sim_cluster::address(id)}
+                            : list(mistake::none, id);
     // The clocks of the machines differ.
     auto now = std::chrono::sys_days{2030y / 1 / 1} + sim.rng()() % 100 * 1s;
     REQUIRE(create_cluster(saved, {.data_dir = directory(id),
                                    .id = id,
-                                   .members = list(mistake::none, id),
+                                   .members = members,
                                    .now = now,
                                    .restored_from = raft::cluster_id{9},
                                    .keeps_revisions = meant_.as_etcd,
                                    .on_every_member = true}));
+  }
+
+  void copy_directory(server_id from, server_id to) const {
+    std::filesystem::copy(directory(from), directory(to),
+                          std::filesystem::copy_options::recursive);
   }
 
   void start(server_id id, mistake made = mistake::none) {
@@ -280,4 +288,12 @@ TEST_CASE("careless starts end in one cluster that has all its data") {
   MESSAGE(have_served, " of ", seeds.size(), " served among the mistakes");
   if (seeds.is_representative())
     CHECK(have_served > 0);
+}
+
+TEST_CASE("a copy of a restored directory does not start as another member") {
+  careless_start it{1, {.as_etcd = true}};
+  it.restore(server_id{1}, "yes", /* is_alone */ true);
+  it.copy_directory(server_id{1}, server_id{2});
+  CHECK_THROWS_WITH(it.start(server_id{2}),
+                    doctest::Contains("was written for another member"));
 }

@@ -492,3 +492,11 @@ TEST_CASE("a restriction that cannot take effect is refused by its name") {
     CHECK_MESSAGE(message.find(name) != std::string::npos, message);
   }
 }
+
+TEST_CASE("an http URL for routes does not open a port that requires TLS") {
+  CHECK(refused({"--tls-cert=a", "--tls-key=b",
+                 "--listen-clients=https://127.0.0.1:1",
+                 "--listen-http=http://127.0.0.1:1"})
+          .find("with another scheme")
+        != std::string::npos);
+}

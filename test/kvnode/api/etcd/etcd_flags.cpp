@@ -215,3 +215,12 @@ TEST_CASE("a member with http for peers also speaks TLS if it has the files") {
   std::ofstream{home.path + "/ca"} << made.authority;
   CHECK(std::ranges::count(options_for(flags), "--tls-peers=optional") == 1);
 }
+
+TEST_CASE("an empty key does not take back another one for the same flag") {
+  for (std::string empty : {"", "''"})
+    CHECK(from_file("client-transport-security: {trusted-ca-file: ca}\n"
+                    "trusted-ca-file: "
+                    + empty)
+            .get("trusted-ca-file")
+          == "ca");
+}

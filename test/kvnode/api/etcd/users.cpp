@@ -532,3 +532,15 @@ TEST_CASE_FIXTURE(
     CHECK(use("a") == allowed);
   }
 }
+
+TEST_CASE_FIXTURE(users_fixture,
+                  "the status shows no command to a user who may be deleted") {
+  // With a file of tokens alone, the member could judge all its clients.
+  require_tokens({{"all", token_role::admin}});
+  auto payload = encode_request(transaction{.success = {put_key{"a", "1"}}},
+                                {});
+  auto view = careful_viewer(facts);
+  CHECK(view(payload, 100).at("op").get<std::string>() == "put");
+  facts->has_caught_up = false;
+  CHECK(view(payload, 100).at("op").get<std::string>() == "hidden");
+}
