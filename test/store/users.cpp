@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <deque>
+#include <list>
 
 using namespace kvnode;
 using namespace kvnode::testing;
@@ -205,6 +206,125 @@ void run(uint64_t seed, tally& seen) {
     cluster.sim.run_until([&] { return clients.front().successes > 0; }, 120s));
 }
 
+/// Switches the users off and on, each time while a member is down, and questions that
+/// member from the moment of its start.
+class missed_switches {
+public:
+  missed_switches(uint64_t seed, tally& seen)
+    : cluster_(seed, {}, seen, {.compares_states = false}) {
+    cluster_.sim.start_all();
+    members_ = cluster_.running_voters();
+    cluster_.sim.run_for(5s);
+    insist("POST /v3/auth/user/add", root_login);
+    insist("POST /v3/auth/user/grant", R"({"user":"root","role":"root"})");
+    insist("PUT /kv/a", "secret");
+  }
+
+  void run_round() {
+    auto& sim = cluster_.sim;
+    if (members_.size() < 3)
+      return;
+    std::swap(members_.back(), members_[cluster_.draw(members_.size())]);
+    auto late = members_.back();
+    // Without a snapshot, its store is empty until it has a leader.
+    if (cluster_.draw(2) == 0)
+      sim.snapshot(late, only_group, 1s, [](auto&) {});
+    sim.run_for(1s);
+    sim.crash(late, raft::testing::crash_kind::process);
+    sim.run_for(5s);
+    are_enabled_ = !are_enabled_;
+    insist(are_enabled_ ? "POST /v3/auth/enable" : "POST /v3/auth/disable",
+           "{}");
+    session_.clear();
+    if (are_enabled_)
+      session_ = token_in(insist("POST /v3/auth/authenticate", root_login));
+    for (auto other : members_)
+      if (other != late)
+        sim.network().cut(other, late);
+    sim.start(late);
+    for (auto turns = cluster_.draw(300); turns > 0; --turns)
+      question(late);
+    sim.network().mend_all();
+    served_ = 0;
+    for (auto turns = 0; turns < 3000 && served_ < 20; ++turns)
+      question(late);
+    CHECK(served_ >= 20);
+    while (!open_.empty())
+      turn();
+  }
+
+private:
+  static constexpr auto root_login = R"({"name":"root","password":"p"})";
+
+  struct open_call {
+    std::unique_ptr<client_call> call;
+    std::string_view target;
+    bool has_right = false;
+  };
+
+  std::string insist(std::string_view target, std::string_view body) {
+    for (auto attempts = 0;; ++attempts) {
+      client_call x{fronts_, members_.front(), session_, target, body};
+      for (; !x.has_ended(); x.read())
+        turn();
+      if (x.status() / 100 == 2)
+        return x.body();
+      REQUIRE_MESSAGE(attempts < 100, x.body());
+    }
+  }
+
+  void question(raft::server_id at) {
+    constexpr std::pair<std::string_view, std::string_view> all[]
+      = {{"GET /kv/a", ""},
+         {"GET /kv/a?consistency=at-least:1", ""},
+         {"PUT /kv/b", "x"},
+         {"POST /v3/kv/put", R"({"key":"Yg=="})"},
+         {"POST /v3/kv/range", R"({"key":"YQ==","serializable":true})"},
+         {"POST /v3/auth/user/list", "{}"}};
+    if (cluster_.draw(3) == 0) {
+      auto [target, body] = all[cluster_.draw(std::size(all))];
+      auto token = cluster_.draw(2) == 0 ? session_ : "";
+      open_.push_back(
+        {std::make_unique<client_call>(fronts_, at, token, target, body),
+         target, token == session_});
+    }
+    turn();
+  }
+
+  void turn() {
+    cluster_.sim.run_for(10ms);
+    fronts_.turn();
+    std::erase_if(open_, [this](const open_call& x) {
+      x.call->read();
+      if (x.call->has_ended())
+        judge(x);
+      return x.call->has_ended();
+    });
+  }
+
+  /// A member may put anybody off, but its final answers must be right.
+  void judge(const open_call& x) {
+    auto status = x.call->status();
+    auto is_served = status / 100 == 2;
+    served_ += is_served ? 1 : 0;
+    if (status >= 500)
+      ++cluster_.seen["client put off"];
+    else if (is_served != x.has_right)
+      cluster_.complain(fmt::format(
+        "{} gets {} for {}: {}", x.has_right ? "a right client" : "a stranger",
+        status, x.target, x.call->body()));
+  }
+
+  store_cluster cluster_;
+  sim_fronts fronts_{cluster_, size_t{16} << 20, /* has_tokens */ false};
+  std::vector<raft::server_id> members_;
+  std::list<open_call> open_;
+  bool are_enabled_ = false;
+  /// That of root; empty while users are disabled.
+  std::string session_;
+  size_t served_ = 0;
+};
+
 } // namespace
 
 TEST_CASE("no request is served by a right that was revoked before it began") {
@@ -245,4 +365,16 @@ TEST_CASE("a session lasts at all members for as long as it is used at one") {
   CHECK(post(members.back(), "user/list").first == 200);
   cluster.sim.run_for(5min + 5s);
   CHECK(post(members.back(), "user/list").first == 401);
+}
+
+TEST_CASE("a member that has missed a switch of the users misjudges nobody") {
+  seed_range seeds{"users", 6};
+  tally seen;
+  seeds.run([&](uint64_t seed) {
+    missed_switches it{seed, seen};
+    for (auto i = 0; i < 4; ++i)
+      it.run_round();
+  });
+  if (seeds.is_representative())
+    CHECK(seen["client put off"] > 0);
 }

@@ -40,7 +40,8 @@ token_list all_tokens() {
 /// Stands for `http_worker`.
 class sim_fronts::member final : private group_requests::owner {
 public:
-  member(store_cluster& cluster, raft::server_id id, size_t max_held_bytes)
+  member(store_cluster& cluster, raft::server_id id, size_t max_held_bytes,
+         bool has_tokens)
     : cluster(cluster),
       id(id),
       process(cluster.process(id)) {
@@ -51,7 +52,8 @@ public:
       return raft::wall_time{cluster.sim.now().time_since_epoch()};
     };
     facts->changes = content;
-    facts->tokens = std::make_shared<token_file>(all_tokens());
+    if (has_tokens)
+      facts->tokens = std::make_shared<token_file>(all_tokens());
     facts->progress_interval = std::chrono::seconds(1);
     cfg.open_grpc = etcd::grpc_methods(facts);
     cfg.routes.gateway = etcd::gateway_routes(facts);
@@ -345,9 +347,11 @@ void sim_fronts::member::check_memory() {
                   id.value, unread, limit));
 }
 
-sim_fronts::sim_fronts(store_cluster& cluster, size_t max_held_bytes)
+sim_fronts::sim_fronts(store_cluster& cluster, size_t max_held_bytes,
+                       bool has_tokens)
   : cluster_(cluster),
-    max_held_bytes_(max_held_bytes) {
+    max_held_bytes_(max_held_bytes),
+    has_tokens_(has_tokens) {
   // nop
 }
 
@@ -355,10 +359,15 @@ sim_fronts::~sim_fronts() = default;
 
 sim_fronts::member* sim_fronts::find(raft::server_id id) {
   auto& known = members_[id];
-  if (known && !known->is_running())
+  if (known && !known->is_running()) {
+    had_users_[id] = known->facts->has_users();
     known.reset();
-  if (!known && serves(cluster_, id))
-    known = std::make_unique<member>(cluster_, id, max_held_bytes_);
+  }
+  if (!known && serves(cluster_, id)) {
+    known = std::make_unique<member>(cluster_, id, max_held_bytes_,
+                                     has_tokens_);
+    known->facts->had_users = had_users_[id];
+  }
   return known.get();
 }
 

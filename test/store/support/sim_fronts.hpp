@@ -33,7 +33,9 @@ struct sim_socket {
 class sim_fronts {
 public:
   /// @param max_held_bytes As in `http_settings`.
-  sim_fronts(store_cluster& cluster, size_t max_held_bytes);
+  /// @param has_tokens Otherwise only users keep strangers out.
+  sim_fronts(store_cluster& cluster, size_t max_held_bytes,
+             bool has_tokens = true);
 
   ~sim_fronts();
 
@@ -58,6 +60,9 @@ private:
 
   store_cluster& cluster_;
   size_t max_held_bytes_;
+  bool has_tokens_;
+  /// Stands for the file `has-users` of each member.
+  std::map<raft::server_id, bool> had_users_;
   std::map<raft::server_id, std::unique_ptr<member>> members_;
 };
 
