@@ -5,6 +5,7 @@
 #include "caf/raft/restored_state.hpp"
 #include "caf/raft/testing/sim/memory_directory.hpp"
 #include "caf/raft/testing/sim_cluster.hpp"
+#include "fixtures/sim_fixture.hpp"
 #include "kvnode/commands/as_etcd.hpp"
 #include "kvnode/offline/new_cluster.hpp"
 #include "kvnode/offline/restored_start.hpp"
@@ -77,7 +78,7 @@ public:
                                    .now = now,
                                    .restored_from = raft::cluster_id{9},
                                    .keeps_revisions = meant_.as_etcd,
-                                   .on_every_member = true}));
+                                   .on_every_member = !is_alone}));
   }
 
   void copy_directory(server_id from, server_id to) const {
@@ -85,8 +86,14 @@ public:
                           std::filesystem::copy_options::recursive);
   }
 
-  void start(server_id id, mistake made = mistake::none) {
-    auto node = options_of(id, made).node;
+  /// Starts the kvnode at the address of `machine`.
+  /// @returns The member that it runs as.
+  server_id start(server_id machine, mistake made = mistake::none) {
+    auto node = options_of(machine, made).node;
+    offered.erase(machine);
+    // The real one replaces the process.
+    if (node.on_other_id)
+      node.on_other_id = [this, machine](server_id x) { offered[machine] = x; };
     offer_restored_state(node);
     if (node.restored) {
       // The simulated disk knows whether the member has joined.
@@ -94,8 +101,9 @@ public:
       state.on_joined = nullptr;
       node.restored = std::make_shared<const raft::restored_state>(state);
     }
-    sim.give_node_settings(id, node);
-    sim.start(id);
+    sim.give_node_settings(node.id, node);
+    sim.start(node.id);
+    return node.id;
   }
 
   /// Sends a write to a member, and notes what it acknowledges.
@@ -135,6 +143,8 @@ public:
 
   std::set<raft::cluster_id> clusters;
   std::vector<std::string> acknowledged;
+  /// The ids with which machines want to start again.
+  std::map<server_id, server_id> offered;
 
 private:
   static raft::testing::cluster_settings settings_of(uint64_t seed,
@@ -154,7 +164,7 @@ private:
 
   std::vector<std::string> list(mistake made, server_id own) const {
     std::vector<std::string> result;
-    for (auto id : sim.ids())
+    for (server_id id{1}; id.value <= meant_.members; ++id)
       result.push_back(sim_cluster::address(id));
     // Each typo is another one.
     if (made == mistake::typo_in_list)
@@ -175,11 +185,15 @@ private:
     for (size_t i = 0; i < addresses.size(); ++i)
       addresses[i] = fmt::format("m{}=http://{}", i + 1, addresses[i]);
     auto url = "http://" + sim_cluster::address(id);
+    auto next_id = offered.contains(id) ? to_string(offered.at(id)) : "";
+    auto variables = [&](std::string_view name) {
+      return name == "CAF_RAFT_OFFERED_ID" ? next_id.c_str() : nullptr;
+    };
     return options_as_etcd(
       {"--name", "m" + to_string(id), "--data-dir", directory(id),
        "--initial-cluster", fmt::format("{}", fmt::join(addresses, ",")),
        "--initial-advertise-peer-urls", url, "--listen-peer-urls", url},
-      {});
+      variables);
   }
 
   void on_acknowledged(server_id at, const std::string& key,
@@ -219,7 +233,8 @@ void disturb(careless_start& it, const intent& meant,
       it.restore(id, "of another day");
       wrongly_restored.insert(id);
     }
-    return it.start(id, made);
+    it.start(id, made);
+    return;
   }
   switch (draw(8)) {
     case 0:
@@ -279,6 +294,102 @@ bool run(uint64_t seed) {
   return has_served;
 }
 
+/// The last machine still runs etcd, while the others are started again and again.
+void run_beside_etcd(uint64_t seed) {
+  intent meant{.as_etcd = true, .is_restored = seed % 2 == 0};
+  careless_start it{seed, meant};
+  auto& sim = it.sim;
+  auto& net = sim.network();
+  constexpr server_id of_etcd{3};
+  // A firewall may let only one direction pass.
+  auto answers = seed / 2 % 2 == 0;
+  if (answers)
+    net.listen(sim_cluster::address(of_etcd), of_etcd, [&](auto towards) {
+      auto back = raft::testing::sim_network::other(towards);
+      net.send_bytes(back, raft::as_bytes("HTTP/1.1 400 Bad Request\r\n\r\n"));
+      net.close(back);
+      return raft::testing::stream_owner{};
+    });
+  for (auto id : sim.ids())
+    if (meant.is_restored)
+      it.restore(id, "yes");
+  // etcd calls its peers ten times a second.
+  for (auto i = 0; i < 300; ++i, sim.run_for(100ms))
+    for (auto id : {server_id{1}, server_id{2}}) {
+      if (!sim.is_up(id) && sim.rng()() % 10 == 0)
+        it.start(id);
+      else if (sim.is_up(id) && sim.rng()() % 150 == 0)
+        sim.crash(id, crash_kind::process);
+      if (!answers) {
+        auto call = net.open({of_etcd, {}}, sim_cluster::address(id));
+        net.send_bytes(
+          call, raft::as_bytes("GET /raft/stream/message/3 HTTP/1.1\r\n\r\n"));
+        net.close(call);
+      }
+      REQUIRE_MESSAGE(!sim.disk(id).cluster(), "a cluster begins beside etcd");
+    }
+  net.stop_listening(of_etcd);
+  for (auto id : sim.ids()) {
+    // As the members advise, only an empty cluster needs another start.
+    if (sim.is_up(id) && !meant.is_restored)
+      sim.crash(id, crash_kind::process);
+    if (!sim.is_up(id))
+      it.start(id);
+  }
+  REQUIRE(sim.run_until([&] { return it.do_all_vote(); }, 2min));
+  CHECK(it.read(of_etcd, "saved") == (meant.is_restored ? "yes" : ""));
+}
+
+/// Replaces member 5 by member 6 at the same address, unknown to member 1. The machine then
+/// starts empty with its old flags, and is called by both ids.
+void run_with_new_id(uint64_t seed) {
+  using raft::testing::change_at;
+  careless_start it{seed, {.members = 5, .as_etcd = true}};
+  auto& sim = it.sim;
+  constexpr server_id outdated{1};
+  constexpr server_id current{2};
+  constexpr server_id machine{5};
+  constexpr server_id successor{6};
+  for (auto id : sim.ids())
+    it.start(id);
+  REQUIRE(sim.run_until([&] { return it.do_all_vote(); }, 2min));
+  it.write(current);
+  sim.run_for(2s);
+  sim.crash(machine, crash_kind::process);
+  sim.wipe(machine);
+  for (auto id = current; id < machine; ++id) {
+    sim.network().cut(id, outdated);
+    sim.network().cut(outdated, id);
+  }
+  sim.run_for(10s);
+  REQUIRE(change_at(sim, current, {raft::change_kind::remove, {{machine, {}}}})
+          == raft::errc::none);
+  sim.add_member(successor);
+  sim.change(current, store_group,
+             {raft::change_kind::add,
+              {{successor, sim_cluster::address(machine)}}},
+             false, 10s, [](auto&) {});
+  sim.run_for(2s);
+  // The outdated member has the first word.
+  for (auto id = current; id < machine; ++id)
+    sim.pause(id);
+  sim.at(sim.now() + sim.rng()() % 8000 * 1ms, [&] {
+    for (auto id = current; id < machine; ++id)
+      sim.resume(id);
+  });
+  auto runs_as = it.start(machine);
+  for (auto i = 0; i < 600 && !sim.disk(successor).cluster(); ++i) {
+    if (it.offered.contains(machine) || (i < 100 && sim.rng()() % 50 == 0)) {
+      sim.crash(runs_as, crash_kind::process);
+      runs_as = it.start(machine);
+    }
+    sim.run_for(100ms);
+    REQUIRE_MESSAGE(!sim.disk(machine).cluster(), "a removed id is taken");
+  }
+  REQUIRE(sim.disk(successor).cluster() == sim.disk(current).cluster());
+  CHECK(it.read(successor, it.acknowledged.at(0)) == "written");
+}
+
 } // namespace
 
 TEST_CASE("careless starts end in one cluster that has all its data") {
@@ -296,4 +407,12 @@ TEST_CASE("a copy of a restored directory does not start as another member") {
   it.copy_directory(server_id{1}, server_id{2});
   CHECK_THROWS_WITH(it.start(server_id{2}),
                     doctest::Contains("was written for another member"));
+}
+
+TEST_CASE("no cluster begins while etcd runs at the address of a peer") {
+  seed_range{"starts", 8}.run(run_beside_etcd);
+}
+
+TEST_CASE("a machine ends with the id that its cluster has committed") {
+  seed_range{"starts", 8}.run(run_with_new_id);
 }
