@@ -118,9 +118,11 @@ public:
   void on(const applied_command& msg) {
     if (msg.entry.index() <= state.last)
       return;
+    // Any command may end the reservation, whose data then has to go.
     std::map<group_id, std::string> changed{{state.node_at(me()).reserved, {}}};
     auto least_version = state.least_version;
     visit_command<table>(msg, [&](const auto& x) {
+      // Before and after, since a command may give a name to another group.
       auto names = names_in(x);
       add_ids(changed, names);
       state.apply(msg.entry.index(), x);
@@ -172,6 +174,7 @@ private:
       duties_.on(machine_changed{x.id});
   }
 
+  /// Catches up first, so that a client finds the group that it has created at another node.
   task<result_of<caf::message>> open_group(std::string group) {
     auto ok = co_await catch_up();
     if (!ok)

@@ -9,6 +9,7 @@ task<result_of<done>> catalog_copy::catch_up() {
   if (!last)
     co_return last.error();
   if (*last > state.last.value) {
+    // Tasks resume only by responses, so `wake_waiting` sends one for this id.
     auto id = self->new_request_id(message_priority::normal);
     waiting_.emplace(*last, id.response_id());
     detail::response_of<done> reached{{.id = id}};

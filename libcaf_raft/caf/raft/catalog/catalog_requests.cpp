@@ -94,6 +94,7 @@ task<result_of<group_info>> catalog_requests::create_unless_listed(create x) {
   // Nodes that have just started tell their zones and versions within this time.
   constexpr auto pause = std::chrono::milliseconds(20);
   constexpr auto patient_attempts = 50;
+  // Applications create their groups at each start, which should not cost a write.
   find_group question{x.name};
   auto found = co_await in_actor::request(own, question);
   if (!found && found.error().code != errc::update_pending)
@@ -108,6 +109,7 @@ task<result_of<group_info>> catalog_requests::create_unless_listed(create x) {
   for (auto attempt = 0;; ++attempt) {
     command.can_wait = attempt < patient_attempts;
     auto result = co_await commit(command);
+    // Version 1 of the table knows only `add_record`.
     if (!result && result.error().code == errc::update_pending)
       result = co_await in_actor::request(own, *planned);
     if (result || result.error().code != errc::overloaded

@@ -11,6 +11,7 @@ disk_reporter::~disk_reporter() {
 task<> disk_reporter::run() {
   auto me = catalog_.node.actors.me;
   auto& listed = catalog_.state.disk_problems;
+  // The copy cannot tell whether a report has arrived: it lags while the disk is full.
   std::string reported;
   // A table with thousands of groups has megabytes.
   constexpr int looks_for_a_fetch = 3;

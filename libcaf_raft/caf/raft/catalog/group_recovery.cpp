@@ -37,6 +37,8 @@ public:
     co_return done{};
   }
 
+  /// Also takes the entries beyond the commit index: the lost majority may have
+  /// acknowledged them.
   task<result_of<done>> copy_log(group_actor from) {
     for (;;) {
       auto next = kept.last.index + 1;
@@ -192,6 +194,7 @@ task<result_of<done>> group_restorer::rebuild(record x, copied_member& from) {
   try {
     auto& skipped = catalog_.state.details_of(x.name).skipped;
     auto machine = make_machine();
+    // Stays set only if the replay throws. A shorter log would help with no other failure.
     from.has_failed = true;
     auto state = offline::replay(from, from.kept, std::move(machine), skipped);
     from.has_failed = false;

@@ -42,6 +42,8 @@ task<result_of<bool>> group_restorer::take(in_backup::part x, bool replace) {
   co_return true;
 }
 
+/// The state is stored under a new id, and one command then gives it the name. So a crash
+/// leaves either the old group or the whole new one.
 task<result_of<done>> group_restorer::reserve(std::string name,
                                               group_id replaces) {
   auto& node = catalog_.node.actors;

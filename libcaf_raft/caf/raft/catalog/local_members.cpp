@@ -43,6 +43,7 @@ local_members::local_members(catalog_copy& catalog)
               catalog.node.others.dial,
               catalog.node.types,
               {catalog.node.cfg.groups.request_timeout}}) {
+  // Groups may have left while the node was down. `follow_all` drops their data.
   for (auto id : catalog.node.stored)
     if (id > own_group)
       local(id);
@@ -57,11 +58,14 @@ void local_members::follow(group_id id, const std::string& name) {
   if (x == nullptr)
     handles_.close_removed(id);
   if (x == nullptr || core::find_member(x->members, me) == nullptr) {
+    // A group that is being restored has data before it has a record.
     if (all_.contains(id) && id != state.node_at(me).reserved)
       end(id, false, x == nullptr);
   } else if (auto& own = local(id); own.use && !own.member) {
     start(own, *x);
   } else if (own.use) {
+    // With another `joined`, the group has left this node and come back: the data is that
+    // of a removed member. A mended member only starts again.
     auto is_same = own.member->joined == state.details_of(name, me).joined;
     if (!is_same || own.member->mended != state.details_of(name).mended)
       end(id, is_same, false);
@@ -86,6 +90,7 @@ void local_members::follow_all() {
     follow(id, name);
 }
 
+/// A name may pass to another group, whereas an id is never used again.
 const record* local_members::listed(group_id id,
                                     const std::string& name) const {
   auto& all = catalog_.state.records;
@@ -93,6 +98,8 @@ const record* local_members::listed(group_id id,
   return i != all.end() && i->second.id == id ? &i->second : nullptr;
 }
 
+/// Data may be deleted only when no actor can write it any more. So the last owner of `use`
+/// begins that, on whichever thread it ends.
 local_members::local_group& local_members::local(group_id id) {
   auto release = [id, to = actor_cast<receiver_of<remove_group>>(self)](void*) {
     post_from_outside(to, remove_group{id});
@@ -172,6 +179,7 @@ task<> local_members::start_later(group_id id) {
   }
 }
 
+/// The member needs `joined` to tell the present members from former ones on the same nodes.
 void local_members::tell_recorded(running& to, const record& x) const {
   if (!catalog_.state.is_upgraded
       || std::exchange(to.recorded, x.members_at) == x.members_at)
@@ -182,6 +190,7 @@ void local_members::tell_recorded(running& to, const record& x) const {
   post(self, to.member, std::move(news));
 }
 
+/// Only asks the member to stop. `ended` goes on when all its actors are gone.
 task<> local_members::end(group_id id, bool keeps_data, bool is_removed) {
   auto& own = all_.at(id);
   own.keeps_data = keeps_data;
@@ -230,6 +239,7 @@ task<> local_members::ended(group_id id) {
   all_.erase(id);
   if (keeps_data)
     local(id);
+  // The group may have come back meanwhile, and `follow` starts no member while one ends.
   if (keeps_data || listed(id, name) != nullptr)
     follow(id, name);
 }
@@ -259,6 +269,7 @@ const open_groups::group& local_members::handles_of(const record& x) {
   return result;
 }
 
+/// The status may be that of a member which has been replaced since it was asked.
 void local_members::note_machine(group_id id, const server_actor& member,
                                  bool applies) {
   if (auto* found = find(id); found == nullptr || found->member != member)
@@ -292,6 +303,7 @@ result_of<caf::message> local_members::open(const std::string& name) {
 }
 
 void local_members::add_watcher(const watch_members& msg) {
+  // A weak reference, since watchers do not unsubscribe.
   watchers_.push_back(actor_cast<weak_actor_ptr>(msg.who));
   for (auto& [id, x] : all_)
     if (x.member)

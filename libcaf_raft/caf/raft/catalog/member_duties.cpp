@@ -16,6 +16,7 @@ constexpr size_t max_snapshots_at_once = 8;
 machine_state machine_state_of(const status& x, const machine_state& known) {
   auto& own = x.machine_version;
   machine_state result{std::max(own.running, known.running), known.needed};
+  // The log has no entry of an older version left.
   if (x.first_index > own.since)
     result.needed = std::max(result.needed, own.running);
   // It has got here without the older ones.
@@ -54,6 +55,7 @@ void member_duties::follow(group_id id) {
   forget_if_idle(id);
 }
 
+/// Tasks keep references into `busy_` while they wait, so an entry outlives all of them.
 void member_duties::forget_if_idle(group_id id) {
   if (auto i = busy_.find(id); i != busy_.end() && !i->second.pushes_members
                                && !i->second.watches_progress
@@ -85,6 +87,7 @@ task<bool> member_duties::push_members_once(group_id id) {
     co_return false;
   auto listed = catalog_.state.at(own->name);
   auto& known = busy_[id].committed;
+  // The report comes first: a change that is planned from an old record would be refused.
   if (known.index > listed.members_at) {
     record report{listed.name, id, *known.value, known.index};
     auto ok = co_await in_actor::request(catalog_.own, report);
@@ -126,6 +129,7 @@ task<> member_duties::watch_progress(group_id id) {
     auto name = own->name;
     group_actor member = own->member;
     auto found = co_await fetch_status(self, member);
+    // The group may have been removed while the member was asked.
     if (found && state.at(name).id == id) {
       auto stuck = watch.look(state, state.at(name), *found, now(self));
       auto report = stalls.look(state, state.at(name), *found, now(self));
@@ -162,6 +166,7 @@ task<bool> member_duties::push_machine_once(group_id id) {
   auto& state = catalog_.state;
   if (members_.find(id) == nullptr || !state.is_upgraded)
     co_return true;
+  // A copy, since the member may end while this task waits.
   auto own = *members_.find(id);
   group_actor member = own.member;
   auto found = co_await fetch_status(self, member);
@@ -187,6 +192,7 @@ task<bool> member_duties::push_machine_once(group_id id) {
   if (known.needed >= state.least_version
       || version.running < state.least_version || !version.problem.empty())
     co_return true;
+  // A quiet group would never take the snapshot that frees it from the old version.
   co_await replace_log(member);
   co_return false;
 }

@@ -11,6 +11,7 @@ open_groups::~open_groups() {
       post_from_outside(x.client, close_client{});
 }
 
+/// A group keeps its handle when it moves, since the application may have stored it.
 const open_groups::group&
 open_groups::open(const group_info& x, std::vector<std::string> addresses) {
   auto& result = all_[x.id];

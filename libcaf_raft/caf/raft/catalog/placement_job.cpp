@@ -37,6 +37,7 @@ task<> placement_job::run() {
     auto leads = member && member->role == role_name::leader;
     if (leads)
       co_await lead(*member);
+    // One step often makes the next one due. An idle catalog should cost little.
     auto pause = leads && (has_changed || !plan_->moves.empty())
                    ? cfg.heartbeat_interval
                    : cfg.election_timeout / 2;
@@ -44,6 +45,7 @@ task<> placement_job::run() {
   }
 }
 
+/// All nodes do this, so that a new leader goes on with the same timers.
 bool placement_job::refresh_plan() {
   auto& state = catalog_.state;
   if (std::exchange(planned_at_, state.last) == state.last && plan_)
@@ -78,6 +80,7 @@ task<> placement_job::lead(status own) {
   auto news = news_of_nodes(state, own, catalog_.node.cfg);
   auto failed = faults_.due(state, catalog_.node.cfg, now(self));
   auto next = next_moves(state, *plan_);
+  // Facts come before moves, since each new fact makes the plan obsolete.
   if (news) {
     for (auto& [id, x] : news->all)
       if (x.health != state.node_at(id).contact.health)

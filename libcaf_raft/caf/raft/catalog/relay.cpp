@@ -29,6 +29,7 @@ public:
   void on(std::string& request) {
     auto& client = self_->current_sender();
     auto number = seed_ + client->id();
+    // Clients do not say when they end. A sweep at each doubling costs constant time for each.
     if (clients_.size() > 2 * clients_alive_) {
       std::erase_if(clients_, [](auto& x) { return !x.second.lock(); });
       clients_alive_ = clients_.size();

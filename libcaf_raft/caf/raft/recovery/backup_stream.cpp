@@ -49,6 +49,7 @@ public:
   scheduled_actor* self;
 
 private:
+  /// A slow reader holds up the backup instead of filling the memory.
   static constexpr size_t max_unread = 2 << 20;
 
   /// A group begins again when its snapshot is out of reach, as after an election.
@@ -103,6 +104,8 @@ private:
       if (!listed)
         co_return listed.error();
       auto is_removed = listed->empty() || listed->front().name != group.name;
+      // A removed group is not missing. But if parts of it were written, a record has to
+      // tell the reader that the rest will not come.
       if (is_removed && parts_ == before)
         co_return done{};
     }
@@ -118,6 +121,7 @@ private:
       auto next = co_await fetch_snapshot_part(self, from, wanted);
       if (!next)
         co_return next.error();
+      // Keeps the first bound. Under load, no snapshot would reach one that moves on.
       wanted.at_least = next->at_least;
       wanted.of = next->of;
       if (wanted.of) {
