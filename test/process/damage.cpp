@@ -284,7 +284,8 @@ TEST_CASE(
   auto before = servers.await_equal();
   auto id = servers.await_leader();
   auto pid = servers.process(id).pid();
-  fs::remove(servers.data_dir(id) + "/journal");
+  // No new snapshot replaces that of another group.
+  std::ofstream{servers.data_dir(id) + "/snapshots/2-1-1.snapshot"} << "damage";
   await_mended(servers, id);
   CHECK(fs::exists(servers.data_dir(id) + "/damaged-1/DAMAGED"));
   CHECK(servers.process(id).pid() == pid);

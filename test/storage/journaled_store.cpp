@@ -388,3 +388,20 @@ TEST_CASE_FIXTURE(fixture, "a compaction mends an erased journal") {
   reopen();
   CHECK(same(recovered(*store).recent, make_entries(3, 1, 5)));
 }
+
+TEST_CASE_FIXTURE(fixture, "a journal that is taken away is made anew") {
+  write(5);
+  SUBCASE("removed under load") {
+    fs::remove(dir / "journal");
+    write(40);
+  }
+  SUBCASE("replaced before a pause") {
+    fs::copy_file(dir / "journal", dir / "copy");
+    fs::rename(dir / "copy", dir / "journal");
+    write(1);
+    REQUIRE(store->seal());
+  }
+  write(2);
+  reopen();
+  CHECK(is_whole());
+}

@@ -33,6 +33,13 @@ constexpr uint64_t share_in_use = 4;
 /// Writing a batch of this size twice costs more than the second flush of LMDB.
 constexpr size_t large_batch = 256 << 10;
 
+/// After so many commits, the store checks that the journal still has its name.
+constexpr uint64_t commits_between_checks = 32;
+
+bool has_base(std::span<const log_write> batch) {
+  return std::ranges::any_of(batch, [](auto& x) { return x.base.has_value(); });
+}
+
 /// Decides which writes go where. The classes below it throw; this one turns
 /// their errors into values, and refuses everything after a failure.
 class journaled_store : public log_store {
@@ -110,6 +117,8 @@ public:
 
   result_of<done> commit(std::span<const log_write> batch) override {
     return attempt([&] {
+      if (commits_ % commits_between_checks == 0 || has_base(batch))
+        replace_lost_journal();
       if (!journal_)
         lmdb_.commit(batch);
       else if (!write_to_journal(batch))
@@ -139,6 +148,7 @@ public:
   /// A later batch shows that those before it were complete.
   result_of<done> seal() override {
     return attempt([&] {
+      replace_lost_journal();
       if (needs_seal_ && !write_to_journal({}))
         write_through({});
     });
@@ -297,6 +307,20 @@ private:
     journal_->mend();
   }
 
+  /// The writes of a journal that somebody has removed are still in memory.
+  void replace_lost_journal() {
+    if (!journal_ || !journal_->has_lost_its_name()
+        || !std::filesystem::exists(lmdb_.path() + "/log"))
+      return;
+    write_through({});
+    // With another id, the old file is refused if it comes back.
+    auto ring = ~lmdb_.mark().ring * 3 | 1;
+    auto size = journal_->size();
+    journal_.reset();
+    forget_journal();
+    open_journal(ring, size);
+  }
+
   // -- writing, with a journal ------------------------------------------------
 
   /// Stores a batch in the journal.
@@ -355,7 +379,7 @@ private:
     journal_is_broken_ = false;
     needs_seal_ = false;
     // A member compacts its log to get rid of damage.
-    if (std::ranges::any_of(batch, [](auto& x) { return x.base.has_value(); }))
+    if (has_base(batch))
       journal_->mend();
   }
 

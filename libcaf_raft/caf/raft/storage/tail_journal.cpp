@@ -9,11 +9,12 @@
 
 #include <algorithm>
 #include <bit>
+#include <cerrno>
 #include <fcntl.h>
-#include <filesystem>
 #include <map>
 #include <memory>
 #include <optional>
+#include <sys/stat.h>
 #include <utility>
 
 namespace caf::raft::storage {
@@ -333,9 +334,6 @@ void tail_journal::mend() {
       && first_erased(newest_ + 1, newest_ + 2) == 0)
     return;
   try {
-    // A missing file stays damage.
-    if (!std::filesystem::exists(file_.path()))
-      return;
     auto to = file::open(file_.path(), O_RDWR);
     write_blanks(to, ring_, blocks_);
     // The header must not promise blanks before they are durable.
@@ -347,6 +345,15 @@ void tail_journal::mend() {
     if (x.why().code != errc::no_space)
       throw;
   }
+}
+
+bool tail_journal::has_lost_its_name() const {
+  struct stat opened = {};
+  struct stat named = {};
+  if (stat(file_.path().c_str(), &named) != 0)
+    return errno == ENOENT;
+  return fstat(file_.descriptor(), &opened) == 0
+         && opened.st_ino != named.st_ino;
 }
 
 bool tail_journal::can_hold(size_t bytes) const {
