@@ -327,5 +327,6 @@ TEST_CASE("a member follows no cluster that is strange to most of its list") {
   CHECK(contains(refused.error().text, "host4:9021, host5:9021"));
   msg.members = conf({1, 4, 5});
   CHECK(check_same_members(other, msg));
+  CHECK(!check_same_members({"host1:9021", "host2:9021", "host6:9021"}, msg));
   CHECK(check_same_members(addresses, msg));
 }

@@ -146,6 +146,11 @@ TEST_CASE("a member gets the id that its cluster has for its address") {
   CHECK(json::parse(x.client(2).get("/status").body).at("id") == 3);
   x.start(2, x.list(2), "new");
   x.await_write(2);
+  // Its directory is its own, although it is no founder.
+  x.running[2].kill();
+  std::filesystem::rename(x.directory(2), x.directory(3));
+  x.start(3, x.list(3), "existing");
+  CHECK(x.running[3].wait(seconds(60)).value().code == 1);
   x.wipe(2);
   x.start(2, x.list(2), "existing");
   x.await_write(2);

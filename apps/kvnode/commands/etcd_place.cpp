@@ -149,7 +149,7 @@ etcd::member_place place_of_restored(const etcd::flag_set& flags,
 void check_not_a_copy(const etcd::flag_set& flags,
                       const stored_membership& stored, const std::string& own) {
   auto listed = listed_addresses(flags);
-  for (const auto& x : stored.initial->members)
+  for (const auto& x : stored.newest->members)
     if (x.id == stored.id && x.address != own
         && std::ranges::count(listed, own) > 0
         && std::ranges::count(listed, x.address) > 0

@@ -227,6 +227,11 @@ void offer_restored_state(raft::node_settings& cfg) {
   // The line that the restore has printed stays valid, whichever cluster comes of it.
   auto is_as_printed = !cfg.cluster || cfg.cluster == note->own;
   if (note->stage == joins) {
+    // A recovery was interrupted between its changes to the log and to the note.
+    if (auto stored = raft::offline::membership_of(cfg.data_dir);
+        stored && stored->cluster && note->joined
+        && stored->cluster != note->joined)
+      return forget_restore(cfg.data_dir);
     remove_state_folder(cfg.data_dir);
     cfg.cluster = is_as_printed ? note->joined : cfg.cluster;
     cfg.join = true;

@@ -272,12 +272,16 @@ std::string list_problem(const std::vector<std::string>& list,
 
 result_of<done> check_same_members(const std::vector<std::string>& list,
                                    const bootstrapped& msg) {
-  auto strangers = list;
-  for (auto& x : msg.initial.members)
-    std::erase(strangers, x.address);
-  if (msg.members)
-    for (auto& x : msg.members->members)
-      std::erase(strangers, x.address);
+  auto strangers_to = [&](const configuration& known) {
+    auto result = list;
+    for (auto& x : known.members)
+      std::erase(result, x.address);
+    return result;
+  };
+  auto strangers = strangers_to(msg.initial);
+  // Founders that have left count only if this is the list of the founders.
+  if (!strangers.empty() && msg.members)
+    strangers = strangers_to(*msg.members);
   if (2 * strangers.size() <= list.size())
     return done{};
   return failure{errc::wrong_cluster,

@@ -1,6 +1,7 @@
 #include "caf/raft/node/repair.hpp"
 
 #include "caf/raft/cluster/admission.hpp"
+#include "caf/raft/core/membership.hpp"
 #include "caf/raft/offline/stored_codec.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/examination.hpp"
@@ -19,7 +20,10 @@ bool others_can_replace(const storage::examination& found,
   // If no configuration is readable, only the list of members is left.
   auto by_list = cfg.members.size() > 2;
   auto allows = [&](const configuration_ptr& x) {
-    return x ? can_be_readmitted(*x, cfg.id) : by_list;
+    // The damage may hide the members that the list has beyond these.
+    auto may_have_grown = x && by_list && !found.has_all_that_counts
+                          && cfg.members.size() > core::highest_id(*x).value;
+    return x ? may_have_grown || can_be_readmitted(*x, cfg.id) : by_list;
   };
   // Those that have missed the bootstrap have probably come since.
   auto is_absent = [](auto& x) { return x.incarnation == absent_incarnation; };

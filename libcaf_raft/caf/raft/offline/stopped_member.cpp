@@ -5,6 +5,7 @@
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/examination.hpp"
 #include "caf/raft/storage/lmdb_pages.hpp"
+#include "caf/raft/storage/member_note.hpp"
 #include "caf/raft/storage/snapshot_file.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
@@ -153,7 +154,12 @@ std::optional<stored_membership> membership_of(const std::string& directory) {
   });
   if (!owner.id)
     return std::nullopt;
-  return stored_membership{owner.id, owner.cluster, owner.initial};
+  auto newest = owner.initial;
+  if (auto note = storage::read_member_note(directory, stored_codec);
+      note && note->owner.incarnation == owner.incarnation
+      && !note->groups.empty())
+    newest = note->groups.begin()->second.value;
+  return stored_membership{owner.id, owner.cluster, owner.initial, newest};
 }
 
 result_of<std::string> find_damage(const std::string& directory,

@@ -25,6 +25,8 @@ struct stored_membership {
   cluster_id cluster;
   /// The members with which that cluster began.
   configuration_ptr initial;
+  /// The newest members of its first group that can be told without reading the log.
+  configuration_ptr newest{};
 };
 
 /// Reads only whose a directory is. It takes no lock, and little time.
