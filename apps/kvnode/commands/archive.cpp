@@ -69,7 +69,7 @@ struct archive_tour {
     auto time = base.time;
     auto next = archive::read_log(from.files, from.id, base.index + 1,
                                   [&](const archive::timed_entry& x) {
-                                    *store.apply(x.entry);
+                                    store.apply(x.entry).value();
                                     show_entry(x, store);
                                     time = x.time;
                                     return true;

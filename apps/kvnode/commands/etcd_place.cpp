@@ -154,13 +154,11 @@ void check_not_a_copy(const etcd::flag_set& flags,
         && std::ranges::count(listed, own) > 0
         && std::ranges::count(listed, x.address) > 0
         && stored_address(flags, x.id) == x.address)
-      throw std::runtime_error{
-        fmt::format("{} belongs to the member at {}, which --initial-cluster "
-                    "names beside this "
-                    "one. If it is a copy, start with an empty directory. If "
-                    "that member has "
-                    "moved here, take its former address from the list",
-                    data_dir_of(flags), x.address)};
+      throw std::runtime_error{fmt::format(
+        "{} belongs to the member at {}, which --initial-cluster names beside "
+        "this one. If it is a copy, start with an empty directory. If that "
+        "member has moved here, take its former address from the list",
+        data_dir_of(flags), x.address)};
 }
 
 etcd::member_place place_in_cluster(const etcd::flag_set& flags,

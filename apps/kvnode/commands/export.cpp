@@ -36,7 +36,7 @@ saved_state load_stopped_member(const std::string& path,
   for (auto& x : member->damage)
     fmt::print(stderr, "Damaged: {}\n", on_one_line(x));
   is_damaged = !member->damage.empty();
-  *result.store.load(*member);
+  result.store.load(*member).value();
   auto& state = result.store.state();
   result.findings = {fmt::format(
     "{}, last written at {}: revision {}, {} keys.",

@@ -17,8 +17,6 @@
 #include <stdexcept>
 #include <unistd.h>
 
-// Dereferencing a failure throws it, and `main` prints its text.
-
 namespace kvnode {
 
 namespace {

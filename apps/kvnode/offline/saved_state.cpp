@@ -110,7 +110,7 @@ replayed_store replay(const archived_cluster& from, raft::index_t until,
                                   [&](auto& x) {
                                     if (x.entry.index() > until)
                                       return false;
-                                    *result->apply(x.entry);
+                                    result->apply(x.entry).value();
                                     return true;
                                   });
     if (next <= until)

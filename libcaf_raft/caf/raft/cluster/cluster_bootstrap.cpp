@@ -284,15 +284,13 @@ result_of<done> check_same_members(const std::vector<std::string>& list,
     strangers = strangers_to(*msg.members);
   if (2 * strangers.size() <= list.size())
     return done{};
-  return failure{errc::wrong_cluster,
-                 fmt::format("the running cluster {} expects a member at this "
-                             "address, but does not know "
-                             "{}, which --cluster names. To begin another "
-                             "cluster, remove this member from the "
-                             "running one, and start it again. To return to "
-                             "the running one, start it with --join",
-                             to_string(msg.cluster),
-                             fmt::join(strangers, ", "))};
+  return failure{
+    errc::wrong_cluster,
+    fmt::format("the running cluster {} expects a member at this address, but "
+                "does not know {}, which --cluster names. To begin another "
+                "cluster, remove this member from the running one, and start "
+                "it again. To return to the running one, start it with --join",
+                to_string(msg.cluster), fmt::join(strangers, ", "))};
 }
 
 std::optional<refusal> check_hello(const hello& self,

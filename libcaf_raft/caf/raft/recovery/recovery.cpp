@@ -104,7 +104,7 @@ result_of<done> try_out(actor_system& sys, const std::string& data_dir,
       if (served.code != errc::none)
         return failure{served.code, served.text};
       if (check)
-        *check(id, group);
+        check(id, group).value();
     }
     return done{};
   });
