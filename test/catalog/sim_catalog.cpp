@@ -539,6 +539,16 @@ TEST_CASE_FIXTURE(with_group, "a full disk is named until it has space again") {
   CHECK(problem() == "");
 }
 
+TEST_CASE("a handle at a node with a full disk uses the other members") {
+  with_group it;
+  it.lead_catalog_at_node_5();
+  kept_handle handle{it, 1, door::node};
+  auto before = handle.add_one().value();
+  it.sim.fill_disk(server_id{1}, 0);
+  it.sim.run_for(20s);
+  CHECK(handle.add_one().value() == before + 1);
+}
+
 TEST_CASE("a node with a full disk drops the groups that it no longer has") {
   std::map<group_id, int> drops;
   with_group it{{.on_drop = [&](group_id x) { ++drops[x]; }}};

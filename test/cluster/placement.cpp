@@ -566,3 +566,13 @@ TEST_CASE(
     CHECK(it.state.apply(++it.last, request).code == expected);
   }
 }
+
+TEST_CASE("a voter that is down prevents a skip until its node retires") {
+  placed it;
+  it.create("123");
+  it.break_members("hhd");
+  in_catalog::mend_group request{"0", {term_t{1}, index_t{9}}};
+  CHECK(it.state.apply(++it.last, request).code == errc::rejected);
+  it.state.apply(++it.last, in_catalog::retire_node{server_id{3}});
+  CHECK(it.state.apply(++it.last, request).code == errc::none);
+}

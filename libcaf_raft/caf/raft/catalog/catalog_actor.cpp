@@ -121,6 +121,7 @@ public:
     // Any command may end the reservation, whose data then has to go.
     std::map<group_id, std::string> changed{{state.node_at(me()).reserved, {}}};
     auto least_version = state.least_version;
+    auto full = nodes_that_cannot_store();
     visit_command<table>(msg, [&](const auto& x) {
       // Before and after, since a command may give a name to another group.
       auto names = names_in(x);
@@ -133,6 +134,9 @@ public:
       members_.follow(id, group);
       duties_.follow(id);
     }
+    // The handles of all groups avoid such nodes.
+    if (full != nodes_that_cannot_store())
+      members_.follow_all();
     if (least_version != state.least_version)
       look_at_machines();
     wake_waiting();
@@ -162,6 +166,14 @@ public:
   }
 
 private:
+  std::set<server_id> nodes_that_cannot_store() const {
+    std::set<server_id> result;
+    for (auto& [id, x] : state.nodes)
+      if (x.contact.health == node_health::cannot_store)
+        result.insert(id);
+    return result;
+  }
+
   void add_ids(std::map<group_id, std::string>& to,
                const std::vector<std::string>& names) const {
     for (auto& x : names)

@@ -249,9 +249,14 @@ task<> local_members::ended(group_id id) {
 const open_groups::group& local_members::handles_of(const record& x) {
   auto group = x.info();
   std::vector<std::string> addresses;
-  // A stalled member would take a request, and never apply it.
+  auto health = judge_group(catalog_.state, x);
+  // Such a member would refuse a request, or take it and never apply it.
+  auto is_stuck = [&](server_id id) {
+    return catalog_.state.is_stalled(x.id, id)
+           || (health.copies > 0 && health.is(id, member_state::cannot_store));
+  };
   for (auto id : group.nodes)
-    if (!catalog_.state.is_stalled(x.id, id))
+    if (!is_stuck(id))
       addresses.push_back(relay_address(id));
   auto& result = handles_.open(group, std::move(addresses));
   if (auto* own = find(x.id)) {
@@ -260,7 +265,7 @@ const open_groups::group& local_members::handles_of(const record& x) {
     // If no member works, this one says why.
     auto serves
       = serves_clients(x, state.details_of(x.name), me)
-        && ((own->applies && !state.is_stalled(x.id, me.id))
+        && ((own->applies && !is_stuck(me.id))
             || !has_other_member(state, x, me.id, member_state::works));
     post(self, result.client, local_member_changed{own->member, serves});
     if (own->own_handle)

@@ -24,6 +24,24 @@ verdict table::apply(index_t index, const add_restored& x) {
   return result;
 }
 
+/// A voter that is down may have applied the command, and acknowledged it. Only the
+/// operator can give such a voter up.
+verdict table::apply(index_t index, const mend_group& x) {
+  if (!runs_version_3 || !x.skip.index || !records.contains(x.name)
+      || details_of(x.name).skipped.contains(x.skip))
+    return table_v2::apply(index, x);
+  last = index;
+  for (auto id : records.at(x.name).members.voters)
+    if (!answers(*this, id) && !node_at(id).is_retiring
+        && details_of(x.name, id).machine.failed_entry != x.skip)
+      return {{},
+              errc::rejected,
+              "node " + raft::to_string(id)
+                + " is down, and may have acknowledged that entry. Start the "
+                  "node, or retire it if it is gone for good"};
+  return table_v2::apply(index, x);
+}
+
 void table::forget(group_id group) {
   avoided.erase(group);
   stalled.erase(group);

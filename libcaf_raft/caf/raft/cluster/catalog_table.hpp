@@ -66,6 +66,7 @@ struct table
   verdict apply(index_t index, const add_restored& x);
   verdict apply(index_t index, const begin_moves& x);
   verdict apply(index_t index, const move_group& x);
+  verdict apply(index_t index, const mend_group& x);
   verdict apply(index_t index, const update_directories& x);
   verdict apply(index_t index, const report_disk& x);
   verdict apply(index_t index, const avoid_nodes& x);
