@@ -112,7 +112,7 @@ TEST_CASE("until a cluster has formed, corrected flags take effect") {
   SUBCASE("the list") {
     // Its name comes first here, so it has had another id.
     x.start(2, fmt::format("m2={},z={}", x.peer(2), x.peer(1)));
-    x.await_status(2, "to come up");
+    x.await_status(2, "check the addresses");
   }
   SUBCASE("the state") {
     x.start(2, x.list(2), "existing");
