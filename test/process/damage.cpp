@@ -444,3 +444,26 @@ TEST_CASE("a member whose log is taken away stops") {
   CHECK(servers.process(1).wait(seconds(60)).value().code == 1);
   CHECK(has(servers.log_of(1), "was removed or replaced"));
 }
+
+TEST_CASE("a member whose journal or snapshot is taken away writes it anew") {
+  cluster servers{{.members = 1, .args = arguments({})}};
+  servers.start(1);
+  await_newest_version(servers);
+  write_until_done(servers, "a", "precious");
+  await("a snapshot",
+        [&] { return servers.client(1).post("/snapshot").status == 200; });
+  for (const auto* name : {"/journal", "/snapshots"}) {
+    servers.stop(1);
+    servers.start(1);
+    write_until_done(servers, "b", name);
+    auto path = servers.data_dir(1) + name;
+    fs::rename(path, path + ".gone");
+    await("new files", [&] {
+      return fs::exists(path) && damage_in(servers.data_dir(1)).empty();
+    });
+    servers.kill(1);
+    servers.start(1);
+    CHECK(read_until_answered(servers, 1, "a").body == "precious");
+    CHECK(read_until_answered(servers, 1, "b").body == name);
+  }
+}

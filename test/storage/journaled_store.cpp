@@ -405,3 +405,17 @@ TEST_CASE_FIXTURE(fixture, "a journal that is taken away is made anew") {
   reopen();
   CHECK(is_whole());
 }
+
+TEST_CASE_FIXTURE(fixture,
+                  "a directory that takes the place of ours is left alone") {
+  settings.directory = dir / "data";
+  reopen();
+  write(5);
+  fs::rename(dir / "data", dir / "old");
+  fs::create_directories(dir / "data/log");
+  write(40);
+  CHECK(!fs::exists(dir / "data/journal"));
+  settings.directory = dir / "old";
+  reopen();
+  CHECK(is_whole());
+}

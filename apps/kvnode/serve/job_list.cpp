@@ -8,16 +8,14 @@
 #include "kvnode/jobs/scrubber.hpp"
 #include "kvnode/jobs/store_jobs.hpp"
 #include "kvnode/process/damage_counts.hpp"
+#include "kvnode/process/directory_watch.hpp"
 #include "kvnode/process/disk_search.hpp"
 #include "kvnode/process/origin_note.hpp"
 #include "kvnode/process/rebuild.hpp"
 
 #include <caf/raft/support/repeated_task.hpp>
 
-#include <sys/stat.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -163,21 +161,22 @@ job scrub_disk(const member_parts& member) {
           .wind_down = [search] { search->stop(); }};
 }
 
-/// Open files outlive their names, so the member would go on acknowledging writes that no
-/// later start finds.
 job watch_data_directory(const member_parts& member) {
-  auto path = member.opts.node.data_dir + "/log/data.mdb";
-  struct stat opened = {};
-  if (stat(path.c_str(), &opened) != 0)
-    return {};
-  auto look = [path, opened, say = member.opts.node.log_lines] {
-    struct stat found = {};
-    if (stat(path.c_str(), &found) == 0 ? found.st_ino == opened.st_ino
-                                        : errno != ENOENT)
-      return;
-    auto text = path + " was removed or replaced";
-    say({raft::log_level::error, {}, "this member must stop: " + text});
-    end_after_failure({raft::errc::storage_failed, text});
+  auto& node = member.opts.node;
+  auto look = [watch = directory_watch{node.data_dir}, group = member.group,
+               log = raft::logger{node.log_lines, ""}]() mutable {
+    auto found = watch.look();
+    if (found == lost_files::log) {
+      log.error("this member must stop: its log was removed or replaced");
+      end_after_failure({raft::errc::storage_failed, "the log is gone"});
+    }
+    if (found == lost_files::replaceable) {
+      log.error(
+        "the journal or the snapshot was removed; taking a new snapshot");
+      raft::post_from_outside(
+        group, raft::request_snapshot{.time_left = std::chrono::minutes(30),
+                                      .replaces_log = true});
+    }
   };
   return {.state = std::make_shared<raft::repeated_task>(
             raft::file_check_interval, look)};

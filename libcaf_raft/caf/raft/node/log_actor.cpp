@@ -320,7 +320,7 @@ private:
   }
 
   void seal() {
-    if (failed_ || !store_->needs_seal())
+    if (failed_)
       return;
     if (auto ok = store_->seal(); !ok && ok.error().code != errc::no_space)
       succeeded(ok);

@@ -143,6 +143,14 @@ void file::write_at(uint64_t offset, std::span<const std::byte> from) {
   }
 }
 
+bool file::has_lost_its_name() const {
+  struct stat opened = {};
+  struct stat named = {};
+  if (stat(path().c_str(), &named) != 0)
+    return errno == ENOENT;
+  return fstat(descriptor(), &opened) == 0 && opened.st_ino != named.st_ino;
+}
+
 size_t file::write_zeros(uint64_t offset, size_t count) {
   static const std::array<std::byte, 1 << 16> zeros{};
   size_t done = 0;

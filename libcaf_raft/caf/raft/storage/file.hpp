@@ -32,6 +32,9 @@ public:
 
   uint64_t size() const;
 
+  /// Whether the file was removed, moved or replaced since it was opened.
+  bool has_lost_its_name() const;
+
   /// Fills `to` from the file.
   /// @returns How many bytes were read: fewer than wanted only at the end of
   ///          the file.

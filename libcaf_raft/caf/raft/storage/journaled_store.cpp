@@ -234,7 +234,7 @@ private:
   }
 
   void save_note() {
-    if (!note_ || !owner().cluster)
+    if (!note_ || !owner().cluster || !lmdb_.is_in_place())
       return;
     note_->owner = owner();
     write_member_note(lmdb_.path(), *note_, codec_);
@@ -309,8 +309,7 @@ private:
 
   /// The writes of a journal that somebody has removed are still in memory.
   void replace_lost_journal() {
-    if (!journal_ || !journal_->has_lost_its_name()
-        || !std::filesystem::exists(lmdb_.path() + "/log"))
+    if (!journal_ || !journal_->has_lost_its_name() || !lmdb_.is_in_place())
       return;
     write_through({});
     // With another id, the old file is refused if it comes back.

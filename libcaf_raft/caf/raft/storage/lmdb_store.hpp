@@ -79,6 +79,11 @@ public:
     return dir_.path();
   }
 
+  /// Whether the log is still at that path. If not, the files there are somebody else's.
+  bool is_in_place() const {
+    return !data_.has_lost_its_name();
+  }
+
   const identity& owner() const {
     return records_.owner;
   }

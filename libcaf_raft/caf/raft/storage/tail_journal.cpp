@@ -9,12 +9,10 @@
 
 #include <algorithm>
 #include <bit>
-#include <cerrno>
 #include <fcntl.h>
 #include <map>
 #include <memory>
 #include <optional>
-#include <sys/stat.h>
 #include <utility>
 
 namespace caf::raft::storage {
@@ -330,8 +328,9 @@ void tail_journal::mend() {
   auto wanted = header_of_ring(ring_, blocks_);
   bytes found(block_size);
   file_.read_at(0, found);
-  if (std::ranges::equal(found, view_of(wanted))
-      && first_erased(newest_ + 1, newest_ + 2) == 0)
+  auto is_intact = std::ranges::equal(found, view_of(wanted))
+                   && first_erased(newest_ + 1, newest_ + 2) == 0;
+  if (is_intact || has_lost_its_name())
     return;
   try {
     auto to = file::open(file_.path(), O_RDWR);
@@ -345,15 +344,6 @@ void tail_journal::mend() {
     if (x.why().code != errc::no_space)
       throw;
   }
-}
-
-bool tail_journal::has_lost_its_name() const {
-  struct stat opened = {};
-  struct stat named = {};
-  if (stat(file_.path().c_str(), &named) != 0)
-    return errno == ENOENT;
-  return fstat(file_.descriptor(), &opened) == 0
-         && opened.st_ino != named.st_ino;
 }
 
 bool tail_journal::can_hold(size_t bytes) const {

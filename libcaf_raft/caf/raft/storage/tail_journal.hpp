@@ -108,8 +108,9 @@ public:
   /// @pre All blocks are free.
   void mend();
 
-  /// Whether the file was removed or replaced, so that no start would find later writes.
-  bool has_lost_its_name() const;
+  bool has_lost_its_name() const {
+    return file_.has_lost_its_name();
+  }
 
   /// In bytes, as created.
   size_t size() const {
