@@ -422,6 +422,13 @@ TEST_CASE("a lone member without its log says so, and is recovered") {
     CHECK(!fs::exists(directory + "/log"));
   }
   CHECK(has(servers.log_of(1), "is missing"));
+  // A longer list does not prove that others have the data.
+  auto longer = servers.command_of(1);
+  std::ranges::replace(longer.args, servers.list(),
+                       fmt::format("{},127.0.0.1:{},127.0.0.1:{}",
+                                   servers.list(), free_port(), free_port()));
+  CHECK(process{longer}.wait(seconds(30)).value().code == 1);
+  CHECK(has(servers.log_of(1), "The list has more members"));
   auto exported = run_kvnode({"export", directory});
   CHECK(exported.status == 2);
   CHECK(has(exported.text, "precious"));

@@ -55,13 +55,15 @@ int set_aside_to_join(const recover_options& xs) {
       found && to_string((*found)->cluster) == xs.set_aside_for)
     return complain(directory
                     + " already belongs to that cluster. Start its member");
-  // First, so that the directory is never merely empty.
-  mark_as_joining(directory,
-                  raft::cluster_id{std::stoull(xs.set_aside_for, nullptr, 16)});
+  raft::cluster_id cluster{std::stoull(xs.set_aside_for, nullptr, 16)};
+  // The directory must never be merely empty. An earlier note stays until the data is gone.
+  if (!exists(std::filesystem::path{directory} / restore_note_name))
+    mark_as_joining(directory, cluster);
   auto where = raft::offline::set_aside(directory);
   if (!where)
     return complain(
       fmt::format("cannot set {} aside: {}", directory, where.error().text));
+  mark_as_joining(directory, cluster);
   if (where->empty())
     fmt::print("The directory has no data.\n");
   else

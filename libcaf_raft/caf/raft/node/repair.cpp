@@ -20,10 +20,7 @@ bool others_can_replace(const storage::examination& found,
   // If no configuration is readable, only the list of members is left.
   auto by_list = cfg.members.size() > 2;
   auto allows = [&](const configuration_ptr& x) {
-    // The damage may hide the members that the list has beyond these.
-    auto may_have_grown = x && by_list && !found.has_all_that_counts
-                          && cfg.members.size() > core::highest_id(*x).value;
-    return x ? may_have_grown || can_be_readmitted(*x, cfg.id) : by_list;
+    return x ? can_be_readmitted(*x, cfg.id) : by_list;
   };
   // Those that have missed the bootstrap have probably come since.
   auto is_absent = [](auto& x) { return x.incarnation == absent_incarnation; };
@@ -33,6 +30,15 @@ bool others_can_replace(const storage::examination& found,
              : allows(initial);
   return std::ranges::all_of(found.groups, [&](auto& x) {
     return allows(x.second.summary.members);
+  });
+}
+
+/// Whether the list has members beyond all that the directory shows.
+bool may_have_grown(const storage::examination& found,
+                    const node_settings& cfg) {
+  return std::ranges::any_of(found.groups, [&](auto& x) {
+    auto& known = x.second.summary.members;
+    return known && cfg.members.size() > core::highest_id(*known).value;
   });
 }
 
@@ -51,6 +57,14 @@ bool needs_repair(const node_settings& cfg, const logger& say) {
   if (found.damage.empty())
     return false;
   auto is_replaceable = others_can_replace(found, cfg);
+  if (!is_replaceable && !found.has_all_that_counts
+      && may_have_grown(found, cfg))
+    throw storage::damage(
+      found.damage.front()
+      + ". Nothing was changed. The list has more members than can be read "
+        "here. If they serve this cluster, move the directory aside and let "
+        "this member join them. Only if they do not, recover the cluster "
+        "(kvnode recover), or restore a backup");
   if (!is_replaceable && !found.has_all_that_counts)
     throw storage::damage(
       found.damage.front()
