@@ -113,6 +113,17 @@ TEST_CASE("a cluster that does not know this member does not keep it from "
   CHECK(x.may_bootstrap_at() == t0 + 1s + wait);
 }
 
+TEST_CASE(
+  "a cluster at a listed address objects until it is known to be gone") {
+  bootstrap_guard x{t0, wait};
+  x.on_member(member_of_a_cluster(2));
+  x.on_answer(answer(introduction_verdict::not_a_member), true);
+  x.on_gone(server_id{2}, t0 + 1s);
+  CHECK(!x.may_bootstrap_at());
+  x.on_unformed(server_id{2}, t0 + 2s);
+  CHECK(x.may_bootstrap_at() == t0 + 2s + wait);
+}
+
 TEST_CASE("the wait starts again when somebody cannot say who it is") {
   bootstrap_guard x{t0, wait};
   x.on_misunderstood(t0 + 900ms);

@@ -100,8 +100,9 @@ void bootstrap_guard::on_misunderstood(time_point now) {
   start_anew(now);
 }
 
-void bootstrap_guard::on_answer(const introduction_answer& msg) {
-  if (msg.verdict != introduction_verdict::not_a_member) {
+void bootstrap_guard::on_answer(const introduction_answer& msg,
+                                bool is_listed) {
+  if (is_listed || msg.verdict != introduction_verdict::not_a_member) {
     answers_[msg.from.id] = msg.text;
   } else if (auto found = connected_.find(msg.from.id);
              found != connected_.end()) {

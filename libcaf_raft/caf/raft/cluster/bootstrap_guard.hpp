@@ -72,7 +72,9 @@ public:
   void on_misunderstood(time_point now);
 
   /// A member of a running cluster has answered our introduction.
-  void on_answer(const introduction_answer& msg);
+  /// @param is_listed Whether our list has that member. Its cluster then objects even if
+  ///                  it does not know us, and also while that member restarts.
+  void on_answer(const introduction_answer& msg, bool is_listed = false);
 
   /// Returns when the cluster may be bootstrapped; empty while that depends on
   /// others.

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -222,7 +223,9 @@ void node_state::on(cluster_id theirs, const introduction_answer& msg) {
     return;
   bootstrap_->on_answer(msg);
   if (guard_ && theirs)
-    guard_->on_answer(msg);
+    guard_->on_answer(msg, std::ranges::count(env_.initial_members,
+                                              peers_.address_of(msg.from.id))
+                             > 0);
   if (id_search_ && theirs)
     id_search_->on_answer(msg);
   if (msg.verdict == introduction_verdict::lost_directory)
