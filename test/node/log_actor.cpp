@@ -88,7 +88,8 @@ public:
   }
 
   result_of<done> seal() override {
-    notes += 'e';
+    if (needs_seal())
+      notes += 'e';
     sealed_ = commits_;
     return done{};
   }
