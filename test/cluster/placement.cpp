@@ -576,3 +576,14 @@ TEST_CASE("a voter that is down prevents a skip until its node retires") {
   it.state.apply(++it.last, in_catalog::retire_node{server_id{3}});
   CHECK(it.state.apply(++it.last, request).code == errc::none);
 }
+
+TEST_CASE_FIXTURE(placed,
+                  "the only voter that may not have halted is not replaced") {
+  state.rules = {.replace_after = 1s};
+  create("123");
+  break_members("hh-");
+  set_health("3", node_health::lost);
+  CHECK(next() == "");
+  node(3).is_retiring = true;
+  CHECK(next().starts_with("123>124"));
+}

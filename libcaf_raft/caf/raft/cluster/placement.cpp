@@ -127,10 +127,25 @@ private:
       return note(x, problem_kind::no_majority);
     if (!details.wanted.empty())
       return give_up_if_stuck(x, details, health);
+    if (awaits_last_copy(health))
+      return;
     auto& movable = movable_.emplace_back(group{&x, &details, &health});
     for (auto id : nodes)
       (only_learns(x.members, id) ? movable.learners : movable.voters)
         .push_back(id);
+  }
+
+  /// Whether the members have halted, but one that is down may have got further. Its
+  /// replacement would halt, too, and hide that the command was acknowledged.
+  bool awaits_last_copy(const group_health& x) const {
+    auto has_halted = [](auto& y) { return y.second == member_state::halted; };
+    auto may_return = [this](auto& y) {
+      return y.second == member_state::down
+             && !state_.node_at(y.first).is_retiring;
+    };
+    return x.copies == 0 && !x.halted_at.index
+           && std::ranges::any_of(x.members, has_halted)
+           && std::ranges::any_of(x.members, may_return);
   }
 
   void note_machines(const record& x, const group_details& details,
