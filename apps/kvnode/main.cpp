@@ -72,7 +72,11 @@ int run(const argument_list& args) {
     if (!args.empty() && args.front() == x.name) {
       // Unlike a member, a command ends at once at a signal.
       pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
-      return x.run({args.begin() + 1, args.end()});
+      auto status = x.run({args.begin() + 1, args.end()});
+      if (status == EXIT_SUCCESS && std::fflush(stdout) != 0)
+        return complain(
+          "the command has done its work, but cannot write its output");
+      return status;
     }
   environment variables = [](const char* name) { return std::getenv(name); };
   auto opts = options_of(args, variables);

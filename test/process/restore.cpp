@@ -310,6 +310,7 @@ TEST_CASE("a restore that is refused writes nothing") {
   CHECK(std::stoull(later.output.substr(later.output.find("at revision ") + 12))
         > 100'000'000'000'000);
   CHECK(x.run("kvnode export archive >/dev/full").code == 1);
+  CHECK(x.run("kvnode token a --role read >/dev/full").says("cannot write"));
   REQUIRE(x.run("truncate -s -1 archive/*/base-*").code == 0);
   auto listed = x.run("kvnode archive archive");
   CHECK((listed.code == 1 && listed.says("Damaged: the base")));

@@ -62,8 +62,17 @@ command_result list_members(options opts, const environment& env) {
                                    : members_table(body.at("members")));
 }
 
-command_result change_members(const request& asked, const options& opts,
-                              const environment& env) {
+/// Whether the member with this id or address is yet to become a voter.
+bool lacks_vote(const json& members, const std::string& which) {
+  for (const auto& x : members)
+    if (x.at("id").dump() == which || x.at("address") == which)
+      return x.value("promote", false) && !x.value("voter", false);
+  return false;
+}
+
+/// @param awaited The id or address of the member for `--wait`; else empty.
+command_result change_members(const request& asked, const std::string& awaited,
+                              const options& opts, const environment& env) {
   auto changed = call(asked, opts, env);
   if (changed.end.code != outcome::done)
     return changed.end;
@@ -76,6 +85,11 @@ command_result change_members(const request& asked, const options& opts,
                           members_table(body.at("members")),
                           body.at("losses_survived").get<uint64_t>(),
                           is_dry_run ? "; nothing was changed" : ""));
+  if (!is_dry_run && !awaited.empty()
+      && lacks_vote(body.at("members"), awaited))
+    return {outcome::unknown,
+            "the change is made, but the member is not a voter yet. It becomes "
+            "one when it runs and has caught up"};
   return changed.end;
 }
 
@@ -109,7 +123,8 @@ action prepare_member_add(const arguments& args) {
     member["id"] = number_in(args, "--id");
   member["voter"] = !args.is_set("--learner");
   asked.body = member.dump();
-  return {std::bind_front(&change_members, asked), asked.effect};
+  auto awaited = args.is_set("--wait") ? args.text("HOST:PORT") : "";
+  return {std::bind_front(&change_members, asked, awaited), asked.effect};
 }
 
 void check_id_or_address(const arguments& args, const char* name) {
@@ -121,13 +136,14 @@ void check_id_or_address(const arguments& args, const char* name) {
 action prepare_member_remove(const arguments& args) {
   auto path = "/members/" + percent_encoded(args.text("MEMBER"));
   auto asked = change_request("DELETE", path, args);
-  return {std::bind_front(&change_members, asked), asked.effect};
+  return {std::bind_front(&change_members, asked, std::string{}), asked.effect};
 }
 
 action prepare_member_promote(const arguments& args) {
   auto asked = change_request("POST", "/members/" + args.text("ID"), args);
   asked.body = R"({"voter":true})";
-  return {std::bind_front(&change_members, asked), asked.effect};
+  auto awaited = args.is_set("--wait") ? args.text("ID") : "";
+  return {std::bind_front(&change_members, asked, awaited), asked.effect};
 }
 
 } // namespace

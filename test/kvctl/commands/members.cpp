@@ -90,3 +90,16 @@ TEST_CASE("members are shown with their versions, as far as they are known") {
            "1   h:1      voter  0.2.0\n"
            "2   h:2      voter  -\n");
 }
+
+TEST_CASE("waiting for a voter succeeds only if it has become one") {
+  auto body = R"({"index":4,"losses_survived":0,"members":[
+    {"id":1,"address":"h:1","voter":true},
+    {"id":2,"address":"h:2","voter":false,"promote":true}]})";
+  auto run = [&](const words& args) {
+    return stage{{success(body)}}.run(args);
+  };
+  CHECK(run({"member", "promote", "1", "--wait"}).starts_with("done|"));
+  CHECK(run({"member", "promote", "2"}).starts_with("done|"));
+  CHECK(run({"member", "promote", "2", "--wait"}).starts_with("unknown|"));
+  CHECK(run({"member", "add", "h:2", "--wait"}).starts_with("unknown|"));
+}
