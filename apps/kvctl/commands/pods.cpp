@@ -40,6 +40,8 @@ constexpr std::chrono::seconds pause_between_rounds{1};
 
 struct committed_members {
   command_result end;
+  /// If so, a failure passes, and is no reason to go on without the members.
+  bool has_leader = true;
   uint64_t index = 0;
   std::map<std::string, uint64_t> ids_by_address{};
 };
@@ -48,14 +50,14 @@ struct committed_members {
 committed_members read_members(options opts, const environment& env) {
   auto barrier = ask_revision(opts, env);
   if (barrier.end.code != outcome::done)
-    return {barrier.end};
+    return {barrier.end, false};
   opts.endpoints = {opts.endpoints[barrier.endpoint]};
   auto found = call({.target = "/members"}, opts, env);
   if (found.end.code != outcome::done)
     return {found.end};
   if (!found.answer.version)
     return {{outcome::not_done, "a change of the members is under way"}};
-  committed_members result{{}, *found.answer.version};
+  committed_members result{{}, true, *found.answer.version};
   auto body = json::parse(found.answer.body);
   for (auto& x : body.at("members"))
     result.ids_by_address[x.at("address").get<std::string>()]
@@ -126,7 +128,8 @@ command_result shrink(const pod_set& set, const options& opts,
     auto members = read_members(opts, env);
     if (members.end.code != outcome::done) {
       // The upgrade may be the one that repairs the cluster.
-      if (set.may_be_down && !env.has_address(set.host_of(set.replicas))) {
+      if (set.may_be_down && !members.has_leader
+          && !env.has_address(set.host_of(set.replicas))) {
         env.warn("no pod has to go, and the members are not checked: "
                  + members.end.problem);
         return {{}, true};
@@ -269,11 +272,12 @@ command_result start_further_pod(const starting_pod& pod, const options& opts,
   auto end = in_rounds(env, [&]() -> std::pair<command_result, bool> {
     auto members = read_members(opts, env);
     if (members.end.code != outcome::done) {
-      if (stored == 0)
+      if (stored == 0 || members.has_leader)
         return {members.end, false};
       // The others may need its vote.
-      env.warn(fmt::format("starting as member {} without a check: {}", stored,
-                           members.end.problem));
+      env.warn(fmt::format("starting as member {} without a check: {}. If that "
+                           "member was removed, delete this pod",
+                           stored, members.end.problem));
       return {{}, true};
     }
     if (auto i = members.ids_by_address.find(pod.address);

@@ -90,7 +90,10 @@ struct release : process_control {
     auto all = json::array();
     for (auto& [id, address] : members)
       all.push_back({{"id", id}, {"address", address}});
-    return success(json{{"members", all}}.dump(), index);
+    auto result = success(json{{"members", all}}.dump(), index);
+    if (now < changes_until)
+      result.version.reset();
+    return result;
   }
 
   int start(std::vector<std::string> command,
@@ -157,6 +160,7 @@ struct release : process_control {
   std::string problem;
   std::chrono::steady_clock::time_point now{};
   std::chrono::steady_clock::time_point down_until{};
+  std::chrono::steady_clock::time_point changes_until{};
 };
 
 } // namespace
@@ -225,6 +229,8 @@ TEST_CASE_FIXTURE(release, "a further pod adds itself once, and anew after "
   CHECK(ids() == "1234");
   CHECK(has("member/log"));
   CHECK(shrink() == outcome::done);
+  // Another pod is adding itself.
+  changes_until = now + std::chrono::seconds{5};
   CHECK(prepare(3) == outcome::done);
   CHECK(configuration().starts_with("id = 5\n"));
   CHECK((has("removed/log") && !has("member")));
