@@ -17,7 +17,7 @@ using std::chrono::seconds;
 
 namespace {
 
-constexpr group_id group{1};
+constexpr group_id moved_group{1};
 
 /// @param text What is wrong after a time in which a slow link can carry the
 ///             whole state.
@@ -29,8 +29,8 @@ void demand(sim_cluster& sim, const std::function<bool()>& condition,
 }
 
 configuration_ptr members_of(sim_cluster& sim) {
-  auto leader = sim.leader(group);
-  return leader ? newest_members(sim.disk(leader), group).value : nullptr;
+  auto leader = sim.leader(moved_group);
+  return leader ? newest_members(sim.disk(leader), moved_group).value : nullptr;
 }
 
 /// @returns Zero if every member is needed.
@@ -45,7 +45,7 @@ server_id member_to_move(sim_cluster& sim, const std::set<server_id>& damaged) {
     auto is_left = [&](server_id id) {
       return id != x.id && damaged.count(id) == 0;
     };
-    if (x.id != sim.leader(group) && damaged.count(x.id) == 0
+    if (x.id != sim.leader(moved_group) && damaged.count(x.id) == 0
         && core::is_quorum(*conf, is_left))
       return x.id;
   }
@@ -69,8 +69,8 @@ void add_voter(sim_cluster& sim, server_id id) {
       auto conf = members_of(sim);
       if (conf && core::is_voter(*conf, id) && !core::is_joint(*conf))
         return true;
-      if (sim.leader(group) && !std::exchange(*waits, true))
-        sim.change(sim.leader(group), group,
+      if (sim.leader(moved_group) && !std::exchange(*waits, true))
+        sim.change(sim.leader(moved_group), moved_group,
                    change{.kind = change_kind::add,
                           .members = {{id, sim.present_address(id)}}},
                    true, seconds(5), [&sim, waits](const members_changed&) {
@@ -86,9 +86,9 @@ void let_lead(sim_cluster& sim, server_id id) {
   demand(
     sim,
     [&sim, id, waits] {
-      auto leader = sim.leader(group);
+      auto leader = sim.leader(moved_group);
       if (leader && leader != id && !std::exchange(*waits, true))
-        sim.transfer(leader, group, id, seconds(5),
+        sim.transfer(leader, moved_group, id, seconds(5),
                      [&sim, waits](const outcome&) { ask_again(sim, waits); });
       return leader == id;
     },
@@ -119,7 +119,8 @@ void demand_relocation(sim_cluster& sim, const std::set<server_id>& damaged) {
     sim,
     [&] {
       auto conf = members_of(sim);
-      return conf && sim.view(moved, group).leader == sim.leader(group)
+      return conf
+             && sim.view(moved, moved_group).leader == sim.leader(moved_group)
              && core::find_member(*conf, moved)->address
                   == sim.present_address(moved);
     },
