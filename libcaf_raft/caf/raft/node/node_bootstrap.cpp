@@ -149,7 +149,13 @@ void node_state::hear_link(const peer_link_changed& msg) {
     objection = fmt::format("{} {}. It may belong to a running cluster, so no "
                             "other one begins until that is mended",
                             describe(msg.id), msg.reason);
-  guard_->on_reached(msg.id, std::move(objection), now(self_));
+  // Silence does not take an objection back: that member may only be restarting. But a
+  // restored member waits for just that, the end of the former cluster.
+  auto lasts = !env_.restored;
+  if (lasts && !objection.empty())
+    objection += ". If that one was stopped for good, start this member again";
+  if (!lasts || !objection.empty() || msg.connected)
+    guard_->on_reached(msg.id, std::move(objection), now(self_));
   bootstrap_when_due();
 }
 
