@@ -415,6 +415,9 @@ TEST_CASE_FIXTURE(fixture,
   fs::create_directories(dir / "data/log");
   write(40);
   CHECK(!fs::exists(dir / "data/journal"));
+  auto compaction = appending({});
+  compaction.base = log_base{{term_t{1}, index_t{2}}, nullptr, {}};
+  CHECK(!commit(*store, compaction));
   settings.directory = dir / "old";
   reopen();
   CHECK(is_whole());

@@ -117,6 +117,9 @@ public:
 
   result_of<done> commit(std::span<const log_write> batch) override {
     return attempt([&] {
+      // Its snapshot has gone into another directory.
+      if (has_base(batch) && !lmdb_.is_in_place())
+        throw unusable("the log in " + lmdb_.path() + " was moved or removed");
       if (commits_ % commits_between_checks == 0 || has_base(batch))
         replace_lost_journal();
       if (!journal_)

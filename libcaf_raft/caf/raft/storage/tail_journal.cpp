@@ -227,10 +227,11 @@ tail_journal::tail_journal(const std::string& directory, uint64_t ring,
   if (header.version != journal_version)
     throw unusable(path + " has a newer format");
   if (header.ring != ring)
-    throw unusable(path
-                   + " belongs to another directory. If the right journal is"
-                     " lost, acknowledged entries may be lost, and this"
-                     " directory cannot be used");
+    throw unusable(
+      path
+      + " belongs to another directory, or is outdated. If the right journal "
+        "is lost, acknowledged entries may be lost. Remove this file then, and "
+        "repair or recover the directory");
   blocks_ = header.blocks;
   has_blanks_ = header.has_blanks != 0;
   if (blocks_ < least_blocks || in.size() < size())
