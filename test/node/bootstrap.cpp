@@ -221,7 +221,11 @@ TEST_CASE("a majority founds no cluster while a listed address refuses it") {
   f.arrive({}, f.introduction(2));
   CHECK(f.store_promises().empty());
   f.run_for(100ms);
+  // It may only be restarting.
   f.unlink(3);
+  CHECK(f.store_promises().empty());
+  f.run_for(1s);
+  f.link(3);
   CHECK(f.store_promises().size() == 1);
 }
 

@@ -306,19 +306,3 @@ TEST_CASE("a learner that is down is not reported as promoted") {
     return answers("promote", {{"ID", 2}}, "is not in sync");
   });
 }
-
-TEST_CASE("a refusal by a running member outlasts its connection") {
-  machines x;
-  x.start(3, "m3=" + x.peer(3));
-  x.await_write(3);
-  x.start(1, x.list());
-  x.await_status(1, "It may belong to a running cluster");
-  x.running[3].kill();
-  await("a failed attempt", [&] {
-    return x.log_of(1).find("cannot reach member 3") != std::string::npos;
-  });
-  x.await_status(1, "stopped for good");
-  x.wipe(3);
-  x.start(3, x.list());
-  x.await_write(1);
-}
