@@ -153,13 +153,16 @@ has_series() {
   done
 }
 
-# The series of etcd's own dashboard and alerts.
+# The series of etcd's own dashboard and alerts. Each counted call is made here: earlier ones
+# may have gone to other members, or to this one before its restart.
 metrics() {
   local endpoints=127.0.0.1:2379 some='[0-9.]*[1-9].*'
   local put='grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"'
   in_background counted watch counted --rev "$(put counted once)"
   awaits counted once
   prints '*lease not found' put counted twice --lease 7
+  prints 'counted once' get counted
+  prints 'SUCCESS 1' txn <<<$'\ndel counted\n\n'
   has_series 'etcd_server_has_leader 1' "grpc_server_started_total{$put} $some" \
     "grpc_server_handled_total{.*\"NotFound\".*} $some" \
     "grpc_server_started_total{.*etcdserverpb.Watch\",grpc_type=\"bidi_stream\"} $some" \
