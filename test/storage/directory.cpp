@@ -75,6 +75,8 @@ TEST_CASE("a directory cannot be opened by two processes") {
   }};
   REQUIRE(other.read() == 'x');
   CHECK(why_no_directory(tmp.path()).text == "it is in use by another process");
+  fs::remove(tmp / "LOCK");
+  CHECK(why_no_directory(tmp.path()).text == "it is in use by another process");
   other.kill();
   other.join();
   CHECK_NOTHROW(directory::open(tmp.path()));

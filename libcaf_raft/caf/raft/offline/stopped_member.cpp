@@ -10,6 +10,7 @@
 #include "caf/raft/storage/storage_error.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <fcntl.h>
 #include <filesystem>
 #include <sys/file.h>
@@ -28,11 +29,12 @@ public:
     if (!storage::has_member_data(path_))
       throw storage::unusable("it is no data directory of a member");
     // A copy may lack this file, and may be on a medium that is read-only.
-    if (fs::exists(path_ + "/LOCK")) {
-      lock_ = storage::file::open(path_ + "/LOCK", O_RDONLY);
-      if (flock(lock_.descriptor(), LOCK_SH | LOCK_NB) != 0)
-        throw storage::unusable("it is in use: stop its member first");
-    }
+    // A member also locks the directory, in case somebody removes the file.
+    auto has_file = fs::exists(path_ + "/LOCK");
+    lock_ = storage::file::open(has_file ? path_ + "/LOCK" : path_, O_RDONLY);
+    if (flock(lock_.descriptor(), LOCK_SH | LOCK_NB) != 0
+        && (has_file || errno == EWOULDBLOCK))
+      throw storage::unusable("it is in use: stop its member first");
     found_ = storage::examine(path_, stored_codec);
     id = found_.owner.id;
     incarnation = found_.owner.incarnation;

@@ -43,6 +43,11 @@ fs::path create(const std::string& path) {
   return result;
 }
 
+/// @returns The error number; zero if the file is locked.
+int try_lock(const file& x) {
+  return flock(x.descriptor(), LOCK_EX | LOCK_NB) == 0 ? 0 : errno;
+}
+
 dev_t device_of(const fs::path& path) {
   struct stat info;
   return stat(path.c_str(), &info) == 0 ? info.st_dev : dev_t{};
@@ -83,16 +88,19 @@ directory directory::open(const std::string& path) {
   directory result;
   result.path_ = create(path).string();
   auto lock = file::open(result.path_ + "/LOCK", O_RDWR | O_CREAT);
+  auto itself = file::open(result.path_, O_RDONLY | O_DIRECTORY);
   std::lock_guard guard{holders_mutex};
-  if (flock(lock.descriptor(), LOCK_EX | LOCK_NB) != 0) {
-    if (auto code = errno; code != EWOULDBLOCK)
-      throw storage_error::from_errno(code, "cannot lock " + lock.path());
+  auto code = try_lock(lock);
+  if (code != 0 && code != EWOULDBLOCK)
+    throw storage_error::from_errno(code, "cannot lock " + lock.path());
+  // People remove lock files. Some file systems cannot lock a directory.
+  if (code != 0 || try_lock(itself) == EWOULDBLOCK)
     throw unusable(holders[result.path_] == getpid()
                      ? "it is already in use by this process"
                      : "it is in use by another process");
-  }
   holders[result.path_] = getpid();
   result.lock_ = std::move(lock);
+  result.itself_ = std::move(itself);
   return result;
 }
 
@@ -103,6 +111,7 @@ directory::~directory() {
   holders.erase(path_);
   // Closing the file is not enough: a forked process may have the descriptor,
   // too.
+  flock(itself_.descriptor(), LOCK_UN);
   flock(lock_.descriptor(), LOCK_UN);
 }
 

@@ -41,6 +41,7 @@ private:
 
   std::string path_;
   file lock_;
+  file itself_;
 };
 
 /// Moves files to another directory, in this order. Durable when this returns. Throws.
