@@ -470,7 +470,11 @@ TEST_CASE("a member whose journal or snapshot is taken away writes it anew") {
     });
     servers.kill(1);
     servers.start(1);
-    CHECK(read_until_answered(servers, 1, "a").body == "precious");
     CHECK(read_until_answered(servers, 1, "b").body == name);
+    // Also if it has no time to notice.
+    fs::remove_all(path);
+    servers.stop(1);
+    servers.start(1);
+    CHECK(read_until_answered(servers, 1, "a").body == "precious");
   }
 }

@@ -391,16 +391,15 @@ TEST_CASE_FIXTURE(fixture, "a compaction mends an erased journal") {
 
 TEST_CASE_FIXTURE(fixture, "a journal that is taken away is made anew") {
   write(5);
-  SUBCASE("removed under load") {
+  SUBCASE("removed") {
     fs::remove(dir / "journal");
-    write(40);
   }
-  SUBCASE("replaced before a pause") {
+  SUBCASE("replaced") {
     fs::copy_file(dir / "journal", dir / "copy");
     fs::rename(dir / "copy", dir / "journal");
-    write(1);
-    REQUIRE(store->seal());
   }
+  write(1);
+  REQUIRE(store->restore_removed_files());
   write(2);
   reopen();
   CHECK(is_whole());
@@ -413,7 +412,9 @@ TEST_CASE_FIXTURE(fixture,
   write(5);
   fs::rename(dir / "data", dir / "old");
   fs::create_directories(dir / "data/log");
-  write(40);
+  write(2);
+  CHECK(!store->is_in_place());
+  REQUIRE(store->restore_removed_files());
   CHECK(!fs::exists(dir / "data/journal"));
   auto compaction = appending({});
   compaction.base = log_base{{term_t{1}, index_t{2}}, nullptr, {}};

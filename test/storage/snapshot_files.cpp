@@ -2,6 +2,7 @@
 
 #include "caf/raft/storage/snapshot_files.hpp"
 #include "caf/raft/storage/lmdb.hpp"
+#include "caf/raft/storage/snapshot_file.hpp"
 
 #include "storage/child.hpp"
 #include "storage/io.hpp"
@@ -416,4 +417,47 @@ TEST_CASE("a snapshot larger than the limit is refused") {
   auto written = write_chunks(**store, bytes(64 << 20), next);
   REQUIRE_FALSE(written);
   CHECK(written.error().code == errc::no_space);
+}
+
+TEST_CASE("a snapshot that somebody removes is stored again, each time") {
+  temp_dir dir;
+  auto content = made_up_content(1, 9 * chunk_bytes + 77);
+  auto store = open_snapshots(dir);
+  take_all(*store, 9, content);
+  for (auto* name : {"snapshots/1-3-9.snapshot", "snapshots", "snapshots"}) {
+    // A folder that has not changed for long is examined only once.
+    fs::last_write_time(dir / "snapshots", fs::file_time_type::clock::now()
+                                             - std::chrono::hours(1));
+    CHECK(store->restore_removed_files().empty());
+    fs::remove_all(dir / name);
+    CHECK(store->restore_removed_files().at(group));
+    CHECK(names_of_snapshots(dir) == names{"1-3-9.snapshot"});
+  }
+  store = nullptr;
+  CHECK(*newest_content(*open_snapshots(dir)) == content);
+}
+
+TEST_CASE("no snapshot goes into a directory that has lost its log") {
+  temp_dir dir;
+  fs::create_directory(dir / "log");
+  make_file(dir / "log/data.mdb");
+  auto store = open_snapshots(dir);
+  take_all(*store, 9, made_up_content(1, some_bytes));
+  fs::remove_all(dir / "log");
+  fs::remove_all(dir / "snapshots");
+  CHECK(store->restore_removed_files().empty());
+  CHECK(!store->take(group, head_at(10)));
+  CHECK(fs::is_empty(dir.path()));
+}
+
+TEST_CASE("a hard link to a snapshot stays whole when that is replaced") {
+  temp_dir dir;
+  auto store = open_snapshots(dir);
+  take_all(*store, 9, made_up_content(1, 2 * removals::slice));
+  fs::create_hard_link(dir / "snapshots/1-3-9.snapshot", dir / "kept");
+  auto size = fs::file_size(dir / "kept");
+  take_all(*store, 10, made_up_content(1, some_bytes));
+  while (store->free_some())
+    ; // nop
+  CHECK(fs::file_size(dir / "kept") == size);
 }

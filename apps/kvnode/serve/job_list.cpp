@@ -8,7 +8,6 @@
 #include "kvnode/jobs/scrubber.hpp"
 #include "kvnode/jobs/store_jobs.hpp"
 #include "kvnode/process/damage_counts.hpp"
-#include "kvnode/process/directory_watch.hpp"
 #include "kvnode/process/disk_search.hpp"
 #include "kvnode/process/origin_note.hpp"
 #include "kvnode/process/rebuild.hpp"
@@ -161,33 +160,11 @@ job scrub_disk(const member_parts& member) {
           .wind_down = [search] { search->stop(); }};
 }
 
-job watch_data_directory(const member_parts& member) {
-  auto& node = member.opts.node;
-  auto look = [watch = directory_watch{node.data_dir}, group = member.group,
-               log = raft::logger{node.log_lines, ""}]() mutable {
-    auto found = watch.look();
-    if (found == lost_files::log) {
-      log.error("this member must stop: its log was removed or replaced");
-      end_after_failure({raft::errc::storage_failed, "the log is gone"});
-    }
-    if (found == lost_files::replaceable) {
-      log.error(
-        "the journal or the snapshot was removed; taking a new snapshot");
-      raft::post_from_outside(
-        group, raft::request_snapshot{.time_left = std::chrono::minutes(30),
-                                      .replaces_log = true});
-    }
-  };
-  return {.state = std::make_shared<raft::repeated_task>(
-            raft::file_check_interval, look)};
-}
-
 constexpr std::pair<job_start, job (*)(const member_parts&)> all_jobs[] = {
   {job_start::with_group, keep_leases_and_history},
   {job_start::with_group, compare_states},
   {job_start::with_group, report_capacity},
   {job_start::with_group, remember_users},
-  {job_start::with_group, watch_data_directory},
   {job_start::when_log_is_read, take_backups},
   {job_start::when_log_is_read, scrub_disk},
   {job_start::when_log_is_read, archive_log},

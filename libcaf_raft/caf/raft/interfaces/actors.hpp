@@ -170,10 +170,14 @@ struct sync_if_idle {};
 /// A timer: seals the newest commit if no other one has followed.
 struct seal_if_idle {};
 
+/// From the node, once a second: look for files that somebody has removed. Open
+/// files outlive their names, so the member would go on until its next start fails.
+struct check_files {};
+
 using log_actor
   = receiver_of<recover_group, report_stored, store, store_founding,
                 bootstrap_cluster, drain, sync_if_idle, seal_if_idle, wake,
-                drop_group, stop_log>;
+                drop_group, stop_log, check_files>;
 
 /// The answer to `read_log`.
 struct log_read {
@@ -211,7 +215,7 @@ struct store_first_state {
 using snapshotter_actor
   = receiver_of<recover_snapshot, begin_snapshot, write_chunk, abandon_snapshot,
                 receive_chunk, read_chunk, store_first_state, drop_group,
-                dispose, wake, stop>;
+                dispose, wake, stop, check_files>;
 
 // -- peers and connections ----------------------------------------------------
 

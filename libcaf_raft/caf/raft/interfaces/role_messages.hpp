@@ -192,13 +192,6 @@ struct log_too_old {
   index_t acknowledged;
 };
 
-/// The role has met damage when it read from the disk for another member.
-struct damage_found {
-  failure why;
-  /// The first entry that it has tried to read; zero for a snapshot.
-  index_t first{};
-};
-
 /// Which commands the role has appended, in the order of `append_commands`. For
 /// clients of this member, only those that it has refused (`appended_command`).
 struct commands_appended {

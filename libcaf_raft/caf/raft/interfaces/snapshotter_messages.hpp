@@ -60,8 +60,16 @@ struct chunk_read {
   server_id asked_for;
 };
 
-using snapshot_client
-  = receiver_of<snapshot_recovered, snapshot_taken, chunk_received>;
+/// A role has met damage when it read from the disk for another member, or the
+/// snapshotter cannot bring a removed snapshot back.
+struct damage_found {
+  failure why;
+  /// The first entry that it has tried to read; zero for a snapshot.
+  index_t first{};
+};
+
+using snapshot_client = receiver_of<snapshot_recovered, snapshot_taken,
+                                    chunk_received, damage_found>;
 
 using view_client = receiver_of<chunk_written>;
 

@@ -168,10 +168,20 @@ public:
       retry_after(short_of_space_retry_interval);
   }
 
+  void on(check_files) {
+    // An application may remove its directory a moment before it stops the node.
+    auto was_missing = std::exchange(log_is_missing_, !store_->is_in_place());
+    if (!failed_ && was_missing && log_is_missing_)
+      succeeded(
+        failure{errc::storage_failed, "its log was removed or replaced"});
+    restore_removed_files();
+  }
+
   void on(const stop_log& msg) {
     while (commit_some())
       ; // nop
     sync();
+    restore_removed_files();
     seal();
     post(self_, msg.reply_to, stopped{});
     self_->quit();
@@ -320,10 +330,13 @@ private:
   }
 
   void seal() {
-    if (failed_)
-      return;
-    if (auto ok = store_->seal(); !ok && ok.error().code != errc::no_space)
-      succeeded(ok);
+    if (!failed_)
+      succeeded_or_full(store_->seal());
+  }
+
+  void restore_removed_files() {
+    if (!failed_)
+      succeeded_or_full(store_->restore_removed_files());
   }
 
   void report_durable() {
@@ -375,6 +388,12 @@ private:
     say_.error(result.error().text);
     fatal_(result.error());
     return false;
+  }
+
+  /// The same for work that can wait for free space.
+  void succeeded_or_full(const result_of<done>& result) {
+    if (!result && result.error().code != errc::no_space)
+      succeeded(result);
   }
 
   // -- space ------------------------------------------------------------------
@@ -472,6 +491,8 @@ private:
   /// The last commit has failed for lack of space, and all others wait for it.
   bool is_blocked_ = false;
   bool failed_ = false;
+  /// At the last `check_files`.
+  bool log_is_missing_ = false;
   size_t reported_space_ = 0;
 };
 

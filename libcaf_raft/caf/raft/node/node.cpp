@@ -14,7 +14,7 @@ namespace caf::raft {
 bool node::impl::stop(timespan limit) {
   std::lock_guard guard{mutex};
   has_ended = true;
-  certificate_task.reset();
+  file_task.reset();
   limit = std::clamp(limit, timespan{}, longest_wait);
   auto deadline = std::chrono::steady_clock::now() + limit;
   // Groups transfer their leadership and answer clients while the connections

@@ -57,8 +57,8 @@ struct node::impl {
   std::set<group_id> stored_groups{};
   /// For each description of types, the group that was last started with it.
   std::map<std::string, group_id> newest_with_types{};
-  /// Reads the certificate again when it changes.
-  std::optional<repeated_task> certificate_task{};
+  /// See `watch_files`.
+  std::optional<repeated_task> file_task{};
   /// Counts down when all state machines are destroyed, and when the ports and
   /// the data directory are closed: another node may open them then.
   std::shared_ptr<countdown> closed = std::make_shared<countdown>();
@@ -95,9 +95,8 @@ private:
                       const std::shared_ptr<tls_context>& certificate,
                       uint64_t seed);
 
-  /// Keeps the certificate up to date, and reports it in the status.
-  void watch(const std::shared_ptr<tls_context>& certificate,
-             server_setup& server);
+  /// Keeps the certificate up to date, if there is one, and the data directory complete.
+  void watch_files(const std::shared_ptr<tls_context>& certificate);
 };
 
 } // namespace caf::raft

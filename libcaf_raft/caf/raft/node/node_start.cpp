@@ -214,7 +214,9 @@ node::impl::run(std::shared_ptr<storage::log_store> store,
   auto runtime = runtime_settings_of(cfg, say, seed);
   address = cfg.listen.empty() ? runtime.node.address : cfg.listen;
   if (certificate)
-    watch(certificate, runtime.server);
+    runtime.server.certificate = [certificate] {
+      return certificate->status(std::chrono::system_clock::now());
+    };
   auto tls
     = std::make_shared<tls_policy>(tls_policy{cfg.tls.peers, certificate});
   auto net = make_tcp_transport(
@@ -227,6 +229,7 @@ node::impl::run(std::shared_ptr<storage::log_store> store,
   runtime.node.on_foreign = [to = foreign](const hello& x) { to->add(x); };
   parts.emplace(sys, watch_closing(std::move(store)), std::move(snapshots),
                 std::move(runtime));
+  watch_files(certificate);
   // It must not wait for a group of another actor system, either.
   sys.middleman().backend().post([] { detail::is_node_thread = true; });
   auto listening = net->listen(address, parts->actors().node);
@@ -238,15 +241,15 @@ node::impl::run(std::shared_ptr<storage::log_store> store,
   return done{};
 }
 
-void node::impl::watch(const std::shared_ptr<tls_context>& certificate,
-                       server_setup& server) {
-  using std::chrono::system_clock;
-  server.certificate = [certificate] {
-    return certificate->status(system_clock::now());
-  };
-  certificate_task.emplace(file_check_interval, [certificate, log = say] {
-    certificate->watch(log, system_clock::now());
-  });
+void node::impl::watch_files(const std::shared_ptr<tls_context>& certificate) {
+  file_task.emplace(
+    file_check_interval, [certificate, log = say, disk = parts->actors().disk,
+                          snapshotter = parts->actors().snapshotter] {
+      if (certificate)
+        certificate->watch(log, std::chrono::system_clock::now());
+      post_from_outside(disk, check_files{});
+      post_from_outside(snapshotter, check_files{});
+    });
 }
 
 } // namespace caf::raft

@@ -211,7 +211,28 @@ public:
     }
   }
 
+  // -- files that somebody has removed ----------------------------------------
+
+  void on(check_files) {
+    for (auto& [id, result] : store_->restore_removed_files()) {
+      auto& state = groups_[id];
+      if (result) {
+        say_.of_group(id).warning(
+          "the snapshot was removed, and is written again: a start needs it");
+      } else if (state.server) {
+        auto why = result.error();
+        why.text.insert(0, "the snapshot was removed: ");
+        post(self_, state.server, damage_found{std::move(why)});
+      }
+    }
+  }
+
   void on(stop) {
+    for (auto& [id, result] : store_->restore_removed_files())
+      if (!result)
+        say_.of_group(id).error(
+          "the next start will miss the snapshot, which was removed: "
+          + result.error().text);
     self_->quit();
   }
 

@@ -151,6 +151,11 @@ bool file::has_lost_its_name() const {
   return fstat(descriptor(), &opened) == 0 && opened.st_ino != named.st_ino;
 }
 
+bool file::has_a_name() const {
+  struct stat info = {};
+  return fstat(descriptor(), &info) != 0 || info.st_nlink > 0;
+}
+
 size_t file::write_zeros(uint64_t offset, size_t count) {
   static const std::array<std::byte, 1 << 16> zeros{};
   size_t done = 0;
@@ -202,6 +207,10 @@ void file::flush() {
 void file::drop_cache() {
   // Only a hint: a file system without a page cache may refuse it.
   posix_fadvise(descriptor(), 0, 0, POSIX_FADV_DONTNEED);
+}
+
+bool is_missing(const std::string& path) {
+  return access(path.c_str(), F_OK) != 0 && errno == ENOENT;
 }
 
 void sync_directory(const std::string& path) {

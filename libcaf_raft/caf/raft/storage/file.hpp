@@ -35,6 +35,9 @@ public:
   /// Whether the file was removed, moved or replaced since it was opened.
   bool has_lost_its_name() const;
 
+  /// Whether the file has a name, in any directory.
+  bool has_a_name() const;
+
   /// Fills `to` from the file.
   /// @returns How many bytes were read: fewer than wanted only at the end of
   ///          the file.
@@ -80,6 +83,9 @@ private:
   bool is_direct_ = false;
   std::string path_;
 };
+
+/// Whether it is certain that nothing has this name. Does not throw.
+bool is_missing(const std::string& path);
 
 /// Makes the names in a directory durable.
 void sync_directory(const std::string& path);

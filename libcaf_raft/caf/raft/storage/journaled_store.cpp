@@ -33,9 +33,6 @@ constexpr uint64_t share_in_use = 4;
 /// Writing a batch of this size twice costs more than the second flush of LMDB.
 constexpr size_t large_batch = 256 << 10;
 
-/// After so many commits, the store checks that the journal still has its name.
-constexpr uint64_t commits_between_checks = 32;
-
 bool has_base(std::span<const log_write> batch) {
   return std::ranges::any_of(batch, [](auto& x) { return x.base.has_value(); });
 }
@@ -120,8 +117,6 @@ public:
       // Its snapshot has gone into another directory.
       if (has_base(batch) && !lmdb_.is_in_place())
         throw unusable("the log in " + lmdb_.path() + " was moved or removed");
-      if (commits_ % commits_between_checks == 0 || has_base(batch))
-        replace_lost_journal();
       if (!journal_)
         lmdb_.commit(batch);
       else if (!write_to_journal(batch))
@@ -151,9 +146,20 @@ public:
   /// A later batch shows that those before it were complete.
   result_of<done> seal() override {
     return attempt([&] {
-      replace_lost_journal();
       if (needs_seal_ && !write_to_journal({}))
         write_through({});
+    });
+  }
+
+  bool is_in_place() const override {
+    return lmdb_.is_in_place();
+  }
+
+  result_of<done> restore_removed_files() override {
+    return attempt([&] {
+      replace_lost_journal();
+      if (is_missing(std::filesystem::path{lmdb_.path()} / member_note_name))
+        save_note();
     });
   }
 

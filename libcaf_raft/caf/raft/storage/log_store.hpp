@@ -96,6 +96,17 @@ public:
     return done{};
   }
 
+  /// Whether the log can still be found in the data directory.
+  virtual bool is_in_place() const {
+    return true;
+  }
+
+  /// Writes the files beside the log again if somebody has removed them.
+  /// @returns As `commit`.
+  virtual result_of<done> restore_removed_files() {
+    return done{};
+  }
+
   /// Lets later commits use a format that 0.2.0 cannot open.
   /// @returns Whether files of an older format are affected.
   virtual bool use_newest_format() {

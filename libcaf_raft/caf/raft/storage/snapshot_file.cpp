@@ -245,6 +245,19 @@ result_of<bytes> snapshot_file::read(uint64_t number) const {
   }
 }
 
+void snapshot_file::copy_to(const std::string& path) const {
+  auto to = file::open(path, O_WRONLY | O_CREAT | O_TRUNC);
+  auto size = data_.size();
+  // Fail before the copy has filled the disk.
+  if (std::filesystem::space(path).available < size)
+    throw storage_error::from_errno(ENOSPC, "cannot write to " + path);
+  bytes piece(removals::slice);
+  for (uint64_t offset = 0; offset < size; offset += piece.size()) {
+    to.write_at(offset, std::span{piece}.first(data_.read_at(offset, piece)));
+    to.flush();
+  }
+}
+
 // -- unfinished_snapshot ------------------------------------------------------
 
 unfinished_snapshot::unfinished_snapshot(const std::string& path,
@@ -377,7 +390,7 @@ bool removals::free_some() {
   try {
     auto size = x.size();
     auto rest = size - std::min(size, slice);
-    if (rest > 0) {
+    if (rest > 0 && !x.has_a_name()) {
       x.shrink_to(rest);
       x.flush();
       return true;

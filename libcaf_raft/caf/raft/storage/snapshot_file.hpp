@@ -53,7 +53,8 @@ public:
   ///               whole until that is destroyed.
   void take_over(file removed, std::weak_ptr<const void> reader = {});
 
-  /// Frees one slice and waits for the disk.
+  /// Frees one slice and waits for the disk. A file that has another name, such as a
+  /// hard link in a backup, stays whole.
   /// @returns Whether there is more that can be freed now.
   bool free_some();
 
@@ -98,6 +99,9 @@ public:
   std::optional<timespan> age() const override;
 
   result_of<bytes> read(uint64_t number) const override;
+
+  /// Writes a copy of the file, and flushes it.
+  void copy_to(const std::string& path) const;
 
 private:
   std::string path_;

@@ -8,6 +8,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <chrono>
+#include <fcntl.h>
 #include <filesystem>
 #include <fstream>
 #include <optional>
@@ -95,11 +97,14 @@ std::vector<snapshot_name> names_in(const std::string& path) {
 class snapshot_files : public snapshot_store {
 public:
   /// Finds the newest snapshots and removes files that are not needed.
-  snapshot_files(std::string path, const configuration_codec& codec,
-                 size_t limit)
-    : path_(std::move(path)),
+  snapshot_files(const std::string& data_directory,
+                 const configuration_codec& codec, size_t limit)
+    : path_(data_directory + "/snapshots"),
       codec_(codec),
       limit_(limit) {
+    if (auto log = data_directory + "/log/data.mdb"; fs::exists(log))
+      log_ = file::open(log, O_PATH);
+    create_folder();
     // An earlier process may have died after it renamed a file and before that
     // was durable.
     sync_directory(path_);
@@ -205,6 +210,22 @@ public:
     });
   }
 
+  std::map<group_id, result_of<done>> restore_removed_files() override {
+    std::map<group_id, result_of<done>> result;
+    std::error_code code;
+    auto changed = fs::last_write_time(path_, code);
+    if ((!code && changed == complete_at_) || !is_beside_its_log())
+      return result;
+    for (auto& [group, known] : groups_)
+      if (auto x = known.newest; x && is_missing(x->path()))
+        result.emplace(group, guarded([&] { restore(*x); }));
+    // Two changes within a moment may give the folder the same time.
+    if (!code && result.empty()
+        && fs::file_time_type::clock::now() - changed > std::chrono::seconds(2))
+      complete_at_ = changed;
+    return result;
+  }
+
   bool free_some() override {
     return removals_.free_some();
   }
@@ -224,6 +245,36 @@ private:
 
   std::string path_of(const snapshot_name& name) const {
     return path_ + "/" + file_name(name);
+  }
+
+  /// If not, the directory at our path is being removed, or is somebody else's.
+  bool is_beside_its_log() const {
+    return !log_ || !log_->has_lost_its_name();
+  }
+
+  /// Makes sure that new files go where the next start looks for them.
+  void create_folder() const {
+    if (!is_beside_its_log())
+      throw unusable("the log was removed or replaced");
+    std::error_code code;
+    auto is_new = fs::create_directory(path_, code);
+    check_code(code, "cannot create " + path_);
+    if (is_new)
+      sync_directory(fs::path{path_}.parent_path());
+  }
+
+  /// The open file still has the content.
+  void restore(const snapshot_file& x) {
+    create_folder();
+    // No start resumes a file with this name.
+    auto copy = path_of({x.group(), snapshot_state::received, x.head().last});
+    try {
+      x.copy_to(copy);
+    } catch (const std::exception&) {
+      removals_.remove(copy);
+      throw;
+    }
+    publish(copy, {x.group(), snapshot_state::complete, x.head().last});
   }
 
   bool can_resume(const snapshot_name& name) const {
@@ -258,6 +309,7 @@ private:
       throw storage_error{
         {errc::invalid_argument, "there is a newer snapshot, of entry "
                                    + to_string(known.newest->head().last)}};
+    create_folder();
     auto path = path_of(name);
     remove_unfinished(name.group, can_resume(name) ? path : std::string{});
     known.part = path;
@@ -328,6 +380,10 @@ private:
   configuration_codec codec_;
   size_t limit_;
   uint64_t boot_ = this_boot();
+  /// `nullopt` in a directory that has no log yet.
+  std::optional<file> log_;
+  /// The time of the folder when it was last seen to have all its files.
+  fs::file_time_type complete_at_ = fs::file_time_type::min();
   removals removals_;
   std::map<group_id, snapshots> groups_;
 };
@@ -351,12 +407,10 @@ open_snapshot_files(const std::string& data_directory,
   return guarded([&]() -> std::unique_ptr<snapshot_store> {
     // An absolute path, since the working directory of the process may change.
     auto above = fs::canonical(data_directory).string();
-    std::error_code code;
-    auto path = above + "/snapshots";
-    fs::create_directory(path, code);
-    check_code(code, "cannot create " + path);
+    auto result = std::make_unique<snapshot_files>(above, codec, limit);
+    // An earlier process may have died just after it had created the folder.
     sync_directory(above);
-    return std::make_unique<snapshot_files>(path, codec, limit);
+    return result;
   });
 }
 

@@ -7,6 +7,7 @@
 #include "caf/raft/types.hpp"
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 
@@ -76,6 +77,14 @@ public:
 
   /// Durably removes all snapshots of a group and the description of its types.
   virtual result_of<done> drop(group_id group) = 0;
+
+  /// Stores each newest snapshot again whose file somebody has removed. Costs
+  /// little if there is none.
+  /// @returns The groups of these snapshots, each with its result. The next call
+  ///          repeats what has failed.
+  virtual std::map<group_id, result_of<done>> restore_removed_files() {
+    return {};
+  }
 
   /// Frees some of the space of removed snapshots and waits for the disk, for a
   /// few milliseconds. Freeing all of it at once would block the disk for
