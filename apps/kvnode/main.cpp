@@ -32,7 +32,7 @@ constexpr command_row commands[] = {
   {"restore", run_restore, "Begin a cluster with a backup or archive"},
   {"archive", run_archive, "Check an archive and list its large deletes"},
   {"export", run_export, "Print the keys of a stopped member or backup"},
-  {"certs", run_certs, "Make certificates for a test cluster"},
+  {"certs", run_certs, "Make certificates for a cluster"},
   {"log", run_log, "Print or verify the log of a stopped member"},
   {"recover", run_recover, "Make a new cluster when the majority is lost"},
   {"snapshot", run_snapshot, "Describe or restore a backup, as etcdutl does"},

@@ -119,7 +119,8 @@ struct retire_node {
 struct mend_group {
   std::string name;
   /// From now on the state machine does not get the command of this entry. All members
-  /// that are up must have halted there. None: they only try again.
+  /// that are up must have halted there, and voters that are down must be retired. None:
+  /// they only try again.
   entry_id skip{};
 };
 

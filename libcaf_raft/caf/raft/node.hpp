@@ -21,7 +21,7 @@
 namespace caf::raft {
 
 /// Prepares the configuration of an actor system that will host a node: loads
-/// the middleman and sets the scheduler as docs/reference/settings.md recommends.
+/// the middleman and sets the scheduler as docs/library/configuring.md recommends.
 /// Call it before you create the actor system and, with CAF 1.x, any other one.
 void configure(actor_system_config& cfg);
 
