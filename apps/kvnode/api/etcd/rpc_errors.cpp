@@ -2,6 +2,7 @@
 
 #include "kvnode/api/etcd/rpc.hpp"
 
+#include <caf/raft/admin/json.hpp>
 #include <caf/raft/http/audit.hpp>
 
 #include <nlohmann/json.hpp>
@@ -163,8 +164,7 @@ http_answer json_error(const rpc_error& x, bool is_stream) {
                                {"http_code", status},
                                {"message", x.text},
                                {"http_status", phrase}}}};
-  auto result
-    = json_answer(body.dump(-1, ' ', false, json::error_handler_t::replace));
+  auto result = json_answer(raft::admin::dump(body));
   result.status = status;
   return result;
 }

@@ -9,9 +9,7 @@ namespace caf::raft::admin {
 using json = nlohmann::ordered_json;
 
 /// Replaces what is not UTF-8, such as a path in a message of the system.
-inline std::string dump(const json& value) {
-  return value.dump(-1, ' ', false, json::error_handler_t::replace);
-}
+std::string dump(const json& value);
 
 inline json text_or_null(const std::string& x) {
   return x.empty() ? json(nullptr) : json(x);

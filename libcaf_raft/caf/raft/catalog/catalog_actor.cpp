@@ -53,8 +53,8 @@ public:
     post(self, router_, gateway_changed{own_group, actor_cast<actor>(gateway)});
     auto decode = [](as_client::applied_state, bytes_view x) {
       table copy;
-      return from_fields(x, copy) ? detail::message_with(std::move(copy))
-                                  : caf::message{};
+      return decode_table(x, copy) ? detail::message_with(std::move(copy))
+                                   : caf::message{};
     };
     auto query = typed_machine<table>::encode_query(whole_table{});
     detail::start_feed(own, self->ctrl(),

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/backup/format.hpp"
+#include "caf/raft/catalog/table_machine.hpp"
 #include "caf/raft/catalog_handle.hpp"
 #include "caf/raft/cluster/placement.hpp"
 #include "caf/raft/interfaces/actors.hpp"

@@ -49,7 +49,7 @@ public:
     auto state = offline::replay(best, found->kept, std::make_unique<machine>(),
                                  {});
     auto question = machine::encode_query(in_catalog::whole_table{});
-    if (!from_fields(state.machine->query(question), catalog_))
+    if (!decode_table(state.machine->query(question), catalog_))
       throw std::runtime_error{"the catalog cannot be read"};
     text_ += "The catalog: " + offline::evidence_of(*found, best.id) + "\n";
     has_whole_catalog_ = found->is_complete;

@@ -1,7 +1,6 @@
 #include "caf/raft/testing/checks/checked_table.hpp"
 
-#include "caf/raft/cluster/catalog_table.hpp"
-#include "caf/raft/typed_machine.hpp"
+#include "caf/raft/catalog/table_machine.hpp"
 
 #include <fmt/format.h>
 
