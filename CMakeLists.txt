@@ -45,7 +45,7 @@ option(CAF_RAFT_PRECOMPILE "Precompile the headers of dependencies for each targ
        ${PROJECT_IS_TOP_LEVEL})
 # See caf_raft_target_joined in cmake/helpers.cmake.
 option(CAF_RAFT_JOIN "Compile several source files together" ON)
-set(CAF_RAFT_JOIN_SIZE 12 CACHE STRING "How many files of a library to compile together")
+set(CAF_RAFT_JOIN_SIZE 24 CACHE STRING "How many files of a library to compile together")
 
 if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)

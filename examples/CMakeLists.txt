@@ -8,8 +8,9 @@ if(NOT CAF_RAFT_SANITIZE)
 endif()
 
 # The precompiled headers of the library are optimized, so they do not fit.
-caf_raft_add_precompiled(example_headers HEADERS ${CAF_HEADERS} <caf/all.hpp> <filesystem>
-                         LINK CAF::io fmt::fmt)
+caf_raft_add_precompiled(
+  example_headers LINK CAF::io fmt::fmt
+  HEADERS ${CAF_HEADERS} <caf/all.hpp> <caf/raft/node.hpp> <filesystem>)
 
 if(CAF_RAFT_TESTS)
   # The counter stands alone, so it is told which ports are free.

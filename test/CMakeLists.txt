@@ -14,6 +14,10 @@ if(NOT CAF_RAFT_SANITIZE)
   add_compile_options($<$<CONFIG:RelWithDebInfo>:-g0>)
 endif()
 
+# Each assertion is one call, without a `try` block of its own. If its expression throws,
+# the test case fails and ends.
+add_compile_definitions(DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
+
 # The tests that have real threads. With the thread sanitizer, only these are compiled
 # (scripts/check-threads).
 string(JOIN | threaded_tests
@@ -37,8 +41,10 @@ set(test_headers <doctest/doctest.h> <fmt/format.h>)
 caf_raft_add_precompiled(test_headers HEADERS ${test_headers} LINK fmt::fmt)
 caf_raft_add_precompiled(test_headers_json HEADERS ${test_headers} <nlohmann/json.hpp>
                          LINK fmt::fmt nlohmann_json::nlohmann_json)
-caf_raft_add_precompiled(test_headers_caf HEADERS ${test_headers} ${CAF_HEADERS}
-                         LINK fmt::fmt CAF::io)
+caf_raft_add_precompiled(
+  test_headers_caf LINK fmt::fmt CAF::io
+  HEADERS ${test_headers} ${CAF_HEADERS} <caf/raft/testing/sample_store.hpp>
+          <caf/raft/testing/sim_cluster.hpp>)
 foreach(target test_headers test_headers_json test_headers_caf)
   target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0>)
 endforeach()
