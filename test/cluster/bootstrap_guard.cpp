@@ -20,8 +20,8 @@ hello member_of_a_cluster(uint64_t id) {
   return result;
 }
 
-introduction_answer answer(introduction_verdict verdict) {
-  return {member_sender(2), verdict, "the text of member 2"};
+std::string address_of(uint64_t id) {
+  return make_member(id).address;
 }
 
 } // namespace
@@ -60,68 +60,70 @@ TEST_CASE("the wait begins when other members can connect") {
         == "waiting for an address at which other members can "
            "connect");
   // A member that connects before that counts.
-  x.on_member(member_of_a_cluster(2));
+  x.on_member(member_of_a_cluster(2), false);
   x.on_listening(t0 + 5s);
   CHECK_FALSE(x.may_bootstrap_at());
-  x.on_gone(server_id{2}, t0 + 7s);
+  x.on_gone(address_of(2), t0 + 7s);
   CHECK(x.may_bootstrap_at() == t0 + 7s + wait);
   // Listening at another address changes nothing.
   x.on_listening(t0 + 9s);
   CHECK(x.may_bootstrap_at() == t0 + 7s + wait);
 }
 
-TEST_CASE(
-  "no cluster is bootstrapped while a member of a running one is connected") {
+TEST_CASE("a restored member waits for the end of the former cluster") {
   bootstrap_guard x{t0, wait};
-  x.on_member(member_of_a_cluster(2));
-  x.on_member(member_of_a_cluster(3));
+  x.on_member(member_of_a_cluster(2), false);
+  x.on_member(member_of_a_cluster(3), false);
   CHECK_FALSE(x.may_bootstrap_at());
-  CHECK(x.objection(t0).find("member 2 at host2:9021 belongs to the running "
-                             "cluster 0000000000000077")
-        == 0);
-  x.on_gone(server_id{2}, t0 + 5s);
+  CHECK(x.objection(t0).starts_with(
+    "member 2 at host2:9021 belongs to the running cluster 0000000000000077"));
+  x.on_gone(address_of(2), t0 + 5s);
   CHECK_FALSE(x.may_bootstrap_at());
   // It may come back: the wait starts again.
-  x.on_gone(server_id{3}, t0 + 7s);
+  x.on_gone(address_of(3), t0 + 7s);
   CHECK(x.may_bootstrap_at() == t0 + 7s + wait);
   // A node that was never connected as a member changes nothing.
-  x.on_gone(server_id{4}, t0 + 9s);
+  x.on_gone(address_of(4), t0 + 9s);
   CHECK(x.may_bootstrap_at() == t0 + 7s + wait);
+  // A refused member tries again as long as it runs.
+  x.on_wrong_id(member_of_a_cluster(2), t0 + 9s, false);
+  CHECK(x.may_bootstrap_at() == t0 + 9s + 4 * wait);
+  CHECK(x.objection(t0 + 10s).starts_with("member 2 at host2:9021 belongs"));
+  CHECK(x.objection(t0 + 14s).empty());
 }
 
-TEST_CASE("a member that a running cluster knows never bootstraps another") {
-  // `differs` means that the cluster has this id at another address.
-  for (auto verdict :
-       {introduction_verdict::lost_directory, introduction_verdict::waiting,
-        introduction_verdict::differs}) {
-    bootstrap_guard x{t0, wait};
+TEST_CASE("a caller objects until its address is known to have no cluster") {
+  bootstrap_guard x{t0, wait};
+  std::string expected = "member 2 at host2:9021 belongs";
+  SUBCASE("admitted") {
     x.on_member(member_of_a_cluster(2));
-    x.on_answer(answer(verdict));
-    x.on_gone(server_id{2}, t0 + 1s);
-    CHECK_FALSE(x.may_bootstrap_at());
-    CHECK(x.objection(t0 + 1h).starts_with(
-      "the text of member 2. If that cluster was stopped"));
   }
+  SUBCASE("admitted, with an answer") {
+    expected = "its answer";
+    x.on_member(member_of_a_cluster(2));
+    x.on_answer(address_of(2), expected);
+    x.on_member(member_of_a_cluster(2));
+  }
+  SUBCASE("refused for our id") {
+    x.on_wrong_id(member_of_a_cluster(2), t0);
+  }
+  x.on_gone(address_of(2), t0 + 1s);
+  x.on_unformed(address_of(3), t0 + 2s);
+  x.on_all_unformed(t0 + 2s);
+  CHECK_FALSE(x.may_bootstrap_at());
+  CHECK(x.objection(t0 + 1h).starts_with(expected));
+  CHECK(x.objection(t0 + 1h).ends_with("start this member again"));
+  x.on_unformed(address_of(2), t0 + 5s);
+  CHECK(x.may_bootstrap_at() == t0 + 5s + wait);
 }
 
-TEST_CASE("a cluster that does not know this member does not keep it from "
-          "bootstrapping") {
+TEST_CASE("a caller that is connected objects although its successor calls") {
   bootstrap_guard x{t0, wait};
   x.on_member(member_of_a_cluster(2));
-  x.on_answer(answer(introduction_verdict::not_a_member));
-  x.on_gone(server_id{2}, t0 + 1s);
-  CHECK(x.may_bootstrap_at() == t0 + 1s + wait);
-}
-
-TEST_CASE(
-  "a cluster at a listed address objects until it is known to be gone") {
-  bootstrap_guard x{t0, wait};
-  x.on_member(member_of_a_cluster(2));
-  x.on_answer(answer(introduction_verdict::not_a_member), true);
-  x.on_gone(server_id{2}, t0 + 1s);
-  CHECK(!x.may_bootstrap_at());
-  x.on_unformed(server_id{2}, t0 + 2s);
-  CHECK(x.may_bootstrap_at() == t0 + 2s + wait);
+  x.on_unformed(address_of(2), t0);
+  CHECK_FALSE(x.may_bootstrap_at());
+  x.on_gone(address_of(2), t0 + 5s);
+  CHECK(x.may_bootstrap_at() == t0 + 5s + wait);
 }
 
 TEST_CASE("the wait starts again when somebody cannot say who it is") {
@@ -134,12 +136,15 @@ TEST_CASE("the wait starts again when somebody cannot say who it is") {
   CHECK_FALSE(y.may_bootstrap_at());
 }
 
-TEST_CASE("a running cluster counts although it expects another member here") {
-  bootstrap_guard x{t0, wait};
-  x.on_wrong_id(member_of_a_cluster(2), t0 + 900ms);
-  CHECK(x.may_bootstrap_at() == t0 + 900ms + 4 * wait);
-  CHECK(x.objection(t0 + 1s).starts_with("member 2 at host2:9021 belongs"));
-  CHECK(x.objection(t0 + 5s).empty());
+TEST_CASE("a lone member does not forget a caller that it cannot understand") {
+  for (auto is_alone : {true, false}) {
+    bootstrap_guard x{t0, wait};
+    x.on_misunderstood(t0, is_alone);
+    // That may have been a scan of the ports.
+    CHECK(x.may_bootstrap_at());
+    x.on_misunderstood(t0, is_alone);
+    CHECK(x.may_bootstrap_at().has_value() != is_alone);
+  }
 }
 
 TEST_CASE("no cluster is bootstrapped while one runs at a listed address") {
@@ -162,20 +167,11 @@ TEST_CASE("only a restored cluster takes the place of etcd when that stops") {
   CHECK(restored.may_bootstrap_at() == t0 + 5s + 4 * wait);
 }
 
-TEST_CASE("the answer of a member ends when that has no cluster either") {
-  bootstrap_guard x{t0, wait};
-  x.on_answer(answer(introduction_verdict::lost_directory));
-  x.on_unformed(server_id{3}, t0 + 5s);
-  CHECK_FALSE(x.may_bootstrap_at());
-  x.on_unformed(server_id{2}, t0 + 5s);
-  CHECK(x.may_bootstrap_at() == t0 + 5s + wait);
-}
-
 TEST_CASE("a doubtful caller is forgotten once all members have no cluster") {
   bootstrap_guard x{t0, wait};
   x.on_etcd(false, t0, false);
-  x.on_unformed(server_id{2}, t0);
+  x.on_unformed(address_of(2), t0);
   CHECK_FALSE(x.may_bootstrap_at());
-  x.on_unformed(server_id{}, t0);
+  x.on_all_unformed(t0);
   CHECK(x.may_bootstrap_at());
 }

@@ -1,3 +1,5 @@
+#include "caf/raft/restored_state.hpp"
+
 #include "fixtures/net_node.hpp"
 
 using namespace caf::raft;
@@ -206,6 +208,8 @@ TEST_CASE("a member founds no cluster while it hears of a running one") {
       f.knock(msg);
     f.run_for(1s);
   }
+  // Nor when that one has fallen silent.
+  f.run_for(1min);
   CHECK(f.store_promises().empty());
   CHECK(group.take<not_formed>().back().waiting_for.find(expected)
         != std::string::npos);
@@ -227,6 +231,45 @@ TEST_CASE("a majority founds no cluster while a listed address refuses it") {
   f.run_for(1s);
   f.link(3);
   CHECK(f.store_promises().size() == 1);
+}
+
+TEST_CASE("a refusal at an address that a caller has claimed is no objection") {
+  auto env = node_fixture::unformed(1);
+  env.bootstrap_by_majority = true;
+  node_fixture f{env};
+  f.link(2);
+  // Member 2 had a wrong list, and took itself for member 3.
+  auto mistaken = f.hello_of(3);
+  mistaken.address = "b:2";
+  f.knock(mistaken);
+  f.tell(f.network->last("b:2")->owner,
+         link_down{"refused", refusal{refusal_reason::wrong_id, "not me"}});
+  f.arrive({}, f.introduction(2));
+  CHECK(f.store_promises().size() == 1);
+}
+
+TEST_CASE("a restored member notices that a namesake of a founder has ended") {
+  auto env = node_fixture::unformed(1);
+  auto state = std::make_shared<restored_state>();
+  state->cluster = cluster_id{0x1234'5678'0000'0000};
+  env.restored = state;
+  node_fixture f{env};
+  auto group = f.add_group();
+  auto former = f.hello_of(3, cluster_id{77});
+  former.address = "former:3";
+  former.incarnation = member_of(3, 9).incarnation;
+  auto connection = f.knock(former);
+  f.knock(f.hello_of(3));
+  auto waits_for_it = [&] {
+    return group.take<not_formed>().back().waiting_for.starts_with(
+      "member 3 at former:3");
+  };
+  CHECK(waits_for_it());
+  f.tell(
+    f.node,
+    incoming_closed{
+      member_of(3, 9), connection.as<incoming_connection_actor>(), "", "", {}});
+  CHECK(!waits_for_it());
 }
 
 TEST_CASE("a member whose id is a guess tries the one that is expected") {

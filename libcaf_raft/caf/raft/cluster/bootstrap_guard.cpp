@@ -13,6 +13,12 @@ namespace {
 /// be late on a busy machine.
 constexpr int waits_for_a_caller = 4;
 
+constexpr std::string_view of_misunderstanding
+  = "somebody connects but cannot say who it is, perhaps a member of a "
+    "running cluster that knows this one. Check that all members use "
+    "TLS in the same way and run the same version. If there is no "
+    "cluster yet, start this member once with a bootstrap wait of zero";
+
 } // namespace
 
 timespan bootstrap_guard::listening_time(std::string_view address,
@@ -29,40 +35,60 @@ void bootstrap_guard::on_listening(time_point now) {
 }
 
 void bootstrap_guard::on_member(const hello& msg, bool may_join) {
-  if (!may_join) {
-    connected_[msg.id] = fmt::format(
+  auto& x = callers_[msg.address];
+  x.is_connected = true;
+  x.lasts = may_join;
+  if (!may_join)
+    x.objection = fmt::format(
       "member {} at {} belongs to the running cluster {}, which did not begin "
       "with the restored state of this member. To go on with the restored "
       "state, stop all members of that cluster. To join it instead, start this "
       "member with an empty data directory",
       msg.id.value, msg.address, to_string(msg.cluster));
+  else if (!x.has_answered)
+    x.objection = fmt::format(
+      "member {} at {} belongs to the running cluster {} and expects "
+      "member {} here, so this one bootstraps no other cluster: wait until it "
+      "is "
+      "readmitted there, or stop that member",
+      msg.id.value, msg.address, to_string(msg.cluster), msg.to.value);
+}
+
+void bootstrap_guard::on_unformed(const std::string& address, time_point now) {
+  auto found = callers_.find(address);
+  if (found == callers_.end())
     return;
-  }
-  connected_[msg.id] = fmt::format(
-    "member {} at {} belongs to the running cluster {} and expects "
-    "member {} here, so this one bootstraps no other cluster: wait until it is "
-    "readmitted there, or stop that member",
+  found->second.lasts = false;
+  if (!found->second.is_connected)
+    on_gone(address, now);
+}
+
+void bootstrap_guard::on_all_unformed(time_point now) {
+  if (!std::exchange(doubt_, {}).empty())
+    start_anew(now);
+}
+
+void bootstrap_guard::on_gone(const std::string& address, time_point now) {
+  auto found = callers_.find(address);
+  if (found == callers_.end())
+    return;
+  found->second.is_connected = false;
+  if (!found->second.lasts)
+    callers_.erase(found);
+  start_anew(now);
+}
+
+void bootstrap_guard::on_wrong_id(const hello& msg, time_point now,
+                                  bool may_join) {
+  auto text = fmt::format(
+    "member {} at {} belongs to the running cluster {} and expects member {} "
+    "here, so this one bootstraps no other cluster: start it as that member, "
+    "with --join and an empty data directory, or stop that cluster",
     msg.id.value, msg.address, to_string(msg.cluster), msg.to.value);
-}
-
-void bootstrap_guard::on_unformed(server_id id, time_point now) {
-  if (answers_.erase(id) > 0)
-    start_anew(now);
-}
-
-void bootstrap_guard::on_gone(server_id id, time_point now) {
-  if (connected_.erase(id) > 0)
-    start_anew(now);
-}
-
-void bootstrap_guard::on_wrong_id(const hello& msg, time_point now) {
-  on_caller(fmt::format("member {} at {} belongs to the running cluster {} and "
-                        "expects member {} here, so this one bootstraps no "
-                        "other cluster: start it as that member, with --join "
-                        "and an empty data directory, or stop that cluster",
-                        msg.id.value, msg.address, to_string(msg.cluster),
-                        msg.to.value),
-            now);
+  if (!may_join)
+    return on_former(std::move(text), now);
+  auto& x = callers_[msg.address];
+  x = {std::move(text), x.is_connected};
 }
 
 void bootstrap_guard::on_etcd(bool is_restored, time_point now,
@@ -72,11 +98,10 @@ void bootstrap_guard::on_etcd(bool is_restored, time_point now,
                                  "etcd has with --peer-auto-tls,";
   who += " expects a member at this address. ";
   if (is_restored)
-    return on_caller(
+    return on_former(
       who + "The restored cluster begins when all members of etcd are stopped",
       now);
-  // A doubt ends when the whole list is known to have no cluster, under no id.
-  (is_certain ? of_etcd_ : answers_[server_id{}])
+  (is_certain ? of_etcd_ : doubt_)
     = who
       + "This one cannot join etcd, and begins no empty cluster in its "
         "place. Save a snapshot of etcd, stop all members, and restore "
@@ -95,25 +120,21 @@ void bootstrap_guard::on_reached(server_id id, std::string objection,
     start_anew(now);
 }
 
-void bootstrap_guard::on_misunderstood(time_point now) {
-  misunderstands_ = true;
+void bootstrap_guard::on_misunderstood(time_point now, bool is_alone) {
+  if (std::exchange(misunderstands_, true) && is_alone && doubt_.empty())
+    doubt_ = of_misunderstanding;
   start_anew(now);
 }
 
-void bootstrap_guard::on_answer(const introduction_answer& msg,
-                                bool is_listed) {
-  if (is_listed || msg.verdict != introduction_verdict::not_a_member) {
-    answers_[msg.from.id] = msg.text;
-  } else if (auto found = connected_.find(msg.from.id);
-             found != connected_.end()) {
-    // Waiting for a readmission would not help.
-    found->second = msg.text;
-  }
+void bootstrap_guard::on_answer(const std::string& address, std::string text) {
+  auto& x = callers_[address];
+  x.objection = std::move(text);
+  x.has_answered = true;
 }
 
-void bootstrap_guard::on_caller(std::string objection, time_point now) {
-  caller_ = std::move(objection);
-  caller_until_ = now + waits_for_a_caller * wait_;
+void bootstrap_guard::on_former(std::string objection, time_point now) {
+  of_former_ = std::move(objection);
+  former_until_ = now + waits_for_a_caller * wait_;
 }
 
 void bootstrap_guard::start_anew(time_point now) {
@@ -122,27 +143,31 @@ void bootstrap_guard::start_anew(time_point now) {
 }
 
 std::optional<time_point> bootstrap_guard::may_bootstrap_at() const {
-  if (!quiet_since_ || !of_etcd_.empty() || !answers_.empty()
-      || !connected_.empty() || !reached_.empty())
+  if (!quiet_since_ || !of_etcd_.empty() || !doubt_.empty() || !callers_.empty()
+      || !reached_.empty())
     return std::nullopt;
-  return std::max(*quiet_since_ + wait_, caller_until_);
+  return std::max(*quiet_since_ + wait_, former_until_);
 }
 
 std::string bootstrap_guard::objection(time_point now) const {
   if (!of_etcd_.empty())
     return of_etcd_;
-  if (!answers_.empty()) {
-    const auto& [id, text] = *answers_.begin();
-    return !id || !connected_.empty() || !reached_.empty()
-             ? text
-             : text
-                 + ". If that cluster was stopped for good, start this member "
-                   "again";
+  const caller* best = nullptr;
+  auto is_connected = false;
+  for (const auto& [address, x] : callers_) {
+    is_connected = is_connected || x.is_connected;
+    if (best == nullptr || (x.has_answered && !best->has_answered))
+      best = &x;
   }
-  if (!connected_.empty())
-    return connected_.begin()->second;
-  if (now < caller_until_)
-    return caller_;
+  if (best != nullptr)
+    return best->objection
+           + (is_connected ? ""
+                           : ". If that cluster was stopped for good, start "
+                             "this member again");
+  if (!doubt_.empty())
+    return doubt_;
+  if (now < former_until_)
+    return of_former_;
   return reached_.empty() ? std::string{} : reached_.begin()->second;
 }
 
@@ -150,10 +175,7 @@ std::string bootstrap_guard::waiting_for() const {
   if (!quiet_since_)
     return "waiting for an address at which other members can connect";
   if (misunderstands_)
-    return "somebody connects but cannot say who it is, perhaps a member of a "
-           "running cluster that knows this one. Check that all members use "
-           "TLS in the same way and run the same version. If there is no "
-           "cluster yet, start this member once with a bootstrap wait of zero";
+    return std::string{of_misunderstanding};
   return "listening for members of a running cluster that know this one, "
          "before it bootstraps a new cluster";
 }

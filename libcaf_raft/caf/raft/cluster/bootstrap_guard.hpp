@@ -15,6 +15,10 @@ namespace caf::raft {
 /// one (docs/library/membership.md). It may only have lost its directory, and its list of
 /// initial members may be out of date. But members that know its address keep connecting to
 /// it, so it listens first.
+///
+/// Silence takes no objection back, since the cluster may only be restarting. An objection
+/// ends when its address shows itself without a cluster, or with this process. The exception
+/// is the cluster that a restored state replaces: the member waits for just its end.
 class bootstrap_guard {
 public:
   /// Returns how long to listen at an address. A connection attempt that began
@@ -46,15 +50,19 @@ public:
   /// @param may_join False if we have a restored state, and its cluster began with another.
   void on_member(const hello& msg, bool may_join = true);
 
-  /// A member without a cluster has connected.
-  void on_unformed(server_id id, time_point now);
+  /// A member without a cluster has called from this address.
+  void on_unformed(const std::string& address, time_point now);
 
-  /// That member has disconnected.
-  void on_gone(server_id id, time_point now);
+  /// All members in our list have introduced themselves, so none of them has a cluster.
+  void on_all_unformed(time_point now);
+
+  /// The last connection of a running cluster's member at this address has ended.
+  void on_gone(const std::string& address, time_point now);
 
   /// A member of a running cluster has tried to connect, and expects another member at this
   /// address.
-  void on_wrong_id(const hello& msg, time_point now);
+  /// @param may_join As above.
+  void on_wrong_id(const hello& msg, time_point now, bool may_join = true);
 
   /// A member of etcd has tried to connect.
   /// @param is_restored Whether we have a restored state. If not, we must not begin even
@@ -62,19 +70,19 @@ public:
   /// @param is_certain  False if only its certificate was like those that etcd makes itself.
   void on_etcd(bool is_restored, time_point now, bool is_certain = true);
 
-  /// Our attempt to reach a member has ended.
+  /// Our attempt to reach a member at the address in our list has ended.
   /// @param objection What runs at its address, if that keeps us from founding a cluster.
   void on_reached(server_id id, std::string objection, time_point now);
 
   /// A connection has ended before its sender could say who it is, perhaps a
   /// member of a running cluster that uses TLS in another way, or another
   /// version. Such a member tries again before the wait is over.
-  void on_misunderstood(time_point now);
+  /// @param is_alone Whether we would begin an empty cluster without asking anybody. A
+  ///                 caller that tries twice then counts as an objection.
+  void on_misunderstood(time_point now, bool is_alone = false);
 
-  /// A member of a running cluster has answered our introduction.
-  /// @param is_listed Whether our list has that member. Its cluster then objects even if
-  ///                  it does not know us, and also while that member restarts.
-  void on_answer(const introduction_answer& msg, bool is_listed = false);
+  /// The member of a running cluster at this address has answered our introduction.
+  void on_answer(const std::string& address, std::string text);
 
   /// Returns when the cluster may be bootstrapped; empty while that depends on
   /// others.
@@ -92,8 +100,19 @@ public:
   std::string waiting_for() const;
 
 private:
-  /// Objects for a while, since the caller will try again.
-  void on_caller(std::string objection, time_point now);
+  /// A member of a running cluster that has called us.
+  struct caller {
+    std::string objection;
+    bool is_connected = false;
+    /// Whether the objection outlasts the connection.
+    bool lasts = true;
+    /// The objection is its own answer, which says more than ours.
+    bool has_answered = false;
+  };
+
+  /// Objects for a while to a refused member of the cluster that a restored state replaces.
+  /// It has no connection that could end, but tries again as long as it runs.
+  void on_former(std::string objection, time_point now);
 
   void start_anew(time_point now);
 
@@ -101,17 +120,17 @@ private:
   /// us.
   std::optional<time_point> quiet_since_;
   timespan wait_;
-  /// The answers of members whose cluster knows this one. Each holds until that member has
-  /// lost its cluster, too.
-  std::map<server_id, std::string> answers_;
+  /// By their addresses, since two processes may claim one id.
+  std::map<std::string, caller> callers_;
+  /// The objections of listed members to our own calls.
+  std::map<server_id, std::string> reached_;
   /// An objection that holds until this member is started again.
   std::string of_etcd_;
-  /// An objection for each member that is connected to us, and for each that we reach.
-  std::map<server_id, std::string> connected_;
-  std::map<server_id, std::string> reached_;
-  /// The objection to the last caller that was refused, and when it ends.
-  std::string caller_;
-  time_point caller_until_{};
+  /// The objection to a caller that could not say who it is.
+  std::string doubt_;
+  /// The last objection of `on_former`, and when it ends.
+  std::string of_former_;
+  time_point former_until_{};
   bool misunderstands_ = false;
 };
 

@@ -124,12 +124,12 @@ void node_state::on(const incoming_closed& msg) {
   // It was never admitted, or was replaced by another one.
   if (i == inbound_.end())
     return;
+  auto gone = std::move(i->sender);
   inbound_.erase(i);
   tell_relay();
-  auto is_gone = !inbound_ids().contains(msg.from.id);
-  if (is_gone)
+  if (!inbound_ids().contains(msg.from.id))
     tell_servers(member_seen{.member = msg.from});
-  hear_gone(msg.from.id, is_gone);
+  hear_gone(gone);
   keep_peers();
 }
 

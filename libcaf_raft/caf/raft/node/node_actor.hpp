@@ -139,7 +139,7 @@ private:
   void hear_member(const hello& sender);
   void hear_stranger(const incoming_closed& msg);
   void hear_link(const peer_link_changed& msg);
-  void hear_gone(server_id id, bool is_last);
+  void hear_gone(const hello& sender);
 
   /// @returns Whether to close the connection without a refusal, since our id is only a guess.
   bool hear_refused(const hello& sender, const refusal& error);

@@ -44,6 +44,19 @@ bool are_all_present(const cluster_bootstrap& known, const node_setup& env) {
   return true;
 }
 
+bool would_begin_alone(const node_setup& env) {
+  return env.initial_members.size() == 1 && !env.restored
+         && env.bootstrap_wait > timespan{};
+}
+
+/// Other addresses are only what a caller has claimed, and that caller is judged by its hello.
+bool is_about_listed_address(const peer_link_changed& msg,
+                             const node_setup& env) {
+  return msg.id && msg.id.value <= env.initial_members.size()
+         && (msg.address.empty()
+             || msg.address == env.initial_members[msg.id.value - 1]);
+}
+
 void report_joined(const node_setup& env) {
   if (env.restored && env.restored->on_joined)
     env.restored->on_joined(env.cluster);
@@ -91,7 +104,7 @@ void node_state::hear_member(const hello& sender) {
   if (sender.cluster)
     guard_->on_member(sender, has_our_state(sender.cluster));
   else
-    guard_->on_unformed(sender.id, now(self_));
+    guard_->on_unformed(sender.address, now(self_));
   say_for_whom_we_wait();
 }
 
@@ -99,7 +112,7 @@ bool node_state::hear_refused(const hello& sender, const refusal& error) {
   if (!bootstrap_ || !guard_ || bootstrapping_)
     return false;
   if (error.reason == refusal_reason::version)
-    guard_->on_misunderstood(now(self_));
+    guard_->on_misunderstood(now(self_), would_begin_alone(env_));
   if (error.reason != refusal_reason::wrong_id)
     return false;
   if (!sender.cluster && knows_only_address())
@@ -107,9 +120,11 @@ bool node_state::hear_refused(const hello& sender, const refusal& error) {
       "the member at {} has no cluster yet, and expects this one to found it, "
       "too. For that, start this one without --join",
       sender.address));
-  if (!sender.cluster)
+  if (!sender.cluster) {
+    guard_->on_unformed(sender.address, now(self_));
     return knows_only_address();
-  guard_->on_wrong_id(sender, now(self_));
+  }
+  guard_->on_wrong_id(sender, now(self_), has_our_state(sender.cluster));
   if (!id_search_ || !id_search_->takes(sender.to, now(self_))
       || (env_.expected_cluster && sender.cluster != env_.expected_cluster))
     return false;
@@ -126,7 +141,7 @@ void node_state::hear_stranger(const incoming_closed& msg) {
              && is_about_self_signed(msg.reason)) {
     guard_->on_etcd(env_.restored != nullptr, now(self_), false);
   } else if (msg.may_be_member) {
-    guard_->on_misunderstood(now(self_));
+    guard_->on_misunderstood(now(self_), would_begin_alone(env_));
     bootstrap_->on_caller("an incoming connection has failed: " + msg.reason);
   }
   say_for_whom_we_wait();
@@ -154,22 +169,25 @@ void node_state::hear_link(const peer_link_changed& msg) {
   auto lasts = !env_.restored;
   if (lasts && !objection.empty())
     objection += ". If that one was stopped for good, start this member again";
-  if (!lasts || !objection.empty() || msg.connected)
+  if (is_about_listed_address(msg, env_)
+      && (!lasts || !objection.empty() || msg.connected))
     guard_->on_reached(msg.id, std::move(objection), now(self_));
   bootstrap_when_due();
 }
 
-/// @param is_last Whether the member has no other connection to us.
-void node_state::hear_gone(server_id id, bool is_last) {
+void node_state::hear_gone(const hello& sender) {
   if (!bootstrap_ || !guard_)
     return;
+  auto id = sender.id;
   bootstrap_->on_gone(id);
   if (founding_)
     founding_->forget(id);
   if (id_search_)
     id_search_->on_gone(id);
-  if (is_last)
-    guard_->on_gone(id, now(self_));
+  if (std::ranges::none_of(inbound_, [&](const inbound& x) {
+        return x.sender.cluster && x.sender.address == sender.address;
+      }))
+    guard_->on_gone(sender.address, now(self_));
   say_for_whom_we_wait();
   bootstrap_when_due();
 }
@@ -217,7 +235,7 @@ void node_state::on(cluster_id theirs, const introduce& msg) {
     else if (founding_ && !bootstrap_->is_present(msg.from.id))
       founding_->hear_stranger(msg.from.id, msg.founding);
     if (guard_ && are_all_present(*bootstrap_, env_))
-      guard_->on_unformed(server_id{}, now(self_));
+      guard_->on_all_unformed(now(self_));
     peers_.send(msg.from, answer);
     say_for_whom_we_wait();
     bootstrap_when_due();
@@ -229,9 +247,9 @@ void node_state::on(cluster_id theirs, const introduction_answer& msg) {
     return;
   bootstrap_->on_answer(msg);
   if (guard_ && theirs)
-    guard_->on_answer(msg, std::ranges::count(env_.initial_members,
-                                              peers_.address_of(msg.from.id))
-                             > 0);
+    for (auto& x : inbound_)
+      if (msg.from == member_identity{x.sender.id, x.sender.incarnation})
+        guard_->on_answer(x.sender.address, msg.text);
   if (id_search_ && theirs)
     id_search_->on_answer(msg);
   if (msg.verdict == introduction_verdict::lost_directory)
