@@ -192,15 +192,19 @@ TEST_CASE("a member founds no cluster while it hears of a running one") {
   env.bootstrap_wait = 1100ms;
   node_fixture f{env};
   auto group = f.add_group();
-  std::string expected;
+  std::string expected = "expects member 4 here";
+  cluster_id cluster{77};
   SUBCASE("that expects another member here") {
-    expected = "expects member 4 here";
+    // nop
+  }
+  SUBCASE("that is about to begin") {
+    cluster = {};
   }
   SUBCASE("of etcd") {
     expected = "a member of etcd";
   }
   for (auto i = 0; i < 10; ++i) {
-    auto msg = f.hello_of(2, cluster_id{77});
+    auto msg = f.hello_of(2, cluster);
     msg.to = server_id{4};
     if (expected == "a member of etcd")
       f.tell(f.node, incoming_closed{{}, {}, "", "", {}, false, true});

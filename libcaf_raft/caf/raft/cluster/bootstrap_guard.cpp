@@ -80,11 +80,19 @@ void bootstrap_guard::on_gone(const std::string& address, time_point now) {
 
 void bootstrap_guard::on_wrong_id(const hello& msg, time_point now,
                                   bool may_join) {
-  auto text = fmt::format(
-    "member {} at {} belongs to the running cluster {} and expects member {} "
-    "here, so this one bootstraps no other cluster: start it as that member, "
-    "with --join and an empty data directory, or stop that cluster",
-    msg.id.value, msg.address, to_string(msg.cluster), msg.to.value);
+  auto text
+    = msg.cluster
+        ? fmt::format("member {} at {} belongs to the running cluster {} and "
+                      "expects member {} here, so this one bootstraps no other "
+                      "cluster: start it as that member, with --join and an "
+                      "empty data directory, or stop that cluster",
+                      msg.id.value, msg.address, to_string(msg.cluster),
+                      msg.to.value)
+        : fmt::format("member {} at {} is about to begin a cluster, perhaps "
+                      "with restored data, and expects member {} here, so this "
+                      "one bootstraps no other cluster: start both with the "
+                      "same --cluster list",
+                      msg.id.value, msg.address, msg.to.value);
   if (!may_join)
     return on_former(std::move(text), now);
   auto& x = callers_[msg.address];

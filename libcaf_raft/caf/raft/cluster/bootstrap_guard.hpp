@@ -59,8 +59,8 @@ public:
   /// The last connection of a running cluster's member at this address has ended.
   void on_gone(const std::string& address, time_point now);
 
-  /// A member of a running cluster has tried to connect, and expects another member at this
-  /// address.
+  /// A member has tried to connect, and expects another member at this address. It belongs
+  /// to a running cluster, or is about to found one from a list that differs from ours.
   /// @param may_join As above.
   void on_wrong_id(const hello& msg, time_point now, bool may_join = true);
 
