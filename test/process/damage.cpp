@@ -443,6 +443,26 @@ TEST_CASE("a lone member without its log says so, and is recovered") {
   CHECK(read_until_answered(servers, 1, "a").body == "precious");
 }
 
+TEST_CASE("a directory that only looks empty begins no store") {
+  cluster servers{{.members = 1, .args = arguments({})}};
+  auto directory = servers.data_dir(1);
+  std::string reason;
+  SUBCASE("only the list of members is left") {
+    servers.start(1);
+    write_until_done(servers, "a", "precious");
+    servers.stop(1);
+    for (const auto* name : {"/log", "/journal", "/snapshots"})
+      fs::remove_all(directory + name);
+    reason = "Nothing was changed";
+  }
+  SUBCASE("it belongs to etcd") {
+    fs::create_directories(directory + "/member/wal");
+    reason = "has the data of etcd";
+  }
+  CHECK(process{servers.command_of(1)}.wait(seconds(30)).value().code == 1);
+  CHECK(has(servers.log_of(1), reason));
+}
+
 TEST_CASE("a member whose log is taken away stops") {
   cluster servers{{.members = 1, .args = arguments({})}};
   servers.start(1);

@@ -8,6 +8,7 @@
 #include "kvnode/offline/restored_start.hpp"
 #include "kvnode/options/client_files.hpp"
 #include "kvnode/options/exposure.hpp"
+#include "kvnode/process/etcd_directory.hpp"
 #include "kvnode/process/host_lookup.hpp"
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/process/origin_note.hpp"
@@ -364,6 +365,7 @@ int run_member(const process_parts& process) {
 
 int serve_member(options opts, const environment& variables,
                  const sigset_t& signals) {
+  refuse_directory_of_etcd(opts.node.data_dir);
   raft::init_global_meta_objects<caf::id_block::kvnode_jobs>();
   log_output lines{opts.level};
   service_manager manager{variables, getpid()};

@@ -177,6 +177,7 @@ std::string settle_unfinished_cluster(const std::string& directory) {
 bool has_member_data(const std::string& directory) {
   auto snapshots = directory + "/snapshots";
   return fs::exists(directory + "/log") || fs::exists(directory + "/journal")
+         || fs::exists(fs::path{directory} / member_note_name)
          || (fs::exists(snapshots) && !fs::is_empty(snapshots));
 }
 

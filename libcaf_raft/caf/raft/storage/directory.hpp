@@ -67,8 +67,8 @@ bool is_half_installed(const std::string& directory);
 /// @returns The folder that has got the old data, if any.
 std::string settle_unfinished_cluster(const std::string& directory);
 
-/// Whether a member has stored anything here. It creates its log first, so a journal or a
-/// snapshot without a log is what damage has left, and no empty directory.
+/// Whether a member has stored anything here. It creates its log first, so any other of its
+/// files without a log is what damage has left, and no empty directory.
 bool has_member_data(const std::string& directory);
 
 /// See `offline::distrust`. Throws.
