@@ -4,6 +4,7 @@
 #include "kvnode/api/etcd/etcd_version.hpp"
 #include "kvnode/api/etcd/flag_table.hpp"
 #include "kvnode/commands/etcd_place.hpp"
+#include "kvnode/process/etcd_directory.hpp"
 #include "kvnode/process/origin_note.hpp"
 #include "kvnode/process/rebuild.hpp"
 
@@ -51,11 +52,7 @@ void check_directory(const std::string& path) {
       path
       + " has the data of kvnode, and etcd has begun another store in its "
         "folder member. To go on with kvnode's, move that folder away"};
-  if (has("/member"))
-    throw std::runtime_error{path
-                             + " has the data of etcd, which kvnode reads only "
-                               "from a snapshot. Save one, move the directory "
-                               "aside, and see kvnode snapshot restore --help"};
+  refuse_directory_of_etcd(path);
   if (has("/unfinished-cluster") && !has("/log"))
     throw std::runtime_error{
       path
@@ -113,6 +110,26 @@ void add_automatic_certificates(flag_set& flags) {
   }
 }
 
+/// Lets `KVNODE_*` variables replace the options that only resemble etcd's defaults.
+/// @returns The variables that etcd's flags override.
+std::vector<std::string> yield_to_variables(argument_list& translated,
+                                            const environment& variables) {
+  constexpr std::string_view defaults[] = {"--bare-keys", "--open-metrics",
+                                           "--shutdown-delay",
+                                           "--bootstrap-by-majority"};
+  std::vector<std::string> result;
+  std::erase_if(translated, [&](const std::string& x) {
+    auto option = x.substr(0, x.find('='));
+    if (variable_value(variables, option) == nullptr)
+      return false;
+    auto is_default = std::ranges::count(defaults, option) > 0;
+    if (!is_default)
+      result.push_back(variable_for(option));
+    return is_default;
+  });
+  return result;
+}
+
 options parse_translated(const argument_list& args,
                          const environment& variables) {
   auto result = parse_command_line(args, variables);
@@ -144,7 +161,11 @@ options options_as_etcd(const argument_list& args,
   translated.push_back(fmt::format("--id={}", place.id));
   translated.push_back(
     fmt::format("--cluster={}", fmt::join(place.members, ",")));
-  translated.push_back(fmt::format("--join={}", place.joins));
+  if (place.joins)
+    translated.emplace_back("--join=true");
+  for (const auto& x : yield_to_variables(translated, variables))
+    tell(STDERR_FILENO, raft::log_level::warning,
+         x + " is ignored: the flags of etcd decide this option");
   auto result = parse_translated(translated, variables);
   if (place.is_guess)
     result.node.on_other_id = &start_again_as;

@@ -1,7 +1,5 @@
 #include "kvnode/options/option_variables.hpp"
 
-#include <boost/algorithm/string/case_conv.hpp>
-
 #include <algorithm>
 #include <cctype>
 #include <string_view>
@@ -10,24 +8,11 @@ namespace kvnode {
 
 namespace {
 
-/// `--data-dir` becomes `KVNODE_DATA_DIR`.
-std::string variable_for(std::string_view option) {
-  auto result = "KVNODE_" + boost::to_upper_copy(std::string{option.substr(2)});
-  std::replace(result.begin(), result.end(), '-', '_');
-  return result;
-}
-
 bool is_given(const std::vector<std::string>& arguments,
               const std::string& option) {
   return std::any_of(arguments.begin(), arguments.end(), [&](auto& x) {
     return x == option || x.starts_with(option + "=");
   });
-}
-
-/// Whether Kubernetes has set the variable: in a namespace with a service that
-/// is called kvnode, all containers get KVNODE_PORT=tcp://10.0.0.1:9121.
-bool is_service_link(std::string_view name, std::string_view value) {
-  return name == "KVNODE_PORT" && value.find("://") != value.npos;
 }
 
 /// Replaces a word that consists of letters and dashes.
@@ -64,8 +49,8 @@ option_variables::option_variables(const CLI::App& app,
     if (!is_option || is_given(arguments, option))
       continue;
     auto name = variable_for(option);
-    auto* value = variables(name.c_str());
-    if (value == nullptr || is_service_link(name, value))
+    auto* value = variable_value(variables, option);
+    if (value == nullptr)
       continue;
     found_.push_back({option, name});
     arguments_.push_back(option + "=" + value);

@@ -1,10 +1,19 @@
 #pragma once
 
 #include <functional>
+#include <string>
+#include <string_view>
 
 namespace kvnode {
 
 /// Returns the value of an environment variable; null if it is not set.
 using environment = std::function<const char*(const char* name)>;
+
+/// `--data-dir` becomes `KVNODE_DATA_DIR`.
+std::string variable_for(std::string_view option);
+
+/// Returns the value that its variable gives to an option; null if there is none.
+const char* variable_value(const environment& variables,
+                           std::string_view option);
 
 } // namespace kvnode

@@ -155,6 +155,8 @@ flag_set::flag_set(const std::vector<std::string>& args,
 
 void flag_set::read_arguments(const std::vector<std::string>& args) {
   for (auto i = args.begin(); i != args.end(); ++i) {
+    if (*i == "--" && i + 1 == args.end())
+      break;
     auto equals = i->find('=');
     auto flag = i->substr(0, equals);
     auto name = flag == "-h"
@@ -181,13 +183,25 @@ void flag_set::read_file(const std::string& path) {
     auto root = YAML::Load(raft::read_file(path).value());
     if (!root.IsMap() && !root.IsNull())
       throw std::runtime_error{path + ": expected lines like name: value"};
-    auto take = [this](const std::string& key, const YAML::Node& x) {
+    std::map<std::string, std::string> key_of_flag;
+    auto take_flag = [&](const std::string& name, const std::string& key,
+                         const YAML::Node& x) {
+      auto before = get(name);
+      set(name, x.IsMap() ? YAML::Dump(x) : text_of_node(name, x));
+      // etcd heeds only one of them, which need not be the later one.
+      if (auto other = std::exchange(key_of_flag[name], key);
+          !other.empty() && other != key && get(name) != before)
+        throw YAML::Exception{
+          x.Mark(),
+          fmt::format("{} contradicts {}. Remove one of them", key, other)};
+    };
+    auto take = [&](const std::string& key, const YAML::Node& x) {
       auto name = flag_of_key(key);
       // Two keys may stand for one flag, and an empty one must not take back the other.
       if (is_flag(name) && (x.IsNull() || (x.IsScalar() && x.Scalar().empty())))
         return;
       if (is_flag(name))
-        set(name, x.IsMap() ? YAML::Dump(x) : text_of_node(name, x));
+        take_flag(name, key, x);
       else if (key.ends_with("-transport-security") && !x.IsNull())
         throw YAML::Exception{x.Mark(), "expected lines like name: value"};
       else if (!name.empty() && !x.IsNull())

@@ -224,3 +224,14 @@ TEST_CASE("an empty key does not take back another one for the same flag") {
             .get("trusted-ca-file")
           == "ca");
 }
+
+TEST_CASE("two keys that contradict each other are refused") {
+  std::string nested = "client-transport-security: {trusted-ca-file: ca}\n";
+  CHECK_NOTHROW(from_file(nested + "trusted-ca-file: ca"));
+  CHECK_THROWS(from_file(nested + "trusted-ca-file: other"));
+  CHECK_THROWS(from_file("trusted-ca-file: other\n" + nested));
+}
+
+TEST_CASE("two dashes may end the flags") {
+  CHECK(flag_set{{"--name=a", "--"}, {}}.get("name") == "a");
+}

@@ -1,0 +1,27 @@
+// The options that a member gets from the flags of etcd and from our own variables.
+
+#include "kvnode/commands/as_etcd.hpp"
+
+#include "kvnode/support/temporary_file.hpp"
+
+#include <doctest/doctest.h>
+
+#include <filesystem>
+#include <string_view>
+
+TEST_CASE("variables replace the defaults that resemble those of etcd") {
+  kvnode::testing::temporary_file unique{""};
+  auto directory = unique.name() + ".etcd";
+  kvnode::argument_list args{"--data-dir", directory};
+  auto usual = kvnode::options_as_etcd(args, {});
+  CHECK(usual.node.bootstrap_by_majority);
+  CHECK(!usual.node.join);
+  auto chosen = kvnode::options_as_etcd(args, [](std::string_view name) {
+    return name == "KVNODE_JOIN"                    ? "true"
+           : name == "KVNODE_BOOTSTRAP_BY_MAJORITY" ? "false"
+                                                    : nullptr;
+  });
+  CHECK(!chosen.node.bootstrap_by_majority);
+  CHECK(chosen.node.join);
+  std::filesystem::remove(directory);
+}
