@@ -587,3 +587,11 @@ TEST_CASE_FIXTURE(placed,
   node(3).is_retiring = true;
   CHECK(next().starts_with("123>124"));
 }
+
+TEST_CASE("groups leave a node that was removed from the catalog") {
+  placed x{"----"};
+  x.state.rules = {};
+  x.create("123");
+  x.state.nodes.erase(server_id{1});
+  CHECK(x.next().starts_with("123>234 "));
+}

@@ -145,8 +145,11 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
     co_return failure{errc::rejected, "the group has a leader"};
   if (!own->members.value || !core::is_voter(*own->members.value, own->id)
       || !core::names(*own->members.value, {own->id, own->incarnation}))
-    co_return failure{errc::rejected, "the member at this node is no voter, so "
-                                      "it may lack much. Restore a backup"};
+    co_return failure{
+      errc::rejected,
+      "the member at this node is no voter, so "
+      "it may lack much. Recover at a node that still has a copy (kvctl "
+      "catalog names the lost ones). Restore a backup only if there is none"};
   copied_member copy{self};
   ok = co_await copy.copy_snapshot(member);
   if (ok)

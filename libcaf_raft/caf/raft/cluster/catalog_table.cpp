@@ -32,7 +32,7 @@ verdict table::apply(index_t index, const mend_group& x) {
     return table_v2::apply(index, x);
   last = index;
   for (auto id : records.at(x.name).members.voters)
-    if (!answers(*this, id) && !node_at(id).is_retiring
+    if (!answers(*this, id) && !is_given_up(id)
         && details_of(x.name, id).machine.failed_entry != x.skip)
       return {{},
               errc::rejected,

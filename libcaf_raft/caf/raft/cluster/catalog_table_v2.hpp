@@ -195,6 +195,11 @@ struct table_v2
   /// A node that the catalog does not have is down, or lost if nodes can be.
   const node_record& node_at(server_id id) const;
 
+  /// Whether an operator retires the node, or has removed it from the catalog.
+  bool is_given_up(server_id id) const {
+    return !nodes.contains(id) || nodes.at(id).is_retiring;
+  }
+
   bool is_upgraded = false;
   std::map<std::string, group_details> details;
   std::map<server_id, node_record> nodes;

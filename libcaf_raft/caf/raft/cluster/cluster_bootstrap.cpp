@@ -265,8 +265,9 @@ std::string list_problem(const std::vector<std::string>& list,
     "the cluster in this data directory has {} member{} and runs without {}, "
     "which the list of members (--cluster) names: that list counts only at the "
     "first start. To keep the data, add the missing members, and start each "
-    "with --join and an empty data directory. To begin anew, stop all members "
-    "and empty their data directories",
+    "with --join and an empty data directory. If they are a cluster already, "
+    "empty only this directory. To begin anew, stop all members and empty "
+    "their data directories",
     count, count == 1 ? "" : "s", fmt::join(unknown, ", "));
 }
 

@@ -60,8 +60,11 @@ void explain_problems(const overview& from, in_catalog::problem_kind kind,
   if (auto count = std::ranges::count(from.problems, kind, kind_of); count > 1)
     result.text += fmt::format(" kvctl catalog lists {} more.", count - 1);
   if (first->entry.index)
-    result.advice += ". If no copy works and all halt again, add --skip "
-                     + to_string(first->entry);
+    result.advice
+      += ". If no copy works and all halt again, add --skip "
+         + to_string(first->entry)
+         + ". That drops the command, even if an earlier version of "
+           "the program has acknowledged it";
   to.push_back(std::move(result));
 }
 

@@ -16,8 +16,8 @@ bool has_node(const node_list& xs, server_id id) {
 }
 
 bool is_to_be_left(const table_v2& state, server_id id) {
-  auto& node = state.node_at(id);
-  return node.is_retiring || node.contact.health == node_health::lost;
+  return state.is_given_up(id)
+         || state.node_at(id).contact.health == node_health::lost;
 }
 
 /// Returns whether a member is a learner that is to stay one.
@@ -140,8 +140,7 @@ private:
   bool awaits_last_copy(const group_health& x) const {
     auto has_halted = [](auto& y) { return y.second == member_state::halted; };
     auto may_return = [this](auto& y) {
-      return y.second == member_state::down
-             && !state_.node_at(y.first).is_retiring;
+      return y.second == member_state::down && !state_.is_given_up(y.first);
     };
     return x.copies == 0 && !x.halted_at.index
            && std::ranges::any_of(x.members, has_halted)
