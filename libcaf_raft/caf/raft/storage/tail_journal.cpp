@@ -240,11 +240,16 @@ tail_journal::tail_journal(const std::string& directory, uint64_t ring,
                                : file::open_direct(path, O_RDWR | O_DSYNC);
 }
 
-tail_journal::recovered tail_journal::recover(uint64_t taken) const {
-  recovered result;
-  found_blocks found;
-  // The first block of the newest batch that was begun, even if it is unreadable.
+struct tail_journal::later_blocks {
+  found_blocks valid;
+  /// The first block of the newest batch that was begun, even if it is unreadable.
   uint64_t begun = 0;
+  std::vector<std::string> remarks;
+};
+
+tail_journal::later_blocks tail_journal::read_after(uint64_t taken) const {
+  later_blocks result;
+  auto& [found, begun, remarks] = result;
   auto cached = mode_ == access::write ? file::open(file_.path(), O_RDONLY)
                                        : file{};
   auto& in = mode_ == access::write ? cached : file_;
@@ -264,7 +269,7 @@ tail_journal::recovered tail_journal::recover(uint64_t taken) const {
         else if (x.first <= x.number && x.number - x.first < x.count)
           begun = std::max(begun, x.first);
         if (is_bad)
-          result.remarks.push_back(fmt::format(
+          remarks.push_back(fmt::format(
             "block {} of {} {}", x.number, file_.path(),
             is_valid ? "has a flipped bit, which its checksum corrects"
                      : "fails its checksum, so its entries are left out: its "
@@ -273,6 +278,13 @@ tail_journal::recovered tail_journal::recover(uint64_t taken) const {
       ++place;
     }
   }
+  return result;
+}
+
+tail_journal::recovered tail_journal::recover(uint64_t taken) const {
+  auto [found, begun, remarks] = read_after(taken);
+  recovered result;
+  result.remarks = std::move(remarks);
   auto next = taken + 1;
   result.newest = taken;
   for (auto i = found.find(next); i != found.end(); i = found.find(next)) {

@@ -148,6 +148,11 @@ private:
   /// As O_DIRECT needs it.
   struct alignas(block_size) aligned_block : journal_block {};
 
+  struct later_blocks;
+
+  /// Reads the whole ring, and returns what it has after block `taken`.
+  later_blocks read_after(uint64_t taken) const;
+
   uint64_t place_of(uint64_t number) const;
 
   /// Returns the first erased block from `first` to `last`; zero if there is none.
