@@ -311,6 +311,8 @@ TEST_CASE("requests wait for the state machine") {
   check({
     {leading(), [](status& x) { x.symptoms.query_runs = 900ms; }, ""},
     {leading(), [](status& x) { x.symptoms.query_runs = 1s; }, "machine_slow"},
+    {leading(), [](status& x) { x.symptoms.is_machine_stuck = true; },
+     "machine_stuck"},
     {leading(),
      [](status& x) {
        x.symptoms.oldest_request = 2s;

@@ -109,6 +109,51 @@ TEST_CASE("a member notices that its own disk hangs") {
   CHECK(sim.explanation_of(follower).empty());
 }
 
+TEST_CASE("a leader that commits nothing says so after its client has gone") {
+  asked_cluster sim{seeded(5)};
+  sim.start_all();
+  auto leader = sim.await_leader();
+  sim.write(leader);
+  std::vector<server_id> others;
+  for (server_id id{1}; id.value <= 3; ++id)
+    if (id != leader) {
+      others.push_back(id);
+      sim.stall_disk(id);
+    }
+  sim.submit(leader, one, request_kind::command, to_bytes("put a 2"), 100ms,
+             [](const outcome&) {});
+  sim.run_for(5s);
+  CHECK(sim.await(leader, "commit_waits") == others);
+  for (auto id : others)
+    sim.release_disk(id);
+  sim.run_for(1s);
+  CHECK(sim.explanation_of(leader).empty());
+}
+
+TEST_CASE("a leader that applies nothing says so, and hands over") {
+  auto cfg = seeded(5);
+  cfg.group.recent_log_bytes = 1;
+  asked_cluster sim{cfg};
+  sim.start_all();
+  auto leader = sim.await_leader();
+  for (int i = 0; i < 5; ++i)
+    sim.write(leader);
+  // After a restart, its state machine waits for old entries.
+  server_id stuck{leader.value % 3 + 1};
+  sim.crash(stuck, crash_kind::process);
+  sim.start(stuck);
+  sim.stall_reader(stuck);
+  sim.run_for(2s);
+  sim.transfer(leader, one, stuck, 5s, [](const outcome&) {});
+  REQUIRE(sim.run_until([&] { return sim.leader() == stuck; }, 3s));
+  sim.await(stuck, "machine_stuck");
+  REQUIRE(
+    sim.run_until([&] { return sim.leader() && sim.leader() != stuck; }, 3s));
+  sim.release_reader(stuck);
+  sim.run_for(1s);
+  CHECK(sim.explanation_of(stuck).empty());
+}
+
 TEST_CASE("a member without a cluster names whom it cannot reach") {
   auto cfg = seeded(6);
   cfg.formed = false;

@@ -10,7 +10,7 @@ namespace kvctl {
 
 namespace {
 
-/// Judges by their answers to `/health`. Those of 0.2.0 have no tag.
+/// Judges by their answers to `/health` or `/explain`. Older releases may have no tag.
 bool are_of_several_clusters(const std::vector<member_status>& members) {
   std::set<std::string> tags;
   for (auto& x : members)
@@ -44,7 +44,7 @@ show_all(const options& opts, const environment& env, const report_kind& kind,
         : "no endpoint is healthy. kvctl explain says what helps; if the "
           "majority of a kvnode cluster is lost for good, see kvnode recover");
   // Each of them would accept writes.
-  if (kind.needs_all && are_of_several_clusters(members))
+  if (are_of_several_clusters(members))
     return {outcome::not_done,
             "the endpoints belong to different clusters or groups, "
             "each with its own data. kvctl status names them"};

@@ -57,6 +57,10 @@ struct snapshot_transfer {
   uint64_t chunks = 0;
 };
 
+/// Describes `symptoms::is_machine_stuck`.
+inline constexpr auto machine_is_stuck_text
+  = "the state machine is stuck: it applies nothing although entries wait";
+
 /// What may keep a member, its group or a request waiting. `explain` draws the
 /// conclusions.
 struct symptoms {
@@ -105,8 +109,21 @@ struct symptoms {
   /// connection to it, has not heard from it, or was not heard there. Requests
   /// at this member wait.
   bool is_leader_unreachable = false;
+
+  /// On the leader: for how long no entry was committed although some wait for that.
+  timespan commit_waits{};
+  /// Committed entries wait for the state machine, which has applied none for ten election
+  /// timeouts, and for at least 10 s.
+  bool is_machine_stuck = false;
+
+  CAF_RAFT_ALL_MEMBERS(is_remote, election_timeout, is_removed, is_loading,
+                       connections, votes, log_waits, oldest_request,
+                       query_runs, takes_snapshot, snapshot_problem,
+                       transfer_to, snapshots_sent, slow_learners, list_problem,
+                       is_leader_unreachable, commit_waits, is_machine_stuck)
 };
 
 } // namespace caf::raft
 
 CAF_RAFT_BOUND_MEMBERS(caf::raft::connection_status, 6)
+CAF_RAFT_BOUND_MEMBERS(caf::raft::symptoms, 16)

@@ -93,6 +93,16 @@ TEST_CASE("health fails unless all endpoints can serve") {
                        "h:2       no       the reason\n|"));
 }
 
+TEST_CASE("explain fails if the endpoints belong to different clusters") {
+  auto of = [](const std::string& tag) {
+    return success(
+      R"({"id":1,"term":1,"leader":1,"findings":[],"cluster_tag":")" + tag
+      + "\"}");
+  };
+  CHECK(stage{{of("a"), of("a")}}.run({"explain"}).starts_with("done|"));
+  CHECK(stage{{of("a"), of("b")}}.run({"explain"}).starts_with("not done|"));
+}
+
 TEST_CASE("the leader of the highest term counts") {
   CHECK(shown("leader", {down, outdated, candidate, leader})
           .ends_with("\n1   h:11     h:4\n"));

@@ -1,5 +1,6 @@
 #include "caf/raft/admin/explanation.hpp"
 
+#include "caf/raft/admin/health.hpp"
 #include "caf/raft/admin/json.hpp"
 #include "caf/raft/explain.hpp"
 #include "caf/raft/http/text.hpp"
@@ -32,6 +33,8 @@ std::string explanation_json(const raft::status& from,
               {"findings", json::array()}};
   for (auto& x : findings)
     result["findings"].push_back(finding_view(x));
+  if (from.cluster)
+    result["cluster_tag"] = tag_of_cluster(from.cluster);
   return dump(result);
 }
 

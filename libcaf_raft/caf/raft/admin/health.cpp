@@ -38,6 +38,11 @@ std::optional<ailment> ailment_of_member(const status& x) {
     return ailment{"trouble", x.trouble};
   if (x.symptoms.log_waits > timeouts_for_disk * x.symptoms.election_timeout)
     return ailment{"disk_stuck", "the disk of this member stores nothing"};
+  if (x.symptoms.is_machine_stuck)
+    return ailment{"machine_stuck", machine_is_stuck_text};
+  if (x.symptoms.commit_waits > timeouts_for_disk * x.symptoms.election_timeout)
+    return ailment{"commit_waits",
+                   "this member leads, but no majority stores its entries"};
   if (!x.leader)
     return ailment{"no_leader", "this member knows no leader"};
   if (x.symptoms.is_leader_unreachable)
@@ -45,12 +50,6 @@ std::optional<ailment> ailment_of_member(const status& x) {
                    fmt::format("this member cannot reach the leader, member {}",
                                x.leader.value)};
   return std::nullopt;
-}
-
-/// Enough to tell clusters apart. The id itself is for those with a token.
-std::string tag_of_cluster(cluster_id x) {
-  auto hash = hash_of(raft::to_string(x));
-  return fmt::format("{:02x}", fmt::join(hash.begin(), hash.begin() + 4, ""));
 }
 
 json healthy_view(const status& member, std::span<const reporter> reporters) {
@@ -70,6 +69,11 @@ json healthy_view(const status& member, std::span<const reporter> reporters) {
 }
 
 } // namespace
+
+std::string tag_of_cluster(cluster_id x) {
+  auto hash = hash_of(raft::to_string(x));
+  return fmt::format("{:02x}", fmt::join(hash.begin(), hash.begin() + 4, ""));
+}
 
 std::optional<ailment> ailment_of(const status& member,
                                   std::span<const reporter> more) {

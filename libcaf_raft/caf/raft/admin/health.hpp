@@ -8,6 +8,9 @@
 
 namespace caf::raft::admin {
 
+/// Enough to tell clusters apart. The id itself is for those with a token.
+std::string tag_of_cluster(cluster_id x);
+
 /// Returns why a member should get no requests; `nullopt` if it is healthy.
 std::optional<ailment> ailment_of(const status& member,
                                   std::span<const reporter> more = {});

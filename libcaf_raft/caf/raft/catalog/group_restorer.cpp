@@ -115,8 +115,9 @@ task<result_of<done>> group_restorer::store(in_backup::part x) {
   if (x.number > next_.stored)
     co_return failure{errc::invalid_argument, "a record is missing"};
   if (x.number == next_.stored) {
-    awaited_reply<chunk_received, snapshot_recovered, snapshot_taken> reply{
-      self};
+    awaited_reply<chunk_received, snapshot_recovered, snapshot_taken,
+                  damage_found>
+      reply{self};
     chunk_ptr chunk;
     if (!x.chunk.empty())
       chunk = std::make_shared<bytes>(std::move(x.chunk));

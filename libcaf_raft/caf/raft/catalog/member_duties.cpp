@@ -23,6 +23,8 @@ machine_state machine_state_of(const status& x, const machine_state& known) {
   if (own.running >= own.oldest && own.problem.empty())
     result.needed = std::max(result.needed, own.oldest);
   result.problem = own.problem.substr(0, max_problem_bytes);
+  if (x.symptoms.is_machine_stuck)
+    result.problem = machine_is_stuck_text;
   result.is_halted = own.is_halted;
   result.failed_entry = own.failed_entry;
   return result;
@@ -172,7 +174,9 @@ task<bool> member_duties::push_machine_once(group_id id) {
   auto found = co_await fetch_status(self, member);
   if (!found)
     co_return true;
-  members_.note_machine(id, own.member, found->machine_version.problem.empty());
+  members_.note_machine(id, own.member,
+                        found->machine_version.problem.empty()
+                          && !found->symptoms.is_machine_stuck);
   if (std::ranges::any_of(found->peers, [&](const peer_status& x) {
         return x.match_index < found->last_index && is_up(state, x.id);
       })) {

@@ -368,7 +368,9 @@ void votes(const status& x, findings& to) {
            "No answer yet to the request for a vote from {}.", text_of(silent))
       .advise(
         "If this lasts, the process or the disk there hangs, since a vote is "
-        "sent when it is on disk, or the member has lost its directory.")
+        "sent when it is on disk, or the member has lost its directory. If "
+        "most voters have lost theirs, the cluster needs a recovery, and a "
+        "catalog a salvage.")
       .about(silent);
 }
 
@@ -379,7 +381,13 @@ void slow_machine(const status& x, findings& to) {
   auto has_commands = x.leader && x.applied_index < x.commit_index
                       && x.commit_index == x.last_index && !x.symptoms.log_waits
                       && is_long(x, x.symptoms.oldest_request);
-  if (has_query || has_commands)
+  if (x.symptoms.is_machine_stuck)
+    to.add("machine_stuck", error,
+           "The state machine applies nothing, although entries wait for it.")
+      .advise("Send requests to another member. Find out what the state "
+              "machine waits "
+              "for, such as a lock or a disk, or restart this member.");
+  else if (has_query || has_commands)
     to.add("machine_slow", warning,
            "The state machine is busy with {}, and all requests wait for it.",
            has_query ? "a query that takes long" : "commands")
@@ -388,11 +396,15 @@ void slow_machine(const status& x, findings& to) {
 
 void requests(const status& x, findings& to) {
   auto& waits = x.symptoms.oldest_request;
-  if (!x.leader || !is_long(x, waits))
+  if (!x.leader || !is_long(x, std::max(waits, x.symptoms.commit_waits)))
     return;
+  // The clients may have given up.
   auto text
-    = fmt::format("Requests wait at this member: {}, the oldest for {}.",
-                  x.open_requests, text_of(waits));
+    = is_long(x, waits)
+        ? fmt::format("Requests wait at this member: {}, the oldest for {}.",
+                      x.open_requests, text_of(waits))
+        : fmt::format("Nothing was committed for {}.",
+                      text_of(x.symptoms.commit_waits));
   ids behind;
   for (auto& y : x.peers)
     if (y.match_index <= x.commit_index

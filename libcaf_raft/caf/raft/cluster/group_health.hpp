@@ -24,7 +24,7 @@ enum class member_state : uint8_t {
   stalled,
   // The remaining members store entries, and their votes count.
   halted,
-  /// Its program lacks the version of the group.
+  /// Its program lacks the version of the group, or its state machine is stuck.
   cannot_follow,
   /// It has no vote.
   learns,

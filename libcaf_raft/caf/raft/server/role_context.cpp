@@ -209,6 +209,7 @@ void role_context::release() {
   post(self_, setup_.applier,
        apply_entries{std::move(about), std::move(content).value_or(entries{})});
   released = last;
+  setup_.released->store(last, std::memory_order_relaxed);
   durable_.forget_up_to(last);
 }
 

@@ -53,6 +53,9 @@ struct role_setup {
   bool transfer = false;
   /// Only a leader changes it. Null if leases are disabled.
   std::shared_ptr<shared_lease> lease;
+  /// Shows `role_handoff::released` to the server. Otherwise only the applier would tell it.
+  std::shared_ptr<std::atomic<index_t>> released
+    = std::make_shared<std::atomic<index_t>>();
 };
 
 /// Spawns the role of `setup.kind`.

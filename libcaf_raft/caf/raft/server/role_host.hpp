@@ -186,6 +186,11 @@ public:
     return number == tenure_;
   }
 
+  /// The last entry that a role has released to the applier.
+  index_t released() const {
+    return released_->load(std::memory_order_relaxed);
+  }
+
   /// The lease of this member, if it leads.
   core::read_lease lease() const {
     return lease_ ? lease_->get() : core::read_lease{};
@@ -251,6 +256,8 @@ private:
   /// Unlike `leader_`, this outlasts tenures: any message may bring a newer term.
   time_point pledged_until_;
   std::shared_ptr<shared_lease> lease_;
+  std::shared_ptr<std::atomic<index_t>> released_
+    = std::make_shared<std::atomic<index_t>>();
   bool is_ending_ = false;
   /// The newest term that was seen since the tenure was ended.
   term_t wanted_term_;

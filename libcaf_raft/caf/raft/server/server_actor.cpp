@@ -60,6 +60,7 @@ void server_state::turn_ends() {
   if (auto queries = open_.take_ready_queries(); !queries.empty())
     post(self_, applier_, run_queries{std::move(queries)});
   clients_.answer(open_.take_ended(), committed_);
+  watch_machine();
   propose_if_needed();
   if (!moved_.empty())
     report_moved_members();
@@ -88,6 +89,19 @@ void server_state::on(forward_waiting) {
   forward_requests();
 }
 
+void server_state::watch_machine() {
+  // These two are reported by themselves.
+  auto is_excused = snapshots_.is_loading() || !versions_.problem().empty();
+  if (!machine_watch_.look(applied_index_,
+                           is_excused ? index_t{} : roles_.released(), now_))
+    return;
+  if (machine_watch_.is_stuck())
+    env_.say.warning(machine_is_stuck_text);
+  else
+    env_.say.info("the state machine is no longer stuck");
+  post(self_, env_.catalog, machine_changed{env_.group});
+}
+
 /// Keeps one timer pending, for the nearest of all deadlines.
 void server_state::set_timer() {
   constexpr auto never = time_point::max();
@@ -99,6 +113,7 @@ void server_state::set_timer() {
     shutdown_ ? shutdown_->deadline() : never,
     moved_.empty() ? never : next_move_report_at(),
     next_proposal_at(),
+    machine_watch_.next_look(),
   });
   if (nearest >= alarm_.due())
     return;
@@ -150,8 +165,11 @@ void server_state::on(received& msg) {
     on_removed(notice->index);
   if (msg.connection != 0 && !is_newest_connection(msg))
     return;
-  if (msg.types)
+  if (msg.types) {
     versions_.compare_programs(core::sender_of(msg.body), *msg.types);
+    // Its group may have started after its node connected, and missed the notice.
+    tell_removed(core::sender_of(msg.body).id);
+  }
   if (versions_.ignores(core::sender_of(msg.body))
       || std::holds_alternative<removal_notice>(msg.body))
     return;

@@ -2,6 +2,7 @@
 
 #include "caf/raft/alarm.hpp"
 #include "caf/raft/core/joined_members.hpp"
+#include "caf/raft/core/machine_watch.hpp"
 #include "caf/raft/core/priority.hpp"
 #include "caf/raft/core/requests/open_requests.hpp"
 #include "caf/raft/core/requests/own_proposals.hpp"
@@ -143,6 +144,7 @@ private:
 
   void turn_ends();
   void forward_soon(bool takes_turns);
+  void watch_machine();
   void set_timer();
   uint64_t draw();
 
@@ -172,6 +174,8 @@ private:
   // -- operations without a client (server_proposals.cpp) ---------------------
 
   bool may_propose() const;
+  /// Whether the state machine does not keep up with the group, for whatever reason.
+  bool cannot_apply() const;
   void propose_if_needed();
   void propose_own(std::vector<bytes> operations);
   void hand_over();
@@ -250,6 +254,7 @@ private:
   index_t commit_index_;
   index_t applied_index_;
   core::pace machine_pace_;
+  core::machine_watch machine_watch_{env_.cfg.election_timeout};
   bool log_too_old_reported_ = false;
   /// The newest term that had a leader, and how many there were.
   term_t led_term_;

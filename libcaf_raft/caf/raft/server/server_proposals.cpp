@@ -12,11 +12,15 @@ bool server_state::may_propose() const {
   return roles_.leads() && !roles_.is_ending() && !shutdown_;
 }
 
+bool server_state::cannot_apply() const {
+  return !versions_.problem().empty() || machine_watch_.is_stuck();
+}
+
 /// Begins a round if there is a reason for one.
 void server_state::propose_if_needed() {
   if (!may_propose())
     return;
-  if (!versions_.problem().empty())
+  if (cannot_apply())
     return hand_over();
   if (versions_.running() < env_.versions.newest
       && own_.may_begin(now_, applied_index_))
@@ -55,21 +59,24 @@ void server_state::propose_own(std::vector<bytes> operations) {
 void server_state::hand_over() {
   if (now_ < next_handover_)
     return;
-  auto successors = versions_.successors(*newest_);
+  // In place of a stuck member any other will do, so the leader chooses.
+  auto is_stuck = machine_watch_.is_stuck();
+  auto successors = is_stuck ? std::vector{server_id{}}
+                             : versions_.successors(*newest_);
   if (successors.empty())
     return;
   constexpr request_id no_client{UINT64_MAX};
   roles_.tell(request_transfer{env_.me, roles_.term(), no_client,
                                successors[draw() % successors.size()]});
-  // Most likely, all members of a halted group are halted.
-  auto pause = versions_.is_halted() ? 30 : 2;
+  // Most likely, all members of a halted group are halted. The others may be stuck, too.
+  auto pause = versions_.is_halted() ? 30 : is_stuck ? 10 : 2;
   next_handover_ = now_ + pause * env_.cfg.election_timeout;
 }
 
 time_point server_state::next_proposal_at() const {
   auto result = std::max(own_.pause_end,
                          next_due_ ? look_at_clock_ : time_point{});
-  if (!versions_.problem().empty())
+  if (cannot_apply())
     result = next_handover_;
   return result > now_ && may_propose() ? result : time_point::max();
 }

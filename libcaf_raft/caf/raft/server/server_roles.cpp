@@ -65,8 +65,9 @@ uint8_t server_state::offered_priority(index_t commit) {
     return id == env_.me.id || others_.is_connected(id);
   };
   auto is_fit = machine_pace_.keeps_up(applied_index_, commit, now_, env_.cfg)
-                && !shutdown_ && disk_space_.problem.empty()
-                && newest_ != nullptr && core::is_quorum(*newest_, is_near);
+                && !machine_watch_.is_stuck() && !shutdown_
+                && disk_space_.problem.empty() && newest_ != nullptr
+                && core::is_quorum(*newest_, is_near);
   return is_fit ? static_cast<uint8_t>(env_.cfg.priority) : 0;
 }
 
@@ -76,7 +77,7 @@ uint8_t server_state::offered_priority(index_t commit) {
 bool server_state::may_sleep(const heartbeat& msg) const {
   return msg.sleeps && others_.has_node_heartbeats(msg.from)
          && msg.own_priority == env_.cfg.priority && disk_space_.problem.empty()
-         && versions_.problem().empty();
+         && !cannot_apply();
 }
 
 void server_state::start_role(next_tenure next) {

@@ -151,6 +151,7 @@ void server_state::add_symptoms(symptoms& to) const {
   if (auto oldest = open_.oldest())
     to.oldest_request = now_ - *oldest;
   to.query_runs = open_.busy_for(now_);
+  to.is_machine_stuck = machine_watch_.is_stuck();
 }
 
 void server_state::report(ticket id, const status& value) {

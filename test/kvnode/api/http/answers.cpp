@@ -336,6 +336,11 @@ TEST_CASE("a member is healthy if it knows a leader and can serve") {
   full.trouble = "the disk is full";
   CHECK(health(full).status == 503);
   CHECK(parsed(health(full))["message"] == "the disk is full");
+  auto stuck = good;
+  stuck.symptoms.commit_waits = std::chrono::hours(1);
+  CHECK(parsed(health(stuck))["error"] == "commit_waits");
+  stuck.symptoms.is_machine_stuck = true;
+  CHECK(parsed(health(stuck))["error"] == "machine_stuck");
   auto cut_off = good;
   cut_off.symptoms.is_leader_unreachable = true;
   CHECK(health(cut_off).status == 503);
