@@ -77,8 +77,10 @@ TEST_CASE("a directory cannot be opened by two processes") {
   CHECK(why_no_directory(tmp.path()).text == "it is in use by another process");
   fs::remove(tmp / "LOCK");
   CHECK(why_no_directory(tmp.path()).text == "it is in use by another process");
+  CHECK(is_open_elsewhere(tmp.path()));
   other.kill();
   other.join();
+  CHECK(!is_open_elsewhere(tmp.path()));
   CHECK_NOTHROW(directory::open(tmp.path()));
 }
 

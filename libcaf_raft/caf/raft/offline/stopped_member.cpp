@@ -10,7 +10,6 @@
 #include "caf/raft/storage/storage_error.hpp"
 
 #include <algorithm>
-#include <cerrno>
 #include <fcntl.h>
 #include <filesystem>
 #include <sys/file.h>
@@ -29,11 +28,12 @@ public:
     if (!storage::has_member_data(path_))
       throw storage::unusable("it is no data directory of a member");
     // A copy may lack this file, and may be on a medium that is read-only.
-    // A member also locks the directory, in case somebody removes the file.
-    auto has_file = fs::exists(path_ + "/LOCK");
-    lock_ = storage::file::open(has_file ? path_ + "/LOCK" : path_, O_RDONLY);
-    if (flock(lock_.descriptor(), LOCK_SH | LOCK_NB) != 0
-        && (has_file || errno == EWOULDBLOCK))
+    auto is_free = true;
+    if (fs::exists(path_ + "/LOCK")) {
+      lock_ = storage::file::open(path_ + "/LOCK", O_RDONLY);
+      is_free = flock(lock_.descriptor(), LOCK_SH | LOCK_NB) == 0;
+    }
+    if (!is_free || storage::is_open_elsewhere(path_))
       throw storage::unusable("it is in use: stop its member first");
     found_ = storage::examine(path_, stored_codec);
     id = found_.owner.id;

@@ -43,9 +43,15 @@ fs::path create(const std::string& path) {
   return result;
 }
 
-/// @returns The error number; zero if the file is locked.
-int try_lock(const file& x) {
-  return flock(x.descriptor(), LOCK_EX | LOCK_NB) == 0 ? 0 : errno;
+/// A lock of `fcntl`, since applications may use `flock` on their directory. Fails on some
+/// file systems.
+/// @returns The type of lock after the call.
+short lock_directory(const file& x, int command, short type) {
+  struct flock all = {};
+  all.l_type = type;
+  all.l_whence = SEEK_SET;
+  return fcntl(x.descriptor(), command, &all) == 0 ? all.l_type
+                                                   : short{F_UNLCK};
 }
 
 dev_t device_of(const fs::path& path) {
@@ -84,23 +90,28 @@ fs::path former_data_in(const std::string& directory) {
 
 } // namespace
 
+bool is_open_elsewhere(const std::string& directory) {
+  return lock_directory(file::open(directory, O_RDONLY | O_DIRECTORY),
+                        F_OFD_GETLK, F_WRLCK)
+         != F_UNLCK;
+}
+
 directory directory::open(const std::string& path) {
   directory result;
   result.path_ = create(path).string();
   auto lock = file::open(result.path_ + "/LOCK", O_RDWR | O_CREAT);
-  auto itself = file::open(result.path_, O_RDONLY | O_DIRECTORY);
   std::lock_guard guard{holders_mutex};
-  auto code = try_lock(lock);
+  auto code = flock(lock.descriptor(), LOCK_EX | LOCK_NB) == 0 ? 0 : errno;
   if (code != 0 && code != EWOULDBLOCK)
     throw storage_error::from_errno(code, "cannot lock " + lock.path());
-  // People remove lock files. Some file systems cannot lock a directory.
-  if (code != 0 || try_lock(itself) == EWOULDBLOCK)
+  if (code != 0 || is_open_elsewhere(result.path_))
     throw unusable(holders[result.path_] == getpid()
                      ? "it is already in use by this process"
                      : "it is in use by another process");
+  result.itself_ = file::open(result.path_, O_RDONLY | O_DIRECTORY);
+  lock_directory(result.itself_, F_OFD_SETLK, F_RDLCK);
   holders[result.path_] = getpid();
   result.lock_ = std::move(lock);
-  result.itself_ = std::move(itself);
   return result;
 }
 
@@ -111,7 +122,7 @@ directory::~directory() {
   holders.erase(path_);
   // Closing the file is not enough: a forked process may have the descriptor,
   // too.
-  flock(itself_.descriptor(), LOCK_UN);
+  lock_directory(itself_, F_OFD_SETLK, F_UNLCK);
   flock(lock_.descriptor(), LOCK_UN);
 }
 

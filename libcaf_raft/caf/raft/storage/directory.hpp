@@ -44,6 +44,10 @@ private:
   file itself_;
 };
 
+/// Whether a `directory` exists for this path, in any process. People remove lock files, so
+/// this does not depend on the file `LOCK`. Throws.
+bool is_open_elsewhere(const std::string& directory);
+
 /// Moves files to another directory, in this order. Durable when this returns. Throws.
 void move_files(const std::vector<std::string>& names, const std::string& from,
                 const std::string& to);
