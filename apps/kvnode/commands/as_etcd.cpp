@@ -110,29 +110,25 @@ void add_automatic_certificates(flag_set& flags) {
   }
 }
 
-/// Lets `KVNODE_*` variables replace the options that only resemble etcd's defaults.
-/// @returns The variables that etcd's flags override.
-std::vector<std::string> yield_to_variables(argument_list& translated,
-                                            const environment& variables) {
-  constexpr std::string_view defaults[] = {"--bare-keys", "--open-metrics",
-                                           "--shutdown-delay",
-                                           "--bootstrap-by-majority"};
-  std::vector<std::string> result;
-  std::erase_if(translated, [&](const std::string& x) {
-    auto option = x.substr(0, x.find('='));
-    if (variable_value(variables, option) == nullptr)
-      return false;
-    auto is_default = std::ranges::count(defaults, option) > 0;
-    if (!is_default)
-      result.push_back(variable_for(option));
-    return is_default;
-  });
-  return result;
+void warn_of_overridden_variables(const argument_list& translated,
+                                  const environment& variables) {
+  for (const auto& x : translated)
+    if (auto option = x.substr(0, x.find('='));
+        variable_value(variables, option) != nullptr)
+      tell(STDERR_FILENO, raft::log_level::warning,
+           variable_for(option)
+             + " is ignored: the flags of etcd decide this option");
 }
 
 options parse_translated(const argument_list& args,
                          const environment& variables) {
-  auto result = parse_command_line(args, variables);
+  // The behaviour of etcd, unless a variable or our own file says otherwise.
+  options defaults;
+  defaults.has_bare_keys = false;
+  defaults.has_open_metrics = true;
+  defaults.shutdown_delay = {};
+  defaults.node.bootstrap_by_majority = true;
+  auto result = parse_command_line(args, variables, {}, std::move(defaults));
   if (!result)
     throw invalid_option{etcd::with_etcd_names(result.error().text)};
   return std::move(*result);
@@ -163,9 +159,7 @@ options options_as_etcd(const argument_list& args,
     fmt::format("--cluster={}", fmt::join(place.members, ",")));
   if (place.joins)
     translated.emplace_back("--join=true");
-  for (const auto& x : yield_to_variables(translated, variables))
-    tell(STDERR_FILENO, raft::log_level::warning,
-         x + " is ignored: the flags of etcd decide this option");
+  warn_of_overridden_variables(translated, variables);
   auto result = parse_translated(translated, variables);
   if (place.is_guess)
     result.node.on_other_id = &start_again_as;

@@ -258,10 +258,10 @@ takes precedence over variables, and these over the file.)";
 
 } // namespace
 
-raft::result_of<options> parse_command_line(const argument_list& args,
-                                            const environment& variables,
-                                            const std::string& commands) {
-  options result;
+raft::result_of<options>
+parse_command_line(const argument_list& args, const environment& variables,
+                   const std::string& commands, options defaults) {
+  auto result = std::move(defaults);
   result.node.repair = true;
   option_table table{
     .command = "kvnode",

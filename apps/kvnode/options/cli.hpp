@@ -114,10 +114,11 @@ struct options {
 
 /// Reads the options of a member with `read_arguments`.
 /// @param commands The list of kvnode's commands, for the help.
+/// @param defaults The values of the options that are set nowhere.
 /// @returns `invalid_argument` with one line for the operator.
 /// @throws text_wanted
-raft::result_of<options> parse_command_line(const argument_list& args,
-                                            const environment& variables = {},
-                                            const std::string& commands = {});
+raft::result_of<options>
+parse_command_line(const argument_list& args, const environment& variables = {},
+                   const std::string& commands = {}, options defaults = {});
 
 } // namespace kvnode

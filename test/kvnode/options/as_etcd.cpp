@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <string_view>
 
-TEST_CASE("variables replace the defaults that resemble those of etcd") {
+TEST_CASE("our own settings replace the defaults that resemble those of etcd") {
   kvnode::testing::temporary_file unique{""};
   auto directory = unique.name() + ".etcd";
   kvnode::argument_list args{"--data-dir", directory};
@@ -23,5 +23,11 @@ TEST_CASE("variables replace the defaults that resemble those of etcd") {
   });
   CHECK(!chosen.node.bootstrap_by_majority);
   CHECK(chosen.node.join);
+  kvnode::testing::temporary_file file{"open-metrics = false\n"};
+  auto configured = kvnode::options_as_etcd(args, [&](std::string_view name) {
+    return name == "KVNODE_CONFIG" ? file.name().c_str() : nullptr;
+  });
+  CHECK(usual.has_open_metrics);
+  CHECK(!configured.has_open_metrics);
   std::filesystem::remove(directory);
 }

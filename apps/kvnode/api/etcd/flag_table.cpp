@@ -378,9 +378,7 @@ std::string as_on_command_line(std::string_view name, std::string value) {
 
 std::vector<std::string> options_for(const flag_set& flags) {
   check_flags(flags);
-  std::vector<std::string> result{"--bare-keys=off", "--open-metrics",
-                                  "--shutdown-delay=0",
-                                  "--bootstrap-by-majority"};
+  std::vector<std::string> result;
   if (peer_listener_of(flags).uses_tls)
     result.emplace_back("--tls-peers=required");
   else if (offers_peers_tls(flags))
