@@ -252,6 +252,18 @@ TEST_CASE("a refusal at an address that a caller has claimed is no objection") {
   CHECK(f.store_promises().size() == 1);
 }
 
+TEST_CASE(
+  "a founder that had a wrong list objects no more once it is corrected") {
+  bootstrap_member f;
+  auto mistaken = f.hello_of(1);
+  mistaken.address = "localhost:3";
+  mistaken.to = server_id{2};
+  f.knock(mistaken);
+  f.arrive({}, f.introduction(2));
+  f.arrive({}, f.introduction(3));
+  CHECK(f.store_promises().size() == 1);
+}
+
 TEST_CASE("a restored member notices that a namesake of a founder has ended") {
   auto env = node_fixture::unformed(1);
   auto state = std::make_shared<restored_state>();

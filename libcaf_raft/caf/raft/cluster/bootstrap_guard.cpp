@@ -79,7 +79,7 @@ void bootstrap_guard::on_gone(const std::string& address, time_point now) {
 }
 
 void bootstrap_guard::on_wrong_id(const hello& msg, time_point now,
-                                  bool may_join) {
+                                  bool lasts) {
   auto text
     = msg.cluster
         ? fmt::format("member {} at {} belongs to the running cluster {} and "
@@ -93,7 +93,7 @@ void bootstrap_guard::on_wrong_id(const hello& msg, time_point now,
                       "one bootstraps no other cluster: start both with the "
                       "same --cluster list",
                       msg.id.value, msg.address, msg.to.value);
-  if (!may_join)
+  if (!lasts)
     return on_former(std::move(text), now);
   auto& x = callers_[msg.address];
   x = {std::move(text), x.is_connected};

@@ -61,8 +61,8 @@ public:
 
   /// A member has tried to connect, and expects another member at this address. It belongs
   /// to a running cluster, or is about to found one from a list that differs from ours.
-  /// @param may_join As above.
-  void on_wrong_id(const hello& msg, time_point now, bool may_join = true);
+  /// @param lasts False if the objection is to end when the caller has stopped trying.
+  void on_wrong_id(const hello& msg, time_point now, bool lasts = true);
 
   /// A member of etcd has tried to connect.
   /// @param is_restored Whether we have a restored state. If not, we must not begin even
@@ -110,8 +110,8 @@ private:
     bool has_answered = false;
   };
 
-  /// Objects for a while to a refused member of the cluster that a restored state replaces.
-  /// It has no connection that could end, but tries again as long as it runs.
+  /// Objects for a while to a refused caller, such as one of the cluster that a restored state
+  /// replaces. It has no connection that could end, but tries again as long as it runs.
   void on_former(std::string objection, time_point now);
 
   void start_anew(time_point now);

@@ -121,12 +121,13 @@ bool node_state::hear_refused(const hello& sender, const refusal& error) {
       "too. For that, start this one without --join",
       sender.address));
   if (!sender.cluster) {
-    // We call listed members ourselves, and compare the lists then.
+    // We call listed members ourselves, and compare the lists then. An unlisted caller may
+    // only have had a wrong list, so only a member that asks nobody remembers it.
     if (!founding_
         || std::ranges::count(env_.initial_members, sender.address) > 0)
       guard_->on_unformed(sender.address, now(self_));
     else
-      guard_->on_wrong_id(sender, now(self_), !env_.restored);
+      guard_->on_wrong_id(sender, now(self_), would_begin_alone(env_));
     return knows_only_address();
   }
   guard_->on_wrong_id(sender, now(self_), has_our_state(sender.cluster));
