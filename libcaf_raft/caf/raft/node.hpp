@@ -49,6 +49,7 @@ struct catalog_start;
 } // namespace detail
 
 class running_groups;
+class tls_context;
 
 /// A member of another cluster that has tried to connect to a node.
 struct foreign_member {
@@ -167,6 +168,10 @@ public:
 
   /// Writes to the log of the node.
   logger log() const;
+
+  /// Lets the status of all members speak of this certificate, too, such as one for
+  /// clients. `admin::serve` does that for its own.
+  void report_certificate(const std::shared_ptr<const tls_context>& x);
 
   /// Returns who was refused as a member of another cluster since the last call. Such
   /// a member tries again every second.

@@ -153,7 +153,7 @@ struct status {
   /// groups of the node.
   uint64_t log_free_bytes = 0;
   snapshot_status snapshot;
-  /// Not set if the node has none.
+  /// Not set if the node has none. Of several, the one that ends first.
   std::optional<certificate_status> certificate{};
   /// What `explain` needs besides.
   raft::symptoms symptoms;

@@ -116,6 +116,7 @@ public:
     auto files = open_files(cfg_, say);
     if (!files)
       return files.error();
+    of.report_certificate(files->certificate);
     auto listener = listen_as(cfg_);
     if (!listener)
       return listener.error();

@@ -87,6 +87,10 @@ logger node::log() const {
   return impl_->say;
 }
 
+void node::report_certificate(const std::shared_ptr<const tls_context>& x) {
+  impl_->certificates->add(x);
+}
+
 std::vector<foreign_member> node::take_foreign_members() {
   return impl_->foreign->take();
 }

@@ -5,6 +5,7 @@
 #include "caf/raft/running_groups.hpp"
 #include "caf/raft/support/countdown.hpp"
 #include "caf/raft/support/repeated_task.hpp"
+#include "caf/raft/support/shown_certificates.hpp"
 #include "caf/raft/support/tls_context.hpp"
 
 #include <map>
@@ -64,6 +65,8 @@ struct node::impl {
   std::shared_ptr<countdown> closed = std::make_shared<countdown>();
   std::shared_ptr<foreign_members> foreign
     = std::make_shared<foreign_members>();
+  std::shared_ptr<shown_certificates> certificates
+    = std::make_shared<shown_certificates>();
   /// Has a lock of its own, which is never held for long.
   std::shared_ptr<running_groups> running = std::make_shared<running_groups>();
 

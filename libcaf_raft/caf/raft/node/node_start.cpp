@@ -213,10 +213,10 @@ node::impl::run(std::shared_ptr<storage::log_store> store,
                 uint64_t seed) {
   auto runtime = runtime_settings_of(cfg, say, seed);
   address = cfg.listen.empty() ? runtime.node.address : cfg.listen;
-  if (certificate)
-    runtime.server.certificate = [certificate] {
-      return certificate->status(std::chrono::system_clock::now());
-    };
+  certificates->add(certificate);
+  runtime.server.certificate = [all = certificates] {
+    return all->most_urgent(std::chrono::system_clock::now());
+  };
   auto tls
     = std::make_shared<tls_policy>(tls_policy{cfg.tls.peers, certificate});
   auto net = make_tcp_transport(
