@@ -46,6 +46,21 @@ TEST_CASE("a dry run returns the resulting configuration and appends nothing") {
   CHECK(result->result.removed == ids({3}));
 }
 
+TEST_CASE("no change leaves the majority to a voter that cannot store") {
+  auto x = lead_all(conf({1, 2, 3}));
+  append(x, conf({1, 2, 3}));
+  catch_all_up(x, {2});
+  CHECK(code_for(x, removing(2)) == "none");
+  SUBCASE("it has returned without its directory") {
+    x.peers.at(server_id{3}).unformed = incarnation_t{99};
+  }
+  SUBCASE("its disk is full") {
+    x.peers.at(server_id{3}).is_full = true;
+  }
+  CHECK(code_for(x, removing(2)) == "rejected");
+  CHECK(code_for(x, removing(3)) == "none");
+}
+
 TEST_CASE("a change without effect appends nothing") {
   auto x = lead_all(conf({1, 2, 3}));
   auto result = begin_change(x, adding(3), t0, cfg);

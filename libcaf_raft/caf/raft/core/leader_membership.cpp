@@ -34,15 +34,40 @@ result_of<done> may_change(const leader& self) {
   return done{};
 }
 
+/// Says why a member will store no entry, although it may have answered a moment ago; empty
+/// if nothing is known against it.
+std::string_view why_unable(const leader& self, server_id id) {
+  auto peer = self.peers.find(id);
+  if (peer == self.peers.end())
+    return {};
+  if (peer->second.unformed)
+    return "has lost its directory";
+  // A full disk may still have room for small entries.
+  if (peer->second.is_full
+      && peer->second.progress.match_index() < self.state.commit_index)
+    return "has a full disk";
+  return {};
+}
+
 /// Checks that the members that are alive can commit the change and the entries
 /// after it.
 result_of<done> check_quorum(const leader& self, const configuration& next,
                              time_point now, const settings& cfg) {
   if (next.voters == self.state.members().voters && !is_joint(next))
     return done{};
-  return keeps_quorum(next, [&](server_id id) {
-    return is_alive(self, id, now, cfg);
-  });
+  auto answers = [&](server_id id) { return is_alive(self, id, now, cfg); };
+  if (auto ok = keeps_quorum(next, answers); !ok)
+    return ok;
+  auto works = [&](server_id id) {
+    return answers(id) && why_unable(self, id).empty();
+  };
+  if (is_quorum(next, works))
+    return done{};
+  std::string text = "the voters that can store would not be a majority";
+  for (auto& x : next.members)
+    if (auto why = why_unable(self, x.id); !why.empty())
+      text += fmt::format("; member {} {}", x.id.value, why);
+  return failure{errc::rejected, std::move(text)};
 }
 
 /// Returns the newest configuration, in which the ids that return do not count as removed.
