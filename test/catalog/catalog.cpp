@@ -18,6 +18,7 @@
 #include <array>
 #include <condition_variable>
 #include <filesystem>
+#include <fstream>
 #include <mutex>
 #include <set>
 
@@ -335,6 +336,22 @@ TEST_CASE_FIXTURE(cluster, "salvage keeps the writes that a halted member has "
   REQUIRE(
     eventually([&] { return bool{in_backup::restore(*nodes[1], path)}; }));
   CHECK(count(1, "a", 0) == 5);
+}
+
+TEST_CASE_FIXTURE(cluster,
+                  "salvage takes a majority of which a node is damaged") {
+  start({1, 2, 3});
+  until_done(at[1], in_catalog::create{"a", ids({1, 2})});
+  REQUIRE(eventually([&] { return count(2, "a", 0) == 0; }));
+  REQUIRE(eventually([&] { return count(1, "a", 0) == 0; }));
+  nodes.clear();
+  auto salvage = [&] {
+    return in_backup::salvage<counter>({directory(1), directory(2)},
+                                       base.path + "/salvaged");
+  };
+  CHECK(salvage().error().text.find("Start their nodes") != std::string::npos);
+  std::ofstream{directory(2) + "/snapshots/5-1-1.snapshot"} << "damaged";
+  CHECK(salvage());
 }
 
 TEST_CASE_FIXTURE(cluster,

@@ -39,7 +39,9 @@ public:
     auto found = offline::compare_group(survivors_, in_catalog::own_group);
     if (!found)
       throw std::runtime_error{"no directory has a usable catalog"};
-    if (found->can_live)
+    // Damage in any group keeps the whole node from starting.
+    auto is_intact = [](auto& x) { return x->damage.empty(); };
+    if (found->can_live && std::ranges::all_of(survivors_, is_intact))
       throw std::runtime_error{
         "these directories are a majority of the catalog. Start their nodes: "
         "kvctl catalog then names the groups that need a recovery"};
