@@ -595,3 +595,14 @@ TEST_CASE("groups leave a node that was removed from the catalog") {
   x.state.nodes.erase(server_id{1});
   CHECK(x.next().starts_with("123>234 "));
 }
+
+TEST_CASE("a group with a stuck member is not started again") {
+  placed it;
+  it.create("123");
+  it.break_members("h--");
+  it.state.details["0"].members[server_id{2}].machine.problem
+    = in_catalog::stuck_text;
+  auto answer = it.state.apply(++it.last, in_catalog::mend_group{"0"});
+  CHECK(answer.code == errc::rejected);
+  CHECK(it.state.details["0"].mended == 0);
+}

@@ -221,6 +221,31 @@ TEST_CASE("a member that knows a leader, but has nothing from it, waits") {
   CHECK(waits_for().empty());
 }
 
+TEST_CASE("a follower that is far behind says so until it has caught up") {
+  server_fixture it;
+  collector<status_report> client{it.sys.system()};
+  it.begin();
+  it.follow(2, 1);
+  it.store_all();
+  // The leader has committed ten entries, and sends one in each half of a second.
+  for (index_t next{1}; next <= index_t{10}; ++next) {
+    it.run_for(500ms);
+    it.arrive(append_entries{
+      .from = member_of(2),
+      .term = term_t{1},
+      .tenure = tenure_id{99},
+      .prev = {term_t{next.value > 1 ? 1u : 0u}, next - 1},
+      .commit = index_t{10},
+      .entries = {entry::make(next, term_t{1}, entry_kind::noop, {})}});
+    it.store_all();
+    it.tell(it.server, get_status{request_id{5}, client.as<status_receiver>()});
+    auto text = client.take<status_report>().at(0).value.waiting_for;
+    CAPTURE(next.value);
+    CHECK(text.starts_with("it is far behind")
+          == (next.value == 8 || next.value == 9));
+  }
+}
+
 TEST_CASE("a removed member answers a status that its last role has ignored") {
   server_fixture it;
   collector<status_report> client{it.sys.system()};

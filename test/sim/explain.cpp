@@ -110,13 +110,16 @@ TEST_CASE("a member notices that its own disk hangs") {
 }
 
 TEST_CASE("a leader that commits nothing says so after its client has gone") {
-  asked_cluster sim{seeded(5)};
+  auto cfg = seeded(5);
+  cfg.members = 5;
+  asked_cluster sim{cfg};
   sim.start_all();
   auto leader = sim.await_leader();
   sim.write(leader);
+  server_id follower{leader.value % 5 + 1};
   std::vector<server_id> others;
-  for (server_id id{1}; id.value <= 3; ++id)
-    if (id != leader) {
+  for (server_id id{1}; id.value <= 5; ++id)
+    if (id != leader && id != follower) {
       others.push_back(id);
       sim.stall_disk(id);
     }
@@ -124,6 +127,7 @@ TEST_CASE("a leader that commits nothing says so after its client has gone") {
              [](const outcome&) {});
   sim.run_for(5s);
   CHECK(sim.await(leader, "commit_waits") == others);
+  CHECK(sim.await(follower, "requests_wait") == std::vector{leader});
   for (auto id : others)
     sim.release_disk(id);
   sim.run_for(1s);

@@ -2,6 +2,7 @@
 
 #include "caf/raft/client.hpp"
 
+#include <chrono>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -38,10 +39,17 @@ public:
   /// Returns the `in_catalog::any_handle` of the node; none if it has no catalog.
   actor catalog() const;
 
-  /// Returns the plan as this node sees it; null while the catalog has no leader.
+  /// Returns the plan as this node sees it; null while the catalog has no leader, or is blocked.
   std::shared_ptr<const in_catalog::overview> overview() const;
 
+  /// Whether the catalog of this node has waited for 10 s for a function of the application:
+  /// the one that makes a state machine, or `on_drop`. It does nothing else meanwhile.
+  bool is_catalog_blocked() const;
+
   // For the node.
+
+  /// @param since When the present call of such a function began, if there is one.
+  void set_call(std::optional<std::chrono::steady_clock::time_point> since);
 
   void set_catalog(actor x);
 
@@ -58,6 +66,7 @@ private:
   mutable std::mutex mutex_;
   std::map<group_id, running_group> all_;
   actor catalog_;
+  std::optional<std::chrono::steady_clock::time_point> call_since_;
   std::shared_ptr<const in_catalog::overview> overview_;
 };
 

@@ -59,7 +59,7 @@ struct snapshot_transfer {
 
 /// Describes `symptoms::is_machine_stuck`.
 inline constexpr auto machine_is_stuck_text
-  = "the state machine is stuck: it applies nothing although entries wait";
+  = "the state machine is stuck: it makes no progress although work waits";
 
 /// What may keep a member, its group or a request waiting. `explain` draws the
 /// conclusions.
@@ -110,10 +110,13 @@ struct symptoms {
   /// at this member wait.
   bool is_leader_unreachable = false;
 
-  /// On the leader: for how long no entry was committed although some wait for that.
+  // Set on all members:
+
+  /// For how long no entry was committed, although a leader is known and this member has
+  /// stored entries that wait for that.
   timespan commit_waits{};
-  /// Committed entries wait for the state machine, which has applied none for ten election
-  /// timeouts, and for at least 10 s.
+  /// Entries, queries or a snapshot wait for the state machine, which has made no progress
+  /// for ten election timeouts, and for at least 10 s.
   bool is_machine_stuck = false;
 
   CAF_RAFT_ALL_MEMBERS(is_remote, election_timeout, is_removed, is_loading,

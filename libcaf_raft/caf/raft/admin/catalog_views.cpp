@@ -83,11 +83,22 @@ json overview_json(const in_catalog::overview& x, size_t limit) {
 }
 
 reporter catalog_reporter(const std::shared_ptr<const running_groups>& of) {
+  constexpr auto blocked = "the factory of a state machine, or on_drop, does "
+                           "not return, so this node starts no member";
   reporter result;
+  result.health = [of](const status&, std::optional<ailment>& verdict) {
+    if (of->is_catalog_blocked())
+      verdict = {"catalog_blocked", blocked};
+  };
   result.status = [of](const status&, json& to) {
     to["has_catalog"] = static_cast<bool>(of->catalog());
   };
   result.findings = [of](const status& member, std::vector<finding>& to) {
+    if (of->is_catalog_blocked())
+      to.push_back(
+        {"catalog_blocked", log_level::error,
+         std::string{"The catalog waits: "} + blocked + ".",
+         "Find out what that function waits for, or restart this node."});
     if (member.group != in_catalog::own_group)
       return;
     for (auto& x : to)

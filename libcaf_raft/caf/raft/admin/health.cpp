@@ -40,15 +40,15 @@ std::optional<ailment> ailment_of_member(const status& x) {
     return ailment{"disk_stuck", "the disk of this member stores nothing"};
   if (x.symptoms.is_machine_stuck)
     return ailment{"machine_stuck", machine_is_stuck_text};
-  if (x.symptoms.commit_waits > timeouts_for_disk * x.symptoms.election_timeout)
-    return ailment{"commit_waits",
-                   "this member leads, but no majority stores its entries"};
   if (!x.leader)
     return ailment{"no_leader", "this member knows no leader"};
   if (x.symptoms.is_leader_unreachable)
     return ailment{"leader_unreachable",
                    fmt::format("this member cannot reach the leader, member {}",
                                x.leader.value)};
+  if (x.symptoms.commit_waits > timeouts_for_disk * x.symptoms.election_timeout)
+    return ailment{"commit_waits",
+                   "no majority stores the entries of the leader"};
   return std::nullopt;
 }
 

@@ -119,6 +119,14 @@ const local_members::running* local_members::find(group_id id) const {
 
 // -- starts and ends ----------------------------------------------------------
 
+std::optional<std::string>
+local_members::call_application(const std::function<void()>& f) const {
+  catalog_.node.running->set_call(std::chrono::steady_clock::now());
+  auto result = thrown_by(f);
+  catalog_.node.running->set_call(std::nullopt);
+  return result;
+}
+
 void local_members::start(local_group& own, const record& x) {
   auto& node = catalog_.node;
   auto& details = catalog_.state.details_of(x.name);
@@ -137,7 +145,7 @@ void local_members::start(local_group& own, const record& x) {
                           details.first_version)};
   // As a leader, it would begin the group with an older version than the others expect.
   if (details.first_version <= node.types.versions.newest)
-    if (auto error = thrown_by([&] { result = node.start(order); }))
+    if (auto error = call_application([&] { result = node.start(order); }))
       result = failure{errc::machine_failed,
                        "the state machine cannot be made: " + *error};
   if (!result)
@@ -152,12 +160,16 @@ void local_members::start(local_group& own, const record& x) {
 
 void local_members::note_failed_start(local_group& own, const record& x,
                                       const failure& why) {
-  auto& state = catalog_.state;
   if (own.member.error() != why)
     catalog_.node.actors.say.of_group(x.id).error(why.text);
   own.member = why;
   if (!std::exchange(own.starts_later, true))
     start_later(x.id);
+  report_failed_start(x, why.text);
+}
+
+void local_members::report_failed_start(const record& x, std::string_view why) {
+  auto& state = catalog_.state;
   // Each report causes another attempt, whose text may differ again.
   auto known = state.details_of(x.name, catalog_.me());
   if (!state.is_upgraded
@@ -165,7 +177,7 @@ void local_members::note_failed_start(local_group& own, const record& x,
     return;
   machine_state machine{known.machine.running, known.machine.needed,
                         std::string{cannot_start_text}
-                          + why.text.substr(0, max_problem_bytes)};
+                          + std::string{why.substr(0, max_problem_bytes)}};
   catalog_.commit(report_machine{x.name, x.id, catalog_.me(), known.joined,
                                  state.details_of(x.name).mended, machine});
 }
@@ -207,6 +219,17 @@ task<> local_members::end(group_id id, bool keeps_data, bool is_removed) {
   auto limit = is_removed ? timespan{}
                           : catalog_.node.cfg.groups.election_timeout;
   post(self, member, stop_group{limit, {}});
+  if (keeps_data)
+    watch_restart(id);
+}
+
+/// A member cannot end while its state machine blocks, and reports nothing meanwhile.
+task<> local_members::watch_restart(group_id id) {
+  co_await in_actor::sleep_for(
+    self, pause_after_failure + catalog_.node.cfg.groups.election_timeout);
+  if (auto i = all_.find(id); i != all_.end() && !i->second.use)
+    if (auto* x = listed(id, i->second.name))
+      report_failed_start(*x, "the former one does not end. Restart the node");
 }
 
 task<> local_members::ended(group_id id) {
@@ -217,7 +240,7 @@ task<> local_members::ended(group_id id) {
     tell_watchers(member_ended{own.name, id});
   // The log stays as long as the files of the state machine may.
   for (;;) {
-    auto error = thrown_by([&] { node.forget(id, keeps_data); });
+    auto error = call_application([&] { node.forget(id, keeps_data); });
     if (!error)
       break;
     node.actors.say.of_group(id).error("on_drop has failed: " + *error);

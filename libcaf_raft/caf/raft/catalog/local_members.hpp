@@ -77,6 +77,11 @@ private:
   const record* listed(group_id id, const std::string& name) const;
   void start(local_group& own, const record& x);
   void note_failed_start(local_group& own, const record& x, const failure& why);
+  void report_failed_start(const record& x, std::string_view why);
+  task<> watch_restart(group_id id);
+  /// Calls code of the application, and returns what that has thrown.
+  std::optional<std::string>
+  call_application(const std::function<void()>& f) const;
   task<> start_later(group_id id);
   task<> end(group_id id, bool keeps_data, bool is_removed);
   void tell_recorded(running& to, const record& x) const;

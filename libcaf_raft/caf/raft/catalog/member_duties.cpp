@@ -1,5 +1,6 @@
 #include "caf/raft/catalog/member_duties.hpp"
 
+#include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/cluster/patience.hpp"
 #include "caf/raft/cluster/placement.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
@@ -23,8 +24,10 @@ machine_state machine_state_of(const status& x, const machine_state& known) {
   if (own.running >= own.oldest && own.problem.empty())
     result.needed = std::max(result.needed, own.oldest);
   result.problem = own.problem.substr(0, max_problem_bytes);
-  if (x.symptoms.is_machine_stuck)
-    result.problem = machine_is_stuck_text;
+  // A move would be given up at once, although a large state may take long to load.
+  if (x.symptoms.is_machine_stuck && x.members.value
+      && core::is_voter(*x.members.value, x.id))
+    result.problem = stuck_text;
   result.is_halted = own.is_halted;
   result.failed_entry = own.failed_entry;
   return result;

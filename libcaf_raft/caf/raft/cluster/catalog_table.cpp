@@ -1,5 +1,6 @@
 #include "caf/raft/cluster/catalog_table.hpp"
 
+#include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/cluster/placement.hpp"
 
 namespace caf::raft::in_catalog {
@@ -27,6 +28,17 @@ verdict table::apply(index_t index, const add_restored& x) {
 /// A voter that is down may have applied the command, and acknowledged it. Only the
 /// operator can give such a voter up.
 verdict table::apply(index_t index, const mend_group& x) {
+  // Such a member would stop and never start again, and the group would lose its vote.
+  for (auto& [id, y] : details_of(x.name).members)
+    if (runs_version_3 && answers(*this, id)
+        && y.machine.problem.starts_with(stuck_text)) {
+      last = index;
+      return {
+        {},
+        errc::rejected,
+        "the state machine at node " + raft::to_string(id)
+          + " is stuck, so its member cannot start again. Restart that node"};
+    }
   if (!runs_version_3 || !x.skip.index || !records.contains(x.name)
       || details_of(x.name).skipped.contains(x.skip))
     return table_v2::apply(index, x);

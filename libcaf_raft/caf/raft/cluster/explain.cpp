@@ -376,18 +376,21 @@ void votes(const status& x, findings& to) {
 
 // -- requests -----------------------------------------------------------------
 
+void stuck_machine(const status& x, findings& to) {
+  if (x.symptoms.is_machine_stuck)
+    to.add("machine_stuck", error,
+           "The state machine makes no progress, although work waits for it.")
+      .advise("Send requests to another member. Find out what the state "
+              "machine waits "
+              "for, such as a lock or a disk, or restart this member.");
+}
+
 void slow_machine(const status& x, findings& to) {
   auto has_query = is_long(x, x.symptoms.query_runs);
   auto has_commands = x.leader && x.applied_index < x.commit_index
                       && x.commit_index == x.last_index && !x.symptoms.log_waits
                       && is_long(x, x.symptoms.oldest_request);
-  if (x.symptoms.is_machine_stuck)
-    to.add("machine_stuck", error,
-           "The state machine applies nothing, although entries wait for it.")
-      .advise("Send requests to another member. Find out what the state "
-              "machine waits "
-              "for, such as a lock or a disk, or restart this member.");
-  else if (has_query || has_commands)
+  if ((has_query || has_commands) && !x.symptoms.is_machine_stuck)
     to.add("machine_slow", warning,
            "The state machine is busy with {}, and all requests wait for it.",
            has_query ? "a query that takes long" : "commands")
@@ -403,7 +406,7 @@ void requests(const status& x, findings& to) {
     = is_long(x, waits)
         ? fmt::format("Requests wait at this member: {}, the oldest for {}.",
                       x.open_requests, text_of(waits))
-        : fmt::format("Nothing was committed for {}.",
+        : fmt::format("Writes have waited for their commit for {}.",
                       text_of(x.symptoms.commit_waits));
   ids behind;
   for (auto& y : x.peers)
@@ -537,6 +540,7 @@ void member(const status& x, findings& to) {
     no_leader(x, to);
     votes(x, to);
   }
+  stuck_machine(x, to);
   if (takes_part(x)) {
     slow_machine(x, to);
     requests(x, to);

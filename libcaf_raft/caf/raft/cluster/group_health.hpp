@@ -11,6 +11,9 @@ namespace caf::raft::in_catalog {
 inline constexpr std::string_view cannot_start_text
   = "its member cannot start: ";
 
+/// The same if its state machine is stuck. Stored, like the text above.
+inline constexpr std::string_view stuck_text = "the state machine is stuck";
+
 /// What a member is. The first state that applies counts.
 enum class member_state : uint8_t {
   /// Its node does not answer.

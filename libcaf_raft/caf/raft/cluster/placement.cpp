@@ -241,7 +241,8 @@ private:
       lighten(next, x.voters.front());
     if (has_no_place)
       note(*x.listed, problem_kind::no_place,
-           "no further node that works runs its version; ");
+           "no further node that works runs its version, or it avoids those "
+           "for a while; ");
     if (next.voters == x.voters && next.learners == x.learners)
       return has_no_place || !may_move_freely(x);
     return plan(next, reason);

@@ -1,13 +1,13 @@
 #pragma once
 
 #include "caf/raft/time.hpp"
-#include "caf/raft/types.hpp"
 
 #include <algorithm>
+#include <cstdint>
 
 namespace caf::raft::core {
 
-/// Notices a state machine that applies nothing although entries wait for it, as when it
+/// Notices a state machine that makes no progress although work waits for it, as when it
 /// waits for a disk of its own. Such a member stores and votes as usual, so nobody else
 /// can tell. No rule of safety depends on this.
 class machine_watch {
@@ -20,15 +20,15 @@ public:
     // nop
   }
 
-  /// @param released The last entry that the machine may apply.
+  /// @param steps Changes with each entry, query or piece of a snapshot that it completes.
   /// @returns Whether `is_stuck` has changed.
-  bool look(index_t applied, index_t released, time_point now) {
+  bool look(bool has_work, uint64_t steps, time_point now) {
     auto was_stuck = is_stuck_;
-    if (applied >= released)
+    if (!has_work)
       stuck_at_ = never;
-    else if (stuck_at_ == never || applied != applied_)
+    else if (stuck_at_ == never || steps != steps_)
       stuck_at_ = now + patience_;
-    applied_ = applied;
+    steps_ = steps;
     is_stuck_ = now >= stuck_at_;
     return is_stuck_ != was_stuck;
   }
@@ -46,7 +46,7 @@ private:
   static constexpr auto never = time_point::max();
 
   timespan patience_;
-  index_t applied_;
+  uint64_t steps_ = 0;
   time_point stuck_at_ = never;
   bool is_stuck_ = false;
 };

@@ -47,8 +47,23 @@ actor running_groups::catalog() const {
 }
 
 std::shared_ptr<const in_catalog::overview> running_groups::overview() const {
+  if (is_catalog_blocked())
+    return nullptr;
   std::lock_guard guard{mutex_};
   return overview_;
+}
+
+bool running_groups::is_catalog_blocked() const {
+  std::lock_guard guard{mutex_};
+  return call_since_
+         && std::chrono::steady_clock::now() - *call_since_
+              >= std::chrono::seconds(10);
+}
+
+void running_groups::set_call(
+  std::optional<std::chrono::steady_clock::time_point> since) {
+  std::lock_guard guard{mutex_};
+  call_since_ = since;
 }
 
 void running_groups::set_catalog(actor x) {

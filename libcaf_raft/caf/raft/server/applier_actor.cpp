@@ -29,10 +29,11 @@ constexpr size_t max_early_queries = 16384;
 } // namespace
 
 applier_state::applier_state(scheduled_actor* self, server_setup_ptr setup,
-                             server_actor server)
+                             server_actor server, machine_progress_ptr progress)
   : self_(self),
     setup_(std::move(setup)),
-    server_(std::move(server)) {
+    server_(std::move(server)),
+    progress_(std::move(progress)) {
   if (env_.first_version > versions_.oldest) {
     versions_.oldest = env_.first_version;
     machine_->enter_version(env_.first_version);
@@ -96,6 +97,7 @@ query_answer applier_state::answer(const query_request& query) {
   else if (auto error
            = thrown_by([&] { result.answer = machine_->query(query.payload); }))
     result.error = "the state machine failed: " + *error;
+  progress_->step();
   return result;
 }
 
@@ -195,6 +197,7 @@ void applier_state::apply(const entry& entry, entries_applied& report) {
   if (entry.kind() == entry_kind::configuration)
     members_ = {entry.index(), entry.configuration()};
   applied_ = entry.id();
+  progress_->step();
   ++report.count;
   report.bytes += entry.record().size();
   report.answers.push_back(std::move(result));

@@ -29,7 +29,9 @@ public:
   static constexpr const char* name = "raft.applier";
 
   applier_state(scheduled_actor* self, server_setup_ptr setup,
-                server_actor server);
+                server_actor server,
+                machine_progress_ptr progress
+                = std::make_shared<machine_progress>());
 
   void on(apply_entries& msg);
   void on(run_queries& msg);
@@ -115,6 +117,7 @@ private:
   server_setup_ptr setup_;
   const server_setup& env_ = *setup_;
   server_actor server_;
+  machine_progress_ptr progress_;
   std::unique_ptr<state_machine> machine_ = env_.make_machine();
   /// A machine that keeps its state on a disk of its own has already applied
   /// the entries up to here.

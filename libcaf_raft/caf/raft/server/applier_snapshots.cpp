@@ -76,6 +76,7 @@ void applier_state::on(const chunk_read& msg) {
                                                + to_string(x.head->last) + ": "
                                                + msg.chunk.error().text});
   ++x.next;
+  progress_->step();
   go_on_loading(**msg.chunk);
 }
 

@@ -413,7 +413,6 @@ void leader_state::on_heartbeat_due() {
                   && core::node_heartbeats_suffice(leader_, setup_.connected,
                                                    cfg());
   falls_asleep_ = is_quiet && core::is_idle(leader_);
-  note_waiting_commit(time);
   if (env_.catalog)
     tell_catalog_of_lag(time);
   // A busy group needs few rounds, to measure distances and find stalled followers.
@@ -426,14 +425,6 @@ void leader_state::on_heartbeat_due() {
   changed_ = {.commit = true, .reads = true, .log = true};
   may_compact_ = true;
   has_timer_ = false;
-}
-
-void leader_state::note_waiting_commit(time_point time) {
-  auto committed = leader_.state.commit_index;
-  if (committed == leader_.state.log.last_index())
-    waiting_commit_.reset();
-  else if (!waiting_commit_ || waiting_commit_->commit_index != committed)
-    waiting_commit_ = {committed, time};
 }
 
 /// Has the catalog look at this group when a follower stays behind. If the catalog asked
@@ -490,9 +481,6 @@ void leader_state::on(const peer_changed& msg) {
 }
 
 void leader_state::describe(status& result) const {
-  if (auto& x = waiting_commit_;
-      x && x->commit_index == leader_.state.commit_index)
-    result.symptoms.commit_waits = now() - x->since;
   using state_t = core::progress::state_t;
   auto time = now();
   result.role = role_name::leader;

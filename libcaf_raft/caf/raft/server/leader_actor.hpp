@@ -103,7 +103,6 @@ private:
   // -- heartbeats and reads ---------------------------------------------------
 
   void on_heartbeat_due();
-  void note_waiting_commit(time_point time);
   void tell_catalog_of_lag(time_point time);
   void ask_for_reads();
   void heartbeat_round();
@@ -186,14 +185,6 @@ private:
   };
 
   lag_check lag_check_;
-
-  /// Since when heartbeats have found entries waiting, all at this commit index.
-  struct waiting_commit {
-    index_t commit_index;
-    time_point since;
-  };
-
-  std::optional<waiting_commit> waiting_commit_;
 };
 
 } // namespace caf::raft

@@ -95,6 +95,9 @@ void role_context::on(const report_role& msg) {
   if (auto& times = setup_.handoff->log_times; times.count() > 0)
     result.stages.push_back(times.describe("log", "store"));
   result.symptoms.log_waits = writes().waits(now());
+  if (own.leader && waiting_commit_
+      && waiting_commit_->commit_index == own.commit_index)
+    result.symptoms.commit_waits = now() - waiting_commit_->since;
   describe(result);
   notify_server(role_report{msg.id, std::move(result)});
 }
@@ -194,6 +197,11 @@ void role_context::release() {
   // This function is called whenever the durable index may have changed.
   auto time = now();
   auto durable = own.log.durable_index();
+  if (durable <= own.commit_index)
+    waiting_commit_.reset();
+  else if (!waiting_commit_
+           || waiting_commit_->commit_index != own.commit_index)
+    waiting_commit_ = {own.commit_index, time};
   durable_.forget_behind(durable);
   durable_.add({.last = durable, .stored = time});
   auto& released = setup_.handoff->released;
@@ -209,7 +217,7 @@ void role_context::release() {
   post(self_, setup_.applier,
        apply_entries{std::move(about), std::move(content).value_or(entries{})});
   released = last;
-  setup_.released->store(last, std::memory_order_relaxed);
+  setup_.progress->released.store(last, std::memory_order_relaxed);
   durable_.forget_up_to(last);
 }
 

@@ -53,9 +53,7 @@ struct role_setup {
   bool transfer = false;
   /// Only a leader changes it. Null if leases are disabled.
   std::shared_ptr<shared_lease> lease;
-  /// Shows `role_handoff::released` to the server. Otherwise only the applier would tell it.
-  std::shared_ptr<std::atomic<index_t>> released
-    = std::make_shared<std::atomic<index_t>>();
+  machine_progress_ptr progress = std::make_shared<machine_progress>();
 };
 
 /// Spawns the role of `setup.kind`.
@@ -249,6 +247,14 @@ private:
   index_t damaged_up_to_;
   /// When entries became durable here that are not released yet.
   core::releases durable_;
+
+  /// Since when durable entries have waited for their commit, all at this commit index.
+  struct waiting_commit {
+    index_t commit_index;
+    time_point since;
+  };
+
+  std::optional<waiting_commit> waiting_commit_;
   std::list<pending_vote> votes_;
 };
 

@@ -64,7 +64,7 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
   setup.term_write = begun.term_write;
   setup.transfer = next.transfer;
   setup.lease = lease_;
-  setup.released = released_;
+  setup.progress = progress_;
   role_ = spawn_role(self_->system(), setup);
   post(self_, env_->disk, report_stored{env_->group, role_});
 }

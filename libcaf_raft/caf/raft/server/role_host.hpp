@@ -138,11 +138,12 @@ class role_host {
 public:
   /// @param last The number before that of the first tenure.
   role_host(scheduled_actor* self, server_setup_ptr env, applier_actor applier,
-            tenure_id last)
+            tenure_id last, machine_progress_ptr progress)
     : self_(self),
       env_(std::move(env)),
       applier_(std::move(applier)),
-      tenure_(last) {
+      tenure_(last),
+      progress_(std::move(progress)) {
     if (env_->cfg.lease_duration > timespan::zero())
       lease_ = std::make_shared<shared_lease>();
     // Before a restart, this member may have pledged.
@@ -184,11 +185,6 @@ public:
   /// Whether a message with this number comes from the present tenure.
   bool is_present(tenure_id number) const {
     return number == tenure_;
-  }
-
-  /// The last entry that a role has released to the applier.
-  index_t released() const {
-    return released_->load(std::memory_order_relaxed);
   }
 
   /// The lease of this member, if it leads.
@@ -256,8 +252,7 @@ private:
   /// Unlike `leader_`, this outlasts tenures: any message may bring a newer term.
   time_point pledged_until_;
   std::shared_ptr<shared_lease> lease_;
-  std::shared_ptr<std::atomic<index_t>> released_
-    = std::make_shared<std::atomic<index_t>>();
+  machine_progress_ptr progress_;
   bool is_ending_ = false;
   /// The newest term that was seen since the tenure was ended.
   term_t wanted_term_;

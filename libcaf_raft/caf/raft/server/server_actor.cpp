@@ -17,8 +17,9 @@ server_state::server_state(scheduled_actor* self, server_setup_ptr setup)
     setup_(std::move(setup)),
     others_(self, env_.group, env_.joined),
     applier_(spawn_at<applier_state>(self->system(), env_.applier_place, setup_,
-                                     actor_cast<server_actor>(self))),
-    roles_(self, setup_, applier_, tenure_id{draw()}),
+                                     actor_cast<server_actor>(self),
+                                     progress_)),
+    roles_(self, setup_, applier_, tenure_id{draw()}, progress_),
     open_(env_.me.id, env_.cfg, draw()),
     clients_(self),
     forwarded_(env_, roles_, others_),
@@ -90,10 +91,13 @@ void server_state::on(forward_waiting) {
 }
 
 void server_state::watch_machine() {
-  // These two are reported by themselves.
-  auto is_excused = snapshots_.is_loading() || !versions_.problem().empty();
-  if (!machine_watch_.look(applied_index_,
-                           is_excused ? index_t{} : roles_.released(), now_))
+  auto released = std::max(told_commit_,
+                           progress_->released.load(std::memory_order_relaxed));
+  auto has_work = roles_.is_running() && versions_.problem().empty()
+                  && (applied_index_ < released || snapshots_.is_loading()
+                      || open_.busy_for(now_) > timespan{});
+  if (!machine_watch_.look(
+        has_work, progress_->steps.load(std::memory_order_relaxed), now_))
     return;
   if (machine_watch_.is_stuck())
     env_.say.warning(machine_is_stuck_text);
@@ -252,12 +256,14 @@ void server_state::dispatch(message& msg) {
     [&](append_entries& x) {
       if (snapshots_.machine_needs_snapshot() && !x.prev.index)
         return snapshots_.refuse_machine(index_t{});
+      lag_.heard(x.commit, progress_->released, now_);
       from_leader(x);
     },
     [&](heartbeat& x) {
       leader.set_unheard(x.unheard);
       roles_.pledge(now_);
       x.own_priority = offered_priority(x.commit);
+      told_commit_ = std::max(told_commit_, x.commit);
       // It may have overtaken the results of our commands, which must be known
       // before their entries are applied. A commit notice follows them.
       if (open_.awaits_answer({x.from.id, x.term}))
@@ -265,11 +271,18 @@ void server_state::dispatch(message& msg) {
       x.sleeps = leader.set_sleeps(x.from.id, may_sleep(x), x.round, now_);
       from_leader(x);
     },
+    [&](commit_notice& x) {
+      told_commit_ = std::max(told_commit_, x.commit);
+      roles_.tell(x);
+    },
     [&](heartbeat_result& x) {
       x.sleeps = x.sleeps && others_.has_node_heartbeats(x.from);
       roles_.tell(x);
     },
-    [&](install_snapshot& x) { from_leader(x); },
+    [&](install_snapshot& x) {
+      lag_.heard(x.head.last.index, progress_->released, now_);
+      from_leader(x);
+    },
     [&](propose& x) {
       if (auto refused = versions_.refuse_too_new(x.proposals, newest_, now_);
           !refused.empty())

@@ -2,6 +2,7 @@
 
 #include "caf/raft/alarm.hpp"
 #include "caf/raft/core/joined_members.hpp"
+#include "caf/raft/core/lag_watch.hpp"
 #include "caf/raft/core/machine_watch.hpp"
 #include "caf/raft/core/priority.hpp"
 #include "caf/raft/core/requests/open_requests.hpp"
@@ -201,6 +202,7 @@ private:
   void read_page(const page_question& asked, const status& bounds);
   void read_more(open_page x, index_t first);
   status status_without_role() const;
+  void add_lag(status& to) const;
   void add_own_part(status& to) const;
   void add_symptoms(symptoms& to) const;
 
@@ -229,6 +231,7 @@ private:
   /// How many random numbers were drawn.
   uint64_t draws_ = 0;
   member_connections others_;
+  machine_progress_ptr progress_ = std::make_shared<machine_progress>();
   applier_actor applier_;
   role_host roles_;
   member_versions versions_{env_, roles_};
@@ -254,6 +257,9 @@ private:
   index_t commit_index_;
   index_t applied_index_;
   core::pace machine_pace_;
+  /// The role releases these entries only after this turn, which may be the last for long.
+  index_t told_commit_;
+  core::lag_watch lag_;
   core::machine_watch machine_watch_{env_.cfg.election_timeout};
   bool log_too_old_reported_ = false;
   /// The newest term that had a leader, and how many there were.

@@ -8,6 +8,7 @@
 #include "caf/raft/settings.hpp"
 #include "caf/raft/state_machine.hpp"
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <set>
@@ -70,8 +71,8 @@ struct server_setup : catalog_setup {
   fatal_handler fatal;
   /// Called when this member was removed from the group and has stopped.
   std::function<void(group_id)> removed;
-  /// Returns the present certificate of the node; null if it has none.
-  std::function<certificate_status()> certificate;
+  /// Returns `status::certificate`; may be null.
+  std::function<std::optional<certificate_status>()> certificate;
   /// Returns `symptoms::list_problem` for these members; may be null.
   std::function<std::string(const configuration&)> list_problem;
   /// The node may store a restored state when its cluster forms. The directory has no data
@@ -84,6 +85,23 @@ struct server_setup : catalog_setup {
     fatal(reason);
   }
 };
+
+/// What a member's state machine has to do, and has done. Its server reads both without a
+/// message, since a machine that is stuck sends none.
+struct machine_progress {
+  /// The last entry that it may apply.
+  std::atomic<index_t> released{index_t{}};
+  /// See `core::machine_watch::look`.
+  std::atomic<uint64_t> steps{0};
+
+  /// Only for the applier.
+  void step() {
+    steps.store(steps.load(std::memory_order_relaxed) + 1,
+                std::memory_order_relaxed);
+  }
+};
+
+using machine_progress_ptr = std::shared_ptr<machine_progress>;
 
 using server_setup_ptr = std::shared_ptr<const server_setup>;
 

@@ -96,11 +96,26 @@ void server_state::on(const role_report& msg) {
     auto is_admitted = admitted_at_ && applied_index_ >= *admitted_at_;
     if (value.waiting_for.empty() && (!value.last_index || !is_admitted))
       value.waiting_for = "the state of the group has not arrived yet";
+    add_lag(value);
   }
   for (auto id : others_.connected())
     if (!value.leader && value.waiting_for.empty())
       value.waiting_for = versions_.conflict_with(id);
   report(msg.id, value);
+}
+
+/// For a follower that knows a leader.
+void server_state::add_lag(status& to) const {
+  auto lag = lag_.lag(to.commit_index, now_);
+  // Its old entries only seem to wait: the leader has not confirmed them to it yet.
+  if (lag > timespan{})
+    to.symptoms.commit_waits = {};
+  // These causes say more.
+  auto timeout = env_.cfg.election_timeout;
+  if (lag > 3 * timeout && to.waiting_for.empty() && to.trouble.empty()
+      && !to.symptoms.is_leader_unreachable
+      && !(to.symptoms.log_waits > timeout))
+    to.waiting_for = "it is far behind the leader, and is catching up";
 }
 
 status server_state::status_without_role() const {

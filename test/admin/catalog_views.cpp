@@ -1,0 +1,24 @@
+#include "caf/raft/admin/catalog_views.hpp"
+
+#include "caf/raft/running_groups.hpp"
+
+#include <doctest/doctest.h>
+
+#include <chrono>
+
+using namespace caf::raft;
+
+TEST_CASE("a node is not healthy while its catalog waits for the application") {
+  auto groups = std::make_shared<running_groups>();
+  auto reports = admin::catalog_reporter(groups);
+  auto now = std::chrono::steady_clock::now();
+  for (auto is_long : {true, false}) {
+    groups->set_call(now + std::chrono::hours(is_long ? -1 : 1));
+    std::optional<admin::ailment> verdict;
+    std::vector<finding> findings;
+    reports.health({}, verdict);
+    reports.findings({}, findings);
+    CHECK(verdict.has_value() == is_long);
+    CHECK(findings.size() == (is_long ? 1 : 0));
+  }
+}
