@@ -48,8 +48,6 @@ TEST_CASE("a dry run returns the resulting configuration and appends nothing") {
 
 TEST_CASE("no change leaves the majority to a voter that cannot store") {
   auto x = lead_all(conf({1, 2, 3}));
-  append(x, conf({1, 2, 3}));
-  catch_all_up(x, {2});
   CHECK(code_for(x, removing(2)) == "none");
   SUBCASE("it has returned without its directory") {
     x.peers.at(server_id{3}).unformed = incarnation_t{99};
@@ -59,6 +57,13 @@ TEST_CASE("no change leaves the majority to a voter that cannot store") {
   }
   CHECK(code_for(x, removing(2)) == "rejected");
   CHECK(code_for(x, removing(3)) == "none");
+}
+
+TEST_CASE("voters whose disks are all full can still be changed") {
+  auto x = lead_all(conf({1, 2, 3}));
+  for (auto& [id, peer] : x.peers)
+    peer.is_full = true;
+  CHECK(code_for(x, removing(2)) == "none");
 }
 
 TEST_CASE("a change without effect appends nothing") {

@@ -3,6 +3,7 @@
 #include "caf/raft/assert.hpp"
 #include "caf/raft/core/change_plan.hpp"
 #include "caf/raft/core/membership.hpp"
+#include "caf/raft/core/quorum.hpp"
 
 #include <fmt/format.h>
 
@@ -34,19 +35,19 @@ result_of<done> may_change(const leader& self) {
   return done{};
 }
 
-/// Says why a member will store no entry, although it may have answered a moment ago; empty
-/// if nothing is known against it.
+constexpr std::string_view lost_its_directory = "has lost its directory";
+
+/// Says why a member may store no entry, although it has answered a moment ago; empty if
+/// nothing is known against it.
 std::string_view why_unable(const leader& self, server_id id) {
   auto peer = self.peers.find(id);
   if (peer == self.peers.end())
     return {};
   if (peer->second.unformed)
-    return "has lost its directory";
-  // A full disk may still have room for small entries.
-  if (peer->second.is_full
-      && peer->second.progress.match_index() < self.state.commit_index)
+    return lost_its_directory;
+  if (peer->second.is_full)
     return "has a full disk";
-  return {};
+  return peer->second.snapshot ? "needs a snapshot first" : "";
 }
 
 /// Checks that the members that are alive can commit the change and the entries
@@ -61,7 +62,12 @@ result_of<done> check_quorum(const leader& self, const configuration& next,
   auto works = [&](server_id id) {
     return answers(id) && why_unable(self, id).empty();
   };
-  if (is_quorum(next, works))
+  auto has_data = [&](server_id id) {
+    return answers(id) && why_unable(self, id) != lost_its_directory;
+  };
+  // If the present voters are no better off, the change may be the way out.
+  if (is_quorum(next, works)
+      || (is_quorum(next, has_data) && !is_quorum(self.state.members(), works)))
     return done{};
   std::string text = "the voters that can store would not be a majority";
   for (auto& x : next.members)
