@@ -6,14 +6,13 @@ using namespace caf::raft;
 using namespace caf::raft::core;
 using namespace caf::raft::core::test;
 
-TEST_CASE("a follower lags until it has the entry that it first missed") {
+TEST_CASE("a follower lags by the age of the oldest entry that it misses") {
   lag_watch x;
   x.heard(index_t{5}, index_t{5}, t0);
   CHECK((x.lag(index_t{5}, t0 + 1h) == 0s));
   x.heard(index_t{90}, index_t{5}, t0 + 1h);
   x.heard(index_t{99}, index_t{50}, t0 + 1h + 4s);
   CHECK((x.lag(index_t{89}, t0 + 1h + 7s) == 7s));
-  CHECK((x.lag(index_t{90}, t0 + 1h + 7s) == 0s));
-  x.heard(index_t{99}, index_t{90}, t0 + 1h + 8s);
-  CHECK((x.lag(index_t{90}, t0 + 1h + 9s) == 1s));
+  CHECK((x.lag(index_t{90}, t0 + 1h + 7s) == 3s));
+  CHECK((x.lag(index_t{99}, t0 + 1h + 9s) == 0s));
 }

@@ -3,6 +3,8 @@
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
+#include <vector>
+
 namespace caf::raft::core {
 
 /// Measures how long a follower needs to get an entry that it knows to be committed. A read
@@ -12,20 +14,34 @@ public:
   /// The leader has shown that this entry is committed.
   /// @param reached The last committed entry that the follower has stored.
   void heard(index_t committed, index_t reached, time_point now) {
-    if (reached < target_ || committed <= reached)
+    std::erase_if(marks_, [&](auto& x) { return x.index <= reached; });
+    if (committed <= reached || marks_.size() == max_marks)
       return;
-    target_ = committed;
-    since_ = now;
+    if (marks_.empty()
+        || (committed > marks_.back().index
+            && now - marks_.back().heard >= step))
+      marks_.push_back({committed, now});
   }
 
   /// Returns for how long an entry has been missing; zero if none is.
   timespan lag(index_t reached, time_point now) const {
-    return reached < target_ ? now - since_ : timespan{};
+    for (auto& x : marks_)
+      if (x.index > reached)
+        return now - x.heard;
+    return {};
   }
 
 private:
-  index_t target_;
-  time_point since_{};
+  /// These two limit the memory. The lag may seem shorter for them, but never longer.
+  static constexpr timespan step = std::chrono::milliseconds(250);
+  static constexpr size_t max_marks = 64;
+
+  struct mark {
+    index_t index;
+    time_point heard;
+  };
+
+  std::vector<mark> marks_;
 };
 
 } // namespace caf::raft::core
