@@ -124,6 +124,18 @@ TEST_CASE("a second connection of the same member replaces the first") {
   CHECK(second.take<stop>().empty());
 }
 
+TEST_CASE("groups hear of the end of a connection that is replaced") {
+  formed_node f;
+  f.knock(f.hello_of(2, ours));
+  auto group = f.add_group();
+  group.take<member_seen>();
+  f.knock(f.hello_of(2, ours));
+  auto seen = group.take<member_seen>();
+  REQUIRE(seen.size() == 2);
+  CHECK(seen[0].address.empty());
+  CHECK(!seen[1].address.empty());
+}
+
 TEST_CASE(
   "a node that is in no configuration is admitted and connected back to") {
   formed_node f;

@@ -67,7 +67,9 @@ void node_state::admit(const hello_received& msg) {
   for (auto& x : inbound_)
     if (is_replaced(x))
       post(self_, x.connection, stop{});
-  std::erase_if(inbound_, is_replaced);
+  // As if the earlier one had ended: another program may be running there by now.
+  if (std::erase_if(inbound_, is_replaced) > 0)
+    tell_servers(member_seen{.member = {sender.id, sender.incarnation}});
   // Twice, since answers may be lost with the earlier connection.
   tell_relay();
   inbound_.push_back({sender, msg.connection});
