@@ -122,7 +122,7 @@ const local_members::running* local_members::find(group_id id) const {
 std::optional<std::string>
 local_members::call_application(const std::function<void()>& f) const {
   catalog_.node.running->set_call(std::chrono::steady_clock::now());
-  auto result = thrown_by(f);
+  auto result = thrown_by(std::cref(f));
   catalog_.node.running->set_call(std::nullopt);
   return result;
 }
