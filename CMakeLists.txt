@@ -63,9 +63,13 @@ if(PROJECT_IS_TOP_LEVEL)
     endif()
     set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${caching} ${CCACHE})
   endif()
-  # g++ collects its garbage from 256 MB on, which takes 7 % of its time. This is 1 GB.
+  # g++ collects its garbage from 256 MB on, which takes 7 % of its time. This is 512 MB.
   add_compile_options(
     $<$<COMPILE_LANG_AND_ID:CXX,GNU>:--param=ggc-min-heapsize=524288>)
+  # Without optimization, each std::move and std::forward would be a function.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
+    add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-ffold-simple-inlines>)
+  endif()
   # A change of the library links some thirty programs again.
   include(CheckLinkerFlag)
   check_linker_flag(CXX -fuse-ld=mold CAF_RAFT_HAS_MOLD)
