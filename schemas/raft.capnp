@@ -85,6 +85,10 @@ struct Envelope {
   joined @29 :UInt64;
   # In a group of the catalog: the index of the configuration with which the sender
   # has joined it. Together with the handshake, it gives the sender's incarnation.
+
+  lacksState @30 :Bool;
+  # With the answer to a heartbeat: the follower's state machine has not got as far as
+  # the entry that added it, or applies nothing.
 }
 
 struct RequestVote {
@@ -179,6 +183,9 @@ struct Heartbeat {
 
   incarnation @5 :UInt64;
   # The incarnation in which the follower acknowledged it.
+
+  leaderCommit @6 :UInt64;
+  # The leader's own commit index. It only tells the follower how far it is behind.
 }
 
 struct HeartbeatResult {

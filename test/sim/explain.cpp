@@ -24,12 +24,16 @@ constexpr group_id one{1};
 struct asked_cluster : sim_cluster {
   using sim_cluster::sim_cluster;
 
-  std::vector<finding> explanation_of(server_id id) {
+  status status_at(server_id id) {
     auto found = std::make_shared<std::optional<status>>();
     ask_status(
       id, one, [=](const status& x) { *found = x; }, true);
     REQUIRE(run_until([&] { return found->has_value(); }, 1s));
-    return explain(**found);
+    return **found;
+  }
+
+  std::vector<finding> explanation_of(server_id id) {
+    return explain(status_at(id));
   }
 
   /// Waits until a member names this cause.
@@ -156,6 +160,36 @@ TEST_CASE("a leader that applies nothing says so, and hands over") {
   sim.release_reader(stuck);
   sim.run_for(1s);
   CHECK(sim.explanation_of(stuck).empty());
+}
+
+TEST_CASE("a follower says that it is far behind, whatever holds it up") {
+  auto cfg = seeded(5);
+  cfg.group.recent_log_bytes = 1;
+  asked_cluster sim{cfg};
+  sim.start_all();
+  auto leader = sim.await_leader();
+  server_id slow{leader.value % 3 + 1};
+  for (int i = 0; i < 5; ++i)
+    sim.write(leader);
+  SUBCASE("a large entry crowds its link") {
+    sim.network().limit_rate(leader, slow, 64 << 10);
+    sim.submit(leader, one, request_kind::command,
+               to_bytes("put a " + std::string(512 << 10, 'x')), 5s,
+               [](const outcome&) {});
+    sim.run_for(5s);
+    CHECK(sim.status_at(slow).waiting_for.starts_with("it is far behind"));
+  }
+  SUBCASE("it applies nothing") {
+    sim.crash(slow, crash_kind::process);
+    sim.start(slow);
+    sim.stall_reader(slow);
+    sim.run_for(5s);
+    CHECK(
+      sim.status_at(slow).waiting_for.starts_with("its state machine is far"));
+    sim.release_reader(slow);
+  }
+  sim.run_for(10s);
+  CHECK(sim.status_at(slow).waiting_for == "");
 }
 
 TEST_CASE("a member without a cluster names whom it cannot reach") {

@@ -16,26 +16,28 @@ using namespace sample;
 TEST_CASE("the encoding of a heartbeat does not change") {
   heartbeat msg{{},         term_t{2},  tenure_id{3},    round_t{4},
                 index_t{5}, index_t{6}, incarnation_t{7}};
+  msg.leader_commit = index_t{8};
   CHECK(hex(encode(group_id{1}, msg)->view())
-        == "5241465460000000\n"
-           "0102baa5be51c78f\n"
-           "000000000b000000\n"
+        == "5241465468000000\n"
+           "0102a3dd7d69caaa\n"
+           "000000000c000000\n"
            "0000000003000100\n"
            "0100000000000000\n"
            "0400000000000000\n"
            "0000000000000000\n"
-           "0000000006000000\n"
+           "0000000007000000\n"
            "0200000000000000\n"
            "0300000000000000\n"
            "0400000000000000\n"
            "0500000000000000\n"
            "0600000000000000\n"
-           "0700000000000000\n");
+           "0700000000000000\n"
+           "0800000000000000\n");
 }
 
 TEST_CASE(
   "a heartbeat of 0.2.0 is read, and comes from the node's first member") {
-  // The bytes above without the word for `joined`.
+  // The bytes above without the words for `joined` and `leader_commit`.
   std::array<uint64_t, 11> words{0x0000000a00000000,
                                  0x0001000200000000,
                                  1,

@@ -134,7 +134,7 @@ TEST_CASE("fields that the reader does not know are skipped") {
   // A Heartbeat with two more words and two more pointers.
   auto long_one
     = made_of({struct_pointer(1, 4, 2), 99, 7, 4, 0, 99,
-               struct_pointer(1, 8, 2), 0, 5, 1, 2, 3, 6, 7, 8, 9, 0, 0});
+               struct_pointer(1, 9, 2), 0, 5, 1, 2, 3, 6, 7, 0, 8, 9, 0, 0});
   long_one.word(1) = struct_pointer(1, 4, 2);
   auto result = sample::decode_group(long_one);
   REQUIRE_MESSAGE(result, result.error().text);

@@ -259,7 +259,8 @@ heartbeat_result on_heartbeat(follower& self, const heartbeat& msg,
           .round = msg.round,
           .priority = msg.own_priority,
           .sleeps = msg.sleeps,
-          .drains = self.drains};
+          .drains = self.drains,
+          .lacks_state = msg.own_lack_of_state};
 }
 
 bool lacks_acknowledged(const follower& self, const heartbeat& msg) {

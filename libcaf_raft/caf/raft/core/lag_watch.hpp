@@ -7,12 +7,13 @@
 
 namespace caf::raft::core {
 
-/// Measures how long a follower needs to get an entry that it knows to be committed. A read
-/// there takes as long, however steadily the follower advances. This is only for people.
+/// Measures how long a follower needs to get and apply an entry that it knows to be
+/// committed. A read there takes as long, however steadily the follower advances. This is only
+/// for people.
 class lag_watch {
 public:
   /// The leader has shown that this entry is committed.
-  /// @param reached The last committed entry that the follower has stored.
+  /// @param reached The last entry that the follower has applied.
   void heard(index_t committed, index_t reached, time_point now) {
     std::erase_if(marks_, [&](auto& x) { return x.index <= reached; });
     if (committed <= reached || marks_.size() == max_marks)

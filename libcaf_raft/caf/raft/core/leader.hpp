@@ -81,6 +81,8 @@ struct peer_record {
   bool drains = false;
   /// Its last answer said that its disk is full.
   bool is_full = false;
+  /// Its last answer did not say `lacks_state`.
+  bool has_state = false;
   /// It gets no entries or chunks before this time (`pace_move`).
   time_point paused_until = time_point::min();
 };

@@ -217,7 +217,9 @@ std::optional<configuration> next_configuration(leader& self, time_point now,
   if (!target)
     target = promoted(conf, [&](server_id id) {
       auto* peer = find_peer(self, id);
+      // A catalog deletes the copy that a new voter replaces.
       return peer != nullptr && peer->learns && peer->learns->ready()
+             && (peer->has_state || !self.recorded)
              && is_alive(self, id, now, cfg);
     });
   auto next = step_towards(conf, *target);

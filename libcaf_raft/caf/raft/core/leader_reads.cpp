@@ -102,6 +102,7 @@ heartbeat heartbeat_for(const leader& self, const peer_record& to) {
     result.incarnation = known->incarnation;
   }
   result.sleeps = self.has_node_heartbeats && !to.leaves;
+  result.leader_commit = self.state.commit_index;
   return result;
 }
 
@@ -137,6 +138,9 @@ on_heartbeat_result(leader& self, const heartbeat_result& msg, time_point now) {
   from->is_silent = false;
   from->drains = msg.drains;
   from->is_full = msg.is_full;
+  // Without a round, the follower only says that it has woken up.
+  if (msg.round)
+    from->has_state = !msg.lacks_state;
   auto before = from->answered.value_or(round_t{});
   from->answered = std::max(before, msg.round);
   // Later answers to the same round say nothing about the round-trip time.

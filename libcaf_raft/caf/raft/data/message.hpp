@@ -107,6 +107,17 @@ struct heartbeat {
   uint8_t own_priority = 0;
   /// Node heartbeats speak for the leader, so the follower may sleep (core/sleep.hpp).
   bool sleeps = false;
+  /// The leader's own commit index, which tells the follower how far it is behind. Only
+  /// for its status. Zero from 0.3.0.
+  index_t leader_commit{};
+  /// `lacks_state` for the answer. Not sent: the follower's server sets it.
+  bool own_lack_of_state = false;
+
+  bool operator==(const heartbeat&) const = default;
+
+  CAF_RAFT_ALL_MEMBERS(from, term, tenure, round, commit, acknowledged,
+                       incarnation, unheard, own_priority, sleeps,
+                       leader_commit, own_lack_of_state)
 };
 
 struct heartbeat_result {
@@ -125,6 +136,13 @@ struct heartbeat_result {
   bool drains = false;
   /// Its disk is full.
   bool is_full = false;
+  /// Its state machine has not got as far as the entry that added it, or applies nothing.
+  bool lacks_state = false;
+
+  bool operator==(const heartbeat_result&) const = default;
+
+  CAF_RAFT_ALL_MEMBERS(from, term, tenure, round, pledge, priority, sleeps,
+                       drains, is_full, lacks_state)
 };
 
 /// Tells a follower the commit index without waiting for the next entries or
@@ -415,6 +433,8 @@ bool operator==(const T& x, const T& y) {
 
 } // namespace caf::raft
 
+CAF_RAFT_BOUND_MEMBERS(caf::raft::heartbeat, 10)
+CAF_RAFT_BOUND_MEMBERS(caf::raft::heartbeat_result, 9)
 CAF_RAFT_BOUND_MEMBERS(caf::raft::envelope, 2)
 CAF_RAFT_BOUND_MEMBERS(caf::raft::introduce, 4)
 

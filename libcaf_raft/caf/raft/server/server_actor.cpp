@@ -244,6 +244,23 @@ void server_state::on_peer_message(message& msg) {
   }
 }
 
+/// Also adds what the follower's role needs for the answer.
+void server_state::note_heartbeat(heartbeat& x) {
+  auto& leader = roles_.leader();
+  leader.set_unheard(x.unheard);
+  roles_.pledge(now_);
+  // Heartbeats overtake the entries that crowd a slow link.
+  lag_.heard(x.leader_commit, applied_index_, now_);
+  x.own_priority = offered_priority(x.commit);
+  x.own_lack_of_state = !has_applied_admission() || cannot_apply();
+  told_commit_ = std::max(told_commit_, x.commit);
+  // It may have overtaken the results of our commands, which must be known
+  // before their entries are applied. A commit notice follows them.
+  if (open_.awaits_answer({x.from.id, x.term}))
+    x.commit = {};
+  x.sleeps = leader.set_sleeps(x.from.id, may_sleep(x), x.round, now_);
+}
+
 /// Delivers a message of the present term (a pre-vote asks about the next one),
 /// or the answer of our own role to a request.
 void server_state::dispatch(message& msg) {
@@ -256,19 +273,11 @@ void server_state::dispatch(message& msg) {
     [&](append_entries& x) {
       if (snapshots_.machine_needs_snapshot() && !x.prev.index)
         return snapshots_.refuse_machine(index_t{});
-      lag_.heard(x.commit, progress_->released, now_);
+      lag_.heard(x.commit, applied_index_, now_);
       from_leader(x);
     },
     [&](heartbeat& x) {
-      leader.set_unheard(x.unheard);
-      roles_.pledge(now_);
-      x.own_priority = offered_priority(x.commit);
-      told_commit_ = std::max(told_commit_, x.commit);
-      // It may have overtaken the results of our commands, which must be known
-      // before their entries are applied. A commit notice follows them.
-      if (open_.awaits_answer({x.from.id, x.term}))
-        x.commit = {};
-      x.sleeps = leader.set_sleeps(x.from.id, may_sleep(x), x.round, now_);
+      note_heartbeat(x);
       from_leader(x);
     },
     [&](commit_notice& x) {
@@ -277,10 +286,12 @@ void server_state::dispatch(message& msg) {
     },
     [&](heartbeat_result& x) {
       x.sleeps = x.sleeps && others_.has_node_heartbeats(x.from);
+      // A group that has halted everywhere must still be able to replace its voters.
+      x.lacks_state = x.lacks_state && versions_.problem().empty();
       roles_.tell(x);
     },
     [&](install_snapshot& x) {
-      lag_.heard(x.head.last.index, progress_->released, now_);
+      lag_.heard(x.head.last.index, applied_index_, now_);
       from_leader(x);
     },
     [&](propose& x) {

@@ -155,6 +155,7 @@ private:
   /// Returns whether a committed configuration has removed that member.
   bool was_removed(server_id id) const;
   void on_peer_message(message& msg);
+  void note_heartbeat(heartbeat& x);
   void dispatch(message& msg);
   /// Entries up to this index are committed.
   void commit_reached(index_t index);
@@ -177,6 +178,9 @@ private:
   bool may_propose() const;
   /// Whether the state machine does not keep up with the group, for whatever reason.
   bool cannot_apply() const;
+  bool has_applied_admission() const {
+    return admitted_at_ && applied_index_ >= *admitted_at_;
+  }
   void propose_if_needed();
   void propose_own(std::vector<bytes> operations);
   void hand_over();

@@ -93,8 +93,8 @@ void server_state::on(const role_report& msg) {
   if (value.leader && value.leader != env_.me.id) {
     value.symptoms.is_leader_unreachable
       = roles_.leader().is_unreachable(now_, env_.cfg.election_timeout);
-    auto is_admitted = admitted_at_ && applied_index_ >= *admitted_at_;
-    if (value.waiting_for.empty() && (!value.last_index || !is_admitted))
+    if (value.waiting_for.empty()
+        && (!value.last_index || !has_applied_admission()))
       value.waiting_for = "the state of the group has not arrived yet";
     add_lag(value);
   }
@@ -112,10 +112,14 @@ void server_state::add_lag(status& to) const {
     to.symptoms.commit_waits = {};
   // These causes say more.
   auto timeout = env_.cfg.election_timeout;
-  if (lag > 3 * timeout && to.waiting_for.empty() && to.trouble.empty()
-      && !to.symptoms.is_leader_unreachable
-      && !(to.symptoms.log_waits > timeout))
+  if (!to.waiting_for.empty() || !to.trouble.empty()
+      || to.symptoms.is_leader_unreachable || to.symptoms.log_waits > timeout
+      || to.symptoms.is_machine_stuck)
+    return;
+  if (lag > 3 * timeout)
     to.waiting_for = "it is far behind the leader, and is catching up";
+  else if (lag_.lag(to.applied_index, now_) > 3 * timeout)
+    to.waiting_for = "its state machine is far behind the log";
 }
 
 status server_state::status_without_role() const {

@@ -174,6 +174,9 @@ void copy_fields(Struct io, Message& msg) {
     copy_field(io, msg.round.value, &reader::getRound, &builder::setRound);
   if constexpr (requires { msg.commit; })
     copy_field(io, msg.commit.value, &reader::getCommit, &builder::setCommit);
+  if constexpr (requires { msg.leader_commit; })
+    copy_field(io, msg.leader_commit.value, &reader::getLeaderCommit,
+               &builder::setLeaderCommit);
   if constexpr (requires { msg.index; })
     copy_field(io, msg.index.value, &reader::getIndex, &builder::setIndex);
   if constexpr (requires { msg.to; })

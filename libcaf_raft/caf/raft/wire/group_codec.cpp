@@ -368,6 +368,8 @@ frame_ptr encode(group_id group, const message& msg, index_t joined) {
         root.setDrains(x.drains);
       if constexpr (requires { x.is_full; })
         root.setIsFull(x.is_full);
+      if constexpr (requires { x.lacks_state; })
+        root.setLacksState(x.lacks_state);
       if constexpr (requires { write(to, x); })
         write(to, x);
     });
@@ -392,6 +394,8 @@ result_of<envelope> decode_group(member_identity sender, bytes_view body,
         x.drains = root.getDrains();
       if constexpr (requires { x.is_full; })
         x.is_full = root.getIsFull();
+      if constexpr (requires { x.lacks_state; })
+        x.lacks_state = root.getLacksState();
       if constexpr (requires { read(from, x); })
         read(from, x);
       else if constexpr (requires { read(from, x, in); })
