@@ -690,6 +690,52 @@ TEST_CASE("a factory that throws costs only its member, and is called again") {
   CHECK(it.problem() == "");
 }
 
+TEST_CASE_FIXTURE(
+  with_group, "a factory that blocks costs only the members that wait for it") {
+  all.block_factory(server_id{1});
+  call(1, create{"b", ids({1, 2, 3})}).value();
+  sim.run_for(12s);
+  for (uint64_t at : {1, 4})
+    CHECK(problem(at).starts_with("cannot_run: 2 of 3 copies work; at node 1"));
+  CHECK(*use(1, "a", add{}) == 2);
+  CHECK(*use(1, "b", add{}) == 1);
+  SUBCASE("the group stays") {
+    // nop
+  }
+  SUBCASE("the group is removed meanwhile") {
+    call(1, in_catalog::remove{"b"}).value();
+  }
+  SUBCASE("the group leaves and returns meanwhile") {
+    call(1, move_group{"b", ids({2, 3, 4})}).value();
+    CHECK(problem() == "");
+    call(1, move_group{"b", ids({1, 2, 3})}).value();
+  }
+  sim.run_for(3s);
+  all.block_factory(server_id{1}, false);
+  sim.run_for(5s);
+  CHECK(problem() == "");
+  check_disks();
+}
+
+TEST_CASE_FIXTURE(with_group,
+                  "a member is named while its predecessor does not end") {
+  all.block_factory(server_id{1});
+  move_to({2, 3, 4});
+  call(1, move_group{"a", ids({1, 2, 3})}).value();
+  CHECK(problem().find("the former one does not end") != std::string::npos);
+  all.block_factory(server_id{1}, false);
+  move_to({1, 2, 3});
+}
+
+TEST_CASE("a move keeps a working copy if the new member halts") {
+  with_ailing_node it;
+  it.move_to({2, 3, 4});
+  it.apply_throws = true;
+  it.call(2, move_group{"a", ids({1, 2, 3})}).value();
+  CHECK(it.problem().starts_with("move_given_up"));
+  CHECK(it.nodes_of("a") == ids({2, 3, 4}));
+}
+
 TEST_CASE("an on_drop that throws is called again") {
   auto failures = 3;
   with_group it{{.on_drop = [&](group_id) {

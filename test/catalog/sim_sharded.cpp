@@ -176,6 +176,7 @@ private:
     sim.network().mend_all();
     for (auto id : nodes_) {
       sim.release_disk(id);
+      all.block_factory(id, false);
       if (!sim.is_up(id)) {
         sim.start(id);
         start_client(id);
@@ -185,6 +186,8 @@ private:
   }
 
   void begin_fault() {
+    if (sim.rng()() % 3 == 0)
+      all.block_factory(any_node());
     auto x = any_node();
     switch (sim.rng()() % 8) {
       case 0:

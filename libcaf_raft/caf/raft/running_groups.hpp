@@ -39,11 +39,11 @@ public:
   /// Returns the `in_catalog::any_handle` of the node; none if it has no catalog.
   actor catalog() const;
 
-  /// Returns the plan as this node sees it; null while the catalog has no leader, or is blocked.
+  /// Returns the plan as this node sees it; null while the catalog has no leader.
   std::shared_ptr<const in_catalog::overview> overview() const;
 
   /// Whether the catalog of this node has waited for 10 s for a function of the application:
-  /// the one that makes a state machine, or `on_drop`. It does nothing else meanwhile.
+  /// the one that makes a state machine, or `on_drop`. It starts no member meanwhile.
   bool is_catalog_blocked() const;
 
   // For the node.

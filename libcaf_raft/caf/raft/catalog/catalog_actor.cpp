@@ -42,9 +42,11 @@ public:
     wake>;
   static constexpr const char* name = "raft.catalog";
 
-  catalog_state(scheduled_actor* owner, group_of<table> group, host of)
-    : catalog_copy(owner, std::move(group), std::move(of)) {
-    // In the simulation, the thread belongs to the test and outlives this actor.
+  catalog_state(scheduled_actor* owner, group_of<table> group,
+                const std::shared_ptr<const host>& of)
+    : catalog_copy(owner, std::move(group), of) {
+    // The application's log function runs here. In the simulation, the thread belongs to
+    // the test and outlives this actor.
     if (self->getf(abstract_actor::is_detached_flag))
       detail::note_machine_thread(
         std::make_shared<detail::handle_id>(self->id()));
@@ -191,6 +193,7 @@ private:
     auto ok = co_await catch_up();
     if (!ok)
       co_return ok.error();
+    co_await members_.await_start(group);
     co_return members_.open(group);
   }
 
@@ -243,8 +246,8 @@ result_of<done> check_options(const options& cfg) {
 
 actor spawn_catalog_actor(actor_system& sys, placement where,
                           const group_of<table>& own, const host& node) {
-  auto result
-    = actor_cast<actor>(spawn_at<catalog_state>(sys, where, own, node));
+  auto result = actor_cast<actor>(spawn_at<catalog_state>(
+    sys, where, own, std::make_shared<const host>(node)));
   node.running->set_catalog(result);
   return result;
 }

@@ -37,6 +37,8 @@ struct host {
   std::shared_ptr<running_groups> running;
   /// Ends with the actor.
   relay others;
+  /// Calls `make`, `start` and `forget`. Ends with the actor, too.
+  caller_actor caller;
   std::function<result_of<started>(const member_order&)> start{};
   /// Called when a member has ended, before its data is deleted.
   std::function<void(group_id, bool keeps_data)> forget{};
@@ -44,8 +46,11 @@ struct host {
 
 result_of<done> check_options(const options& cfg);
 
+/// Spawns a `host::caller`. It may block.
+caller_actor spawn_caller(actor_system& sys, placement where);
+
 /// Spawns the actor that answers the messages of catalog.hpp, and runs the members of
-/// this node that the catalog lists. It may block.
+/// this node that the catalog lists.
 /// @param own This node's member of `own_group`. The actor lives as long as it.
 actor spawn_catalog_actor(actor_system& sys, placement where,
                           const group_of<table>& own, const host& node);

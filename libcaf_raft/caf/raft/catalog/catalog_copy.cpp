@@ -9,11 +9,9 @@ task<result_of<done>> catalog_copy::catch_up() {
   if (!last)
     co_return last.error();
   if (*last > state.last.value) {
-    // Tasks resume only by responses, so `wake_waiting` sends one for this id.
     auto id = self->new_request_id(message_priority::normal);
-    waiting_.emplace(*last, id.response_id());
-    detail::response_of<done> reached{{.id = id}};
-    std::ignore = co_await reached;
+    waiting_.emplace(*last, id);
+    std::ignore = co_await suspend(id);
   }
   co_return done{};
 }
@@ -36,10 +34,12 @@ bool catalog_copy::note_directories(const configuration& nodes) {
 
 void catalog_copy::wake_waiting() {
   while (!waiting_.empty() && waiting_.begin()->first <= state.last.value)
-    self->enqueue(
-      detail::parcel_from(nullptr, waiting_.extract(waiting_.begin()).mapped(),
-                          caf::message{}),
-      self->context());
+    resume(waiting_.extract(waiting_.begin()).mapped());
+}
+
+void catalog_copy::resume(message_id id) {
+  self->enqueue(detail::parcel_from(nullptr, id.response_id(), caf::message{}),
+                self->context());
 }
 
 } // namespace caf::raft::in_catalog

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/catalog/catalog_actor.hpp"
+#include "caf/raft/catalog/application_calls.hpp"
 #include "caf/raft/catalog/catalog_requests.hpp"
 
 #include <map>
@@ -14,9 +14,11 @@ namespace caf::raft::in_catalog {
 /// without its votes and entries, it must not count.
 class catalog_copy : public catalog_requests {
 public:
-  catalog_copy(scheduled_actor* owner, group_of<table> group, host of)
-    : catalog_requests(owner, std::move(group), of.cfg.members),
-      node(std::move(of)) {
+  catalog_copy(scheduled_actor* owner, group_of<table> group,
+               const std::shared_ptr<const host>& of)
+    : catalog_requests(owner, std::move(group), of->cfg.members),
+      application(owner, of),
+      node(*of) {
     // nop
   }
 
@@ -35,7 +37,17 @@ public:
     return node.actors.me.id;
   }
 
-  const host node;
+  /// Suspends a task until `resume` gets the same id, a `new_request_id` of the actor. Tasks
+  /// resume only by responses.
+  static detail::response_of<done> suspend(message_id id) {
+    return detail::response_of<done>{{.id = id}};
+  }
+
+  void resume(message_id id);
+
+  application_calls application;
+  /// `application` keeps it alive.
+  const host& node;
   table state;
 
 protected:
@@ -43,7 +55,7 @@ protected:
   void wake_waiting();
 
 private:
-  /// The responses that tasks await, by the index that the copy must reach.
+  /// The suspended tasks, by the index that the copy must reach.
   std::multimap<uint64_t, message_id> waiting_;
 };
 

@@ -42,6 +42,13 @@ struct restore_part {
   bool replace = false;
 };
 
+/// Makes a `caller_actor` call a function.
+struct run_function {
+  std::function<void()> f;
+};
+
+using caller_actor = receiver_of<run_function>;
+
 using node_handle = handle_with<caf::result<client_door>(get_client_door),
                                 caf::result<void>(advertise),
                                 caf::result<backup_sources>(get_backup_sources),
@@ -53,7 +60,7 @@ struct own_messages
       detail::distinct<detail::joined<
         detail::registered_messages<table>,
         raft::list<get_client_door, client_door, advertise, get_backup_sources,
-                   backup_sources, restore_part>>>> {};
+                   backup_sources, restore_part, run_function>>>> {};
 
 static_assert(own_messages::end <= detail::first_machine_type_id);
 

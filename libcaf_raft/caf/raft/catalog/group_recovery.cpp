@@ -131,6 +131,7 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
   auto ok = co_await catalog_.catch_up();
   if (!ok)
     co_return ok.error();
+  co_await members_.await_start(request.name);
   auto x = catalog_.state.at(request.name);
   if (members_.find(x.id) == nullptr)
     co_return no_member_here(x);
@@ -150,23 +151,23 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
       "the member at this node is no voter, so "
       "it may lack much. Recover at a node that still has a copy (kvctl "
       "catalog names the lost ones). Restore a backup only if there is none"};
-  copied_member copy{self};
-  ok = co_await copy.copy_snapshot(member);
+  auto copy = std::make_shared<copied_member>(self);
+  ok = co_await copy->copy_snapshot(member);
   if (ok)
-    ok = co_await copy.copy_log(member);
+    ok = co_await copy->copy_log(member);
   if (!ok)
     co_return ok.error();
   auto health = judge_group(catalog_.state, x);
   auto failed = catalog_.state.details_of(x.name, own->id).machine.failed_entry;
-  auto shorter = copy.kept;
+  auto shorter = copy->kept;
   auto halt = offline::end_before(shorter, failed);
   auto evidence = evidence_at(health, *own, shorter.last) + halt;
   // Members that have got past that entry may have acknowledged it, and later ones.
   if (health.halted_at.index)
-    copy.kept = shorter;
-  auto tries_all = copy.kept.last != shorter.last;
+    copy->kept = shorter;
+  auto tries_all = copy->kept.last != shorter.last;
   if (request.dry_run && tries_all)
-    evidence = evidence_at(health, *own, copy.kept.last)
+    evidence = evidence_at(health, *own, copy->kept.last)
                + fmt::format(
                  " Entry {} has halted the member. If it fails again, it is "
                  "left out with the later ones.",
@@ -176,11 +177,11 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
   if (std::exchange(is_busy_, true))
     co_return busy();
   ok = co_await rebuild(x, copy);
-  if (tries_all && copy.has_failed) {
-    copy.kept = shorter;
+  if (tries_all && copy->has_failed) {
+    copy->kept = shorter;
     ok = co_await rebuild(x, copy);
   } else if (tries_all) {
-    evidence = evidence_at(health, *own, copy.kept.last);
+    evidence = evidence_at(health, *own, copy->kept.last);
   }
   is_busy_ = false;
   if (!ok)
@@ -189,30 +190,32 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
   co_return evidence;
 }
 
-task<result_of<done>> group_restorer::rebuild(record x, copied_member& from) {
+task<result_of<done>>
+group_restorer::rebuild(record x, std::shared_ptr<copied_member> from) {
   auto ok = co_await reserve(x.name, x.id);
   if (!ok)
     co_return ok;
-  std::vector<in_backup::part> parts;
-  try {
-    auto& skipped = catalog_.state.details_of(x.name).skipped;
-    auto machine = make_machine();
-    // Stays set only if the replay throws. A shorter log would help with no other failure.
-    from.has_failed = true;
-    auto state = offline::replay(from, from.kept, std::move(machine), skipped);
-    from.has_failed = false;
-    parts = offline::parts_of(state, saved_group_of(catalog_.state, x),
-                              from.kept.last);
-  } catch (const std::exception& ex) {
-    co_return failure{errc::rejected, ex.what()};
-  }
+  auto call = catalog_.application.run<std::vector<in_backup::part>>(
+    [from, group = next_group(), saved = saved_group_of(catalog_.state, x),
+     skipped = catalog_.state.details_of(x.name).skipped](const host& node) {
+      auto machine = node.make(group);
+      // Stays set only if the replay throws. A shorter log would help with no other failure.
+      from->has_failed = true;
+      auto state = offline::replay(*from, from->kept, std::move(machine),
+                                   skipped);
+      from->has_failed = false;
+      return offline::parts_of(state, saved, from->kept.last);
+    });
+  auto parts = co_await call;
+  if (!parts)
+    co_return failure{errc::rejected, parts.error().text};
   // The replay may have taken long.
   ok = co_await catalog_.catch_up();
   if (ok)
     ok = co_await check_minority(x);
   if (ok)
-    ok = begin(parts.front().group);
-  for (auto& part : parts)
+    ok = co_await begin(parts->front().group);
+  for (auto& part : *parts)
     if (ok)
       ok = co_await store(std::move(part));
   co_return ok;

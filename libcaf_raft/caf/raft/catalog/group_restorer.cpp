@@ -3,7 +3,6 @@
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/offline/found_cluster.hpp"
-#include "caf/raft/server/applier_actor.hpp"
 
 #include <fmt/format.h>
 
@@ -33,7 +32,7 @@ task<result_of<bool>> group_restorer::take(in_backup::part x, bool replace) {
     if (ok)
       ok = co_await reserve(x.group.name, present);
     if (ok)
-      ok = begin(x.group);
+      ok = co_await begin(x.group);
   }
   if (ok)
     ok = co_await store(std::move(x));
@@ -62,34 +61,38 @@ task<result_of<done>> group_restorer::reserve(std::string name,
   co_return result;
 }
 
-std::unique_ptr<state_machine> group_restorer::make_machine() const {
+group_info group_restorer::next_group() const {
   auto& x = next_.command;
-  return catalog_.node.make({x.name, x.id, {x.first.id}});
+  return {x.name, x.id, {x.first.id}};
 }
 
-result_of<done> group_restorer::begin(const in_backup::saved_group& x) {
+task<result_of<done>> group_restorer::begin(in_backup::saved_group x) {
   auto& node = catalog_.node;
   if (!node.types.versions.has(x.state.version))
-    return failure{errc::invalid_argument,
-                   fmt::format("this program does not run version {} of the "
-                               "state machine",
-                               x.state.version)};
-  std::string types;
-  if (auto error = thrown_by([&] { types = make_machine()->describe_types(); }))
-    return failure{errc::rejected,
-                   "the state machine cannot be made: " + *error};
-  auto conflict = detail::type_conflict(types, x.state.types,
+    co_return failure{errc::invalid_argument,
+                      fmt::format("this program does not run version {} of the "
+                                  "state machine",
+                                  x.state.version)};
+  auto call = catalog_.application.run<std::string>(
+    [group = next_group()](const host& at) {
+      return at.make(group)->describe_types();
+    });
+  auto types = co_await call;
+  if (!types)
+    co_return failure{errc::rejected, "the state machine cannot be made: "
+                                        + types.error().text};
+  auto conflict = detail::type_conflict(*types, x.state.types,
                                         detail::types_of::stored_data);
   if (node.cfg.groups.check_types && !conflict.empty())
-    return failure{errc::invalid_argument,
-                   "the state machine does not fit: " + conflict};
+    co_return failure{errc::invalid_argument,
+                      "the state machine does not fit: " + conflict};
   // Indexes and terms serve as fencing tokens, so they must not repeat lost ones.
   auto first = offline::first_entry({.data_dir = {},
                                      .members = {},
                                      .known = x.state.last,
                                      .now = wall_now(node.cfg.groups)});
   if (!first)
-    return first.error();
+    co_return first.error();
   auto head = x.state.head();
   head.last = *first;
   head.members = std::make_shared<configuration>(
@@ -98,7 +101,7 @@ result_of<done> group_restorer::begin(const in_backup::saved_group& x) {
   next_.saved = x;
   next_.command.voters = x.voters;
   next_.command.version = x.state.version;
-  return done{};
+  co_return done{};
 }
 
 task<result_of<done>> group_restorer::store(in_backup::part x) {

@@ -37,13 +37,13 @@ private:
 
   task<result_of<bool>> take(in_backup::part x, bool replace);
   task<result_of<done>> reserve(std::string name, group_id replaces);
-  result_of<done> begin(const in_backup::saved_group& x);
+  task<result_of<done>> begin(in_backup::saved_group x);
   task<result_of<done>> store(in_backup::part x);
   task<> begin_log();
   task<result_of<done>> check_minority(record x);
-  task<result_of<done>> rebuild(record x, copied_member& from);
-  /// Returns an empty state machine for the unfinished group.
-  std::unique_ptr<state_machine> make_machine() const;
+  task<result_of<done>> rebuild(record x, std::shared_ptr<copied_member> from);
+  /// Returns the argument of the factory for the unfinished group.
+  group_info next_group() const;
 
   static failure busy() {
     return {errc::overloaded, "this node is restoring another group"};

@@ -1,10 +1,10 @@
 #include "caf/raft/catalog/local_members.hpp"
 
 #include "caf/raft/cluster/group_health.hpp"
+#include "caf/raft/cluster/patience.hpp"
 #include "caf/raft/entry_ids.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/remote/remote_gateway.hpp"
-#include "caf/raft/server/applier_actor.hpp"
 
 #include <fmt/format.h>
 
@@ -57,12 +57,14 @@ void local_members::follow(group_id id, const std::string& name) {
   auto* x = listed(id, name);
   if (x == nullptr)
     handles_.close_removed(id);
-  if (x == nullptr || core::find_member(x->members, me) == nullptr) {
+  if (is_starting(id)) {
+    // `start` comes back here.
+  } else if (listed_here(id, name) == nullptr) {
     // A group that is being restored has data before it has a record.
     if (all_.contains(id) && id != state.node_at(me).reserved)
       end(id, false, x == nullptr);
   } else if (auto& own = local(id); own.use && !own.member) {
-    start(own, *x);
+    start(*x);
   } else if (own.use) {
     // With another `joined`, the group has left this node and come back: the data is that
     // of a removed member. A mended member only starts again.
@@ -74,6 +76,8 @@ void local_members::follow(group_id id, const std::string& name) {
   }
   if (x != nullptr && all_.contains(id))
     all_.at(id).name = name;
+  if (listed_here(id, name) != nullptr && (is_starting(id) || !all_.at(id).use))
+    watch_start(id);
   if (x != nullptr && handles_.find(id) != nullptr)
     handles_of(*x);
 }
@@ -98,6 +102,19 @@ const record* local_members::listed(group_id id,
   return i != all.end() && i->second.id == id ? &i->second : nullptr;
 }
 
+const record* local_members::listed_here(group_id id,
+                                         const std::string& name) const {
+  auto* x = listed(id, name);
+  return x != nullptr && core::find_member(x->members, catalog_.me()) != nullptr
+           ? x
+           : nullptr;
+}
+
+bool local_members::is_starting(group_id id) const {
+  auto i = all_.find(id);
+  return i != all_.end() && i->second.is_starting;
+}
+
 /// Data may be deleted only when no actor can write it any more. So the last owner of `use`
 /// begins that, on whichever thread it ends.
 local_members::local_group& local_members::local(group_id id) {
@@ -119,43 +136,76 @@ const local_members::running* local_members::find(group_id id) const {
 
 // -- starts and ends ----------------------------------------------------------
 
-std::optional<std::string>
-local_members::call_application(const std::function<void()>& f) const {
-  catalog_.node.running->set_call(std::chrono::steady_clock::now());
-  auto result = thrown_by(std::cref(f));
-  catalog_.node.running->set_call(std::nullopt);
-  return result;
-}
-
-void local_members::start(local_group& own, const record& x) {
+member_order local_members::order_for(const record& x) const {
   auto& node = catalog_.node;
   auto& details = catalog_.state.details_of(x.name);
   auto joined = catalog_.state.details_of(x.name, catalog_.me()).joined;
   member_order order{x.info(),
                      node.cfg.groups,
-                     own.use,
+                     all_.at(x.id).use,
                      std::make_shared<configuration>(x.initial),
                      {actor_cast<catalog_listener>(self), joined,
                       details.first_version, node.cfg.halt_failed_groups,
                       node.cfg.placement.move_bytes_per_second}};
   order.cfg.skip_entries = raft::to_string(details.skipped);
-  result_of<started> result
-    = failure{errc::update_pending,
-              fmt::format("the group needs version {} of the state machine",
-                          details.first_version)};
+  return order;
+}
+
+task<> local_members::start(record x) {
+  // The entry stays, since `follow` ends no member that is starting.
+  auto& own = all_.at(x.id);
+  auto order = order_for(x);
+  auto details = catalog_.state.details_of(x.name);
   // As a leader, it would begin the group with an older version than the others expect.
-  if (details.first_version <= node.types.versions.newest)
-    if (auto error = call_application([&] { result = node.start(order); }))
-      result = failure{errc::machine_failed,
-                       "the state machine cannot be made: " + *error};
-  if (!result)
-    return note_failed_start(own, x, result.error());
-  auto gateway = actor_cast<actor>(
-    spawn_remote_gateway(result->front, io_thread_if_any(self->system())));
-  own.member = running{*result, x.name, joined, details.mended, gateway};
-  post(self, router_, gateway_changed{x.id, gateway, false, x.name});
-  tell_recorded(*own.member, x);
-  tell_watchers(member_started{order.group});
+  if (details.first_version > catalog_.node.types.versions.newest) {
+    note_failed_start(
+      own, x,
+      {errc::update_pending,
+       fmt::format("the group needs version {} of the state machine",
+                   details.first_version)});
+    co_return;
+  }
+  own.is_starting = true;
+  auto call = catalog_.application.run<started>(
+    [order](const host& node) { return node.start(order); });
+  auto result = co_await call;
+  own.is_starting = false;
+  own.late_at.reset();
+  resume_waiting(own);
+  // Its duties have waited for the end of the start.
+  post_self(self, machine_changed{x.id});
+  if (result) {
+    auto gateway = actor_cast<actor>(
+      spawn_remote_gateway(result->front, io_thread_if_any(self->system())));
+    own.member = running{*result, x.name, order.setup.joined, details.mended,
+                         gateway};
+    post(self, router_, gateway_changed{x.id, gateway, false, x.name});
+    tell_watchers(member_started{order.group});
+  } else if (listed_here(x.id, x.name) != nullptr) {
+    auto why = result.error();
+    if (why.code == errc::machine_failed)
+      why.text.insert(0, "the state machine cannot be made: ");
+    note_failed_start(own, x, why);
+    co_return;
+  }
+  follow(x.id, x.name);
+}
+
+task<> local_members::await_start(std::string name) {
+  auto group = catalog_.state.at(name).id;
+  if (!group)
+    co_return;
+  follow(group, name);
+  if (!is_starting(group) || all_.at(group).late_at <= now(self))
+    co_return;
+  auto id = self->new_request_id(message_priority::normal);
+  all_.at(group).waiting.push_back(id);
+  std::ignore = co_await catalog_copy::suspend(id);
+}
+
+void local_members::resume_waiting(local_group& own) {
+  for (auto id : std::exchange(own.waiting, {}))
+    catalog_.resume(id);
 }
 
 void local_members::note_failed_start(local_group& own, const record& x,
@@ -172,12 +222,13 @@ void local_members::report_failed_start(const record& x, std::string_view why) {
   auto& state = catalog_.state;
   // Each report causes another attempt, whose text may differ again.
   auto known = state.details_of(x.name, catalog_.me());
-  if (!state.is_upgraded
-      || known.machine.problem.starts_with(cannot_start_text))
-    return;
   machine_state machine{known.machine.running, known.machine.needed,
                         std::string{cannot_start_text}
                           + std::string{why.substr(0, max_problem_bytes)}};
+  if (!state.is_upgraded
+      || (known.machine.problem.starts_with(cannot_start_text)
+          && may_be_slow(known.machine) == may_be_slow(machine)))
+    return;
   catalog_.commit(report_machine{x.name, x.id, catalog_.me(), known.joined,
                                  state.details_of(x.name).mended, machine});
 }
@@ -219,17 +270,28 @@ task<> local_members::end(group_id id, bool keeps_data, bool is_removed) {
   auto limit = is_removed ? timespan{}
                           : catalog_.node.cfg.groups.election_timeout;
   post(self, member, stop_group{limit, {}});
-  if (keeps_data)
-    watch_restart(id);
 }
 
-/// A member cannot end while its state machine blocks, and reports nothing meanwhile.
-task<> local_members::watch_restart(group_id id) {
-  co_await in_actor::sleep_for(
-    self, pause_after_failure + catalog_.node.cfg.groups.election_timeout);
-  if (auto i = all_.find(id); i != all_.end() && !i->second.use)
-    if (auto* x = listed(id, i->second.name))
-      report_failed_start(*x, "the former one does not end. Restart the node");
+/// Reports a member that waits for the application: for a factory, or for the end of its
+/// predecessor, whose state machine or `on_drop` may block.
+task<> local_members::watch_start(group_id id) {
+  if (all_.at(id).late_at)
+    co_return;
+  auto patience = patience_with_start(catalog_.node.cfg);
+  auto due = all_.at(id).late_at = now(self) + patience;
+  // A report may be lost, so it is repeated.
+  for (;;) {
+    co_await in_actor::sleep_for(self, patience);
+    auto i = all_.find(id);
+    if (i == all_.end() || i->second.late_at != due)
+      co_return;
+    resume_waiting(i->second);
+    if (auto* x = listed_here(id, i->second.name))
+      report_failed_start(*x,
+                          i->second.is_starting
+                            ? waits_for_factory_text
+                            : "the former one does not end. Restart the node");
+  }
 }
 
 task<> local_members::ended(group_id id) {
@@ -240,10 +302,15 @@ task<> local_members::ended(group_id id) {
     tell_watchers(member_ended{own.name, id});
   // The log stays as long as the files of the state machine may.
   for (;;) {
-    auto error = call_application([&] { node.forget(id, keeps_data); });
-    if (!error)
+    auto call = catalog_.application.run<done>([=](const host& x) {
+      x.forget(id, keeps_data);
+      return done{};
+    });
+    auto ok = co_await call;
+    if (ok)
       break;
-    node.actors.say.of_group(id).error("on_drop has failed: " + *error);
+    node.actors.say.of_group(id).error("on_drop has failed: "
+                                       + ok.error().text);
     co_await in_actor::sleep_for(self, pause_after_failure);
   }
   post(self, node.actors.node, drop_group{id, {}, keeps_data});
@@ -319,10 +386,9 @@ result_of<caf::message> local_members::open(const std::string& name) {
     return failure{
       errc::rejected,
       "this node has no member of it, and not all nodes are updated yet"};
-  // A member that could not start tries again.
-  follow(x.id, name);
   if (auto i = all_.find(x.id);
       i != all_.end() && i->second.use && !i->second.member
+      && !i->second.is_starting
       && !(catalog_.state.is_upgraded
            && has_other_member(catalog_.state, x, catalog_.me(),
                                member_state::halted)))

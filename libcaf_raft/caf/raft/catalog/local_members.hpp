@@ -37,6 +37,13 @@ public:
   /// Returns the handles of a group that the catalog lists.
   const open_groups::group& handles_of(const record& x);
 
+  /// Waits until the member of a group has started here, has failed to, or is late. A member
+  /// that could not start tries again.
+  task<> await_start(std::string name);
+
+  /// Such a member may send messages already, although `find` does not have it yet.
+  bool is_starting(group_id id) const;
+
   /// Returns the answer to `open`.
   result_of<caf::message> open(const std::string& name);
 
@@ -70,18 +77,25 @@ private:
     bool keeps_data = false;
     /// Set while `start_later` waits.
     bool starts_later = false;
+    /// Set while `start` waits for the application. Changes of the group wait as well.
+    bool is_starting = false;
+    /// Set while the catalog lists a member that has yet to start: when that is reported.
+    std::optional<time_point> late_at;
+    /// The tasks in `await_start`.
+    std::vector<message_id> waiting;
   };
 
   local_group& local(group_id id);
   /// Returns null unless the catalog has this group under this name.
   const record* listed(group_id id, const std::string& name) const;
-  void start(local_group& own, const record& x);
+  /// The same, and the group must have a member at this node.
+  const record* listed_here(group_id id, const std::string& name) const;
+  member_order order_for(const record& x) const;
+  task<> start(record x);
   void note_failed_start(local_group& own, const record& x, const failure& why);
   void report_failed_start(const record& x, std::string_view why);
-  task<> watch_restart(group_id id);
-  /// Calls code of the application, and returns what that has thrown.
-  std::optional<std::string>
-  call_application(const std::function<void()>& f) const;
+  task<> watch_start(group_id id);
+  void resume_waiting(local_group& own);
   task<> start_later(group_id id);
   task<> end(group_id id, bool keeps_data, bool is_removed);
   void tell_recorded(running& to, const record& x) const;

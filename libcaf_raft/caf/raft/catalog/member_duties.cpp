@@ -24,9 +24,7 @@ machine_state machine_state_of(const status& x, const machine_state& known) {
   if (own.running >= own.oldest && own.problem.empty())
     result.needed = std::max(result.needed, own.oldest);
   result.problem = own.problem.substr(0, max_problem_bytes);
-  // A move would be given up at once, although a large state may take long to load.
-  if (x.symptoms.is_machine_stuck && x.members.value
-      && core::is_voter(*x.members.value, x.id))
+  if (x.symptoms.is_machine_stuck)
     result.problem = stuck_text;
   result.is_halted = own.is_halted;
   result.failed_entry = own.failed_entry;
@@ -62,6 +60,8 @@ void member_duties::follow(group_id id) {
 
 /// Tasks keep references into `busy_` while they wait, so an entry outlives all of them.
 void member_duties::forget_if_idle(group_id id) {
+  if (members_.is_starting(id))
+    return;
   if (auto i = busy_.find(id); i != busy_.end() && !i->second.pushes_members
                                && !i->second.watches_progress
                                && !i->second.pushes_machine)

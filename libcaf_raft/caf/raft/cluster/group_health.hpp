@@ -14,6 +14,15 @@ inline constexpr std::string_view cannot_start_text
 /// The same if its state machine is stuck. Stored, like the text above.
 inline constexpr std::string_view stuck_text = "the state machine is stuck";
 
+/// Follows `cannot_start_text` while the member waits for the application.
+inline constexpr std::string_view waits_for_factory_text
+  = "it waits for the factory of a state machine, or for on_drop";
+
+/// Returns whether a problem is only that something takes long, as it may with a large state.
+inline bool may_be_slow(const machine_state& x) {
+  return x.problem == stuck_text || x.problem.ends_with(waits_for_factory_text);
+}
+
 /// What a member is. The first state that applies counts.
 enum class member_state : uint8_t {
   /// Its node does not answer.

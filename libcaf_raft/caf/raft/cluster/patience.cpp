@@ -13,6 +13,7 @@ namespace {
 // In seconds, or in election timeouts if these are longer.
 constexpr int stuck_disk_after = 10;
 constexpr int stalled_voter_after = 10;
+constexpr int late_start_after = 10;
 constexpr int stuck_move_after = 30;
 constexpr int next_try_after = 120;
 
@@ -67,6 +68,10 @@ std::string disk_problem_of(const status& own) {
   return own.trouble;
 }
 
+timespan patience_with_start(const options& cfg) {
+  return stretched(late_start_after, cfg.groups.election_timeout);
+}
+
 // -- progress_watch -----------------------------------------------------------
 
 progress_watch::progress_watch(const options& cfg)
@@ -95,9 +100,15 @@ avoid_nodes progress_watch::look(const table& state, const record& group,
       continue;
     auto reached = progress_of(own, id);
     auto& x = marks_[id] = {reached, now};
+    // A member that has all entries waits only for the others, unless it cannot apply them.
+    auto machine = state.details_of(group.name, id).machine;
+    auto has_failed = !machine.problem.empty() && !may_be_slow(machine)
+                      && own.machine_version.problem.empty();
     // A snapshot that fails again and again gets no further than before.
-    if (before.contains(id) && reached <= before.at(id).best
-        && reached.first < own.last_index)
+    if (before.contains(id)
+        && (has_failed
+            || (reached <= before.at(id).best
+                && reached.first < own.last_index)))
       x = before.at(id);
     if (now - x.since < patience_)
       continue;
@@ -164,7 +175,8 @@ void fault_watch::look(const table& state, time_point now) {
         continue;
       place key{group.id, id};
       auto is_new = std::ranges::count(present_nodes(group.members), id) == 0
-                    && state.details_of(name).reason != move_reason::requested;
+                    && state.details_of(name).reason != move_reason::requested
+                    && !may_be_slow(state.details_of(name, id).machine);
       faults_[key]
         = {{name, group.id, id, describe_member(state, group, id, x)},
            faults.contains(key) ? faults.at(key).since : now,

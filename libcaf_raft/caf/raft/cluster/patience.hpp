@@ -12,6 +12,9 @@ namespace caf::raft::in_catalog {
 /// @param own The status of its member of the catalog.
 std::string disk_problem_of(const status& own);
 
+/// Returns after how long a node reports a member that has yet to start.
+timespan patience_with_start(const options& cfg);
+
 /// The furthest that a member has got, and since when it has got no further.
 struct progress_mark {
   /// The last entry of the member, and the chunks of a snapshot that it has stored.
@@ -76,7 +79,7 @@ private:
   struct fault {
     failed_place where;
     time_point since;
-    /// The catalog has chosen this member, which has no copy yet.
+    /// The catalog has chosen this member, which has failed before it had a copy.
     bool is_new = false;
   };
 

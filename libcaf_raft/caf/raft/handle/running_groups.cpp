@@ -47,8 +47,6 @@ actor running_groups::catalog() const {
 }
 
 std::shared_ptr<const in_catalog::overview> running_groups::overview() const {
-  if (is_catalog_blocked())
-    return nullptr;
   std::lock_guard guard{mutex_};
   return overview_;
 }

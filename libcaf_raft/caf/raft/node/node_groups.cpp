@@ -192,14 +192,15 @@ result_of<actor> node::start_catalog(const in_catalog::options& cfg,
   auto own = spawn_group<in_catalog::table>(cfg.catalog, in_catalog::own_group);
   if (!own)
     return own.error();
-  in_catalog::host host{cfg,
-                        impl_->parts->actors(),
-                        impl_->stored_groups,
-                        types,
-                        make,
-                        impl_->running,
-                        in_catalog::start_relay(impl_->parts->actors(),
-                                                impl_->parts->draw())};
+  in_catalog::host host{
+    cfg,
+    impl_->parts->actors(),
+    impl_->stored_groups,
+    types,
+    make,
+    impl_->running,
+    in_catalog::start_relay(impl_->parts->actors(), impl_->parts->draw()),
+    in_catalog::spawn_caller(impl_->sys, placement::detached)};
   host.actors.say = impl_->say;
   // A crash may have come between the removal of a log and that of its snapshot.
   for (auto& [group, x] : storage::list_snapshots(impl_->cfg.data_dir))

@@ -56,6 +56,10 @@ public:
   /// @param at A node that is up.
   result_of<server_id> add_node(server_id at);
 
+  /// Makes the factory and `on_drop` block at a node, or lets them go on. A restart of the
+  /// node ends that, too.
+  void block_factory(server_id at, bool on = true);
+
   /// Begins a task in a new actor at a node, unless that is down.
   /// @param work Takes a `scheduled_actor*` and the catalog, and returns an
   ///             `in_actor::task<>`. It lives as long as that, so it may have captures.

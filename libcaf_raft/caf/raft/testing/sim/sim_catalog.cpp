@@ -80,9 +80,11 @@ struct sim_catalog::process : std::enable_shared_from_this<process> {
   void start_catalog() {
     auto& runtime = sim.runtime(id);
     auto others = in_catalog::start_relay(runtime.actors(), runtime.draw());
-    in_catalog::host host{program.options, runtime.actors(), {},
-                          program.types,   program.make,     running,
-                          others};
+    auto& sys = own.home_system();
+    caller = in_catalog::spawn_caller(sys, placement::scheduled);
+    in_catalog::host host{
+      program.options, runtime.actors(), {},     program.types,
+      program.make,    running,          others, caller};
     for (auto& [group, log] : sim.disk(id).groups())
       host.stored.insert(group);
     host.actors.say = logger{sim.cfg_.log, to_string(id) + " "};
@@ -102,7 +104,6 @@ struct sim_catalog::process : std::enable_shared_from_this<process> {
       if (node)
         node->members.erase(group);
     };
-    auto& sys = own.home_system();
     catalog = in_catalog::spawn_catalog_actor(
       sys, placement::scheduled, typed_group<in_catalog::table>(own), host);
     post_from_outside(actor_cast<in_catalog::node_handle>(catalog),
@@ -154,6 +155,7 @@ struct sim_catalog::process : std::enable_shared_from_this<process> {
   std::map<group_id, group_actor> members;
   actor catalog;
   actor client;
+  in_catalog::caller_actor caller;
   std::optional<in_backup::stream> backup;
 };
 
@@ -192,6 +194,18 @@ sim_catalog::process* sim_catalog::process_of(server_id id) {
   if (result != nullptr && !result->catalog)
     result->start_catalog();
   return result;
+}
+
+void sim_catalog::block_factory(server_id at, bool on) {
+  auto* node = process_of(at);
+  if (node == nullptr)
+    return;
+  auto& sys = sim_.process(at).sys();
+  auto* job = sim_system::job_of(node->caller);
+  if (on && !sys.is_held(job))
+    sys.hold(job);
+  else if (!on && sys.is_held(job))
+    sys.release(job);
 }
 
 void sim_catalog::spawn_task(server_id at, door by, const task_maker& make) {
