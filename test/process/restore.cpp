@@ -187,6 +187,9 @@ TEST_CASE("a backup that is restored on every machine gives one cluster") {
       return servers.client(3).get("/status").body.find("to come up")
              != std::string::npos;
     });
+    servers.kill_all();
+    CHECK(x.run("kvnode export " + servers.data_dir(3)).says("saved"));
+    servers.start(3);
     servers.start(2);
     await("a write", [&] {
       return servers.client(3).put("/kv/early", "x").status == 204;

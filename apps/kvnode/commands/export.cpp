@@ -3,6 +3,7 @@
 #include "kvnode/commands/private_output.hpp"
 #include "kvnode/commands/source_options.hpp"
 #include "kvnode/offline/new_cluster.hpp"
+#include "kvnode/offline/restored_start.hpp"
 #include "kvnode/offline/saved_state.hpp"
 #include "kvnode/process/log_output.hpp"
 
@@ -28,7 +29,8 @@ constexpr int exported_in_part = 2;
 saved_state load_stopped_member(const std::string& path,
                                 const std::set<raft::entry_id>& skipped,
                                 bool& is_damaged) {
-  auto member = raft::offline::stopped_member::open(path).value();
+  auto member
+    = raft::offline::stopped_member::open(folder_with_data(path)).value();
   if (!member->cluster && member->groups.empty())
     throw std::runtime_error{
       path + " has no keys to export: its member has not joined a cluster yet"};

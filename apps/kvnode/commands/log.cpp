@@ -1,6 +1,7 @@
 #include "kvnode/api/http/command_view.hpp"
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/commands/private_output.hpp"
+#include "kvnode/offline/restored_start.hpp"
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/text.hpp"
 
@@ -102,7 +103,7 @@ int run_log(const argument_list& args) {
                   "nothing. Exits with 2 if it is damaged.",
                   rows},
                  args);
-  auto member = stopped_member::open(directory);
+  auto member = stopped_member::open(folder_with_data(directory));
   if (!member) {
     complain(member.error().text);
     return member.error().code == raft::errc::storage_failed ? exit_damaged

@@ -220,6 +220,14 @@ std::optional<std::string> folder_of_restored(const std::string& data_dir) {
   return state_folder_in(data_dir);
 }
 
+std::string folder_with_data(const std::string& data_dir) {
+  std::error_code ignored;
+  if (!std::filesystem::exists(state_folder_in(data_dir), ignored))
+    return data_dir;
+  auto own = raft::offline::membership_of(data_dir);
+  return own && !own->initial ? state_folder_in(data_dir) : data_dir;
+}
+
 void offer_restored_state(raft::node_settings& cfg) {
   auto note = settle_note(cfg.data_dir);
   if (!note)

@@ -36,6 +36,10 @@ void mark_as_joining(const std::string& data_dir, raft::cluster_id cluster);
 /// first call moves it there.
 std::optional<std::string> folder_of_restored(const std::string& data_dir);
 
+/// Returns the folder that a tool has to read: `data_dir` itself, unless its member has
+/// moved its restored data aside and still waits for a cluster. Changes nothing.
+std::string folder_with_data(const std::string& data_dir);
+
 /// Lets a node offer the restored state in its directory, if there is one. Its folder is
 /// removed when the member has joined a cluster.
 void offer_restored_state(raft::node_settings& cfg);
