@@ -58,6 +58,8 @@ command_result save_groups(const std::string& path, const options& opts,
   in_backup::checker whole;
   std::string problem;
   request asked{.target = "/_api/catalog/backup"};
+  // The node waits up to ten minutes for the snapshot of a group.
+  asked.max_silence = std::chrono::minutes(11);
   asked.listen = [&](std::string_view piece) {
     try {
       whole.add(piece).value();
@@ -117,7 +119,8 @@ command_result restore_groups(const std::string& path,
     return {outcome::refused, "the group exists. Add --replace to replace it"};
   if (!result->kept.empty())
     env.warn(fmt::format("groups that exist were not restored, such as {:?}. "
-                         "They may be newer than the backup",
+                         "They may be newer than the backup. To replace one, "
+                         "add its name and --replace",
                          result->kept.front()));
   if (!result->restored.empty())
     env.warn("each group has only one copy until its move has ended: see kvctl "

@@ -32,10 +32,6 @@ using steady = std::chrono::steady_clock;
 /// The largest value, in base64, is 86 MiB.
 constexpr size_t max_answer_bytes = size_t{128} << 20;
 
-/// kvnode sends an event every few seconds, so a stream that is silent for this
-/// long is broken.
-constexpr milliseconds stream_silence{15'000};
-
 /// How often a listener is called while its stream is silent.
 constexpr milliseconds listener_interval{100};
 
@@ -100,8 +96,7 @@ public:
     restart();
   }
 
-  /// @param listen As `request::listen`; may be null.
-  reply run(const std::function<bool(std::string_view)>& listen) {
+  reply run(const request& req) {
     while (true) {
       // A member that refuses a request answers before it has all of it.
       auto wanted = can_send_ && !is_sent() ? POLLIN | POLLOUT : POLLIN;
@@ -114,9 +109,9 @@ public:
       if ((events & ~POLLOUT) != 0 && !receive_some())
         return at_end();
       auto result = parse();
-      if (listen && parser_->is_header_done()
+      if (req.listen && parser_->is_header_done()
           && parser_->get().result_int() == 200)
-        return stream(listen, result ? std::move(result->body) : take_body(),
+        return stream(req, result ? std::move(result->body) : take_body(),
                       result.has_value());
       if (result)
         return std::move(*result);
@@ -144,16 +139,15 @@ private:
   }
 
   /// Hands over the body until it ends, breaks or is not wanted any more.
-  reply stream(const std::function<bool(std::string_view)>& listen,
-               std::string part, bool is_last) {
+  reply stream(const request& req, std::string part, bool is_last) {
     auto heard = steady::now();
-    while (listen(part) && !is_last) {
+    while (req.listen(part) && !is_last) {
       if (wait_for(fd_, POLLIN, steady::now() + listener_interval) != 0) {
         heard = steady::now();
         is_last = !receive_some();
       }
       auto result = parse();
-      is_last = is_last || result || steady::now() - heard > stream_silence;
+      is_last = is_last || result || steady::now() - heard > req.max_silence;
       part = result ? std::move(result->body) : take_body();
     }
     return answer();
@@ -364,7 +358,7 @@ reply http_client::send(const endpoint& to, const request& req,
   }
   exchange once{open->socket.fd(), *open->by, wire_text(to, req, me_.token),
                 limits, begin + limits.total};
-  auto result = once.run(req.listen);
+  auto result = once.run(req);
   if (req.is_probe && once.leaves_open())
     idle_->keep(to, std::move(*open));
   return result;

@@ -2,6 +2,7 @@
 
 #include "kvctl/http/endpoint.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -39,6 +40,8 @@ struct request {
   /// parts, and an empty one several times a second. It returns false to close the
   /// connection. However the stream ends, the reply is that 200.
   std::function<bool(std::string_view)> listen = {};
+  /// A stream that is silent for this long is broken. A watch has an event every few seconds.
+  std::chrono::seconds max_silence{15};
 };
 
 /// Appends to the query string.
