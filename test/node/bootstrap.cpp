@@ -288,6 +288,26 @@ TEST_CASE("a restored member notices that a namesake of a founder has ended") {
   CHECK(!waits_for_it());
 }
 
+TEST_CASE("a member joins only a cluster that knows one of its list") {
+  auto env = node_fixture::unformed(2);
+  env.join = true;
+  env.joins_with = {"x:1", "y:3"};
+  size_t expected = 1;
+  SUBCASE("the cluster knows none") {
+    expected = 0;
+  }
+  SUBCASE("it knows one") {
+    env.joins_with.insert("c:3");
+  }
+  SUBCASE("the operator has named it") {
+    env.expected_cluster = cluster_id{77};
+  }
+  follower f{env};
+  f.arrive(cluster_id{77}, f.bootstrapped_by(1));
+  CHECK(f.store_promises().size() == expected);
+  CHECK(f.errors.size() == 1 - expected);
+}
+
 TEST_CASE("a member whose id is a guess tries the one that is expected") {
   auto env = node_fixture::unformed(1, {"a:1"});
   env.join = true;

@@ -163,6 +163,7 @@ options options_as_etcd(const argument_list& args,
   auto result = parse_translated(translated, variables);
   if (place.is_guess)
     result.node.on_other_id = &start_again_as;
+  result.node.other_members = place.others;
   result.node.option_names = {{"--cluster", "--initial-cluster"},
                               {"--id", "--name"},
                               {"--join", "--initial-cluster-state existing"},

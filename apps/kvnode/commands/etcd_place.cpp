@@ -186,13 +186,16 @@ etcd::member_place place_in_cluster(const etcd::flag_set& flags,
 etcd::member_place place_of_newcomer(const etcd::flag_set& flags,
                                      raft::server_id guess) {
   auto own = first_address(flags);
+  auto others = listed_addresses(flags);
+  std::erase(others, own);
   // That is the URL of `member add`.
   if (!flags.get("initial-advertise-peer-urls").empty())
     own = peer_url_of(flags).address;
   return {.id = guess.value,
           .members = std::vector(guess.value, own),
           .joins = true,
-          .is_guess = true};
+          .is_guess = true,
+          .others = std::move(others)};
 }
 
 } // namespace

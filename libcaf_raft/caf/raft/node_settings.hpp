@@ -109,6 +109,9 @@ struct node_settings {
   /// Messages about the list of members name kvnode's options `--cluster`, `--id` and
   /// `--join`. This maps them to what the users of your program type instead.
   std::map<std::string, std::string> option_names{};
+  /// With `join`: addresses of members whose ids are unknown, so that `members` cannot have
+  /// them. The member joins only a cluster that knows an address from either list.
+  std::vector<std::string> other_members{};
 
   CAF_RAFT_ALL_MEMBERS(id, members, listen, data_dir, join, bootstrap_wait,
                        cluster, reserve_bytes, journal_bytes, map_bytes,
@@ -116,7 +119,7 @@ struct node_settings {
                        tls, repair, max_log_bytes, snapshot_map_bytes,
                        group_threads, machine_threads, balance_rate,
                        bootstrap_by_majority, restored, on_other_id,
-                       option_names)
+                       option_names, other_members)
 };
 
 namespace detail {

@@ -63,6 +63,8 @@ struct member_place {
   bool joins = false;
   /// A running cluster may expect another id at its address.
   bool is_guess = false;
+  /// As `node_settings::other_members`.
+  std::vector<std::string> others{};
 };
 
 std::string data_dir_of(const flag_set& flags);

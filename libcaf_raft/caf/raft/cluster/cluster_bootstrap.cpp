@@ -294,6 +294,25 @@ result_of<done> check_same_members(const std::vector<std::string>& list,
                 to_string(msg.cluster), fmt::join(strangers, ", "))};
 }
 
+result_of<done> check_joined_members(const std::set<std::string>& others,
+                                     const bootstrapped& msg) {
+  auto is_listed = [&](const member& x) { return others.contains(x.address); };
+  const auto& present = (msg.members ? *msg.members : msg.initial).members;
+  if (others.empty() || std::ranges::any_of(msg.initial.members, is_listed)
+      || std::ranges::any_of(present, is_listed))
+    return done{};
+  std::string theirs;
+  for (auto& x : present)
+    theirs += (theirs.empty() ? "" : ", ") + x.address;
+  return failure{
+    errc::wrong_cluster,
+    fmt::format(
+      "the running cluster {} expects a member at this address, but "
+      "knows none of the others in --cluster ({}). To join it, list its "
+      "members: {}. Otherwise remove this member from it",
+      to_string(msg.cluster), fmt::join(others, ", "), theirs)};
+}
+
 std::optional<refusal> check_hello(const hello& self,
                                    const placed_configuration& committed,
                                    const hello& msg) {

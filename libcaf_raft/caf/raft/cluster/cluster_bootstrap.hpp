@@ -7,6 +7,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -127,6 +128,12 @@ std::string list_problem(const std::vector<std::string>& list,
 /// those members can begin another one, and clients would take both for one.
 result_of<done> check_same_members(const std::vector<std::string>& list,
                                    const bootstrapped& msg);
+
+/// Checks whether a joining member should follow a cluster that knows its address. Another
+/// cluster may have lost a member there, so it must also know, or have begun with, one of the
+/// others that the member was told of, if there are any.
+result_of<done> check_joined_members(const std::set<std::string>& others,
+                                     const bootstrapped& msg);
 
 /// Checks whether to accept a connection (docs/library/membership.md, "Who is let in").
 /// The sender's release must not be too old. The protocol versions must match,

@@ -69,6 +69,8 @@ struct node_setup {
   // As in `node_settings`.
   std::shared_ptr<const restored_state> restored{};
   std::function<void(server_id)> on_other_id{};
+  /// All addresses that a joining member was given, except its own.
+  std::set<std::string> joins_with{};
   std::map<std::string, std::string> option_names{};
 };
 
@@ -231,6 +233,8 @@ private:
   std::optional<founding> founding_;
   /// Set while its id is a guess, too.
   std::optional<id_search> id_search_;
+  /// The cluster that has answered at an address of `joins_with`, which it may spell otherwise.
+  cluster_id listed_cluster_;
   /// The entry of the restored state that has yet to be stored.
   std::optional<entry_id> first_entry_;
   time_point next_introduction_;

@@ -157,6 +157,8 @@ void node_state::hear_link(const peer_link_changed& msg) {
   if (!bootstrap_ || !guard_)
     return;
   bootstrap_->on_link(msg.id, msg.connected ? std::string{} : msg.reason);
+  if (msg.connected && env_.joins_with.contains(msg.address))
+    listed_cluster_ = msg.cluster;
   std::string objection;
   if (msg.is_web_server)
     objection = describe(msg.id)
@@ -252,12 +254,18 @@ void node_state::on(cluster_id theirs, const introduction_answer& msg) {
   if (!bootstrap_ || (theirs && !has_our_state(theirs)))
     return;
   bootstrap_->on_answer(msg);
-  if (guard_ && theirs)
-    for (auto& x : inbound_)
-      if (msg.from == member_identity{x.sender.id, x.sender.incarnation})
-        guard_->on_answer(x.sender.address, msg.text);
-  if (id_search_ && theirs)
-    id_search_->on_answer(msg);
+  for (auto& x : inbound_) {
+    if (!theirs
+        || msg.from != member_identity{x.sender.id, x.sender.incarnation})
+      continue;
+    if (guard_)
+      guard_->on_answer(x.sender.address, msg.text);
+    // Another cluster must not hold this member at the id that it once had here.
+    if (id_search_
+        && (env_.joins_with.empty()
+            || env_.joins_with.contains(x.sender.address)))
+      id_search_->on_answer(msg);
+  }
   if (msg.verdict == introduction_verdict::lost_directory)
     say(log_level::error, "directory", msg.text);
   say_for_whom_we_wait();
@@ -271,6 +279,8 @@ void node_state::on(cluster_id theirs, const bootstrapped& msg) {
   auto fits = bootstrap_->check(msg);
   if (fits && founding_ && env_.bootstrap_by_majority)
     fits = check_same_members(env_.initial_members, msg);
+  if (fits && !env_.expected_cluster && msg.cluster != listed_cluster_)
+    fits = check_joined_members(env_.joins_with, msg);
   if (fits && env_.expected_cluster && msg.cluster != env_.expected_cluster)
     fits = failure{errc::wrong_cluster,
                    fmt::format("{} belongs to cluster {}, but this member was "

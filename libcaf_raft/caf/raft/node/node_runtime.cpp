@@ -1,5 +1,6 @@
 #include "caf/raft/node/node_runtime.hpp"
 
+#include "caf/raft/catalog.hpp"
 #include "caf/raft/compat/middleman.hpp"
 #include "caf/raft/data/announcement.hpp"
 #include "caf/raft/group.hpp"
@@ -56,6 +57,11 @@ void take_bootstrap_settings(node_setup& to, const node_settings& from) {
   to.expected_cluster = from.cluster;
   to.restored = from.restored;
   to.on_other_id = from.on_other_id;
+  if (from.join) {
+    to.joins_with = {from.members.begin(), from.members.end()};
+    to.joins_with.insert(from.other_members.begin(), from.other_members.end());
+    to.joins_with.erase(to.address);
+  }
   to.option_names = from.option_names;
 }
 
@@ -127,9 +133,11 @@ server_actor node_runtime::add_group(group_settings cfg) {
   auto where = next_thread(sys_, group_threads_, cfg_.group_threads,
                            cfg_.node.place);
   setup->role_place = setup->applier_place = where;
+  // The catalog has to report the state machines that block a shared thread.
+  auto shared = cfg.group == in_catalog::own_group ? 0 : cfg_.machine_threads;
   if (!cfg.machine->quick())
-    setup->applier_place = next_thread(
-      sys_, machine_threads_, cfg_.machine_threads, cfg_.blocking_place);
+    setup->applier_place = next_thread(sys_, machine_threads_, shared,
+                                       cfg_.blocking_place);
   // The factory must be copyable, a unique_ptr is not.
   auto machine
     = std::make_shared<decltype(cfg.machine)>(std::move(cfg.machine));
