@@ -78,7 +78,10 @@ public:
                          .types = x.types,
                          .takes_operations = true,
                          .cluster = x.cluster};
-    auto& versions = x.machine_version;
+    auto versions = x.machine_version;
+    // This makes clients turn to other members.
+    if (x.symptoms.is_machine_stuck)
+      versions.problem = machine_is_stuck_text;
     if (!versions.problem.empty()
         || (result.leads
             && (versions.newest > 1 || !versions.held_up_by.empty())))

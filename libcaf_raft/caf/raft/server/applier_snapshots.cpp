@@ -36,6 +36,16 @@ chunk_ptr take_chunk(bytes& from) {
   return result;
 }
 
+/// Calls the state machine for a snapshot, such that the server notices if that blocks.
+template <class F>
+std::optional<std::string> thrown_by_view(machine_progress& progress, F f) {
+  progress.is_in_view = true;
+  auto result = thrown_by(f);
+  progress.is_in_view = false;
+  progress.step();
+  return result;
+}
+
 } // namespace
 
 // -- loading ------------------------------------------------------------------
@@ -208,7 +218,8 @@ void applier_state::begin_view_if_possible() {
     return;
   wants_snapshot_ = false;
   viewing_ = {};
-  if (auto error = thrown_by([&] { viewing_.from = machine_->view(); }))
+  if (auto error = thrown_by_view(*progress_,
+                                  [&] { viewing_.from = machine_->view(); }))
     return fail("the state machine cannot be saved", *error);
   if (!viewing_.from)
     return post(self_, server_,
@@ -262,8 +273,9 @@ void applier_state::view_piece() {
   auto& content = x.content;
   if (x.more && content.size() < snapshot_chunk_bytes) {
     auto wanted = std::min(piece_bytes, snapshot_chunk_bytes - content.size());
-    if (auto error
-        = thrown_by([&] { x.more = x.from->read(content, wanted); })) {
+    if (auto error = thrown_by_view(*progress_, [&] {
+          x.more = x.from->read(content, wanted);
+        })) {
       viewing_ = {};
       return fail("the state machine cannot be saved", *error);
     }

@@ -38,6 +38,10 @@ public:
     return is_loading_;
   }
 
+  bool is_taking() const {
+    return begun_at_.has_value();
+  }
+
   /// Sets all fields of a status that are about snapshots.
   void describe(status& to, time_point now) const;
 

@@ -95,6 +95,7 @@ void server_state::watch_machine() {
                            progress_->released.load(std::memory_order_relaxed));
   auto has_work = roles_.is_running() && versions_.problem().empty()
                   && (applied_index_ < released || snapshots_.is_loading()
+                      || progress_->is_in_view
                       || open_.busy_for(now_) > timespan{});
   if (!machine_watch_.look(
         has_work, progress_->steps.load(std::memory_order_relaxed), now_))
@@ -118,6 +119,8 @@ void server_state::set_timer() {
     moved_.empty() ? never : next_move_report_at(),
     next_proposal_at(),
     machine_watch_.next_look(),
+    // No message says that a view blocks.
+    snapshots_.is_taking() ? now_ + env_.cfg.election_timeout : never,
   });
   if (nearest >= alarm_.due())
     return;

@@ -93,6 +93,8 @@ struct machine_progress {
   std::atomic<index_t> released{index_t{}};
   /// See `core::machine_watch::look`.
   std::atomic<uint64_t> steps{0};
+  /// Set while it makes or reads the view for a snapshot.
+  std::atomic<bool> is_in_view{false};
 
   /// Only for the applier.
   void step() {
