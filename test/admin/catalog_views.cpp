@@ -22,3 +22,13 @@ TEST_CASE("a node is not healthy while its catalog waits for the application") {
     CHECK(findings.size() == (is_long ? 1 : 0));
   }
 }
+
+TEST_CASE("a node is not healthy until it has started its members") {
+  auto groups = std::make_shared<running_groups>();
+  for (auto is_starting : {true, false}) {
+    groups->set_starting(is_starting);
+    std::optional<admin::ailment> verdict;
+    admin::catalog_reporter(groups).health({}, verdict);
+    CHECK(verdict.has_value() == is_starting);
+  }
+}

@@ -12,6 +12,7 @@
 #include "caf/raft/node/repair.hpp"
 #include "caf/raft/recovery.hpp"
 #include "caf/raft/remote_catalog.hpp"
+#include "caf/raft/support/countdown.hpp"
 
 #include <doctest/doctest.h>
 
@@ -19,6 +20,7 @@
 #include <condition_variable>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <mutex>
 #include <set>
 
@@ -79,6 +81,7 @@ struct cluster {
     me.reserve_bytes = 16 << 20;
     me.journal_bytes = 1 << 20;
     me.max_groups = max_groups;
+    adjust(me);
     nodes[id] = std::move(*node::start(sys, me));
   }
 
@@ -145,6 +148,7 @@ struct cluster {
   std::array<free_address, 5> addresses;
   in_catalog::options options;
   unsigned max_groups = 100;
+  std::function<void(node_settings&)> adjust = [](node_settings&) { /* nop */ };
   std::mutex mutex;
   std::condition_variable changed;
   std::set<std::pair<uint64_t, group_id>> dropped;
@@ -152,6 +156,25 @@ struct cluster {
   caf::actor_system sys{cfg};
   std::map<uint64_t, in_catalog::handle_of<counter>> at;
   std::map<uint64_t, std::unique_ptr<node>> nodes;
+};
+
+/// Blocks when it is asked for a snapshot.
+struct blocked_view : typed_machine<counter> {
+  explicit blocked_view(std::shared_future<void> until)
+    : released(std::move(until)) {
+    // nop
+  }
+
+  bool quick() const override {
+    return false;
+  }
+
+  std::unique_ptr<state_view> view() override {
+    released.wait();
+    return typed_machine::view();
+  }
+
+  std::shared_future<void> released;
 };
 
 } // namespace
@@ -456,6 +479,50 @@ TEST_CASE_FIXTURE(cluster, "the factory of a catalog knows its group, and "
   });
   ask(at[1], in_catalog::create{"40", ids({1})}).value();
   CHECK(count(1, "40", 2) == 42);
+}
+
+TEST_CASE_FIXTURE(
+  cluster, "a node keeps to the limit of its stop while a factory blocks") {
+  start({2, 3});
+  start_node(1);
+  std::promise<void> entered;
+  std::promise<void> released;
+  at[1] = *nodes[1]->spawn_catalog<counter>(options, [&](const group_info&) {
+    entered.set_value();
+    released.get_future().wait();
+    return counter{};
+  });
+  until_done(at[1], in_catalog::create{"a"});
+  entered.get_future().wait();
+  CHECK(!nodes[1]->stop(1s));
+  released.set_value();
+  CHECK(nodes[1]->stop(60s));
+}
+
+TEST_CASE("a snapshot that blocks a shared thread is reported, and spares the "
+          "catalog") {
+  countdown reported{1};
+  cluster it;
+  // Its end releases the state machines.
+  std::promise<void> release;
+  it.adjust = [&](node_settings& x) {
+    x.machine_threads = 1;
+    x.log = [&](log_level, std::string_view text) {
+      if (text.find(machine_is_stuck_text) != text.npos)
+        reported.report();
+    };
+  };
+  it.start({1, 2, 3});
+  auto make = [until = release.get_future().share()] {
+    return std::make_unique<blocked_view>(until);
+  };
+  group_actor member;
+  for (auto& [id, x] : it.nodes)
+    member = *x->spawn_group(make, it.options.groups, group_id{1});
+  ask(typed_group<counter>(member), as_client::once{}, add{1}).value();
+  post_from_outside(member, request_snapshot{});
+  CHECK(reported.wait_for(60s));
+  CHECK(ask(it.at[3], in_catalog::list{}));
 }
 
 } // namespace catalog_test

@@ -120,7 +120,7 @@ struct refusing : typed_machine<tally> {
   std::shared_ptr<int> left;
 };
 
-/// Throws at each command while the test says so.
+/// Throws at each command, and loads nothing, while the test says so.
 struct ailing : typed_machine<tally_v1> {
   explicit ailing(const bool* flag) : throws(flag) {
     // nop
@@ -130,6 +130,10 @@ struct ailing : typed_machine<tally_v1> {
     if (*throws)
       throw std::bad_alloc{};
     return typed_machine::apply_entry(entry, command);
+  }
+
+  std::unique_ptr<state_loader> loader_of_version(uint64_t version) override {
+    return *throws ? nullptr : typed_machine::loader_of_version(version);
   }
 
   const bool* throws;
@@ -204,6 +208,13 @@ task<> watch(std::string* to, caf::scheduled_actor* self,
     spawn_at<member_watcher>(self->system(), placement::scheduled, to)};
   std::ignore = co_await in_actor::request(catalog, request);
   co_await in_actor::sleep_for(self, 1h);
+}
+
+task<> recover([[maybe_unused]] caf::scheduled_actor* self,
+               catalog_handle catalog,
+               std::optional<result_of<std::string>>* to) {
+  const in_catalog::recover_here request{"a"};
+  *to = co_await in_actor::request(catalog, request);
 }
 
 task<> demote([[maybe_unused]] caf::scheduled_actor* self,
@@ -938,6 +949,52 @@ TEST_CASE_FIXTURE(with_group,
   check_refused(call(1, in_catalog::recover_here{"a"}), errc::rejected,
                 "has a majority on nodes that are up");
   CHECK(call(4, in_catalog::list{})->at(0).id == id);
+}
+
+TEST_CASE_FIXTURE(with_group,
+                  "a recovery is refused if the majority was back meanwhile") {
+  lead_catalog_at_node_5();
+  crash({2, 3});
+  sim.run_for(10s);
+  all.block_factory(server_id{1});
+  std::optional<result_of<std::string>> result;
+  all.spawn<tally>(server_id{1}, [&](auto* self, const auto& catalog) {
+    return recover(self, catalog, &result);
+  });
+  sim.run_for(1s);
+  sim.start(server_id{2});
+  sim.run_for(5s);
+  REQUIRE(*use(2, "a", add{}) == 2);
+  crash({2});
+  sim.run_for(10s);
+  all.block_factory(server_id{1}, false);
+  sim.run_for(5s);
+  check_refused(result.value(), errc::rejected, "has changed");
+  call(1, in_catalog::recover_here{"a"}).value();
+  CHECK(*use(1, "a", total{}) == 2);
+}
+
+TEST_CASE("a state that cannot be loaded replaces no group") {
+  scratch_directory home;
+  with_ailing_node it;
+  it.all.save(server_id{1}, home.path + "/backup").value();
+  it.use(1, "a", add{}).value();
+  it.apply_throws = true;
+  check_refused(it.all.restore(server_id{1}, home.path + "/backup",
+                               {.replace = true}),
+                errc::rejected, "cannot load");
+  CHECK(*it.use(2, "a", total{}) == 2);
+}
+
+TEST_CASE_FIXTURE(
+  with_group, "a restarted node answers when its members run or are named") {
+  call(1, create{"b", ids({1})}).value();
+  use(1, "b", add{}).value();
+  restart(server_id{1});
+  all.block_factory(server_id{1});
+  sim.at(sim.now() + 40s, [this] { all.block_factory(server_id{1}, false); });
+  CHECK(!call(1, in_catalog::get_overview{})->problems.empty());
+  CHECK(*use(1, "b", add{}) == 2);
 }
 
 TEST_CASE("a halted group is recovered up to the entry that has halted it") {

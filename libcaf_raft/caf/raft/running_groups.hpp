@@ -46,7 +46,12 @@ public:
   /// the one that makes a state machine, or `on_drop`. It starts no member meanwhile.
   bool is_catalog_blocked() const;
 
+  /// Whether the catalog has yet to start the members that this node had at its start.
+  bool is_starting() const;
+
   // For the node.
+
+  void set_starting(bool x);
 
   /// @param since When the present call of such a function began, if there is one.
   void set_call(std::optional<std::chrono::steady_clock::time_point> since);
@@ -66,6 +71,7 @@ private:
   mutable std::mutex mutex_;
   std::map<group_id, running_group> all_;
   actor catalog_;
+  bool is_starting_ = false;
   std::optional<std::chrono::steady_clock::time_point> call_since_;
   std::shared_ptr<const in_catalog::overview> overview_;
 };

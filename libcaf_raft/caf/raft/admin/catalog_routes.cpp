@@ -187,9 +187,10 @@ plan overview_route(const groups_ptr& of, const routed_request& x) {
     return bad_request(limit.error().text);
   auto known = of->overview();
   if (!known)
-    return failure_answer(errc::no_leader, request_effect::reads,
-                          "this node has no plan: the catalog has no "
-                          "majority, or this node cannot follow it");
+    return failure_answer(
+      errc::no_leader, request_effect::reads,
+      "this node has no plan: the catalog has no "
+      "majority, or this node is starting or cannot follow it");
   return json_answer(dump(overview_json(*known, *limit)));
 }
 

@@ -45,16 +45,28 @@ application_calls::~application_calls() {
 
 in_actor::task<result_of<done>>
 application_calls::run_any(std::function<void(const host&)> f) {
-  auto thrown = std::make_shared<std::optional<std::string>>();
-  run_function call{[node = node_, thrown, f = std::move(f)] {
+  auto result = std::make_shared<result_of<done>>(
+    failure{errc::rejected, "the node is stopped"});
+  run_function call{[node = node_, result, f = std::move(f)] {
+    auto entered = node->enter();
+    if (!entered)
+      return;
+    *result = done{};
     node->running->set_call(std::chrono::steady_clock::now());
-    *thrown = thrown_by([&] { f(*node); });
+    if (auto thrown = thrown_by([&] { f(*node); }))
+      *result = failure{errc::machine_failed, *thrown};
     node->running->set_call(std::nullopt);
   }};
+  if (open_calls_++ == 0)
+    progress_at_ = now(self);
   auto ok = co_await in_actor::request(node_->caller, call);
-  if (ok && *thrown)
-    co_return failure{errc::machine_failed, **thrown};
-  co_return ok;
+  --open_calls_;
+  progress_at_ = now(self);
+  co_return ok ? *result : ok;
+}
+
+timespan application_calls::blocked_for() const {
+  return open_calls_ > 0 ? now(self) - progress_at_ : timespan{};
 }
 
 } // namespace caf::raft::in_catalog

@@ -18,7 +18,8 @@ public:
   application_calls& operator=(const application_calls&) = delete;
 
   /// @param f May outlive the catalog's actor, so it must own all that it uses.
-  /// @returns Its result, or `machine_failed` with the text of its exception.
+  /// @returns Its result; `machine_failed` with the text of its exception; or another
+  ///          failure if the node has stopped.
   template <class T>
   in_actor::task<result_of<T>> run(std::function<result_of<T>(const host&)> f) {
     auto result = std::make_shared<result_of<T>>(failure{});
@@ -30,12 +31,17 @@ public:
     co_return std::move(*result);
   }
 
+  /// Returns how long the present call has taken so far.
+  timespan blocked_for() const;
+
   scheduled_actor* self;
 
 private:
   in_actor::task<result_of<done>> run_any(std::function<void(const host&)> f);
 
   std::shared_ptr<const host> node_;
+  size_t open_calls_ = 0;
+  time_point progress_at_;
 };
 
 } // namespace caf::raft::in_catalog

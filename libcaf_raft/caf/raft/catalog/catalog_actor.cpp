@@ -76,6 +76,13 @@ public:
     answer_with(self, open_group(x.name));
   }
 
+  void on(const get_overview& x) {
+    if (has_reported_starts_)
+      catalog_requests::on(x);
+    else
+      answer_with(self, overview_after_start());
+  }
+
   void on(const watch_members& x) {
     members_.add_watcher(x);
   }
@@ -112,8 +119,7 @@ public:
     state = std::move(msg);
     members_.follow_all();
     look_at_machines();
-    if (state.is_upgraded)
-      placement_.run();
+    finish_start();
     wake_waiting();
   }
 
@@ -168,6 +174,27 @@ public:
   }
 
 private:
+  using until = local_members::until;
+
+  /// The table counts the members of a node that has restarted, until they are reported.
+  task<> finish_start() {
+    co_await members_.await_starts(until::reported);
+    has_reported_starts_ = true;
+    if (state.is_upgraded)
+      placement_.run();
+    co_await members_.await_starts(until::started);
+    node.running->set_starting(false);
+  }
+
+  task<result_of<overview>> overview_after_start() {
+    auto ok = co_await catch_up();
+    if (!ok)
+      co_return ok.error();
+    co_await members_.await_starts(until::reported);
+    auto result = co_await in_actor::request(own, get_overview{});
+    co_return result;
+  }
+
   std::set<server_id> nodes_that_cannot_store() const {
     std::set<server_id> result;
     for (auto& [id, x] : state.nodes)
@@ -193,7 +220,11 @@ private:
     auto ok = co_await catch_up();
     if (!ok)
       co_return ok.error();
-    co_await members_.await_start(group);
+    if (auto id = state.at(group).id) {
+      // A member that could not start tries again.
+      members_.follow(id, group);
+      co_await members_.await_start(id, until::dispensable);
+    }
     co_return members_.open(group);
   }
 
@@ -201,21 +232,26 @@ private:
     auto ok = co_await catch_up();
     if (!ok)
       co_return ok.error();
+    co_await members_.await_starts(until::dispensable);
     backup_sources result;
     for (auto& [group, x] : state.records) {
       auto saved = saved_group_of(state, x);
+      // The table may not know yet that a late member has started.
+      auto* here = members_.find(x.id);
+      auto runs_here = here != nullptr && here->applies;
       // Waiting for each such group would hold up the others for long.
       if (auto health = judge_group(state, x);
           state.group_size > 0 && !health.has_data)
         saved.problem = "it has no majority: "
                         + describe_group(state, x, health);
-      else if (state.group_size > 0 && !health.may_have_state())
+      else if (state.group_size > 0 && !health.may_have_state() && !runs_here)
         saved.problem = describe_group(state, x, health);
       result.all.emplace_back(saved, members_.handles_of(x).client);
     }
     co_return result;
   }
 
+  bool has_reported_starts_ = false;
   group_router_actor router_ = node.others.router;
   local_members members_{*this};
   member_duties duties_{*this, members_};
@@ -246,6 +282,7 @@ result_of<done> check_options(const options& cfg) {
 
 actor spawn_catalog_actor(actor_system& sys, placement where,
                           const group_of<table>& own, const host& node) {
+  node.running->set_starting(true);
   auto result = actor_cast<actor>(spawn_at<catalog_state>(
     sys, where, own, std::make_shared<const host>(node)));
   node.running->set_catalog(result);

@@ -42,6 +42,11 @@ struct host {
   std::function<result_of<started>(const member_order&)> start{};
   /// Called when a member has ended, before its data is deleted.
   std::function<void(group_id, bool keeps_data)> forget{};
+  /// Returns what to hold while code of the application runs: the end of the node waits for
+  /// that. Null once the node stops.
+  std::function<std::shared_ptr<void>()> enter = [] {
+    return std::make_shared<done>();
+  };
 };
 
 result_of<done> check_options(const options& cfg);

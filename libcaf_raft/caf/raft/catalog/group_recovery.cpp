@@ -95,6 +95,19 @@ failure no_member_here(const record& x) {
                 fmt::join(nodes, ", "))};
 }
 
+result_of<done> check_source(const status& own) {
+  if (own.leader)
+    return failure{errc::rejected, "the group has a leader"};
+  if (!own.members.value || !core::is_voter(*own.members.value, own.id)
+      || !core::names(*own.members.value, {own.id, own.incarnation}))
+    return failure{
+      errc::rejected,
+      "the member at this node is no voter, so "
+      "it may lack much. Recover at a node that still has a copy (kvctl "
+      "catalog names the lost ones). Restore a backup only if there is none"};
+  return done{};
+}
+
 std::string evidence_at(const group_health& health, const status& own,
                         entry_id last) {
   auto& members = *own.members.value;
@@ -127,11 +140,31 @@ task<result_of<done>> group_restorer::check_minority(record x) {
   co_return done{};
 }
 
+/// The copy may have taken so long that the majority has returned, if only for a while.
+/// @param last The end of the member's log before it was copied.
+task<result_of<done>> group_restorer::check_unchanged(record x, index_t last) {
+  auto ok = co_await catalog_.catch_up();
+  if (ok)
+    ok = co_await check_minority(x);
+  if (!ok)
+    co_return ok;
+  if (members_.find(x.id) != nullptr) {
+    group_actor member = members_.find(x.id)->member;
+    auto own = co_await fetch_status(self, member);
+    if (own && !own->leader && own->last_index == last)
+      co_return done{};
+  }
+  co_return failure{
+    errc::rejected,
+    "the group has changed during the recovery, so nothing was replaced"};
+}
+
 task<result_of<std::string>> group_restorer::recover(recover_here request) {
   auto ok = co_await catalog_.catch_up();
   if (!ok)
     co_return ok.error();
-  co_await members_.await_start(request.name);
+  auto id = catalog_.state.at(request.name).id;
+  co_await members_.await_start(id, local_members::until::dispensable);
   auto x = catalog_.state.at(request.name);
   if (members_.find(x.id) == nullptr)
     co_return no_member_here(x);
@@ -142,15 +175,9 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
   auto own = co_await fetch_status(self, member);
   if (!own)
     co_return own.error();
-  if (own->leader)
-    co_return failure{errc::rejected, "the group has a leader"};
-  if (!own->members.value || !core::is_voter(*own->members.value, own->id)
-      || !core::names(*own->members.value, {own->id, own->incarnation}))
-    co_return failure{
-      errc::rejected,
-      "the member at this node is no voter, so "
-      "it may lack much. Recover at a node that still has a copy (kvctl "
-      "catalog names the lost ones). Restore a backup only if there is none"};
+  ok = check_source(*own);
+  if (!ok)
+    co_return ok.error();
   auto copy = std::make_shared<copied_member>(self);
   ok = co_await copy->copy_snapshot(member);
   if (ok)
@@ -183,6 +210,11 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
   } else if (tries_all) {
     evidence = evidence_at(health, *own, copy->kept.last);
   }
+  end_trial();
+  if (ok)
+    ok = co_await check_unchanged(x, own->last_index);
+  if (ok)
+    ok = co_await publish();
   is_busy_ = false;
   if (!ok)
     co_return ok.error();
@@ -199,6 +231,8 @@ group_restorer::rebuild(record x, std::shared_ptr<copied_member> from) {
     [from, group = next_group(), saved = saved_group_of(catalog_.state, x),
      skipped = catalog_.state.details_of(x.name).skipped](const host& node) {
       auto machine = node.make(group);
+      // A long replay is no reason to call the node unhealthy.
+      node.running->set_call(std::nullopt);
       // Stays set only if the replay throws. A shorter log would help with no other failure.
       from->has_failed = true;
       auto state = offline::replay(*from, from->kept, std::move(machine),
@@ -209,12 +243,7 @@ group_restorer::rebuild(record x, std::shared_ptr<copied_member> from) {
   auto parts = co_await call;
   if (!parts)
     co_return failure{errc::rejected, parts.error().text};
-  // The replay may have taken long.
-  ok = co_await catalog_.catch_up();
-  if (ok)
-    ok = co_await check_minority(x);
-  if (ok)
-    ok = co_await begin(parts->front().group);
+  ok = co_await begin(parts->front().group);
   for (auto& part : *parts)
     if (ok)
       ok = co_await store(std::move(part));

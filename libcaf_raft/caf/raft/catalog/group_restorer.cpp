@@ -8,6 +8,55 @@
 
 namespace caf::raft::in_catalog {
 
+/// Loads a state into a spare state machine, so that no group is replaced by a state that the
+/// program cannot load. Its functions call the application.
+class group_restorer::trial_load {
+public:
+  /// @returns The types of the state machine.
+  std::string begin(const host& at, const group_info& group,
+                    const in_backup::saved_group& saved) {
+    entered_ = at.enter();
+    if (!entered_)
+      throw std::runtime_error{"the node is stopped"};
+    machine_ = at.make(group);
+    loader_ = machine_->loader_of_version(saved.state.version);
+    ledger_left_ = saved.state.ledger_size;
+    return machine_->describe_types();
+  }
+
+  void add(bytes_view chunk, bool is_last) {
+    if (!loader_)
+      throw std::runtime_error{"it has no loader"};
+    auto skipped = std::min<uint64_t>(ledger_left_, chunk.size());
+    ledger_left_ -= skipped;
+    if (skipped < chunk.size())
+      loader_->write(chunk.subspan(skipped));
+    if (is_last)
+      loader_->finish();
+  }
+
+  /// The member may need the same files.
+  void end() {
+    loader_ = nullptr;
+    machine_ = nullptr;
+    entered_ = nullptr;
+  }
+
+private:
+  std::shared_ptr<void> entered_;
+  std::unique_ptr<state_machine> machine_;
+  std::unique_ptr<state_loader> loader_;
+  uint64_t ledger_left_ = 0;
+};
+
+void group_restorer::end_trial() {
+  if (auto trial = std::exchange(next_.trial, nullptr))
+    catalog_.application.run<done>([trial](const host&) {
+      trial->end();
+      return done{};
+    });
+}
+
 task<result_of<bool>> group_restorer::restore(restore_part request) {
   auto x = in_backup::decode(request.record);
   if (!x)
@@ -34,8 +83,13 @@ task<result_of<bool>> group_restorer::take(in_backup::part x, bool replace) {
     if (ok)
       ok = co_await begin(x.group);
   }
+  auto is_last = x.number + 1 == x.group.state.parts();
   if (ok)
     ok = co_await store(std::move(x));
+  if (ok && is_last)
+    ok = co_await publish();
+  if (!next_.head)
+    end_trial();
   if (!ok)
     co_return ok.error();
   co_return true;
@@ -46,6 +100,7 @@ task<result_of<bool>> group_restorer::take(in_backup::part x, bool replace) {
 task<result_of<done>> group_restorer::reserve(std::string name,
                                               group_id replaces) {
   auto& node = catalog_.node.actors;
+  end_trial();
   next_ = {};
   reserve_id command{node.me.id};
   auto reserved = co_await catalog_.commit(command);
@@ -73,9 +128,10 @@ task<result_of<done>> group_restorer::begin(in_backup::saved_group x) {
                       fmt::format("this program does not run version {} of the "
                                   "state machine",
                                   x.state.version)};
+  next_.trial = std::make_shared<trial_load>();
   auto call = catalog_.application.run<std::string>(
-    [group = next_group()](const host& at) {
-      return at.make(group)->describe_types();
+    [trial = next_.trial, group = next_group(), x](const host& at) {
+      return trial->begin(at, group, x);
     });
   auto types = co_await call;
   if (!types)
@@ -132,11 +188,37 @@ task<result_of<done>> group_restorer::store(in_backup::part x) {
       co_return failure{errc::no_space,
                         "the state cannot be stored; the node's log says why"};
     }
+    auto loaded = co_await try_part(chunk, is_last);
+    if (!loaded)
+      co_return loaded;
     ++next_.stored;
     if (is_last)
       co_await begin_log();
   }
-  if (!is_last)
+  co_return done{};
+}
+
+task<result_of<done>> group_restorer::try_part(chunk_ptr chunk, bool is_last) {
+  auto call = catalog_.application.run<done>(
+    [trial = next_.trial, chunk, is_last](const host&) {
+      trial->add(chunk ? bytes_view{*chunk} : bytes_view{}, is_last);
+      return done{};
+    });
+  auto ok = co_await call;
+  if (is_last || !ok)
+    end_trial();
+  if (ok)
+    co_return ok;
+  next_.head = nullptr;
+  co_return failure{
+    errc::rejected,
+    "the state machine cannot load the state, so nothing was replaced: "
+      + ok.error().text};
+}
+
+/// Gives the stored group its name, unless an earlier request has done that.
+task<result_of<done>> group_restorer::publish() {
+  if (catalog_.state.at(next_.command.name).id == next_.command.id)
     co_return done{};
   auto listed = co_await catalog_.commit(next_.command);
   if (!listed)

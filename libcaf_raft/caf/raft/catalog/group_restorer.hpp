@@ -25,6 +25,7 @@ public:
 
 private:
   class copied_member;
+  class trial_load;
 
   /// The group that is being stored.
   struct unfinished {
@@ -33,14 +34,19 @@ private:
     snapshot_head_ptr head{};
     /// The number of parts that are on the disk.
     uint64_t stored = 0;
+    std::shared_ptr<trial_load> trial{};
   };
 
   task<result_of<bool>> take(in_backup::part x, bool replace);
   task<result_of<done>> reserve(std::string name, group_id replaces);
   task<result_of<done>> begin(in_backup::saved_group x);
   task<result_of<done>> store(in_backup::part x);
+  task<result_of<done>> try_part(chunk_ptr chunk, bool is_last);
+  void end_trial();
   task<> begin_log();
+  task<result_of<done>> publish();
   task<result_of<done>> check_minority(record x);
+  task<result_of<done>> check_unchanged(record x, index_t last);
   task<result_of<done>> rebuild(record x, std::shared_ptr<copied_member> from);
   /// Returns the argument of the factory for the unfinished group.
   group_info next_group() const;

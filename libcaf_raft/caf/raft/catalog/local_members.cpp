@@ -15,6 +15,9 @@ namespace {
 /// The pause after a function of the application has failed.
 constexpr timespan pause_after_failure = std::chrono::seconds(10);
 
+/// Requests stop waiting for a member when one call of the application takes this long.
+constexpr timespan longest_call = std::chrono::minutes(1);
+
 /// Returns whether a group has a member in at least this state at another node.
 bool has_other_member(const table& state, const record& x, server_id me,
                       member_state least) {
@@ -169,7 +172,7 @@ task<> local_members::start(record x) {
   auto call = catalog_.application.run<started>(
     [order](const host& node) { return node.start(order); });
   auto result = co_await call;
-  own.is_starting = false;
+  own.is_starting = own.is_reported = false;
   own.late_at.reset();
   resume_waiting(own);
   // Its duties have waited for the end of the start.
@@ -191,16 +194,32 @@ task<> local_members::start(record x) {
   follow(x.id, x.name);
 }
 
-task<> local_members::await_start(std::string name) {
-  auto group = catalog_.state.at(name).id;
-  if (!group)
-    co_return;
-  follow(group, name);
-  if (!is_starting(group) || all_.at(group).late_at <= now(self))
-    co_return;
-  auto id = self->new_request_id(message_priority::normal);
-  all_.at(group).waiting.push_back(id);
-  std::ignore = co_await catalog_copy::suspend(id);
+bool local_members::has_to_wait(group_id id, until enough) const {
+  auto* x = is_starting(id) ? listed_here(id, all_.at(id).name) : nullptr;
+  if (x == nullptr)
+    return false;
+  if (enough == until::started || !all_.at(id).is_reported)
+    return true;
+  return enough == until::dispensable
+         && !judge_group(catalog_.state, *x).can_heal()
+         && catalog_.application.blocked_for() < longest_call;
+}
+
+task<> local_members::await_start(group_id id, until enough) {
+  while (has_to_wait(id, enough)) {
+    auto ticket = self->new_request_id(message_priority::normal);
+    all_.at(id).waiting.push_back(ticket);
+    std::ignore = co_await catalog_copy::suspend(ticket);
+  }
+}
+
+task<> local_members::await_starts(until enough) {
+  std::vector<group_id> ids;
+  for (auto& [id, x] : all_)
+    if (x.is_starting)
+      ids.push_back(id);
+  for (auto id : ids)
+    co_await await_start(id, enough);
 }
 
 void local_members::resume_waiting(local_group& own) {
@@ -218,7 +237,7 @@ void local_members::note_failed_start(local_group& own, const record& x,
   report_failed_start(x, why.text);
 }
 
-void local_members::report_failed_start(const record& x, std::string_view why) {
+task<> local_members::report_failed_start(record x, std::string_view why) {
   auto& state = catalog_.state;
   // Each report causes another attempt, whose text may differ again.
   auto known = state.details_of(x.name, catalog_.me());
@@ -227,10 +246,12 @@ void local_members::report_failed_start(const record& x, std::string_view why) {
                           + std::string{why.substr(0, max_problem_bytes)}};
   if (!state.is_upgraded
       || (known.machine.problem.starts_with(cannot_start_text)
-          && may_be_slow(known.machine) == may_be_slow(machine)))
-    return;
-  catalog_.commit(report_machine{x.name, x.id, catalog_.me(), known.joined,
-                                 state.details_of(x.name).mended, machine});
+          && (!may_be_slow(known.machine) || may_be_slow(machine))))
+    co_return;
+  report_machine report{
+    x.name, x.id, catalog_.me(), known.joined, state.details_of(x.name).mended,
+    machine};
+  std::ignore = co_await catalog_.commit(report);
 }
 
 task<> local_members::start_later(group_id id) {
@@ -272,25 +293,32 @@ task<> local_members::end(group_id id, bool keeps_data, bool is_removed) {
   post(self, member, stop_group{limit, {}});
 }
 
+bool local_members::is_late_at(group_id id, time_point due) const {
+  return all_.contains(id) && all_.at(id).late_at == due;
+}
+
 /// Reports a member that waits for the application: for a factory, or for the end of its
 /// predecessor, whose state machine or `on_drop` may block.
 task<> local_members::watch_start(group_id id) {
   if (all_.at(id).late_at)
     co_return;
   auto patience = patience_with_start(catalog_.node.cfg);
-  auto due = all_.at(id).late_at = now(self) + patience;
+  auto due = now(self) + patience;
+  all_.at(id).late_at = due;
   // A report may be lost, so it is repeated.
   for (;;) {
     co_await in_actor::sleep_for(self, patience);
-    auto i = all_.find(id);
-    if (i == all_.end() || i->second.late_at != due)
-      co_return;
-    resume_waiting(i->second);
-    if (auto* x = listed_here(id, i->second.name))
-      report_failed_start(*x,
-                          i->second.is_starting
-                            ? waits_for_factory_text
+    auto* x = is_late_at(id, due) ? listed_here(id, all_.at(id).name) : nullptr;
+    if (x != nullptr) {
+      auto report = report_failed_start(
+        *x, is_starting(id) ? waits_for_factory_text
                             : "the former one does not end. Restart the node");
+      co_await report;
+    }
+    if (!is_late_at(id, due))
+      co_return;
+    all_.at(id).is_reported = true;
+    resume_waiting(all_.at(id));
   }
 }
 
@@ -309,6 +337,9 @@ task<> local_members::ended(group_id id) {
     auto ok = co_await call;
     if (ok)
       break;
+    // The node has stopped. Its next run drops the data.
+    if (ok.error().code != errc::machine_failed)
+      co_return;
     node.actors.say.of_group(id).error("on_drop has failed: "
                                        + ok.error().text);
     co_await in_actor::sleep_for(self, pause_after_failure);

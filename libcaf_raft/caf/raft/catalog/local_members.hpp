@@ -37,9 +37,19 @@ public:
   /// Returns the handles of a group that the catalog lists.
   const open_groups::group& handles_of(const record& x);
 
-  /// Waits until the member of a group has started here, has failed to, or is late. A member
-  /// that could not start tries again.
-  task<> await_start(std::string name);
+  /// What ends the wait for a member, besides the end of its start.
+  enum class until : uint8_t {
+    /// The catalog was told that it is late.
+    reported,
+    /// That, and other members serve the group, or the factory seems to block for good.
+    dispensable,
+    started,
+  };
+
+  task<> await_start(group_id id, until enough);
+
+  /// The same for all members that are starting now.
+  task<> await_starts(until enough);
 
   /// Such a member may send messages already, although `find` does not have it yet.
   bool is_starting(group_id id) const;
@@ -81,6 +91,7 @@ private:
     bool is_starting = false;
     /// Set while the catalog lists a member that has yet to start: when that is reported.
     std::optional<time_point> late_at;
+    bool is_reported = false;
     /// The tasks in `await_start`.
     std::vector<message_id> waiting;
   };
@@ -93,7 +104,9 @@ private:
   member_order order_for(const record& x) const;
   task<> start(record x);
   void note_failed_start(local_group& own, const record& x, const failure& why);
-  void report_failed_start(const record& x, std::string_view why);
+  task<> report_failed_start(record x, std::string_view why);
+  bool has_to_wait(group_id id, until enough) const;
+  bool is_late_at(group_id id, time_point due) const;
   task<> watch_start(group_id id);
   void resume_waiting(local_group& own);
   task<> start_later(group_id id);

@@ -58,6 +58,16 @@ bool running_groups::is_catalog_blocked() const {
               >= std::chrono::seconds(10);
 }
 
+bool running_groups::is_starting() const {
+  std::lock_guard guard{mutex_};
+  return is_starting_;
+}
+
+void running_groups::set_starting(bool x) {
+  std::lock_guard guard{mutex_};
+  is_starting_ = x;
+}
+
 void running_groups::set_call(
   std::optional<std::chrono::steady_clock::time_point> since) {
   std::lock_guard guard{mutex_};

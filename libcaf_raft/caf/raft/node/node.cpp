@@ -12,7 +12,7 @@
 namespace caf::raft {
 
 bool node::impl::stop(timespan limit) {
-  std::lock_guard guard{mutex};
+  std::unique_lock guard{mutex};
   has_ended = true;
   file_task.reset();
   limit = std::clamp(limit, timespan{}, longest_wait);
@@ -35,14 +35,21 @@ bool node::impl::stop(timespan limit) {
   groups.clear();
   running->clear();
   parts.reset();
-  return closed->wait_until(deadline) && in_order;
+  guard.unlock();
+  return closed->wait_until(deadline) && calls->wait_until(deadline)
+         && in_order;
 }
 
 node::~node() {
   auto& sys = impl_->sys;
-  std::lock_guard guard{impl_->mutex};
+  std::unique_lock guard{impl_->mutex};
   impl_->has_ended = true;
-  auto end = [self = impl_] { self->stop(std::chrono::seconds(5)); };
+  guard.unlock();
+  auto end = [self = impl_] {
+    self->stop(std::chrono::seconds(5));
+    // A factory may use objects that the application destroys after its node.
+    self->calls->wait_for(longest_wait);
+  };
   if (detail::may_wait(sys, "~node", detail::all_groups))
     end();
   else

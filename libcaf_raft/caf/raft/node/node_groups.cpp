@@ -183,6 +183,22 @@ logger node::warn(group_id group, const char* problem) const {
   return result;
 }
 
+void node::impl::forget(group_id group, bool keeps_data) {
+  std::lock_guard guard{mutex};
+  groups.erase(group);
+  handles.erase(group);
+  if (!keeps_data)
+    stored_groups.erase(group);
+}
+
+std::shared_ptr<void> node::impl::enter_application() {
+  std::lock_guard guard{mutex};
+  if (has_ended)
+    return nullptr;
+  calls->expect_another();
+  return {this, [left = calls](void*) { left->report(); }};
+}
+
 result_of<actor> node::start_catalog(const in_catalog::options& cfg,
                                      const detail::catalog_factory& make,
                                      const machine_facts& facts,
@@ -208,16 +224,22 @@ result_of<actor> node::start_catalog(const in_catalog::options& cfg,
   host.start
     = [=, this, self = impl_](
         const in_catalog::member_order& x) -> result_of<in_catalog::started> {
-    std::lock_guard guard{self->mutex};
+    auto id = x.group.id;
+    std::unique_lock guard{self->mutex};
+    if (auto ok = self->check_group_id(id, true); !ok)
+      return ok.error();
+    // The node must be able to stop while the factory blocks.
+    guard.unlock();
+    auto machine = make(x.group);
+    guard.lock();
     if (self->has_ended)
       return failure{errc::rejected, "the node is stopped"};
-    auto id = x.group.id;
     detail::catalog_start from{
       x.group.name,
       {.machine_use = x.use, .initial = x.initial, .from_catalog = x.setup}};
     auto own_cfg = x.cfg;
     actor front;
-    auto ok = spawn_with_front([&] { return make(x.group); }, own_cfg, id,
+    auto ok = spawn_with_front([&] { return std::move(machine); }, own_cfg, id,
                                &from, facts, front);
     if (!ok)
       return ok.error();
@@ -228,14 +250,11 @@ result_of<actor> node::start_catalog(const in_catalog::options& cfg,
   };
   host.forget = [self = impl_, on_drop = cfg.on_drop](group_id group,
                                                       bool keeps_data) {
-    std::lock_guard guard{self->mutex};
-    if (on_drop && !self->has_ended && !keeps_data)
+    if (on_drop && !keeps_data)
       on_drop(group);
-    self->groups.erase(group);
-    self->handles.erase(group);
-    if (!keeps_data)
-      self->stored_groups.erase(group);
+    self->forget(group, keeps_data);
   };
+  host.enter = [self = impl_] { return self->enter_application(); };
   return in_catalog::spawn_catalog_actor(impl_->sys, placement::detached, *own,
                                          host);
 }

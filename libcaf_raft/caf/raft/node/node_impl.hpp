@@ -46,7 +46,7 @@ struct node::impl {
   logger say;
   std::string address{};
   /// Guards the members below, which the actor of the catalog uses, too. Recursive, since
-  /// functions of the application run under it, and may call the node.
+  /// the factory of `spawn_group` runs under it, and may call the node.
   std::recursive_mutex mutex{};
   /// Whether the `node` is destroyed or stopped.
   bool has_ended = false;
@@ -63,6 +63,8 @@ struct node::impl {
   /// Counts down when all state machines are destroyed, and when the ports and
   /// the data directory are closed: another node may open them then.
   std::shared_ptr<countdown> closed = std::make_shared<countdown>();
+  /// Counts what the catalog holds of `in_catalog::host::enter`.
+  std::shared_ptr<countdown> calls = std::make_shared<countdown>();
   std::shared_ptr<foreign_members> foreign
     = std::make_shared<foreign_members>();
   std::shared_ptr<shown_certificates> certificates
@@ -80,6 +82,10 @@ struct node::impl {
   result_of<done> check_group_id(group_id group, bool is_in_catalog) const;
 
   void warn_of_large_commands(size_t max_bytes, group_id group) const;
+
+  /// For `in_catalog::host`.
+  void forget(group_id group, bool keeps_data);
+  std::shared_ptr<void> enter_application();
 
   /// Wraps an object so that `closed` counts down when its last user releases it.
   template <class T>
