@@ -89,6 +89,12 @@ void replayed_store::apply_operation(const raft::entry& x) {
 }
 
 void replayed_store::begin_anew(version_t revision, bool keeps_revisions) {
+  // They may have been revoked since, or still be in use at the original.
+  state().users.end_all_sessions();
+  begin_at(revision, keeps_revisions);
+}
+
+void replayed_store::begin_at(version_t revision, bool keeps_revisions) {
   auto& now = *content_->state();
   now.history.compact(revision);
   content_->collect_garbage(SIZE_MAX);
@@ -112,7 +118,7 @@ void replayed_store::move_beginning(version_t revision) {
   // Either all keys were last written just before the first revision, or none was.
   auto before = state().history.bounds().newest - 1;
   const auto* key = state().live().from("").get();
-  begin_anew(revision, key == nullptr || key->newest->modified() != before);
+  begin_at(revision, key == nullptr || key->newest->modified() != before);
 }
 
 uint64_t replayed_store::digest(uint64_t seed) {

@@ -26,7 +26,7 @@ public:
   raft::result_of<raft::done> apply(const raft::entry& x);
 
   /// Turns the state into the first one of a new cluster, in version 2, without member
-  /// records of members. `revision` becomes the newest revision, and the history begins
+  /// records and sessions. `revision` becomes the newest revision, and the history begins
   /// there. Each key was last written just before it, and keeps its `created`, by which
   /// etcd's locks are ordered. So all earlier `If-Match` fail, and watches from earlier
   /// revisions are told that these are compacted.
@@ -60,6 +60,7 @@ public:
   }
 
 private:
+  void begin_at(version_t revision, bool keeps_revisions);
   void apply_operation(const raft::entry& x);
 
   std::set<raft::entry_id> skipped_;

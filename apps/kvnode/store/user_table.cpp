@@ -228,6 +228,12 @@ void user_table::end_sessions(user& of) {
   of.sessions.clear();
 }
 
+void user_table::end_all_sessions() {
+  std::lock_guard guard{mutex_};
+  for (auto& [name, x] : users_)
+    end_sessions(x);
+}
+
 // -- contents -----------------------------------------------------------------
 
 void user_table::describe(

@@ -45,6 +45,8 @@ public:
 
   store_error apply(const user_change& x, raft::index_t entry);
 
+  void end_all_sessions();
+
   /// Gives changes that make an equal table of an empty one.
   void describe(
     const std::function<void(const user_change&, raft::index_t)>& each) const;

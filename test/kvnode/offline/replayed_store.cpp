@@ -47,6 +47,21 @@ TEST_CASE("a replay stops where a member would") {
   CHECK(result.error().text.starts_with("cannot apply entry 7@1"));
 }
 
+TEST_CASE("a new beginning keeps the users, but ends their sessions") {
+  using enum user_change::op_t;
+  replayed_store replay;
+  auto& users = replay.state().users;
+  for (auto& x : std::vector<user_change>{{add_user, "root"},
+                                          {grant_role, "root", "root"},
+                                          {enable},
+                                          {log_in, "root", "hash", {}, 100}})
+    REQUIRE(users.apply(x, index_t{1}) == store_error::none);
+  REQUIRE(users.find_session("hash", 1, 0));
+  replay.begin_anew(version_t{1000});
+  CHECK(users.find_user("root"));
+  CHECK(!users.find_session("hash", 1, 0));
+}
+
 TEST_CASE("a new beginning keeps keys and leases, but no revision") {
   store_fixture old;
   old.ask(grant_lease{7, 60});
