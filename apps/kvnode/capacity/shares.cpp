@@ -75,6 +75,12 @@ bool adds_no_data(raft::bytes_view command) {
   auto& request = std::get<store_request>(*any);
   if (auto* parts = std::get_if<transaction>(&request))
     return !has_puts(*parts);
+  // A user who cannot log in can delete nothing. Access must be revocable, too.
+  if (auto* x = std::get_if<user_change>(&request))
+    return x->op != user_change::op_t::add_user
+           && x->op != user_change::op_t::add_role
+           && x->op != user_change::op_t::grant_role
+           && x->op != user_change::op_t::grant_range;
   return std::holds_alternative<revoke_lease>(request)
          || std::holds_alternative<expire_lease>(request)
          || std::holds_alternative<renew_lease>(request)

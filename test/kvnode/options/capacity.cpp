@@ -128,12 +128,15 @@ TEST_CASE("only a small machine changes the other settings") {
 TEST_CASE("commands without puts and grants add no data") {
   transaction deletes{.success = {delete_keys{{"a", "z"}}}};
   transaction puts{.failure = {put_key{"a"}}};
-  for (auto& x : std::vector<store_request>{deletes, revoke_lease{},
-                                            expire_lease{}, renew_lease{},
-                                            compact_history{}, member_record{}})
+  for (auto& x : std::vector<store_request>{
+         deletes, revoke_lease{}, expire_lease{}, renew_lease{},
+         compact_history{}, member_record{},
+         user_change{user_change::op_t::log_in},
+         user_change{user_change::op_t::delete_user}})
     CHECK(adds_no_data(encode_request(x)));
   for (auto& x : std::vector<store_request>{
-         puts, transaction{.success = {deletes, puts}}, grant_lease{}})
+         puts, transaction{.success = {deletes, puts}}, grant_lease{},
+         user_change{user_change::op_t::add_user}})
     CHECK_FALSE(adds_no_data(encode_request(x)));
   CHECK(adds_no_data(encode(command{.op = command::op_t::del, .key = "a"})));
   CHECK_FALSE(adds_no_data(encode(command{.key = "a"})));
