@@ -7,6 +7,7 @@
 #include "caf/raft/offline/stored_codec.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
+#include "caf/raft/support/tcp_socket.hpp"
 
 #include <fmt/format.h>
 
@@ -49,6 +50,13 @@ open_certificate(const node_settings& cfg, const logger& say) {
     return failure{errc::invalid_argument, text};
   say.warning(text);
   return found;
+}
+
+/// A list may have a name where the cluster has a number.
+void add_numeric_addresses(std::vector<std::string>& to) {
+  for (size_t i = 0, count = to.size(); i < count; ++i)
+    if (auto found = look_up_address(to[i]))
+      to.insert(to.end(), found->begin(), found->end());
 }
 
 void warn_of_wildcards(const node_settings& cfg, const logger& say) {
@@ -166,6 +174,7 @@ result_of<std::unique_ptr<node>> node::start(actor_system& sys,
 }
 
 result_of<done> node::impl::start() {
+  add_numeric_addresses(cfg.other_members);
   auto certificate = open_certificate(cfg, say);
   if (!certificate)
     return certificate.error();
