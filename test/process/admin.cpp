@@ -495,3 +495,29 @@ TEST_CASE("kvctl shows a catalog, saves it, and restores a group") {
        {"move?name=b", "mend?name=a%20b", "recover?name=a%20b&yes"})
     CHECK(client.post(std::string{"/catalog/"} + route, "").status == 409);
 }
+
+TEST_CASE("a restore may take longer than other requests") {
+  std::atomic<uint16_t> port = 0;
+  std::promise<void> gate;
+  application x;
+  // Waits until the server has given up a request that began later.
+  auto make = [&](const raft::in_catalog::group_info&) {
+    if (auto to = port.exchange(0)) {
+      CHECK(http_client{to, 30s}.get("/wait").status >= 503);
+      gate.set_value();
+    }
+    return counter{};
+  };
+  auto wait = [&](const admin::application_request&) {
+    gate.get_future().wait();
+    return admin::text_answer("late");
+  };
+  auto catalog = *x.nodes[0]->spawn_catalog<counter>({x.timing, x.timing},
+                                                     make);
+  auto client = x.serve({.routes = {{.path = "/wait", .handle = wait}}});
+  REQUIRE(raft::ask(catalog, raft::in_catalog::create{"a"}));
+  x.kvctl({"catalog", "backup", "saved"});
+  port = client.port();
+  CHECK(contains(x.kvctl({"catalog", "restore", "saved", "--replace"}),
+                 "restored: 1"));
+}

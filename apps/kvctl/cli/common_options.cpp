@@ -87,6 +87,7 @@ options options_in(const arguments& args, std::string_view usual_endpoints) {
   auto timeout = args.text("--timeout");
   if (!timeout.empty())
     result.timeout = parse_timeout(timeout);
+  result.is_timeout_given = !timeout.empty();
   result.timeout_lacks_unit = kvnode::parse_number(timeout).has_value();
   result.json = is_json(args.text("--output", "text")) || args.is_set("--json");
   result.tls = {args.text("--tls-ca"), args.text("--tls-cert"),

@@ -149,8 +149,10 @@ call_result call(const request& asked, const options& opts,
     if (auto reason = pass_over(next->endpoint, probed)) {
       result.answer = std::move(*reason);
     } else {
-      result.answer = env.send(
-        to, asked, shortened(next->limits, opts.timeout - since(start, env)));
+      auto limits = shortened(next->limits, opts.timeout - since(start, env));
+      if (asked.loads_state && !opts.is_timeout_given)
+        limits.silence = limits.total = std::chrono::minutes(10);
+      result.answer = env.send(to, asked, limits);
       probed.clear();
     }
     result.endpoint = next->endpoint;

@@ -14,6 +14,7 @@ struct options {
   /// At least one.
   std::vector<endpoint> endpoints;
   std::chrono::milliseconds timeout{10'000};
+  bool is_timeout_given = false;
   /// Whether `timeout` was given without a unit.
   bool timeout_lacks_unit = false;
   bool json = false;

@@ -63,7 +63,8 @@ action catalog_change(const std::string& route, effect_t effect,
   request asked{.method = "POST",
                 .target = "/_api/catalog/" + route,
                 .effect = effect,
-                .check_with = "kvctl catalog"};
+                .check_with = "kvctl catalog",
+                .loads_state = route.starts_with("recover")};
   return {[=](const options& opts, const environment& env) {
             auto sent = call(asked, opts, env);
             if (sent.end.code == outcome::done) {

@@ -97,7 +97,8 @@ command_result restore_groups(const std::string& path,
   request asked{.method = "POST",
                 .target = "/_api/catalog/restore",
                 .effect = effect_t::each,
-                .check_with = "kvctl groups"};
+                .check_with = "kvctl groups",
+                .loads_state = true};
   if (wanted.replace)
     add_query(asked, "replace");
   auto code = outcome::invalid;

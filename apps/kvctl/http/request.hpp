@@ -42,6 +42,8 @@ struct request {
   std::function<bool(std::string_view)> listen = {};
   /// A stream that is silent for this long is broken. A watch has an event every few seconds.
   std::chrono::seconds max_silence{15};
+  /// Its answer may take minutes, unless the user has set a timeout.
+  bool loads_state = false;
 };
 
 /// Appends to the query string.

@@ -13,6 +13,7 @@
 #include <prometheus/check_names.h>
 
 #include <algorithm>
+#include <atomic>
 #include <exception>
 #include <set>
 #include <utility>
@@ -42,8 +43,57 @@ http_answer answer_of(const application_route& route,
   }
 }
 
+/// Shared by a call and the thread that runs its route.
+struct route_exchange {
+  application_request request;
+  http_answer answer{};
+  std::atomic<bool> has_answer = false;
+};
+
+/// Waits for a change for as long as the client does, beyond the server's time limit.
+class patient_call : public call {
+public:
+  patient_call(call_channel& to, ask_work work,
+               std::shared_ptr<route_exchange> result)
+    : to_(to),
+      work_(std::move(work)),
+      result_(std::move(result)) {
+    // nop
+  }
+
+  void on_message(std::string_view) override {
+    to_.ask(std::move(work_), [this](const outcome& x) {
+      if (x.code == errc::none || x.code == errc::outcome_unknown)
+        on_alarm();
+      else
+        fail(x.code);
+    });
+  }
+
+  void on_alarm() override {
+    if (result_->has_answer)
+      to_.answer(result_->answer);
+    else
+      to_.set_alarm(std::chrono::milliseconds(100));
+  }
+
+  void on_stop() override {
+    fail(errc::outcome_unknown);
+  }
+
+private:
+  void fail(errc code) {
+    to_.answer(failure_answer(code, request_effect::changes));
+  }
+
+  call_channel& to_;
+  ask_work work_;
+  std::shared_ptr<route_exchange> result_;
+};
+
 plan plan_for(const application_route& route, const routed_request& x,
-              const running_groups& groups, const logger& say) {
+              const running_groups& groups, const logger& say,
+              bool is_patient = false) {
   auto rest = percent_decoded(x.rest);
   if (!rest)
     return bad_request(bad_encoding);
@@ -56,17 +106,18 @@ plan plan_for(const application_route& route, const routed_request& x,
   // The route may be about the node, so it is not refused.
   if (effect == request_effect::changes && is_ambiguous(x, groups))
     group.reset();
-  struct exchange {
-    application_request request;
-    http_answer answer{};
+  auto work = std::make_shared<route_exchange>();
+  work->request = {x.request.method,
+                   std::move(*rest),
+                   x.query,
+                   std::string{x.request.body},
+                   x.token != nullptr ? x.token->name : "",
+                   group ? group->id : group_id{}};
+  auto run = [&route, work, say] {
+    work->answer = answer_of(route, work->request, say);
+    work->has_answer = true;
   };
-  auto work = std::make_shared<exchange>(exchange{
-    {x.request.method, std::move(*rest), x.query, std::string{x.request.body},
-     x.token != nullptr ? x.token->name : "", group ? group->id : group_id{}}});
-  auto result = plan_read([&route, work, effect, say](call_channel& to) {
-    auto run = [&route, work, say] {
-      work->answer = answer_of(route, work->request, say);
-    };
+  auto result = plan_read([run, work, effect](call_channel& to) {
     to.ask(ask_work{run, true}, [&to, work, effect](const outcome& y) {
       if (y.code == errc::none)
         to.answer(work->answer);
@@ -74,6 +125,10 @@ plan plan_for(const application_route& route, const routed_request& x,
         to.answer(failure_answer(y.code, effect));
     });
   });
+  if (is_patient)
+    result.open = [run, work](call_channel& to) {
+      return std::make_unique<patient_call>(to, ask_work{run, true}, work);
+    };
   result.may_write = effect == request_effect::changes;
   result.runs_alone = result.may_write;
   result.may_be_large = true;
@@ -177,7 +232,8 @@ void add_catalog_routes(route_rows& to, const groups_ptr& groups,
     auto x = std::make_shared<application_route>(std::move(route));
     to.push_back({x->path, x->methods, x->roles,
                   [x, groups, say](const routed_request& y) {
-                    auto result = plan_for(*x, y, *groups, say);
+                    // A restore or recovery takes as long as its state needs to load.
+                    auto result = plan_for(*x, y, *groups, say, true);
                     result.audit
                       = audit_action("POST " + std::string{y.request.target});
                     return result;
