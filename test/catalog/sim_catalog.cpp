@@ -984,6 +984,20 @@ TEST_CASE("a state that cannot be loaded replaces no group") {
                                {.replace = true}),
                 errc::rejected, "cannot load");
   CHECK(*it.use(2, "a", total{}) == 2);
+  it.sim.run_for(3s);
+  CHECK(it.all.dropped_members() == 1);
+}
+
+TEST_CASE_FIXTURE(with_group,
+                  "a snapshot that a backup finds damaged is replaced") {
+  scratch_directory home;
+  auto path = home.path + "/backup";
+  all.save(server_id{1}, path).value();
+  sim.disk(server_id{1}).snapshots().damage(id);
+  std::ignore = all.save(server_id{1}, path);
+  sim.run_for(3s);
+  CHECK(!sim.disk(server_id{1}).snapshots().has_damage(id));
+  CHECK(all.save(server_id{1}, path)->at(0).problem == "");
 }
 
 TEST_CASE_FIXTURE(

@@ -210,11 +210,12 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
   } else if (tries_all) {
     evidence = evidence_at(health, *own, copy->kept.last);
   }
-  end_trial();
   if (ok)
     ok = co_await check_unchanged(x, own->last_index);
   if (ok)
     ok = co_await publish();
+  if (!ok)
+    co_await give_up(ok.error());
   is_busy_ = false;
   if (!ok)
     co_return ok.error();

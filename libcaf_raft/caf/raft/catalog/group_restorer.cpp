@@ -86,13 +86,29 @@ task<result_of<bool>> group_restorer::take(in_backup::part x, bool replace) {
   auto is_last = x.number + 1 == x.group.state.parts();
   if (ok)
     ok = co_await store(std::move(x));
-  if (ok && is_last)
+  if (ok && is_last) {
     ok = co_await publish();
+    // After other failures, the client may repeat the record.
+    if (!ok && ok.error().code == errc::rejected)
+      next_.head = nullptr;
+  }
+  if (ok)
+    co_return true;
   if (!next_.head)
-    end_trial();
-  if (!ok)
-    co_return ok.error();
-  co_return true;
+    co_await give_up(ok.error());
+  co_return ok.error();
+}
+
+/// Frees what was stored. Only the next reservation makes that safe: until then, a command
+/// that publishes the group may still be on its way.
+task<> group_restorer::give_up(failure why) {
+  if (!next_.command.id)
+    co_return;
+  end_trial();
+  next_ = {};
+  next_.problem = std::move(why);
+  reserve_id command{catalog_.me()};
+  std::ignore = co_await catalog_.commit(command);
 }
 
 /// The state is stored under a new id, and one command then gives it the name. So a crash
@@ -168,7 +184,7 @@ task<result_of<done>> group_restorer::store(in_backup::part x) {
   if (is_begun && catalog_.state.at(x.group.name).id == id)
     co_return done{};
   if (!is_begun || catalog_.state.node_at(catalog_.me()).reserved != id)
-    co_return failure{errc::rejected, "the restore was interrupted. Repeat it"};
+    co_return next_.problem;
   auto in_use = members_.hold(id);
   auto& snapshotter = catalog_.node.actors.snapshotter;
   if (x.number > next_.stored)
@@ -185,8 +201,8 @@ task<result_of<done>> group_restorer::store(in_backup::part x) {
     auto result = co_await reply.get();
     if (!result || result->code != errc::none) {
       next_.head = nullptr;
-      co_return failure{errc::no_space,
-                        "the state cannot be stored; the node's log says why"};
+      co_return failure{errc::no_space, "the state cannot be stored: check the "
+                                        "disk space and the log of this node"};
     }
     auto loaded = co_await try_part(chunk, is_last);
     if (!loaded)

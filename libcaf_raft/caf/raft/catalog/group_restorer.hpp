@@ -35,6 +35,8 @@ private:
     /// The number of parts that are on the disk.
     uint64_t stored = 0;
     std::shared_ptr<trial_load> trial{};
+    /// The answer to records that do not continue it.
+    failure problem{errc::rejected, "the restore was interrupted. Repeat it"};
   };
 
   task<result_of<bool>> take(in_backup::part x, bool replace);
@@ -43,6 +45,7 @@ private:
   task<result_of<done>> store(in_backup::part x);
   task<result_of<done>> try_part(chunk_ptr chunk, bool is_last);
   void end_trial();
+  task<> give_up(failure why);
   task<> begin_log();
   task<result_of<done>> publish();
   task<result_of<done>> check_minority(record x);

@@ -84,6 +84,11 @@ private:
     auto error = thrown_by([&] { result = replay_best(group); });
     if (!error)
       return result;
+    // The copies may be fine, so the group must not be called lost.
+    if (has_met_used_machine_)
+      throw std::runtime_error{
+        "the factory has returned a state machine that has data. Give it an "
+        "empty directory for its files, and salvage again"};
     ++lost_;
     group.problem = *error;
     text_ += fmt::format("Lost: {:?}.\n", *error);
@@ -172,6 +177,8 @@ private:
     // A machine with a disk of its own has kept what the last attempt has applied.
     if (is_repeated && machine->applied_index())
       machine = make_({group.name, group_id{spare_id_--}, {owner.id}});
+    has_met_used_machine_ = has_met_used_machine_
+                            || (!is_repeated && machine->applied_index());
     offline::check_stored_types(directories_[from.position], group.id,
                                 *machine);
     return offline::parts_of(
@@ -208,6 +215,7 @@ private:
   in_catalog::table catalog_;
   std::string text_;
   bool has_whole_catalog_ = false;
+  bool has_met_used_machine_ = false;
   size_t whole_ = 0;
   size_t lost_ = 0;
   /// An id that no group has.

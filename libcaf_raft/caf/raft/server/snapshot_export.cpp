@@ -50,6 +50,8 @@ public:
         part->chunk = **found->chunk;
       else
         part = found ? found->chunk.error() : found.error();
+      if (!part && part.error().cause == failure_cause::damage)
+        post_self(self, damage_found{part.error()});
     }
     answer_.code = part ? errc::none : part.error().code;
     if (part)
