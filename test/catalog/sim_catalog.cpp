@@ -1007,8 +1007,16 @@ TEST_CASE_FIXTURE(
   restart(server_id{1});
   all.block_factory(server_id{1});
   sim.at(sim.now() + 40s, [this] { all.block_factory(server_id{1}, false); });
-  CHECK(!call(1, in_catalog::get_overview{})->problems.empty());
-  CHECK(*use(1, "b", add{}) == 2);
+  SUBCASE("for the overview") {
+    CHECK(!call(1, in_catalog::get_overview{})->problems.empty());
+  }
+  SUBCASE("for a group that has no other member") {
+    CHECK(*use(1, "b", add{}) == 2);
+  }
+  SUBCASE("for a backup") {
+    scratch_directory home;
+    CHECK(all.save(server_id{1}, home.path + "/backup")->at(1).problem == "");
+  }
 }
 
 TEST_CASE("a halted group is recovered up to the entry that has halted it") {

@@ -101,6 +101,17 @@ TEST_CASE_FIXTURE(fixture, "no space is reserved beyond max_log_bytes") {
   }
 }
 
+TEST_CASE_FIXTURE(
+  fixture, "a restart keeps the reserve although max_log_bytes has shrunk") {
+  settings.reserve_bytes = 8 * MiB;
+  settings.journal_bytes = MiB;
+  reclaim_space(*open_store(settings));
+  settings.max_log_bytes = [] { return uint64_t{1}; };
+  auto store = open_store(settings);
+  reclaim_space(*store);
+  CHECK(store->free_space() > 3 * MiB);
+}
+
 TEST_CASE_FIXTURE(fixture, "a thousand groups leave space for commands") {
   settings.reserve_bytes = 8 * MiB;
   auto store = open_store(settings);

@@ -23,6 +23,11 @@ public:
     snapshot_request wanted{.at_least = index_t{}};
     for (; !wanted.of || wanted.number < wanted.of->parts(); ++wanted.number) {
       auto part = co_await fetch_snapshot_part(self, from, wanted);
+      if (!part && part.error().code == errc::storage_failed)
+        co_return failure{errc::rejected,
+                          "the snapshot at this node cannot be read; its log "
+                          "says why. The member replaces a damaged snapshot by "
+                          "itself, so repeat the command"};
       if (!part)
         co_return part.error();
       if (!part->of)

@@ -2,6 +2,7 @@
 
 #include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/cluster/patience.hpp"
+#include "caf/raft/core/quorum.hpp"
 #include "caf/raft/entry_ids.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/remote/remote_gateway.hpp"
@@ -200,8 +201,12 @@ bool local_members::has_to_wait(group_id id, until enough) const {
     return false;
   if (enough == until::started || !all_.at(id).is_reported)
     return true;
-  return enough == until::dispensable
-         && !judge_group(catalog_.state, *x).can_heal()
+  // The copy may not have the report yet, and still count this member.
+  auto health = judge_group(catalog_.state, *x);
+  auto works = [&](server_id other) {
+    return other != catalog_.me() && health.is(other, member_state::works);
+  };
+  return enough == until::dispensable && !core::is_quorum(x->members, works)
          && catalog_.application.blocked_for() < longest_call;
 }
 

@@ -125,7 +125,8 @@ std::string founding::other_state() const {
     return name
            + " was restored from another backup than this member. Stop the "
              "members with the unwanted one, move their data directories "
-             "aside, and restore the same backup for all";
+             "aside, and restore the same backup for all, with the same "
+             "release";
   }
   if (!restored_strangers_.empty()
       && (!state() || cfg_.may_begin_alone || quorum() == 1))

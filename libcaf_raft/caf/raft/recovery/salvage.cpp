@@ -82,13 +82,13 @@ private:
                                 : fmt::format("Group {:?}: ", group.name);
     std::vector<part> result;
     auto error = thrown_by([&] { result = replay_best(group); });
-    if (!error)
-      return result;
-    // The copies may be fine, so the group must not be called lost.
+    // The best copy may be fine, so it must be neither called lost nor passed over.
     if (has_met_used_machine_)
       throw std::runtime_error{
         "the factory has returned a state machine that has data. Give it an "
         "empty directory for its files, and salvage again"};
+    if (!error)
+      return result;
     ++lost_;
     group.problem = *error;
     text_ += fmt::format("Lost: {:?}.\n", *error);

@@ -452,6 +452,8 @@ bool lmdb_store::reclaim_space() {
   // free pages from being reused.
   env_.check_readers();
   auto most = settings_.max_log_bytes ? settings_.max_log_bytes() : UINT64_MAX;
+  // The limit is only for growth. After a restart, the former reserve has to be taken again.
+  most = std::max<uint64_t>(most, data_.size());
   auto left = without(std::min(limit_, most), pages_.used() + reserved());
   return left == 0 || !reserve(std::min<uint64_t>(reserve_step, left))
          || reserved() >= wanted;
