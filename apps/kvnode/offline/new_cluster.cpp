@@ -14,7 +14,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <filesystem>
 #include <random>
 #include <stdexcept>
 
@@ -164,12 +163,7 @@ raft::result_of<new_cluster> create_cluster(replayed_store& from,
     id = id_for_restored(from, first->index,
                          cfg.restored_from.value + source.newest.value
                            + member.time_per_entry.count());
-    if (std::filesystem::create_directories(cfg.data_dir))
-      std::filesystem::permissions(cfg.data_dir,
-                                   std::filesystem::perms::owner_all);
-    mark_as_restored(cfg.data_dir, id, cfg.on_every_member);
-    // The note would keep the directory from counting as empty.
-    member.sets_aside = true;
+    mark_as_restored(member, id, cfg.on_every_member);
   }
   auto made = is_offer ? found_cluster_as(id, member, groups)
                        : found_cluster(member, groups);

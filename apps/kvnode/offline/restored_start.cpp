@@ -51,6 +51,11 @@ std::string note_in(const std::string& data_dir) {
   return fmt::format("{}/{}", data_dir, restore_note_name);
 }
 
+/// It moves with the log, so a member that has a cluster has none.
+std::string mark_in(const std::string& data_dir) {
+  return data_dir + "/log/needs-note";
+}
+
 std::string state_folder_in(const std::string& data_dir) {
   return data_dir + "/restored-state";
 }
@@ -69,7 +74,8 @@ void save_note(const std::string& data_dir, const restore_note& x) {
 std::optional<restore_note> load_note(const std::string& data_dir) {
   auto path = note_in(data_dir);
   std::error_code ignored;
-  auto has_state = std::filesystem::exists(state_folder_in(data_dir), ignored);
+  auto has_state = std::filesystem::exists(state_folder_in(data_dir), ignored)
+                   || std::filesystem::exists(mark_in(data_dir), ignored);
   if (!has_state && !std::filesystem::exists(path, ignored))
     return std::nullopt;
   restore_note x;
@@ -198,9 +204,20 @@ raft::restored_state open_restored(const raft::node_settings& cfg,
 
 } // namespace
 
-void mark_as_restored(const std::string& data_dir, raft::cluster_id cluster,
-                      bool needs_majority) {
-  save_note(data_dir, {std::string{waits}, cluster, {}, needs_majority});
+void mark_as_restored(raft::offline::first_member& member,
+                      raft::cluster_id cluster, bool needs_majority) {
+  // The note of a restore that has failed would keep the directory from counting as empty.
+  member.sets_aside = true;
+  member.on_locked = [=, data_dir = member.data_dir] {
+    // A member, or another restore, may have used it while the source was being read.
+    if (std::filesystem::exists(data_dir + "/log")
+        || std::filesystem::exists(state_folder_in(data_dir)))
+      throw std::runtime_error{"it is not empty"};
+    save_note(data_dir, {std::string{waits}, cluster, {}, needs_majority});
+  };
+  member.on_written = [](const std::string& folder) {
+    write_for_member(mark_in(folder), "");
+  };
 }
 
 void forget_restore(const std::string& data_dir) {

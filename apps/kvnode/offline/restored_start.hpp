@@ -7,6 +7,7 @@
 
 #include <caf/raft/log.hpp>
 #include <caf/raft/node_settings.hpp>
+#include <caf/raft/offline/found_cluster.hpp>
 
 #include <optional>
 #include <string>
@@ -19,12 +20,12 @@ namespace raft = caf::raft;
 /// The name of the note in the data directory.
 inline constexpr std::string_view restore_note_name = "restored";
 
-/// Writes the note. Call it before the data is written, so that no member starts with
-/// that alone.
+/// Makes `found_cluster` write the note, and a mark that stays with the data. So no member
+/// starts with that data alone.
 /// @param cluster        From `raft::restored_cluster_id`.
 /// @param needs_majority Whether the other members are restored, too.
-void mark_as_restored(const std::string& data_dir, raft::cluster_id cluster,
-                      bool needs_majority);
+void mark_as_restored(raft::offline::first_member& member,
+                      raft::cluster_id cluster, bool needs_majority);
 
 /// Takes that back, since the directory has another cluster now.
 void forget_restore(const std::string& data_dir);

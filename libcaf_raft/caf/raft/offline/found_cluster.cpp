@@ -112,11 +112,15 @@ found_cluster_as(cluster_id id, const first_member& cfg,
           && name != storage::unfinished_cluster
           && !name.starts_with(storage::before_recovery.prefix))
         return failure{errc::invalid_argument, "it is not empty"};
+    if (cfg.on_locked)
+      cfg.on_locked();
     // The folder stays, so that no member starts here meanwhile.
     create_directory(unfinished);
     for (auto& x : directory_iterator{unfinished})
       remove_all(x);
     write_directory(unfinished, cfg, result, groups);
+    if (cfg.on_written)
+      cfg.on_written(unfinished);
     give_to_owner_of(directory, unfinished);
     result.set_aside = storage::install_unfinished_cluster(directory);
     locked.make_durable();

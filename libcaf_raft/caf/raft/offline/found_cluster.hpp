@@ -10,6 +10,7 @@
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -34,9 +35,14 @@ struct first_member {
   /// The first index counts these times since 2020. No former cluster may have added
   /// more than one entry in each, on average.
   timespan time_per_entry = std::chrono::microseconds{1};
+  /// For files of the program's own. Both run while the directory is locked, and may throw
+  /// to refuse. This one comes before anything is written.
+  std::function<void()> on_locked{};
+  /// Gets the folder with the new data, before that takes its place.
+  std::function<void(const std::string&)> on_written{};
 
   CAF_RAFT_ALL_MEMBERS(data_dir, id, members, known, now, sets_aside,
-                       time_per_entry)
+                       time_per_entry, on_locked, on_written)
 };
 
 struct founded_cluster {
