@@ -12,6 +12,7 @@
 #include "caf/raft/node/repair.hpp"
 #include "caf/raft/recovery.hpp"
 #include "caf/raft/remote_catalog.hpp"
+#include "caf/raft/running_groups.hpp"
 #include "caf/raft/support/countdown.hpp"
 
 #include <doctest/doctest.h>
@@ -497,6 +498,21 @@ TEST_CASE_FIXTURE(
   CHECK(!nodes[1]->stop(1s));
   released.set_value();
   CHECK(nodes[1]->stop(60s));
+}
+
+TEST_CASE_FIXTURE(cluster,
+                  "a removed node stops its members, and shows no plan") {
+  start({1, 2, 3});
+  auto id = until_done(at[1], in_catalog::create{"a"}).id;
+  REQUIRE(count(3, "a", 1) == 1);
+  auto running = nodes[3]->groups();
+  REQUIRE(running->find(id));
+  std::ignore = ask(at[1], change{change_kind::remove, {{server_id{3}, {}}}});
+  CHECK(eventually([&] {
+    return ask(at[1], in_catalog::list{}) && !running->find(id)
+           && !running->overview();
+  }));
+  CHECK(count(1, "a", 1) == 2);
 }
 
 TEST_CASE("a snapshot that blocks a shared thread is reported, and spares the "

@@ -189,8 +189,8 @@ plan overview_route(const groups_ptr& of, const routed_request& x) {
   if (!known)
     return failure_answer(
       errc::no_leader, request_effect::reads,
-      "this node has no plan: the catalog has no "
-      "majority, or this node is starting or cannot follow it");
+      "this node has no plan: the catalog has no majority, or this node is "
+      "starting, was removed or cannot follow it");
   return json_answer(dump(overview_json(*known, *limit)));
 }
 

@@ -152,7 +152,7 @@ public:
 
   void on(const as_client::feed_ended&) {
     anon_send_exit(router_, exit_reason::user_shutdown);
-    self->quit();
+    finish();
   }
 
   // -- from members and handles -----------------------------------------------
@@ -184,6 +184,17 @@ private:
       placement_.run();
     co_await members_.await_starts(until::started);
     node.running->set_starting(false);
+  }
+
+  /// A node that was removed hears no more of the catalog. Its members would go on serving
+  /// groups that may have been replaced.
+  task<> finish() {
+    // A node that stops ends its members itself.
+    auto is_removed = node.enter() != nullptr;
+    if (is_removed)
+      co_await members_.stop_all();
+    node.running->set_overview(nullptr);
+    self->quit();
   }
 
   task<result_of<overview>> overview_after_start() {

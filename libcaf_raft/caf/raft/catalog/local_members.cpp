@@ -56,6 +56,12 @@ local_members::local_members(catalog_copy& catalog)
 // -- following the catalog ----------------------------------------------------
 
 void local_members::follow(group_id id, const std::string& name) {
+  if (is_stopped_) {
+    if (auto* own = find(id))
+      post(self, own->member,
+           stop_group{catalog_.node.cfg.groups.election_timeout, {}});
+    return;
+  }
   auto& state = catalog_.state;
   auto me = catalog_.me();
   auto* x = listed(id, name);
@@ -96,6 +102,12 @@ void local_members::follow_all() {
     names[x.id] = name;
   for (auto& [id, name] : names)
     follow(id, name);
+}
+
+task<> local_members::stop_all() {
+  is_stopped_ = true;
+  follow_all();
+  return await_starts(until::started);
 }
 
 /// A name may pass to another group, whereas an id is never used again.

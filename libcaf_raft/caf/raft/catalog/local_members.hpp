@@ -34,6 +34,9 @@ public:
   /// The same for all groups, when the copy was replaced.
   void follow_all();
 
+  /// Stops all members for good, and keeps their data. Ends when none is starting.
+  task<> stop_all();
+
   /// Returns the handles of a group that the catalog lists.
   const open_groups::group& handles_of(const record& x);
 
@@ -121,6 +124,7 @@ private:
   open_groups handles_;
   std::map<group_id, local_group> all_;
   std::vector<weak_actor_ptr> watchers_;
+  bool is_stopped_ = false;
 };
 
 } // namespace caf::raft::in_catalog

@@ -104,6 +104,12 @@ struct sim_catalog::process : std::enable_shared_from_this<process> {
       if (node)
         node->members.erase(group);
     };
+    host.enter = [alive = weak_from_this()] {
+      auto node = alive.lock();
+      return node && !node->sim.is_shutting_down(node->id)
+               ? std::make_shared<done>()
+               : nullptr;
+    };
     catalog = in_catalog::spawn_catalog_actor(
       sys, placement::scheduled, typed_group<in_catalog::table>(own), host);
     post_from_outside(actor_cast<in_catalog::node_handle>(catalog),
