@@ -9,6 +9,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -199,6 +200,13 @@ void open_file::write(raft::bytes_view from) {
 void open_file::flush() {
   if (::fsync(fd_) != 0)
     fail("flush");
+}
+
+bool open_file::is_in_place() const {
+  struct stat own = {};
+  struct stat named = {};
+  return ::fstat(fd_, &own) == 0 && ::stat(path_.c_str(), &named) == 0
+         && own.st_dev == named.st_dev && own.st_ino == named.st_ino;
 }
 
 bool open_file::try_lock() {

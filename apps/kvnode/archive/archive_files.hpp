@@ -68,6 +68,9 @@ public:
   /// @returns False if another object has the lock.
   bool try_lock();
 
+  /// Returns whether its path still leads to this file, and not to a copy.
+  bool is_in_place() const;
+
   const std::filesystem::path& path() const {
     return path_;
   }

@@ -221,8 +221,9 @@ void writer::close_segment() {
 
 void writer::tidy(raft::wall_time now) {
   tidyings_.last = now;
-  if (!exists(lock_->path()) || (segment_ && !exists(segment_->path())))
-    throw std::runtime_error{"files in " + path_.string() + " were removed"};
+  if (!lock_->is_in_place() || (segment_ && !segment_->is_in_place()))
+    throw std::runtime_error{"files in " + path_.string()
+                             + " were removed or replaced"};
   files_ = list(path_);
   if (auto xs = expired_files(files_, cfg_.kept, now); !xs.empty()) {
     for (auto& x : xs)

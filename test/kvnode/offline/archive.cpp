@@ -361,6 +361,20 @@ TEST_CASE_FIXTURE(archived_member, "an archive begins again after a failure") {
   CHECK(keys_at() == "abcdef");
 }
 
+TEST_CASE_FIXTURE(archived_member,
+                  "an archive goes on in a copy of its files") {
+  put_each("a");
+  auto segment = files().segments.at(0).path;
+  auto other = segment.parent_path() / "copy";
+  fs::copy_file(segment, other);
+  fs::rename(other, segment);
+  for (const auto* key : {"b", "c"}) {
+    now += 3s;
+    put_each(key);
+  }
+  CHECK(keys_at() == "abc");
+}
+
 TEST_CASE("an archive stays within its size") {
   archived_member x{{.bytes = 8000}};
   for (int i = 0; i < 300; ++i) {
