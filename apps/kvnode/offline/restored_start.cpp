@@ -37,6 +37,8 @@ constexpr std::string_view offers = "offers";
 constexpr std::string_view joins = "joins";
 /// Only 0.3.0 writes this: the data is to be set aside, and the member joins another.
 constexpr std::string_view yields = "yields";
+/// Likewise: the member has begun its cluster with the data in place.
+constexpr std::string_view began = "began";
 
 struct restore_note {
   std::string stage;
@@ -92,7 +94,7 @@ std::optional<restore_note> load_note(const std::string& data_dir) {
   // With a word that means nothing, the member would serve the restored data alone.
   if (!is_whole || (!x.needs_majority && begins != "alone")
       || (x.stage != waits && x.stage != offers && x.stage != joins
-          && x.stage != yields))
+          && x.stage != yields && x.stage != began))
     throw std::runtime_error{
       fmt::format("cannot read {}. {}", path,
                   has_state || has_origin_note(data_dir)
@@ -139,7 +141,12 @@ std::optional<restore_note> settle_note(const std::string& data_dir) {
     std::ignore = raft::offline::set_aside(data_dir).value();
     note->stage = joins;
     save_note(data_dir, *note);
+  } else if (note && note->stage == began) {
+    if (auto stored = raft::offline::membership_of(data_dir);
+        stored && stored->cluster == note->own)
+      std::filesystem::remove(mark_in(data_dir));
   }
+  refuse_unsettled_restore(data_dir);
   return note;
 }
 
@@ -218,6 +225,16 @@ void mark_as_restored(raft::offline::first_member& member,
   member.on_written = [](const std::string& folder) {
     write_for_member(mark_in(folder), "");
   };
+}
+
+void refuse_unsettled_restore(const std::string& data_dir) {
+  if (std::error_code ignored;
+      std::filesystem::exists(mark_in(data_dir), ignored))
+    throw std::runtime_error{
+      fmt::format("{} has restored data that this start knows no note for. If "
+                  "the restore has only just ended, start again. Otherwise "
+                  "move the directory aside, and restore again",
+                  data_dir)};
 }
 
 void forget_restore(const std::string& data_dir) {

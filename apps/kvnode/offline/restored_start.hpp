@@ -27,7 +27,11 @@ inline constexpr std::string_view restore_note_name = "restored";
 void mark_as_restored(raft::offline::first_member& member,
                       raft::cluster_id cluster, bool needs_majority);
 
-/// Takes that back, since the directory has another cluster now.
+/// Throws if a node would take restored data for its own log, and so serve it alone. Call it
+/// again once the node has locked the directory.
+void refuse_unsettled_restore(const std::string& data_dir);
+
+/// Takes the note back, since the directory has another cluster now.
 void forget_restore(const std::string& data_dir);
 
 /// Makes the member of an emptied directory join this cluster, whatever its options say.

@@ -349,6 +349,7 @@ int run_member(const process_parts& process) {
   auto node = raft::node::start(sys, std::move(node_cfg));
   if (!node)
     return complain(node.error().text);
+  refuse_unsettled_restore(opts.node.data_dir);
   (*node)->report_certificate(process.files.certificate);
   auto group = (*node)->spawn_group(
     store_factory(opts, content, service.answers), opts.group);

@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <filesystem>
+#include <fstream>
 
 using namespace kvnode;
 using namespace std::chrono;
@@ -35,6 +36,24 @@ TEST_CASE("restored data does not start without its note") {
   }
   REQUIRE(std::filesystem::remove(home.path + "/restored"));
   CHECK_THROWS(folder_of_restored(home.path));
+}
+
+TEST_CASE("the note of an earlier restore does not count") {
+  for (const auto* stage : {"waits", "offers", "joins", "began"}) {
+    scratch_directory home;
+    REQUIRE(write_cluster(home.path, raft::cluster_id{1}));
+    std::ofstream{home.path + "/restored"} << stage << " 7 7\n";
+    CHECK_THROWS(folder_of_restored(home.path));
+  }
+}
+
+TEST_CASE("a member that has begun a restored cluster with 0.3.0 goes on") {
+  scratch_directory home;
+  REQUIRE(write_cluster(home.path, raft::cluster_id{1}));
+  // In place of "waits".
+  std::fstream{home.path + "/restored"} << "began";
+  CHECK(!folder_of_restored(home.path));
+  CHECK(std::filesystem::exists(home.path + "/log"));
 }
 
 TEST_CASE("a late restore leaves a directory alone that was used meanwhile") {
