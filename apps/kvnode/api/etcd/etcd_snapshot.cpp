@@ -137,6 +137,8 @@ void read_users(const bolt::reader& from, user_table& to) {
                          .first->second;
           type != y.permtype())
         type = pb::Permission::READWRITE;
+    // In etcd, a range without a first key gives no rights.
+    std::erase_if(ranges, [](const auto& y) { return y.first.first.empty(); });
     for (const auto& [keys, type] : ranges)
       apply({grant_range, x.name(), keys.first, keys.second,
              static_cast<uint64_t>(type)});
