@@ -106,6 +106,11 @@ TEST_CASE_FIXTURE(
   settings.reserve_bytes = 8 * MiB;
   settings.journal_bytes = MiB;
   reclaim_space(*open_store(settings));
+  // Whether space that is only reserved looks like a hole depends on the page cache.
+  auto file = dir / "log/data.mdb";
+  auto size = std::filesystem::file_size(file);
+  std::filesystem::resize_file(file, MiB);
+  std::filesystem::resize_file(file, size);
   settings.max_log_bytes = [] { return uint64_t{1}; };
   auto store = open_store(settings);
   reclaim_space(*store);
