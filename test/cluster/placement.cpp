@@ -606,3 +606,33 @@ TEST_CASE("a group with a stuck member is not started again") {
   CHECK(answer.code == errc::rejected);
   CHECK(it.state.details["0"].mended == 0);
 }
+
+TEST_CASE_FIXTURE(placed, "a move keeps a copy that works") {
+  create("123");
+  break_members("h--");
+  CHECK(state.apply(++last, in_catalog::move_group{"0", {server_id{1}}}).code
+        == errc::rejected);
+  CHECK(state.apply(++last, in_catalog::move_group{"0", {server_id{2}}}).code
+        == errc::none);
+}
+
+TEST_CASE_FIXTURE(placed,
+                  "a retired node that is down leaves before the others") {
+  node(1).is_retiring = node(3).is_retiring = true;
+  set_health("3", node_health::down);
+  CHECK(change_of_catalog("123")
+        == change{change_kind::remove, {{server_id{3}, {}}}});
+}
+
+TEST_CASE("a node shows no plan while its copy gets no news") {
+  status own;
+  CHECK(!in_catalog::follows_catalog(own));
+  own.leader = server_id{2};
+  CHECK(in_catalog::follows_catalog(own));
+  for (auto symptom :
+       {&symptoms::is_leader_unreachable, &symptoms::is_machine_stuck}) {
+    auto ailing = own;
+    ailing.symptoms.*symptom = true;
+    CHECK(!in_catalog::follows_catalog(ailing));
+  }
+}

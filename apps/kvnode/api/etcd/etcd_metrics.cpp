@@ -54,7 +54,7 @@ raft::metric metric_named(std::string_view name, raft::metric_kind kind,
 
 void add_member_series(const raft::status& x, metric_list& to) {
   add_number(to, "etcd_server_has_leader", "1 if the member knows a leader.",
-             x.leader ? 1 : 0);
+             x.leader && !x.symptoms.is_leader_unreachable ? 1 : 0);
   add_number(to, "etcd_server_is_leader", "1 if the member leads.",
              x.role == raft::role_name::leader ? 1 : 0);
   add_number(to, "etcd_server_is_learner", "1 if the member has no vote.",

@@ -1,5 +1,6 @@
 #include "caf/raft/catalog/group_restorer.hpp"
 #include "caf/raft/cluster/group_health.hpp"
+#include "caf/raft/cluster/patience.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/offline/replayed_group.hpp"
 #include "caf/raft/server/snapshot_export.hpp"
@@ -101,13 +102,13 @@ failure no_member_here(const record& x) {
 }
 
 result_of<done> check_source(const status& own) {
-  if (own.leader)
+  if (reaches_leader(own))
     return failure{errc::rejected, "the group has a leader"};
-  if (!own.members.value || !core::is_voter(*own.members.value, own.id)
+  if (!own.members.value
       || !core::names(*own.members.value, {own.id, own.incarnation}))
     return failure{
       errc::rejected,
-      "the member at this node is no voter, so "
+      "the member at this node has not caught up yet, so "
       "it may lack much. Recover at a node that still has a copy (kvctl "
       "catalog names the lost ones). Restore a backup only if there is none"};
   return done{};
@@ -156,7 +157,7 @@ task<result_of<done>> group_restorer::check_unchanged(record x, index_t last) {
   if (members_.find(x.id) != nullptr) {
     group_actor member = members_.find(x.id)->member;
     auto own = co_await fetch_status(self, member);
-    if (own && !own->leader && own->last_index == last)
+    if (own && !reaches_leader(*own) && own->last_index == last)
       co_return done{};
   }
   co_return failure{

@@ -31,9 +31,7 @@ task<> placement_job::run() {
       plan_ = nullptr;
     auto has_changed = refresh_plan();
     // A copy that gets no news would go on showing lost nodes as up.
-    auto is_current = member && member->leader && member->waiting_for.empty()
-                      && !member->symptoms.is_machine_stuck
-                      && disk_problem_of(*member).empty();
+    auto is_current = member && follows_catalog(*member);
     catalog_.node.running->set_overview(is_current ? plan_ : nullptr);
     auto leads = member && member->role == role_name::leader;
     if (leads)

@@ -82,6 +82,17 @@ verdict table::apply(index_t index, const begin_moves& x) {
 }
 
 verdict table::apply(index_t index, const move_group& x) {
+  if (runs_version_3 && !x.nodes.empty() && records.contains(x.name)) {
+    auto health = judge_group(*this, records.at(x.name));
+    auto only_votes = [&](server_id id) {
+      return health.is(id, member_state::halted)
+             || health.is(id, member_state::cannot_follow);
+    };
+    if (health.copies > 0 && std::ranges::all_of(x.nodes, only_votes)) {
+      last = index;
+      return {{}, errc::rejected, "the group would keep no copy that works"};
+    }
+  }
   auto copies = wanted_copies(*this, at(x.name));
   auto result = table_v2::apply(index, x);
   if (result.code != errc::none)

@@ -68,6 +68,11 @@ std::string disk_problem_of(const status& own) {
   return own.trouble;
 }
 
+bool follows_catalog(const status& own) {
+  return reaches_leader(own) && own.waiting_for.empty()
+         && !own.symptoms.is_machine_stuck && disk_problem_of(own).empty();
+}
+
 timespan patience_with_start(const options& cfg) {
   return stretched(late_start_after, cfg.groups.election_timeout);
 }

@@ -12,6 +12,15 @@ namespace caf::raft::in_catalog {
 /// @param own The status of its member of the catalog.
 std::string disk_problem_of(const status& own);
 
+/// A learner holds no election, so it names its last leader for as long as it hears no other.
+inline bool reaches_leader(const status& own) {
+  return own.leader && !own.symptoms.is_leader_unreachable;
+}
+
+/// Returns whether the copy of the catalog at a node gets the news.
+/// @param own The status of its member of the catalog.
+bool follows_catalog(const status& own);
+
 /// Returns after how long a node reports a member that has yet to start.
 timespan patience_with_start(const options& cfg);
 
