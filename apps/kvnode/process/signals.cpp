@@ -22,7 +22,7 @@ sigset_t block_signals() {
   if (hangup.sa_handler != SIG_IGN)
     sigaddset(&result, SIGHUP);
   pthread_sigmask(SIG_BLOCK, &result, nullptr);
-  for (auto ignored : {SIGPIPE, SIGUSR1, SIGUSR2})
+  for (auto ignored : {SIGPIPE, SIGUSR1, SIGUSR2, SIGXFSZ})
     std::signal(ignored, SIG_IGN);
   return result;
 }

@@ -55,7 +55,6 @@ void become(const command& cmd, char** args, char** environment, pid_t parent) {
   if (cmd.max_file_bytes) {
     rlimit limit{*cmd.max_file_bytes, *cmd.max_file_bytes};
     setrlimit(RLIMIT_FSIZE, &limit);
-    signal(SIGXFSZ, SIG_IGN);
   }
   execve(args[0], args, environment);
 }
