@@ -222,7 +222,10 @@ etcd::member_place place_of_member(const etcd::flag_set& flags,
   auto is_damaged = !stored
                     && (std::filesystem::exists(data_dir + "/log")
                         || std::filesystem::exists(data_dir + "/snapshots"));
-  if (flags.get("initial-cluster-state") == "existing") {
+  // 0.3.0 leaves no note when it sets data aside for a recovered cluster.
+  auto was_set_aside = std::filesystem::exists(data_dir + "/before-recovery-1")
+                       && !is_damaged && listed_addresses(flags).size() > 1;
+  if (flags.get("initial-cluster-state") == "existing" || was_set_aside) {
     auto guess = is_damaged ? listed_addresses(flags).size() : 0;
     return place_of_newcomer(
       flags, stored ? stored->id : raft::server_id{std::max<size_t>(guess, 1)});

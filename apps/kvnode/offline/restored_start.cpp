@@ -145,6 +145,16 @@ std::optional<restore_note> settle_note(const std::string& data_dir) {
     if (auto stored = raft::offline::membership_of(data_dir);
         stored && stored->cluster == note->own)
       std::filesystem::remove(mark_in(data_dir));
+  } else if (note && note->stage == offers) {
+    // 0.3.0 does not know this stage, and takes the directory for an empty one.
+    if (auto stored = raft::offline::membership_of(data_dir);
+        stored && stored->cluster
+        && raft::state_of_cluster(stored->cluster)
+             != raft::state_of_cluster(note->own))
+      throw std::runtime_error{fmt::format(
+        "{} has joined a cluster without its restored data. Move it aside, and "
+        "restore again. To go on with that cluster instead, remove {} and {}",
+        data_dir, note_in(data_dir), state_folder_in(data_dir))};
   }
   refuse_unsettled_restore(data_dir);
   return note;

@@ -56,6 +56,16 @@ TEST_CASE("a member that has begun a restored cluster with 0.3.0 goes on") {
   CHECK(std::filesystem::exists(home.path + "/log"));
 }
 
+TEST_CASE("a restored member does not go on in a cluster with another state") {
+  scratch_directory home;
+  scratch_directory other;
+  REQUIRE(write_cluster(home.path, raft::cluster_id{1}));
+  REQUIRE(folder_of_restored(home.path));
+  REQUIRE(write_cluster(other.path, {}));
+  std::filesystem::rename(other.path + "/log", home.path + "/log");
+  CHECK_THROWS(folder_of_restored(home.path));
+}
+
 TEST_CASE("a late restore leaves a directory alone that was used meanwhile") {
   scratch_directory home;
   REQUIRE(write_cluster(home.path, {}));
