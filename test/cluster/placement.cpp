@@ -292,6 +292,10 @@ TEST_CASE_FIXTURE(
     CHECK(news_of_nodes(state, leader, cfg)->all.at(server_id{2}).health
           == after);
   }
+  // It answers, but its release is too old for the table.
+  leader.peers = {{server_id{2}, index_t{1}, {}, {}, 0s}};
+  leader.machine_version.left_behind = {server_id{2}};
+  CHECK(news_of_nodes(state, leader, cfg)->all.at(server_id{2}).health == down);
 }
 
 TEST_CASE_FIXTURE(
@@ -635,4 +639,18 @@ TEST_CASE("a node shows no plan while its copy gets no news") {
     ailing.symptoms.*symptom = true;
     CHECK(!in_catalog::follows_catalog(ailing));
   }
+  own.symptoms.commit_waits = 1h;
+  CHECK(!in_catalog::follows_catalog(own));
+}
+
+TEST_CASE_FIXTURE(placed, "a learner that has not halted prevents a skip") {
+  create("123");
+  auto members = core::bootstrap_configuration(members_at("123"));
+  members.voters.pop_back();
+  report("0", members);
+  in_catalog::mend_group request{"0", {term_t{1}, index_t{9}}};
+  break_members("hh-");
+  CHECK(state.apply(++last, request).code == errc::rejected);
+  break_members("hhh");
+  CHECK(state.apply(++last, request).code == errc::none);
 }

@@ -51,6 +51,14 @@ verdict table::apply(index_t index, const mend_group& x) {
               "node " + raft::to_string(id)
                 + " is down, and may have acknowledged that entry. Start the "
                   "node, or retire it if it is gone for good"};
+  // Learners answer clients, too.
+  for (auto [id, y] : judge_group(*this, records.at(x.name)).members)
+    if (y == member_state::learns)
+      return {{},
+              errc::rejected,
+              "the learner at node " + raft::to_string(id)
+                + " has not halted, and may have acknowledged that entry. "
+                  "Correct the program, or move the group away from that node"};
   return table_v2::apply(index, x);
 }
 

@@ -69,6 +69,9 @@ std::string disk_problem_of(const status& own) {
 }
 
 bool follows_catalog(const status& own) {
+  // Without commits, no report of a fault gets into the table.
+  if (own.symptoms.commit_waits > 3 * own.symptoms.election_timeout)
+    return false;
   return reaches_leader(own) && own.waiting_for.empty()
          && !own.symptoms.is_machine_stuck && disk_problem_of(own).empty();
 }

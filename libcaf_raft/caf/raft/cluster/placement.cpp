@@ -516,6 +516,11 @@ news_of_nodes(const table& state, const status& leader, const options& cfg) {
       i->second.health = health_of(
         x, known.all.contains(x.id) ? known.all[x.id].health : node_health::up,
         cfg);
+  // A node whose release cannot read the table starts no member.
+  for (auto id : leader.machine_version.left_behind)
+    if (auto i = result.all.find(id);
+        i != result.all.end() && i->second.health != node_health::lost)
+      i->second.health = node_health::down;
   for (auto& [id, x] : result.all)
     if (x.health == node_health::up || x.health == node_health::cannot_store)
       x.health = state.disk_problems.contains(id) ? node_health::cannot_store
