@@ -241,7 +241,7 @@ void refuse_unsettled_restore(const std::string& data_dir) {
   if (std::error_code ignored;
       std::filesystem::exists(mark_in(data_dir), ignored))
     throw std::runtime_error{
-      fmt::format("{} has restored data that this start knows no note for. If "
+      fmt::format("{} has restored data, but no matching file `restored`. If "
                   "the restore has only just ended, start again. Otherwise "
                   "move the directory aside, and restore again",
                   data_dir)};

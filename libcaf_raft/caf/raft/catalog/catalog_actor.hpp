@@ -44,9 +44,7 @@ struct host {
   std::function<void(group_id, bool keeps_data)> forget{};
   /// Returns what to hold while code of the application runs: the end of the node waits for
   /// that. Null once the node stops.
-  std::function<std::shared_ptr<void>()> enter = [] {
-    return std::make_shared<done>();
-  };
+  std::function<std::shared_ptr<void>()> enter{};
 };
 
 result_of<done> check_options(const options& cfg);

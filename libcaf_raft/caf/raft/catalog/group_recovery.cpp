@@ -238,7 +238,7 @@ group_restorer::rebuild(record x, std::shared_ptr<copied_member> from) {
     [from, group = next_group(), saved = saved_group_of(catalog_.state, x),
      skipped = catalog_.state.details_of(x.name).skipped](const host& node) {
       auto machine = node.make(group);
-      // A long replay is no reason to call the node unhealthy.
+      // A long replay must not fail the health check.
       node.running->set_call(std::nullopt);
       // Stays set only if the replay throws. A shorter log would help with no other failure.
       from->has_failed = true;

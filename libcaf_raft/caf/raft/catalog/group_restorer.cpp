@@ -217,7 +217,7 @@ task<result_of<done>> group_restorer::store(in_backup::part x) {
 task<result_of<done>> group_restorer::try_part(chunk_ptr chunk, bool is_last) {
   auto call = catalog_.application.run<done>(
     [trial = next_.trial, chunk, is_last](const host& at) {
-      // A long load is no reason to call the node unhealthy.
+      // A long load must not fail the health check.
       at.running->set_call(std::nullopt);
       trial->add(chunk ? bytes_view{*chunk} : bytes_view{}, is_last);
       return done{};

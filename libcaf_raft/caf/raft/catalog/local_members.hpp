@@ -40,11 +40,11 @@ public:
   /// Returns the handles of a group that the catalog lists.
   const open_groups::group& handles_of(const record& x);
 
-  /// What ends the wait for a member, besides the end of its start.
+  /// A wait for a member ends when its start does, or earlier under this condition.
   enum class until : uint8_t {
     /// The catalog was told that it is late.
     reported,
-    /// That, and other members serve the group, or the factory seems to block for good.
+    /// It is reported, and either other members serve or the factory seems blocked for good.
     dispensable,
     started,
   };
