@@ -532,9 +532,8 @@ std::optional<change> change_of_nodes(const overview& plan,
                                       const configuration& nodes) {
   // Those that are down go first: the majority may need the others until then.
   auto in_turn = plan.nodes;
-  std::ranges::stable_partition(in_turn, [](auto& x) {
-    return x.health != node_health::up;
-  });
+  std::stable_partition(in_turn.begin(), in_turn.end(),
+                        [](auto& x) { return x.health != node_health::up; });
   for (auto& x : in_turn) {
     auto comes = [&](auto& y) { return has_node(y.to, x.id); };
     if (x.members > 0 || std::ranges::any_of(plan.moves, comes))
