@@ -35,3 +35,7 @@ refuses http/x.cpp admin.hpp "http must not include admin"
 refuses unlisted.hpp types.hpp "has no layer"
 refuses unlisted/x.hpp types.hpp "has no layer"
 refuses core/x.cpp detail/former.hpp "earlier releases"
+refuses core/x.cpp core/../node.hpp "whole path"
+refuses core/x.ipp node.hpp "has no layer"
+write core/y.hpp core/x.hpp
+refuses core/x.hpp core/y.hpp "circle"
