@@ -233,7 +233,7 @@ ${tableOf(false)}
 | --- | --- |
 | \`testing/\` | tests that [run a simulated cluster themselves](../library/testing_your_machine.md) |
 | \`admin/\`, \`http/\`, \`support/\`, \`offline/\`, \`backup/\` | programs that build their own server and tools, as kvnode does |
-| \`compat/\`, \`data/\`, \`detail/\` | only the other headers; what they declare may change |
+| \`compat/\`, \`data/\`, \`detail/\`, \`handle/\` | only the other headers; what they declare may change |
 
 For HTML pages that also cover \`testing/\` and \`offline/\`, run \`scripts/write-reference\`
 after a build, and open \`build/api/annotated.html\`.
