@@ -135,7 +135,6 @@ change_log::read(version_t first,
   return {.next = version_t{newest.value + 1}};
 }
 
-/// Returns the position of the first change of this or a later revision.
 uint64_t change_log::position_of(version_t revision) const {
   auto found = std::ranges::partition_point(changes_, [&](auto& x) {
     return x.version->modified() < revision;

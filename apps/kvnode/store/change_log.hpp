@@ -53,6 +53,9 @@ public:
     return changes_[position - first_];
   }
 
+  /// Returns the position of the first change of this or a later revision.
+  uint64_t position_of(version_t revision) const;
+
   /// Returns about how much memory a compaction of all changes would free. The same
   /// at all members.
   uint64_t bytes() const {
@@ -92,8 +95,6 @@ public:
 private:
   /// How many changes share a number in `group_bytes_`.
   static constexpr uint64_t group_size = 256;
-
-  uint64_t position_of(version_t revision) const;
 
   mutable std::mutex mutex_;
   mutable std::multiset<uint64_t> pins_;

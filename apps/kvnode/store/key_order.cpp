@@ -44,6 +44,24 @@ void key_order::cursor::next() {
   leave_finished_block();
 }
 
+void key_order::cursor::next_in_history() {
+  // Each link of a key is asked for a few keys after the one that leads to it.
+  constexpr size_t ahead = 3;
+  constexpr size_t versions = 4;
+  auto& keys = block_->second;
+  if (auto i = ++place_ + (versions + 1) * ahead; i < keys.size())
+    __builtin_prefetch(keys[i]);
+  for (size_t depth = 0; depth < versions; ++depth) {
+    auto i = place_ + (versions - depth) * ahead;
+    auto* x = i < keys.size() ? keys[i]->newest : nullptr;
+    for (auto left = depth; left > 0 && x != nullptr; --left)
+      x = x->older;
+    if (x != nullptr)
+      __builtin_prefetch(x);
+  }
+  leave_finished_block();
+}
+
 void key_order::cursor::leave_finished_block() {
   if (place_ < block_->second.size())
     return;
@@ -65,15 +83,18 @@ key_order::cursor key_order::from(std::string_view name) const {
   return result;
 }
 
-size_t key_order::count(const key_range& keys) const {
+size_t key_order::count(const key_range& keys, size_t most) const {
   if (!keys.contains(keys.key))
     return 0;
   auto first = from(keys.key);
   auto end = keys.is_open() ? cursor{} : from(keys.end);
   auto last_block = keys.is_open() ? blocks_.end() : end.block_;
   auto result = end.place_;
-  for (auto i = first.block_; i != last_block; ++i)
+  for (auto i = first.block_; i != last_block; ++i) {
     result += i->second.size();
+    if (result - first.place_ > most)
+      break;
+  }
   return result - first.place_;
 }
 

@@ -29,6 +29,9 @@ public:
 
     void next();
 
+    /// As `next`, but faster for a caller who reads older versions.
+    void next_in_history();
+
   private:
     friend class key_order;
 
@@ -50,8 +53,9 @@ public:
   cursor from(std::string_view name) const;
 
   /// Costs a step for each block in the range.
+  /// @param most If there are more keys, the result is any number above this one.
   /// @pre `keys.end` is not empty.
-  size_t count(const key_range& keys) const;
+  size_t count(const key_range& keys, size_t most = SIZE_MAX) const;
 
   /// @pre It has no key of this name.
   void insert(stored_key* key);

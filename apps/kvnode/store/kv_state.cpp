@@ -38,6 +38,7 @@ kv_state::cursor kv_state::all_from(std::string_view name) const {
   cursor result;
   result.live_ = live_.from(name);
   result.deleted_ = deleted_.from(name);
+  result.choose();
   return result;
 }
 

@@ -4,6 +4,7 @@
 #include "kvnode/store/key_order.hpp"
 #include "kvnode/store/key_table.hpp"
 #include "kvnode/store/lease_table.hpp"
+#include "kvnode/store/range_counter.hpp"
 #include "kvnode/store/user_table.hpp"
 
 #include <array>
@@ -33,24 +34,26 @@ public:
   public:
     /// @returns Null after the last key.
     stored_key* get() const {
-      return (is_at_live() ? live_ : deleted_).get();
+      return (is_at_live_ ? live_ : deleted_).get();
     }
 
     void next() {
-      (is_at_live() ? live_ : deleted_).next();
+      (is_at_live_ ? live_ : deleted_).next_in_history();
+      choose();
     }
 
   private:
     friend class kv_state;
 
-    bool is_at_live() const {
-      return deleted_.get() == nullptr
-             || (live_.get() != nullptr
-                 && live_.get()->name() < deleted_.get()->name());
+    void choose() {
+      is_at_live_ = deleted_.get() == nullptr
+                    || (live_.get() != nullptr
+                        && live_.get()->name() < deleted_.get()->name());
     }
 
     key_order::cursor live_;
     key_order::cursor deleted_;
+    bool is_at_live_ = true;
   };
 
   kv_state() = default;
@@ -70,7 +73,12 @@ public:
     return live_;
   }
 
-  /// The size of their names and values.
+  /// The deleted keys that the history still has.
+  const key_order& deleted() const {
+    return deleted_;
+  }
+
+  /// The size of the names and values of the keys that exist.
   uint64_t live_bytes() const {
     return live_bytes_;
   }
@@ -117,6 +125,7 @@ public:
   void remove(const hashed_name& name, stored_key& key);
 
   change_log history;
+  range_counter counter;
   lease_table leases;
   user_table users;
   std::map<raft::server_id, stored_member_record> member_records;

@@ -13,9 +13,8 @@ namespace {
 /// A record costs this much in a result, besides its key and value.
 constexpr uint64_t record_overhead = 64;
 
-/// Comparing so many bytes of a value, or counting so many keys, is one step.
+/// Comparing so many bytes of a value is one step.
 constexpr uint64_t bytes_of_step = 256;
-constexpr uint64_t keys_of_step = 32;
 
 int64_t number_in(const key_record& x, key_field field) {
   switch (field) {
@@ -238,8 +237,10 @@ private:
 
   void run(const read_keys& x, part_result& result) {
     auto past = x.revision < newest() ? x.revision : version_t{};
-    // Only the present can be counted without visiting each key.
-    auto may_stop = !past && !x.keys.end.empty();
+    // A command must take the same steps at all members, also at those of 0.3.0. So it
+    // counts the past by visiting each key.
+    auto may_stop = (!past || !entry_) && !x.keys.end.empty();
+    uint64_t before_last_record = 0;
     auto has_stopped = false;
     uint64_t taken = 0;
     // A query with a limit goes on at `more`, so its page may be shorter.
@@ -263,6 +264,8 @@ private:
         return true;
       }
       collect_record(found, x, result);
+      if (!result.more)
+        before_last_record = result.count - 1;
       taken += found.key.size() + found.value.size();
       auto size = result.records.size();
       if (x.page_bytes > 0 && is_in_key_order(x)
@@ -270,10 +273,8 @@ private:
         return false;
       return size * record_overhead <= limits_.result_bytes;
     });
-    if (has_stopped) {
-      result.count = state_.live().count(x.keys);
-      used_.steps += result.count / keys_of_step;
-    }
+    if (has_stopped)
+      count_range(x.keys, past ? past : newest(), before_last_record, result);
     if (!is_in_key_order(x))
       std::sort_heap(result.records.begin(), result.records.end(),
                      order_of_read(x));
@@ -282,6 +283,22 @@ private:
         record.value = {};
       count_in_result(record);
     }
+  }
+
+  /// Sets the `count` of a read that has stopped before the end of its range.
+  /// @param before_last_record How many keys of the range precede the last record.
+  void count_range(const key_range& keys, version_t revision,
+                   uint64_t before_last_record, part_result& result) {
+    if (entry_) {
+      result.count = state_.live().count(keys);
+      used_.steps += result.count / keys_of_step;
+      return;
+    }
+    result.count = state_.counter.count(state_, keys, revision, used_.steps);
+    // The next page begins right after the last record.
+    auto from = result.records.empty() ? keys.key : result.records.back().key;
+    state_.counter.remember({from, keys.end}, revision,
+                            result.count - before_last_record);
   }
 
   void run(const put_key& x, part_result& result) {
@@ -361,14 +378,6 @@ store_error check_revision(const kv_state& state, version_t revision) {
     return store_error::future_revision;
   return revision && revision < bounds.compacted ? store_error::compacted
                                                  : store_error::none;
-}
-
-const stored_version* version_at(const stored_key& key, version_t revision,
-                                 uint64_t& steps) {
-  auto* result = key.newest;
-  for (; result != nullptr && result->modified() > revision; ++steps)
-    result = result->older;
-  return is_live(result) ? result : nullptr;
 }
 
 store_result run_transaction(kv_content& content, const transaction& x,

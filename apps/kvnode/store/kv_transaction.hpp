@@ -23,11 +23,6 @@ struct transaction_limits {
 /// Returns why a revision cannot be read; zero is the newest.
 store_error check_revision(const kv_state& state, version_t revision);
 
-/// Returns the version of a key at a revision; null if it did not exist then.
-/// @param steps Is raised by the number of later versions.
-const stored_version* version_at(const stored_key& key, version_t revision,
-                                 uint64_t& steps);
-
 /// Runs a transaction, all of it or nothing.
 /// @param entry The revision of its changes.
 /// @returns Only `error`, `transaction` and `leases`. Views are valid until the

@@ -95,4 +95,14 @@ private:
   uint32_t size_ = 0;
 };
 
+/// Returns the version of a key at a revision; null if it did not exist then.
+/// @param steps Is raised by the number of later versions.
+inline const stored_version* version_at(const stored_key& key,
+                                        version_t revision, uint64_t& steps) {
+  auto* result = key.newest;
+  for (; result != nullptr && result->modified() > revision; ++steps)
+    result = result->older;
+  return is_live(result) ? result : nullptr;
+}
+
 } // namespace kvnode
