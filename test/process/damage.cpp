@@ -498,3 +498,42 @@ TEST_CASE("a member whose journal or snapshot is taken away writes it anew") {
     CHECK(read_until_answered(servers, 1, "a").body == "precious");
   }
 }
+
+TEST_CASE("nothing uses a snapshot that was copied from another cluster") {
+  cluster ours{{.members = 1, .args = arguments({})}};
+  cluster theirs{{.members = 1, .args = arguments({})}};
+  auto fill = [](cluster& servers, const std::string& value, int writes) {
+    servers.start(1);
+    await_newest_version(servers);
+    for (auto i = 0; i < writes; ++i)
+      write_until_done(servers, "a", value);
+    await("a snapshot",
+          [&] { return servers.client(1).post("/snapshot").status == 200; });
+    servers.stop(1);
+  };
+  fill(ours, "ours", 1);
+  fill(theirs, "theirs", 50);
+  auto directory = ours.data_dir(1);
+  fs::path original = snapshot_in(theirs.data_dir(1));
+  auto copy = fs::path{directory} / "snapshots" / original.filename();
+  fs::copy(original, copy);
+  auto refuses = [&](const std::vector<std::string>& args) {
+    auto end = run_kvnode(args);
+    CAPTURE(end.text);
+    CHECK(end.status == 1);
+    CHECK(has(end.text, copy.filename().string()
+                          + " is a snapshot of another cluster ("));
+  };
+  refuses({"log", "verify", directory});
+  refuses({"recover", directory, "--yes"});
+  refuses({"export", directory});
+  for (const auto* repair : {"on", "off"}) {
+    auto args = ours.command_of(1).args;
+    args.erase(args.begin());
+    args.insert(args.end(), {"--repair", repair});
+    refuses(args);
+  }
+  fs::remove(copy);
+  ours.start(1);
+  CHECK(read_until_answered(ours, 1, "a").body == "ours");
+}

@@ -11,6 +11,7 @@
 
 #include <fmt/format.h>
 
+#include <atomic>
 #include <cstdlib>
 #include <random>
 
@@ -197,13 +198,17 @@ result_of<done> node::impl::start() {
                                .max_log_bytes = cfg.max_log_bytes,
                                .takes_unformed = true,
                                .notes_members = true};
+  // The log and the snapshots have different threads.
+  auto joined = std::make_shared<std::atomic<cluster_id>>();
+  disk.on_bootstrap = [joined](cluster_id x) { *joined = x; };
   auto store = storage::open_log_store(disk);
   if (!store)
     return store.error();
   if (auto ok = check_cluster(cfg, (*store)->owner().cluster); !ok)
     return ok;
-  auto snapshots = storage::open_snapshot_files(cfg.data_dir, disk.codec,
-                                                cfg.snapshot_map_bytes);
+  auto snapshots = storage::open_snapshot_files(
+    cfg.data_dir, disk.codec, cfg.snapshot_map_bytes,
+    {(*store)->owner(), [joined] { return joined->load(); }});
   if (!snapshots)
     return snapshots.error();
   auto stored = (*store)->groups();

@@ -51,10 +51,13 @@ void write_directory(const path& where, const first_member& cfg,
   auto members = std::make_shared<const configuration>(
     first_members(cfg, disk.incarnation));
   auto log = storage::open_log_store(disk).value();
-  auto snapshots = storage::open_snapshot_files(where, disk.codec).value();
+  log->bootstrap(identity.cluster, members).value();
+  auto snapshots = storage::open_snapshot_files(where, disk.codec,
+                                                storage::usual_snapshot_limit,
+                                                {log->owner()})
+                     .value();
   auto bases = write_first_snapshots(*snapshots, identity.first, members,
                                      groups);
-  log->bootstrap(identity.cluster, members).value();
   log->commit(bases).value();
   log->sync().value();
 }

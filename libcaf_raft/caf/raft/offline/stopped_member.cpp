@@ -4,7 +4,6 @@
 #include "caf/raft/offline/stored_codec.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/examination.hpp"
-#include "caf/raft/storage/lmdb_pages.hpp"
 #include "caf/raft/storage/member_note.hpp"
 #include "caf/raft/storage/snapshot_file.hpp"
 #include "caf/raft/storage/storage_error.hpp"
@@ -137,18 +136,7 @@ stopped_member::open(const std::string& directory) {
 }
 
 std::optional<stored_membership> membership_of(const std::string& directory) {
-  storage::main_records found;
-  // Damage to other records does not matter here.
-  std::ignore = storage::guarded([&] {
-    storage::lmdb_pages pages{storage::file::open(directory + "/log/data.mdb",
-                                                  O_RDONLY),
-                              [](const auto&) {}};
-    pages.read_main([&](bytes_view key, bytes_view value) {
-      if (as_text(key) == storage::identity_key)
-        found.add(as_text(key), value, stored_codec);
-    });
-  });
-  auto& owner = found.owner;
+  auto owner = storage::read_owner(directory, stored_codec);
   // The answer must be that of the repair, which has further ways to find the owner.
   std::ignore = storage::guarded([&] {
     if (!owner.id && storage::has_member_data(directory))

@@ -100,13 +100,16 @@ public:
   }
 
   void read_snapshots() {
-    for (auto& [id, found] : list_snapshots(directory_)) {
+    auto listed = list_snapshots(directory_);
+    // In this order, since a running member may just be joining its cluster.
+    auto expected = owner_of_snapshots();
+    for (auto& [id, found] : listed) {
       auto& group = group_for(id);
       auto before = findings_;
       group.summary.snapshot = found.last;
       group.snapshot_path = found.path;
       reading_ = &group;
-      attempt(found.path, [&] { read_snapshot(group); });
+      attempt(found.path, [&] { read_snapshot(group, expected); });
       group.has_intact_snapshot = findings_ == before;
     }
     reading_ = nullptr;
@@ -224,11 +227,38 @@ private:
     return {std::move(data), report};
   }
 
-  void read_snapshot(examined_group& group) {
+  identity owner_of_snapshots() const {
+    if (auto stored = read_owner(directory_, codec_);
+        stored.cluster || (stored.id && damage.empty()))
+      return stored;
+    auto noted
+      = read_member_note(directory_, codec_).value_or(member_note{}).owner;
+    // A recovery by 0.3.0 leaves the old note, which must not judge that release's files.
+    noted.initial = nullptr;
+    return noted;
+  }
+
+  void check_head(const examined_group& group,
+                  const std::map<std::string, bytes>& records,
+                  const identity& expected) const {
+    auto find = [&](std::string_view key) {
+      auto i = records.find(std::string{key});
+      return i == records.end() ? std::nullopt
+                                : std::optional<bytes_view>{i->second};
+    };
+    auto x = decode_snapshot_record(find, codec_);
+    if (!x.is_complete)
+      throw storage::damage("it is incomplete");
+    refuse_foreign(group.snapshot_path, x, expected);
+    if (x.group != group.summary.group || x.head.last != group.summary.snapshot)
+      throw storage::damage("its content does not match its name");
+  }
+
+  void read_snapshot(examined_group& group, const identity& expected) {
     auto before = findings_;
     auto pages = open(group.snapshot_path);
     std::vector<bytes> tables;
-    auto is_complete = false;
+    std::map<std::string, bytes> records;
     pages.read_main([&](bytes_view key, bytes_view value) {
       if (as_text(key) == "chunks" || as_text(key) == "rest")
         tables.emplace_back(value.begin(), value.end());
@@ -237,17 +267,14 @@ private:
                     != read_as<uint64_t>(value))
         throw storage::damage("a record of its head fails its checksum");
       else
-        is_complete = is_complete || is_complete_head(as_text(key), value);
+        records[std::string{as_text(key)}].assign(value.begin(), value.end());
     });
-    if (!is_complete && findings_ == before)
-      throw storage::damage("it is incomplete");
+    if (findings_ == before)
+      check_head(group, records, expected);
     // This maps the file, which a running member may truncate at any time.
     if (go_on_ == nullptr && findings_ == before) {
       snapshot_file whole{group.snapshot_path, codec_};
       auto& head = whole.head();
-      if (whole.group() != group.summary.group
-          || head.last != group.summary.snapshot)
-        throw storage::damage("its content does not match its name");
       if (head.members)
         group.summary.configurations.push_back(
           {head.members_index, head.members});
@@ -454,6 +481,21 @@ void add_member_note(examination& to, const std::string& directory,
 }
 
 } // namespace
+
+identity read_owner(const std::string& directory,
+                    const configuration_codec& codec) {
+  main_records found;
+  // Damage to other records does not matter here.
+  std::ignore = guarded([&] {
+    lmdb_pages pages{file::open(directory + "/log/data.mdb", O_RDONLY),
+                     [](const auto&) {}};
+    pages.read_main([&](bytes_view key, bytes_view value) {
+      if (as_text(key) == identity_key)
+        found.add(identity_key, value, codec);
+    });
+  });
+  return found.owner;
+}
 
 examination examine(const std::string& directory,
                     const configuration_codec& codec) {

@@ -10,7 +10,7 @@
 
 /// Reads a data directory without changing it (docs/operate/damage.md). Damage is a
 /// result. All functions throw for other errors, such as a newer format, missing
-/// permissions or a failed read.
+/// permissions, a failed read, or a file of another cluster.
 namespace caf::raft::storage {
 
 struct examined_group {
@@ -47,6 +47,11 @@ struct examination {
   /// after a snapshot.
   bool has_all_that_counts = false;
 };
+
+/// Reads only the identity in the log, and never throws.
+/// @returns One without an id if it cannot be read.
+identity read_owner(const std::string& directory,
+                    const configuration_codec& codec);
 
 /// Verifies all files of a directory that is not in use.
 examination examine(const std::string& directory,

@@ -43,7 +43,8 @@ class journaled_store : public log_store {
 public:
   explicit journaled_store(const store_settings& xs)
     : lmdb_(xs),
-      codec_(xs.codec) {
+      codec_(xs.codec),
+      on_bootstrap_(xs.on_bootstrap) {
     if (xs.notes_members)
       open_note();
     if (has_journal())
@@ -75,6 +76,8 @@ public:
     return attempt([&] {
       lmdb_.bootstrap(cluster, std::move(initial));
       sync_lmdb();
+      if (on_bootstrap_)
+        on_bootstrap_(cluster);
       save_note();
     });
   }
@@ -420,6 +423,7 @@ private:
 
   lmdb_store lmdb_;
   configuration_codec codec_;
+  std::function<void(cluster_id)> on_bootstrap_;
   /// `nullopt` if the settings ask for none.
   std::optional<member_note> note_;
   /// `nullopt` if the settings ask for none.

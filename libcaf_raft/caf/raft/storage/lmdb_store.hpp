@@ -54,6 +54,9 @@ struct store_settings {
 
   /// Whether to keep a `member_note` beside the log.
   bool notes_members = false;
+
+  /// Called by `log_store::bootstrap` when the cluster is durable.
+  std::function<void(cluster_id)> on_bootstrap{};
 };
 
 /// Returns how many bytes of records certainly fit if this much space is

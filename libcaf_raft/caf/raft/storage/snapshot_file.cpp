@@ -1,6 +1,7 @@
 #include "caf/raft/storage/snapshot_file.hpp"
 
 #include "caf/raft/assert.hpp"
+#include "caf/raft/catalog.hpp"
 #include "caf/raft/detail/crc32c.hpp"
 #include "caf/raft/storage/lmdb_pages.hpp"
 #include "caf/raft/storage/storage_error.hpp"
@@ -34,6 +35,7 @@ constexpr std::string_view head_key = "head";
 constexpr std::string_view time_key = "time";
 constexpr std::string_view whole_key = "whole";
 constexpr std::string_view ledger_key = "ledger";
+constexpr std::string_view cluster_key = "cluster";
 constexpr auto chunk_table = "chunks";
 
 /// The encoded configuration follows.
@@ -72,36 +74,15 @@ void put_record(transaction& txn, const snapshot_record& x,
     put(ledger_key, head.ledger_size, {});
   if (head.time != wall_time{})
     put(time_key, int64_t{head.time.time_since_epoch().count()}, {});
+  if (x.cluster)
+    put(cluster_key, x.cluster, {});
 }
 
 snapshot_record read_record(transaction& txn,
                             const configuration_codec& codec) {
-  auto found = txn.get(txn.main_table(), head_key);
-  if (!found)
-    throw damage("it has no head record");
-  auto [body, tail] = unseal<head_body>(head_key, *found);
-  if (body.version < format_without_ledger || body.version > format_with_ledger)
-    throw unusable(fmt::format(
-      "it has format {}, but this version supports only formats up to {}",
-      body.version, format_with_ledger));
-  snapshot_head head;
-  head.last = {term_t{body.term}, index_t{body.index}};
-  head.members_index = index_t{body.members_index};
-  head.size = body.size;
-  head.checksum = static_cast<uint32_t>(body.checksum);
-  if (auto time = txn.get(txn.main_table(), time_key))
-    head.time = wall_time{timespan{unseal<int64_t>(time_key, *time).body}};
-  if (body.version == format_with_ledger) {
-    auto ledger = txn.get(txn.main_table(), ledger_key);
-    if (!ledger)
-      throw damage("it has no record for its ledger");
-    head.ledger_size = unseal<uint64_t>(ledger_key, *ledger).body;
-  }
-  auto members = tail.empty() ? configuration_ptr{} : codec.decode(tail);
-  if (!members)
-    throw damage("its configuration cannot be read: " + members.error().text);
-  head.members = std::move(*members);
-  return {group_id{body.group}, std::move(head), body.is_complete != 0};
+  return decode_snapshot_record(
+    [&](std::string_view key) { return txn.get(txn.main_table(), key); },
+    codec);
 }
 
 void append_chunk(lmdb::cursor at, uint64_t number, bytes_view content) {
@@ -139,6 +120,24 @@ std::optional<lmdb::table> open_rest(transaction& txn, snapshot_head& head) {
   if ((rest ? txn.size(*rest) : 0) != head.chunks() - first)
     throw damage("it is incomplete");
   return rest;
+}
+
+/// A file of 0.3.0 or earlier names no cluster. But until the members change, it has the
+/// random incarnations with which its cluster began. Later members prove nothing, since all
+/// may have been replaced, and the groups of a catalog begin with members of their own.
+bool has_other_founders(const snapshot_record& x,
+                        const configuration& initial) {
+  if (!x.head.members || x.head.members_index
+      || x.group > in_catalog::own_group)
+    return false;
+  auto& members = x.head.members->members;
+  return !members.empty()
+         && std::ranges::none_of(members, [&](const member& y) {
+              return y.incarnation != absent_incarnation
+                     && std::ranges::count(initial.members, y.incarnation,
+                                           &member::incarnation)
+                          > 0;
+            });
 }
 
 // -- opening ------------------------------------------------------------------
@@ -180,9 +179,60 @@ bytes_view decode_chunk(uint64_t number, bytes_view record) {
   return content;
 }
 
-bool is_complete_head(std::string_view key, bytes_view record) {
-  return key == head_key
-         && unseal<head_body>(head_key, record).body.is_complete != 0;
+snapshot_record decode_snapshot_record(
+  const std::function<std::optional<bytes_view>(std::string_view)>& find,
+  const configuration_codec& codec) {
+  auto found = find(head_key);
+  if (!found)
+    throw damage("it has no head record");
+  auto [body, tail] = unseal<head_body>(head_key, *found);
+  if (body.version < format_without_ledger || body.version > format_with_ledger)
+    throw unusable(fmt::format(
+      "it has format {}, but this version supports only formats up to {}",
+      body.version, format_with_ledger));
+  snapshot_head head;
+  head.last = {term_t{body.term}, index_t{body.index}};
+  head.members_index = index_t{body.members_index};
+  head.size = body.size;
+  head.checksum = static_cast<uint32_t>(body.checksum);
+  if (auto time = find(time_key))
+    head.time = wall_time{timespan{unseal<int64_t>(time_key, *time).body}};
+  if (body.version == format_with_ledger) {
+    auto ledger = find(ledger_key);
+    if (!ledger)
+      throw damage("it has no record for its ledger");
+    head.ledger_size = unseal<uint64_t>(ledger_key, *ledger).body;
+  }
+  auto members = tail.empty() ? configuration_ptr{} : codec.decode(tail);
+  if (!members)
+    throw damage("its configuration cannot be read: " + members.error().text);
+  head.members = std::move(*members);
+  auto cluster = find(cluster_key);
+  return {group_id{body.group}, std::move(head), body.is_complete != 0,
+          cluster ? unseal<cluster_id>(cluster_key, *cluster).body
+                  : cluster_id{}};
+}
+
+bool is_foreign(const snapshot_record& x, const identity& owner) {
+  if (!owner.id)
+    return false;
+  // A member stores its cluster before its first snapshot, and never changes it.
+  if (x.cluster)
+    return x.cluster != owner.cluster;
+  return owner.initial && has_other_founders(x, *owner.initial);
+}
+
+void refuse_foreign(const std::string& path, const snapshot_record& x,
+                    const identity& owner) {
+  if (!is_foreign(x, owner))
+    return;
+  throw unusable(fmt::format(
+    "{} is a snapshot of another cluster{}: this member belongs to {}. Move "
+    "that "
+    "file out of the directory. If it has replaced the member's own snapshot, "
+    "put that back, or else repair or recover the directory",
+    path, x.cluster ? " (" + to_string(x.cluster) + ")" : "",
+    owner.cluster ? "cluster " + to_string(owner.cluster) : "none yet"));
 }
 
 failure bad_snapshot(const std::string& path, const std::string& problem) {

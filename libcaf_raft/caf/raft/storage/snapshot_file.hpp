@@ -8,6 +8,7 @@
 #include "caf/raft/storage/snapshot_store.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,6 +22,8 @@
 ///              release has taken the snapshot
 ///     time     a sealed record: the latest time in the log up to the last
 ///              entry; absent if there is none
+///     cluster  a sealed record: the id of the cluster. Releases up to 0.3.0 do
+///              not write it, and ignore it
 ///     chunks   a table: the content by chunk number, each chunk with a CRC-32C
 ///              that is seeded with its number
 ///
@@ -66,13 +69,27 @@ struct snapshot_record {
   group_id group;
   snapshot_head head;
   bool is_complete = false;
+  /// Unset if the file does not name it.
+  cluster_id cluster{};
 };
+
+/// Reads the records that describe a snapshot.
+/// @param find Returns the record of the main table with this key.
+snapshot_record decode_snapshot_record(
+  const std::function<std::optional<bytes_view>(std::string_view)>& find,
+  const configuration_codec& codec);
+
+/// Whether a snapshot is certainly of another cluster than the owner of a directory.
+/// @param owner Without an id if it is unknown.
+bool is_foreign(const snapshot_record& x, const identity& owner);
+
+/// Throws `unusable` if `is_foreign`. That is no damage: the member's own data may be intact,
+/// and only the operator knows which file is in the wrong place.
+void refuse_foreign(const std::string& path, const snapshot_record& x,
+                    const identity& owner);
 
 /// Verifies a record of the table of chunks, and returns its content.
 bytes_view decode_chunk(uint64_t number, bytes_view record);
-
-/// Whether this record of the main table is the head of a complete snapshot.
-bool is_complete_head(std::string_view key, bytes_view record);
 
 /// Reports a damaged snapshot and says what to do about it.
 failure bad_snapshot(const std::string& path, const std::string& problem);
@@ -83,6 +100,10 @@ class snapshot_file : public snapshot_reader {
 public:
   /// Verifies everything but the chunks.
   snapshot_file(const std::string& path, const configuration_codec& codec);
+
+  const snapshot_record& record() const {
+    return record_;
+  }
 
   group_id group() const {
     return record_.group;

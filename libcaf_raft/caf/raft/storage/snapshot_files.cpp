@@ -98,10 +98,12 @@ class snapshot_files : public snapshot_store {
 public:
   /// Finds the newest snapshots and removes files that are not needed.
   snapshot_files(const std::string& data_directory,
-                 const configuration_codec& codec, size_t limit)
+                 const configuration_codec& codec, size_t limit,
+                 snapshot_owner owner)
     : path_(data_directory + "/snapshots"),
       codec_(codec),
-      limit_(limit) {
+      limit_(limit),
+      owner_(std::move(owner)) {
     if (auto log = data_directory + "/log/data.mdb"; fs::exists(log))
       log_ = file::open(log, O_PATH);
     create_folder();
@@ -247,6 +249,12 @@ private:
     return path_ + "/" + file_name(name);
   }
 
+  const identity& owner() {
+    if (!owner_.stored.cluster && owner_.joined)
+      owner_.stored.cluster = owner_.joined();
+    return owner_.stored;
+  }
+
   /// If not, the directory at our path is being removed, or is somebody else's.
   bool is_beside_its_log() const {
     return !log_ || !log_->has_lost_its_name();
@@ -270,6 +278,8 @@ private:
     auto copy = path_of({x.group(), snapshot_state::received, x.head().last});
     try {
       x.copy_to(copy);
+      if (!snapshot_file{copy, codec_}.head().is_same(x.head()))
+        throw damage("another snapshot was written over it");
     } catch (const std::exception&) {
       removals_.remove(copy);
       throw;
@@ -299,6 +309,8 @@ private:
     } catch (const storage_error& x) {
       known.damage = bad_snapshot(path, x.why().text);
     }
+    if (known.newest)
+      refuse_foreign(path, known.newest->record(), owner());
   }
 
   /// Makes this snapshot the unfinished one of its group.
@@ -313,7 +325,7 @@ private:
     auto path = path_of(name);
     remove_unfinished(name.group, can_resume(name) ? path : std::string{});
     known.part = path;
-    snapshot_record record{name.group, head};
+    snapshot_record record{name.group, head, false, owner().cluster};
     try {
       known.unfinished.emplace(path, record, limit, codec_);
     } catch (const storage_error&) {
@@ -379,6 +391,7 @@ private:
   std::string path_;
   configuration_codec codec_;
   size_t limit_;
+  snapshot_owner owner_;
   uint64_t boot_ = this_boot();
   /// `nullopt` in a directory that has no log yet.
   std::optional<file> log_;
@@ -403,11 +416,13 @@ list_snapshots(const std::string& data_directory) {
 
 result_of<std::unique_ptr<snapshot_store>>
 open_snapshot_files(const std::string& data_directory,
-                    const configuration_codec& codec, size_t limit) {
+                    const configuration_codec& codec, size_t limit,
+                    snapshot_owner owner) {
   return guarded([&]() -> std::unique_ptr<snapshot_store> {
     // An absolute path, since the working directory of the process may change.
     auto above = fs::canonical(data_directory).string();
-    auto result = std::make_unique<snapshot_files>(above, codec, limit);
+    auto result = std::make_unique<snapshot_files>(above, codec, limit,
+                                                   std::move(owner));
     // An earlier process may have died just after it had created the folder.
     sync_directory(above);
     return result;

@@ -4,6 +4,7 @@
 #include "caf/raft/storage/snapshot_store.hpp"
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -12,6 +13,14 @@ namespace caf::raft::storage {
 
 /// The default limit of the size of a snapshot. Costs only address space.
 constexpr size_t usual_snapshot_limit = size_t{64} << 30;
+
+/// The member whose snapshots a store has.
+struct snapshot_owner {
+  /// As the log has it. Without an id, the snapshots of any cluster are accepted.
+  identity stored{};
+  /// If that has no cluster, this returns the one that the member has joined since.
+  std::function<cluster_id()> joined{};
+};
 
 /// Opens the snapshots of a node, each an LMDB file of its own in `snapshots/`
 /// of the data directory:
@@ -29,13 +38,15 @@ constexpr size_t usual_snapshot_limit = size_t{64} << 30;
 /// written.
 ///
 /// Creates the directory if it is missing, and removes files that are not
-/// needed. `newest` reports damaged snapshots.
+/// needed. `newest` reports damaged snapshots. Fails if the newest snapshot of a
+/// group is of another cluster; the older ones stay then.
 /// @param data_directory Must stay locked.
 /// @param limit          The maximum size of a snapshot in bytes.
 result_of<std::unique_ptr<snapshot_store>>
 open_snapshot_files(const std::string& data_directory,
                     const configuration_codec& codec,
-                    size_t limit = usual_snapshot_limit);
+                    size_t limit = usual_snapshot_limit,
+                    snapshot_owner owner = {});
 
 struct listed_snapshot {
   entry_id last;
