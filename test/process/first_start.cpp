@@ -2,6 +2,9 @@
 
 #include "process/support/testing.hpp"
 
+#include "caf/raft/offline/stored_codec.hpp"
+#include "caf/raft/storage/examination.hpp"
+
 #include <fmt/format.h>
 
 #include <array>
@@ -243,6 +246,31 @@ TEST_CASE(
     CHECK(x.client(i).get("/kv/key0").body == "value 30");
     CHECK_MESSAGE(x.log_of(i).find(" error") == std::string::npos, x.log_of(i));
   }
+}
+
+TEST_CASE(
+  "0.3.0 can open a restored member's files only once it has a cluster") {
+  machines x;
+  // That release refuses a log with this record, even if the note was removed.
+  auto has_promises = [&] {
+    x.running[1].kill();
+    auto found = caf::raft::storage::examine(x.directory(1),
+                                             caf::raft::stored_codec);
+    return !found.owner.founding.empty();
+  };
+  for (size_t i = 1; i <= 2; ++i)
+    x.restore(i, test_file("released/0.2.0/store.backup"));
+  x.start(1, x.list());
+  x.await_status(1, "waiting");
+  CHECK(has_promises());
+  x.start(1, x.list());
+  x.start(2, x.list());
+  x.await_write(1);
+  await("a note that 0.3.0 can read", [&] {
+    return contents_of(x.directory(1) + "/restored").find("needs")
+           == std::string::npos;
+  });
+  CHECK(!has_promises());
 }
 
 TEST_CASE("a member whose note of the restore is damaged does not start") {

@@ -40,6 +40,10 @@ constexpr std::string_view yields = "yields";
 /// Likewise: the member has begun its cluster with the data in place.
 constexpr std::string_view began = "began";
 
+/// 0.3.0 takes a directory whose data has moved to the state folder for an empty one. It
+/// accepts any stage, but refuses a note that has this word where it expects a number.
+constexpr std::string_view needs_this_release = "needs-kvnode-0.4.0";
+
 struct restore_note {
   std::string stage;
   /// The id that the restore has printed.
@@ -47,6 +51,8 @@ struct restore_note {
   /// The cluster that the member has joined.
   raft::cluster_id joined{};
   bool needs_majority = false;
+  /// Whether `needs_this_release` follows the stage.
+  bool bars_older_release = false;
 };
 
 std::string note_in(const std::string& data_dir) {
@@ -67,8 +73,11 @@ std::string aside_folder_in(const std::string& data_dir, int number) {
 }
 
 void save_note(const std::string& data_dir, const restore_note& x) {
+  auto stage = x.bars_older_release
+                 ? fmt::format("{} {}", x.stage, needs_this_release)
+                 : x.stage;
   write_for_member(note_in(data_dir),
-                   fmt::format("{} {:016x} {:016x} {}\n", x.stage, x.own.value,
+                   fmt::format("{} {:016x} {:016x} {}\n", stage, x.own.value,
                                x.joined.value,
                                x.needs_majority ? "majority" : "alone"));
 }
@@ -85,8 +94,12 @@ std::optional<restore_note> load_note(const std::string& data_dir) {
   if (!file && errno == EACCES)
     throw std::system_error{errno, std::generic_category(),
                             "cannot read " + path};
-  auto is_whole
-    = !(file >> x.stage >> std::hex >> x.own.value >> x.joined.value).fail();
+  std::string word;
+  auto after_stage = (file >> x.stage).tellg();
+  x.bars_older_release = file >> word && word == needs_this_release;
+  if (!x.bars_older_release)
+    file.seekg(after_stage);
+  auto is_whole = !(file >> std::hex >> x.own.value >> x.joined.value).fail();
   // 0.3.0 has not written this.
   std::string begins = "alone";
   file >> begins;
@@ -127,13 +140,17 @@ void move_to_state_folder(const std::string& data_dir) {
 /// Returns the note, once the data is where its stage needs it.
 std::optional<restore_note> settle_note(const std::string& data_dir) {
   auto note = load_note(data_dir);
-  if (note && note->stage == waits) {
+  // Both stages move the log away.
+  if (note && (note->stage == waits || note->stage == yields))
     if (auto stored = raft::offline::membership_of(data_dir);
         stored && stored->cluster != note->own)
       throw std::runtime_error{fmt::format(
         "{} has files of a restore, but the log of another cluster. Move it "
         "aside, and restore again. To go on with that log instead, remove {}",
         data_dir, note_in(data_dir))};
+  if (note && note->stage == waits) {
+    note->bars_older_release = true;
+    save_note(data_dir, *note);
     move_to_state_folder(data_dir);
     note->stage = offers;
     save_note(data_dir, *note);
@@ -146,7 +163,6 @@ std::optional<restore_note> settle_note(const std::string& data_dir) {
         stored && stored->cluster == note->own)
       std::filesystem::remove(mark_in(data_dir));
   } else if (note && note->stage == offers) {
-    // 0.3.0 does not know this stage, and takes the directory for an empty one.
     if (auto stored = raft::offline::membership_of(data_dir);
         stored && stored->cluster
         && raft::state_of_cluster(stored->cluster)
@@ -170,6 +186,7 @@ void note_joined(const std::string& data_dir, restore_note note,
                  raft::cluster_id cluster) {
   note.stage = joins;
   note.joined = cluster;
+  note.bars_older_release = false;
   try {
     save_note(data_dir, note);
     remove_state_folder(data_dir);
@@ -188,6 +205,12 @@ raft::restored_state open_restored(const raft::node_settings& cfg,
       "the restored state is damaged: {}. Move {} aside, and restore again",
       source->damage.empty() ? "it has no keys" : source->damage.front(),
       data_dir)};
+  // The members compare their states by the id in the note.
+  if (source->cluster != note.own)
+    throw std::runtime_error{
+      fmt::format("{} has files of two different restores. Move it aside, and "
+                  "restore again",
+                  data_dir)};
   // With the default list, at the start or at the restore, each machine would be a
   // majority.
   const auto& meant = source->groups.front().members;

@@ -23,6 +23,15 @@ bool write_cluster(const std::string& directory, raft::cluster_id source) {
                                      .restored_from = source})};
 }
 
+/// Reads the note as that release does.
+bool is_accepted_by_0_3_0(const std::string& directory) {
+  std::string stage;
+  uint64_t own = 0;
+  uint64_t joined = 0;
+  std::ifstream file{directory + "/restored"};
+  return !(file >> stage >> std::hex >> own >> joined).fail();
+}
+
 } // namespace
 
 TEST_CASE("restored data does not start without its note") {
@@ -39,7 +48,7 @@ TEST_CASE("restored data does not start without its note") {
 }
 
 TEST_CASE("the note of an earlier restore does not count") {
-  for (const auto* stage : {"waits", "offers", "joins", "began"}) {
+  for (const auto* stage : {"waits", "offers", "joins", "yields", "began"}) {
     scratch_directory home;
     REQUIRE(write_cluster(home.path, raft::cluster_id{1}));
     std::ofstream{home.path + "/restored"} << stage << " 7 7\n";
@@ -71,4 +80,37 @@ TEST_CASE("a late restore leaves a directory alone that was used meanwhile") {
   REQUIRE(write_cluster(home.path, {}));
   CHECK(!write_cluster(home.path, raft::cluster_id{1}));
   CHECK(!folder_of_restored(home.path));
+}
+
+TEST_CASE("0.3.0 refuses a directory whose restored data has moved") {
+  scratch_directory home;
+  REQUIRE(write_cluster(home.path, raft::cluster_id{1}));
+  CHECK(is_accepted_by_0_3_0(home.path));
+  SUBCASE("completely") {
+    REQUIRE(folder_of_restored(home.path));
+  }
+  SUBCASE("in part") {
+    // The last step cannot replace this link.
+    std::filesystem::create_symlink("nowhere", home.path + "/restored-state");
+    CHECK_THROWS(folder_of_restored(home.path));
+    std::filesystem::remove(home.path + "/restored-state");
+  }
+  CHECK(!std::filesystem::exists(home.path + "/log"));
+  CHECK(!is_accepted_by_0_3_0(home.path));
+  CHECK(folder_of_restored(home.path));
+}
+
+TEST_CASE("the data of another restore is not offered") {
+  scratch_directory home;
+  scratch_directory other;
+  REQUIRE(write_cluster(home.path, raft::cluster_id{1}));
+  REQUIRE(write_cluster(other.path, raft::cluster_id{2}));
+  auto folder = folder_of_restored(home.path).value();
+  std::filesystem::remove_all(folder);
+  std::filesystem::rename(folder_of_restored(other.path).value(), folder);
+  raft::node_settings cfg;
+  cfg.data_dir = home.path;
+  cfg.members = {"127.0.0.1:1"};
+  CHECK_THROWS_WITH(offer_restored_state(cfg),
+                    doctest::Contains("two different restores"));
 }

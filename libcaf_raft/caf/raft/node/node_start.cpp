@@ -8,6 +8,7 @@
 #include "caf/raft/storage/journaled_store.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
 #include "caf/raft/support/tcp_socket.hpp"
+#include "caf/raft/wire/founding_codec.hpp"
 
 #include <fmt/format.h>
 
@@ -150,6 +151,20 @@ result_of<done> check_cluster(const node_settings& cfg, cluster_id stored) {
                              to_string(cfg.cluster))};
 }
 
+/// 0.3.0 knows no restored state, and would begin an empty cluster with this log. It refuses
+/// a log that has a record of promises, so one without any is there until the cluster forms.
+result_of<done> bar_older_release(const node_settings& cfg,
+                                  storage::log_store& log) {
+  auto& owner = log.owner();
+  auto no_promises = wire::encode_founding({});
+  if (cfg.restored && !owner.cluster && owner.founding.empty())
+    return log.store_founding(no_promises);
+  // The process before has ended right after it had stored the cluster.
+  if (owner.cluster && owner.founding == no_promises)
+    return log.store_founding({});
+  return done{};
+}
+
 } // namespace
 
 result_of<std::unique_ptr<node>> node::start(actor_system& sys,
@@ -211,6 +226,8 @@ result_of<done> node::impl::start() {
     {(*store)->owner(), [joined] { return joined->load(); }});
   if (!snapshots)
     return snapshots.error();
+  if (auto ok = bar_older_release(cfg, **store); !ok)
+    return ok;
   auto stored = (*store)->groups();
   stored_groups.insert(stored.begin(), stored.end());
   // A crash may have left only the snapshot of a group that was being dropped.
