@@ -82,3 +82,54 @@ inline task<> sleep_for([[maybe_unused]] scheduled_actor* self,
 }
 
 } // namespace caf::raft::in_actor
+
+namespace caf::raft::detail {
+
+/// Stores how a task has ended, and ends its actor.
+template <class T, class Begin>
+in_actor::task<>
+run_to_end(event_based_actor* self, Begin* begin, task_result<T>* to) {
+  try {
+    auto work = (*begin)(self);
+    if constexpr (std::is_void_v<T>) {
+      co_await work;
+    } else {
+      auto value = co_await work;
+      to->value.emplace(std::move(value));
+    }
+  } catch (...) {
+    to->thrown = std::current_exception();
+  }
+  to->is_done = true;
+  self->quit();
+}
+
+} // namespace caf::raft::detail
+
+namespace caf::raft::in_actor {
+
+/// Runs the task `fun(self, xs...)` in a new actor, and blocks until it has ended: for
+/// `main` and threads of your own. Other tasks that still wait in that actor are destroyed.
+/// @returns The value of the task.
+/// @throws What the task throws. `std::runtime_error` if the actor ends before the task,
+///         and, without calling `fun`, in any state machine and wherever `ask` is refused.
+template <class F, class... Ts>
+auto run(actor_system& sys, F fun, Ts&&... xs) {
+  auto begin = [&](event_based_actor* self) {
+    return fun(self, std::forward<Ts>(xs)...);
+  };
+  using value_type = decltype(begin(nullptr).await_resume());
+  detail::task_result<value_type> result;
+  detail::await_actor(sys, [&](event_based_actor* self) {
+    detail::run_to_end(self, &begin, &result);
+  });
+  if (result.thrown)
+    std::rethrow_exception(result.thrown);
+  if (!result.is_done)
+    throw_failure({errc::outcome_unknown,
+                   "the actor of in_actor::run has ended before its task"});
+  if constexpr (!std::is_void_v<value_type>)
+    return std::move(result.value).value();
+}
+
+} // namespace caf::raft::in_actor

@@ -4,6 +4,8 @@
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/detail/thrown_by.hpp"
 
+#include <caf/scoped_actor.hpp>
+
 namespace caf::raft::detail {
 
 task_progress::~task_progress() {
@@ -57,6 +59,16 @@ void response_source::await(scheduled_actor* self, behavior handlers) {
                               make_group_error(errc::invalid_argument,
                                                "the handle is invalid")),
                   self->context());
+}
+
+void await_actor(actor_system& sys,
+                 const std::function<void(event_based_actor*)>& begin) {
+  if (auto ok = may_wait(sys, "in_actor::run", all_groups); !ok)
+    throw_failure(ok.error());
+  scoped_actor waiter{sys};
+  // Detached, since the caller may occupy the only thread of the scheduler.
+  waiter->wait_for(
+    sys.spawn<detached>([&begin](event_based_actor* self) { begin(self); }));
 }
 
 } // namespace caf::raft::detail

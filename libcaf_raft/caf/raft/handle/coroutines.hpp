@@ -8,8 +8,11 @@
 
 #include "caf/raft/group.hpp"
 
+#include <caf/event_based_actor.hpp>
+
 #include <coroutine>
 #include <exception>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -207,6 +210,11 @@ template <class Handle, class... Ts>
 using response_to = decltype(detail::response_in(
   typename response_type<typename Handle::signatures,
                          sent_as<Ts>...>::delegated_type{}));
+
+/// Calls `begin` in a new actor, and waits until that actor has ended.
+/// @throws std::runtime_error where `ask` is refused.
+void await_actor(actor_system& sys,
+                 const std::function<void(event_based_actor*)>& begin);
 
 /// g++ 12 destroys the members of a struct twice if it is a temporary in a statement
 /// with `co_await`.
