@@ -93,3 +93,17 @@ TEST_CASE_FIXTURE(with_session, "a timer fires only while it is set") {
   apply(op::fire{kept.value});
   CHECK(applied == 1);
 }
+
+TEST_CASE("a key outlives the answer of a machine with its own disk") {
+  applier_fixture x{true, index_t{1}};
+  entries both;
+  for (auto index : {index_t{1}, index_t{2}})
+    both.push_back(entry::make(index, term_t{1}, entry_kind::operation,
+                               encode_operation({op::keyed{.lifetime = 1s}})));
+  x.tell(x.applier, apply_entries{{index_t{2}}, both});
+  auto report = x.server.take<entries_applied>().at(0);
+  CHECK(x.applied == 0);
+  CHECK(report.voids.contains(index_t{2}));
+  CHECK(static_cast<key_verdict>(report.answers.at(1).answer.at(0))
+        == key_verdict::answer_lost);
+}

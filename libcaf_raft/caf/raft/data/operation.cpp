@@ -48,6 +48,8 @@ std::optional<operation> decode_operation(bytes_view payload) {
 
 bool is_client_operation(bytes_view payload) {
   auto x = decode_operation(payload);
+  if (x && std::holds_alternative<op::keyed>(x->what))
+    return true;
   // The operations of sessions come first, and `settle` is the last of them.
   return x && x->what.index() <= operation_types::place<op::settle>()
          && (x->command.empty() || std::holds_alternative<op::once>(x->what));

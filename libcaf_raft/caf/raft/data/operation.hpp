@@ -4,6 +4,7 @@
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <variant>
@@ -69,12 +70,24 @@ struct switch_version {
   uint64_t from = 0;
 };
 
+/// Applies the command, unless one with this idempotency key was applied before. The
+/// answer is that of data/key_verdict.hpp.
+struct keyed {
+  static constexpr timespan max_lifetime = std::chrono::hours(7 * 24);
+
+  /// The digests of the key and of the request that has it.
+  std::array<uint64_t, 2> key{};
+  uint64_t request = 0;
+  /// How long the group remembers a new key.
+  timespan lifetime{};
+};
+
 } // namespace op
 
 struct operation {
   using type = std::variant<op::open_session, op::renew_session,
                             op::close_session, op::once, op::settle, op::tick,
-                            op::fire, op::switch_version>;
+                            op::fire, op::switch_version, op::keyed>;
 
   type what;
   /// Points into the payload that was decoded.
@@ -84,7 +97,8 @@ struct operation {
 /// Returns whether it carries a command, which may be empty.
 inline bool has_command(const operation& x) {
   return !x.command.empty() || std::holds_alternative<op::once>(x.what)
-         || std::holds_alternative<op::fire>(x.what);
+         || std::holds_alternative<op::fire>(x.what)
+         || std::holds_alternative<op::keyed>(x.what);
 }
 
 bytes encode_operation(const operation& x);

@@ -96,8 +96,7 @@ std::optional<bytes_view> detail::command_in(const submit& x) {
   if (x.kind == request_kind::command)
     return x.payload;
   if (x.kind == request_kind::operation)
-    if (auto found = decode_operation(x.payload);
-        found && std::holds_alternative<op::once>(found->what))
+    if (auto found = decode_operation(x.payload); found && has_command(*found))
       return found->command;
   return std::nullopt;
 }

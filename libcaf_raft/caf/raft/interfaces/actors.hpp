@@ -275,6 +275,8 @@ using resolver_actor
 struct peer_changed {
   server_id id;
   bool connected = false;
+  /// None without a connection.
+  library_release release{};
 };
 
 /// Replaces the table of peers.

@@ -196,7 +196,9 @@ void node_state::on(const raft::add_group& msg) {
   else
     post(self_, msg.server, not_formed{waiting_for()});
   for (auto id : connected_)
-    post(self_, msg.server, peer_changed{.id = id, .connected = true});
+    post(self_, msg.server,
+         peer_changed{
+           .id = id, .connected = true, .release = peers_.release_of(id)});
   for (auto& [x, connection] : inbound_)
     if (is_ours(x))
       post(self_, msg.server,
@@ -309,7 +311,8 @@ void node_state::tell_links() {
       tell_servers(peer_changed{.id = id, .connected = false});
   for (auto id : connected)
     if (connected_.count(id) == 0)
-      tell_servers(peer_changed{.id = id, .connected = true});
+      tell_servers(peer_changed{
+        .id = id, .connected = true, .release = peers_.release_of(id)});
   connected_ = std::move(connected);
   tell_relay();
 }

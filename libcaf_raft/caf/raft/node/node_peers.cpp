@@ -191,6 +191,11 @@ std::set<server_id> node_peers::connected() const {
   return result;
 }
 
+library_release node_peers::release_of(server_id id) const {
+  auto i = peers_.find(id);
+  return i == peers_.end() ? library_release{} : i->second.link.release;
+}
+
 std::vector<connection_status> node_peers::describe() const {
   std::vector<connection_status> result;
   result.reserve(peers_.size());

@@ -87,6 +87,9 @@ public:
 
   std::set<server_id> connected() const;
 
+  /// None without a connection.
+  library_release release_of(server_id id) const;
+
   /// Returns the counters of a node, which outlast the replacement of its peer.
   std::shared_ptr<peer_traffic> traffic_of(server_id id) const {
     return traffic_.at(id);

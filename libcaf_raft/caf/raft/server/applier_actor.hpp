@@ -83,6 +83,8 @@ private:
   void apply(const op::close_session& x, operation_call& call);
   void apply(const op::once& x, operation_call& call);
   void apply(const op::settle& x, operation_call& call);
+  /// In applier_keys.cpp.
+  void apply(const op::keyed& x, operation_call& call);
 
   // -- timers -----------------------------------------------------------------
 

@@ -61,6 +61,13 @@ void member_versions::compare_programs(const member_identity& from,
                                      from.id.value, conflict));
 }
 
+void member_versions::changed(const peer_changed& msg) {
+  if (msg.release >= this_release)
+    outdated_.erase(msg.id);
+  else if (msg.release)
+    outdated_.insert(msg.id);
+}
+
 void member_versions::forget(server_id id) {
   std::erase_if(announced_, [&](auto& x) {
     return x.first.id == id && x.first != env_.me;
@@ -83,6 +90,10 @@ errc member_versions::check_update(const proposal& x,
                                    time_point now) const {
   auto needed = env_.versions.oldest;
   auto operation = x.is_operation ? decode_operation(x.command) : std::nullopt;
+  auto is_outdated = [&](auto& y) { return outdated_.contains(y.id); };
+  if (operation && members && core::needs_this_release(*operation)
+      && std::ranges::any_of(members->members, is_outdated))
+    return errc::update_pending;
   auto command = operation ? operation->command : bytes_view{x.command};
   if (env_.versions.of_command != nullptr && !command.empty())
     needed = std::max(needed, env_.versions.of_command(command));
@@ -111,7 +122,7 @@ member_versions::refuse_too_new(std::vector<proposal>& xs,
                                 const configuration_ptr& members,
                                 time_point now) const {
   std::vector<proposal_result> result;
-  if (version_.running >= env_.versions.newest)
+  if (version_.running >= env_.versions.newest && outdated_.empty())
     return result;
   std::erase_if(xs, [&](const proposal& x) {
     auto code = check_update(x, members, now);

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,6 +61,9 @@ public:
   /// from the same log, or misread our data, is ignored until it announces another.
   void compare_programs(const member_identity& from, const std::string& text);
 
+  /// Notes the release of a member. It counts until that member shows another one.
+  void changed(const peer_changed& msg);
+
   /// Forgets the versions of a member: it may come back with another program.
   void forget(server_id id);
 
@@ -98,6 +102,8 @@ private:
   uint64_t missing_version_ = 0;
   core::announced_versions announced_{{env_.me, env_.versions}};
   std::map<member_identity, std::string> conflicts_;
+  /// The members that were last seen with an earlier release of the library.
+  std::set<server_id> outdated_;
   term_t applied_term_;
   time_point elected_at_{};
 };

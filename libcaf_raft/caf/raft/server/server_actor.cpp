@@ -448,6 +448,7 @@ void server_state::on(const snapshot_recovered& msg) {
 }
 
 void server_state::on(const peer_changed& msg) {
+  versions_.changed(msg);
   others_.changed(msg);
   if (msg.connected) {
     tell_removed(msg.id);

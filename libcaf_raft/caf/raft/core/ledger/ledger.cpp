@@ -8,6 +8,10 @@
 namespace caf::raft::core {
 
 bytes save(const ledger& x) {
+  // 0.3.0 refuses a ledger with members that it does not know.
+  if (x.is_used && x.keys.empty())
+    return to_fields(std::tuple{x.is_used, x.voids, x.sessions, x.version,
+                                x.version_since, x.skipped});
   return x.is_used ? to_fields(x) : bytes{};
 }
 
@@ -20,6 +24,7 @@ std::optional<ledger> load_ledger(bytes_view from) {
   if (!in.at_end())
     return std::nullopt;
   result.sessions.loaded();
+  result.keys.loaded();
   return result;
 }
 

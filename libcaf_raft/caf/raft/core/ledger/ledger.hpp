@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/core/ledger/idempotency_keys.hpp"
 #include "caf/raft/core/ledger/sessions.hpp"
 #include "caf/raft/entry.hpp"
 #include "caf/raft/types.hpp"
@@ -77,6 +78,7 @@ struct ledger {
   /// The entries of `settings::skip_entries` that were reached. Only for checking
   /// that a snapshot does not contain their commands.
   std::set<entry_id> skipped{};
+  idempotency_keys keys{};
 };
 
 /// Returns the first bytes of a snapshot; none if the ledger is not used.

@@ -28,6 +28,11 @@ bool takes_effect(const op::switch_version& x, uint64_t running);
 uint64_t missing_version(const in_machine::versions& own, uint64_t running,
                          const entry& next, index_t in_machine);
 
+/// Returns whether a member with the previous release would stop at this operation.
+inline bool needs_this_release(const operation& x) {
+  return x.what.index() > operation::type{op::switch_version{}}.index();
+}
+
 /// How members count that have announced nothing.
 enum class unheard : uint8_t { able, unable };
 
