@@ -85,6 +85,12 @@ struct http_request {
   /// As in `grpc_head`, for the JSON gateway.
   bool needs_leader = false;
   connection_facts connection{};
+  std::optional<std::string_view> idempotency_key{};
+
+  CAF_RAFT_ALL_MEMBERS(method, target, if_match, if_none_match, accept, body,
+                       announces_body, is_partial, keep_alive, http_1_0,
+                       authorization, host, origin, is_cross_origin, user_agent,
+                       last_event_id, needs_leader, connection, idempotency_key)
 };
 
 struct http_answer {
@@ -155,3 +161,4 @@ http_answer bad_request(std::string_view message);
 } // namespace caf::raft::admin
 
 CAF_RAFT_BOUND_MEMBERS(caf::raft::admin::connection_facts, 2)
+CAF_RAFT_BOUND_MEMBERS(caf::raft::admin::http_request, 18)

@@ -133,6 +133,7 @@ public:
   std::optional<std::string_view> authorization;
   std::optional<std::string_view> origin;
   std::optional<std::string_view> last_event_id;
+  std::optional<std::string_view> idempotency_key;
   std::optional<std::string_view> transfer_encoding;
   std::string_view user_agent;
   bool needs_leader = false;
@@ -153,6 +154,8 @@ private:
     else if (boost::beast::iequals(name, "Sec-Fetch-Site"))
       // "none": the user has entered the address.
       is_cross_origin = value != "same-origin" && value != "none";
+    else if (boost::beast::iequals(name, "Idempotency-Key"))
+      add(idempotency_key, value);
   }
 
   void take(http::field name, std::string_view value) {
@@ -431,6 +434,7 @@ http_request http_parser::request() const {
   result.authorization = impl_->header->authorization;
   result.host = impl_->header->host;
   result.origin = impl_->header->origin;
+  result.idempotency_key = impl_->header->idempotency_key;
   result.last_event_id = impl_->header->last_event_id;
   result.needs_leader = impl_->header->needs_leader;
   result.is_cross_origin = impl_->header->is_cross_origin;

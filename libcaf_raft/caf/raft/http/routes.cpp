@@ -43,7 +43,7 @@ plan preflight(const routing::methods& allowed, const query_string& query,
       = "Access-Control-Allow-Methods: GET, HEAD, PUT, POST, "
         "DELETE\r\n"
         "Access-Control-Allow-Headers: Authorization, Content-Type, "
-        "If-Match, If-None-Match, Last-Event-ID\r\n"
+        "If-Match, If-None-Match, Last-Event-ID, Idempotency-Key\r\n"
         "Access-Control-Max-Age: 600\r\n";
   else if (query.find("cluster"))
     answer.header = "Access-Control-Allow-Origin: *\r\n"

@@ -105,6 +105,22 @@ std::string_view consistency_name(read_as::kind x) {
   return x == at_least ? "at-least" : x == at_most ? "at-most" : to_string(x);
 }
 
+std::optional<read_as::mode> read_mode_named(std::string_view xs) {
+  using enum read_as::kind;
+  constexpr uint64_t one_year_ms = 365ULL * 24 * 60 * 60 * 1000;
+  for (auto kind : {linearizable, lease, local})
+    if (xs == consistency_name(kind))
+      return read_as::mode{.kind = kind};
+  auto colon = xs.find(':');
+  auto number = parse_number(colon == xs.npos ? "" : xs.substr(colon + 1));
+  if (number && xs.substr(0, colon) == consistency_name(at_least))
+    return read_as::at_least{*number};
+  if (number && xs.substr(0, colon) == consistency_name(at_most))
+    return read_as::at_most{
+      std::chrono::milliseconds(std::min(*number, one_year_ms))};
+  return std::nullopt;
+}
+
 std::string_view trimmed(std::string_view xs) {
   static constexpr std::string_view space = " \t\r\n";
   xs.remove_prefix(std::min(xs.find_first_not_of(space), xs.size()));

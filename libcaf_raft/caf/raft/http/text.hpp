@@ -28,6 +28,10 @@ public:
   /// the parameter has no value.
   std::optional<std::string_view> find(std::string_view name) const;
 
+  const std::vector<std::pair<std::string, std::string>>& parameters() const {
+    return parameters_;
+  }
+
 private:
   std::vector<std::pair<std::string, std::string>> parameters_;
 };
@@ -37,6 +41,9 @@ std::optional<uint64_t> parse_number(std::string_view xs);
 
 /// Returns `linearizable`, `lease`, `at-least`, `at-most` or `local`.
 std::string_view consistency_name(read_as::kind x);
+
+/// Parses `linearizable`, `lease`, `at-least:INDEX`, `at-most:MILLISECONDS` or `local`.
+std::optional<read_as::mode> read_mode_named(std::string_view xs);
 
 /// Removes white space at both ends.
 std::string_view trimmed(std::string_view xs);
