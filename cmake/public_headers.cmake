@@ -7,6 +7,7 @@ function(caf_raft_public_headers root result)
                swarm_faults swarm_plan swarm_shrink timeline_page)
     list(APPEND pending caf/raft/testing/${name}.hpp)
   endforeach()
+  list(APPEND pending caf/raft/admin/as_json.hpp)
   # For programs that put a server together themselves, as kvnode does.
   foreach(name admin/console admin/health admin/json admin/json_views
                admin/member_changes admin/member_routes admin/operations admin/reporter

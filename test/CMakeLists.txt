@@ -29,7 +29,7 @@ string(JOIN | threaded_tests
        "http/event_loop"
        "kvnode/(server/.*|store/change_log|store/kv_content|process/program_output)"
        "process/(admin|backups|comparing|coordination|damage|dialects|encryption)"
-       "process/(restore|.*_on_threads|hostile|shutdown)")
+       "process/(json_requests|restore|.*_on_threads|hostile|shutdown)")
 
 add_library(test_main OBJECT main.cpp)
 target_include_directories(test_main PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})

@@ -5,6 +5,7 @@
 #include "caf/raft/admin.hpp"
 
 #include "fixtures/catalog_counter.hpp"
+#include "process/support/application_nodes.hpp"
 #include "process/support/testing.hpp"
 
 #include "caf/raft/running_groups.hpp"
@@ -40,36 +41,9 @@ namespace {
 using catalog_test::add;
 using catalog_test::counter;
 
-/// Nodes without groups and servers.
-class application {
+class application : public application_nodes {
 public:
-  explicit application(size_t count = 1) {
-    raft::node_settings me{.members = {}};
-    for (size_t i = 0; i < count; ++i)
-      me.members.push_back(fmt::format("127.0.0.1:{}", free_port()));
-    me.reserve_bytes = 16 << 20;
-    me.journal_bytes = 1 << 20;
-    me.log = [this](raft::log_level, std::string_view text) {
-      std::lock_guard guard{mutex_};
-      log_.append(text) += '\n';
-    };
-    for (uint64_t id = 1; id <= count; ++id) {
-      me.id = raft::server_id{id};
-      me.data_dir = fmt::format("{}/{}", home.path(), id);
-      nodes.push_back(std::move(*raft::node::start(sys_, me)));
-    }
-    timing.request_timeout = 30s;
-  }
-
-  /// @param index That of the node.
-  http_client serve(const admin::server_settings& cfg = {}, size_t index = 0,
-                    const client_access& access = {}) {
-    servers.push_back(std::move(*admin::serve(*nodes.at(index), cfg)));
-    auto& address = servers.back()->address();
-    return http_client{
-      static_cast<uint16_t>(std::stoi(address.substr(address.rfind(':') + 1))),
-      30s, access};
-  }
+  using application_nodes::application_nodes;
 
   /// Starts a group on the first node, which must be the only one.
   raft::group_of<counter> start(uint64_t id = 1) {
@@ -93,35 +67,8 @@ public:
     return text;
   }
 
-  bool has_logged(std::string_view text) {
-    std::lock_guard guard{mutex_};
-    return log_.find(text) != log_.npos;
-  }
-
-  std::string write(const std::string& name, const std::string& text) const {
-    std::ofstream{home.path() + "/" + name} << text;
-    return home.path() + "/" + name;
-  }
-
-  temporary_directory home;
-  raft::settings timing;
-
 private:
-  struct config : caf::actor_system_config {
-    config() {
-      raft::configure(*this);
-    }
-  };
-
-  std::mutex mutex_;
-  std::string log_;
   int runs_ = 0;
-  config cfg_;
-  caf::actor_system sys_{cfg_};
-
-public:
-  std::vector<std::unique_ptr<raft::node>> nodes;
-  std::vector<std::unique_ptr<admin::server>> servers;
 };
 
 /// Repeats the request while the member is too busy for it.

@@ -41,6 +41,9 @@ struct application_route {
   std::function<http_answer(const application_request&)> handle;
 };
 
+/// The result of `as_json` (admin/as_json.hpp).
+struct json_offer;
+
 struct server_settings {
   /// The title of the console.
   std::string name = "raft";
@@ -65,6 +68,18 @@ struct server_settings {
     describe_command{};
   /// Scripts with the pages of the application.
   console_files console{};
+  /// The groups whose commands and queries clients can send as JSON
+  /// (docs/library/json.md).
+  std::vector<std::shared_ptr<const json_offer>> json{};
+  /// How long a group remembers the `Idempotency-Key` of such a command: from a second
+  /// to a week.
+  timespan key_lifetime = std::chrono::minutes(10);
+  /// Further clients are refused. Each connection takes a file descriptor.
+  size_t max_connections = 256;
+
+  CAF_RAFT_ALL_MEMBERS(name, host, port, tokens, tls, allowed_origins, routes,
+                       reporters, describe_command, console, json, key_lifetime,
+                       max_connections)
 };
 
 /// Serves until it is destroyed, which must happen before the actor system is. Its
@@ -87,3 +102,5 @@ public:
                                                        server_settings cfg);
 
 } // namespace caf::raft::admin
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::admin::server_settings, 10)

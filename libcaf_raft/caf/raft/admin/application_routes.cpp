@@ -5,6 +5,7 @@
 #include "caf/raft/admin/group_choice.hpp"
 #include "caf/raft/admin/json.hpp"
 #include "caf/raft/admin/operations.hpp"
+#include "caf/raft/admin/request_routes.hpp"
 #include "caf/raft/http/audit.hpp"
 #include "caf/raft/http/failures.hpp"
 #include "caf/raft/http/request_fields.hpp"
@@ -269,6 +270,14 @@ routes_of(const server_settings& cfg,
   result.rows = operation_routes(
     std::make_shared<operations>(operations_of(cfg, groups, say)));
   add_catalog_routes(result.rows, groups, say);
+  auto files = cfg.console;
+  if (!cfg.json.empty()) {
+    auto rows = request_routes(cfg);
+    if (!rows)
+      return rows.error();
+    std::ranges::move(*rows, std::back_inserter(result.rows));
+    files["json_offer.js"] = "export const offersJson = true;\n";
+  }
   for (auto& x : cfg.routes) {
     if (auto problem = problem_of(x, result.rows); !problem.empty())
       return invalid_setting("the route", x.path, problem);
@@ -283,7 +292,7 @@ routes_of(const server_settings& cfg,
       return invalid_setting("the console's file", name,
                              "expected .js, .css or .svg");
   result.other_rows = result.rows;
-  result.other_rows.push_back(console_route(cfg.console));
+  result.other_rows.push_back(console_route(files));
   for (auto& x : cfg.allowed_origins) {
     auto origin = x == "*" ? x : normalized_origin(x);
     if (!origin)

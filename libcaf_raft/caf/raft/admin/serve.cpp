@@ -1,6 +1,7 @@
 #include "caf/raft/admin.hpp"
 
 #include "caf/raft/admin/application_routes.hpp"
+#include "caf/raft/admin/request_router.hpp"
 #include "caf/raft/http/audit.hpp"
 #include "caf/raft/http/credentials.hpp"
 #include "caf/raft/http/http_server.hpp"
@@ -82,7 +83,6 @@ bool is_for_this_machine(const std::string& address) {
 http_settings modest_settings() {
   http_settings result;
   result.max_on_io_thread = 0;
-  result.max_connections = 256;
   result.max_held_bytes = result.max_pending_bytes = 32 << 20;
   result.max_all_waiting_bytes = 8 << 20;
   return result;
@@ -108,6 +108,9 @@ public:
   }
 
   result_of<done> start(node& of) {
+    if (cfg_.max_connections == 0)
+      return failure{errc::invalid_argument,
+                     "max_connections must be at least 1"};
     auto say = log_of(of);
     auto groups = of.groups();
     auto routes = routes_of(cfg_, groups, say);
@@ -130,6 +133,7 @@ public:
     audit_ = std::make_shared<audit_log>(
       [say](const audit_line& x) { say.info(text_of(x)); });
     auto http = modest_settings();
+    http.max_connections = cfg_.max_connections;
     http.routes = std::move(*routes);
     http.routes.tokens = files->tokens;
     http.routes.origins.hosts = known_hosts(cfg_.host, of.config().members);
@@ -138,7 +142,11 @@ public:
       files->certificate ? tls_mode::required : tls_mode::off,
       files->certificate);
     http.audit = audit_;
-    auto find = [groups](group_id id) {
+    if (!cfg_.json.empty())
+      router_.emplace(of.system(), cfg_.json);
+    auto find = [this, groups](group_id id) {
+      if (!id && router_)
+        return router_->target();
       auto found = groups->find(id);
       return found ? group_target{found->member} : group_target{};
     };
@@ -164,6 +172,7 @@ private:
   server_settings cfg_;
   std::string address_;
   std::shared_ptr<audit_log> audit_;
+  std::optional<request_router> router_;
   std::optional<http_server> http_;
   std::optional<repeated_task> refusal_counts_;
   std::optional<repeated_task> file_checks_;

@@ -75,7 +75,7 @@ export function ask(path, how = {}, isRead = !how.method) {
 }
 
 /** The same without a group. @type {typeof ask} */
-async function askNode(path, how = {}, isRead = !how.method) {
+export async function askNode(path, how = {}, isRead = !how.method) {
   const response = await fetch(path, {
     cache: 'no-store', signal: AbortSignal.timeout(patience), ...how,
     headers: {...authorization(), ...how.headers},

@@ -10,10 +10,12 @@ import {Contacts} from './contacts.js';
 import {button, h, render} from './dom.js';
 import {findings} from './findings.js';
 import {chosenGroup, Groups, missingGroup} from './groups.js';
+import {offersJson} from './json_offer.js';
 import {Log} from './log.js';
 import {History} from './measures.js';
 import {MemberDialog} from './member_dialog.js';
 import {Overview} from './overview.js';
+import {RequestForm} from './request_form.js';
 import {routePages} from './route_pages.js';
 import {capitalized} from './text.js';
 import {forgetToken, tokenForm} from './token.js';
@@ -58,6 +60,7 @@ const overview = new Overview(draw, id => memberDialog.open(id));
 const pages = (application.pages ?? routePages())(draw);
 const groups = new Groups(draw);
 const catalog = new Catalog(draw);
+const requests = new RequestForm(draw);
 
 // Members that refuse the token are not silent: nothing is known about them.
 const current = () => clusterOf(
@@ -79,8 +82,11 @@ const isSerious = x => x.level !== 'note';
 const hasList = () => contacts.lacksGroup || groups.total > 1
                       || (hasGroups() && leadsTo(location.hash, 'groups'));
 
-const places = () => contacts.forbidden ? pages.places
-  : ['members', ...pages.places, 'log', ...(hasList() ? ['groups'] : []),
+/** The pages that need no right to see the cluster. */
+const ownPlaces = () => [...pages.places, ...(offersJson ? ['send'] : [])];
+
+const places = () => contacts.forbidden ? ownPlaces()
+  : ['members', ...ownPlaces(), 'log', ...(hasList() ? ['groups'] : []),
      ...(homeStatus()?.has_catalog ? ['catalog'] : [])];
 
 /** The name of the page that is shown; empty if the token is for none. */
@@ -101,6 +107,8 @@ function pageView(cluster, found) {
     return groups.view();
   if (place() === 'catalog')
     return catalog.view();
+  if (offersJson && place() === 'send')
+    return requests.view();
   if (contacts.lacksGroup)
     return missingGroup(usedGroup());
   return pages.view(place()) ?? clusterView(cluster, found);
@@ -253,6 +261,7 @@ function showPage() {
   pages.show(contacts.lacksGroup ? null : shown);
   groups.reading.show(shown === 'groups');
   catalog.reading.show(shown === 'catalog');
+  requests.reading.show(offersJson && shown === 'send');
 }
 
 /** Forgets all that is known about a group, if the address names another one. */
