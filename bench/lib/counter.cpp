@@ -2,6 +2,7 @@
 
 #include "process/support/waiting.hpp"
 
+#include "caf/raft/admin/as_json.hpp"
 #include "caf/raft/node.hpp"
 #include "caf/raft/remote_group.hpp"
 
@@ -19,16 +20,24 @@ namespace bench {
 
 struct increment {};
 
+struct deposit {
+  uint64_t amount = 0;
+};
+
 struct read_count {};
 
 struct exact_counter {
-  using commands = caf::raft::list<increment>;
+  using commands = caf::raft::list<increment, deposit>;
   using queries = caf::raft::list<read_count>;
   static constexpr bool quick = true;
   static constexpr bool snapshots = true;
 
   uint64_t apply(caf::raft::index_t, const increment&) {
     return ++value;
+  }
+
+  uint64_t apply(caf::raft::index_t, const deposit& x) {
+    return value += x.amount;
   }
 
   uint64_t query(const read_count&) const {
@@ -52,6 +61,7 @@ struct counter_config : caf::actor_system_config {
 
 namespace {
 
+namespace admin = caf::raft::admin;
 namespace read_as = caf::raft::read_as;
 
 using counter_handle = caf::raft::group_of<exact_counter>;
@@ -127,6 +137,7 @@ int become_counter(const std::vector<std::string>& args) {
   auto group = (*node)->spawn_group<exact_counter>(with_lease).value();
   auto port = static_cast<uint16_t>(std::stoul(args.at(2)));
   caf::raft::publish_group(group, port, "127.0.0.1").value();
+  std::unique_ptr<admin::server> server;
   for (std::string line; std::getline(std::cin, line);) {
     std::string verb;
     size_t open = 0;
@@ -135,6 +146,14 @@ int become_counter(const std::vector<std::string>& args) {
     if (verb == "leads") {
       auto leads = caf::raft::ask(group, caf::raft::is_leader{});
       std::cout << (leads && *leads ? "yes" : "no") << std::endl;
+    } else if (verb == "serve") {
+      // With a short lifetime, keys expire as fast as they come.
+      admin::server_settings http{
+        .port = static_cast<uint16_t>(open),
+        .json = {admin::as_json<exact_counter, deposit>("north", group)},
+        .key_lifetime = harness::seconds(1)};
+      server = admin::serve(**node, http).value();
+      std::cout << server->address() << std::endl;
     } else {
       std::cout << rate_of_requests(group, verb, open,
                                     harness::milliseconds(ms))

@@ -14,7 +14,8 @@ namespace bench {
 /// Runs a member that publishes the group, until stdin ends. It answers the line
 /// "leads" with "yes" or "no". After "HOW N MS" it keeps N requests open for that
 /// long, and answers with their rate. HOW is "plain" or "once" for commands, and
-/// "linearizable", "lease" or "local" for queries.
+/// "linearizable", "lease" or "local" for queries. After "serve PORT" it takes
+/// `/groups/north/deposit` as JSON.
 /// @param args ID DIRECTORY PORT ADDRESS...
 int become_counter(const std::vector<std::string>& args);
 
