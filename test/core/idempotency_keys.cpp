@@ -66,6 +66,9 @@ TEST_CASE_FIXTURE(with_keys, "a full table refuses new keys and forgets none") {
   CHECK(use(key(0)) == key_verdict::no_room);
   CHECK(use(key(1)) == key_verdict::repeated);
   CHECK(use(key(0), 10s) == key_verdict::applied);
+  // It has expired, although its memory is not freed yet.
+  CHECK(use(key(9999), 10s) == key_verdict::applied);
+  CHECK(use(key(9999), 19s) == key_verdict::repeated);
 }
 
 TEST_CASE_FIXTURE(with_keys, "large answers are dropped, but not their keys") {
@@ -80,6 +83,14 @@ TEST_CASE_FIXTURE(with_keys, "large answers are dropped, but not their keys") {
   CHECK(use(key(10), 1s) == key_verdict::answer_lost);
   use(key(11), 20s, large);
   CHECK(use(key(11), 20s) == key_verdict::repeated);
+}
+
+TEST_CASE_FIXTURE(with_keys, "a truncated or repeated key is not loaded") {
+  use(key(1));
+  std::string saved{as_text(all.keys.save())};
+  CHECK(saved.size() == 41);
+  for (auto& x : {saved.substr(0, 39), saved.substr(0, 40), saved + saved})
+    CHECK_FALSE(idempotency_keys{}.load(as_bytes(x)));
 }
 
 TEST_CASE_FIXTURE(with_keys, "a ledger without keys is saved as by 0.3.0") {

@@ -3,6 +3,7 @@
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/data/key_verdict.hpp"
 #include "caf/raft/data/operation.hpp"
+#include "caf/raft/stored_as.hpp"
 #include "caf/raft/time.hpp"
 
 #include <cstddef>
@@ -40,7 +41,7 @@ public:
     bytes_view answer{};
   };
 
-  /// Forgets the keys whose time is up, and looks this one up.
+  /// Frees some keys whose time is up, and looks this one up.
   past use(const op::keyed& x, wall_time now);
 
   /// Notes what repetitions are to be told.
@@ -51,32 +52,46 @@ public:
     return kept_.empty();
   }
 
-  /// Restores what `fields` leaves out.
-  void loaded();
+  /// Returns a fixed header and the answer for each key. `fields` would hold up the
+  /// applier many times as long.
+  bytes save() const;
 
-  template <class Archive>
-  friend void fields(Archive& ar, idempotency_keys& x) {
-    ar(x.kept_);
-  }
+  /// @returns Whether the bytes come from `save`.
+  /// @pre `empty()`
+  bool load(bytes_view from);
 
 private:
   using digest = decltype(op::keyed::key);
-  using by_end = std::set<std::pair<wall_time, digest>>;
+  using end_of_key = std::pair<wall_time, digest>;
 
   struct kept_key {
     uint64_t request = 0;
-    wall_time ends{};
     key_verdict verdict = key_verdict::repeated;
     std::string answer{};
   };
 
-  void add_to_indexes(const digest& key, const kept_key& x);
+  /// @returns Whether the key is new.
+  bool add(const end_of_key& at, uint64_t request, past result);
+  void forget(end_of_key at);
   void drop_first_large_answer();
 
-  std::map<digest, kept_key> kept_;
-  by_end ends_;
-  by_end large_answers_;
+  std::map<end_of_key, kept_key> kept_;
+  std::map<digest, wall_time> ends_;
+  std::set<end_of_key> large_answers_;
   size_t large_answer_bytes_ = 0;
 };
 
 } // namespace caf::raft::core
+
+template <>
+struct caf::raft::stored_as<caf::raft::core::idempotency_keys> {
+  using type = bytes;
+
+  static type write(const core::idempotency_keys& x) {
+    return x.save();
+  }
+
+  static bool read(const type& from, core::idempotency_keys& to) {
+    return to.load(from);
+  }
+};

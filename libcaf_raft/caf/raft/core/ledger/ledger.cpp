@@ -8,11 +8,16 @@
 namespace caf::raft::core {
 
 bytes save(const ledger& x) {
+  if (!x.is_used)
+    return {};
   // 0.3.0 refuses a ledger with members that it does not know.
-  if (x.is_used && x.keys.empty())
+  if (x.keys.empty())
     return to_fields(std::tuple{x.is_used, x.voids, x.sessions, x.version,
                                 x.version_since, x.skipped});
-  return x.is_used ? to_fields(x) : bytes{};
+  // `to_fields` would copy all tables first. The writer changes nothing.
+  field_writer out;
+  out(const_cast<ledger&>(x));
+  return out.take();
 }
 
 std::optional<ledger> load_ledger(bytes_view from) {
@@ -24,7 +29,6 @@ std::optional<ledger> load_ledger(bytes_view from) {
   if (!in.at_end())
     return std::nullopt;
   result.sessions.loaded();
-  result.keys.loaded();
   return result;
 }
 
