@@ -1,0 +1,134 @@
+#include "caf/raft/core/ledger/channels.hpp"
+
+namespace caf::raft::core {
+
+namespace {
+
+bool has_no_room(const channels::channel& x) {
+  return !x.is_overflow
+         && (x.messages.size() >= in_machine::max_backlog
+             || x.size_in_bytes >= in_machine::max_backlog_bytes);
+}
+
+group_id route_in(group_life life, const channels::channel& x) {
+  return x.routed_in == life ? x.route : group_id{};
+}
+
+bool have_same_types(const queued_message& x, const queued_message& y) {
+  auto& ours = x.content.types.text;
+  auto& theirs = y.content.types.text;
+  return ours == theirs || (ours && theirs && *ours == *theirs);
+}
+
+} // namespace
+
+channel_id channels::add(group_life life, index_t entry,
+                         const group_address& to,
+                         in_machine::outgoing_message x) {
+  if (!sender_)
+    sender_ = life;
+  auto overflows = total_.full > 0 && is_full(to);
+  auto& id = index_of(overflows)[to];
+  if (!id) {
+    id = ++last_;
+    all_[id] = {to, overflows};
+  }
+  auto& queue = all_.at(id);
+  auto& sent = queue.progress.sent;
+  if (std::exchange(queue.sent_in, life) != life)
+    queue.progress.inherited = sent;
+  sent = {entry, sent.number + 1};
+  queue.size_in_bytes += x.command.size();
+  total_.size_in_bytes += x.command.size();
+  ++total_.messages;
+  queue.messages.push_back({sent, std::move(x)});
+  total_.full += has_no_room(queue) ? 1 : 0;
+  return id;
+}
+
+size_t channels::backlog(const group_address& to) const {
+  auto i = by_receiver_.find(to);
+  return i == by_receiver_.end() ? 0 : all_.at(i->second).messages.size();
+}
+
+bool channels::is_full(const group_address& to) const {
+  auto i = by_receiver_.find(to);
+  return i != by_receiver_.end() && has_no_room(all_.at(i->second));
+}
+
+bool channels::is_overflow(channel_id id) const {
+  auto i = all_.find(id);
+  return i != all_.end() && i->second.is_overflow;
+}
+
+void channels::route(group_life life, const op::route& x) {
+  auto i = all_.find(x.channel);
+  if (i == all_.end() || route_in(life, i->second) != x.from)
+    return;
+  i->second.route = x.to;
+  i->second.routed_in = life;
+  total_.has_route = true;
+}
+
+bool channels::settle(group_life life, const settled_range& x) {
+  auto i = all_.find(x.channel);
+  if (i == all_.end())
+    return false;
+  auto& queue = i->second;
+  auto& messages = queue.messages;
+  if (messages.empty() || messages.front().position != x.first)
+    return false;
+  // Another leader may have found a receiver since, and given it these messages.
+  if (route_in(life, queue) != x.route)
+    return false;
+  total_.full -= has_no_room(queue) ? 1 : 0;
+  while (!messages.empty() && messages.front().position <= x.last) {
+    auto size = messages.front().content.command.size();
+    queue.size_in_bytes -= size;
+    total_.size_in_bytes -= size;
+    --total_.messages;
+    messages.pop_front();
+  }
+  total_.full += has_no_room(queue) ? 1 : 0;
+  auto& progress = queue.progress;
+  (x.is_returned != 0 ? progress.returned : progress.acknowledged) = x.last;
+  if (messages.empty() && !queue.route) {
+    index_of(queue.is_overflow).erase(queue.to);
+    all_.erase(i);
+  }
+  return true;
+}
+
+std::optional<message_batch> channels::next_batch(group_life life,
+                                                  channel_id id) const {
+  auto i = all_.find(id);
+  if (i == all_.end() || i->second.messages.empty())
+    return std::nullopt;
+  auto& queue = i->second;
+  message_batch result{.sender = sender_,
+                       .channel = id,
+                       .to = queue.to,
+                       .route = route_in(life, queue),
+                       .was_routed = static_cast<bool>(queue.route),
+                       .is_overflow = queue.is_overflow,
+                       .backlog = queue.messages.size()};
+  size_t size = 0;
+  size_t answers = 0;
+  for (auto& x : queue.messages) {
+    if (result.messages.size() == max_batch || size >= max_batch_bytes
+        || answers == max_batch_answers
+        || !have_same_types(x, queue.messages.front()))
+      break;
+    size += x.content.command.size();
+    answers += x.content.on_answer ? 1 : 0;
+    result.messages.push_back(x);
+  }
+  return result;
+}
+
+void channels::loaded() {
+  for (auto& [id, x] : all_)
+    index_of(x.is_overflow)[x.to] = id;
+}
+
+} // namespace caf::raft::core

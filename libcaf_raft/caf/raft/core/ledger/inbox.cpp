@@ -1,0 +1,46 @@
+#include "caf/raft/core/ledger/inbox.hpp"
+
+#include <algorithm>
+
+namespace caf::raft::core {
+
+bytes encode_receipt(receipt x) {
+  if (x.kind != receipt::kind_t::applied)
+    x.answer.push_back(static_cast<std::byte>(x.kind));
+  return std::move(x.answer);
+}
+
+receipt decode_receipt(bytes from) {
+  if (from.empty())
+    return {};
+  auto kind = static_cast<receipt::kind_t>(from.back());
+  from.pop_back();
+  return {std::min(kind, receipt::kind_t::not_yet), std::move(from)};
+}
+
+std::optional<receipt> inbox::look_up(const op::deliver& x) {
+  auto& [progress, receipts] = all_[x.sender];
+  while (!x.previous.entry && !receipts.empty()
+         && receipts.begin()->first < x.position) {
+    if (receipts.begin()->second.kind == receipt::kind_t::refused)
+      progress.forgotten_refusal = receipts.begin()->first;
+    receipts.erase(receipts.begin());
+  }
+  if (x.position <= progress.taken) {
+    auto i = receipts.find(x.position);
+    return i == receipts.end() ? receipt{} : i->second;
+  }
+  // Not `!=`: a restored sender does not know all messages that have arrived here.
+  if (x.previous > progress.taken)
+    return receipt{receipt::kind_t::not_yet};
+  return std::nullopt;
+}
+
+void inbox::take(const op::deliver& x, const receipt& result) {
+  auto& [progress, receipts] = all_.at(x.sender);
+  progress.taken = x.position;
+  if (result.kind != receipt::kind_t::applied)
+    receipts.emplace_hint(receipts.end(), x.position, result);
+}
+
+} // namespace caf::raft::core

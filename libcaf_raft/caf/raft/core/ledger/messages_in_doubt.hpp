@@ -1,0 +1,36 @@
+#pragma once
+
+#include "caf/raft/core/ledger/group_messages.hpp"
+
+#include <string>
+
+// Which messages a restore has undone at only one of their two groups.
+
+namespace caf::raft::core {
+
+/// A `group_messages` without the messages. It is sent by its fields.
+struct message_summary {
+  sender_id sender{};
+  cut_id last_cut{};
+  std::map<group_address, channel_progress> sent{};
+  std::map<sender_id, inbox_progress> received{};
+};
+
+message_summary summary_of(const group_messages& x, group_life life);
+
+bytes encode_summary(const message_summary& x);
+
+std::optional<message_summary> decode_summary(bytes_view from);
+
+struct summarized_group {
+  message_summary messages{};
+  /// It has just been restored or recovered, and has exchanged no message since.
+  bool is_restored = false;
+};
+
+/// Returns a sentence for each range of messages on which a sender and a receiver disagree,
+/// if one of them is restored.
+std::vector<std::string>
+messages_in_doubt(const std::map<group_address, summarized_group>& groups);
+
+} // namespace caf::raft::core
