@@ -2,7 +2,7 @@
 # in caf/raft/, those listed here, and those that these include.
 function(caf_raft_public_headers root result)
   file(GLOB pending RELATIVE ${root} CONFIGURE_DEPENDS ${root}/caf/raft/*.hpp)
-  foreach(name election_trial history invariants linearizability machine_trial
+  foreach(name election_trial history invariants linearizability machine_trial message_trial
                run_events same_everywhere sample_store sent_once sim_catalog sim_remote
                swarm_faults swarm_plan swarm_shrink timeline_page)
     list(APPEND pending caf/raft/testing/${name}.hpp)

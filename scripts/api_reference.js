@@ -17,6 +17,7 @@ const pages = [
   ['read_mode', 'choose how recent a read must be', ''],
   ['feed', 'follow the state or the commands of a group', ''],
   ['timers', 'set timers in a state machine', 'timer_table'],
+  ['outbox', 'send commands to other groups', 'outbox_port'],
   ['next_version', 'write a new version of a state machine', ''],
   ['while_leading', 'run an actor only at the leader', ''],
   ['catalog', 'create, move and remove groups', 'catalog_overview'],
@@ -31,6 +32,7 @@ const pages = [
   ['backup', 'save and restore groups', ''],
   ['recovery', 'recover a cluster that has lost its majority', ''],
   ['testing/machine_trial', 'test a state machine in the simulation', ''],
+  ['testing/message_trial', 'test messages between groups in the simulation', ''],
 ];
 
 const origin = 'Generated from the headers by `scripts/write-reference`.';

@@ -2,6 +2,7 @@
 // text above it; test/compile_errors.cmake compiles this file and checks that.
 
 #include "caf/raft/next_version.hpp"
+#include "caf/raft/outbox.hpp"
 #include "caf/raft/timers.hpp"
 #include "caf/raft/typed_machine.hpp"
 
@@ -282,6 +283,18 @@ struct with_misnamed_timers : counter<> {
   }
 
   in_machine::timers<with_misnamed_timers> alarms;
+};
+
+// -- messages -----------------------------------------------------------------
+
+// error: a machine that sends a message needs the command
+struct without_undelivered : counter<> {
+  int64_t apply(index_t, const add& x) {
+    outbox.send("north", x);
+    return 0;
+  }
+
+  in_machine::outbox<without_undelivered> outbox;
 };
 
 // -- next versions ------------------------------------------------------------

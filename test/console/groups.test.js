@@ -50,6 +50,13 @@ test('a single group has no list, and the title is the name of the application',
   await browser.sees(/Log\s+Groups\s+Group 1/);
 });
 
+test('the list of groups shows the backlogs of messages', async () => {
+  nodes.add(1, 'north').outbox = {backlog: 37, backlog_stalled: false};
+  nodes.add(2, 'south').outbox = {backlog: 512, backlog_stalled: true};
+  await visit('#groups');
+  await browser.sees(/Backlog.*north.*37\s.*south.*512, stalled/is);
+});
+
 test('the list of groups has pages and a filter, and shows problems', async () => {
   for (let id = 1; id <= 60; ++id)
     nodes.add(id, `shard/${id}`);

@@ -17,6 +17,8 @@ class MockGroup extends MockCluster {
   nodes = [1, 2, 3];
   /** What the application's own route answers. */
   value = 0;
+  /** Its fields about messages in the list of groups. */
+  outbox = {};
 
   /** @param {number} id @param {string | null} name */
   constructor(id, name) {
@@ -30,7 +32,7 @@ class MockGroup extends MockCluster {
     const {id, name, problem, term, leader, last} = this;
     return !this.isListed ? {id, name, problem: 'The member does not answer.'} : {
       id, name, role: node === leader ? 'leader' : 'follower', term, leader,
-      commit_index: last, applied_index: last, voters: this.nodes, problem};
+      commit_index: last, applied_index: last, voters: this.nodes, problem, ...this.outbox};
   }
 }
 

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <sstream>
+
 namespace kvctl {
 
 namespace {
@@ -64,7 +66,8 @@ action catalog_change(const std::string& route, effect_t effect,
                 .target = "/_api/catalog/" + route,
                 .effect = effect,
                 .check_with = "kvctl catalog",
-                .loads_state = route.starts_with("recover")};
+                .loads_state = route.starts_with("recover")
+                               || route.starts_with("resume")};
   return {[=](const options& opts, const environment& env) {
             auto sent = call(asked, opts, env);
             if (sent.end.code == outcome::done) {
@@ -116,9 +119,30 @@ action prepare_mend(const arguments& args) {
 }
 
 action prepare_drop_versions(const arguments& args) {
-  return catalog_change(fmt::format("drop-versions?below={}",
-                                    number_in(args, "BELOW")),
-                        "begun. kvctl catalog shows the oldest version in use");
+  return catalog_change(
+    fmt::format("drop-versions?below={}", number_in(args, "BELOW")),
+    effect_t::each, [](const json& x) {
+      return "begun. kvctl catalog shows the oldest version in use"
+             + (x.contains("warning") ? "\nwarning: " + cell(x.at("warning"))
+                                      : "");
+    });
+}
+
+/// Returns a text with several lines, made safe for a terminal.
+std::string printable_lines(const json& text) {
+  text_rows rows;
+  std::istringstream all{text.get<std::string>()};
+  for (std::string line; std::getline(all, line);)
+    rows.push_back({line});
+  return rows.empty() ? "" : table(rows);
+}
+
+action prepare_resume(const arguments& args) {
+  return catalog_change(
+    args.is_set("--without-missing") ? "resume?without-missing" : "resume",
+    effect_t::each, [](const json& x) {
+      return printable_lines(x.at("in_doubt")) + "No restore is under way.";
+    });
 }
 
 action prepare_recover_group(const arguments& args) {
@@ -126,7 +150,7 @@ action prepare_recover_group(const arguments& args) {
   return catalog_change(
     "recover?name=" + encoded_value(args, "NAME") + (is_meant ? "&yes" : ""),
     is_meant ? effect_t::each : effect_t::none, [is_meant](const json& x) {
-      return table({{cell(x.at("evidence"))}})
+      return printable_lines(x.at("evidence"))
              + (is_meant
                   ? "The group is recovered. Clients have to open it again."
                   : "Nothing was changed. Add --yes to recover.");
@@ -167,6 +191,12 @@ command_list catalog_commands() {
      .help = "Let no group need an old version of the state machine",
      .parameters = {required_value("BELOW", "The oldest version to keep")},
      .prepare = &prepare_drop_versions},
+    {.name = "resume",
+     .help = "Let messages between groups go on after an unfinished restore",
+     .parameters
+     = {flag("--without-missing",
+             "Return the messages to groups that were not restored")},
+     .prepare = &prepare_resume},
     {.name = "recover",
      .help
      = "Rebuild a group without a majority from its member at the endpoint",

@@ -4,9 +4,11 @@
 
 #include <caf/raft/backup/new_file.hpp>
 #include <caf/raft/backup/restore_steps.hpp>
+#include <caf/raft/fields.hpp>
 
 #include <fmt/format.h>
 
+#include <sstream>
 #include <stdexcept>
 
 namespace kvctl {
@@ -91,31 +93,77 @@ command_result verify_groups(const std::string& path, const options& opts,
   return report_contents(file->groups(), opts, env);
 }
 
-command_result restore_groups(const std::string& path,
-                              const in_backup::restore_options& wanted,
-                              options opts, const environment& env) {
-  request asked{.method = "POST",
-                .target = "/_api/catalog/restore",
-                .effect = effect_t::each,
-                .check_with = "kvctl groups",
-                .loads_state = true};
-  if (wanted.replace)
-    add_query(asked, "replace");
-  auto code = outcome::invalid;
-  auto send = [&](std::string record) -> caf::raft::result_of<bool> {
-    asked.body = std::move(record);
-    auto sent = call(asked, opts, env);
+/// Sends the steps of a restore.
+class restoring_node {
+public:
+  restoring_node(options opts, const environment& env)
+    : opts_(std::move(opts)),
+      env_(env) {
+    // nop
+  }
+
+  in_backup::restore_target target(bool replace) {
+    using namespace caf::raft;
+    in_backup::restore_target result;
+    result.begin = [this](const auto& x) -> result_of<done> {
+      auto answer = post("begin-restore", as_text(to_fields(x)));
+      return answer ? result_of<done>{done{}} : answer.error();
+    };
+    result.send = [this, replace](const std::string& x) -> result_of<bool> {
+      auto answer = post(replace ? "restore?replace" : "restore", x);
+      if (!answer)
+        return answer.error();
+      return answer->at("taken").get<bool>();
+    };
+    result.end = [this](const auto& x) -> result_of<std::string> {
+      auto answer = post("resume", as_text(to_fields(x)));
+      if (!answer)
+        return answer.error();
+      return answer->value("in_doubt", "");
+    };
+    return result;
+  }
+
+  /// The result of the first step that has failed.
+  std::optional<outcome> code;
+
+private:
+  caf::raft::result_of<json> post(const std::string& route,
+                                  std::string_view body) {
+    request asked{.method = "POST",
+                  .target = "/_api/catalog/" + route,
+                  .effect = effect_t::each,
+                  .check_with = "kvctl groups",
+                  .loads_state = true};
+    asked.body = body;
+    auto sent = call(asked, opts_, env_);
+    // A node with 0.3.0 has no messages, and none of the steps for them.
+    if (sent.answer.status == 404 && !route.starts_with("restore"))
+      return json::object();
     if (sent.end.code != outcome::done) {
-      code = sent.end.code;
+      code = code.value_or(sent.end.code);
       return caf::raft::failure{caf::raft::errc::rejected, sent.end.problem};
     }
     // All parts of a group must reach one node.
-    opts.endpoints = {opts.endpoints[sent.endpoint]};
-    return json::parse(sent.answer.body).at("taken").get<bool>();
-  };
-  auto result = in_backup::send_groups(path, wanted.only, send);
+    opts_.endpoints = {opts_.endpoints[sent.endpoint]};
+    return json::parse(sent.answer.body);
+  }
+
+  options opts_;
+  const environment& env_;
+};
+
+command_result restore_groups(const std::string& path,
+                              const in_backup::restore_options& wanted,
+                              const options& opts, const environment& env) {
+  restoring_node node{opts, env};
+  auto result = in_backup::restore_groups(path, wanted,
+                                          node.target(wanted.replace));
   if (!result)
-    return {code, result.error().text};
+    return {node.code.value_or(outcome::invalid), result.error().text};
+  std::istringstream doubts{result->in_doubt};
+  for (std::string line; std::getline(doubts, line);)
+    env.warn(line);
   if (!wanted.only.empty() && !result->kept.empty())
     return {outcome::refused, "the group exists. Add --replace to replace it"};
   if (!result->kept.empty())

@@ -13,6 +13,7 @@
 #include "caf/raft/next_version.hpp"
 #include "caf/raft/node.hpp"
 #include "caf/raft/once.hpp"
+#include "caf/raft/outbox.hpp"
 #include "caf/raft/read_mode.hpp"
 #include "caf/raft/settings.hpp"
 #include "caf/raft/state_machine.hpp"

@@ -11,7 +11,8 @@
 namespace caf::raft::in_backup {
 
 /// Saves all groups of the catalog, wherever they run, and the other groups of this node.
-/// They serve meanwhile. Each has at least what was acknowledged before the call. The file
+/// They serve meanwhile. Each has at least what was acknowledged before the call, and
+/// each message between them is either applied or still to be sent. The file
 /// is replaced only by a whole backup that has a group.
 /// @returns The groups. If one cannot be saved, the result is `rejected`, and the others
 ///          are in a file with the suffix `.incomplete`.
@@ -81,5 +82,8 @@ private:
 /// The `record_sender` of `restore`.
 result_of<bool> restore_record(const running_groups& to, std::string record,
                                bool replace);
+
+/// All steps of `restore`. `to` must outlive the result.
+restore_target restore_target_at(const running_groups& to, bool replace);
 
 } // namespace caf::raft::in_backup

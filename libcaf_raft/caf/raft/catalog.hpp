@@ -6,6 +6,7 @@
 #include "caf/raft/types.hpp"
 
 #include <functional>
+#include <memory>
 #include <vector>
 
 // Groups that have names, and come and go while the nodes run (docs/library/groups.md).
@@ -147,6 +148,10 @@ struct recover_here {
 /// For `watch_members`: a member has started on this node.
 struct member_started {
   group_info group;
+  /// `handle_in` (catalog_handle.hpp) gives it its type.
+  std::shared_ptr<const void> handle{};
+
+  CAF_RAFT_ALL_MEMBERS(group, handle)
 };
 
 /// For `watch_members`: a member has ended on this node, and its state machine is gone.
@@ -158,3 +163,4 @@ struct member_ended {
 } // namespace caf::raft::in_catalog
 
 CAF_RAFT_BOUND_MEMBERS(caf::raft::in_catalog::options, 4)
+CAF_RAFT_BOUND_MEMBERS(caf::raft::in_catalog::member_started, 1)

@@ -26,7 +26,7 @@ std::string_view to_string(move_reason x) {
 
 std::string_view to_string(problem_kind x) {
   return name_among(x, {"halted", "no_majority", "no_place", "cannot_run",
-                        "too_few_copies", "move_given_up"});
+                        "too_few_copies", "move_given_up", "awaits_restore"});
 }
 
 } // namespace caf::raft::in_catalog

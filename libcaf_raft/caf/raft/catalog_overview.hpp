@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/detail/bindings.hpp"
 #include "caf/raft/types.hpp"
 
 #include <cstdint>
@@ -74,6 +75,8 @@ enum class problem_kind : uint8_t {
   too_few_copies,
   /// A `move_group` has made no progress, and was given up.
   move_given_up,
+  /// Its messages wait until a restore has ended.
+  awaits_restore,
 };
 
 std::string_view to_string(problem_kind x);
@@ -101,6 +104,14 @@ struct overview {
   /// The oldest version of the state machine that a member may need, at a restart or for a
   /// new member. Zero without groups.
   uint64_t oldest_version = 0;
+  /// The oldest version that a restore of the last complete backup needs. Zero if no node
+  /// has reported a backup.
+  uint64_t backup_version = 0;
+
+  CAF_RAFT_ALL_MEMBERS(nodes, groups, moves, planned, is_paused, problems,
+                       oldest_version, backup_version)
 };
 
 } // namespace caf::raft::in_catalog
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::in_catalog::overview, 7)

@@ -137,6 +137,30 @@ constexpr metric_source sources[] = {
   {"raft_snapshot_failures_total", counter,
    "Snapshots that the member could not take.",
    [](auto& x, auto& to) { add(to, x.snapshot.failed); }},
+  // -- messages to other groups -----------------------------------------------
+  {"raft_outbox_messages", gauge,
+   "Messages to other groups that are not acknowledged yet.",
+   [](auto& x, auto& to) {
+     if (x.symptoms.outbox.has_sent)
+       add(to, x.symptoms.outbox.messages);
+   }},
+  {"raft_outbox_bytes", gauge,
+   "The size of the messages that are not acknowledged yet.",
+   [](auto& x, auto& to) {
+     if (x.symptoms.outbox.has_sent)
+       add(to, x.symptoms.outbox.size_in_bytes);
+   }},
+  {"raft_outbox_full_backlogs", gauge, "Receivers whose backlog is full.",
+   [](auto& x, auto& to) {
+     if (x.symptoms.outbox.has_sent)
+       add(to, x.symptoms.outbox.full_backlogs);
+   }},
+  {"raft_outbox_stalled_receivers", gauge,
+   "Receivers to which this leader cannot deliver messages.",
+   [](auto& x, auto& to) {
+     if (x.symptoms.outbox.has_sent)
+       add(to, x.symptoms.stalled_receivers.size());
+   }},
   // -- the disk ---------------------------------------------------------------
   {"raft_log_free_bytes", gauge,
    "Size of the entries that certainly fit into the log.",

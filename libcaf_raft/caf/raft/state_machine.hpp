@@ -15,6 +15,7 @@ namespace caf::raft {
 
 namespace in_machine {
 
+class outbox_port;
 class timer_table;
 
 } // namespace in_machine
@@ -153,6 +154,27 @@ public:
   /// size if the last snapshot is smaller. Asked after each batch, so it must be cheap.
   virtual uint64_t bytes_of_kept_history() const {
     return 0;
+  }
+
+  // -- messages between groups (docs/library/messages.md) ---------------------
+
+  using command_test = bool (*)(bytes_view command);
+
+  /// Returns whether the machine sends messages. One that has an `applied_index` must not:
+  /// after a restart, it would not send those of the entries up to there again.
+  virtual bool has_outbox() const {
+    return false;
+  }
+
+  /// Tells such a machine where to send them. Called once, before the first command.
+  virtual void attach_outbox([[maybe_unused]] in_machine::outbox_port& port) {
+    // nop
+  }
+
+  /// Returns a function that tells on any thread whether the machine can decode a command.
+  /// Messages that fail it wait. Null: the machine takes all.
+  virtual command_test test_of_commands() const {
+    return nullptr;
   }
 
   // -- versions (docs/library/versions.md) ------------------------------------

@@ -57,6 +57,35 @@ struct snapshot_transfer {
   uint64_t chunks = 0;
 };
 
+/// A group's messages to other groups (outbox.hpp), as one member has applied them.
+struct outbox_counts {
+  /// The group has ever sent a message.
+  bool has_sent = false;
+  /// It has ever got a message, or may have delivered one.
+  bool has_exchanged = false;
+  /// It neither sends nor takes messages until a backup has saved it.
+  bool is_held = false;
+  /// The messages that are not acknowledged yet, and the size of their commands.
+  uint64_t messages = 0;
+  uint64_t size_in_bytes = 0;
+  /// The number of receivers whose backlog is full.
+  uint64_t full_backlogs = 0;
+
+  bool operator==(const outbox_counts&) const = default;
+};
+
+/// Messages to one receiver that the leader has tried in vain for three election timeouts.
+struct stalled_messages {
+  /// Its id, or its name in quotes.
+  std::string receiver{};
+  uint64_t messages = 0;
+  timespan waited{};
+  /// For people.
+  std::string problem{};
+};
+
+inline constexpr auto held_by_backup_text = "a backup has yet to save it";
+
 /// Describes `symptoms::is_machine_stuck`.
 inline constexpr auto machine_is_stuck_text
   = "the state machine is stuck: it makes no progress although work waits";
@@ -118,12 +147,18 @@ struct symptoms {
   /// Entries, queries or a snapshot wait for the state machine, which has made no progress
   /// for ten election timeouts, and for at least 10 s.
   bool is_machine_stuck = false;
+  outbox_counts outbox{};
+  /// Only set on the leader.
+  std::vector<stalled_messages> stalled_receivers{};
+  /// Some of the other groups that this node leads and that have stalled receivers.
+  std::vector<group_id> stalled_senders{};
 
   CAF_RAFT_ALL_MEMBERS(is_remote, election_timeout, is_removed, is_loading,
                        connections, votes, log_waits, oldest_request,
                        query_runs, takes_snapshot, snapshot_problem,
                        transfer_to, snapshots_sent, slow_learners, list_problem,
-                       is_leader_unreachable, commit_waits, is_machine_stuck)
+                       is_leader_unreachable, commit_waits, is_machine_stuck,
+                       outbox, stalled_receivers, stalled_senders)
 };
 
 } // namespace caf::raft

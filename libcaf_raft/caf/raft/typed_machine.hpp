@@ -7,6 +7,7 @@
 #include "caf/raft/detail/query_guard.hpp"
 #include "caf/raft/detail/whole_state.hpp"
 #include "caf/raft/fields.hpp"
+#include "caf/raft/outbox_port.hpp"
 #include "caf/raft/state_machine.hpp"
 #include "caf/raft/types.hpp"
 
@@ -271,6 +272,32 @@ public:
     if (previous_)
       return previous_->table_of_timers();
     return detail::timers_of(machine_);
+  }
+
+  bool has_outbox() const override {
+    return sends_messages();
+  }
+
+  /// The same without an object.
+  static bool sends_messages() {
+    static_assert(
+      !detail::has_outbox<Machine> || !detail::has_own_disk<Machine>,
+      "a state machine with a disk of its own can get messages, but cannot "
+      "have an outbox");
+    if constexpr (has_previous && !detail::has_outbox<Machine>)
+      return previous_type::sends_messages();
+    else
+      return detail::has_outbox<Machine>;
+  }
+
+  void attach_outbox(in_machine::outbox_port& port) override {
+    detail::attach_outboxes(machine_, port);
+    if (previous_)
+      previous_->attach_outbox(port);
+  }
+
+  command_test test_of_commands() const override {
+    return &can_decode_command;
   }
 
   std::string describe_types() const override {

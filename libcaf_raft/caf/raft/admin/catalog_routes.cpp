@@ -7,6 +7,8 @@
 #include "caf/raft/http/failures.hpp"
 #include "caf/raft/http/request_fields.hpp"
 
+#include <fmt/format.h>
+
 #include <sstream>
 
 namespace caf::raft::admin {
@@ -92,7 +94,15 @@ result_of<json> drop_versions(const catalog_call& x) {
   auto version = parse_number(x.text("below"));
   if (!version)
     return expected_parameter("below=VERSION");
-  return x.send(in_catalog::drop_versions{*version});
+  auto plan = ask(x.catalog, in_catalog::get_overview{});
+  auto result = plan ? x.send(in_catalog::drop_versions{*version})
+                     : plan.error();
+  if (result && plan->backup_version<*version&& * version> 1)
+    (*result)["warning"] = fmt::format(
+      "no backup is known that can be restored without the versions below {}. "
+      "Take one before you remove them from the program",
+      *version);
+  return result;
 }
 
 result_of<json> recover_group(const catalog_call& x) {
@@ -110,6 +120,30 @@ result_of<json> restore_group(const catalog_call& x) {
   if (!is_taken)
     return is_taken.error();
   return json{{"taken", *is_taken}};
+}
+
+failure unreadable_step() {
+  return {errc::invalid_argument, "the body is no step of a restore"};
+}
+
+result_of<json> begin_restore(const catalog_call& x) {
+  in_catalog::begin_restore step;
+  if (!from_fields(as_bytes(x.request.body), step) || step.names.empty())
+    return unreadable_step();
+  if (auto ok = in_backup::restore_target_at(x.groups, false).begin(step); !ok)
+    return ok.error();
+  return json::object();
+}
+
+result_of<json> resume_messages(const catalog_call& x) {
+  in_catalog::end_restore step;
+  if (!x.request.body.empty() && !from_fields(as_bytes(x.request.body), step))
+    return unreadable_step();
+  step.gives_up_missing = x.is_set("without-missing");
+  auto doubts = in_backup::restore_target_at(x.groups, false).end(step);
+  if (!doubts)
+    return doubts.error();
+  return json{{"in_doubt", *doubts}};
 }
 
 // -- reads --------------------------------------------------------------------
@@ -217,7 +251,9 @@ std::vector<application_route> catalog_changes(const groups_ptr& of) {
           row("/catalog/mend", mend_group),
           row("/catalog/drop-versions", drop_versions),
           row("/catalog/recover", recover_group),
-          row("/catalog/restore", restore_group)};
+          row("/catalog/restore", restore_group),
+          row("/catalog/begin-restore", begin_restore),
+          row("/catalog/resume", resume_messages)};
 }
 
 route_rows catalog_reads(const groups_ptr& of) {

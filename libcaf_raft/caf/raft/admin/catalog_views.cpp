@@ -73,6 +73,7 @@ json overview_json(const in_catalog::overview& x, size_t limit) {
   return {{"nodes", items_json(x.nodes)},
           {"groups", x.groups},
           {"oldest_version", x.oldest_version},
+          {"backup_version", x.backup_version},
           {"paused", x.is_paused},
           {"moves", items_json(x.moves, limit)},
           {"moves_total", x.moves.size()},

@@ -141,6 +141,20 @@ json stages_view(const raft::status& from) {
   return result;
 }
 
+json outbox_view(const symptoms& from) {
+  json result{{"messages", from.outbox.messages},
+              {"bytes", from.outbox.size_in_bytes},
+              {"full_backlogs", from.outbox.full_backlogs},
+              {"held", from.outbox.is_held},
+              {"stalled", json::array()}};
+  for (auto& x : from.stalled_receivers)
+    result["stalled"].push_back({{"receiver", x.receiver},
+                                 {"messages", x.messages},
+                                 {"waited_ms", whole_ms(x.waited)},
+                                 {"problem", x.problem}});
+  return result;
+}
+
 json last_log_view(const entry& from, const command_viewer& commands) {
   if (!from.index())
     return nullptr;
@@ -181,6 +195,8 @@ json status_view(const raft::status& from, std::span<const reporter> more,
   result["trouble"] = text_or_null(from.trouble);
   result["leader_unreachable"] = from.symptoms.is_leader_unreachable;
   result["stages_us"] = stages_view(from);
+  if (from.symptoms.outbox.has_sent)
+    result["outbox"] = outbox_view(from.symptoms);
   for (auto& x : more)
     if (x.status)
       x.status(from, result);

@@ -136,6 +136,11 @@ json group_view(const running_group& group, const status_map& found,
   if (own.members.value)
     for (auto id : own.members.value->voters)
       voters.push_back(id.value);
+  if (auto& x = own.symptoms; x.outbox.has_sent) {
+    result["backlog"] = x.outbox.messages;
+    result["backlog_stalled"] = !x.stalled_receivers.empty()
+                                || x.outbox.full_backlogs > 0;
+  }
   auto verdict = ailment_of(own, of.reporters);
   result["problem"] = verdict ? json(verdict->text) : json(nullptr);
   return result;

@@ -18,27 +18,15 @@ result_of<bool> send_group(backup_reader& from, const checker::found_group& x,
   return true;
 }
 
-} // namespace
-
-result_of<restore_report> send_groups(const std::string& path,
-                                      const std::string& only,
-                                      const record_sender& send) {
-  auto file = backup_reader::open(path);
-  if (!file)
-    return file.error();
-  auto groups = file->groups();
-  std::erase_if(groups,
-                [&](auto& x) { return !only.empty() && x.name != only; });
-  if (groups.empty() && !only.empty())
-    return failure{errc::invalid_argument,
-                   fmt::format("{} has no group '{}'", path, only)};
+result_of<restore_report> send_each(backup_reader& from, contents groups,
+                                    const record_sender& send) {
   restore_report result;
   for (auto& x : groups) {
     if (x.name.empty() && x.problem.empty())
       x.problem = "it is in no catalog, so it needs in_backup::found_cluster";
     if (!x.problem.empty())
       result.left_out.push_back(x);
-    else if (auto is_taken = send_group(*file, x, send))
+    else if (auto is_taken = send_group(from, x, send))
       (*is_taken ? result.restored : result.kept).push_back(x.name);
     else
       return failure{is_taken.error().code,
@@ -46,6 +34,47 @@ result_of<restore_report> send_groups(const std::string& path,
                                  is_taken.error().text)};
   }
   return result;
+}
+
+} // namespace
+
+result_of<restore_report> restore_groups(const std::string& path,
+                                         const restore_options& cfg,
+                                         const restore_target& to) {
+  auto file = backup_reader::open(path);
+  if (!file)
+    return file.error();
+  contents wanted;
+  in_catalog::begin_restore all;
+  for (auto& x : file->groups()) {
+    if (!x.name.empty())
+      all.names.insert(x.name);
+    if (!cfg.only.empty() && x.name != cfg.only)
+      continue;
+    wanted.push_back(x);
+    if (cfg.replace && x.problem.empty())
+      all.replaced.insert(x.name);
+  }
+  if (wanted.empty() && !cfg.only.empty())
+    return failure{errc::invalid_argument,
+                   fmt::format("{} has no group '{}'", path, cfg.only)};
+  if (!to.begin || all.names.empty())
+    return send_each(*file, wanted, to.send);
+  if (auto ok = to.begin(all); !ok)
+    return ok.error();
+  auto result = send_each(*file, wanted, to.send);
+  auto doubts = to.end({.names = all.names, .has_failed = !result});
+  if (result && !doubts)
+    return doubts.error();
+  if (result)
+    result->in_doubt = *doubts;
+  return result;
+}
+
+result_of<restore_report> send_groups(const std::string& path,
+                                      const std::string& only,
+                                      const record_sender& send) {
+  return restore_groups(path, {only}, {nullptr, send, nullptr});
 }
 
 } // namespace caf::raft::in_backup

@@ -1,6 +1,8 @@
 #pragma once
 
 #include "caf/raft/backup/format.hpp"
+#include "caf/raft/backup/restore_bounds.hpp"
+#include "caf/raft/detail/bindings.hpp"
 
 #include <functional>
 
@@ -20,6 +22,11 @@ struct restore_report {
   std::vector<std::string> kept;
   /// The groups that the backup lacks, or that are not of a catalog.
   std::vector<saved_group> left_out;
+  /// For the operator: a line for each range of messages between groups that the restore has
+  /// undone at only one end. Empty if there is none.
+  std::string in_doubt{};
+
+  CAF_RAFT_ALL_MEMBERS(restored, kept, left_out, in_doubt)
 };
 
 /// Gives a node one record. Returns false if the group exists and stays.
@@ -30,4 +37,19 @@ result_of<restore_report> send_groups(const std::string& path,
                                       const std::string& only,
                                       const record_sender& send);
 
+/// The node that gets the groups.
+struct restore_target {
+  std::function<result_of<done>(const in_catalog::begin_restore&)> begin;
+  record_sender send;
+  /// Returns `restore_report::in_doubt`.
+  std::function<result_of<std::string>(const in_catalog::end_restore&)> end;
+};
+
+/// As `send_groups`, with the steps that groups with messages need before and after it.
+result_of<restore_report> restore_groups(const std::string& path,
+                                         const restore_options& cfg,
+                                         const restore_target& to);
+
 } // namespace caf::raft::in_backup
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::in_backup::restore_report, 3)

@@ -30,16 +30,19 @@ std::vector<std::string> names_in(const Command& x) {
 class catalog_state : public catalog_copy {
 public:
   /// Clients have a `handle_of`: their requests are answered by promises.
-  using handle = receiver_of<
-    create, open, list, remove, get_members, change, get_state, move_group,
-    retire_node, mend_group, drop_versions, get_overview, recover_here,
-    watch_members, get_client_door, advertise, get_backup_sources, restore_part,
-    // from the catalog's own group
-    table, applied_command, as_client::feed_ended,
-    // from members and handles
-    configuration_known, machine_changed, remove_group, locate_group,
-    // from itself
-    wake>;
+  using handle
+    = receiver_of<create, open, list, remove, get_members, change, get_state,
+                  move_group, retire_node, mend_group, drop_versions,
+                  get_overview, recover_here, watch_members, get_client_door,
+                  advertise, get_backup_sources, restore_part, begin_restore,
+                  end_restore, report_backup,
+                  // from the catalog's own group
+                  table, applied_command, as_client::feed_ended,
+                  // from members and handles
+                  configuration_known, machine_changed, remove_group,
+                  locate_group, find_receiver,
+                  // from itself
+                  wake>;
   static constexpr const char* name = "raft.catalog";
 
   catalog_state(scheduled_actor* owner, group_of<table> group,
@@ -93,6 +96,18 @@ public:
 
   void on(restore_part& x) {
     answer_with(self, restorer_.restore(std::move(x)));
+  }
+
+  void on(const begin_restore& x) {
+    answer_with(self, routing_.begin(x));
+  }
+
+  void on(const end_restore& x) {
+    answer_with(self, routing_.end(x));
+  }
+
+  void on(const report_backup& x) {
+    answer_with(self, commit(x));
   }
 
   void on(get_backup_sources) {
@@ -167,6 +182,10 @@ public:
 
   void on(const remove_group& x) {
     members_.ended(x.group);
+  }
+
+  void on(const find_receiver& x) {
+    routing_.find(x);
   }
 
   void on(locate_group) {
@@ -257,6 +276,8 @@ private:
                         + describe_group(state, x, health);
       else if (state.group_size > 0 && !health.may_have_state() && !runs_here)
         saved.problem = describe_group(state, x, health);
+      else if (state.awaits_restore(group))
+        saved.problem = "its restore is not finished; see kvctl catalog";
       result.all.emplace_back(saved, members_.handles_of(x).client);
     }
     co_return result;
@@ -268,7 +289,8 @@ private:
   member_duties duties_{*this, members_};
   placement_job placement_{*this};
   disk_reporter disk_{*this, [this](table& x) { on(x); }};
-  group_restorer restorer_{*this, members_};
+  message_routing routing_{*this, members_};
+  group_restorer restorer_{*this, members_, routing_};
 };
 
 } // namespace

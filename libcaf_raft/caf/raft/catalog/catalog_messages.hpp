@@ -49,10 +49,12 @@ struct run_function {
 
 using caller_actor = receiver_of<run_function>;
 
-using node_handle = handle_with<caf::result<client_door>(get_client_door),
-                                caf::result<void>(advertise),
-                                caf::result<backup_sources>(get_backup_sources),
-                                caf::result<bool>(restore_part)>;
+using node_handle = handle_with<
+  caf::result<client_door>(get_client_door), caf::result<void>(advertise),
+  caf::result<backup_sources>(get_backup_sources),
+  caf::result<bool>(restore_part), caf::result<void>(begin_restore),
+  caf::result<std::string>(end_restore),
+  caf::result<group_info>(report_backup)>;
 
 struct own_messages
   : detail::message_block<

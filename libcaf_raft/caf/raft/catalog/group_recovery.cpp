@@ -185,6 +185,8 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
   if (!ok)
     co_return ok.error();
   auto copy = std::make_shared<copied_member>(self);
+  copy->cluster = own->cluster;
+  copy->kept.group = x.id;
   ok = co_await copy->copy_snapshot(member);
   if (ok)
     ok = co_await copy->copy_log(member);
@@ -216,17 +218,40 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
   } else if (tries_all) {
     evidence = evidence_at(health, *own, copy->kept.last);
   }
+  result_of<std::string> doubts = failure{};
   if (ok)
-    ok = co_await check_unchanged(x, own->last_index);
+    doubts = co_await replace(x, own->last_index);
+  else
+    doubts = ok.error();
+  if (!doubts)
+    co_await give_up(doubts.error());
+  is_busy_ = false;
+  if (!doubts)
+    co_return doubts;
+  catalog_.node.actors.say.of_group(x.id).warning("recovered: " + evidence);
+  co_return doubts->empty() ? evidence : evidence + "\n" + *doubts;
+}
+
+/// Gives the rebuilt group its name.
+/// @returns The messages that are in doubt.
+task<result_of<std::string>> group_restorer::replace(record x, index_t last) {
+  begin_restore opening;
+  end_restore closing;
+  opening.names.insert(x.name);
+  closing.names = opening.replaced = opening.names;
+  auto ok = co_await routing_.begin(opening);
+  if (ok)
+    ok = co_await check_unchanged(x, last);
   if (ok)
     ok = co_await publish();
-  if (!ok)
-    co_await give_up(ok.error());
-  is_busy_ = false;
+  closing.has_failed = !ok;
+  auto doubts = co_await routing_.end(closing);
   if (!ok)
     co_return ok.error();
-  catalog_.node.actors.say.of_group(x.id).warning("recovered: " + evidence);
-  co_return evidence;
+  if (!doubts)
+    co_return std::string{
+      "Its messages may wait until you run kvctl catalog resume.\n"};
+  co_return doubts;
 }
 
 task<result_of<done>>

@@ -238,6 +238,10 @@ task<result_of<done>> group_restorer::try_part(chunk_ptr chunk, bool is_last) {
 task<result_of<done>> group_restorer::publish() {
   if (catalog_.state.at(next_.command.name).id == next_.command.id)
     co_return done{};
+  if (!routing_.may_restore(next_.command.name))
+    co_return failure{errc::rejected,
+                      "the catalog does not hold back the messages of this "
+                      "group. Repeat the restore, with kvctl 0.4.0 or later"};
   auto listed = co_await catalog_.commit(next_.command);
   if (!listed)
     co_return listed.error();

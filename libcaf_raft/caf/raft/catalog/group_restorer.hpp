@@ -1,6 +1,6 @@
 #pragma once
 
-#include "caf/raft/catalog/local_members.hpp"
+#include "caf/raft/catalog/message_routing.hpp"
 
 namespace caf::raft::in_catalog {
 
@@ -9,10 +9,12 @@ namespace caf::raft::in_catalog {
 /// the new group nor the one that it replaces.
 class group_restorer {
 public:
-  group_restorer(catalog_copy& catalog, local_members& members)
+  group_restorer(catalog_copy& catalog, local_members& members,
+                 message_routing& routing)
     : self(catalog.self),
       catalog_(catalog),
-      members_(members) {
+      members_(members),
+      routing_(routing) {
     // nop
   }
 
@@ -51,6 +53,7 @@ private:
   task<result_of<done>> check_minority(record x);
   task<result_of<done>> check_unchanged(record x, index_t last);
   task<result_of<done>> rebuild(record x, std::shared_ptr<copied_member> from);
+  task<result_of<std::string>> replace(record x, index_t last);
   /// Returns the argument of the factory for the unfinished group.
   group_info next_group() const;
 
@@ -60,6 +63,7 @@ private:
 
   catalog_copy& catalog_;
   local_members& members_;
+  message_routing& routing_;
   bool is_busy_ = false;
   unfinished next_;
 };

@@ -162,7 +162,7 @@ member_order local_members::order_for(const record& x) const {
                      std::make_shared<configuration>(x.initial),
                      {actor_cast<catalog_listener>(self), joined,
                       details.first_version, node.cfg.halt_failed_groups,
-                      node.cfg.placement.move_bytes_per_second}};
+                      node.cfg.placement.move_bytes_per_second, x.name}};
   order.cfg.skip_entries = raft::to_string(details.skipped);
   return order;
 }
@@ -196,7 +196,7 @@ task<> local_members::start(record x) {
     own.member = running{*result, x.name, order.setup.joined, details.mended,
                          gateway};
     post(self, router_, gateway_changed{x.id, gateway, false, x.name});
-    tell_watchers(member_started{order.group});
+    tell_watchers(start_event(order.group, *result));
   } else if (listed_here(x.id, x.name) != nullptr) {
     auto why = result.error();
     if (why.code == errc::machine_failed)
@@ -444,14 +444,20 @@ result_of<caf::message> local_members::open(const std::string& name) {
   return handles_.handle_of(handles_of(x));
 }
 
+member_started local_members::start_event(group_info group,
+                                          const started& x) const {
+  auto typed = catalog_.node.types.typed_handle(actor_cast<actor>(x.front));
+  return {std::move(group), std::make_shared<caf::message>(std::move(typed))};
+}
+
 void local_members::add_watcher(const watch_members& msg) {
   // A weak reference, since watchers do not unsubscribe.
   watchers_.push_back(actor_cast<weak_actor_ptr>(msg.who));
   for (auto& [id, x] : all_)
     if (x.member)
-      post(
-        self, msg.who,
-        member_started{{x.name, id, catalog_.state.at(x.name).info().nodes}});
+      post(self, msg.who,
+           start_event({x.name, id, catalog_.state.at(x.name).info().nodes},
+                       *x.member));
 }
 
 template <class Event>

@@ -115,6 +115,7 @@ private:
   task<> start_later(group_id id);
   task<> end(group_id id, bool keeps_data, bool is_removed);
   void tell_recorded(running& to, const record& x) const;
+  member_started start_event(group_info group, const started& x) const;
 
   template <class Event>
   void tell_watchers(const Event& x);

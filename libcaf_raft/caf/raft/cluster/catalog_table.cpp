@@ -14,6 +14,9 @@ void table::upgrade(const entry_info& entry, table_v2& old) {
 
 group_info table::apply(index_t index, const remove& x) {
   forget(at(x.name).id);
+  if (auto i = restoring.find(x.name);
+      i != restoring.end() && i->second.is_missing)
+    restoring.erase(i);
   return table_v2::apply(index, x);
 }
 
@@ -167,6 +170,43 @@ void table::stop_avoiding(server_id node) {
   for (auto& [id, x] : avoided)
     x.erase(node);
   std::erase_if(avoided, [](auto& x) { return x.second.empty(); });
+}
+
+// -- backups and restores -----------------------------------------------------
+
+verdict table::apply(index_t index, const begin_restore& x) {
+  last = index;
+  has_restored = true;
+  for (auto& name : x.names) {
+    auto present = at(name).id;
+    // A repetition keeps `former`, which tells whether the group was restored.
+    auto is_begun = restoring.contains(name) && !restoring.at(name).is_missing;
+    if (!is_begun && (!present || x.replaced.contains(name)))
+      restoring[name] = {present};
+  }
+  return {};
+}
+
+verdict table::apply(index_t index, const end_restore& x) {
+  last = index;
+  for (auto& name : x.names)
+    if (records.contains(name) || x.gives_up_missing)
+      restoring.erase(name);
+    else if (restoring.contains(name))
+      restoring.at(name).is_missing = true;
+  return {};
+}
+
+verdict table::apply(index_t index, const report_backup& x) {
+  last = index;
+  backup_version = x.version;
+  return {};
+}
+
+bool table::awaits_restore(const std::string& name) const {
+  auto i = restoring.find(name);
+  return i != restoring.end()
+         && (!i->second.is_missing || !records.contains(name));
 }
 
 // -- queries ------------------------------------------------------------------

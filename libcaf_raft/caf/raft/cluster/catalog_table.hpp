@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/backup/restore_bounds.hpp"
 #include "caf/raft/cluster/catalog_table_v2.hpp"
 
 // The replicated state of the catalog. Beside the state of version 2, it has what tells a
@@ -52,12 +53,27 @@ struct avoidance {
   bool was_requested = false;
 };
 
+/// From a node that has taken a backup of all groups.
+struct report_backup {
+  /// The oldest version of the state machine in it.
+  uint64_t version = 0;
+};
+
+/// A group between `begin_restore` and `end_restore`.
+struct awaited_group {
+  /// The group that had its name before; may be none.
+  group_id former;
+  /// The restore has ended without it. It is awaited until it exists.
+  bool is_missing = false;
+};
+
 /// The state machine. It also serves as the copy of the older versions, whose rules it
 /// follows until `upgrade`.
 struct table
-  : in_machine::next_version<table_v2,
-                             raft::list<update_directories, report_disk,
-                                        avoid_nodes, report_stalled>> {
+  : in_machine::next_version<
+      table_v2,
+      raft::list<update_directories, report_disk, avoid_nodes, report_stalled,
+                 begin_restore, end_restore, report_backup>> {
   using table_v2::upgrade;
   void upgrade(const entry_info& entry, table_v2& old);
 
@@ -71,6 +87,9 @@ struct table
   verdict apply(index_t index, const report_disk& x);
   verdict apply(index_t index, const avoid_nodes& x);
   verdict apply(index_t index, const report_stalled& x);
+  verdict apply(index_t index, const begin_restore& x);
+  verdict apply(index_t index, const end_restore& x);
+  verdict apply(index_t index, const report_backup& x);
 
   using table_v2::query;
   overview query(get_overview) const;
@@ -83,6 +102,9 @@ struct table
 
   bool is_stalled(group_id group, server_id node) const;
 
+  /// Returns whether messages from and to this group have to wait for a restore.
+  bool awaits_restore(const std::string& name) const;
+
   bool runs_version_3 = false;
   std::map<server_id, incarnation_t> directories;
   /// Has only the nodes with a problem.
@@ -91,13 +113,19 @@ struct table
   std::map<group_id, std::map<server_id, avoidance>> avoided;
   /// Has only the groups with such voters; see `report_stalled`.
   std::map<group_id, std::map<server_id, std::string>> stalled;
+  std::map<std::string, awaited_group> restoring;
+  /// A restore has ever begun.
+  bool has_restored = false;
+  /// See `overview::backup_version`.
+  uint64_t backup_version = 0;
 
   /// Begins like the older versions, since all answer `whole_table`.
   template <class Archive>
   friend void fields(Archive& ar, table& x) {
     ar(x.records, x.load, x.last, x.is_upgraded, x.details, x.nodes, x.rules,
        x.group_size, x.plans, x.least_version, x.runs_version_3, x.directories,
-       x.disk_problems, x.avoided, x.stalled);
+       x.disk_problems, x.avoided, x.stalled, x.restoring, x.has_restored,
+       x.backup_version);
   }
 
 private:

@@ -529,6 +529,39 @@ void versions(const status& x, findings& to) {
       .about(known.left_behind);
 }
 
+void outbox(const status& x, findings& to) {
+  auto& counts = x.symptoms.outbox;
+  if (counts.is_held)
+    to.add("messages_held", info,
+           "Messages from and to this group wait until a backup has saved it.");
+  if (auto& all = x.symptoms.stalled_receivers; !all.empty()) {
+    auto& worst = *std::ranges::max_element(all, {}, &stalled_messages::waited);
+    to.add("messages_stalled", warning,
+           "Messages to group {} have waited for {} s: {}. Its backlog: {}. "
+           "Receivers that take no messages: {}.",
+           worst.receiver, worst.waited / std::chrono::seconds(1),
+           worst.problem, worst.messages, all.size())
+      .advise("They are delivered as soon as the cause is gone.");
+  }
+  if (counts.full_backlogs > 0)
+    to.add("backlog_full", warning,
+           "New messages to {} of the receivers come back as undelivered. "
+           "Messages that wait: {}.",
+           counts.full_backlogs, counts.messages)
+      .advise("The leader says whether a receiver is stalled. Otherwise the "
+              "group sends faster than its receiver applies.");
+  std::vector<uint64_t> others;
+  others.reserve(x.symptoms.stalled_senders.size());
+  for (auto id : x.symptoms.stalled_senders)
+    others.push_back(id.value);
+  if (!others.empty())
+    to.add(
+        "senders_stalled", warning,
+        "Other groups of this node cannot deliver their messages, such as {}.",
+        fmt::join(others, ", "))
+      .advise("Run kvctl explain --group ID at this node.");
+}
+
 /// Causes come before their effects.
 void member(const status& x, findings& to) {
   outside(x, to);
@@ -550,6 +583,7 @@ void member(const status& x, findings& to) {
   }
   state_machine(x, to);
   versions(x, to);
+  outbox(x, to);
   encryption(x, to);
   member_list(x, to);
 }

@@ -120,6 +120,16 @@ std::vector<finding> explain_catalog(const in_catalog::overview& from) {
                    {"move_given_up", level, "has not moved",
                     "Repair that node and repeat the move, or choose another."},
                    result);
+  explain_problems(from, problem_kind::awaits_restore,
+                   {"restore_unfinished", level, "exchanges no messages", {}},
+                   result);
+  if (from.backup_version > 0 && from.backup_version < from.oldest_version)
+    result.push_back(
+      {"backup_needs_version", level,
+       fmt::format("No group needs version {} of the state machine, but the "
+                   "last backup does.",
+                   from.backup_version),
+       "Take a new backup before you remove that version from the program."});
   explain_moves(from, result);
   return result;
 }

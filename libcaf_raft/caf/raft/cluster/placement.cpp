@@ -463,7 +463,17 @@ bool answers(const table& state, server_id node) {
 }
 
 overview plan_placement(const table& state) {
-  return planner{state}.run();
+  auto result = planner{state}.run();
+  result.backup_version = state.backup_version;
+  for (auto& [name, x] : state.restoring)
+    if (state.awaits_restore(name))
+      result.problems.push_back(
+        {name, problem_kind::awaits_restore,
+         x.is_missing ? "a restore has left it out. Restore or create it, or "
+                        "run kvctl catalog resume --without-missing"
+                      : "its restore is under way, or was interrupted. If so, "
+                        "repeat it, or run kvctl catalog resume"});
+  return result;
 }
 
 begin_moves next_moves(const table& state, const overview& plan) {

@@ -39,11 +39,19 @@ std::optional<operation> decode_operation(bytes_view payload) {
     // In place: each member decodes every command of a session several times.
     std::memcpy(&result.emplace().what.emplace<T>(), payload.data() + 1,
                 sizeof(T));
-    result->command = payload.subspan(1 + sizeof(T));
+    auto& rest = std::is_same_v<T, op::acknowledge> ? result->ranges
+                                                    : result->command;
+    rest = payload.subspan(1 + sizeof(T));
   };
   if (!payload.empty())
     operation_types::visit(std::to_integer<size_t>(payload[0]), decode);
   return result;
+}
+
+bool is_message_operation(bytes_view payload) {
+  auto x = decode_operation(payload);
+  return x && x->what.index() >= operation_types::place<op::deliver>()
+         && x->what.index() <= operation_types::place<op::summarize>();
 }
 
 bool is_client_operation(bytes_view payload) {

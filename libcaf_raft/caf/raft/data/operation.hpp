@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/data/message_operations.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
@@ -85,17 +86,23 @@ struct keyed {
 } // namespace op
 
 struct operation {
-  using type = std::variant<op::open_session, op::renew_session,
-                            op::close_session, op::once, op::settle, op::tick,
-                            op::fire, op::switch_version, op::keyed>;
+  using type
+    = std::variant<op::open_session, op::renew_session, op::close_session,
+                   op::once, op::settle, op::tick, op::fire, op::switch_version,
+                   op::keyed, op::deliver, op::route, op::acknowledge,
+                   op::notify, op::hold, op::summarize>;
 
   type what;
   /// Points into the payload that was decoded.
   bytes_view command{};
+  /// The same for what follows an `op::acknowledge`.
+  bytes_view ranges{};
 };
 
 /// Returns whether it carries a command, which may be empty.
 inline bool has_command(const operation& x) {
+  if (const auto* message = std::get_if<op::deliver>(&x.what))
+    return message->mode != delivery_mode::refuse;
   return !x.command.empty() || std::holds_alternative<op::once>(x.what)
          || std::holds_alternative<op::fire>(x.what)
          || std::holds_alternative<op::keyed>(x.what);
@@ -109,5 +116,8 @@ std::optional<operation> decode_operation(bytes_view payload);
 /// Returns whether any process may send this payload. The other operations are
 /// those of the leader.
 bool is_client_operation(bytes_view payload);
+
+/// Returns whether this payload is one of message_operations.hpp. Only nodes may send these.
+bool is_message_operation(bytes_view payload);
 
 } // namespace caf::raft

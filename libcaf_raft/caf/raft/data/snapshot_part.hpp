@@ -50,6 +50,8 @@ struct snapshot_part {
   std::optional<snapshot_summary> of{};
   bytes chunk{};
   index_t at_least{};
+  /// With the first part: `outbox_counts::has_exchanged`, as of the snapshot or later.
+  bool has_exchanged = false;
 };
 
 } // namespace caf::raft

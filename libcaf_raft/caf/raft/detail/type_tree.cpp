@@ -93,7 +93,9 @@ bool are_related(const type_tree& ours, const type_tree& theirs) {
   auto common = std::min(ours.parts.size(), theirs.parts.size());
   for (size_t i = 0; i < common; ++i)
     for (auto& x : ours.parts[i].parts)
-      if (has_named_part(theirs.parts[i], x.name))
+      // Machines of all kinds have the notices of an outbox.
+      if (has_named_part(theirs.parts[i], x.name) && x.name != "undelivered"
+          && x.name != "answered")
         return true;
   return ours.name == theirs.name;
 }

@@ -25,6 +25,7 @@
 #include "caf/raft/data/message.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/interfaces/applier_messages.hpp"
+#include "caf/raft/interfaces/courier_messages.hpp"
 #include "caf/raft/interfaces/role_messages.hpp"
 #include "caf/raft/interfaces/snapshotter_messages.hpp"
 #include "caf/raft/interfaces/tcp_messages.hpp"
@@ -318,7 +319,7 @@ using role_actor = receiver_of<
 using applier_actor
   = receiver_of<apply_entries, run_queries, log_read, wake, start_applying,
                 load_snapshot, take_snapshot, chunk_read, chunk_written,
-                view_more, collect_due, stop>;
+                view_more, collect_due, collect_batches, stop>;
 
 // -- the server ---------------------------------------------------------------
 
@@ -360,6 +361,8 @@ using server_actor = receiver_of<
   // from the applier
   entries_applied, queries_answered, snapshot_loaded, due_operations,
   version_changed,
+  // for the courier
+  batches_due, receiver_found, outcome_batch, status_report,
   // from itself
   snapshot_wake, forward_waiting, wake>;
 
@@ -595,9 +598,9 @@ namespace caf::raft::detail {
 
 /// For actors whose handles are defined beside their code.
 using other_actors
-  = receiver_of<name_resolved, listen_at, stop_accepting, node_is_elsewhere,
-                give_way, work_ended, machine_changed, relay_peers,
-                locate_group, dial_remote>;
+  = receiver_of<find_receiver, name_resolved, listen_at, stop_accepting,
+                node_is_elsewhere, give_way, work_ended, machine_changed,
+                relay_peers, locate_group, dial_remote>;
 
 template <class... Ts, class T>
 std::conditional_t<(__is_same(T, Ts) || ...), list<Ts...>, list<Ts..., T>>

@@ -11,6 +11,7 @@
 #include "caf/raft/entry.hpp"
 #include "caf/raft/interfaces/role_messages.hpp"
 #include "caf/raft/machine_version.hpp"
+#include "caf/raft/symptoms.hpp"
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
@@ -51,6 +52,7 @@ struct start_applying {
   placed_configuration members;
   /// The last entry of the log, committed or not.
   entry_id log_end{};
+  cluster_id cluster{};
 };
 
 /// From the role: replaces the state by that of a snapshot. The entries after
@@ -74,6 +76,7 @@ struct view_more {};
 struct snapshot_loaded {
   snapshot_head_ptr head;
   core::void_entries voids{};
+  outbox_counts outbox{};
 };
 
 /// The version of the state machine has changed, or whether this member can follow
@@ -107,6 +110,7 @@ struct entries_applied {
   std::optional<wall_time> next_due{};
   /// `state_machine::bytes_of_kept_history`
   uint64_t history_bytes = 0;
+  outbox_counts outbox{};
 };
 
 /// From the server of a leader: asks for `due_operations`.

@@ -138,6 +138,13 @@ server_actor node_runtime::add_group(group_settings cfg) {
   if (!cfg.machine->quick())
     setup->applier_place = next_thread(sys_, machine_threads_, shared,
                                        cfg_.blocking_place);
+  auto& directory = *setup->directory;
+  if (cfg.machine->has_outbox())
+    directory.has_senders = true;
+  message_receiver receiver{.id = cfg.group,
+                            .types
+                            = std::make_shared<std::string>(setup->types),
+                            .can_decode = cfg.machine->test_of_commands()};
   // The factory must be copyable, a unique_ptr is not.
   auto machine
     = std::make_shared<decltype(cfg.machine)>(std::move(cfg.machine));
@@ -152,6 +159,9 @@ server_actor node_runtime::add_group(group_settings cfg) {
   setup->limit = newest_limit_ = newest_limit_.for_next_group(time);
   setup->say = cfg_.node.say.of_group(cfg.group);
   auto result = spawn_at<server_state>(sys_, where, std::move(setup));
+  receiver.member = result;
+  if (!cfg.from_catalog.catalog && cfg.group != in_catalog::own_group)
+    directory.add(std::move(receiver));
   post_from_outside(actors().node, raft::add_group{cfg.group, result, types,
                                                    cfg.cfg.heartbeat_interval,
                                                    cfg.cfg.election_timeout});

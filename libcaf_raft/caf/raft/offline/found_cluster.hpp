@@ -51,6 +51,11 @@ struct founded_cluster {
   entry_id first;
   /// Where the former data of the directory is; empty if there was none.
   std::string set_aside;
+  /// After `recover`: a line for each range of messages between groups that only the sender
+  /// or only the receiver has kept.
+  std::string in_doubt{};
+
+  CAF_RAFT_ALL_MEMBERS(cluster, first, set_aside, in_doubt)
 };
 
 /// Returns the entry with which a new cluster begins. Its index is the number of
@@ -76,3 +81,4 @@ result_of<std::string> set_aside(const std::string& data_dir);
 } // namespace caf::raft::offline
 
 CAF_RAFT_BOUND_MEMBERS(caf::raft::offline::first_member, 6)
+CAF_RAFT_BOUND_MEMBERS(caf::raft::offline::founded_cluster, 3)

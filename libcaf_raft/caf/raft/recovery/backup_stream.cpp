@@ -1,5 +1,6 @@
 #include "caf/raft/backup.hpp"
 #include "caf/raft/catalog/catalog_messages.hpp"
+#include "caf/raft/recovery/message_holds.hpp"
 #include "caf/raft/server/snapshot_export.hpp"
 
 #include <condition_variable>
@@ -64,7 +65,10 @@ private:
     to_->changed.notify_all();
   }
 
-  task<result_of<done>> save_all() {
+  /// By the ids of the groups.
+  using source_map = std::map<group_id, std::pair<saved_group, group_actor>>;
+
+  task<result_of<source_map>> list_sources() {
     result_of<in_catalog::backup_sources> sources
       = in_catalog::backup_sources{};
     if (catalog_)
@@ -74,29 +78,102 @@ private:
       co_return failure{errc::rejected, "this node runs no group"};
     if (!sources)
       co_return sources.error();
+    source_map result;
+    for (auto& x : sources->all)
+      result[x.first.id] = x;
     for (auto& x : local_)
       if (!catalog_ || x.id < in_catalog::own_group)
-        sources->all.emplace_back(saved_group{.id = x.id}, x.member);
+        result[x.id] = {saved_group{.id = x.id}, x.member};
+    co_return result;
+  }
+
+  /// Groups that exchange no messages need no holds. So the backup begins without, and
+  /// begins again when it meets a group that does.
+  task<result_of<done>> save_all() {
+    auto sources = co_await list_sources();
+    if (!sources)
+      co_return sources.error();
     // Clients limit the time until the first byte, and the first group may take minutes.
     pass_on(file_.begin());
-    for (auto& x : sources->all) {
-      auto ok = co_await save_or_name(x.first, x.second);
-      if (!ok)
+    auto ok = co_await save_each(*sources);
+    if (ok && needs_holds_) {
+      needs_holds_ = false;
+      holds_.emplace(self);
+      ok = co_await hold_all(*sources);
+      if (ok)
+        ok = co_await save_each(*sources);
+    }
+    if (ok)
+      co_await report_version();
+    co_return ok;
+  }
+
+  task<result_of<done>> save_each(source_map& sources) {
+    for (auto& x : sources) {
+      auto ok = co_await save_or_name(x.second.first, x.second.second);
+      if (!ok || needs_holds_)
         co_return ok;
+      if (holds_)
+        holds_->release(x.first);
     }
     co_return done{};
   }
 
+  /// Also adds and holds the groups that were created meanwhile: they may have exchanged
+  /// messages with the others before those were held.
+  task<result_of<done>> hold_all(source_map& sources) {
+    constexpr auto max_rounds = 20;
+    auto next = std::exchange(sources, {});
+    for (auto round = 0; round < max_rounds; ++round) {
+      std::map<group_id, task<result_of<bool>>> asked;
+      for (auto& x : next)
+        if (sources.insert(x).second && x.second.first.problem.empty())
+          asked.emplace(x.first, holds_.value().hold(x.first, x.second.second));
+      auto is_closed = round > 0;
+      for (auto& x : asked) {
+        auto has_exchanged = co_await x.second;
+        if (!has_exchanged)
+          sources.at(x.first).first.problem = text_of(has_exchanged.error());
+        else if (*has_exchanged)
+          is_closed = false;
+      }
+      if (is_closed)
+        co_return done{};
+      auto listed = co_await list_sources();
+      if (!listed)
+        co_return listed.error();
+      next = std::move(*listed);
+    }
+    co_return failure{
+      errc::overloaded,
+      "groups are created faster than the backup can hold them"};
+  }
+
+  /// Lets the catalog warn before the program loses a version that this backup needs.
+  task<> report_version() {
+    in_catalog::report_backup report{UINT64_MAX};
+    for (auto& [id, version] : versions_)
+      if (id > in_catalog::own_group)
+        report.version = std::min(report.version, version);
+    // Without the report, the catalog only warns for longer.
+    if (catalog_ && report.version > 0 && report.version < UINT64_MAX)
+      std::ignore = co_await in_actor::request(catalog_, report);
+  }
+
+  static std::string text_of(const failure& x) {
+    return std::string{to_string(x.code)} + ": " + x.text;
+  }
+
   /// Fails only if the catalog does, since all further groups would then.
   task<result_of<done>> save_or_name(saved_group group, group_actor from) {
-    auto before = parts_;
     for (auto attempt = 1; group.problem.empty(); ++attempt) {
       auto ok = co_await save(group, from);
+      if (ok && holds_)
+        ok = co_await holds_->confirm(group.id);
       if (ok)
         co_return ok;
       if (attempt == max_attempts)
-        group.problem = std::string{to_string(ok.error().code)} + ": "
-                        + ok.error().text;
+        group.problem = text_of(ok.error());
     }
     if (!group.name.empty()) {
       in_catalog::list question{group.name};
@@ -106,7 +183,7 @@ private:
       auto is_removed = listed->empty() || listed->front().name != group.name;
       // A removed group is not missing. But if parts of it were written, a record has to
       // tell the reader that the rest will not come.
-      if (is_removed && parts_ == before)
+      if (is_removed && !versions_.contains(group.id))
         co_return done{};
     }
     write({group});
@@ -121,6 +198,9 @@ private:
       auto next = co_await fetch_snapshot_part(self, from, wanted);
       if (!next)
         co_return next.error();
+      needs_holds_ = next->has_exchanged && !holds_;
+      if (needs_holds_)
+        break;
       // Keeps the first bound. Under load, no snapshot would reach one that moves on.
       wanted.at_least = next->at_least;
       wanted.of = next->of;
@@ -140,7 +220,7 @@ private:
   }
 
   void write(const part& x) {
-    ++parts_;
+    versions_[x.group.id] = x.group.problem.empty() ? x.group.state.version : 0;
     last_progress_ = now(self);
     pass_on(file_.add(x));
   }
@@ -156,7 +236,10 @@ private:
   in_catalog::node_handle catalog_;
   std::vector<running_group> local_;
   writer file_;
-  uint64_t parts_ = 0;
+  /// The groups in the file, each with its version; zero if its state is missing.
+  std::map<group_id, uint64_t> versions_;
+  bool needs_holds_ = false;
+  std::optional<message_holds> holds_;
   time_point last_progress_ = now(self);
 };
 

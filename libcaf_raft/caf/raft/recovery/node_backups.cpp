@@ -76,6 +76,15 @@ offline::first_state first_state_of(backup_reader& file,
   return result;
 }
 
+template <class Request>
+result_of<detail::answer_to<in_catalog::node_handle, Request>>
+ask_catalog(const running_groups& at, const Request& x) {
+  auto catalog = actor_cast<in_catalog::node_handle>(at.catalog());
+  if (!catalog)
+    return failure{errc::rejected, "this node has no catalog"};
+  return ask(catalog, x);
+}
+
 } // namespace
 
 result_of<contents> save(node& from, const std::string& path) {
@@ -101,17 +110,21 @@ result_of<contents> save(node& from, const std::string& path) {
 
 result_of<bool> restore_record(const running_groups& to, std::string record,
                                bool replace) {
-  auto catalog = actor_cast<in_catalog::node_handle>(to.catalog());
-  if (!catalog)
-    return failure{errc::rejected, "this node has no catalog"};
-  return ask(catalog, in_catalog::restore_part{std::move(record), replace});
+  return ask_catalog(to, in_catalog::restore_part{std::move(record), replace});
+}
+
+restore_target restore_target_at(const running_groups& to, bool replace) {
+  auto step = [&to](const auto& x) { return ask_catalog(to, x); };
+  auto send = [&to, replace](std::string record) {
+    return restore_record(to, std::move(record), replace);
+  };
+  return {step, send, step};
 }
 
 result_of<restore_report> restore(node& to, const std::string& path,
                                   const restore_options& cfg) {
-  return send_groups(path, cfg.only, [&](std::string record) {
-    return restore_record(*to.groups(), std::move(record), cfg.replace);
-  });
+  return restore_groups(path, cfg,
+                        restore_target_at(*to.groups(), cfg.replace));
 }
 
 result_of<offline::founded_cluster> found_cluster(offline::first_member first,

@@ -1,5 +1,7 @@
 #include "caf/raft/recovery.hpp"
 
+#include "caf/raft/core/ledger/ledger.hpp"
+#include "caf/raft/core/ledger/messages_in_doubt.hpp"
 #include "caf/raft/entry_ids.hpp"
 #include "caf/raft/offline/replayed_group.hpp"
 #include "caf/raft/storage/directory.hpp"
@@ -38,6 +40,17 @@ result_of<std::vector<first_state>> replay_all(examination& from,
   });
 }
 
+std::string doubts_among(const std::vector<first_state>& states) {
+  std::map<core::group_address, core::summarized_group> groups;
+  for (auto& x : states)
+    groups[x.group]
+      = {summary_of(core::load_ledger(x.ledger).value().messages, {}), true};
+  std::string result;
+  for (auto& line : messages_in_doubt(groups))
+    result += line + "\n";
+  return result;
+}
+
 } // namespace
 
 result_of<examination> examine(const std::vector<std::string>& directories,
@@ -73,7 +86,10 @@ result_of<founded_cluster> recover(examination from,
                      std::chrono::system_clock::now()};
   first.sets_aside = true;
   from.survivors.front().reset();
-  return found_cluster(first, *states);
+  auto result = found_cluster(first, *states);
+  if (result)
+    result->in_doubt = doubts_among(*states);
+  return result;
 }
 
 result_of<done> dry_run(actor_system& sys, examination& from,

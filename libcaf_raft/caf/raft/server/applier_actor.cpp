@@ -34,6 +34,7 @@ applier_state::applier_state(scheduled_actor* self, server_setup_ptr setup,
     setup_(std::move(setup)),
     server_(std::move(server)),
     progress_(std::move(progress)) {
+  machine_->attach_outbox(*this);
   if (env_.first_version > versions_.oldest) {
     versions_.oldest = env_.first_version;
     machine_->enter_version(env_.first_version);
@@ -160,6 +161,7 @@ void applier_state::work() {
   viewing_.applied_bytes += report.bytes;
   report.history_bytes
     = started_ && !is_halted_ ? machine_->bytes_of_kept_history() : 0;
+  report.outbox = count_messages();
   report.voids = std::exchange(new_voids_, {});
   report.next_due = started_ && !is_halted_ ? next_due() : std::nullopt;
   // A snapshot changes it without an entry.
@@ -167,6 +169,7 @@ void applier_state::work() {
                     != report.next_due;
   if (report.count > 0 || !report.released.empty() || is_due_new)
     post(self_, server_, std::move(report));
+  hand_out_batches();
   if (is_interrupted_) {
     post_self(self_, wake{});
   } else if (is_ready && problem_.empty() && applied_.index < target_
@@ -183,11 +186,13 @@ void applier_state::work() {
 
 void applier_state::apply(const entry& entry, entries_applied& report) {
   applied_answer result{entry.id(), {}};
+  sending_entry_ = entry.index();
   if (entry.kind() == entry_kind::command)
     result.answer = run_command({entry.index(), entry.term(), time_},
                                 entry.payload());
   else if (entry.kind() == entry_kind::operation)
     apply_operation(entry, result);
+  sending_entry_ = {};
   if (is_halted_)
     return;
   if (!env_.skipped.empty())

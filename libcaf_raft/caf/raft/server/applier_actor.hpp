@@ -23,7 +23,7 @@ namespace caf::raft {
 /// Snapshots are taken between entries, a piece at a time
 /// (applier_snapshots.cpp): the machine creates a view of its state at one
 /// index, and continues.
-class applier_state {
+class applier_state final : private in_machine::outbox_port {
 public:
   using handle = applier_actor;
   static constexpr const char* name = "raft.applier";
@@ -39,6 +39,7 @@ public:
   void on(wake);
   void on(stop);
   void on(const collect_due& msg);
+  void on(const collect_batches& msg);
 
   // -- snapshots (applier_snapshots.cpp) --------------------------------------
 
@@ -72,6 +73,7 @@ private:
     entry_info entry;
     bytes_view command;
     applied_answer& result;
+    bytes_view ranges;
   };
 
   void apply_operation(const entry& entry, applied_answer& result);
@@ -92,6 +94,24 @@ private:
   void session_ended(as_client::session_id id);
   void apply(const op::tick& x, operation_call& call);
   void apply(const op::fire& x, operation_call& call);
+
+  // -- messages between groups (applier_outbox.cpp) ---------------------------
+
+  void send(const core::group_address& to,
+            in_machine::outgoing_message x) override;
+  size_t backlog(const core::group_address& to) const override;
+  bool is_full(const core::group_address& to) const override;
+  void look_at_all_channels();
+  void hand_out_batches();
+  outbox_counts count_messages() const;
+  bool settle(const settled_range& x);
+  void end_hold(as_client::session_id id);
+  void apply(const op::deliver& x, operation_call& call);
+  void apply(const op::route& x, operation_call& call);
+  void apply(const op::acknowledge& x, operation_call& call);
+  void apply(const op::notify& x, operation_call& call);
+  void apply(const op::hold& x, operation_call& call);
+  void apply(const op::summarize& x, operation_call& call);
 
   // -- versions, and entries that are skipped (applier_versions.cpp) ----------
 
@@ -163,6 +183,21 @@ private:
   /// Queries that arrived before the state machine had its initial state.
   std::vector<run_queries> early_queries_;
   bool started_ = false;
+
+  group_life life_;
+  /// The entry that is being applied; none between entries.
+  index_t sending_entry_;
+
+  /// What the server's courier has got, and may need.
+  struct courier_view {
+    /// None if there is no courier.
+    term_t term{};
+    std::set<channel_id> under_way{};
+    /// These may have messages. Some occur more than once.
+    std::vector<channel_id> changed{};
+  };
+
+  courier_view courier_;
 
   /// A snapshot that is being loaded.
   struct loading {

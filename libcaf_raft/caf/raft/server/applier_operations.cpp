@@ -17,7 +17,8 @@ void applier_state::apply_operation(const entry& entry,
   auto x = decode_operation(entry.payload());
   CAF_RAFT_ASSERT(x);
   ledger_.is_used = true;
-  operation_call call{{entry.index(), entry.term(), time_}, x->command, result};
+  operation_call call{
+    {entry.index(), entry.term(), time_}, x->command, result, x->ranges};
   ledger_.sessions.enter_term(entry.term(), time_);
   for (auto id : ledger_.sessions.expire(time_))
     session_ended(id);
@@ -156,6 +157,7 @@ void applier_state::on(const collect_due& msg) {
 }
 
 void applier_state::session_ended(as_client::session_id id) {
+  end_hold(id);
   if (auto* timers = machine_->table_of_timers())
     timers->session_ended(id);
 }

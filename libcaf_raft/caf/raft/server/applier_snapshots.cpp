@@ -54,6 +54,7 @@ void applier_state::on(const start_applying& msg) {
   applied_ = msg.last;
   members_ = msg.members;
   log_end_ = msg.log_end;
+  life_ = core::life_of(msg.cluster, env_.group);
   if (!msg.snapshot)
     return start();
   // A machine that keeps its state on a disk of its own may already have all
@@ -159,7 +160,9 @@ void applier_state::end_loading() {
   time_ = x.head->time;
   drop_applied();
   // Clients may be waiting for entries that the snapshot covers.
-  post(self_, server_, snapshot_loaded{x.head, ledger_.voids});
+  post(self_, server_,
+       snapshot_loaded{x.head, ledger_.voids, count_messages()});
+  look_at_all_channels();
   start();
 }
 
@@ -175,6 +178,7 @@ applier_state::replay(offline::stopped_member& from,
                       const offline::stored_group& stored) {
   if (known_to_machine_)
     fail("cannot recover", "the state machine is not empty");
+  life_ = core::life_of(from.cluster, env_.group);
   snapshot_head head{stored.snapshot, nullptr, index_t{}};
   loading_ = {std::make_shared<snapshot_head>(head), true, stored.ledger};
   if (head.last.index && begin_with_ledger()) {
@@ -193,6 +197,8 @@ applier_state::replay(offline::stopped_member& from,
   });
   if (!problem_.empty())
     fail("cannot recover", problem_);
+  // This state may be older than the snapshot that the backup has got.
+  ledger_.messages.last_cut = {};
   return {.group = env_.group,
           .machine = std::move(machine_),
           .version = std::max(ledger_.version, versions_.oldest),

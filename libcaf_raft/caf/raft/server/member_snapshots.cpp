@@ -44,7 +44,7 @@ void member_snapshots::recovered(const snapshot_recovered& msg,
     stored_at_ = now - *msg.age;
 }
 
-bool member_snapshots::begin(role_handoff& first,
+bool member_snapshots::begin(role_handoff& first, cluster_id cluster,
                              applied_subscriptions& subscriptions) {
   auto& state = *first.state;
   auto& head = newest_;
@@ -71,7 +71,7 @@ bool member_snapshots::begin(role_handoff& first,
     return false;
   }
   start_applying order{head, base, state.log.configuration_at(base.index),
-                       state.log.last()};
+                       state.log.last(), cluster};
   if (head) {
     is_loading_ = true;
     // The previous process may have stored the snapshot and ended before it

@@ -58,7 +58,8 @@ public:
   /// Gives the state machine its initial state, and adapts the log to it.
   /// @returns False if the log needs a snapshot that is missing, or if the state
   ///          machine is ahead of it. The member has failed then.
-  bool begin(role_handoff& first, applied_subscriptions& subscriptions);
+  bool begin(role_handoff& first, cluster_id cluster,
+             applied_subscriptions& subscriptions);
 
   /// Whether the state machine has a state of its own disk, but the log is empty.
   bool machine_needs_snapshot() const {

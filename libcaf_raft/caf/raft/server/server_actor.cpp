@@ -63,6 +63,8 @@ void server_state::turn_ends() {
   clients_.answer(open_.take_ended(), committed_);
   watch_machine();
   propose_if_needed();
+  if (outbox_.has_sent)
+    run_courier();
   if (!moved_.empty())
     report_moved_members();
   if (shutdown_ && shutdown_->advance(now_, open_.delays_stop(), stored_term_))
@@ -118,6 +120,7 @@ void server_state::set_timer() {
     shutdown_ ? shutdown_->deadline() : never,
     moved_.empty() ? never : next_move_report_at(),
     next_proposal_at(),
+    courier_ ? courier_->next_deadline() : never,
     machine_watch_.next_look(),
     // No message says that a view blocks.
     snapshots_.is_taking() ? now_ + env_.cfg.election_timeout : never,
@@ -349,6 +352,7 @@ void server_state::on(entries_applied& msg) {
   if (!msg.answers.empty())
     versions_.applied(msg.answers.back().entry.term);
   note_due(msg.next_due);
+  outbox_ = msg.outbox;
   subscriptions_.applied(applied_index_, msg.voids);
   open_.applied(msg.last, std::move(msg.answers));
   snapshots_.on(msg, now_);
@@ -365,6 +369,7 @@ void server_state::on(const snapshot_loaded& msg) {
   applied_index_ = std::max(applied_index_, msg.head->last.index);
   subscriptions_.applied(applied_index_, msg.voids);
   open_.applied(msg.head->last.index, {});
+  outbox_ = msg.outbox;
   snapshots_.loaded(*msg.head);
 }
 

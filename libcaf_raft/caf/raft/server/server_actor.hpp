@@ -10,6 +10,7 @@
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/server/applied_subscriptions.hpp"
+#include "caf/raft/server/courier.hpp"
 #include "caf/raft/server/event_subscribers.hpp"
 #include "caf/raft/server/forwarded_commands.hpp"
 #include "caf/raft/server/member_connections.hpp"
@@ -114,6 +115,15 @@ public:
     snapshots_.on(msg, now_);
   }
 
+  // -- only for the courier ---------------------------------------------------
+
+  template <
+    core::one_of<batches_due, receiver_found, outcome_batch, status_report> T>
+  void on(T& msg) {
+    if (courier_)
+      courier_->on(msg);
+  }
+
 private:
   struct page_question {
     get_log request;
@@ -186,6 +196,7 @@ private:
   void hand_over();
   time_point next_proposal_at() const;
   void note_due(std::optional<wall_time> next);
+  void run_courier();
 
   // -- tenures and leaders (server_roles.cpp) ---------------------------------
 
@@ -304,6 +315,10 @@ private:
   time_point look_at_clock_{};
   /// `hand_over` does not try again before this time.
   time_point next_handover_{};
+  /// As the applier has reported them.
+  outbox_counts outbox_;
+  /// Null unless this member leads a group that has sent messages.
+  std::unique_ptr<courier> courier_;
 
   // -- members ----------------------------------------------------------------
 

@@ -81,6 +81,17 @@ time_point server_state::next_proposal_at() const {
   return result > now_ && may_propose() ? result : time_point::max();
 }
 
+/// Keeps a courier exactly while this member leads, and a new one for each term.
+void server_state::run_courier() {
+  if (courier_ && (!may_propose() || courier_->term() != roles_.term()))
+    courier_ = nullptr;
+  if (courier_)
+    courier_->turn_ends();
+  else if (may_propose())
+    courier_ = std::make_unique<courier>(self_, env_, applier_, roles_.term(),
+                                         now_);
+}
+
 // -- timers, and the ends of sessions -----------------------------------------
 
 void server_state::note_due(std::optional<wall_time> next) {

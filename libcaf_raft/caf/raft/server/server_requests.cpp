@@ -28,6 +28,11 @@ core::new_request work_of(Request& x, uint64_t source) {
           .mode = x.mode};
 }
 
+bool is_delivery(bytes_view payload) {
+  auto x = decode_operation(payload);
+  return x && std::holds_alternative<op::deliver>(x->what);
+}
+
 } // namespace
 
 // -- from clients -------------------------------------------------------------
@@ -97,8 +102,15 @@ void server_state::accept(waiting_clients::client from, timespan time_left,
            && !is_control_request(x.kind))
     open_.refuse(x, versions_.is_halted() ? errc::machine_failed
                                           : errc::update_pending);
-  else if (x.is_operation && !is_client_operation(x.payload))
+  else if (x.is_operation && !is_client_operation(x.payload)
+           && !is_message_operation(x.payload))
     open_.refuse(x, errc::invalid_argument);
+  else if (x.is_operation && outbox_.is_held && is_delivery(x.payload))
+    // The applier would refuse it, too. This only saves the entry.
+    clients_.answer({{.code = errc::rejected,
+                      .client = x.client,
+                      .text = held_by_backup_text}},
+                    committed_);
   else
     open_.add(std::move(x));
 }

@@ -44,7 +44,7 @@ void server_state::begin() {
   state.log = core::log_tail{{std::move(*log_), env_.cfg.recent_log_bytes}};
   log_ = storage::recovered_log{};
   stored_term_ = state.term;
-  if (!snapshots_.begin(*first, subscriptions_))
+  if (!snapshots_.begin(*first, cluster_, subscriptions_))
     return;
   commit_index_ = state.commit_index;
   first->newest = state.log.newest_configuration();

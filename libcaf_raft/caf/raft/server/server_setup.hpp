@@ -4,6 +4,7 @@
 #include "caf/raft/data/member_identity.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
+#include "caf/raft/server/message_directory.hpp"
 #include "caf/raft/server/running_election.hpp"
 #include "caf/raft/settings.hpp"
 #include "caf/raft/state_machine.hpp"
@@ -31,6 +32,8 @@ struct catalog_setup {
   bool halts = false;
   /// See `core::pace_move`.
   size_t move_bytes_per_second = 0;
+  /// The name of the group.
+  std::string name{};
 };
 
 /// The settings of a group's member and the actors that it works with. Its server,
@@ -64,6 +67,9 @@ struct server_setup : catalog_setup {
   /// Shared by all groups of the node.
   std::shared_ptr<election_count> elections
     = std::make_shared<election_count>();
+  /// Shared in the same way.
+  std::shared_ptr<message_directory> directory
+    = std::make_shared<message_directory>();
   /// The address that this member announces to the leader; empty if it
   /// announces none.
   std::string address;

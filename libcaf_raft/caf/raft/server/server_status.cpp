@@ -171,6 +171,10 @@ void server_state::add_symptoms(symptoms& to) const {
     to.oldest_request = now_ - *oldest;
   to.query_runs = open_.busy_for(now_);
   to.is_machine_stuck = machine_watch_.is_stuck();
+  to.outbox = outbox_;
+  if (courier_)
+    to.stalled_receivers = courier_->stalled();
+  to.stalled_senders = env_.directory->stalled_besides(env_.group);
 }
 
 void server_state::report(ticket id, const status& value) {

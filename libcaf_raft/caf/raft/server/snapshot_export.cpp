@@ -97,6 +97,13 @@ private:
                    x->checksum,    x->time,
                    x->ledger_size, std::max(version.running, version.oldest),
                    env_->types};
+    auto later = co_await fetch_status(self, member_);
+    if (!later)
+      co_return later.error();
+    result.has_exchanged = later->symptoms.outbox.has_exchanged;
+    // A snapshot from the leader is stored before it is loaded.
+    if (*at_least && result.of && later->applied_index < result.of->last.index)
+      result.of.reset();
     co_return result;
   }
 
@@ -161,6 +168,22 @@ task<result_of<index_t>> pass_barrier(scheduled_actor* self, group_actor member,
   if (!answer)
     co_return answer.error();
   co_return answer->entry.index;
+}
+
+task<result_of<outcome>> commit_operation(scheduled_actor* self,
+                                          group_actor member,
+                                          operation::type what) {
+  constexpr auto max_attempts = 4;
+  for (auto attempt = 1;; ++attempt) {
+    awaited_reply<outcome> reply{self};
+    post(self, member,
+         submit{.kind = request_kind::operation,
+                .payload = encode_operation({what}),
+                .reply_to = reply.address()});
+    auto result = co_await success_of(self, reply);
+    if (result || attempt == max_attempts)
+      co_return result;
+  }
 }
 
 task<result_of<status>> fetch_status(scheduled_actor* self,

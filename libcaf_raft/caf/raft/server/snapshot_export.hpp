@@ -1,5 +1,6 @@
 #pragma once
 
+#include "caf/raft/data/operation.hpp"
 #include "caf/raft/data/snapshot_part.hpp"
 #include "caf/raft/server/server_setup.hpp"
 #include "caf/raft/task.hpp"
@@ -21,6 +22,11 @@ fetch_snapshot_part(scheduled_actor* self, group_actor from,
 /// Returns the last entry that a member has applied once it has all that is acknowledged.
 in_actor::task<result_of<index_t>>
 pass_barrier(scheduled_actor* self, group_actor member, timespan time_left);
+
+/// Sends an operation that may be repeated, a few times if it fails.
+in_actor::task<result_of<outcome>> commit_operation(scheduled_actor* self,
+                                                    group_actor member,
+                                                    operation::type what);
 
 in_actor::task<result_of<status>> fetch_status(scheduled_actor* self,
                                                group_actor member);

@@ -103,6 +103,13 @@ public:
   /// @returns The last overview; a failure if that takes longer than `limit`.
   result_of<in_catalog::overview> settle(server_id at, timespan limit);
 
+  /// Runs until no member that is up has messages for other groups.
+  /// @returns A failure that says what they wait for, if that takes longer than `limit`.
+  result_of<done> await_messages(timespan limit);
+
+  /// Returns what the members that are up say of themselves.
+  std::map<group_id, std::vector<status>> statuses();
+
   /// The number of members whose data was deleted.
   size_t dropped_members() const {
     return dropped_.size();

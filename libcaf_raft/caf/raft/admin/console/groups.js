@@ -24,6 +24,8 @@ const columns = [
   {title: 'Committed', look: 'number'},
 ];
 
+const backlogColumn = {title: 'Backlog', look: 'number', hint: 'Messages for other groups'};
+
 /** Names may contain anything. @param {string | null | undefined} name */
 export const nameView = name =>
   name ? [' ', h('code', {}, shortened(escaped(utf8(name)), 60))] : null;
@@ -40,6 +42,15 @@ function groupRow({id, name, problem, role, voters, leader, term, commit_index})
     figure(commit_index),
   ];
 }
+
+/** @param {Group} x */
+const backlogCell = ({backlog, backlog_stalled}) => backlog === undefined ? '–'
+  : backlog_stalled ? h('b.bad', {}, `${number(backlog)}, stalled`) : number(backlog);
+
+/** @param {Group[]} groups */
+const groupsTable = groups => groups.some(x => x.backlog !== undefined)
+  ? table('Groups', [...columns, backlogColumn], groups.map(x => [...groupRow(x), backlogCell(x)]))
+  : table('Groups', columns, groups.map(groupRow));
 
 /** Says which group the other pages show. @param {Status} status */
 export const chosenGroup = status => [`Group ${status.group}`, nameView(status.group_name)];
@@ -111,7 +122,7 @@ export class Groups {
       problems > 0 && h('div.summary.bad.problems', {}, h('p.first', {}, sign('bad'),
         `${counted(problems, 'group')} on this page ${
           problems === 1 ? 'has a problem' : 'have problems'}.`)),
-      groups.length ? table('Groups', columns, groups.map(groupRow))
+      groups.length ? groupsTable(groups)
         : h('p.quiet', {}, starts.length > 1 ? 'There are no more groups.'
           : this.#prefix ? 'No name begins like that.' : 'No group runs at this node.'),
       pageButtons(starts.length, () => this.#turnTo(starts.slice(0, -1)), forward),

@@ -139,6 +139,8 @@ export interface Group {
   commit_index?: number;
   applied_index?: number;
   voters?: number[];
+  backlog?: number;
+  backlog_stalled?: boolean;
 }
 
 export interface GroupPage {

@@ -11,7 +11,7 @@ bytes save(const ledger& x) {
   if (!x.is_used)
     return {};
   // 0.3.0 refuses a ledger with members that it does not know.
-  if (x.keys.empty())
+  if (x.keys.empty() && !x.messages.is_used())
     return to_fields(std::tuple{x.is_used, x.voids, x.sessions, x.version,
                                 x.version_since, x.skipped});
   // `to_fields` would copy all tables first. The writer changes nothing.
@@ -29,6 +29,7 @@ std::optional<ledger> load_ledger(bytes_view from) {
   if (!in.at_end())
     return std::nullopt;
   result.sessions.loaded();
+  result.messages.sent.loaded();
   return result;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/core/ledger/group_messages.hpp"
 #include "caf/raft/core/ledger/idempotency_keys.hpp"
 #include "caf/raft/core/ledger/sessions.hpp"
 #include "caf/raft/entry.hpp"
@@ -79,6 +80,7 @@ struct ledger {
   /// that a snapshot does not contain their commands.
   std::set<entry_id> skipped{};
   idempotency_keys keys{};
+  group_messages messages{};
 };
 
 /// Returns the first bytes of a snapshot; none if the ledger is not used.

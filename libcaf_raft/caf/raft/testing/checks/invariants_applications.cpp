@@ -114,8 +114,9 @@ void invariants::see_applied(group_view& group, const entry& x,
     complain(fmt::format("member {} leaves out the command of operation {}, "
                          "which another member has applied",
                          member.value, next->first.value));
-  // Timers submit nothing.
-  if (added && inner && !std::holds_alternative<op::fire>(inner->what))
+  // No client submits the commands of timers and of other groups.
+  if (added && inner && !std::holds_alternative<op::fire>(inner->what)
+      && !is_message_operation(x.payload()))
     see_command(group, command);
   if (auto known = log.find(x.index()); known != log.end())
     known->second.is_operation = inner.has_value();

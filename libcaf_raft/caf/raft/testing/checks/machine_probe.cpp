@@ -20,6 +20,24 @@ struct experiment {
   bool asks_often = true;
 };
 
+/// Lets the messages of a state machine count as its answers.
+struct noted_outbox : in_machine::outbox_port {
+  void send(const in_machine::group_address&,
+            in_machine::outgoing_message x) override {
+    answers.push_back(std::move(x.command));
+  }
+
+  size_t backlog(const in_machine::group_address&) const override {
+    return 0;
+  }
+
+  bool is_full(const in_machine::group_address&) const override {
+    return false;
+  }
+
+  std::vector<bytes> answers;
+};
+
 class laboratory {
 public:
   laboratory(const std::function<std::unique_ptr<state_machine>()>& make,
@@ -35,11 +53,13 @@ public:
     constexpr size_t commands_between_queries = 7;
     machine_clock clock{how.clock_seed};
     machine_clock::scope shown{clock};
+    noted_outbox outbox;
     auto machine = make_();
+    machine->attach_outbox(outbox);
     // It has loaded the disk of a member.
     if (machine->applied_index())
       return {};
-    std::vector<bytes> result;
+    auto& result = outbox.answers;
     auto note = [&](auto call) {
       if (auto why = thrown_by([&] { result.push_back(call()); }))
         result.push_back(to_bytes(*why));

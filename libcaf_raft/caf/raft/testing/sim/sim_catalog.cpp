@@ -281,12 +281,7 @@ result_of<in_catalog::overview> sim_catalog::settle(server_id at,
   return last;
 }
 
-/// Returns the first group that lacks a copy although the plan has no problem for it.
-std::optional<std::string>
-sim_catalog::unnamed_group(server_id at, const in_catalog::overview& plan) {
-  auto groups = ask(at, in_catalog::list{});
-  if (!groups)
-    return std::nullopt;
+statuses_by_group sim_catalog::statuses() {
   auto found = std::make_shared<statuses_by_group>();
   for (auto id : sim_.ids())
     if (auto* node = process_of(id))
@@ -297,8 +292,37 @@ sim_catalog::unnamed_group(server_id at, const in_catalog::overview& plan) {
                      return add_status(self, member, found);
                    });
   sim_.settle();
+  return *found;
+}
+
+result_of<done> sim_catalog::await_messages(timespan limit) {
+  for (auto end = sim_.now() + limit;;) {
+    std::string waiting;
+    for (auto& [id, members] : statuses())
+      for (auto& x : members) {
+        if (x.symptoms.outbox.messages > 0 || x.applied_index < x.last_index)
+          waiting += fmt::format(" Group {} has {} at node {}.", id.value,
+                                 x.symptoms.outbox.messages, x.id.value);
+        for (auto& y : x.symptoms.stalled_receivers)
+          waiting += fmt::format(" To {}: {}.", y.receiver, y.problem);
+      }
+    if (waiting.empty())
+      return done{};
+    if (sim_.now() >= end)
+      return failure{errc::overloaded, "messages still wait." + waiting};
+    sim_.run_for(std::chrono::milliseconds(250));
+  }
+}
+
+/// Returns the first group that lacks a copy although the plan has no problem for it.
+std::optional<std::string>
+sim_catalog::unnamed_group(server_id at, const in_catalog::overview& plan) {
+  auto groups = ask(at, in_catalog::list{});
+  if (!groups)
+    return std::nullopt;
+  auto found = statuses();
   for (auto& x : *groups)
-    if (!has_all_copies((*found)[x.id])
+    if (!has_all_copies(found[x.id])
         && std::ranges::count(plan.problems, x.name,
                               &in_catalog::group_problem::name)
              == 0)
@@ -331,10 +355,13 @@ result_of<in_backup::contents> sim_catalog::save(server_id at,
 result_of<in_backup::restore_report>
 sim_catalog::restore(server_id at, const std::string& path,
                      const in_backup::restore_options& cfg) {
-  return in_backup::send_groups(path, cfg.only, [&](std::string record) {
-    return ask_as<in_catalog::node_handle>(
-      at, in_catalog::restore_part{std::move(record), cfg.replace}, door::node);
-  });
+  auto step = [&](const auto& x) {
+    return ask_as<in_catalog::node_handle>(at, x, door::node);
+  };
+  auto send = [&](std::string record) {
+    return step(in_catalog::restore_part{std::move(record), cfg.replace});
+  };
+  return in_backup::restore_groups(path, cfg, {step, send, step});
 }
 
 } // namespace caf::raft::testing

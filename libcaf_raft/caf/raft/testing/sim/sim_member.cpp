@@ -235,6 +235,18 @@ public:
     return onlooker_.has_crashed() ? nullptr : machine_->table_of_timers();
   }
 
+  bool has_outbox() const override {
+    return machine_->has_outbox();
+  }
+
+  void attach_outbox(in_machine::outbox_port& port) override {
+    machine_->attach_outbox(port);
+  }
+
+  command_test test_of_commands() const override {
+    return machine_->test_of_commands();
+  }
+
   std::string describe_types() const override {
     return machine_->describe_types();
   }

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <set>
+#include <string>
+
+// The first and the last step of a restore. Between them, the named groups get no routes for
+// messages: a restored group must not meet one that is still missing, or not replaced yet.
+//
+// These are commands of the catalog, and stored: add members only at their end.
+
+namespace caf::raft::in_catalog {
+
+struct begin_restore {
+  /// The groups of the backup. Of those that exist, only the `replaced` ones are meant.
+  std::set<std::string> names{};
+  std::set<std::string> replaced{};
+};
+
+struct end_restore {
+  /// Empty: those of all restores.
+  std::set<std::string> names{};
+  /// Ends the restore only if it has changed no group. Otherwise it has to be repeated.
+  bool has_failed = false;
+  /// Messages to the groups that do not exist come back, instead of waiting for them.
+  bool gives_up_missing = false;
+};
+
+} // namespace caf::raft::in_catalog

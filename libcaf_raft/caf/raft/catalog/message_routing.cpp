@@ -1,0 +1,140 @@
+#include "caf/raft/catalog/message_routing.hpp"
+
+#include "caf/raft/core/ledger/messages_in_doubt.hpp"
+#include "caf/raft/server/snapshot_export.hpp"
+
+#include <fmt/format.h>
+
+namespace caf::raft::in_catalog {
+
+message_routing::message_routing(catalog_copy& catalog, local_members& members)
+  : self(catalog.self),
+    catalog_(catalog),
+    members_(members) {
+  directory_.set_catalog(actor_cast<receiver_of<find_receiver>>(self));
+  if (catalog.node.types.has_outbox)
+    directory_.has_senders = true;
+}
+
+// -- routes -------------------------------------------------------------------
+
+task<> message_routing::find(find_receiver request) {
+  result_of<done> ok = done{};
+  // An old copy can confirm a route, but must not change or deny one.
+  if (!request.route || catalog_.state.at(request.to.name).id != request.route)
+    ok = co_await catalog_.catch_up();
+  receiver_found answer{request.id};
+  if (ok)
+    answer.receiver = receiver_for(request);
+  else
+    answer.receiver = failure{ok.error().code, "the catalog does not answer: "
+                                                 + ok.error().text};
+  post(self, request.reply_to, std::move(answer));
+}
+
+result_of<message_receiver>
+message_routing::receiver_for(const find_receiver& request) {
+  auto& state = catalog_.state;
+  auto wait = [](const char* why) { return failure{errc::rejected, why}; };
+  if (!state.runs_version_3)
+    return wait("not all nodes are known to run 0.4.0 or later");
+  auto& sender = request.sender_name;
+  if (!sender.empty() && state.at(sender).id != request.sender)
+    return wait("the sender was removed or replaced");
+  if (state.awaits_restore(sender) || state.awaits_restore(request.to.name))
+    return wait("a restore is not finished; see kvctl catalog");
+  if (request.to.id && request.to.id < own_group)
+    return directory_.find(request.to.id);
+  auto found = state.at(request.to.name);
+  if (!found.id && request.was_routed && !request.route && !state.has_restored)
+    return wait("the sender was restored, but not the groups of the catalog");
+  if (!found.id)
+    return message_receiver{};
+  auto& node = catalog_.node;
+  if (!types_ && node.cfg.groups.check_types)
+    types_ = std::make_shared<std::string>(node.types.describe_requests());
+  return message_receiver{found.id, members_.handles_of(found).client, types_,
+                          node.types.requests.can_decode_command};
+}
+
+// -- restores -----------------------------------------------------------------
+
+task<result_of<done>> message_routing::begin(begin_restore request) {
+  if (!directory_.has_senders)
+    co_return done{};
+  auto ok = co_await catalog_.commit(request);
+  // No message has a route before all nodes are updated.
+  if (!ok && ok.error().code != errc::update_pending)
+    co_return ok.error();
+  co_return done{};
+}
+
+bool message_routing::may_restore(const std::string& name) const {
+  auto& state = catalog_.state;
+  auto i = state.restoring.find(name);
+  return !directory_.has_senders || !state.runs_version_3
+         || (i != state.restoring.end() && !i->second.is_missing);
+}
+
+task<result_of<std::string>> message_routing::end(end_restore request) {
+  auto ok = co_await catalog_.catch_up();
+  if (!ok)
+    co_return ok.error();
+  auto& state = catalog_.state;
+  std::set<std::string> wanted;
+  std::set<std::string> restored;
+  for (auto& [name, x] : state.restoring) {
+    if (!request.names.empty() && !request.names.contains(name))
+      continue;
+    wanted.insert(name);
+    if (auto id = state.at(name).id; id && id != x.former && !x.is_missing)
+      restored.insert(name);
+  }
+  if (wanted.empty() || (request.has_failed && !restored.empty()))
+    co_return std::string{};
+  std::vector<std::string> doubts;
+  if (!restored.empty())
+    doubts = co_await find_doubts(restored);
+  std::string result;
+  // Before the commit, after which nobody could find them again.
+  for (auto& x : doubts) {
+    catalog_.node.actors.say.warning(x);
+    result += x + "\n";
+  }
+  request.names = wanted;
+  auto ended = co_await catalog_.commit(request);
+  if (!ended)
+    co_return ended.error();
+  for (auto& name : wanted)
+    if (!state.records.contains(name) && !request.gives_up_missing)
+      result += fmt::format("Group {:?} is in the backup, but does not exist. "
+                            "Messages to it wait; see kvctl catalog.\n",
+                            name);
+  co_return result;
+}
+
+task<std::vector<std::string>>
+message_routing::find_doubts(std::set<std::string> restored) {
+  std::map<core::group_address, task<result_of<outcome>>> asked;
+  for (auto& [name, x] : catalog_.state.records)
+    asked.emplace(name, commit_operation(self, members_.handles_of(x).client,
+                                         op::summarize{}));
+  for (auto& x : directory_.all())
+    asked.emplace(x.id, commit_operation(self, x.member, op::summarize{}));
+  std::map<core::group_address, core::summarized_group> groups;
+  std::vector<std::string> result;
+  for (auto& x : asked) {
+    auto answer = co_await x.second;
+    if (auto found = answer ? core::decode_summary(answer->answer)
+                            : std::nullopt)
+      groups[x.first] = {std::move(*found), restored.contains(x.first.name)};
+    else
+      result.push_back(fmt::format(
+        "Group {} has not answered, so its messages are not checked.",
+        to_string(x.first)));
+  }
+  std::ranges::move(messages_in_doubt(groups), std::back_inserter(result));
+  co_return result;
+}
+
+} // namespace caf::raft::in_catalog

@@ -1,0 +1,36 @@
+#pragma once
+
+#include "caf/raft/catalog/local_members.hpp"
+
+namespace caf::raft::in_catalog {
+
+/// Tells the couriers of this node where their messages go. While groups are restored, it
+/// gives them no routes, and afterwards it finds the messages that are in doubt.
+class message_routing {
+public:
+  message_routing(catalog_copy& catalog, local_members& members);
+
+  task<> find(find_receiver request);
+
+  task<result_of<done>> begin(begin_restore request);
+
+  /// Returns whether a group may get a restored state: `begin` has named it, or need not.
+  bool may_restore(const std::string& name) const;
+
+  /// @returns A line for each doubt.
+  task<result_of<std::string>> end(end_restore request);
+
+  scheduled_actor* self;
+
+private:
+  result_of<message_receiver> receiver_for(const find_receiver& request);
+  task<std::vector<std::string>> find_doubts(std::set<std::string> restored);
+
+  catalog_copy& catalog_;
+  local_members& members_;
+  message_directory& directory_ = *catalog_.node.actors.directory;
+  /// Those of the catalog's groups; null until they are needed.
+  std::shared_ptr<const std::string> types_;
+};
+
+} // namespace caf::raft::in_catalog

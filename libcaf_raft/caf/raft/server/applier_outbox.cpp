@@ -1,0 +1,167 @@
+#include "caf/raft/core/ledger/delivery.hpp"
+#include "caf/raft/core/ledger/messages_in_doubt.hpp"
+#include "caf/raft/server/applier_actor.hpp"
+
+#include <stdexcept>
+
+// The applier's part in messages between groups (docs/internals/messages.md).
+
+namespace caf::raft {
+
+// -- the port of the state machine --------------------------------------------
+
+void applier_state::send(const core::group_address& to,
+                         in_machine::outgoing_message x) {
+  if (!sending_entry_)
+    throw std::logic_error{"only apply and upgrade may send messages"};
+  ledger_.is_used = true;
+  auto id = ledger_.messages.sent.add(life_, sending_entry_, to, std::move(x));
+  if (courier_.term)
+    courier_.changed.push_back(id);
+}
+
+size_t applier_state::backlog(const core::group_address& to) const {
+  return ledger_.messages.sent.backlog(to);
+}
+
+bool applier_state::is_full(const core::group_address& to) const {
+  return ledger_.messages.sent.is_full(to);
+}
+
+// -- batches for the courier --------------------------------------------------
+
+void applier_state::on(const collect_batches& msg) {
+  if (msg.term != courier_.term) {
+    courier_ = {msg.term};
+    look_at_all_channels();
+  }
+  for (auto id : msg.ended) {
+    courier_.under_way.erase(id);
+    courier_.changed.push_back(id);
+  }
+  hand_out_batches();
+}
+
+void applier_state::look_at_all_channels() {
+  if (courier_.term)
+    for (auto& [id, x] : ledger_.messages.sent.all())
+      courier_.changed.push_back(id);
+}
+
+void applier_state::hand_out_batches() {
+  // A command that has thrown may have sent messages before.
+  if (courier_.changed.empty() || is_halted_)
+    return;
+  auto& sent = ledger_.messages.sent;
+  auto is_held = ledger_.messages.is_held(life_);
+  batches_due result{courier_.term};
+  for (auto id : courier_.changed) {
+    if (courier_.under_way.contains(id) || (is_held && !sent.is_overflow(id)))
+      continue;
+    if (auto batch = sent.next_batch(life_, id)) {
+      courier_.under_way.insert(id);
+      result.batches.push_back(std::move(*batch));
+    }
+  }
+  courier_.changed.clear();
+  if (!result.batches.empty())
+    post(self_, server_, std::move(result));
+}
+
+outbox_counts applier_state::count_messages() const {
+  auto& all = ledger_.messages;
+  auto& total = all.sent.total();
+  return {.has_sent = static_cast<bool>(all.sent.sender()),
+          .has_exchanged = all.has_exchanged(),
+          .is_held = all.is_held(life_),
+          .messages = total.messages,
+          .size_in_bytes = total.size_in_bytes,
+          .full_backlogs = total.full};
+}
+
+// -- at the receiver ----------------------------------------------------------
+
+void applier_state::apply(const op::deliver& x, operation_call& call) {
+  using kind = core::receipt::kind_t;
+  auto& all = ledger_.messages;
+  if (all.is_held(life_)) {
+    call.result.answer = core::encode_receipt({kind::not_yet});
+    return;
+  }
+  all.last_cut = {};
+  if (auto known = all.received.look_up(x)) {
+    call.result.answer = encode_receipt(std::move(*known));
+    return;
+  }
+  core::receipt result;
+  if (x.mode == delivery_mode::refuse
+      || env_.skipped.contains(call.result.entry)) {
+    result.kind = kind::refused;
+  } else {
+    auto answer = run_command(call.entry, call.command);
+    // A machine with a disk of its own does not answer again after a restart.
+    if (x.mode == delivery_mode::apply_and_answer
+        && call.entry.index > known_to_machine_
+        && answer.size() <= in_machine::max_message_answer_bytes)
+      result = {kind::answered, std::move(answer)};
+  }
+  all.received.take(x, result);
+  call.result.answer = encode_receipt(std::move(result));
+}
+
+// -- at the sender ------------------------------------------------------------
+
+void applier_state::apply(const op::route& x, operation_call&) {
+  ledger_.messages.sent.route(life_, x);
+}
+
+bool applier_state::settle(const settled_range& x) {
+  auto& all = ledger_.messages;
+  // Overflow concerns no other group.
+  if (!all.sent.is_overflow(x.channel)) {
+    if (all.is_held(life_))
+      return false;
+    all.last_cut = {};
+  }
+  return all.sent.settle(life_, x);
+}
+
+void applier_state::apply(const op::acknowledge&, operation_call& call) {
+  for (auto& x : core::ranges_in(call.ranges))
+    settle(x);
+}
+
+void applier_state::apply(const op::notify& x, operation_call& call) {
+  if (settle(x.range))
+    run_command(call.entry, call.command);
+}
+
+// -- backups and restores -----------------------------------------------------
+
+void applier_state::apply(const op::hold& x, operation_call& call) {
+  auto& all = ledger_.messages;
+  call.result.answer.resize(all.has_exchanged() ? 1 : 0);
+  if (auto i = all.holds.find(x.cut); i != all.holds.end()) {
+    call.result.original = i->second.since;
+    return;
+  }
+  apply(op::open_session{.time_to_live = x.time_to_live, .is_hidden = 1}, call);
+  if (call.result.code != errc::none)
+    return;
+  all.holds[x.cut] = {call.result.entry, life_};
+  all.last_cut = x.cut;
+}
+
+void applier_state::end_hold(as_client::session_id id) {
+  auto is_meant = [id](auto& x) {
+    return x.second.since.index.value == id.value;
+  };
+  if (std::erase_if(ledger_.messages.holds, is_meant) > 0)
+    look_at_all_channels();
+}
+
+void applier_state::apply(const op::summarize&, operation_call& call) {
+  call.result.answer = encode_summary(summary_of(ledger_.messages, life_));
+}
+
+} // namespace caf::raft

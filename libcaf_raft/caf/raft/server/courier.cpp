@@ -1,0 +1,333 @@
+#include "caf/raft/server/courier.hpp"
+
+#include "caf/raft/data/deadline.hpp"
+#include "caf/raft/data/operation.hpp"
+#include "caf/raft/detail/type_tree.hpp"
+
+#include <fmt/format.h>
+
+namespace caf::raft {
+
+namespace {
+
+using in_machine::delivery_failure;
+
+constexpr uint64_t ids_per_trip = core::channels::max_batch;
+
+/// The pause of a channel after a failed trip; doubled each time.
+constexpr timespan first_retry_pause = std::chrono::milliseconds(20);
+constexpr timespan longest_retry_pause = std::chrono::seconds(1);
+
+/// Messages count as stalled when their trips have failed for this many election timeouts.
+constexpr int timeouts_until_stalled = 3;
+
+std::string reason_in(const outcome& x) {
+  return x.text.empty() ? std::string{to_string(x.code)} : x.text;
+}
+
+} // namespace
+
+courier::courier(scheduled_actor* server, const server_setup& env,
+                 applier_actor applier, term_t term, const time_point& now)
+  : self_(server),
+    env_(env),
+    applier_(std::move(applier)),
+    term_(term),
+    now_(now) {
+  post(self_, applier_, collect_batches{term_});
+}
+
+courier::~courier() {
+  post_from_outside(applier_, collect_batches{});
+  env_.directory->set_stalled(env_.group, false);
+}
+
+// -- trips --------------------------------------------------------------------
+
+/// No courier of this server has had these ids, so late answers find no trip.
+request_id courier::take_ids() {
+  return request_id{env_.directory->last_request_id += ids_per_trip};
+}
+
+courier::trip* courier::find_trip(request_id id) {
+  auto i = trips_.find(id - id.value % ids_per_trip);
+  return i == trips_.end() ? nullptr : &i->second;
+}
+
+void courier::on(batches_due& msg) {
+  if (msg.term == term_)
+    for (auto& x : msg.batches)
+      begin(std::move(x));
+}
+
+void courier::begin(core::message_batch batch) {
+  auto id = take_ids();
+  // Each step answers within the timeout, unless its actor ends at that moment.
+  auto limit = 4 * std::min(env_.cfg.request_timeout, longest_wait / 4);
+  auto& x = trips_
+              .emplace_hint(trips_.end(), id,
+                            trip{id, std::move(batch), now_ + limit})
+              ->second;
+  if (x.batch.is_overflow)
+    return settle(x, settle_returned(x.batch, delivery_failure::backlog_full));
+  // One message is enough to find out whether the trouble is over.
+  if (troubles_.contains(x.batch.channel))
+    x.batch.messages.resize(1);
+  auto known = receivers_.find(x.batch.channel);
+  if (known != receivers_.end() && known->second.id == x.batch.route
+      && is_reachable(known->second))
+    deliver(x, known->second);
+  else
+    look_up(x);
+}
+
+void courier::fail(trip& x, std::string problem) {
+  x.problem = std::move(problem);
+  end(x);
+}
+
+void courier::end(trip& x) {
+  auto channel = x.batch.channel;
+  if (x.problem.empty()) {
+    if (troubles_.erase(channel) > 0)
+      note_stalled(channel, false);
+    ended_.push_back(channel);
+  } else {
+    auto& known = trouble_of(x);
+    known.report = {to_string(x.batch.to), x.batch.backlog, {}, x.problem};
+    known.pause = std::clamp(2 * known.pause, first_retry_pause,
+                             longest_retry_pause);
+    paused_.emplace(now_ + known.pause, channel);
+    if (now_ - known.since
+        >= timeouts_until_stalled * env_.cfg.election_timeout)
+      note_stalled(channel, true);
+  }
+  trips_.erase(request_id{x.id});
+}
+
+void courier::turn_ends() {
+  while (!trips_.empty() && trips_.begin()->second.deadline <= now_)
+    fail(trips_.begin()->second, "there was no answer");
+  while (!paused_.empty() && paused_.begin()->first <= now_)
+    ended_.push_back(paused_.extract(paused_.begin()).mapped());
+  if (!acknowledgment_ && !to_acknowledge_.empty())
+    acknowledge();
+  if (!ended_.empty())
+    post(self_, applier_, collect_batches{term_, std::exchange(ended_, {})});
+}
+
+time_point courier::next_deadline() const {
+  constexpr auto never = time_point::max();
+  return std::min(trips_.empty() ? never : trips_.begin()->second.deadline,
+                  paused_.empty() ? never : paused_.begin()->first);
+}
+
+void courier::on(outcome_batch& msg) {
+  for (auto& result : msg.outcomes) {
+    if (result.id == acknowledgment_) {
+      acknowledgment_ = {};
+      for (auto id : std::exchange(acknowledged_, {}))
+        if (auto* x = find_trip(id))
+          note_commit(*x, result);
+    } else if (auto* x = find_trip(result.id)) {
+      if (x->receipts.empty())
+        note_commit(*x, result);
+      else
+        note_receipt(*x, result);
+    }
+  }
+}
+
+// -- finding the receiver -----------------------------------------------------
+
+void courier::look_up(trip& x) {
+  auto& batch = x.batch;
+  receivers_.erase(batch.channel);
+  if (auto catalog = env_.directory->catalog();
+      catalog
+      && (env_.catalog || !batch.to.id || batch.to.id >= in_catalog::own_group))
+    post(self_, catalog,
+         find_receiver{x.id, env_.group, env_.name, batch.to, batch.route,
+                       batch.was_routed, server()});
+  else if (batch.to.id && !env_.catalog)
+    found(x, env_.directory->find(batch.to.id));
+  else
+    fail(x, "this node runs no catalog");
+}
+
+void courier::on(const receiver_found& msg) {
+  if (auto* x = find_trip(msg.id))
+    found(*x, msg.receiver);
+}
+
+void courier::found(trip& x, const result_of<message_receiver>& receiver) {
+  if (!receiver)
+    return fail(x, receiver.error().text);
+  if (!receiver->id)
+    return settle(x, settle_returned(x.batch,
+                                     x.batch.was_routed
+                                       ? delivery_failure::removed
+                                       : delivery_failure::no_such_group));
+  auto& known = receivers_[x.batch.channel] = {*receiver};
+  if (known.id == x.batch.route)
+    deliver(x, known);
+  else if (x.batch.to.id)
+    post(self_, known.member, get_status{x.id, server(), true});
+  else
+    route(x, known.id);
+}
+
+/// A message would stop a member with 0.3.0. A catalog checks that for its own groups.
+void courier::on(const status_report& msg) {
+  auto* x = find_trip(msg.id);
+  if (x == nullptr)
+    return;
+  for (auto& other : msg.value.symptoms.connections)
+    if (other.version.starts_with("0.3."))
+      return fail(*x, fmt::format("member {} runs {}, which takes no messages",
+                                  other.id.value, other.version));
+  route(*x, x->batch.to.id);
+}
+
+/// The next trip delivers the messages. Without a route in the log, another leader could
+/// give them back as never sent.
+void courier::route(trip& x, group_id to) {
+  commit(x,
+         {encode_operation({op::route{x.batch.channel, x.batch.route, to}})});
+}
+
+// -- delivering ---------------------------------------------------------------
+
+bool courier::has_other_types(known_receiver& to,
+                              const core::message_batch& batch) {
+  auto& named = batch.messages.front().content.types.text;
+  // All groups of a catalog have one state machine.
+  if (!to.types || (!named && env_.catalog && !batch.to.id))
+    return false;
+  if (auto& expected = named ? *named : env_.types; expected != to.compared) {
+    auto conflict = detail::type_conflict(expected, *to.types,
+                                          detail::types_of::published_group);
+    to.compared = expected;
+    to.has_other_types = !conflict.empty();
+    if (to.has_other_types)
+      env_.say.warning(fmt::format("messages to group {} are refused: {}",
+                                   to_string(batch.to), conflict));
+  }
+  return to.has_other_types;
+}
+
+void courier::deliver(trip& x, known_receiver& to) {
+  auto& messages = x.batch.messages;
+  auto known = troubles_.find(x.batch.channel);
+  auto refuses = has_other_types(to, x.batch)
+                 || (known != troubles_.end()
+                     && known->second.too_large == messages.back().position);
+  submit_batch all{{}, server()};
+  all.requests.reserve(messages.size());
+  for (size_t i = 0; i < messages.size(); ++i) {
+    // A command that it cannot decode would stop the receiver.
+    if (!refuses && to.can_decode != nullptr
+        && !to.can_decode(messages[i].content.command))
+      break;
+    all.requests.push_back({.id = x.id + i,
+                            .kind = request_kind::operation,
+                            .payload = delivery_of(x.batch, i, refuses),
+                            .time_left = env_.cfg.request_timeout,
+                            .source = env_.group.value});
+  }
+  if (all.requests.empty())
+    return fail(x, "its state machine in this program does not know the "
+                   "command");
+  x.open = all.requests.size();
+  x.receipts.resize(x.open, {core::receipt::kind_t::not_yet});
+  post(self_, to.member, std::move(all));
+}
+
+void courier::note_receipt(trip& x, outcome& result) {
+  auto place = result.id - x.id;
+  if (result.code == errc::none)
+    x.receipts.at(place) = core::decode_receipt(std::move(result.answer));
+  // After any progress, the next trip follows at once.
+  if (place == 0 && x.receipts[0].kind == core::receipt::kind_t::not_yet)
+    x.problem = result.code == errc::none ? held_by_backup_text
+                                          : reason_in(result);
+  if (place == 0 && result.code == errc::too_large)
+    trouble_of(x).too_large = x.batch.messages.front().position;
+  if (--x.open == 0)
+    settle(x, settle_delivered(x.batch, std::exchange(x.receipts, {})));
+}
+
+// -- settling -----------------------------------------------------------------
+
+void courier::settle(trip& x, core::settlement what) {
+  if (what.count == 0)
+    return end(x);
+  if (what.notices.empty()) {
+    x.open = 1;
+    to_acknowledge_.emplace_back(x.id, what.rest.value());
+    return;
+  }
+  if (what.rest)
+    what.notices.push_back(core::acknowledgment_of({&*what.rest, 1}));
+  commit(x, std::move(what.notices));
+}
+
+void courier::commit(trip& x, std::vector<bytes> operations) {
+  submit_batch all{{}, server()};
+  all.requests.reserve(operations.size());
+  for (auto& payload : operations)
+    all.requests.push_back({x.id, request_kind::operation, std::move(payload)});
+  x.open = operations.size();
+  post_self(self_, std::move(all));
+}
+
+void courier::acknowledge() {
+  auto most = env_.cfg.max_command_bytes / (2 * sizeof(settled_range));
+  auto count = std::clamp<size_t>(most, 1, to_acknowledge_.size());
+  std::vector<settled_range> ranges;
+  ranges.reserve(count);
+  for (auto& [id, range] : std::span{to_acknowledge_}.first(count)) {
+    acknowledged_.push_back(id);
+    ranges.push_back(range);
+  }
+  to_acknowledge_.erase(to_acknowledge_.begin(),
+                        to_acknowledge_.begin()
+                          + static_cast<ptrdiff_t>(count));
+  acknowledgment_ = take_ids();
+  submit_batch request{{}, server()};
+  request.requests.push_back({acknowledgment_, request_kind::operation,
+                              core::acknowledgment_of(ranges)});
+  post_self(self_, std::move(request));
+}
+
+void courier::note_commit(trip& x, const outcome& result) {
+  if (result.code == errc::too_large)
+    x.problem = "the sender needs a larger max_command_bytes for a notice";
+  else if (result.code != errc::none)
+    x.problem = "the sender cannot commit: " + reason_in(result);
+  if (--x.open == 0)
+    end(x);
+}
+
+// -- for operators ------------------------------------------------------------
+
+courier::trouble& courier::trouble_of(const trip& x) {
+  return troubles_.try_emplace(x.batch.channel, trouble{{}, now_})
+    .first->second;
+}
+
+void courier::note_stalled(channel_id id, bool is_stalled) {
+  if (is_stalled ? stalled_.insert(id).second : stalled_.erase(id) > 0)
+    env_.directory->set_stalled(env_.group, !stalled_.empty());
+}
+
+std::vector<stalled_messages> courier::stalled() const {
+  std::vector<stalled_messages> result;
+  for (auto id : stalled_) {
+    auto& x = troubles_.at(id);
+    result.emplace_back(x.report).waited = now_ - x.since;
+  }
+  return result;
+}
+
+} // namespace caf::raft

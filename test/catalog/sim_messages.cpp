@@ -1,0 +1,584 @@
+// Compiled alone, since it registers state machines.
+//
+// Messages between groups. The machines number their letters themselves, so the checks use
+// nothing that the library has counted.
+
+#include "caf/raft/all.hpp"
+#include "caf/raft/testing/message_trial.hpp"
+
+#include "fixtures/scratch_directory.hpp"
+#include "seeds.hpp"
+
+#include <random>
+
+namespace messages_test {
+
+using namespace caf::raft;
+using namespace caf::raft::testing;
+using namespace std::chrono_literals;
+using in_machine::delivery_failure;
+
+/// Makes a group send letters.
+struct write {
+  std::string from;
+  std::string to;
+  int64_t count = 1;
+  bool asks = false;
+  /// "poison" makes the receiver throw, and "faint" the sender.
+  std::string text{};
+};
+
+struct letter {
+  std::string from;
+  int64_t number = 0;
+  std::string text{};
+};
+
+/// Only version 2 knows it.
+struct new_letter {
+  letter content;
+};
+
+struct read_books {};
+
+struct read_backlog {
+  std::string to;
+};
+
+using numbers = std::vector<int64_t>;
+
+/// Each by the name of the other group.
+struct books {
+  std::map<std::string, int64_t> sent;
+  std::map<std::string, numbers> got;
+  std::map<std::string, numbers> asked;
+  std::map<std::string, numbers> answers;
+  std::map<std::string, numbers> returned;
+  std::vector<delivery_failure> reasons;
+};
+
+/// Names that are numbers stand for groups outside of a catalog.
+in_machine::group_address address_of(const std::string& name) {
+  if (!name.empty() && std::isdigit(name[0]) != 0)
+    return group_id{std::stoul(name)};
+  return name;
+}
+
+std::string name_of(const in_machine::group_address& x) {
+  return x.id ? to_string(x.id) : x.name;
+}
+
+struct office_v1 {
+  using commands = list<write, letter, in_machine::undelivered<letter>,
+                        in_machine::answered<letter, int64_t>>;
+  using queries = list<read_books, read_backlog>;
+  static constexpr bool quick = true;
+  static constexpr bool snapshots = true;
+
+  bool apply(index_t, const write& x) {
+    for (auto i = 0; i < x.count; ++i) {
+      letter next{x.from, ++kept.sent[x.to], x.text};
+      if (x.asks) {
+        kept.asked[x.to].push_back(next.number);
+        outbox.ask(address_of(x.to), next);
+      } else {
+        outbox.send(address_of(x.to), next);
+      }
+    }
+    if (x.text == "faint")
+      throw std::domain_error{x.text};
+    return outbox.is_full(address_of(x.to));
+  }
+
+  int64_t apply(index_t, const letter& x) {
+    if (x.text == "poison")
+      throw std::domain_error{x.text};
+    kept.got[x.from].push_back(x.number);
+    return x.number;
+  }
+
+  bool apply(index_t, const in_machine::undelivered<letter>& x) {
+    kept.returned[name_of(x.to)].push_back(x.message.number);
+    kept.reasons.push_back(x.reason);
+    return true;
+  }
+
+  bool apply(index_t, const in_machine::answered<letter, int64_t>& x) {
+    kept.answers[name_of(x.by)].push_back(x.answer.value_or(0));
+    return true;
+  }
+
+  books query(read_books) const {
+    return kept;
+  }
+
+  uint64_t query(const read_backlog& x) const {
+    return outbox.backlog(address_of(x.to));
+  }
+
+  books kept;
+  in_machine::outbox<office_v1> outbox;
+};
+
+struct office
+  : in_machine::next_version<
+      office_v1, list<new_letter, in_machine::undelivered<new_letter>>> {
+  using office_v1::apply;
+
+  bool apply(index_t index, const write& x) {
+    outbox.send(x.to, new_letter{{x.from, ++kept.sent[x.to]}});
+    return office_v1::apply(index, x);
+  }
+
+  int64_t apply(index_t index, const new_letter& x) {
+    return apply(index, x.content);
+  }
+
+  bool apply(index_t index, const in_machine::undelivered<new_letter>& x) {
+    return apply(index, in_machine::undelivered<letter>{x.to, x.message.content,
+                                                        x.reason});
+  }
+
+  template <class Archive>
+  friend void fields(Archive& ar, office& x) {
+    ar(x.inherited());
+  }
+
+  in_machine::outbox<office> outbox;
+};
+
+struct publish {
+  group_id to;
+};
+
+struct read_results {};
+
+/// A machine of another type, which writes to offices.
+struct press {
+  using commands = list<publish, in_machine::undelivered<letter>,
+                        in_machine::answered<letter, int64_t>>;
+  using queries = list<read_results>;
+  static constexpr bool snapshots = true;
+
+  bool apply(index_t, publish x) {
+    outbox.ask<office_v1>(x.to, letter{"press", 7});
+    return true;
+  }
+
+  bool apply(index_t, const in_machine::undelivered<letter>& x) {
+    results += to_string(x.reason);
+    return true;
+  }
+
+  bool apply(index_t, const in_machine::answered<letter, int64_t>& x) {
+    results += std::to_string(x.answer.value_or(0));
+    return true;
+  }
+
+  std::string query(read_results) const {
+    return results;
+  }
+
+  std::string results;
+  in_machine::outbox<press> outbox;
+};
+
+} // namespace messages_test
+
+CAF_RAFT_REGISTER_FROM(raft::first_application_type_id + 1500,
+                       messages_test::office, messages_test::office_v1)
+
+namespace messages_test {
+
+namespace {
+
+numbers from_one_to(int64_t last) {
+  numbers result(last);
+  std::iota(result.begin(), result.end(), 1);
+  return result;
+}
+
+void check_books(std::map<std::string, books> all) {
+  int64_t delivered = 0;
+  for (auto& from : all) {
+    auto& sender = from.second;
+    for (auto& to : all) {
+      INFO(from.first, " to ", to.first);
+      CHECK(to.second.got[from.first] == from_one_to(sender.sent[to.first]));
+      CHECK(sender.answers[to.first] == sender.asked[to.first]);
+      CHECK(sender.returned[to.first].empty());
+      delivered += sender.sent[to.first];
+    }
+    CHECK(sender.returned["nowhere"] == from_one_to(sender.sent["nowhere"]));
+  }
+  CHECK(delivered > 0);
+}
+
+bool contains(std::string_view text, std::string_view part) {
+  return text.find(part) != text.npos;
+}
+
+constexpr server_id node_1{1};
+
+/// Groups a and b are on the nodes 1 to 3, and c is alone on node 5.
+struct offices {
+  explicit offices(bool has_groups = true, uint64_t seed = 1)
+    : all(settings_for(seed), [this](server_id id) {
+        return updated.contains(id) ? program_of<office>(options())
+                                    : program_of<office_v1>(options());
+      }) {
+    all.settle(node_1, 60s).value();
+    if (!has_groups)
+      return;
+    create("a");
+    create("b");
+    all.ask(node_1, in_catalog::create{"c", {server_id{5}}}).value();
+  }
+
+  static in_catalog::options options() {
+    return {.halt_failed_groups = true};
+  }
+
+  cluster_settings settings_for(uint64_t seed) {
+    cluster_settings result;
+    result.members = 5;
+    result.seed = seed;
+    result.events = [this](const run_event& x) {
+      if (auto* y = std::get_if<message_sent>(&x.what))
+        traffic += y->group != in_catalog::own_group ? 1 : 0;
+    };
+    return result;
+  }
+
+  void create(const std::string& name) {
+    all.ask(node_1, in_catalog::create{name, {node_1, node_1 + 1, node_1 + 2}})
+      .value();
+  }
+
+  template <class Request>
+  auto ask(const std::string& group, const Request& x) {
+    return updated.contains(node_1)
+             ? all.ask_group<office>(node_1, group, x)
+             : all.ask_group<office_v1>(node_1, group, x);
+  }
+
+  bool send(const write& x) {
+    return *ask(x.from, x);
+  }
+
+  void deliver(const write& x) {
+    send(x);
+    all.await_messages(60s).value();
+  }
+
+  books of(const std::string& group) {
+    return *ask(group, read_books{});
+  }
+
+  void crash(uint64_t id) {
+    sim.crash(server_id{id}, crash_kind::power);
+    sim.run_for(5s);
+  }
+
+  void update(uint64_t id) {
+    updated.emplace(id);
+    crash(id);
+    sim.start(server_id{id});
+    sim.run_for(3s);
+  }
+
+  /// The codes and texts of the findings of all members, and of the catalog.
+  std::string findings() {
+    auto found = explain_catalog(*all.ask(node_1, in_catalog::get_overview{}));
+    for (auto& group : all.statuses())
+      for (auto& x : group.second)
+        std::ranges::move(explain(x), std::back_inserter(found));
+    std::string result;
+    for (auto& x : found)
+      result += std::string{x.code} + ": " + x.text + "\n";
+    return result;
+  }
+
+  bool is_any_held() {
+    return std::ranges::any_of(all.statuses(), [](auto& x) {
+      return x.second.front().symptoms.outbox.is_held;
+    });
+  }
+
+  scratch_directory home;
+  std::string backup = home.path + "/backup";
+  std::set<server_id> updated;
+  size_t traffic = 0;
+  sim_catalog all;
+  sim_cluster& sim = all.cluster();
+};
+
+} // namespace
+
+TEST_CASE("messages are applied once and in order, also after a restore") {
+  seed_range{"messages", 8}.run([](uint64_t seed) {
+    std::mt19937_64 rng{seed};
+    auto next = [&](const std::string& group) {
+      const char* receivers[] = {"a", "b", "c", "a", "b", "c", "nowhere"};
+      return write{group, receivers[rng() % 7],
+                   static_cast<int64_t>(1 + rng() % 3), rng() % 3 == 0};
+    };
+    auto trial = try_messages<office, office_v1>(seed, {"a", "b", "c"}, next,
+                                                 read_books{});
+    check_books(trial.answers);
+    INFO("after the restore");
+    check_books(trial.restored);
+  });
+}
+
+TEST_CASE_FIXTURE(offices, "groups sleep when their messages are delivered") {
+  deliver({"a", "b", 3, true});
+  deliver({"a", "c", 3});
+  CHECK(of("a").answers["b"] == numbers{1, 2, 3});
+  sim.run_for(30s);
+  auto before = traffic;
+  sim.run_for(60s);
+  CHECK(traffic == before);
+}
+
+TEST_CASE_FIXTURE(offices, "a message comes back if there is no receiver") {
+  deliver({"a", "d"});
+  create("d");
+  deliver({"a", "d"});
+  CHECK(of("d").got["a"] == numbers{2});
+  all.ask(node_1, in_catalog::remove{"d"}).value();
+  sim.run_for(1s);
+  deliver({"a", "d"});
+  deliver({"a", ""});
+  deliver({"a", to_string(in_catalog::own_group)});
+  using enum delivery_failure;
+  CHECK(of("a").reasons
+        == std::vector{no_such_group, removed, no_such_group, no_such_group});
+  CHECK(of("a").returned["d"] == numbers{1, 3});
+  create("d");
+  deliver({"a", "d"});
+  CHECK(of("d").got["a"] == numbers{4});
+}
+
+TEST_CASE_FIXTURE(offices, "a new group of the same name is another sender") {
+  deliver({"a", "b"});
+  deliver({"a", "b"});
+  all.ask(node_1, in_catalog::remove{"a"}).value();
+  create("a");
+  deliver({"a", "b"});
+  CHECK(of("b").got["a"] == numbers{1, 2, 1});
+}
+
+TEST_CASE_FIXTURE(offices, "a receiver that is down fills only its backlog") {
+  constexpr int64_t limit = in_machine::max_backlog;
+  crash(5);
+  CHECK(!send({"a", "c", limit - 1}));
+  CHECK(send({"a", "c", 3}));
+  send({"a", "b"});
+  sim.run_for(200ms);
+  CHECK(of("b").got["a"] == numbers{1});
+  CHECK(of("a").returned["c"] == numbers{limit + 1, limit + 2});
+  CHECK(of("a").reasons.at(0) == delivery_failure::backlog_full);
+  CHECK(*ask("a", read_backlog{"c"}) == limit);
+  sim.run_for(15s);
+  for (auto* part : {"messages_stalled: Messages to group \"c\"",
+                     "backlog_full", "senders_stalled"})
+    CHECK(contains(findings(), part));
+  auto metrics = metrics_of(all.statuses().begin()->second.front());
+  auto waiting = std::ranges::find(metrics, "raft_outbox_messages",
+                                   &metric::name);
+  REQUIRE(waiting != metrics.end());
+  CHECK(waiting->samples.at(0).value == limit);
+  sim.start(server_id{5});
+  all.await_messages(60s).value();
+  CHECK(of("c").got["a"] == from_one_to(limit));
+  CHECK(!contains(findings(), "stalled"));
+  CHECK(!contains(findings(), "backlog"));
+}
+
+TEST_CASE_FIXTURE(offices, "a message that an operator skips is refused") {
+  send({"a", "b", 1, false, "poison"});
+  send({"a", "b"});
+  sim.run_for(5s);
+  auto halt
+    = all.ask(node_1, in_catalog::get_overview{}).value().problems.at(0);
+  all.ask(node_1, in_catalog::mend_group{"b", halt.entry}).value();
+  all.await_messages(60s).value();
+  CHECK(of("a").reasons == std::vector{delivery_failure::refused});
+  CHECK(of("b").got["a"] == numbers{2});
+}
+
+TEST_CASE_FIXTURE(offices, "a command that throws sends nothing") {
+  deliver({"a", "b"});
+  CHECK(!ask("a", write{"a", "b", 1, false, "faint"}));
+  sim.run_for(5s);
+  CHECK(of("b").got["a"] == numbers{1});
+}
+
+TEST_CASE_FIXTURE(offices, "a message waits for the version of its receiver") {
+  all.save(node_1, backup).value();
+  for (auto id : {1, 2, 3, 4})
+    update(id);
+  send({"a", "c"});
+  sim.run_for(10s);
+  CHECK(*ask("a", read_backlog{"c"}) == 2);
+  update(5);
+  all.await_messages(60s).value();
+  CHECK(of("c").got["a"] == numbers{1, 2});
+  INFO("and the catalog warns until a backup has the new version");
+  all.ask(node_1, in_catalog::drop_versions{2}).value();
+  sim.run_for(10s);
+  CHECK(contains(findings(), "backup_needs_version"));
+  all.save(node_1, backup).value();
+  CHECK(!contains(findings(), "backup_needs_version"));
+}
+
+TEST_CASE_FIXTURE(offices, "the restore of one group names what is in doubt") {
+  deliver({"a", "b", 2});
+  deliver({"b", "c", 1});
+  all.save(node_1, backup).value();
+  deliver({"a", "c"});
+  CHECK(all.restore(node_1, backup, {"b", true})->in_doubt == "");
+  deliver({"a", "b", 3});
+  deliver({"b", "c", 2});
+  auto text = all.restore(node_1, backup, {"b", true})->in_doubt;
+  CAPTURE(text);
+  CHECK(std::ranges::count(text, '\n') == 2);
+  for (auto* part :
+       {R"("a" to "b" after number 2 )", "up to number 5 ", "are lost",
+        R"("b" to "c" after number 1 )", "up to number 3 ", "no longer knows"})
+    CHECK(contains(text, part));
+  INFO("and later messages arrive in both directions");
+  deliver({"a", "b"});
+  deliver({"b", "c"});
+  CHECK(of("b").got["a"] == numbers{1, 2, 6});
+  CHECK(of("c").got["b"] == numbers{1, 2, 3, 2});
+}
+
+TEST_CASE_FIXTURE(offices, "the recovery of a group names what is in doubt") {
+  all.ask(node_1, in_catalog::create{"d", {node_1 + 2, node_1 + 3, node_1 + 4}})
+    .value();
+  deliver({"d", "a"});
+  crash(3);
+  deliver({"d", "a"});
+  crash(4);
+  crash(5);
+  sim.start(server_id{3});
+  sim.run_for(15s);
+  auto text = *all.ask(server_id{3}, in_catalog::recover_here{"d"});
+  CAPTURE(text);
+  CHECK(contains(text, R"("d" to "a" after number 1 )"));
+  CHECK(contains(text, R"(Group "c" has not answered)"));
+  deliver({"d", "a"});
+  CHECK(of("a").got["d"] == numbers{1, 2, 2});
+}
+
+TEST_CASE_FIXTURE(offices,
+                  "messages wait for a group that is not restored yet") {
+  deliver({"a", "b"});
+  all.save(node_1, backup).value();
+  offices next{false, 2};
+  CHECK(contains(next.all.restore(node_1, backup, {"a"})->in_doubt,
+                 R"("b" is in the backup)"));
+  next.send({"a", "b"});
+  next.send({"a", "c"});
+  next.sim.run_for(60s);
+  CHECK(next.of("a").reasons.empty());
+  CHECK(contains(next.findings(), "restore_unfinished"));
+  next.all.restore(node_1, backup, {"b"}).value();
+  next.all.ask(node_1, in_catalog::remove{"c"}).value();
+  next.all.await_messages(60s).value();
+  CHECK(next.of("b").got["a"] == numbers{1, 2});
+  CHECK(next.of("a").returned["c"] == numbers{1});
+  CHECK(!contains(next.findings(), "restore_unfinished"));
+}
+
+TEST_CASE_FIXTURE(offices,
+                  "a backup that pauses lets messages go on, and fails") {
+  deliver({"a", "b"});
+  auto first = all.ask(node_1, in_catalog::list{})->front().id;
+  auto last_entry = [&] { return sim.disk(node_1).find(first)->last_index(); };
+  // Its hold and the confirmation of that each follow an entry with the time.
+  auto confirmed = last_entry() + 4;
+  std::function<void()> watch = [&] {
+    if (last_entry() < confirmed)
+      return sim.at(sim.now() + 100us, watch);
+    sim.pause(server_id{4});
+    sim.at(sim.now() + 60s, [&] { sim.resume(server_id{4}); });
+  };
+  watch();
+  auto saved = *all.save(server_id{4}, backup);
+  sim.run_for(1s);
+  CHECK(!is_any_held());
+  CHECK(std::ranges::any_of(saved, [](auto& x) {
+    return contains(x.problem, "may have taken messages");
+  }));
+}
+
+TEST_CASE_FIXTURE(offices, "each group of a catalog works where it leads") {
+  auto working = std::make_shared<std::multiset<std::string>>();
+  auto work = [working](caf::event_based_actor* self,
+                        const group_of<office_v1>& group,
+                        const std::string& name, term_t) -> caf::behavior {
+    self->attach_functor(
+      [working, place = working->insert(name)] { working->erase(place); });
+    post(self, group, letter{"worker"});
+    return {[](int32_t) { /* nop */ }};
+  };
+  for (auto id : sim.ids())
+    all.spawn<office_v1>(id, [work](caf::scheduled_actor* self,
+                                    const auto& catalog) {
+      in_catalog::while_leading<office_v1>(catalog, work);
+      return in_actor::sleep_for(self, 1ms);
+    });
+  create("d");
+  sim.run_for(10s);
+  CHECK(*working == std::multiset<std::string>{"a", "b", "c", "d"});
+  CHECK(!of("d").got["worker"].empty());
+  all.ask(node_1, in_catalog::remove{"a"}).value();
+  all.ask(node_1, in_catalog::move_group{"c", {node_1}}).value();
+  sim.run_for(20s);
+  CHECK(*working == std::multiset<std::string>{"b", "c", "d"});
+}
+
+TEST_CASE("machines of different types exchange messages without a catalog") {
+  constexpr group_id paper{1};
+  constexpr group_id desk{2};
+  cluster_settings cfg;
+  cfg.groups = {paper, desk};
+  cfg.make_machine_of = [=](server_id,
+                            group_id id) -> std::unique_ptr<state_machine> {
+    if (id == paper)
+      return std::make_unique<typed_machine<press>>();
+    return std::make_unique<typed_machine<office_v1>>();
+  };
+  sim_cluster sim{cfg};
+  sim.start_all();
+  auto run = [&](group_id to, request_kind kind, bytes payload) {
+    outcome result{{}, errc::outcome_unknown};
+    sim.submit(node_1, to, kind, std::move(payload), 5s,
+               [&](const outcome& x) { result = x; });
+    sim.run_for(6s);
+    REQUIRE(result.code == errc::none);
+    return result.answer;
+  };
+  // The second receiver is no office, and the third does not run.
+  for (auto to : {desk, paper, group_id{3}})
+    run(paper, request_kind::command,
+        typed_machine<press>::encode_command(publish{to}));
+  run(desk, request_kind::command,
+      typed_machine<office_v1>::encode_command(write{"2", "1"}));
+  std::string results;
+  from_fields(run(paper, request_kind::query,
+                  typed_machine<press>::encode_query(read_results{})),
+              results);
+  CHECK(results == "7refused");
+  books kept;
+  from_fields(run(desk, request_kind::query,
+                  typed_machine<office_v1>::encode_query(read_books{})),
+              kept);
+  CHECK(kept.got["press"] == numbers{7});
+  CHECK(kept.reasons == std::vector{delivery_failure::refused});
+}
+
+} // namespace messages_test
