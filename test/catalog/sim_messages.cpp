@@ -218,6 +218,17 @@ bool contains(std::string_view text, std::string_view part) {
   return text.find(part) != text.npos;
 }
 
+in_actor::task<> write_later(caf::scheduled_actor* self,
+                             in_catalog::handle_of<office_v1> catalog,
+                             write x) {
+  in_catalog::open which{x.from};
+  auto group = co_await in_actor::request(catalog, which);
+  co_await in_actor::sleep_for(self, 5s);
+  std::ignore = co_await in_actor::request(*group, x);
+}
+
+constexpr size_t largest_command = 64 << 10;
+
 constexpr server_id node_1{1};
 
 /// Groups a and b are on the nodes 1 to 3, and c is alone on node 5.
@@ -236,13 +247,15 @@ struct offices {
   }
 
   static in_catalog::options options() {
-    return {.halt_failed_groups = true};
+    return {.groups = {.max_command_bytes = largest_command},
+            .halt_failed_groups = true};
   }
 
   cluster_settings settings_for(uint64_t seed) {
     cluster_settings result;
     result.members = 5;
     result.seed = seed;
+    result.group.wall_clock = [] { return wall_time{}; };
     result.events = [this](const run_event& x) {
       if (auto* y = std::get_if<message_sent>(&x.what))
         traffic += y->group != in_catalog::own_group ? 1 : 0;
@@ -455,6 +468,78 @@ TEST_CASE_FIXTURE(offices, "the restore of one group names what is in doubt") {
   CHECK(of("c").got["b"] == numbers{1, 2, 3, 2});
 }
 
+TEST_CASE_FIXTURE(offices, "a restore names the first messages of a sender") {
+  all.save(node_1, backup).value();
+  deliver({"a", "b", 3});
+  CHECK(contains(all.restore(node_1, backup, {"a", true})->in_doubt,
+                 "up to number 3 "));
+}
+
+TEST_CASE_FIXTURE(offices,
+                  "a restore from two backups names their difference") {
+  deliver({"a", "b"});
+  all.save(node_1, backup).value();
+  deliver({"a", "b", 3});
+  all.save(node_1, backup + "2").value();
+  offices next{false, 2};
+  next.all.restore(node_1, backup, {"a"}).value();
+  CHECK(contains(next.all.restore(node_1, backup + "2")->in_doubt,
+                 "up to number 4 "));
+}
+
+TEST_CASE_FIXTURE(offices,
+                  "a restore admits that it cannot ask removed groups") {
+  deliver({"a", "c"});
+  all.save(node_1, backup).value();
+  all.ask(node_1, in_catalog::remove{"c"}).value();
+  CHECK(contains(all.restore(node_1, backup, {"b", true})->in_doubt,
+                 "not checked"));
+  deliver({"a", "c"});
+  CHECK(of("a").reasons == std::vector{delivery_failure::removed});
+}
+
+TEST_CASE_FIXTURE(offices, "a sender that was replaced delivers no more") {
+  constexpr server_id node_5{5};
+  all.ask(node_1, in_catalog::create{"d", {node_5 - 2, node_5 - 1, node_5}})
+    .value();
+  deliver({"c", "d"});
+  all.save(node_1, backup).value();
+  all.spawn<office_v1>(node_5, [](caf::scheduled_actor* self, auto catalog) {
+    return write_later(self, catalog, {"c", "d", 3});
+  });
+  sim.run_for(2s);
+  for (auto id : sim.ids())
+    sim.network().cut(id, node_5);
+  sim.run_for(15s);
+  CHECK(all.restore(node_1, backup, {"c", true})->in_doubt == "");
+  sim.network().mend_all();
+  sim.run_for(20s);
+  CHECK(of("d").got["c"] == numbers{1});
+}
+
+TEST_CASE_FIXTURE(offices, "a restore by a clock that is behind does not end") {
+  deliver({"a", "b"});
+  all.save(node_1, backup).value();
+  sim.move_date(node_1 + 3, 1min);
+  all.restore(node_1 + 3, backup, {"a", true}).value();
+  sim.run_for(10s);
+  deliver({"a", "b"});
+  CHECK(!all.restore(node_1, backup, {"a", true}));
+  sim.run_for(1min);
+  all.restore(node_1, backup, {"a", true}).value();
+  deliver({"a", "b"});
+  CHECK(of("b").got["a"] == numbers{1, 2, 2});
+}
+
+TEST_CASE_FIXTURE(offices, "a message that is too large holds up no other") {
+  write large{"a", "b", 1, true, std::string(largest_command, 'x')};
+  while (!ask("a", large))
+    large.text.resize(large.text.size() - 8);
+  deliver({"a", "b"});
+  CHECK(of("a").returned["b"] == numbers{1});
+  CHECK(of("b").got["a"] == numbers{2});
+}
+
 TEST_CASE_FIXTURE(offices, "the recovery of a group names what is in doubt") {
   all.ask(node_1, in_catalog::create{"d", {node_1 + 2, node_1 + 3, node_1 + 4}})
     .value();
@@ -485,6 +570,7 @@ TEST_CASE_FIXTURE(offices,
   next.sim.run_for(60s);
   CHECK(next.of("a").reasons.empty());
   CHECK(contains(next.findings(), "restore_unfinished"));
+  CHECK(next.all.save(node_1, next.backup)->back().problem != "");
   next.all.restore(node_1, backup, {"b"}).value();
   next.all.ask(node_1, in_catalog::remove{"c"}).value();
   next.all.await_messages(60s).value();

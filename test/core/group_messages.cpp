@@ -40,7 +40,7 @@ bool offer(inbox& to, uint64_t number, uint64_t previous,
   op::deliver x{life, at(number), at(previous)};
   if (to.look_up(x))
     return false;
-  to.take(x, result);
+  to.take(x, life, result);
   return true;
 }
 
@@ -131,7 +131,8 @@ TEST_CASE_FIXTURE(sender_fixture, "a batch is settled up to its first gap") {
     = std::get<op::notify>(decode_operation(result.notices[0]).value().what);
   CHECK((notice.range.first == at(1) && notice.range.last == at(2)));
   auto rest = acknowledgment_of({&result.rest.value(), 1});
-  CHECK(ranges_in(decode_operation(rest).value().ranges).at(0).last == at(3));
+  CHECK(items_in<settled_range>(decode_operation(rest).value().items).at(0).last
+        == at(3));
   CHECK(!has_command(decode_operation(rest).value()));
   CHECK(!is_client_operation(rest));
 }
@@ -158,7 +159,7 @@ TEST_CASE("messages are in doubt if only one of their groups has them") {
   struct row {
     channel_progress sent;
     inbox_progress got;
-    bool is_sender_restored;
+    bool is_of_former_life;
     std::string_view words;
   };
   for (auto& x :
@@ -169,11 +170,16 @@ TEST_CASE("messages are in doubt if only one of their groups has them") {
         row{{at(5), {}, at(4)}, {at(3)}, false, "are lost"},
         row{{at(5), {}, at(2), at(5)}, {at(3)}, false, "got them back"},
         row{{at(5), {}, at(2), at(5)}, {at(2)}, false, ""},
-        row{{at(5), at(5), at(2)}, {at(5), at(3)}, true, "refused"}}) {
+        row{{at(5), at(5), at(2)}, {at(5), at(3)}, true, "refused"},
+        row{{at(5), at(5), at(2)}, {at(5), {}, at(4)}, true, "returned"},
+        row{{at(5), at(5), at(2)}, {at(5), {}, at(3)}, true, ""}}) {
     CAPTURE(x.words);
     std::map<group_address, summarized_group> all;
-    all["a"] = {{life, {}, {{"b", x.sent}}}, x.is_sender_restored};
-    all["b"] = {{{}, {}, {}, {{life, x.got}}}, !x.is_sender_restored};
+    auto got = x.got;
+    got.address = hash_of("a");
+    got.life = x.is_of_former_life ? life : life + 1;
+    all["a"] = {{life, {}, {{"b", x.sent}}, {}, life + 1, {{"b", at(3)}}}};
+    all["b"] = {{{}, {}, {}, {{life, got}}}, true};
     auto found = messages_in_doubt(all);
     REQUIRE(found.size() == (x.words.empty() ? 0 : 1));
     CHECK((found.empty() || found[0].find(x.words) != std::string::npos));

@@ -14,6 +14,8 @@ struct begin_restore {
   /// The groups of the backup. Of those that exist, only the `replaced` ones are meant.
   std::set<std::string> names{};
   std::set<std::string> replaced{};
+  /// The only group that is restored; empty if all are.
+  std::string only{};
 };
 
 struct end_restore {

@@ -45,7 +45,7 @@ result_of<restore_report> restore_groups(const std::string& path,
   if (!file)
     return file.error();
   contents wanted;
-  in_catalog::begin_restore all;
+  in_catalog::begin_restore all{.only = cfg.only};
   for (auto& x : file->groups()) {
     if (!x.name.empty())
       all.names.insert(x.name);

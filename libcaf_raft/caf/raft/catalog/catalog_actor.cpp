@@ -264,6 +264,17 @@ private:
       co_return ok.error();
     co_await members_.await_starts(until::dispensable);
     backup_sources result;
+    result.has_senders = state.runs_version_3
+                         && node.actors.directory->has_senders;
+    // A backup names each group that it lacks by an id, so these get unused ones.
+    for (auto& [group, x] : state.restoring)
+      if (!state.records.contains(group))
+        result.all.emplace_back(
+          in_backup::saved_group{.name = group,
+                                 .id = group_id{UINT64_MAX - result.all.size()},
+                                 .problem
+                                 = "it is not restored yet; see kvctl catalog"},
+          nullptr);
     for (auto& [group, x] : state.records) {
       auto saved = saved_group_of(state, x);
       // The table may not know yet that a late member has started.

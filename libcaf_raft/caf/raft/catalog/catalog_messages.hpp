@@ -28,6 +28,8 @@ struct get_backup_sources {};
 
 struct backup_sources {
   std::vector<std::pair<in_backup::saved_group, group_actor>> all;
+  /// These groups may exchange messages.
+  bool has_senders = false;
 };
 
 /// Returns the description of a group for a backup, without its state.

@@ -92,12 +92,14 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
   }
   if (wanted.empty() || (request.has_failed && !restored.empty()))
     co_return std::string{};
-  std::vector<std::string> doubts;
+  result_of<std::vector<std::string>> doubts = std::vector<std::string>{};
   if (!restored.empty())
     doubts = co_await find_doubts(restored);
+  if (!doubts)
+    co_return doubts.error();
   std::string result;
   // Before the commit, after which nobody could find them again.
-  for (auto& x : doubts) {
+  for (auto& x : *doubts) {
     catalog_.node.actors.say.warning(x);
     result += x + "\n";
   }
@@ -113,14 +115,27 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
   co_return result;
 }
 
-task<std::vector<std::string>>
+task<result_of<std::vector<std::string>>>
 message_routing::find_doubts(std::set<std::string> restored) {
+  auto& state = catalog_.state;
+  bytes successors;
+  for (auto& name : restored) {
+    named_sender x{core::hash_of(name), state.at(name).id};
+    std::ranges::copy(std::as_bytes(std::span{&x, 1}),
+                      std::back_inserter(successors));
+  }
+  op::summarize with_all{restored.size()};
   std::map<core::group_address, task<result_of<outcome>>> asked;
-  for (auto& [name, x] : catalog_.state.records)
-    asked.emplace(name, commit_operation(self, members_.handles_of(x).client,
-                                         op::summarize{}));
+  for (auto& [name, x] : state.records) {
+    group_actor member = members_.handles_of(x).client;
+    // No replaced group has a route to a restored one.
+    asked.emplace(name,
+                  restored.contains(name)
+                    ? commit_operation(self, member, op::summarize{})
+                    : commit_operation(self, member, with_all, successors));
+  }
   for (auto& x : directory_.all())
-    asked.emplace(x.id, commit_operation(self, x.member, op::summarize{}));
+    asked.emplace(x.id, commit_operation(self, x.member, with_all, successors));
   std::map<core::group_address, core::summarized_group> groups;
   std::vector<std::string> result;
   for (auto& x : asked) {
@@ -133,6 +148,16 @@ message_routing::find_doubts(std::set<std::string> restored) {
         "Group {} has not answered, so its messages are not checked.",
         to_string(x.first)));
   }
+  if (auto sender = sender_that_repeats(groups))
+    co_return failure{
+      errc::rejected,
+      fmt::format("group {} was restored before, by a clock that was ahead of "
+                  "this node's. Its messages wait. Restore it again "
+                  "with --replace when this clock has passed that time",
+                  to_string(*sender))};
+  if (state.has_removed && restored.size() < groups.size())
+    result.emplace_back("If groups were removed after the restored state was "
+                        "saved, their messages are not checked.");
   std::ranges::move(messages_in_doubt(groups), std::back_inserter(result));
   co_return result;
 }

@@ -24,7 +24,8 @@ public:
 
 private:
   result_of<message_receiver> receiver_for(const find_receiver& request);
-  task<std::vector<std::string>> find_doubts(std::set<std::string> restored);
+  task<result_of<std::vector<std::string>>>
+  find_doubts(std::set<std::string> restored);
 
   catalog_copy& catalog_;
   local_members& members_;

@@ -14,6 +14,7 @@ void table::upgrade(const entry_info& entry, table_v2& old) {
 
 group_info table::apply(index_t index, const remove& x) {
   forget(at(x.name).id);
+  has_removed = has_removed || (runs_version_3 && records.contains(x.name));
   if (auto i = restoring.find(x.name);
       i != restoring.end() && i->second.is_missing)
     restoring.erase(i);
@@ -177,7 +178,8 @@ void table::stop_avoiding(server_id node) {
 verdict table::apply(index_t index, const begin_restore& x) {
   last = index;
   has_restored = true;
-  for (auto& name : x.names) {
+  // In a cluster that has the group, others that are missing were removed on purpose.
+  for (auto& name : records.contains(x.only) ? std::set{x.only} : x.names) {
     auto present = at(name).id;
     // A repetition keeps `former`, which tells whether the group was restored.
     auto is_begun = restoring.contains(name) && !restoring.at(name).is_missing;

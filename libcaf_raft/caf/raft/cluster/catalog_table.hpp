@@ -116,6 +116,8 @@ struct table
   std::map<std::string, awaited_group> restoring;
   /// A restore has ever begun.
   bool has_restored = false;
+  /// A group was ever removed.
+  bool has_removed = false;
   /// See `overview::backup_version`.
   uint64_t backup_version = 0;
 
@@ -125,7 +127,7 @@ struct table
     ar(x.records, x.load, x.last, x.is_upgraded, x.details, x.nodes, x.rules,
        x.group_size, x.plans, x.least_version, x.runs_version_3, x.directories,
        x.disk_problems, x.avoided, x.stalled, x.restoring, x.has_restored,
-       x.backup_version);
+       x.has_removed, x.backup_version);
   }
 
 private:

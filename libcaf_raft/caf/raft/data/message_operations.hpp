@@ -44,6 +44,14 @@ struct settled_range {
   uint64_t is_returned = 0;
 };
 
+/// A group as its receivers know it.
+struct named_sender {
+  /// The hash of its address, which a restored or new group may take over.
+  uint64_t address = 0;
+  /// Such a group has a higher id.
+  group_id id{};
+};
+
 // NOLINTNEXTLINE(performance-enum-size): operations consist of 64-bit numbers
 enum class delivery_mode : uint64_t {
   apply,
@@ -61,6 +69,7 @@ struct deliver {
   /// None if the sender has settled all earlier messages.
   channel_position previous;
   delivery_mode mode = delivery_mode::apply;
+  named_sender from{};
 };
 
 /// At a sender: lets the messages of a channel go to this group, and to no other.
@@ -79,6 +88,9 @@ struct acknowledge {
 /// At a sender: removes messages, and applies the notice for the last of them.
 struct notify {
   settled_range range;
+  /// Not zero if the whole notice would be too large for an entry. Each member then adds
+  /// the receiver and the message from its channel.
+  uint64_t is_shortened = 0;
 };
 
 /// Opens a session, during which the group takes no messages and no acknowledgments. The
@@ -89,9 +101,11 @@ struct hold {
   timespan time_to_live{};
 };
 
-/// Changes nothing. The answer is a `core::message_summary`.
+/// After a restore: ends the exchange with the groups that were replaced, which may still run
+/// somewhere. This many `named_sender` follow in place of a command, one for each restored
+/// group. The answer is a `core::message_summary`.
 struct summarize {
-  uint64_t unused = 0;
+  uint64_t count = 0;
 };
 
 } // namespace op

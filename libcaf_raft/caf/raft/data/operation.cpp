@@ -39,8 +39,8 @@ std::optional<operation> decode_operation(bytes_view payload) {
     // In place: each member decodes every command of a session several times.
     std::memcpy(&result.emplace().what.emplace<T>(), payload.data() + 1,
                 sizeof(T));
-    auto& rest = std::is_same_v<T, op::acknowledge> ? result->ranges
-                                                    : result->command;
+    auto& rest = list<op::acknowledge, op::summarize>::has<T> ? result->items
+                                                              : result->command;
     rest = payload.subspan(1 + sizeof(T));
   };
   if (!payload.empty())

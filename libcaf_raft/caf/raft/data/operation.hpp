@@ -95,8 +95,8 @@ struct operation {
   type what;
   /// Points into the payload that was decoded.
   bytes_view command{};
-  /// The same for what follows an `op::acknowledge`.
-  bytes_view ranges{};
+  /// The same for what follows an `op::acknowledge` or an `op::summarize`.
+  bytes_view items{};
 };
 
 /// Returns whether it carries a command, which may be empty.

@@ -53,6 +53,9 @@ private:
   /// A slow reader holds up the backup instead of filling the memory.
   static constexpr size_t max_unread = 2 << 20;
 
+  /// A reader that has stopped must not stop all messages. The rest of its backup fails.
+  static constexpr timespan max_reader_pause = std::chrono::minutes(1);
+
   /// A group begins again when its snapshot is out of reach, as after an election.
   static constexpr int max_attempts = 4;
 
@@ -78,6 +81,7 @@ private:
       co_return failure{errc::rejected, "this node runs no group"};
     if (!sources)
       co_return sources.error();
+    has_senders_ = sources->has_senders;
     source_map result;
     for (auto& x : sources->all)
       result[x.first.id] = x;
@@ -175,12 +179,14 @@ private:
       if (attempt == max_attempts)
         group.problem = text_of(ok.error());
     }
-    if (!group.name.empty()) {
+    if (!group.name.empty() && from) {
       in_catalog::list question{group.name};
       auto listed = co_await in_actor::request(catalog_, question);
       if (!listed)
         co_return listed.error();
       auto is_removed = listed->empty() || listed->front().name != group.name;
+      // Its last messages may have gone to a group that is saved already.
+      needs_holds_ = is_removed && has_senders_ && !holds_;
       // A removed group is not missing. But if parts of it were written, a record has to
       // tell the reader that the rest will not come.
       if (is_removed && !versions_.contains(group.id))
@@ -193,8 +199,11 @@ private:
   task<result_of<done>> save(saved_group group, group_actor from) {
     snapshot_request wanted;
     while (!wanted.of || wanted.number < wanted.of->parts()) {
-      while (is_far_ahead())
+      for (auto since = now(self); is_far_ahead();) {
+        if (holds_ && now(self) - since > max_reader_pause)
+          holds_->release_all();
         co_await in_actor::sleep_for(self, std::chrono::milliseconds(5));
+      }
       auto next = co_await fetch_snapshot_part(self, from, wanted);
       if (!next)
         co_return next.error();
@@ -238,6 +247,7 @@ private:
   writer file_;
   /// The groups in the file, each with its version; zero if its state is missing.
   std::map<group_id, uint64_t> versions_;
+  bool has_senders_ = false;
   bool needs_holds_ = false;
   std::optional<message_holds> holds_;
   time_point last_progress_ = now(self);

@@ -24,7 +24,11 @@ message_holds::message_holds(scheduled_actor* owner)
 }
 
 message_holds::~message_holds() {
-  for (auto& [id, x] : all_)
+  release_all();
+}
+
+void message_holds::release_all() {
+  for (auto& [id, x] : std::exchange(all_, {}))
     post_operation(x.member, op::close_session{x.session});
 }
 
@@ -50,6 +54,9 @@ in_actor::task<> message_holds::keep_renewing() {
 }
 
 in_actor::task<result_of<done>> message_holds::confirm(group_id id) {
+  if (!all_.contains(id))
+    co_return failure{errc::overloaded,
+                      "the backup was read too slowly to hold its messages"};
   auto& x = all_.at(id);
   auto request = commit_operation(self, x.member, op::renew_session{x.session});
   auto result = co_await request;

@@ -15,7 +15,6 @@ class message_holds {
 public:
   explicit message_holds(scheduled_actor* owner);
 
-  /// Releases all groups.
   ~message_holds();
 
   message_holds(const message_holds&) = delete;
@@ -28,6 +27,8 @@ public:
   in_actor::task<result_of<done>> confirm(group_id id);
 
   void release(group_id id);
+
+  void release_all();
 
   scheduled_actor* self;
 

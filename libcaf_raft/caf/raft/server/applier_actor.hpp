@@ -73,7 +73,7 @@ private:
     entry_info entry;
     bytes_view command;
     applied_answer& result;
-    bytes_view ranges;
+    bytes_view items;
   };
 
   void apply_operation(const entry& entry, applied_answer& result);
@@ -184,6 +184,7 @@ private:
   std::vector<run_queries> early_queries_;
   bool started_ = false;
 
+  cluster_id cluster_;
   group_life life_;
   /// The entry that is being applied; none between entries.
   index_t sending_entry_;

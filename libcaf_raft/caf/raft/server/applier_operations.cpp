@@ -18,7 +18,7 @@ void applier_state::apply_operation(const entry& entry,
   CAF_RAFT_ASSERT(x);
   ledger_.is_used = true;
   operation_call call{
-    {entry.index(), entry.term(), time_}, x->command, result, x->ranges};
+    {entry.index(), entry.term(), time_}, x->command, result, x->items};
   ledger_.sessions.enter_term(entry.term(), time_);
   for (auto id : ledger_.sessions.expire(time_))
     session_ended(id);

@@ -84,7 +84,7 @@ outbox_counts applier_state::count_messages() const {
 void applier_state::apply(const op::deliver& x, operation_call& call) {
   using kind = core::receipt::kind_t;
   auto& all = ledger_.messages;
-  if (all.is_held(life_)) {
+  if (all.is_held(life_) || all.is_replaced(life_, x.from)) {
     call.result.answer = core::encode_receipt({kind::not_yet});
     return;
   }
@@ -105,7 +105,7 @@ void applier_state::apply(const op::deliver& x, operation_call& call) {
         && answer.size() <= in_machine::max_message_answer_bytes)
       result = {kind::answered, std::move(answer)};
   }
-  all.received.take(x, result);
+  all.received.take(x, core::life_of(cluster_, x.from.id), result);
   call.result.answer = encode_receipt(std::move(result));
 }
 
@@ -127,13 +127,23 @@ bool applier_state::settle(const settled_range& x) {
 }
 
 void applier_state::apply(const op::acknowledge&, operation_call& call) {
-  for (auto& x : core::ranges_in(call.ranges))
+  for (auto& x : core::items_in<settled_range>(call.items))
     settle(x);
 }
 
 void applier_state::apply(const op::notify& x, operation_call& call) {
-  if (settle(x.range))
-    run_command(call.entry, call.command);
+  if (x.is_shortened == 0) {
+    if (settle(x.range))
+      run_command(call.entry, call.command);
+    return;
+  }
+  auto command = whole_notice(ledger_.messages.sent, x.range, call.command);
+  if (!command || !settle(x.range))
+    return;
+  run_command(call.entry, *command);
+  // Subscribers cannot read this command from the log, so they get a gap.
+  ledger_.voids.forget_up_to(call.entry.index);
+  new_voids_.forget_up_to(call.entry.index);
 }
 
 // -- backups and restores -----------------------------------------------------
@@ -161,7 +171,13 @@ void applier_state::end_hold(as_client::session_id id) {
 }
 
 void applier_state::apply(const op::summarize&, operation_call& call) {
-  call.result.answer = encode_summary(summary_of(ledger_.messages, life_));
+  auto& all = ledger_.messages;
+  if (std::exchange(all.restored_in, life_) != life_)
+    all.restored.clear();
+  for (auto x : core::items_in<named_sender>(call.items))
+    all.restored[x.address] = std::max(all.restored[x.address], x.id);
+  all.sent.forget_routes(all.restored);
+  call.result.answer = encode_summary(summary_of(all, life_, call.entry.index));
 }
 
 } // namespace caf::raft

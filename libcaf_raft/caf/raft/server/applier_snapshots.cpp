@@ -54,6 +54,7 @@ void applier_state::on(const start_applying& msg) {
   applied_ = msg.last;
   members_ = msg.members;
   log_end_ = msg.log_end;
+  cluster_ = msg.cluster;
   life_ = core::life_of(msg.cluster, env_.group);
   if (!msg.snapshot)
     return start();
@@ -178,6 +179,7 @@ applier_state::replay(offline::stopped_member& from,
                       const offline::stored_group& stored) {
   if (known_to_machine_)
     fail("cannot recover", "the state machine is not empty");
+  cluster_ = from.cluster;
   life_ = core::life_of(from.cluster, env_.group);
   snapshot_head head{stored.snapshot, nullptr, index_t{}};
   loading_ = {std::make_shared<snapshot_head>(head), true, stored.ledger};

@@ -231,7 +231,7 @@ void courier::deliver(trip& x, known_receiver& to) {
       break;
     all.requests.push_back({.id = x.id + i,
                             .kind = request_kind::operation,
-                            .payload = delivery_of(x.batch, i, refuses),
+                            .payload = delivery_of(me_, x.batch, i, refuses),
                             .time_left = env_.cfg.request_timeout,
                             .source = env_.group.value});
   }
@@ -267,6 +267,8 @@ void courier::settle(trip& x, core::settlement what) {
     to_acknowledge_.emplace_back(x.id, what.rest.value());
     return;
   }
+  for (auto& notice : what.notices)
+    core::fit_notice(notice, env_.cfg.max_command_bytes);
   if (what.rest)
     what.notices.push_back(core::acknowledgment_of({&*what.rest, 1}));
   commit(x, std::move(what.notices));
@@ -301,9 +303,7 @@ void courier::acknowledge() {
 }
 
 void courier::note_commit(trip& x, const outcome& result) {
-  if (result.code == errc::too_large)
-    x.problem = "the sender needs a larger max_command_bytes for a notice";
-  else if (result.code != errc::none)
+  if (result.code != errc::none)
     x.problem = "the sender cannot commit: " + reason_in(result);
   if (--x.open == 0)
     end(x);

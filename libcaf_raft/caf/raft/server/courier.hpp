@@ -93,6 +93,9 @@ private:
   applier_actor applier_;
   term_t term_;
   const time_point& now_;
+  named_sender me_{env_.catalog ? core::hash_of(env_.name)
+                                : core::hash_of(env_.group),
+                   env_.group};
   /// In the order of their deadlines, too.
   std::map<request_id, trip> trips_;
   std::map<channel_id, known_receiver> receivers_;

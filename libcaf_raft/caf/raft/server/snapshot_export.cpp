@@ -172,13 +172,13 @@ task<result_of<index_t>> pass_barrier(scheduled_actor* self, group_actor member,
 
 task<result_of<outcome>> commit_operation(scheduled_actor* self,
                                           group_actor member,
-                                          operation::type what) {
+                                          operation::type what, bytes items) {
   constexpr auto max_attempts = 4;
   for (auto attempt = 1;; ++attempt) {
     awaited_reply<outcome> reply{self};
     post(self, member,
          submit{.kind = request_kind::operation,
-                .payload = encode_operation({what}),
+                .payload = encode_operation({what, items}),
                 .reply_to = reply.address()});
     auto result = co_await success_of(self, reply);
     if (result || attempt == max_attempts)

@@ -22,6 +22,14 @@ bool have_same_types(const queued_message& x, const queued_message& y) {
 
 } // namespace
 
+uint64_t hash_of(const group_address& x) {
+  // FNV-1a
+  auto result = 0xcbf29ce484222325 ^ x.id.value;
+  for (auto c : x.name)
+    result = (result ^ static_cast<uint8_t>(c)) * 0x100000001b3;
+  return result;
+}
+
 channel_id channels::add(group_life life, index_t entry,
                          const group_address& to,
                          in_machine::outgoing_message x) {
@@ -68,6 +76,12 @@ void channels::route(group_life life, const op::route& x) {
   i->second.route = x.to;
   i->second.routed_in = life;
   total_.has_route = true;
+}
+
+void channels::forget_routes(const successors& all) {
+  for (auto& [id, x] : all_)
+    if (auto i = all.find(hash_of(x.to)); i != all.end() && x.route < i->second)
+      x.routed_in = {};
 }
 
 bool channels::settle(group_life life, const settled_range& x) {

@@ -27,6 +27,12 @@ namespace caf::raft::core {
 
 using in_machine::group_address;
 
+/// Returns `named_sender::address`. It is stored, so the function must never change.
+uint64_t hash_of(const group_address& x);
+
+/// The groups that have replaced others, by the hashes of their addresses.
+using successors = std::map<uint64_t, group_id>;
+
 /// A message in a channel.
 struct queued_message {
   channel_position position{};
@@ -92,6 +98,9 @@ public:
 
   /// Does nothing if the operation is outdated.
   void route(group_life life, const op::route& x);
+
+  /// Takes away the routes to groups that were replaced.
+  void forget_routes(const successors& all);
 
   /// Removes messages, and a channel that has never had a route with its last one.
   /// @returns False if the range is outdated. Nothing is changed then.

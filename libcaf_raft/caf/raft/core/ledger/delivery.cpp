@@ -2,8 +2,6 @@
 
 #include "caf/raft/data/operation.hpp"
 
-#include <cstring>
-
 namespace caf::raft::core {
 
 namespace {
@@ -16,10 +14,15 @@ void add_settled(settlement& to, const message_batch& batch,
   ++to.count;
 }
 
+bytes command_of(std::byte place, const in_machine::notice& x) {
+  auto result = encode_notice(x);
+  result.insert(result.begin(), place);
+  return result;
+}
+
 /// Ends the present range with a command for the sender.
 void add_notice(settlement& to, uint8_t place, const in_machine::notice& x) {
-  auto command = encode_notice(x);
-  command.insert(command.begin(), std::byte{place});
+  auto command = command_of(std::byte{place}, x);
   to.notices.push_back(
     encode_operation({op::notify{to.rest.value()}, command}));
   to.rest.reset();
@@ -27,9 +30,11 @@ void add_notice(settlement& to, uint8_t place, const in_machine::notice& x) {
 
 } // namespace
 
-bytes delivery_of(const message_batch& batch, size_t place, bool refuses) {
+bytes delivery_of(named_sender from, const message_batch& batch, size_t place,
+                  bool refuses) {
   auto& x = batch.messages[place];
   op::deliver what{batch.sender, x.position, {}};
+  what.from = from;
   if (place > 0)
     what.previous = batch.messages[place - 1].position;
   if (refuses)
@@ -77,11 +82,35 @@ bytes acknowledgment_of(std::span<const settled_range> ranges) {
     {op::acknowledge{ranges.size()}, std::as_bytes(ranges)});
 }
 
-std::vector<settled_range> ranges_in(bytes_view from) {
-  std::vector<settled_range> result(from.size() / sizeof(settled_range));
-  if (!result.empty())
-    std::memcpy(result.data(), from.data(), std::span{result}.size_bytes());
-  return result;
+void fit_notice(bytes& payload, size_t max_size) {
+  if (payload.size() <= max_size)
+    return;
+  auto whole = decode_operation(payload).value();
+  op::notify what{std::get<op::notify>(whole.what).range, 1};
+  auto place = whole.command[0];
+  in_machine::notice x;
+  decode_notice(whole.command.subspan(1), x);
+  payload
+    = encode_operation({what, command_of(place, {{}, {}, x.answer, x.reason})});
+  if (payload.size() > max_size)
+    payload = encode_operation({what, command_of(place, {.reason = x.reason})});
+}
+
+std::optional<bytes> whole_notice(const channels& sent,
+                                  const settled_range& range,
+                                  bytes_view shortened) {
+  in_machine::notice result;
+  auto i = sent.all().find(range.channel);
+  if (i == sent.all().end() || shortened.empty()
+      || !decode_notice(shortened.subspan(1), result))
+    return std::nullopt;
+  for (auto& x : i->second.messages)
+    if (x.position == range.last) {
+      result.receiver = i->second.to;
+      result.command = x.content.command;
+      return command_of(shortened[0], result);
+    }
+  return std::nullopt;
 }
 
 } // namespace caf::raft::core

@@ -29,6 +29,14 @@ struct group_messages {
   std::map<cut_id, hold> holds;
   /// The last hold, until the group takes a message or an acknowledgment.
   cut_id last_cut;
+  /// From `op::summarize`. Ids say nothing in another cluster, so these count in one life.
+  successors restored;
+  group_life restored_in;
+
+  bool is_replaced(group_life life, named_sender x) const {
+    auto i = restored.find(x.address);
+    return restored_in == life && i != restored.end() && x.id < i->second;
+  }
 
   bool is_held(group_life life) const {
     return std::ranges::any_of(holds,
@@ -41,7 +49,8 @@ struct group_messages {
   }
 
   bool is_used() const {
-    return sent.sender() || has_exchanged() || !holds.empty() || last_cut;
+    return sent.sender() || has_exchanged() || !holds.empty() || last_cut
+           || restored_in;
   }
 };
 

@@ -36,9 +36,14 @@ std::optional<receipt> inbox::look_up(const op::deliver& x) {
   return std::nullopt;
 }
 
-void inbox::take(const op::deliver& x, const receipt& result) {
+void inbox::take(const op::deliver& x, group_life of_sender,
+                 const receipt& result) {
   auto& [progress, receipts] = all_.at(x.sender);
+  if (x.position.number == 1 || x.position.number != progress.taken.number + 1)
+    progress.without_gap_from = x.position;
   progress.taken = x.position;
+  progress.life = of_sender;
+  progress.address = x.from.address;
   if (result.kind != receipt::kind_t::applied)
     receipts.emplace_hint(receipts.end(), x.position, result);
 }

@@ -16,7 +16,8 @@ struct receipt {
     answered,
     /// Never applied.
     refused,
-    /// Nothing was done: an earlier message is missing, or a backup holds the group.
+    /// Nothing was done: an earlier message is missing, a backup holds the group, or the
+    /// sender was replaced.
     not_yet,
   };
 
@@ -37,6 +38,11 @@ struct inbox_progress {
   channel_position taken{};
   /// The last refused message whose receipt is forgotten.
   channel_position forgotten_refusal{};
+  /// From this message up to `taken`, none was left out.
+  channel_position without_gap_from{};
+  /// The sender of `taken`: its life, and the hash of its address.
+  group_life life{};
+  uint64_t address = 0;
 };
 
 /// What a group remembers of the messages that it has got: for each sender the last one, and
@@ -53,7 +59,7 @@ public:
   /// @returns Nothing if it is the next one. The caller must then `take` it.
   std::optional<receipt> look_up(const op::deliver& x);
 
-  void take(const op::deliver& x, const receipt& result);
+  void take(const op::deliver& x, group_life of_sender, const receipt& result);
 
   const std::map<sender_id, sender>& all() const {
     return all_;

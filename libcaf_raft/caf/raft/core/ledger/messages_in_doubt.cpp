@@ -38,24 +38,42 @@ void add_doubts(const addressed_group& from, const addressed_group& to,
       "are lost: they were delivered, but the receiver no longer has them");
   add(sent.acknowledged, std::min(got.taken, sent.returned),
       "have arrived, but the sender has got them back as undelivered");
-  if (!sender.is_restored)
-    return;
-  add(sent.inherited, got.taken,
-      "have arrived, but the sender no longer knows that it has sent them");
-  add(sent.acknowledged, std::min(got.forgotten_refusal, sent.inherited),
-      "may have been refused, which the sender will not be told again");
+  // The sender may have been restored to a time before it had its identity.
+  auto address = hash_of(from.first);
+  for (auto& [id, x] : receiver.messages.received)
+    if (x.address == address && x.life != sender.messages.life)
+      add(id == sender.messages.sender ? sent.inherited : channel_position{},
+          x.taken,
+          "have arrived, but the sender no longer knows that it has sent them");
+  // The receiver answers "applied" for all messages up to its last one.
+  auto first = value_or_empty(sender.messages.waiting, to.first);
+  auto last = std::max(got.forgotten_refusal, got.without_gap_from);
+  if (first.entry
+      && (first <= got.forgotten_refusal || first < got.without_gap_from))
+    add(std::max(sent.acknowledged, sent.returned), std::min(last, sent.sent),
+        "may have been refused or returned, but the sender will take them as "
+        "delivered");
 }
 
 } // namespace
 
-message_summary summary_of(const group_messages& x, group_life life) {
+message_summary summary_of(const group_messages& x, group_life life,
+                           index_t applied) {
   message_summary result{x.sent.sender(), x.last_cut};
+  result.life = life;
+  result.first_entry = applied;
   for (auto& [id, channel] : x.sent.all()) {
     if (channel.is_overflow)
       continue;
     auto& progress = result.sent[channel.to] = channel.progress;
     if (channel.sent_in != life)
       progress.inherited = progress.sent;
+    for (auto& message : channel.messages) {
+      result.waiting.try_emplace(channel.to, message.position);
+      if (message.position > progress.inherited)
+        result.first_entry = std::min(result.first_entry,
+                                      message.position.entry);
+    }
   }
   for (auto& [id, sender] : x.received.all())
     result.received[id] = sender.progress;
@@ -75,18 +93,18 @@ std::optional<message_summary> decode_summary(bytes_view from) {
 
 std::vector<std::string>
 messages_in_doubt(const std::map<group_address, summarized_group>& groups) {
-  std::map<sender_id, group_address> senders;
+  std::map<uint64_t, group_address> senders;
   std::set<std::pair<group_address, group_address>> pairs;
   for (auto& [address, x] : groups) {
-    senders[x.messages.sender] = address;
+    senders[hash_of(address)] = address;
     for (auto& [receiver, progress] : x.messages.sent)
       if (groups.contains(receiver))
         pairs.emplace(address, receiver);
   }
   for (auto& [address, x] : groups)
     for (auto& [id, progress] : x.messages.received)
-      if (senders.contains(id))
-        pairs.emplace(senders.at(id), address);
+      if (senders.contains(progress.address))
+        pairs.emplace(senders.at(progress.address), address);
   std::vector<std::string> result;
   for (auto& x : pairs) {
     auto& from = *groups.find(x.first);
@@ -98,6 +116,21 @@ messages_in_doubt(const std::map<group_address, summarized_group>& groups) {
       add_doubts(from, to, result);
   }
   return result;
+}
+
+std::optional<group_address>
+sender_that_repeats(const std::map<group_address, summarized_group>& groups) {
+  std::map<sender_id, const addressed_group*> senders;
+  for (auto& x : groups)
+    if (x.second.is_restored)
+      senders[x.second.messages.sender] = &x;
+  for (auto& [address, x] : groups)
+    for (auto& [id, got] : x.messages.received)
+      if (auto* from = value_or_empty(senders, id);
+          from != nullptr && got.life != from->second.messages.life
+          && got.taken.entry >= from->second.messages.first_entry)
+        return from->first;
+  return std::nullopt;
 }
 
 } // namespace caf::raft::core

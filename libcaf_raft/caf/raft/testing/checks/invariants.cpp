@@ -1,6 +1,7 @@
 #include "caf/raft/testing/invariants.hpp"
 
 #include "caf/raft/core/messages.hpp"
+#include "caf/raft/data/operation.hpp"
 
 #include <fmt/format.h>
 
@@ -317,7 +318,12 @@ void invariants::on_applied(group_id id, server_id member, index_t index,
                          name(member), index.value));
     return;
   }
-  if (as_text(command) != as_text(command_in(*x)))
+  auto inner = x->kind() == entry_kind::operation
+                 ? decode_operation(x->payload())
+                 : std::nullopt;
+  auto* notice = inner ? std::get_if<op::notify>(&inner->what) : nullptr;
+  if (as_text(command) != as_text(command_in(*x))
+      && (notice == nullptr || notice->is_shortened == 0))
     complain(fmt::format("{} applies a command that differs from entry {}",
                          name(member), index.value));
   // Every entry before a committed one is committed, including no-ops.
