@@ -362,7 +362,7 @@ using server_actor = receiver_of<
   entries_applied, queries_answered, snapshot_loaded, due_operations,
   version_changed,
   // for the courier
-  batches_due, receiver_found, outcome_batch, status_report,
+  batches_due, receiver_found, outcome_batch,
   // from itself
   snapshot_wake, forward_waiting, wake>;
 

@@ -171,22 +171,8 @@ void courier::found(trip& x, const result_of<message_receiver>& receiver) {
   auto& known = receivers_[x.batch.channel] = {*receiver};
   if (known.id == x.batch.route)
     deliver(x, known);
-  else if (x.batch.to.id)
-    post(self_, known.member, get_status{x.id, server(), true});
   else
     route(x, known.id);
-}
-
-/// A message would stop a member with 0.3.0. A catalog checks that for its own groups.
-void courier::on(const status_report& msg) {
-  auto* x = find_trip(msg.id);
-  if (x == nullptr)
-    return;
-  for (auto& other : msg.value.symptoms.connections)
-    if (other.version.starts_with("0.3."))
-      return fail(*x, fmt::format("member {} runs {}, which takes no messages",
-                                  other.id.value, other.version));
-  route(*x, x->batch.to.id);
 }
 
 /// The next trip delivers the messages. Without a route in the log, another leader could

@@ -27,7 +27,6 @@ public:
 
   void on(batches_due& msg);
   void on(const receiver_found& msg);
-  void on(const status_report& msg);
   void on(outcome_batch& msg);
 
   /// Sends what the turn has gathered, and acts on the time.

@@ -117,8 +117,7 @@ public:
 
   // -- only for the courier ---------------------------------------------------
 
-  template <
-    core::one_of<batches_due, receiver_found, outcome_batch, status_report> T>
+  template <core::one_of<batches_due, receiver_found, outcome_batch> T>
   void on(T& msg) {
     if (courier_)
       courier_->on(msg);
