@@ -46,12 +46,14 @@ foreach(main ${mains})
   endif()
 endforeach()
 
-# The broker needs several processes. test/console/broker.test.js runs them.
-foreach(part node client)
-  add_executable(broker-${part} broker/${part}.cpp)
-  caf_raft_target_precompiled_by(broker-${part} example_headers)
-  set_target_properties(broker-${part} PROPERTIES
-                        RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+# These need several processes. test/console/broker.test.js and scripts/check-bank run them.
+foreach(name bank broker)
+  foreach(part node client)
+    add_executable(${name}-${part} ${name}/${part}.cpp)
+    caf_raft_target_precompiled_by(${name}-${part} example_headers)
+    set_target_properties(${name}-${part} PROPERTIES
+                          RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+  endforeach()
+  target_link_libraries(${name}-node PRIVATE caf_raft::admin)
+  target_link_libraries(${name}-client PRIVATE caf_raft)
 endforeach()
-target_link_libraries(broker-node PRIVATE caf_raft::admin)
-target_link_libraries(broker-client PRIVATE caf_raft)

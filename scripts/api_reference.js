@@ -29,6 +29,7 @@ const pages = [
   ['remote_tls', 'encrypt the connections of remote clients', ''],
   ['task', 'send requests with `co_await`', ''],
   ['admin', 'serve a console, metrics and health checks', 'admin/reporter'],
+  ['admin/as_json', 'offer commands and queries as JSON', ''],
   ['backup', 'save and restore groups', ''],
   ['recovery', 'recover a cluster that has lost its majority', ''],
   ['testing/machine_trial', 'test a state machine in the simulation', ''],

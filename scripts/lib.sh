@@ -210,6 +210,16 @@ listening() {
   (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null
 }
 
+# Chooses `base` for the examples with several processes:
+# node N has the ports base + N, + 100 and + 200.
+choose_ports() {
+  local offset
+  base=$((20000 + RANDOM % 10000))
+  for offset in {0,1,2}0{1..6}; do
+    ! listening $((base + 10#$offset)) || { choose_ports; return; }
+  done
+}
+
 # within SECONDS COMMAND...: repeats the command until it succeeds; fails after that
 # time.
 within() {
