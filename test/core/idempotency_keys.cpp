@@ -110,3 +110,12 @@ TEST_CASE_FIXTURE(with_keys, "a ledger without keys is saved as by 0.3.0") {
   CHECK(core::save(all) == saved);
   CHECK(core::save(core::load_ledger(saved).value()) == saved);
 }
+
+TEST_CASE("keys do not age between two terms") {
+  using std::chrono::seconds;
+  core::key_clock clock;
+  auto first = clock.read(term_t{1}, wall_time{seconds(100)});
+  CHECK(clock.read(term_t{1}, wall_time{seconds(103)}) == first + seconds(3));
+  CHECK(clock.read(term_t{2}, wall_time{seconds(900)}) == first + seconds(3));
+  CHECK(clock.read(term_t{2}, wall_time{seconds(901)}) == first + seconds(4));
+}

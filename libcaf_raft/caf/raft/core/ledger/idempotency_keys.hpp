@@ -15,6 +15,21 @@
 
 namespace caf::raft::core {
 
+/// The time by which keys expire. It stands still from the last key of a term to the first
+/// of the next: an entry may wait out an outage in the log, while its client repeats it.
+struct key_clock {
+  wall_time read(term_t of_entry, wall_time now) {
+    if (std::exchange(term, of_entry) != of_entry)
+      skipped += now - last;
+    last = now;
+    return now - skipped;
+  }
+
+  term_t term{};
+  wall_time last{};
+  timespan skipped{};
+};
+
 /// The keys of the commands that a group has applied lately, by replicated time.
 ///
 /// Unlike the numbers of a session, keys have no order, so a forgotten key looks like a
