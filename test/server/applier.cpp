@@ -56,6 +56,16 @@ TEST_CASE("large answers are reported in several messages") {
     CHECK(x.answers.size() <= 4);
 }
 
+TEST_CASE("large answers to queries are not all in memory at once") {
+  applier_fixture it{true, {}, 1 << 20};
+  it.tell(it.applier, run_queries{std::vector<query_request>(40)});
+  it.run_for(1ms);
+  std::vector<size_t> sizes;
+  for (auto& x : it.server.take<queries_answered>())
+    sizes.push_back(x.answers.size());
+  CHECK(sizes == std::vector<size_t>{16, 16, 8});
+}
+
 TEST_CASE("a query does not wait for the end of a replay") {
   applier_fixture it;
   post_from_outside(it.applier,

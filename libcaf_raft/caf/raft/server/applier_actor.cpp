@@ -24,6 +24,10 @@ constexpr size_t max_backlog_bytes = 32 << 20;
 
 constexpr size_t max_read_bytes = 4 << 20;
 
+/// Further queries wait until the answers so far have been passed on, and freed.
+constexpr size_t max_query_bytes_per_turn = 16 << 20;
+constexpr auto pause_between_queries = std::chrono::microseconds(200);
+
 constexpr size_t max_early_queries = 16384;
 
 } // namespace
@@ -79,11 +83,17 @@ void applier_state::on(run_queries& msg) {
     = applied_.index < known_to_machine_
       && (!problem_.empty()
           || std::max(ledger_.version, versions_.oldest) < versions_.newest);
+  size_t size = 0;
+  run_queries later;
   for (auto& x : msg.queries)
-    if (is_halted_ || may_be_upgraded || (x.local && !may_read_locally_))
+    if (size >= max_query_bytes_per_turn)
+      later.queries.push_back(std::move(x));
+    else if (is_halted_ || may_be_upgraded || (x.local && !may_read_locally_))
       result.answers.push_back(query_answer{.id = x.id, .too_early = true});
     else
-      result.answers.push_back(answer(x));
+      size += result.answers.emplace_back(answer(x)).answer.size();
+  if (!later.queries.empty())
+    wake_at(self_, now(self_) + pause_between_queries, std::move(later));
   post(self_, server_, std::move(result));
 }
 
