@@ -421,6 +421,12 @@ TEST_CASE_FIXTURE(offices, "a message that an operator skips is refused") {
   CHECK(of("b").got["a"] == numbers{2});
 }
 
+TEST_CASE_FIXTURE(offices, "no client can send a notice") {
+  CHECK(!ask("a", in_machine::undelivered<letter>{"b"}));
+  CHECK(!ask("a", in_machine::answered<letter, int64_t>{"b"}));
+  CHECK(of("a").reasons.empty());
+}
+
 TEST_CASE_FIXTURE(offices, "a command that throws sends nothing") {
   deliver({"a", "b"});
   CHECK(!ask("a", write{"a", "b", 1, false, "faint"}));

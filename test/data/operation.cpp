@@ -42,7 +42,8 @@ TEST_CASE(
     auto decoded = decode_operation(encoded);
     REQUIRE(decoded);
     CHECK(decoded->what.index() == what.index());
-    CHECK(as_text(decoded->command) == "command");
+    CHECK(as_text(has_command(*decoded) ? decoded->command : decoded->items)
+          == "command");
     auto bare = encode_operation({what});
     CHECK(decode_operation(bare));
     for (size_t size = 0; size < bare.size(); ++size)

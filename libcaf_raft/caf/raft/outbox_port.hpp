@@ -144,6 +144,12 @@ private:
   in_machine::outbox_port* port_ = nullptr;
 };
 
+/// A command that only the library gives to a state machine.
+template <class Command>
+concept notice_type = requires {
+  typename Command::is_notice;
+};
+
 template <class Machine>
 concept has_outbox = requires(Machine& x, outbox_link* link) {
   link = std::addressof(x.outbox);

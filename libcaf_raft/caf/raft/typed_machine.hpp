@@ -142,10 +142,12 @@ public:
 
   /// Returns whether this version can decode an encoded command. One that
   /// members cannot decode would end all of them when it is applied, and again
-  /// at each start.
+  /// at each start. False for the notices of an outbox, which nobody may send.
   static bool can_decode_command(bytes_view encoded) {
-    return detail::is_decoded(
-      [&] { return visit_command(encoded, [](const auto&) { /* nop */ }); });
+    auto is_notice = false;
+    auto note = [&]<class C>(const C&) { is_notice = detail::notice_type<C>; };
+    return detail::is_decoded([&] { return visit_command(encoded, note); })
+           && !is_notice;
   }
 
   /// Calls `fun` with a command in its own type.

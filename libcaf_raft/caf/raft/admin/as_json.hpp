@@ -8,12 +8,6 @@
 
 namespace caf::raft::detail {
 
-/// A command that only the library may send.
-template <class T>
-concept never_offered = requires {
-  typename T::is_notice;
-};
-
 template <class Machine, class Request>
 bytes request_from_json(const admin::json_input& in) {
   Request x{};
@@ -37,7 +31,7 @@ void offer_request(std::vector<admin::offered_request>& to) {
   constexpr bool is_command = Machine::commands::template has<Request>;
   static_assert(is_command || Machine::queries::template has<Request>,
                 "this type is no command or query of the state machine");
-  if constexpr (!never_offered<Request>) {
+  if constexpr (!notice_type<Request>) {
     auto add = [&]<class Answer>(std::type_identity<Answer>) {
       to.push_back({admin::name_of(admin::shape_of<Request>()), is_command,
                     &admin::shape_of<Request>, &admin::shape_of<Answer>,
@@ -59,7 +53,7 @@ void offer_requests(admin::json_offer& to, list<Requests...>) {
 template <class Machine, class... Requests>
 std::shared_ptr<admin::json_offer> offer_of(actor target) {
   static_assert(
-    (!never_offered<Requests> && ...),
+    (!notice_type<Requests> && ...),
     "a notice comes from the library, and is never offered to clients");
   auto result = std::make_shared<admin::json_offer>();
   result->target = std::move(target);
