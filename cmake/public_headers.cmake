@@ -17,7 +17,7 @@ function(caf_raft_public_headers root result)
                backup/new_file offline/invitation offline/version_switch
                offline/found_cluster offline/stopped_member offline/survivors
                support/automatic_certificate
-               support/certificate_authority support/countdown
+               support/certificate_authority support/control_groups support/countdown
                support/pem support/plain_text support/repeated_task support/tcp_socket
                support/tls_identity support/watched_files)
     list(APPEND pending caf/raft/${name}.hpp)

@@ -19,7 +19,10 @@ struct polling_thread {
       time += yield;
     }
     auto polled = time - begin;
-    rule.found_work(time = std::max(time, begin + length));
+    if (polled < length)
+      time = begin + length + waking;
+    rule.found_work(time);
+    rule.worked(time, 1);
     return polled;
   }
 
@@ -35,12 +38,13 @@ struct polling_thread {
   detail::idle_polling rule{200us};
   time_point time{1h};
   timespan yield = 10us;
+  timespan waking = 50us;
 };
 
 } // namespace
 
 TEST_CASE("a thread polls only while its pauses are short") {
-  CHECK(polling_thread{}.share({50us, 150us}) > 0.98);
+  CHECK(polling_thread{}.share({50us, 150us}) > 0.96);
   CHECK(polling_thread{}.share({210us}) == 0);
   CHECK(polling_thread{}.share({10us, 10us, 1ms}) == 0);
 }
@@ -56,7 +60,7 @@ TEST_CASE("when the load ends, a thread polls once, up to its limit") {
   x.share({50us});
   CHECK(x.pause(100ms) == 200us);
   CHECK(x.pause(100ms) == 0us);
-  CHECK(x.share({50us}) > 0.98);
+  CHECK(x.share({50us}) > 0.96);
 }
 
 TEST_CASE("the limit of polling is between zero and 10 ms") {
@@ -74,12 +78,24 @@ TEST_CASE("a thread hardly polls while another program needs its core") {
   CHECK(x.share({50us}, 10s) < 0.01);
   x.yield = 10us;
   x.share({50us});
-  CHECK(x.share({50us}) > 0.98);
+  CHECK(x.share({50us}) > 0.96);
 }
 
 TEST_CASE("a single stall does not end the polling") {
   polling_thread x;
   x.share({50us});
   x.rule.yielded(x.time - 1s, x.time);
-  CHECK(x.share({50us}) > 0.98);
+  CHECK(x.share({50us}) > 0.96);
+}
+
+TEST_CASE("a thread polls only while that gets more work done") {
+  polling_thread x;
+  auto share_if_waking_takes = [&](timespan waking) {
+    x.waking = waking;
+    x.share({80us}, 5s);
+    return x.share({80us}, 2s);
+  };
+  CHECK(share_if_waking_takes(50us) > 0.96);
+  CHECK(share_if_waking_takes(4us) < 0.02);
+  CHECK(share_if_waking_takes(50us) > 0.96);
 }

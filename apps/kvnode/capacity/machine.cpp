@@ -1,13 +1,13 @@
 #include "kvnode/capacity/machine.hpp"
 
+#include <caf/raft/support/control_groups.hpp>
+
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <cstdio>
 #include <filesystem>
 #include <sstream>
 #include <string_view>
@@ -16,16 +16,7 @@ namespace kvnode {
 
 namespace {
 
-std::string read_system_file(const std::string& path) {
-  std::string result;
-  if (auto* in = std::fopen(path.c_str(), "re")) {
-    std::array<char, 4096> piece{};
-    while (auto size = std::fread(piece.data(), 1, piece.size(), in))
-      result.append(piece.data(), size);
-    std::fclose(in);
-  }
-  return result;
-}
+using caf::raft::read_system_file;
 
 /// Returns the number after a label; `UINT64_MAX` if there is none, as for "max".
 uint64_t number_after(const std::string& text, std::string_view label = {}) {
@@ -35,37 +26,6 @@ uint64_t number_after(const std::string& text, std::string_view label = {}) {
   std::istringstream rest{text.substr(at + label.size())};
   uint64_t result = 0;
   return rest >> result ? result : UINT64_MAX;
-}
-
-bool lists_memory(const std::string& names) {
-  return ("," + names + ",").find(",memory,") != std::string::npos;
-}
-
-/// Returns the path of this process's group from lines of `ID:CONTROLLERS:PATH`.
-std::string own_control_group(const std::string& groups, bool is_version_2) {
-  std::istringstream lines{groups};
-  for (std::string id, names, path; std::getline(lines, id, ':')
-                                    && std::getline(lines, names, ':')
-                                    && std::getline(lines, path);)
-    if (is_version_2 ? names.empty() : lists_memory(names))
-      return path;
-  return {};
-}
-
-/// Reads the limits from a group up to the top of its mount.
-uint64_t limit_along(const text_source& read, const std::string& mount,
-                     std::string path) {
-  auto result = UINT64_MAX;
-  for (;; path.resize(path.rfind('/'))) {
-    auto group = mount + path;
-    for (auto* name : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"})
-      result = std::min(result, number_after(read(group + name)));
-    // Version 1 also tells of ancestors that are not mounted.
-    result = std::min(result, number_after(read(group + "/memory.stat"),
-                                           "hierarchical_memory_limit"));
-    if (path.find('/') == path.npos)
-      return result;
-  }
 }
 
 uint64_t blocks_of_files(const std::filesystem::path& directory) {
@@ -87,23 +47,13 @@ uint64_t own_memory(const char* label) {
 } // namespace
 
 uint64_t memory_of_control_groups(const text_source& read) {
-  auto groups = read("/proc/self/cgroup");
   auto result = UINT64_MAX;
-  std::istringstream mounts{read("/proc/self/mountinfo")};
-  for (std::string line; std::getline(mounts, line);) {
-    std::string other, root, mount, type, flags;
-    std::istringstream words{line};
-    words >> other >> other >> other >> root >> mount;
-    while (words >> other && other != "-")
-      ; // nop
-    words >> type >> other >> flags;
-    if (type != "cgroup2" && (type != "cgroup" || !lists_memory(flags)))
-      continue;
-    // A container may have mounted only its own part of the tree.
-    auto path = own_control_group(groups, type == "cgroup2");
-    if (auto inside = root + "/"; root != "/")
-      path = path.starts_with(inside) ? path.substr(root.size()) : "";
-    result = std::min(result, limit_along(read, mount, path));
+  for (auto& group : caf::raft::own_control_groups("memory", read)) {
+    for (auto* name : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"})
+      result = std::min(result, number_after(read(group + name)));
+    // Version 1 also tells of ancestors that are not mounted.
+    result = std::min(result, number_after(read(group + "/memory.stat"),
+                                           "hierarchical_memory_limit"));
   }
   return result;
 }

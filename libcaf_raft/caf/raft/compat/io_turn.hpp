@@ -124,7 +124,8 @@ private:
     // A connection must keep up with all the actors that run between its turns.
     auto max_messages = std::max(system().scheduler().max_throughput(),
                                  4 * ready_.size());
-    for (size_t i = 0; i < max_actors && !ready_.empty(); ++i) {
+    size_t i = 0;
+    for (; i < max_actors && !ready_.empty(); ++i) {
       auto* next = ready_.front().release();
       ready_.pop_front();
       guard.unlock();
@@ -138,7 +139,9 @@ private:
         others.wake();
       guard.lock();
     }
-    waits_ = !ready_.empty() || polling_.polls(now());
+    auto end = now();
+    polling_.worked(end, i);
+    waits_ = !ready_.empty() || polling_.polls(end);
     if (waits_)
       run_soon();
     guard.unlock();

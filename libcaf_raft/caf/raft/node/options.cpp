@@ -8,6 +8,7 @@
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/node.hpp"
 #include "caf/raft/restored_state.hpp"
+#include "caf/raft/support/control_groups.hpp"
 #include "caf/raft/support/tcp_socket.hpp"
 
 #include <fmt/format.h>
@@ -44,6 +45,9 @@ void configure(actor_system_config& cfg) {
   detail::option_adder{option_access::of(cfg), "raft"}.add_for<timespan>(
     nullptr, "poll-time",
     "how long a busy thread looks for work before it sleeps");
+  // Polling would use up the quota, and then all threads stand still.
+  if (!get_if<timespan>(&content(cfg), "raft.poll-time") && has_cpu_quota())
+    cfg.set("raft.poll-time", timespan{});
 }
 
 result_of<done> detail::tidy(node_settings& cfg) {
