@@ -32,28 +32,6 @@ logger log_of(const node& x) {
   return {to_stderr, {}};
 }
 
-result_of<client_files> open_files(const server_settings& cfg,
-                                   const logger& say) {
-  client_files result;
-  auto& tls = cfg.tls;
-  if (!tls.certificate.empty() || !tls.key.empty() || !tls.authority.empty()
-      || !tls.revoked.empty()) {
-    auto found = open_for_clients(tls);
-    if (!found)
-      return found.error();
-    result.certificate = *found;
-  }
-  if (!cfg.tokens.empty()) {
-    auto found = token_file::open(cfg.tokens);
-    if (!found)
-      return found.error();
-    result.tokens = *found;
-    for (auto& x : result.tokens->left_out())
-      say.error(cfg.tokens + ", " + x);
-  }
-  return result;
-}
-
 result_of<tcp_listener> listen_as(const server_settings& cfg) {
   auto is_ipv6 = cfg.host.find(':') != cfg.host.npos
                  && !cfg.host.starts_with('[');
@@ -116,7 +94,7 @@ public:
     auto routes = routes_of(cfg_, groups, say);
     if (!routes)
       return routes.error();
-    auto files = open_files(cfg_, say);
+    auto files = open_client_files(cfg_.tls, cfg_.tokens, say);
     if (!files)
       return files.error();
     of.report_certificate(files->certificate);

@@ -186,4 +186,11 @@ result_of<std::string> secure_stream::check(server_id id,
   return problem;
 }
 
+std::string secure_stream::host_problem() const {
+  if (!session_)
+    return {};
+  auto names = session_->remote_names();
+  return names ? host_name_problem(*names, address_) : "it has no certificate";
+}
+
 } // namespace caf::raft

@@ -70,6 +70,10 @@ public:
   ///          protect it although the policy prefers that; empty if it does.
   result_of<std::string> check(server_id id, const std::string& address) const;
 
+  /// Returns why the certificate of the other side is not for the host to which this
+  /// connection leads; empty if it is, or if there is no TLS.
+  std::string host_problem() const;
+
   // -- for the host -----------------------------------------------------------
 
   /// Begins to send. The carrier may still be connecting. If it could not

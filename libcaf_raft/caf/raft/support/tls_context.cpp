@@ -43,13 +43,21 @@ std::runtime_error cannot_work(const std::string& reason) {
 
 // -- files --------------------------------------------------------------------
 
-result_of<tls_texts> read_texts(const tls_files& files) {
+result_of<tls_texts> read_texts(const tls_files& files, tls_purpose purpose) {
+  auto has_own = purpose != tls_purpose::to_servers
+                 || !files.certificate.empty() || !files.key.empty();
   return or_unusable([&] {
-    return tls_texts{*read_file(files.certificate), *read_file(files.key),
+    return tls_texts{has_own ? *read_file(files.certificate) : "",
+                     has_own ? *read_file(files.key) : "",
                      files.authority.empty() ? "" : *read_file(files.authority),
                      files.revoked.empty() ? ""
                                            : *read_revocations(files.revoked)};
   });
+}
+
+/// The file that errors name.
+const std::string& main_file(const tls_files& files) {
+  return files.certificate.empty() ? files.authority : files.certificate;
 }
 
 // -- time ---------------------------------------------------------------------
@@ -194,11 +202,17 @@ tls_context::tls_context(tls_purpose purpose, const tls_files& files)
 tls_context::loaded tls_context::load(const tls_texts& texts) const {
   // Errors that the application has left would be reported as ours.
   ERR_clear_error();
-  auto own = certificates_in(texts.certificate, "certificate").value();
-  auto key = key_in(texts.key).value();
-  loaded result{new_context(), all_times, names_in(own.front().get())};
+  auto is_client = purpose_ == tls_purpose::to_servers;
+  if (is_client && texts.authority.empty())
+    throw std::runtime_error{"a client needs the authority of its servers"};
+  loaded result{new_context(), all_times, {}};
   auto* context = result.context.get();
-  set_certificate(context, own, key.get());
+  certificate_list own;
+  if (!is_client || !texts.certificate.empty()) {
+    own = certificates_in(texts.certificate, "certificate").value();
+    result.names = names_in(own.front().get());
+    set_certificate(context, own, key_in(texts.key).value().get());
+  }
   if (purpose_ == tls_purpose::clients && result.names.is_for_servers) {
     // This client trusts whoever has issued our certificate. It has none itself,
     // so it connects before the authority is set.
@@ -232,12 +246,12 @@ result_of<std::shared_ptr<tls_context>>
 tls_context::open(const tls_files& files, tls_purpose purpose) {
   // The files are watched before they are read, so that no change is missed.
   std::shared_ptr<tls_context> result{new tls_context{purpose, files}};
-  auto texts = read_texts(files);
+  auto texts = read_texts(files, purpose);
   if (!texts)
     return texts.error();
   if (auto ok = result->replace(*texts); !ok)
     return cannot_use(
-      fmt::format("cannot use {}: {}", files.certificate, ok.error().text));
+      fmt::format("cannot use {}: {}", main_file(files), ok.error().text));
   return result;
 }
 
@@ -276,14 +290,14 @@ result_of<done> tls_context::replace(const tls_texts& texts) {
 
 result_of<bool> tls_context::refresh() {
   auto result = files_.refresh([this]() -> result_of<done> {
-    auto texts = read_texts(names_);
+    auto texts = read_texts(names_, purpose_);
     return texts ? replace(*texts) : texts.error();
   });
   if (!result)
     return cannot_use(
       fmt::format("cannot use {}: {}. The former certificate "
                   "stays in use{}",
-                  names_.certificate, result.error().text,
+                  main_file(names_), result.error().text,
                   names_.revoked.empty()
                     ? ""
                     : ", with the former content of " + names_.revoked));

@@ -30,6 +30,9 @@ enum class tls_purpose : uint8_t {
   members,
   /// Those of clients. They need a certificate only if there is an authority.
   clients,
+  /// Those that this process opens as a client. It needs the authority, but a certificate
+  /// only if the other side asks for one.
+  to_servers,
 };
 
 /// The contents of `tls_files`.

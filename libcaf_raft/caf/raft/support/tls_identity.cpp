@@ -155,4 +155,14 @@ std::string identity_problem(const certificate_names& names, server_id id,
                      hint_for(names, host_of(address)));
 }
 
+std::string host_name_problem(certificate_names names,
+                              const std::string& address) {
+  auto host = host_of(address);
+  if (is_at(names, host))
+    return {};
+  names.members.clear();
+  return fmt::format("the certificate is for {}, not for {}{}",
+                     list_names(names), host, hint_for(names, host));
+}
+
 } // namespace caf::raft

@@ -40,4 +40,9 @@ certificate_names names_in(X509* certificate);
 std::string identity_problem(const certificate_names& names, server_id id,
                              const std::string& address);
 
+/// Checks that a certificate names the host of `HOST:PORT`.
+/// @returns What is wrong, for people; empty if nothing is.
+std::string host_name_problem(certificate_names names,
+                              const std::string& address);
+
 } // namespace caf::raft

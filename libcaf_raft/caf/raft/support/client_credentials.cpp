@@ -1,4 +1,4 @@
-#include "caf/raft/http/credentials.hpp"
+#include "caf/raft/support/client_credentials.hpp"
 
 #include "caf/raft/support/pem.hpp"
 #include "caf/raft/support/watched_files.hpp"
@@ -69,6 +69,28 @@ open_for_clients(const tls_files& files, const check_maker& make_check) {
       auto problem = problem_for_clients(names, texts.authority, level);
       return problem.empty() && further ? further(texts, names) : problem;
     });
+  return result;
+}
+
+result_of<client_files> open_client_files(const tls_files& tls,
+                                          const std::string& tokens,
+                                          const logger& say) {
+  client_files result;
+  if (!tls.certificate.empty() || !tls.key.empty() || !tls.authority.empty()
+      || !tls.revoked.empty()) {
+    auto found = open_for_clients(tls);
+    if (!found)
+      return found.error();
+    result.certificate = *found;
+  }
+  if (!tokens.empty()) {
+    auto found = token_file::open(tokens);
+    if (!found)
+      return found.error();
+    result.tokens = *found;
+    for (auto& x : result.tokens->left_out())
+      say.error(fmt::format("{}, {}", tokens, x));
+  }
   return result;
 }
 

@@ -1,7 +1,6 @@
-#include "caf/raft/http/tokens.hpp"
+#include "caf/raft/support/client_tokens.hpp"
 
-#include "caf/raft/http/text.hpp"
-
+#include <kj/encoding.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
@@ -52,7 +51,10 @@ using word_list = std::vector<std::string_view>;
 
 word_list words_of(std::string_view line) {
   word_list result;
-  while (!(line = trimmed(line)).empty()) {
+  constexpr std::string_view space = " \t\r\n";
+  line = line.substr(0, line.find_last_not_of(space) + 1);
+  while (!line.empty()) {
+    line.remove_prefix(line.find_first_not_of(space));
     result.push_back(line.substr(0, line.find_first_of(" \t")));
     line.remove_prefix(result.back().size());
   }
@@ -68,12 +70,13 @@ make_entry(std::string_view name, std::string_view role_name,
   auto hash = parse_hash(digits);
   if (!hash)
     return invalid_line("the hash does not have 64 hexadecimal digits");
-  auto prefix = percent_decoded(keys);
-  if (!prefix)
+  auto prefix = kj::decodeUriComponent(kj::arrayPtr(keys.data(), keys.size()));
+  if (prefix.hadErrors)
     return invalid_line("a % is not followed by two hexadecimal digits");
-  if (*role == token_role::admin && !prefix->empty())
+  if (*role == token_role::admin && prefix.size() > 0)
     return invalid_line("a token for some keys cannot have the role admin");
-  return token_entry{std::string{name}, *role, *hash, std::move(*prefix)};
+  return token_entry{
+    std::string{name}, *role, *hash, {prefix.cStr(), prefix.size()}};
 }
 
 /// Parses what `line_of` writes.
