@@ -232,4 +232,8 @@ struct RelayedText {
 
   content @2 :Data;
   # In the format of data/remote_protocol.hpp.
+
+  isBatch @3 :Bool;
+  # The content is a ClientMessage (client.capnp) instead, which names the handles itself.
+  # Only for nodes with 0.4.0 or later.
 }

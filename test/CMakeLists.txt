@@ -24,7 +24,7 @@ string(JOIN | threaded_tests
        "support/(countdown|io_turn|listener|repeated_task)"
        "net/(names|tcp)"
        "node/(application|busy_groups|cluster|real_node|recovery)"
-       "catalog/catalog"
+       "catalog/(catalog|client_ports)"
        "storage/(log|log_base|log_with_journal|log_base_with_journal)"
        "http/event_loop"
        "kvnode/(server/.*|store/change_log|store/kv_content|process/program_output)"

@@ -556,6 +556,8 @@ TEST_CASE("a handle at a node with a full disk uses the other members") {
   kept_handle handle{it, 1, door::node};
   auto before = handle.add_one().value();
   it.sim.fill_disk(server_id{1}, 0);
+  // Only a write shows that the disk is full.
+  it.call(5, create{"b", ids({4})}).value();
   it.sim.run_for(20s);
   CHECK(handle.add_one().value() == before + 1);
 }
@@ -895,6 +897,117 @@ TEST_CASE("a backup does not wait for a group in which no member runs") {
   auto saved = *it.all.save(server_id{2}, home.path + "/backup");
   CHECK(saved.at(1).problem.ends_with("cannot open its files"));
   CHECK(it.sim.now() - begin < 1s);
+}
+
+namespace {
+
+struct usage {
+  bool is_stopped = false;
+  size_t failed = 0;
+  std::vector<int64_t> sums;
+  /// The commands that a subscriber has got since the last gap.
+  size_t heard = 0;
+};
+
+void listen(const group_of<tally>& group, usage* to) {
+  auto who = group.home_system().spawn([to]() -> caf::behavior {
+    return {[to](const applied_command&) { ++to->heard; },
+            [to](commands_compacted) { to->heard = 0; }};
+  });
+  group->attach_functor([who] { /* keeps it alive */ });
+  post_from_outside(group,
+                    subscribe_applied{caf::actor_cast<applied_subscriber>(who),
+                                      index_t{1}});
+}
+
+task<> keep_adding(caf::scheduled_actor* self, catalog_handle catalog,
+                   bool with_once, usage* to) {
+  const in_catalog::open which{"a"};
+  const as_client::once once;
+  const add one;
+  auto group = co_await in_actor::request(catalog, which);
+  listen(*group, to);
+  while (!to->is_stopped) {
+    result_of<int64_t> sum = 0;
+    if (with_once)
+      sum = co_await in_actor::request(*group, once, one);
+    else
+      sum = co_await in_actor::request(*group, one);
+    if (sum)
+      to->sums.push_back(*sum);
+    else
+      ++to->failed;
+    co_await in_actor::sleep_for(self, 2ms);
+  }
+}
+
+} // namespace
+
+TEST_CASE(
+  "a busy handle goes on after a restore, and repeats no command in doubt") {
+  scratch_directory home;
+  auto path = home.path + "/backup";
+  for (uint64_t seed = 0; seed < 24; ++seed) {
+    CAPTURE(seed);
+    usage got;
+    with_group it{{}, seed + 1};
+    it.all.spawn<tally>(
+      server_id{seed % 2 == 0 ? 2u : 5u},
+      [&](caf::scheduled_actor* self, const catalog_handle& catalog) {
+        return keep_adding(self, catalog, seed / 2 % 2 == 0, &got);
+      },
+      seed / 4 % 2 == 0 ? door::node : door::client);
+    auto await_sums = [&] {
+      auto wanted = got.sums.size() + 20;
+      REQUIRE(it.sim.run_until([&] { return got.sums.size() >= wanted; }, 20s));
+    };
+    await_sums();
+    it.all.save(server_id{1}, path).value();
+    await_sums();
+    it.all.restore(server_id{1}, path, {.replace = true}).value();
+    await_sums();
+    got.is_stopped = true;
+    it.sim.run_for(8s);
+    // The sums go back once. The new group has applied just the commands since then.
+    auto back = std::ranges::is_sorted_until(got.sums);
+    REQUIRE(back != got.sums.end());
+    auto since = got.sums.end() - back;
+    CHECK(got.sums.back() == *back + since - 1);
+    CHECK(*it.use(3, "a", total{}) == got.sums.back());
+    CHECK(got.failed <= 1);
+    got.heard = 0;
+    it.use(3, "a", add{}).value();
+    CHECK(it.sim.run_until([&] { return got.heard == 1; }, 5s));
+  }
+}
+
+TEST_CASE(
+  "an idle handle goes on after restores, unless its group was removed") {
+  scratch_directory home;
+  auto path = home.path + "/backup";
+  for (auto by : {door::node, door::client}) {
+    with_group it;
+    kept_handle handle{it, 2, by};
+    CHECK(*handle.add_one() == 2);
+    it.all.save(server_id{1}, path).value();
+    auto restore_twice = [&] {
+      for (auto i = 0; i < 2; ++i)
+        it.all.restore(server_id{1}, path, {.replace = true}).value();
+      it.sim.run_for(3s);
+    };
+    CHECK(*handle.add_one() == 3);
+    restore_twice();
+    // A client opens the new group before its first handle has noticed anything.
+    kept_handle second{it, 2, by};
+    CHECK(*second.add_one() == 3);
+    CHECK(*handle.add_one() == 4);
+    restore_twice();
+    CHECK(*handle.add_one() == 3);
+    CHECK(*second.add_one() == 4);
+    it.call(2, in_catalog::remove{"a"}).value();
+    restore_twice();
+    check_refused(handle.add_one(), errc::rejected, "nothing was done");
+  }
 }
 
 TEST_CASE("a restore that is cut short leaves the old group or the new one") {

@@ -17,6 +17,11 @@ remote_answer view(uint64_t term, uint64_t leader, bool leads) {
   return result;
 }
 
+struct order {
+  std::string to;
+  remote_request content;
+};
+
 /// Members "a", which leads term 2, and "b", which follows it.
 struct two_members {
   two_members() {
@@ -35,7 +40,7 @@ struct two_members {
   }
 
   /// @returns The client whose request this answer ends; zero if there is none.
-  size_t answer(const remote_requests::order& to, errc code, time_point now) {
+  size_t answer(const order& to, errc code, time_point now) {
     all.answered({.id = to.content.id, .code = code}, now);
     auto found = all.take_ended();
     REQUIRE(found.size() <= 1);
@@ -44,10 +49,10 @@ struct two_members {
   }
 
   /// Takes the only request that can be sent.
-  remote_requests::order take(time_point now = t0) {
+  order take(time_point now = t0) {
     auto found = all.take(now);
-    REQUIRE(found.size() == 1);
-    return found[0];
+    REQUIRE(found.all.size() == 1);
+    return {found.to, found.all[0]};
   }
 
   remote_requests all;
@@ -72,24 +77,24 @@ size_t expire(remote_requests& all, time_point now) {
 TEST_CASE("a request goes to the leader, or to a member that follows one") {
   remote_requests all;
   all.add(1, {.kind = remote_kind::command}, t0 + 5s);
-  CHECK(all.take(t0).empty());
+  CHECK(all.take(t0).all.empty());
   all.seen("a", view(2, 0, false), t0);
-  CHECK(all.take(t0).empty());
+  CHECK(all.take(t0).all.empty());
   SUBCASE("a follower") {
     all.seen("b", view(2, 3, false), t0);
-    CHECK(all.take(t0).at(0).to == "b");
+    CHECK(all.take(t0).to == "b");
   }
   SUBCASE("the leader") {
     all.seen("b", view(2, 3, false), t0);
     all.seen("c", view(2, 3, true), t0);
-    CHECK(all.take(t0).at(0).to == "c");
+    CHECK(all.take(t0).to == "c");
   }
   SUBCASE("a leader of an older term does not know that it is none") {
     all.seen("b", view(3, 3, false), t0);
     all.seen("c", view(2, 4, true), t0);
-    CHECK(all.take(t0).at(0).to == "b");
+    CHECK(all.take(t0).to == "b");
   }
-  CHECK(all.take(t0).empty());
+  CHECK(all.take(t0).all.empty());
 }
 
 TEST_CASE("a request that was certainly not done is sent again") {
@@ -100,7 +105,7 @@ TEST_CASE("a request that was certainly not done is sent again") {
       auto first = it.take();
       CHECK_FALSE(it.answer(first, code, t0));
       // After a pause.
-      CHECK(it.all.take(t0).empty());
+      CHECK(it.all.take(t0).all.empty());
       CHECK(it.all.next_deadline() == t0 + 100ms);
       CHECK(expire(it.all, t0 + 50ms) == 0);
       CHECK(it.all.next_deadline() == t0 + 100ms);
@@ -166,7 +171,7 @@ TEST_CASE("the queries of a silent member go to another one") {
   two_members it;
   it.add(remote_kind::query);
   it.add(remote_kind::command);
-  REQUIRE(it.all.take(t0).size() == 2);
+  REQUIRE(it.all.take(t0).all.size() == 2);
   auto later = t0 + remote_requests::max_silence;
   it.all.seen("b", view(2, 1, false), later);
   CHECK(expire(it.all, later) == 0);
@@ -185,14 +190,14 @@ TEST_CASE(
   SUBCASE("before") {
     CHECK(x.answer(first, errc::none, t0 + 3s) == id);
     x.probe(t0 + 3s);
-    CHECK(x.all.take(t0 + 3s).empty());
+    CHECK(x.all.take(t0 + 3s).all.empty());
   }
   SUBCASE("or after that") {
     x.probe(t0 + 2s);
     auto second = x.take(t0 + 2s);
     // An old refusal says nothing about the present attempt.
     CHECK(!x.answer(first, errc::no_leader, t0 + 3s));
-    CHECK(x.all.take(t0 + 3s).empty());
+    CHECK(x.all.take(t0 + 3s).all.empty());
     CHECK(x.answer(first, errc::none, t0 + 3s) == id);
     CHECK(!x.answer(second, errc::none, t0 + 3s));
   }
@@ -238,7 +243,7 @@ TEST_CASE_FIXTURE(two_members, "a member that applies nothing gets a request "
   all.lost("b");
   all.take_ended();
   auto client = add(remote_kind::command);
-  CHECK(all.take(t0).empty());
+  CHECK(all.take(t0).all.empty());
   SUBCASE("one turns up") {
     all.seen("b", view(2, 1, false), t0);
     CHECK(take().to == "b");

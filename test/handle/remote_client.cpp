@@ -6,7 +6,6 @@
 
 #include <doctest/doctest.h>
 
-#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <string>
@@ -23,8 +22,8 @@ namespace {
 struct remote_client_fixture : virtual_process {
   size_t dials = 0;
   bool are_too_old = false;
-  collector<std::string> first{sys.system()};
-  collector<std::string> second{sys.system()};
+  collector<routed_requests> first{sys.system()};
+  collector<routed_requests> second{sys.system()};
   collector<group_event> subscriber{sys.system()};
   remote_client_actor client;
 
@@ -40,27 +39,25 @@ struct remote_client_fixture : virtual_process {
   }
 
   /// A member tells what it knows of its group.
-  void answer(collector<std::string>& member, uint64_t term, uint64_t leader,
-              uint64_t cluster = 7) {
-    auto& questions = member.all<std::string>();
+  void answer(collector<routed_requests>& member, uint64_t term,
+              uint64_t leader, uint64_t cluster = 7) {
+    auto& questions = member.all<routed_requests>();
     REQUIRE(!questions.empty());
-    remote_request question;
-    REQUIRE(from_remote_text(questions.back(), question));
     remote_answer view;
-    view.id = question.id;
+    view.id = questions.back().all.at(0).id;
     view.term = term;
     view.leader = leader;
     view.takes_operations = !are_too_old;
     view.cluster = cluster_id{cluster};
-    tell(client, to_remote_text(view));
+    tell(client, routed_answers{{view}});
   }
 
-  static size_t commands_at(collector<std::string>& member) {
-    return static_cast<size_t>(
-      std::ranges::count_if(member.all<std::string>(), [](auto& text) {
-        remote_request x;
-        return from_remote_text(text, x) && x.kind == remote_kind::command;
-      }));
+  static size_t commands_at(collector<routed_requests>& member) {
+    size_t result = 0;
+    for (auto& batch : member.all<routed_requests>())
+      for (auto& x : batch.all)
+        result += x.kind == remote_kind::command ? 1 : 0;
+    return result;
   }
 
   /// Returns the leaders that the subscriber has heard of since the last call.
@@ -154,10 +151,9 @@ TEST_CASE("a remote client says what to do about members with 0.1.0") {
 TEST_CASE("a remote client waits if the groups end just as it connects") {
   remote_client_fixture it;
   for (auto* member : {&it.first, &it.second}) {
-    remote_request question;
-    REQUIRE(from_remote_text(member->all<std::string>().at(0), question));
-    it.tell(it.client, to_remote_text(remote_answer{.id = question.id,
-                                                    .code = errc::no_leader}));
+    auto question = member->all<routed_requests>().at(0).all.at(0);
+    it.tell(it.client, routed_answers{{refusal_of(question, errc::no_leader,
+                                                  "it has ended")}});
   }
   collector<outcome> asker{it.sys.system()};
   it.tell(it.client, submit{.payload = to_bytes("x"),
@@ -210,4 +206,63 @@ TEST_CASE("a remote client without a leader connects again within a second") {
     it.run_for(900ms);
     CHECK(it.dials == 1);
   }
+}
+
+TEST_CASE("requests that arrive together are sent together, in order") {
+  remote_client_fixture it;
+  it.answer(it.first, 2, 1);
+  it.first.take<routed_requests>();
+  for (auto* x : {"a", "b", "c"})
+    post_from_outside(it.client, submit{.payload = to_bytes(x)});
+  it.run();
+  auto got = it.first.take<routed_requests>();
+  REQUIRE(got.size() == 1);
+  std::string order;
+  for (auto& x : got[0].all)
+    order += as_text(x.payload);
+  CHECK(order == "abc");
+}
+
+TEST_CASE(
+  "a local member that does not serve gets only the local reads of a batch") {
+  for (auto serves : {true, false}) {
+    remote_client_fixture it;
+    collector<submit_batch> member{it.sys.system()};
+    it.answer(it.first, 2, 1);
+    it.tell(it.client, local_member_changed{member.as<group_actor>(), serves});
+    it.tell(it.client,
+            submit_batch{{{request_id{1}, request_kind::command, {}},
+                          {request_id{2}, request_kind::local_query, {}}},
+                         {}});
+    CHECK(member.take<submit_batch>().at(0).requests.size()
+          == (serves ? 2 : 1));
+    CHECK(it.commands_at(it.first) == (serves ? 0 : 1));
+  }
+}
+
+TEST_CASE(
+  "commands that are committed in the term of the leader replace most probes") {
+  auto probes_with_entries_of = [](uint64_t term) {
+    remote_client_fixture it;
+    size_t result = 0;
+    for (auto i = 0; i < 80; ++i) {
+      it.tell(it.client, submit{.payload = to_bytes("x")});
+      for (auto& batch : it.first.take<routed_requests>())
+        for (auto& x : batch.all) {
+          auto is_probe = x.kind == remote_kind::probe;
+          result += is_probe ? 1 : 0;
+          it.tell(it.client, routed_answers{{{.id = x.id,
+                                              .kind = x.kind,
+                                              .term = is_probe ? 2 : term,
+                                              .leader = 1,
+                                              .leads = true,
+                                              .takes_operations = true}}});
+        }
+      it.run_for(100ms);
+    }
+    CHECK(it.leaders() == std::vector<uint64_t>{1});
+    return result;
+  };
+  CHECK(probes_with_entries_of(2) == 2);
+  CHECK(probes_with_entries_of(3) == 16);
 }

@@ -251,3 +251,36 @@ TEST_CASE_FIXTURE(with_session, "a client that stops does not hide a doubt") {
   CHECK(outcomes.at(doubtful).code == errc::outcome_unknown);
   CHECK(outcomes.at(unread).code == errc::no_leader);
 }
+
+TEST_CASE_FIXTURE(
+  with_session,
+  "a restored group gets no command in doubt, and no former session") {
+  auto id = command();
+  REQUIRE(sent() == "7.2 from 2");
+  call([&](client& x, auto) { x.change_group(member.as<group_actor>()); });
+  run_for(2s);
+  SUBCASE("the former group may have applied it") {
+    answer("", errc::outcome_unknown);
+    REQUIRE(sent() == "");
+    CHECK(outcomes.at(id).code == errc::session_ended);
+    CHECK(outcomes.at(command(once{outcomes.at(id).operation})).code
+          == errc::session_ended);
+  }
+  SUBCASE("it has") {
+    answer("", errc::none, 9);
+    CHECK(outcomes.at(id).code == errc::none);
+  }
+  SUBCASE("it has not") {
+    SUBCASE("and says so") {
+      answer("", errc::rejected);
+    }
+    SUBCASE("since it had ended") {
+      call([](client& x, auto) { x.forget_former_groups(); });
+    }
+    answer("open", errc::none, 100);
+    answer("100.1 from 1", errc::none, 101);
+    CHECK(outcomes.at(id).code == errc::none);
+  }
+  run_for(10s);
+  CHECK(sent() == "");
+}

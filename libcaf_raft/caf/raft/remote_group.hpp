@@ -4,7 +4,9 @@
 #include "caf/raft/client.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/group.hpp"
+#include "caf/raft/log.hpp"
 #include "caf/raft/time.hpp"
+#include "caf/raft/tls.hpp"
 
 #include <caf/io/middleman_actor.hpp>
 
@@ -17,20 +19,56 @@
 #include <vector>
 
 // A group in a process that is none of its members: members publish the group
-// at a port, and the process connects to them with CAF's middleman.
+// at a port, and the process connects to them (docs/library/remote_clients.md).
 
 namespace caf::raft {
 
 // -- connections --------------------------------------------------------------
 
-/// Returns who makes and accepts the connections: `over_tcp`, or `over_tls`
-/// (remote_tls.hpp).
+/// Says how connections are made and accepted. It is one of these:
+///
+/// - `remote_port_options` at a member, and `remote_client_options` at a client. They never
+///   use CAF's protocol.
+/// - `&over_tcp` or `&over_tls` (remote_tls.hpp). They use CAF's protocol if the other side
+///   runs 0.3.0, and write a warning to stderr then.
+/// - A function that returns a middleman of your own. It uses only CAF's protocol.
 using remote_transport = std::function<io::middleman_actor(actor_system&)>;
 
 /// Connections that are neither encrypted nor authenticated: everyone who
-/// reaches the port can use the group, and can send messages to the actors of
-/// the process.
+/// reaches the port can use the group. With CAF's protocol, they can also send messages to
+/// other actors of the process.
 io::middleman_actor over_tcp(actor_system& sys);
+
+/// Who may connect to the port of a member. The files are read again when they change.
+struct remote_port_options {
+  /// With a certificate, clients must use TLS. With an authority, they need a
+  /// certificate, too.
+  tls_files tls{};
+  /// A file of tokens, as for `admin::serve`. Without one, everyone who can connect may use
+  /// all groups at the port.
+  std::string tokens{};
+  /// Hears of files that have changed. Without it, errors go to stderr.
+  log_sink log{};
+
+  /// Makes this a `remote_transport`. There is no middleman.
+  io::middleman_actor operator()(actor_system&) const {
+    return {};
+  }
+};
+
+/// How a client connects to members.
+struct remote_client_options {
+  /// With an authority, the client uses TLS, and the certificate of each member must name
+  /// the host in its address. The files are read again when they change.
+  tls_files tls{};
+  /// For ports that have tokens; at most 1,024 bytes. Without TLS it is sent unencrypted.
+  std::string token{};
+
+  /// Makes this a `remote_transport`. There is no middleman.
+  io::middleman_actor operator()(actor_system&) const {
+    return {};
+  }
+};
 
 // -- members ------------------------------------------------------------------
 

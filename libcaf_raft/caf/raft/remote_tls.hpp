@@ -11,7 +11,8 @@
 
 #include <stdexcept>
 
-// TLS for `publish_group` and `remote_group`, by CAF's OpenSSL module. Programs
+// TLS for `publish_group` and `remote_group` that also works with 0.3.0. New programs use
+// `remote_port_options` and `remote_client_options` instead. Programs
 // that include this header must link with it: `-lcaf_openssl`, or CAF::openssl.
 
 namespace caf::raft {
@@ -25,9 +26,9 @@ void isolate_tls_errors();
 } // namespace detail
 
 /// Loads CAF's OpenSSL module with a certificate. Call it after `configure`.
-/// @param files CAF reads them again for each connection. If one is missing then,
-///              or the key does not fit the certificate, CAF throws, which ends a
-///              process that has published a group. So replace files only by
+/// @param files CAF reads them again for each connection that it makes, and throws
+///              if one is missing or the key does not fit the certificate.
+///              So replace files only by
 ///              renaming others. The authority can also be a list of the
 ///              certificates that are trusted.
 /// @throws std::invalid_argument for a revocation list, which CAF cannot use.

@@ -19,6 +19,8 @@ struct session_options {
   bool covers_all_commands = false;
   /// The time to live of the handle's own sessions.
   timespan time_to_live = std::chrono::minutes(5);
+  /// The handle may outlive its member, and go on with a restored group.
+  bool may_change_group = false;
 };
 
 /// Opens and renews sessions, numbers commands and repeats them. Lives in an
@@ -57,6 +59,16 @@ public:
   virtual bool take(outcome& x) = 0;
 
   virtual void on(sessions_due msg) = 0;
+
+  /// Returns whether this request is open here.
+  virtual bool has(request_id id) const = 0;
+
+  /// Another group has replaced that of the member. All sessions end, and no command goes
+  /// to the new group unless the former one has certainly not applied it.
+  virtual void change_group(group_actor next) = 0;
+
+  /// The members of all former groups have sent their last answers.
+  virtual void forget_former_groups() = 0;
 
   /// The member is about to be stopped.
   virtual void leave() = 0;

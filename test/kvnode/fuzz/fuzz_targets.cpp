@@ -12,6 +12,8 @@
 #include <caf/raft/http/grpc_text.hpp>
 #include <caf/raft/http/http2_session.hpp>
 #include <caf/raft/http/http_session.hpp>
+#include <caf/raft/remote/client_rights.hpp>
+#include <caf/raft/wire/client_codec.hpp>
 
 #include <fmt/format.h>
 
@@ -308,6 +310,50 @@ std::vector<std::string> token_samples() {
           "old read " + std::string(64, 'a') + "\n"};
 }
 
+// -- remote clients -----------------------------------------------------------
+
+/// Takes the body of a frame, since no mutation would pass the checksum.
+bool take_client_message(std::string_view input) {
+  auto msg = raft::wire::decode_client(raft::to_bytes(input));
+  if (!msg)
+    return false;
+  std::vector<raft::wire::frame_ptr> frames;
+  if (auto* all = std::get_if<std::vector<raft::remote_request>>(&*msg)) {
+    raft::admin::token_entry token{"a", token_role::read, {}, "a"};
+    for (auto& x : *all)
+      raft::refusal_at_port(x, &token);
+    frames = raft::wire::encode_requests(*all);
+  }
+  if (auto* all = std::get_if<std::vector<raft::remote_answer>>(&*msg))
+    frames = raft::wire::encode_answers(*all, 2048);
+  for (auto& x : frames)
+    if (!raft::wire::decode_client(
+          x->view().subspan(raft::wire::frame_header_size)))
+      throw std::logic_error{"a message cannot be read after it was written"};
+  return true;
+}
+
+std::vector<std::string> client_samples() {
+  std::vector<raft::remote_request> requests{
+    {.kind = raft::remote_kind::feed, .payload = raft::bytes(16), .name = "a"},
+    {.kind = raft::remote_kind::operation, .payload = raft::bytes(17)},
+    {.kind = raft::remote_kind::query, .mode = raft::read_as::lease{}}};
+  std::vector<raft::remote_answer> answers{
+    {.types = "types", .versions = raft::machine_version_status{}},
+    {.kind = raft::remote_kind::query,
+     .content = raft::bytes(8),
+     .text = "text",
+     .stamp = raft::read_as::stamp{}}};
+  auto body_of = [](const raft::wire::frame_ptr& x) {
+    return std::string{
+      raft::as_text(x->view().subspan(raft::wire::frame_header_size))};
+  };
+  return {body_of(raft::wire::encode_hello({.token = "secret"})),
+          body_of(raft::wire::encode_welcome({})),
+          body_of(raft::wire::encode_requests(requests).at(0)),
+          body_of(raft::wire::encode_answers(answers, 2048).at(0))};
+}
+
 } // namespace
 
 std::vector<fuzz_target> fuzz_targets() {
@@ -317,7 +363,8 @@ std::vector<fuzz_target> fuzz_targets() {
           {"backup", take_backup_file, {backup_sample()}},
           {"etcd", take_etcd_snapshot, {etcd_snapshot_sample()}},
           {"archive", take_segment, {segment_sample()}},
-          {"tokens", take_tokens, token_samples()}};
+          {"tokens", take_tokens, token_samples()},
+          {"client", take_client_message, client_samples()}};
 }
 
 } // namespace kvnode::testing

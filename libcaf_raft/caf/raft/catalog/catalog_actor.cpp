@@ -6,7 +6,6 @@
 #include "caf/raft/catalog/placement_job.hpp"
 #include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/feed.hpp"
-#include "caf/raft/remote/remote_gateway.hpp"
 
 #include <caf/send.hpp>
 
@@ -54,8 +53,7 @@ public:
       detail::note_machine_thread(
         std::make_shared<detail::handle_id>(self->id()));
     own->attach_functor([kept_alive = actor_cast<handle>(self)] { /* nop */ });
-    auto gateway = spawn_remote_gateway(own, io_thread_if_any(self->system()));
-    post(self, router_, gateway_changed{own_group, actor_cast<actor>(gateway)});
+    post(self, router_, group_published{own_group, own});
     auto decode = [](as_client::applied_state, bytes_view x) {
       table copy;
       return decode_table(x, copy) ? detail::message_with(std::move(copy))

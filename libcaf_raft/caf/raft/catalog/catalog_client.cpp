@@ -140,11 +140,29 @@ private:
 
   task<> locate(group_id id, std::string group) {
     auto found = co_await find(std::move(group));
+    if (found && groups_.find(id) != nullptr)
+      co_await follow(id, *found);
     locating_.erase(id);
-    if (found && found->group.id != id)
-      groups_.close_removed(id);
-    else if (found && groups_.find(id) != nullptr)
-      groups_.open(found->group, addresses_in(*found));
+  }
+
+  /// Acts on what the catalog says about the name of an open group.
+  task<> follow(group_id id, location found) {
+    if (found.group.id != id) {
+      has_replaced question{found.group.name, found.group.id, id};
+      result_of<bool> goes_on = false;
+      if (question.id)
+        goes_on = co_await in_actor::request(own, question);
+      // A catalog of 0.3.0 refuses the question. After other failures, the handle asks again.
+      if (!goes_on && goes_on.error().code != errc::rejected
+          && goes_on.error().code != errc::update_pending)
+        co_return;
+      if (!goes_on || !*goes_on) {
+        groups_.close_removed(id);
+        co_return;
+      }
+      groups_.replace(id, found.group);
+    }
+    groups_.open(found.group, addresses_in(found));
   }
 
   static constexpr size_t first_sweep_at = 8;

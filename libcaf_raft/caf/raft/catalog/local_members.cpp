@@ -5,7 +5,6 @@
 #include "caf/raft/core/quorum.hpp"
 #include "caf/raft/entry_ids.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
-#include "caf/raft/remote/remote_gateway.hpp"
 
 #include <fmt/format.h>
 
@@ -66,7 +65,7 @@ void local_members::follow(group_id id, const std::string& name) {
   auto me = catalog_.me();
   auto* x = listed(id, name);
   if (x == nullptr)
-    handles_.close_removed(id);
+    close_handles(id);
   if (is_starting(id)) {
     // `start` comes back here.
   } else if (listed_here(id, name) == nullptr) {
@@ -191,11 +190,8 @@ task<> local_members::start(record x) {
   // Its duties have waited for the end of the start.
   post_self(self, machine_changed{x.id});
   if (result) {
-    auto gateway = actor_cast<actor>(
-      spawn_remote_gateway(result->front, io_thread_if_any(self->system())));
-    own.member = running{*result, x.name, order.setup.joined, details.mended,
-                         gateway};
-    post(self, router_, gateway_changed{x.id, gateway, false, x.name});
+    own.member = running{*result, x.name, order.setup.joined, details.mended};
+    post(self, router_, group_published{x.id, result->front, false, x.name});
     tell_watchers(start_event(order.group, *result));
   } else if (listed_here(x.id, x.name) != nullptr) {
     auto why = result.error();
@@ -298,7 +294,7 @@ task<> local_members::end(group_id id, bool keeps_data, bool is_removed) {
   if (!std::exchange(own.use, nullptr) || !own.member)
     co_return;
   auto member = own.member->member;
-  post(self, router_, gateway_changed{id, own.member->gateway, true, own.name});
+  post(self, router_, group_published{id, own.member->front, true, own.name});
   // Requests that reach the member after its end would get no answer.
   if (auto* open = handles_.find(id)) {
     local_member_changed none;
@@ -410,6 +406,18 @@ const open_groups::group& local_members::handles_of(const record& x) {
       *own->own_handle = result.front.id();
   }
   return result;
+}
+
+/// The catalog no longer lists this group. Its handles go on if it was replaced.
+void local_members::close_handles(group_id id) {
+  auto* open = handles_.find(id);
+  if (open == nullptr)
+    return;
+  auto next = catalog_.state.at(open->name);
+  if (!catalog_.state.query(has_replaced{next.name, next.id, id}))
+    return handles_.close_removed(id);
+  handles_.replace(id, next.info());
+  handles_of(next);
 }
 
 /// The status may be that of a member which has been replaced since it was asked.

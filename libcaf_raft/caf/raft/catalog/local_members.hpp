@@ -18,7 +18,6 @@ public:
     /// As it was started.
     index_t joined;
     uint64_t mended = 0;
-    actor gateway{};
     /// The configuration of its last `members_recorded`.
     std::optional<index_t> recorded{};
     /// False while it is halted, or lacks a version.
@@ -114,6 +113,7 @@ private:
   void resume_waiting(local_group& own);
   task<> start_later(group_id id);
   task<> end(group_id id, bool keeps_data, bool is_removed);
+  void close_handles(group_id id);
   void tell_recorded(running& to, const record& x) const;
   member_started start_event(group_info group, const started& x) const;
 

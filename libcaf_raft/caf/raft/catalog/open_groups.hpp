@@ -24,13 +24,16 @@ public:
 
   struct group {
     std::string name;
+    /// Serves only the group with this id, and ends with it.
     remote_client_actor client;
     /// The `group_of`.
     actor front;
+    /// Those of groups that it has replaced, if it had a handle of its own by then.
+    std::vector<actor> more_fronts;
   };
 
   explicit open_groups(setup env) : env_(std::move(env)) {
-    // nop
+    env_.sessions.may_change_group = true;
   }
 
   open_groups(const open_groups&) = delete;
@@ -52,12 +55,18 @@ public:
 
   void close_removed(group_id id);
 
+  /// Closes the client of a group, and lets its handles go on with the group that has
+  /// replaced it. Call `open` for that one next.
+  void replace(group_id id, const group_info& next);
+
   /// Returns the answer to `in_catalog::open`.
   caf::message handle_of(const group& x) const {
     return env_.types.typed_handle(x.front);
   }
 
 private:
+  group& with_client(const group_info& x);
+
   setup env_;
   std::map<group_id, group> all_;
 };

@@ -1,6 +1,8 @@
 #include "caf/raft/catalog/relay.hpp"
 
-#include "caf/raft/remote/remote_gateway.hpp"
+#include "caf/raft/remote/caf_protocol.hpp"
+#include "caf/raft/remote/group_router.hpp"
+#include "caf/raft/remote/link_clients.hpp"
 #include "caf/raft/wire/codec.hpp"
 
 #include <map>
@@ -9,39 +11,81 @@ namespace caf::raft::in_catalog {
 
 namespace {
 
-void send_relayed(scheduled_actor* self, const peer_actor& to, relayed_text x) {
-  post(self, to, send_frame{wire::encode(std::move(x)), lane::entries});
+/// The way to another node.
+struct relay_way {
+  peer_actor peer;
+  /// A node with 0.3.0 takes only single texts.
+  bool takes_batches = true;
+
+  bool operator==(const relay_way&) const = default;
+
+  template <class Message>
+  void send(scheduled_actor* self, std::vector<Message> all) const {
+    constexpr auto is_answer = std::is_same_v<Message, remote_answer>;
+    auto send_one = [&](relayed_text x) {
+      post(self, peer, send_frame{wire::encode(std::move(x)), lane::entries});
+    };
+    if (takes_batches)
+      for (auto& x : frames_of(all))
+        send_one(
+          {0, is_answer,
+           std::string{as_text(x->view().subspan(wire::frame_header_size))},
+           true});
+    else
+      for (auto& x : all)
+        send_one({x.handle, is_answer, to_remote_text(x)});
+  }
+
+  static std::vector<wire::frame_ptr>
+  frames_of(std::vector<remote_request>& all) {
+    return wire::encode_requests(all);
+  }
+
+  static std::vector<wire::frame_ptr>
+  frames_of(std::vector<remote_answer>& all) {
+    return wire::encode_answers(all, largest_command);
+  }
+};
+
+/// Returns none if the text is malformed.
+template <class Message>
+std::vector<Message> relayed_in(const relayed_text& x) {
+  std::vector<Message> result;
+  if (x.is_batch) {
+    // A string of this length is on the heap, and so is aligned.
+    auto msg = wire::decode_client(as_bytes(x.text));
+    if (auto* all = msg ? std::get_if<std::vector<Message>>(&*msg) : nullptr)
+      result = std::move(*all);
+  } else if (Message one; from_remote_text(x.text, one)) {
+    result.emplace_back(std::move(one)).handle = x.handle;
+  }
+  return result;
 }
 
 /// Stands in for the router of another node, as long as that is connected.
 class relay_link_state {
 public:
-  using handle = receiver_of<std::string, node_message_received, stop>;
+  using handle
+    = receiver_of<routed_requests, forward_waiting, routed_answers, stop>;
   static constexpr const char* name = "raft.relay_link";
 
-  relay_link_state(scheduled_actor* self, peer_actor peer, uint64_t seed)
+  relay_link_state(scheduled_actor* self, relay_way to, uint64_t seed)
     : self_(self),
-      peer_(std::move(peer)),
-      seed_(seed) {
+      to_(std::move(to)),
+      clients_(self, seed) {
     // nop
   }
 
-  void on(std::string& request) {
-    auto& client = self_->current_sender();
-    auto number = seed_ + client->id();
-    // Clients do not say when they end. A sweep at each doubling costs constant time for each.
-    if (clients_.size() > 2 * clients_alive_) {
-      std::erase_if(clients_, [](auto& x) { return !x.second.lock(); });
-      clients_alive_ = clients_.size();
-    }
-    clients_.try_emplace(number, actor_cast<weak_actor_ptr>(client));
-    send_relayed(self_, peer_, {number, false, std::move(request)});
+  void on(routed_requests& msg) {
+    clients_.add(msg);
   }
 
-  void on(node_message_received& msg) {
-    auto& answer = std::get<relayed_text>(msg.body);
-    if (auto i = clients_.find(answer.handle); i != clients_.end())
-      post_as_sender(self_, i->second.lock(), std::move(answer.text));
+  void on(forward_waiting) {
+    to_.send(self_, clients_.take());
+  }
+
+  void on(routed_answers& msg) {
+    clients_.deliver(std::move(msg.all));
   }
 
   void on(stop) {
@@ -50,11 +94,30 @@ public:
 
 private:
   scheduled_actor* self_;
-  peer_actor peer_;
-  uint64_t seed_;
-  std::map<uint64_t, weak_actor_ptr> clients_;
-  /// Their number when those that had ended were last removed.
-  size_t clients_alive_ = 0;
+  relay_way to_;
+  link_clients clients_;
+};
+
+/// Sends our answers to another node. It ends with its last handle, since they may still
+/// get there when the connection of the requests has ended.
+class relay_return_state {
+public:
+  using handle = receiver_of<routed_answers>;
+  static constexpr const char* name = "raft.relay_return";
+
+  relay_return_state(scheduled_actor* self, relay_way to)
+    : self_(self),
+      to_(std::move(to)) {
+    // nop
+  }
+
+  void on(routed_answers& msg) {
+    to_.send(self_, std::move(msg.all));
+  }
+
+private:
+  scheduled_actor* self_;
+  relay_way to_;
 };
 
 class relay_state {
@@ -75,28 +138,32 @@ public:
   void on(const dial_remote& msg) {
     remote_found result{msg.address, {}, {}};
     if (msg.address == own_address_)
-      result.gateway = actor_cast<actor>(router_);
+      result.link = actor_cast<actor>(router_);
     for (auto& [id, x] : links_)
       if (msg.address == relay_address(id))
-        result.gateway = actor_cast<actor>(x.stand_in);
-    if (!result.gateway)
+        result.link = actor_cast<actor>(x.stand_in);
+    if (!result.link)
       result.reason = "it is not connected";
     post(self_, msg.reply_to, std::move(result));
   }
 
   void on(const relay_peers& msg) {
+    auto way_to = [&](server_id id) {
+      return relay_way{msg.peers.at(id), !msg.without_batches.contains(id)};
+    };
     std::erase_if(links_, [&](auto& x) {
-      auto i = msg.peers.find(x.first);
-      auto is_gone = i == msg.peers.end() || i->second != x.second.peer;
+      auto is_gone = !msg.peers.contains(x.first)
+                     || way_to(x.first) != x.second.to;
       if (is_gone)
         post(self_, x.second.stand_in, stop{});
       return is_gone;
     });
     auto& sys = self_->system();
+    auto where = io_thread_if_any(sys);
     for (auto& [id, peer] : msg.peers)
-      if (!links_.contains(id))
-        links_[id] = {peer, spawn_at<relay_link_state>(
-                              sys, io_thread_if_any(sys), peer, seed_)};
+      if (auto to = way_to(id); !links_.contains(id))
+        links_[id] = {to, spawn_at<relay_link_state>(sys, where, to, seed_),
+                      spawn_at<relay_return_state>(sys, where, to)};
   }
 
   void on(node_message_received& msg) {
@@ -105,12 +172,11 @@ public:
     if (x == nullptr || i == links_.end())
       return;
     if (x->is_answer)
-      return post(self_, i->second.stand_in, std::move(msg));
-    auto reply = [peer = i->second.peer, number = x->handle](
-                   scheduled_actor* self, std::string answer) {
-      send_relayed(self, peer, {number, true, std::move(answer)});
-    };
-    post(self_, router_, routed_text{std::move(x->text), reply});
+      post(self_, i->second.stand_in,
+           routed_answers{relayed_in<remote_answer>(*x)});
+    else
+      post(self_, router_,
+           routed_requests{relayed_in<remote_request>(*x), i->second.way_back});
   }
 
   void on(stop) {
@@ -120,8 +186,9 @@ public:
 
 private:
   struct link {
-    peer_actor peer;
+    relay_way to;
     relay_link_state::handle stand_in;
+    relay_return_state::handle way_back;
   };
 
   scheduled_actor* self_;

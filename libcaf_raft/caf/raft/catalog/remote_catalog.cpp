@@ -2,9 +2,8 @@
 
 #include "caf/raft/catalog/catalog_client.hpp"
 #include "caf/raft/catalog/catalog_messages.hpp"
-#include "caf/raft/compat/middleman.hpp"
-#include "caf/raft/compat/unsent_data.hpp"
 #include "caf/raft/node_address.hpp"
+#include "caf/raft/remote/client_port.hpp"
 #include "caf/raft/remote/shared_connections.hpp"
 
 #include <fmt/format.h>
@@ -15,13 +14,44 @@ namespace {
 
 std::string usual_client_address(const std::string& raft_address,
                                  const std::string& interface, uint16_t port) {
-  auto bound = interface.find(':') == std::string::npos
-                 ? fmt::format("{}:{}", interface, port)
-                 : fmt::format("[{}]:{}", interface, port);
+  auto bound = address_at(interface, port);
   if (!interface.empty() && !is_wildcard(bound))
     return bound;
   return fmt::format("{}:{}", raft_address.substr(0, raft_address.rfind(':')),
                      port);
+}
+
+/// Returns the content of a request if it is this query of the catalog.
+template <class Query>
+std::optional<Query> catalog_query_in(const remote_request& x) {
+  constexpr auto place = in_catalog::table::queries::place<Query>();
+  Query result;
+  if (x.kind == remote_kind::query && !x.payload.empty()
+      && std::to_integer<size_t>(x.payload[0]) == place
+      && from_fields(bytes_view{x.payload}.subspan(1), result))
+    return result;
+  return std::nullopt;
+}
+
+/// A token for some names may only look up these. Any command of the catalog can send
+/// groups to other addresses, so all of them need the role `admin`.
+needed_rights rights_for_catalog(const remote_request& x) {
+  constexpr auto reads = admin::token_role::read;
+  if (x.group != in_catalog::own_group)
+    return rights_for_group(x);
+  if (is_write(x.kind))
+    return {};
+  auto find = catalog_query_in<in_catalog::find_group>(x);
+  // Every client has to learn where the nodes are.
+  if (x.kind == remote_kind::probe || (find && find->name.empty()))
+    return {reads, std::nullopt};
+  if (find)
+    return {reads, find->name};
+  if (auto some = catalog_query_in<in_catalog::list>(x))
+    return {reads, some->prefix};
+  if (auto question = catalog_query_in<in_catalog::has_replaced>(x))
+    return {reads, question->name};
+  return {rights_for_group(x).role};
 }
 
 } // namespace
@@ -36,16 +66,10 @@ result_of<uint16_t> publish_catalog(const in_catalog::any_handle& catalog,
   auto door = ask(at_node, in_catalog::get_client_door{});
   if (!door)
     return door.error();
-  auto& sys = catalog.home_system();
-  auto middleman = by(sys);
-  auto result = publish_actor(middleman, actor_cast<actor>(door->router), port,
-                              interface);
+  auto result = open_client_port(door->router, port, interface, by,
+                                 &rights_for_catalog);
   if (!result)
     return result;
-  door->router->attach_functor([&sys, middleman, opened = *result] {
-    close_port(middleman, opened);
-    limit_wait_for_peers(sys);
-  });
   auto usual = usual_client_address(door->raft_address, interface, *result);
   post_from_outside(
     at_node, in_catalog::advertise{advertised.empty() ? usual : advertised});

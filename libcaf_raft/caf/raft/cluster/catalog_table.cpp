@@ -13,6 +13,7 @@ void table::upgrade(const entry_info& entry, table_v2& old) {
 // -- groups and moves ---------------------------------------------------------
 
 group_info table::apply(index_t index, const remove& x) {
+  first_with_name.erase(x.name);
   forget(at(x.name).id);
   has_removed = has_removed || (runs_version_3 && records.contains(x.name));
   if (auto i = restoring.find(x.name);
@@ -26,7 +27,15 @@ verdict table::apply(index_t index, const add_restored& x) {
   auto result = table_v2::apply(index, x);
   if (at(x.name).id != before)
     forget(before);
+  if (runs_version_3 && before && at(x.name).id != before)
+    first_with_name.try_emplace(x.name, before);
   return result;
+}
+
+/// A group has a larger id than the one that it replaces.
+bool table::query(const has_replaced& x) const {
+  auto i = first_with_name.find(x.name);
+  return i != first_with_name.end() && i->second <= x.former && x.former < x.id;
 }
 
 /// A voter that is down may have applied the command, and acknowledged it. Only the

@@ -67,13 +67,22 @@ struct awaited_group {
   bool is_missing = false;
 };
 
+/// Asks whether the group `id` has got its name from the group `former`, by one or several
+/// restores or recoveries. It has not if the name was free in between.
+struct has_replaced {
+  std::string name;
+  group_id id;
+  group_id former;
+};
+
 /// The state machine. It also serves as the copy of the older versions, whose rules it
 /// follows until `upgrade`.
 struct table
   : in_machine::next_version<
       table_v2,
       raft::list<update_directories, report_disk, avoid_nodes, report_stalled,
-                 begin_restore, end_restore, report_backup>> {
+                 begin_restore, end_restore, report_backup>,
+      raft::list<has_replaced>> {
   using table_v2::upgrade;
   void upgrade(const entry_info& entry, table_v2& old);
 
@@ -93,6 +102,7 @@ struct table
 
   using table_v2::query;
   overview query(get_overview) const;
+  bool query(const has_replaced& x) const;
 
   table query(whole_table) const {
     return *this;
@@ -120,6 +130,8 @@ struct table
   bool has_removed = false;
   /// See `overview::backup_version`.
   uint64_t backup_version = 0;
+  /// For each name that has passed from group to group, the first of these groups.
+  std::map<std::string, group_id> first_with_name;
 
   /// Begins like the older versions, since all answer `whole_table`.
   template <class Archive>
@@ -127,7 +139,7 @@ struct table
     ar(x.records, x.load, x.last, x.is_upgraded, x.details, x.nodes, x.rules,
        x.group_size, x.plans, x.least_version, x.runs_version_3, x.directories,
        x.disk_problems, x.avoided, x.stalled, x.restoring, x.has_restored,
-       x.has_removed, x.backup_version);
+       x.has_removed, x.backup_version, x.first_with_name);
   }
 
 private:

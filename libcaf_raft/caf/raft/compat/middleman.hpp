@@ -2,14 +2,17 @@
 
 #include "caf/raft/actor.hpp"
 #include "caf/raft/error.hpp"
+#include "caf/raft/tls.hpp"
 
 #include <caf/actor.hpp>
+#include <caf/io/broker.hpp>
 #include <caf/io/middleman_actor.hpp>
 #include <caf/io/network/default_multiplexer.hpp>
 #include <caf/node_id.hpp>
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -85,6 +88,53 @@ void after_earlier_requests(scheduled_actor* self,
   middleman->enqueue(detail::parcel_from(actor_cast<strong_actor_ptr>(self), id,
                                          get_atom_v, node_id{}),
                      self->context());
+}
+
+/// Returns the broker that speaks CAF's protocol without TLS.
+inline actor broker_of_connections(io::middleman& of) {
+#if CAF_MAJOR_VERSION >= 1
+  return of.get_named_broker("BASP");
+#else
+  // The middleman has made it when it started.
+  return of.named_broker<io::broker>(atom("BASP"));
+#endif
+}
+
+/// Lets CAF take over a connected socket, as if it had accepted it at a port where
+/// `target` is published. Call it on the I/O thread.
+inline void publish_at_socket(const actor& target, int socket) {
+  auto& middleman = target.home_system().middleman();
+  broker_of_connections(middleman)->enqueue(
+    detail::parcel_from(strong_actor_ptr{}, make_message_id(), publish_atom_v,
+                        middleman.backend().new_scribe(socket), uint16_t{0},
+                        actor_cast<strong_actor_ptr>(target),
+                        std::set<std::string>{}),
+    nullptr);
+}
+
+/// Returns the files of CAF's OpenSSL module, if this is its middleman and they are all of
+/// its settings. The library does not link with that module.
+inline std::optional<tls_files>
+files_of_middleman(const io::middleman_actor& x) {
+  auto* local = dynamic_cast<local_actor*>(actor_cast<abstract_actor*>(x));
+  if (local == nullptr
+      || std::string_view{local->name()} != "openssl::middleman_actor")
+    return std::nullopt;
+  auto& cfg = x.home_system().config();
+#if CAF_MAJOR_VERSION >= 1
+  auto get = [&](const std::string& name) {
+    return get_or(cfg, "caf.openssl." + name, std::string{});
+  };
+  tls_files result{get("certificate"), get("key"), get("cafile")};
+  auto others = get("passphrase") + get("capath") + get("cipher-list");
+#else
+  tls_files result{cfg.openssl_certificate, cfg.openssl_key,
+                   cfg.openssl_cafile};
+  auto others = cfg.openssl_passphrase + cfg.openssl_capath;
+#endif
+  if (result.certificate.empty() || !others.empty())
+    return std::nullopt;
+  return result;
 }
 
 /// Returns an event loop like that of the I/O thread. No thread runs it yet.

@@ -1,6 +1,6 @@
 #include "caf/raft/compat/unsent_data.hpp"
 
-#include "caf/raft/compat/version.hpp"
+#include "caf/raft/compat/middleman.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/io/broker.hpp>
@@ -47,15 +47,6 @@ void break_at(io::network::multiplexer& loop,
     poll(nullptr, 0, 1);
     loop.post([&loop, open, limit] { break_at(loop, open, limit); });
   }
-}
-
-actor broker_of_connections(io::middleman& of) {
-#if CAF_MAJOR_VERSION >= 1
-  return of.get_named_broker("BASP");
-#else
-  // The middleman has made it when it started.
-  return of.named_broker<io::broker>(atom("BASP"));
-#endif
 }
 
 /// The broker forgets its connections before it tells of its end.

@@ -411,6 +411,13 @@ struct relayed_text {
   uint64_t handle = 0;
   bool is_answer = false;
   std::string text;
+  /// The text is the body of a `client_message`, for any number of handles. Nodes with
+  /// 0.3.0 do not know that.
+  bool is_batch = false;
+
+  bool operator==(const relayed_text&) const = default;
+
+  CAF_RAFT_ALL_MEMBERS(handle, is_answer, text, is_batch)
 };
 
 using node_message
@@ -437,6 +444,7 @@ CAF_RAFT_BOUND_MEMBERS(caf::raft::heartbeat, 10)
 CAF_RAFT_BOUND_MEMBERS(caf::raft::heartbeat_result, 9)
 CAF_RAFT_BOUND_MEMBERS(caf::raft::envelope, 2)
 CAF_RAFT_BOUND_MEMBERS(caf::raft::introduce, 4)
+CAF_RAFT_BOUND_MEMBERS(caf::raft::relayed_text, 3)
 
 // Programs for 0.2.0 may rely on this. Our own build does without.
 #ifndef CAF_RAFT_NO_TRANSITIVE_INCLUDES

@@ -2,7 +2,6 @@
 
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/error.hpp"
-#include "caf/raft/fields.hpp"
 #include "caf/raft/machine_version.hpp"
 #include "caf/raft/read_mode.hpp"
 #include "caf/raft/time.hpp"
@@ -12,8 +11,7 @@
 #include <string>
 
 // What a process that is no member of a group exchanges with a member that has
-// published it (remote_group.hpp). CAF carries these as strings. Members and
-// clients may have different versions: add new fields at the end.
+// published it (remote_group.hpp). wire/client_codec.hpp encodes these.
 
 namespace caf::raft {
 
@@ -28,6 +26,11 @@ enum class remote_kind : uint8_t {
   operation,
 };
 
+/// Returns whether a request may change the state.
+constexpr bool is_write(remote_kind x) {
+  return x == remote_kind::command || x == remote_kind::operation;
+}
+
 struct remote_request {
   /// Chosen by the client; the answer repeats it.
   uint64_t id = 0;
@@ -39,9 +42,12 @@ struct remote_request {
   bool wants_types = false;
   /// With `query`, unless it is linearizable.
   std::optional<read_as::mode> mode{};
-  /// For a group of the catalog. Both must fit, since a restored cluster has other ids.
+  /// None for the only group of a port. For a group of the catalog both must fit, since a
+  /// restored cluster has other ids.
   group_id group{};
   std::string name{};
+  /// Tells apart the clients that share a connection; the answer repeats it.
+  uint64_t handle = 0;
 };
 
 struct remote_answer {
@@ -68,29 +74,19 @@ struct remote_answer {
   std::optional<machine_version_status> versions{};
   /// After `probe`: none at a member that has no cluster yet, or that runs 0.3.0.
   cluster_id cluster{};
+  uint64_t handle = 0;
 
   /// After `probe`: whether the member is halted, or lacks the version of its group.
   bool applies_nothing() const {
     return versions && !versions->problem.empty();
   }
-
-  /// They are too many for a plain struct.
-  template <class Archive>
-  friend void fields(Archive& ar, remote_answer& x) {
-    ar(x.id, x.kind, x.code, x.content, x.term, x.index, x.text, x.leader,
-       x.leads, x.types, x.stamp, x.takes_operations, x.versions, x.cluster);
-  }
 };
 
-template <class T>
-std::string to_remote_text(const T& x) {
-  return std::string{as_text(to_fields(x))};
-}
-
-/// @returns Whether this is a complete message.
-template <class T>
-bool from_remote_text(const std::string& text, T& x) {
-  return !text.empty() && from_fields(as_bytes(text), x);
+/// Returns the answer that refuses a request, or that replaces another answer.
+template <class Message>
+remote_answer refusal_of(const Message& x, errc code, const std::string& text) {
+  return {
+    .id = x.id, .kind = x.kind, .code = code, .text = text, .handle = x.handle};
 }
 
 } // namespace caf::raft

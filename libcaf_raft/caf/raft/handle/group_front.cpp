@@ -1,6 +1,8 @@
 #include "caf/raft/handle/group_front.hpp"
 
+#include "caf/raft/feed.hpp"
 #include "caf/raft/group.hpp"
+#include "caf/raft/interfaces/actors.hpp"
 
 #include <algorithm>
 #include <map>
@@ -12,6 +14,13 @@
 namespace caf::raft::detail {
 
 namespace {
+
+/// The message arrives after the last answers of the member, however late it ends.
+void report_end(const group_actor& member,
+                const receiver_of<local_member_ended>& to) {
+  member->attach_functor(
+    [to, id = member.id()] { post_from_outside(to, local_member_ended{id}); });
+}
 
 /// Handles the messages that all typed handles have, and those in a table.
 class front_state {
@@ -112,15 +121,25 @@ public:
 
   /// These name the actor that gets their answers.
   template <class T>
-  requires list<subscribe, confirm_leadership, subscribe_applied,
-                get_status>::has<T>
+  requires list<subscribe, confirm_leadership, get_status>::has<T>
   void on(const T& x) {
     post(self_, member_, x);
+  }
+
+  void on(const subscribe_applied& x) {
+    if (!session_options_.may_change_group)
+      return post(self_, member_, x);
+    start_feed(actor_cast<as_client::feed_source>(self_),
+               actor_cast<strong_actor_ptr>(x.who),
+               {.from = x.from, .tells_end = false});
   }
 
   /// A request in bytes. Those of other processes may come from another version
   /// of the state machine.
   void on(submit& x) {
+    // The client of a former group gives it back.
+    if (x.reply_to && x.reply_to.id() == self_->id())
+      at_former_groups_.erase(x.id);
     if (auto inside = command_in(x);
         !inside || requests_.can_decode_command(*inside))
       return post(self_, member_, std::move(x));
@@ -153,6 +172,9 @@ public:
   /// The member's answers have all arrived before this message. The remaining
   /// requests did not reach it.
   void on(stopped) {
+    has_stopped_ = true;
+    if (former_members_ > 0)
+      return;
     if (sessions_)
       sessions_->stop();
     for (auto& x : leaving_)
@@ -162,6 +184,30 @@ public:
     for (auto& [id, x] : open_)
       x.promise.deliver(reason);
     self_->quit();
+  }
+
+  void on(local_member_ended x) {
+    if (x.member == member_.id())
+      has_stopped_ = true;
+    else if (--former_members_ == 0)
+      forget_former_groups();
+    if (has_stopped_)
+      on(stopped{});
+  }
+
+  // -- from the catalog -------------------------------------------------------
+
+  void on(const group_replaced& x) {
+    if (has_stopped_ || !leaving_.empty())
+      return;
+    member_ = x.next;
+    ++former_members_;
+    report_end(member_, actor_cast<receiver_of<local_member_ended>>(self_));
+    for (auto& [id, unused] : open_)
+      if (!sessions_ || !sessions_->has(id))
+        at_former_groups_.insert(id);
+    if (sessions_)
+      sessions_->change_group(member_);
   }
 
 private:
@@ -296,6 +342,16 @@ private:
     to.deliver(message_with(Number{x.entry.index.value}));
   }
 
+  /// The requests that they have neither answered nor given back did not reach them.
+  void forget_former_groups() {
+    if (sessions_)
+      sessions_->forget_former_groups();
+    for (auto id : std::exchange(at_former_groups_, {}))
+      if (auto found = open_.extract(id))
+        found.mapped().promise.deliver(make_group_error(
+          errc::no_leader, "the group was being restored; nothing was done"));
+  }
+
   session_client& sessions() {
     if (!sessions_)
       sessions_
@@ -312,6 +368,11 @@ private:
   index_t seen_;
   std::map<request_id, pending> open_;
   std::vector<response_promise> leaving_;
+  bool has_stopped_ = false;
+  /// The members of replaced groups that may still answer, and their requests outside of
+  /// sessions.
+  size_t former_members_ = 0;
+  std::set<request_id> at_former_groups_;
   /// Null until a request needs it.
   std::unique_ptr<session_client> sessions_;
 };
@@ -330,10 +391,18 @@ public:
   behavior make_behavior() override {
     return behavior_before(
       [this](const any_message& x) { return state_.take_request(x); },
-      behavior_of(state_, handle::signatures{}));
+      handlers(handle::signatures{}));
   }
 
 private:
+  /// Adds the messages that only the library sends.
+  template <template <class...> class List, class... Signatures>
+  behavior handlers(List<Signatures...>) {
+    return behavior_for_messages<front_state,
+                                 typename message_of<Signatures>::type...,
+                                 local_member_ended, group_replaced>(state_);
+  }
+
   front_state state_;
 };
 
@@ -352,10 +421,7 @@ actor spawn_front(const group_actor& member, const session_options& options,
   auto& sys = member.home_system();
   auto result = spawn_at<typed_front>(sys, io_thread_if_any(sys), member,
                                       options, requests);
-  // Arrives after the last answers of the member, however late it ends.
-  member->attach_functor([front = actor_cast<stop_listener>(result)] {
-    post_from_outside(front, stopped{});
-  });
+  report_end(member, actor_cast<receiver_of<local_member_ended>>(result));
   return actor_cast<actor>(result);
 }
 

@@ -42,6 +42,8 @@ public:
       refuse(x, errc::overloaded, "too many commands are open at this handle");
     else if (number != 0 && !session)
       refuse(x, errc::invalid_argument, "the operation id has no session");
+    else if (is_of_former_group(session))
+      refuse(x, errc::session_ended, replaced_text);
     else if (number != 0)
       send(x);
     else if (session)
@@ -59,13 +61,19 @@ public:
 
   void request(request_id id, const close_session& msg) override {
     now_ = now(env_.host);
+    auto& x = add(id, op::close_session{msg.session}, timespan{});
+    if (is_of_former_group(msg.session))
+      return refuse(x, errc::session_ended, replaced_text);
     sessions_.erase(msg.session);
-    insist(add(id, op::close_session{msg.session}, timespan{}));
+    insist(x);
   }
 
   void request(request_id id, const fate_of& msg) override {
     now_ = now(env_.host);
-    send(add(id, op::settle{msg.id.session, msg.id.number}, timespan{}));
+    auto& x = add(id, op::settle{msg.id.session, msg.id.number}, timespan{});
+    if (is_of_former_group(msg.id.session))
+      return refuse(x, errc::session_ended, replaced_text);
+    send(x);
   }
 
   bool take(outcome& msg) override {
@@ -78,7 +86,9 @@ public:
                                    now_ + pause < x.deadline);
     if (msg.code == x.tries.code)
       x.text = std::move(msg.text);
-    if (next == core::next_attempt::none)
+    if (x.is_at_former_group && (!x.tries.is_decided || opens(x)))
+      leave_former_group(x);
+    else if (next == core::next_attempt::none)
       end(x, std::move(msg));
     else if (next == core::next_attempt::same)
       wake_by(x.due = now_ + pause);
@@ -105,6 +115,36 @@ public:
       next = std::min(next, x.due);
     // Each turn looks at all calls, so those that are due soon share one.
     wake_by(std::max(next, now_ + pause / 4));
+  }
+
+  bool has(request_id id) const override {
+    return calls_.contains(id);
+  }
+
+  void change_group(group_actor next) override {
+    now_ = now(env_.host);
+    env_.member = std::move(next);
+    last_former_ = last_used_;
+    sessions_.clear();
+    own_ = {};
+    calls_.erase(std::exchange(opening_, {}));
+    plain_until_ = {};
+    for (auto& [id, x] : calls_) {
+      x.is_at_former_group = true;
+      x.is_counted = false;
+      x.due = time_point::max();
+    }
+    for_calls(std::mem_fn(&call::is_at_former_group),
+              [&](call& x) { leave_former_group(x); });
+  }
+
+  void forget_former_groups() override {
+    now_ = now(env_.host);
+    for_calls(std::mem_fn(&call::is_at_former_group), [&](call& x) {
+      // These attempts did not reach the member.
+      x.tries.unanswered = 0;
+      leave_former_group(x);
+    });
   }
 
   void leave() override {
@@ -140,6 +180,9 @@ private:
 
   static constexpr size_t max_spare = 1024;
 
+  static constexpr auto replaced_text
+    = "the group was restored, which has ended all its sessions";
+
   /// An operation without an outcome. All attempts have its id.
   struct call {
     request_id id;
@@ -156,6 +199,8 @@ private:
     /// This client has numbered it.
     bool is_counted = false;
     actor_addr owner{};
+    /// Its attempts went to a group that was replaced since. It gets no further ones.
+    bool is_at_former_group = false;
   };
 
   /// A session that this client has opened.
@@ -190,6 +235,8 @@ private:
 
   void send(call& x) {
     ++x.tries.unanswered;
+    if (auto* what = std::get_if<op::once>(&x.what))
+      last_used_ = std::max(last_used_, what->session);
     post_attempt(x, request_kind::operation,
                  encode_operation({x.what, x.command}));
     wake_by(x.due = now_ + x.patience);
@@ -368,6 +415,7 @@ private:
   }
 
   void opened(session_id id, timespan time_to_live, const actor_addr& owner) {
+    last_used_ = std::max(last_used_, id);
     auto every = std::max(time_to_live / 3, pause);
     auto& x = sessions_[id] = {.renew_every = every, .renew_at = now_ + every};
     x.token = std::make_shared<bool>();
@@ -381,6 +429,35 @@ private:
       alive->get()->attach_functor(close);
     else if (owner)
       close();
+  }
+
+  // -- after a restore --------------------------------------------------------
+
+  /// The restored state may have such a session, too, but with another past. Its own
+  /// sessions have larger ids, since a restored log begins at a later index.
+  bool is_of_former_group(session_id id) const {
+    return id && id <= last_former_ && !sessions_.contains(id);
+  }
+
+  static bool opens(const call& x) {
+    return std::holds_alternative<op::open_session>(x.what);
+  }
+
+  /// Ends a call or begins it anew, once the former group has answered all its attempts.
+  void leave_former_group(call& x) {
+    if (x.tries.unanswered > 0)
+      return;
+    x.is_at_former_group = false;
+    if (opens(x)) {
+      x.tries = {};
+      x.text.clear();
+      go_on(x);
+    } else if (x.tries.has_any_session && !x.tries.is_doubtful
+               && now_ < x.deadline) {
+      begin_again(x, core::next_attempt::in_new_session);
+    } else {
+      refuse(x, errc::session_ended, replaced_text);
+    }
   }
 
   // -- the end of calls -------------------------------------------------------
@@ -421,14 +498,14 @@ private:
   }
 
   static std::string explain(const call& x, const outcome& result) {
-    auto opens = std::holds_alternative<op::open_session>(x.what);
     if (x.tries.code == errc::compacted)
       return "the command was applied at index " + to_string(result.entry.index)
              + ", but this member does not have its answer";
     if (x.tries.is_decided)
-      return opens ? "the group has too many sessions"
-                   : "a question about its fate has cancelled this operation";
-    if (opens && result.code == errc::invalid_argument && x.text.empty())
+      return opens(x)
+               ? "the group has too many sessions"
+               : "a question about its fate has cancelled this operation";
+    if (opens(x) && result.code == errc::invalid_argument && x.text.empty())
       return "the time to live must be positive, and at most a year";
     if (result.code == x.tries.code && !x.text.empty())
       return x.text;
@@ -451,6 +528,9 @@ private:
   time_point own_used_;
   request_id opening_;
   time_point plain_until_;
+  /// The largest id that this client has used: at all, and in a former group.
+  session_id last_used_;
+  session_id last_former_;
   bool is_stopped_ = false;
 };
 

@@ -6,7 +6,7 @@
 // A process that is no member of the group (remote_group.hpp):
 //
 //   client ──► remote_client ──► remote_dialer
-//                    └──► CAF's middleman ~~► remote_gateway ──► server
+//                    └──► member_link ~~► port_connection ──► group_router ──► server
 //
 // All messages are local and one-way: an answer is another message, sent to the
 // handle in the request. There are no request timeouts, and no per-entry
@@ -23,6 +23,7 @@
 #include "caf/raft/data/durable.hpp"
 #include "caf/raft/data/log_write.hpp"
 #include "caf/raft/data/message.hpp"
+#include "caf/raft/data/remote_protocol.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/interfaces/applier_messages.hpp"
 #include "caf/raft/interfaces/courier_messages.hpp"
@@ -35,6 +36,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -492,6 +494,8 @@ using catalog_listener = receiver_of<configuration_known, machine_changed>;
 /// The nodes with which `relayed_text` can be exchanged.
 struct relay_peers {
   peer_table peers;
+  /// Those with 0.3.0.
+  std::set<server_id> without_batches{};
 };
 
 /// From now on, this actor gets the `relayed_text` of other nodes.
@@ -533,18 +537,35 @@ struct listen_at {
 
 // -- processes that are no members --------------------------------------------
 
-/// A message of a remote client, and the way back to it.
-struct routed_text {
-  std::string text;
-  std::function<void(scheduled_actor* self, std::string answer)> reply;
+/// Answers on their way to remote clients.
+struct routed_answers {
+  std::vector<remote_answer> all;
 };
 
-/// Answers the messages of remote clients (data/remote_protocol.hpp).
-using remote_gateway_actor
-  = receiver_of<std::string, routed_text, outcome, status_report, stopped>;
+/// Requests on their way to members. Each gets one answer, unless an actor on the way ends.
+struct routed_requests {
+  std::vector<remote_request> all;
+  receiver_of<routed_answers> reply_to;
+};
+
+/// To a router: a member replaces the previous one of its group, or gets no more requests.
+struct group_published {
+  /// None for the only group of the router, which ends with it.
+  group_id group;
+  receiver_of<submit, get_status> member;
+  bool has_ended = false;
+  /// The name of the group in the catalog.
+  std::string name{};
+};
+
+/// An actor to which the receiver has sent requests has ended, after its last answer.
+struct local_member_ended {
+  actor_id member = 0;
+};
 
 using group_router_actor
-  = receiver_of<std::string, routed_text, gateway_changed>;
+  = receiver_of<routed_requests, group_published, outcome, status_report,
+                local_member_ended, forward_waiting>;
 
 /// Asks the catalog for a `group_located`.
 struct locate_group {
@@ -568,11 +589,16 @@ struct local_member_changed {
 /// member, or at once if it has none.
 struct close_client {
   bool is_removed = false;
+  /// These handles go on with another group. They get back their subscribers, and their
+  /// requests that have had no effect.
+  std::vector<receiver_of<submit, subscribe>> moved{};
 };
 
-/// From a client to itself.
-struct local_member_ended {
-  actor_id member = 0;
+/// To a typed handle: another group has taken the place of its own.
+struct group_replaced {
+  group_actor next;
+  /// The former client ends when the last handle has released this.
+  std::shared_ptr<void> former;
 };
 
 /// Stands in for a server. So it has the interface of `group_actor`, too.
@@ -581,12 +607,12 @@ using remote_client_actor = receiver_of<
   submit, get_status, get_log, transfer_leadership, change_members,
   ask_is_leader, subscribe, request_snapshot, stop_group, confirm_leadership,
   subscribe_applied, submit_batch,
-  // from gateways and the dialer
-  std::string, remote_found, remote_lost,
+  // from links and the dialer
+  routed_answers, remote_found, remote_lost,
   // from the catalog
   group_located, local_member_changed, close_client,
   // from itself
-  local_member_ended, wake>;
+  local_member_ended, forward_waiting, wake>;
 
 } // namespace caf::raft
 
@@ -598,9 +624,9 @@ namespace caf::raft::detail {
 
 /// For actors whose handles are defined beside their code.
 using other_actors
-  = receiver_of<find_receiver, name_resolved, listen_at, stop_accepting,
-                node_is_elsewhere, give_way, work_ended, machine_changed,
-                relay_peers, locate_group, dial_remote>;
+  = receiver_of<name_resolved, listen_at, stop_accepting, node_is_elsewhere,
+                give_way, work_ended, machine_changed, relay_peers,
+                locate_group, dial_remote, group_replaced, find_receiver>;
 
 template <class... Ts, class T>
 std::conditional_t<(__is_same(T, Ts) || ...), list<Ts...>, list<Ts..., T>>
@@ -613,9 +639,20 @@ decltype((list<>{} | ... | list<Ts>{})) each_once(list<Ts...>);
 template <class List>
 using distinct = decltype(detail::each_once(List{}));
 
+/// These have their ids from client.hpp.
+using client_messages = joined<messages_to<group_actor>,
+                               list<outcome, outcome_batch, status_report>>;
+
+template <class... Ts>
+joined<std::conditional_t<client_messages::has<Ts>, list<>, list<Ts>>...>
+  without_client_messages(list<Ts...>);
+
+template <class List>
+using unnumbered = decltype(detail::without_client_messages(distinct<List>{}));
+
 struct actor_messages
   : message_block<id_block::caf_raft::end,
-                  distinct<messages_to<
+                  unnumbered<messages_to<
                     server_actor, role_actor, applier_actor, log_actor,
                     log_reader_actor, snapshotter_actor, node_actor, peer_actor,
                     resolver_actor, incoming_connection_actor,

@@ -79,10 +79,14 @@ struct give_way {};
 struct remote_found {
   /// As in the request.
   std::string address;
-  /// The gateway of the member; none if there is no connection.
-  actor gateway;
+  /// Takes `routed_requests`, and ends with the connection. None if there is none.
+  actor link;
   /// Why there is no connection.
   std::string reason;
+  /// Set if waiting does not help.
+  errc refusal = errc::none;
+  /// The member has answered in CAF's protocol.
+  bool speaks_caf = false;
 };
 
 using remote_listener = receiver_of<remote_found>;
@@ -93,19 +97,9 @@ struct dial_remote {
   remote_listener reply_to;
 };
 
-/// The connection to the gateway at this address is lost.
+/// The connection to the member at this address is lost.
 struct remote_lost {
   std::string address;
-};
-
-/// To the actor at a `port_for_groups`: a gateway replaces the previous one of its
-/// group, or has ended.
-struct gateway_changed {
-  group_id group;
-  actor gateway;
-  bool has_ended = false;
-  /// The name of the group in the catalog.
-  std::string name{};
 };
 
 } // namespace caf::raft

@@ -330,7 +330,11 @@ void node_state::tell_relay() {
   std::erase_if(usable, [heard = inbound_ids()](auto& x) {
     return !heard.contains(x.first);
   });
-  post(self_, relay_, relay_peers{std::move(usable)});
+  std::set<server_id> older;
+  for (auto& x : inbound_)
+    if (x.sender.release < library_release{4'000})
+      older.insert(x.sender.id);
+  post(self_, relay_, relay_peers{std::move(usable), std::move(older)});
 }
 
 // -- identity -----------------------------------------------------------------

@@ -46,14 +46,33 @@ public:
     if (!present_.member)
       return false;
     if constexpr (std::is_same_v<std::remove_const_t<Request>, submit>)
-      if (!present_.serves && msg.kind != request_kind::local_query
-          && msg.kind != request_kind::barrier)
+      if (!takes(msg.kind))
         return false;
     post(self_, present_.member, std::move(msg));
     return true;
   }
 
+  /// The same for each request of a batch, which keeps the others.
+  /// @returns Whether the member has got all.
+  bool take(submit_batch& msg) const {
+    if (!present_.member)
+      return false;
+    submit_batch own{{}, msg.reply_to};
+    if (present_.serves)
+      own.requests.swap(msg.requests);
+    for (auto& x : std::exchange(msg.requests, {}))
+      (takes(x.kind) ? own : msg).requests.push_back(std::move(x));
+    if (!own.requests.empty())
+      post(self_, present_.member, std::move(own));
+    return msg.requests.empty();
+  }
+
 private:
+  bool takes(request_kind x) const {
+    return present_.serves || x == request_kind::local_query
+           || x == request_kind::barrier;
+  }
+
   scheduled_actor* self_;
   local_member_changed present_;
   size_t running_ = 0;

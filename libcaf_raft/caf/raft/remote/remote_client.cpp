@@ -9,9 +9,10 @@
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/feed.hpp"
 #include "caf/raft/node_address.hpp"
+#include "caf/raft/remote/client_rights.hpp"
 #include "caf/raft/remote/end_watch.hpp"
+#include "caf/raft/remote/group_router.hpp"
 #include "caf/raft/remote/local_member.hpp"
-#include "caf/raft/remote/remote_gateway.hpp"
 #include "caf/raft/server/event_subscribers.hpp"
 #include "caf/raft/server/waiting_clients.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
@@ -81,13 +82,13 @@ public:
 
   void on(submit& msg) {
     add(msg, {.id = msg.id, .alone = msg.reply_to});
-    send_requests();
+    send_soon();
   }
 
   void on(submit_batch& msg) {
     for (auto& x : msg.requests)
       add(x, {.id = x.id, .batch = msg.reply_to});
-    send_requests();
+    send_soon();
   }
 
   /// An idle client sends no probes, so its view may be old. The question then waits for
@@ -146,8 +147,17 @@ public:
     end_if_closed();
   }
 
-  void on(close_client msg) {
+  void on(const close_client& msg) {
+    // The last request of a handle closes its session.
+    if (sends_soon_ && !msg.is_removed)
+      send_requests();
     closed_ = msg;
+    for (auto& x : msg.moved)
+      give_back(x);
+    if (!msg.moved.empty())
+      for (auto& x :
+           std::exchange(subscribers_, event_subscribers{self_}).alive())
+        post(self_, msg.moved.front(), subscribe{x});
     end_if_closed();
   }
 
@@ -179,18 +189,26 @@ public:
 
   // -- from members, the dialer and the timer ---------------------------------
 
-  void on(const std::string& text) {
-    remote_answer x;
-    if (!from_remote_text(text, x))
-      return;
-    if (x.kind == remote_kind::probe) {
-      on_probe(x);
-    } else {
+  void on(routed_answers& msg) {
+    auto time = now(self_);
+    for (auto& x : msg.all) {
+      if (x.kind == remote_kind::probe) {
+        on_probe(x);
+        continue;
+      }
       if (x.code == errc::no_leader || x.code == errc::removed
           || x.code == errc::machine_failed)
         probes_.doubt_leader();
-      requests_.answered(std::move(x), now(self_));
+      else if (x.code == errc::none && is_write(x.kind)
+               && term_t{x.term} == term_)
+        probes_.confirm_leader();
+      requests_.answered(std::move(x), time);
     }
+    send_requests();
+  }
+
+  void on(forward_waiting) {
+    sends_soon_ = false;
     send_requests();
   }
 
@@ -201,21 +219,24 @@ public:
     auto& x = i->second;
     x.is_dialed = false;
     x.problem = msg.reason;
+    x.refusal = msg.refusal;
     // Another program may listen there by now, so its types and cluster are checked
     // again.
     x.has_answered = x.is_foreign = false;
-    if (!msg.gateway) {
+    if (!msg.link) {
       // Sessions must be renewed soon after an outage (`sessions::max_grace`).
       auto most = requests_.has_leader(now(self_)) ? longest_pause
                                                    : first_pause;
       x.pause = std::clamp(2 * x.pause, first_pause, most);
       x.next_dial = now(self_) + x.pause;
+      if (msg.refusal != errc::none)
+        send_requests();
       return;
     }
     x.pause = timespan{};
-    x.gateway = actor_cast<strong_actor_ptr>(msg.gateway);
-    x.watch = watch_end(msg.gateway, [me = actor_cast<handle>(self_),
-                                      address = msg.address] {
+    x.link = actor_cast<receiver_of<routed_requests>>(msg.link);
+    x.watch = watch_end(msg.link, [me = actor_cast<handle>(self_),
+                                   address = msg.address] {
       post_from_outside(me, remote_lost{address});
     });
     send_probe(x);
@@ -223,9 +244,10 @@ public:
 
   void on(const remote_lost& msg) {
     if (auto i = endpoints_.find(msg.address); i != endpoints_.end()) {
-      i->second.gateway = nullptr;
+      i->second.link = nullptr;
       i->second.watch = nullptr;
       i->second.is_foreign = false;
+      i->second.refusal = errc::none;
       i->second.problem = "the connection was lost";
     }
     requests_.lost(msg.address);
@@ -253,18 +275,23 @@ private:
   static constexpr auto no_member_text
     = "this process is no member of the group; ask one of its members";
 
+  static constexpr auto removed_group_text
+    = "the group was removed; nothing was done";
+
   /// An address where a member publishes the group, or has done so.
   struct endpoint {
     /// All probes of this member have this id.
     uint64_t probe_id = 0;
     /// None if there is no connection.
-    strong_actor_ptr gateway;
+    receiver_of<routed_requests> link;
     /// A connection outlives its clients, and must keep nothing of them.
     std::shared_ptr<void> watch;
     bool is_dialed = false;
     /// Why there is no connection, or why the member is unfit; empty
     /// if all is well, or before the first attempt has ended.
     std::string problem;
+    /// Set if waiting does not solve the problem.
+    errc refusal = errc::none;
     /// The member has answered on this connection.
     bool has_answered = false;
     /// The member belongs to another cluster. It counts as unreachable.
@@ -302,7 +329,7 @@ private:
     if (msg.connections)
       for (auto& [address, x] : endpoints_)
         result.symptoms.connections.push_back(
-          {server_id{}, address, x.gateway && x.problem.empty(), x.problem});
+          {server_id{}, address, x.link && x.problem.empty(), x.problem});
     post(self_, msg.reply_to, status_report{msg.id, std::move(result)});
   }
 
@@ -310,6 +337,34 @@ private:
     questions_due_ = time_point::min();
     for (auto& x : std::exchange(questions_, {}))
       report(x);
+  }
+
+  /// Lets a handle and its feeds repeat requests at the group that has replaced this one.
+  /// Operations belong to the sessions of this group, and snapshots are its own.
+  void give_back(const receiver_of<submit, subscribe>& front) {
+    auto is_repeated = [&](size_t client, remote_kind kind) {
+      auto& from = clients_.at(client).alone;
+      return kind == remote_kind::feed
+             || (kind != remote_kind::operation && from
+                 && from.id() == front.id());
+    };
+    for (auto& [client, x] : requests_.take_back(is_repeated)) {
+      auto from = clients_.at(client);
+      if (x.kind != remote_kind::feed)
+        post(self_, front,
+             submit{from.id,
+                    request_kind_of(x.kind),
+                    std::move(x.payload),
+                    {},
+                    from.alone,
+                    x.mode.value_or(read_as::mode{})});
+      else
+        clients_.answer(
+          {{.code = asks_for_snapshot(x) ? errc::rejected : errc::no_leader,
+            .client = client,
+            .text = removed_group_text}},
+          {});
+    }
   }
 
   /// The typed handle takes the end of this actor to mean that all answers have come.
@@ -348,6 +403,13 @@ private:
   void probe_members(time_point time) {
     if (time >= questions_due_)
       answer_questions();
+    if (auto confirmed = leader_ ? probes_.skip(time) : "";
+        !confirmed.empty()) {
+      leader_named_at_ = time;
+      return requests_.seen(
+        confirmed,
+        {.term = term_.value, .leader = leader_.value, .leads = true}, time);
+    }
     auto leader = probes_.begin(time);
     if (leader.empty())
       post(self_, group_.catalog, locate_group{group_.id});
@@ -358,44 +420,60 @@ private:
   }
 
   void reach(const std::string& address, endpoint& x) {
-    if (x.gateway)
+    if (x.link)
       send_probe(x);
     else if (now(self_) >= x.next_dial && !std::exchange(x.is_dialed, true))
       dial_({address, actor_cast<handle>(self_)});
   }
 
   void send_probe(const endpoint& x) {
-    send(x, {.id = x.probe_id, .wants_types = !x.has_answered});
+    send(x, {{.id = x.probe_id, .wants_types = !x.has_answered}});
   }
 
-  void send(const endpoint& to, remote_request x) {
-    x.group = group_.id;
-    x.name = group_.name;
-    post_as_sender(self_, to.gateway, to_remote_text(x));
+  void send(const endpoint& to, std::vector<remote_request> all) {
+    for (auto& x : all) {
+      x.group = group_.id ? group_.id : group_.at_port;
+      x.name = group_.name;
+    }
+    post(self_, to.link,
+         routed_requests{std::move(all), actor_cast<handle>(self_)});
+  }
+
+  /// The group does not run at this member, or the client may not use it.
+  void on_failed_probe(endpoint& from, const remote_answer& x) {
+    from.problem = x.text;
+    from.refusal = x.code == errc::rejected ? x.code : errc::none;
+    // Another state machine may follow. Probes under way have not asked for its types.
+    if (std::exchange(from.has_answered, false))
+      from.probe_id = ++last_probe_id_;
   }
 
   void on_probe(const remote_answer& x) {
     auto i = std::ranges::find_if(endpoints_, [&](auto& y) {
       return y.second.probe_id == x.id;
     });
-    if (i == endpoints_.end() || !i->second.gateway)
+    if (i == endpoints_.end() || !i->second.link)
       return;
     auto& [address, from] = *i;
     if (!x.leads)
       probes_.does_not_lead(address);
-    // An error tells nothing about its program: the group has ended there.
-    if (x.code != errc::none)
+    if (x.code != errc::none) {
+      if (!from.is_foreign)
+        on_failed_probe(from, x);
       return requests_.seen(address, {}, now(self_));
+    }
     if (from.is_foreign || !belongs_to_us(x.cluster)) {
       if (!std::exchange(from.is_foreign, true))
         from.problem = fmt::format(
           "belongs to another cluster, {}, and this client stays with {}",
           to_string(x.cluster), to_string(group_.cluster->load()));
+      from.refusal = errc::none;
       probes_.does_not_lead(address);
       return requests_.seen(address, {}, now(self_));
     }
     if (!std::exchange(from.has_answered, true))
       from.problem = why_unfit(x);
+    from.refusal = from.problem.empty() ? errc::none : errc::invalid_argument;
     if (!from.problem.empty())
       return;
     auto time = now(self_);
@@ -405,6 +483,8 @@ private:
       return;
     auto is_newer = term_t{x.term} > term_;
     term_ = term_t{x.term};
+    if (is_newer)
+      probes_.forget_leader();
     if (x.leader != 0)
       leader_named_at_ = time;
     // A member that is cut off knows no leader while the others have one.
@@ -485,7 +565,7 @@ private:
       x.is_listed = present.contains(address);
     std::erase_if(endpoints_, [](auto& kvp) {
       auto& x = kvp.second;
-      return !x.is_given && !x.gateway && !x.is_dialed && !x.is_listed;
+      return !x.is_given && !x.link && !x.is_dialed && !x.is_listed;
     });
   }
 
@@ -513,27 +593,39 @@ private:
     if (time >= probes_.due(is_used()))
       probe_members(time);
     refuse_if_no_member_fits();
-    for (auto& x : requests_.take(time))
-      send(endpoints_.at(x.to), std::move(x.content));
+    if (auto orders = requests_.take(time); !orders.all.empty())
+      send(endpoints_.at(orders.to), std::move(orders.all));
     answer_clients();
     auto next = std::min(probes_.due(is_used()), requests_.next_deadline());
     alarm_.ring_by(self_, next);
   }
 
-  /// Waiting does not help if all members that answer have other types, so requests fail
-  /// at once. Members that are unreachable or foreign are no reason for that by
-  /// themselves.
+  /// Requests that arrive together are sent together.
+  void send_soon() {
+    if (sends_soon_)
+      return;
+    sends_soon_ = has_more_messages(self_);
+    if (sends_soon_)
+      post_self(self_, forward_waiting{});
+    else
+      send_requests();
+  }
+
+  /// Waiting does not help if all members that answer have other types or refuse this
+  /// client, so requests fail at once. Members that are unreachable or foreign are no
+  /// reason for that by themselves.
   void refuse_if_no_member_fits() {
-    std::string text;
-    for (auto& [address, x] : endpoints_) {
-      if (x.problem.empty())
+    const std::pair<const std::string, endpoint>* unfit = nullptr;
+    for (auto& x : endpoints_) {
+      if (x.second.problem.empty())
         return;
-      if (x.gateway && !x.is_foreign)
-        text = "nothing was done, since the member at " + address + " "
-               + x.problem;
+      if (x.second.refusal != errc::none)
+        unfit = &x;
     }
-    if (!text.empty())
-      requests_.refuse_all(errc::invalid_argument, text);
+    if (unfit != nullptr)
+      requests_.refuse_all(unfit->second.refusal,
+                           "nothing was done, since the member at "
+                             + unfit->first + " " + unfit->second.problem);
   }
 
   void answer_clients() {
@@ -543,8 +635,7 @@ private:
       if (x.code != errc::no_leader)
         continue;
       x.code = is_removed ? errc::rejected : x.code;
-      x.text = is_removed ? "the group was removed; nothing was done"
-                          : why_no_leader();
+      x.text = is_removed ? removed_group_text : why_no_leader();
     }
     clients_.answer(std::move(ended), {});
   }
@@ -574,6 +665,8 @@ private:
   std::map<std::string, endpoint> endpoints_;
   uint64_t last_probe_id_ = 0;
   core::remote_requests requests_;
+  /// A `forward_waiting` is on its way.
+  bool sends_soon_ = false;
   waiting_clients clients_{self_};
   core::probe_schedule probes_;
   /// They have come while this client was idle, and wait for one round of probes.

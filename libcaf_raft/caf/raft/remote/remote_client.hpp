@@ -27,6 +27,8 @@ struct named_group {
   /// The clients of one catalog share it: other clusters have groups of the same ids and
   /// names.
   chosen_cluster cluster = std::make_shared<std::atomic<cluster_id>>();
+  /// Without a catalog: one of the groups at a `port_for_groups`.
+  group_id at_port{};
 };
 
 /// Spawns an actor that stands in for the member of a group in a process that is

@@ -32,6 +32,10 @@ public:
   /// @returns Its position, which is used again after the answer.
   size_t add(client x);
 
+  const client& at(size_t position) const {
+    return clients_[position];
+  }
+
   /// Answers the clients of these requests: with one message for each client that
   /// takes batches.
   /// @param committed The newest committed configuration.

@@ -25,8 +25,8 @@ struct dial_remote;
 namespace caf::raft::testing {
 
 /// A process that is no member of a simulated cluster and uses its group, as
-/// `remote_group` does. Client and gateways are real; only the connections
-/// between them are simulated.
+/// `remote_group` does. The client, the members and their protocol are real; only the
+/// sockets between them are simulated.
 ///
 /// Must outlive the cluster.
 class sim_remote {
@@ -72,26 +72,27 @@ public:
   }
 
 private:
-  /// Client and gateways exchange strings.
-  using text_receiver = receiver_of<std::string>;
+  /// One end of a connection.
+  struct connection_end {
+    /// Takes the bytes that arrive, as strings.
+    receiver_of<std::string> host;
+    /// The last ones that are on their way arrive then.
+    time_point due;
+  };
 
-  /// A connection. At each end an actor stands in for the other side.
   struct connection {
     server_id member;
-    /// At the client, for the gateway; and at the member, for the client.
-    actor gateway;
-    actor client;
-    /// The last message in each direction arrives then.
-    time_point to_member;
-    time_point to_client;
+    connection_end at_member;
+    connection_end at_client;
   };
+
+  using end_of_connection = connection_end connection::*;
 
   void run();
   void tick();
   timespan latency();
   void dial(const dial_remote& msg);
-  void send_to_member(uint64_t number, std::string text);
-  void send_to_client(uint64_t number, std::string text);
+  void send(uint64_t number, end_of_connection to, std::string_view text);
   void close(uint64_t number);
   void member_ended(server_id member);
   std::optional<server_id> member_at(const std::string& address) const;
@@ -99,7 +100,7 @@ private:
   random_source rng_;
   sim_cluster* sim_ = nullptr;
   timespan interval_{};
-  std::map<server_id, text_receiver> gateways_;
+  std::map<server_id, actor> routers_;
   std::set<server_id> silent_;
   std::map<uint64_t, connection> connections_;
   uint64_t last_connection_ = 0;
@@ -107,8 +108,6 @@ private:
   request_id last_request_;
   std::unique_ptr<sim_system> sys_;
   group_actor client_;
-  /// The same actor, for the answers of the gateways.
-  text_receiver answers_to_;
   client_actor receiver_;
 };
 

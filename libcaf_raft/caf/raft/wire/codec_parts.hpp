@@ -266,6 +266,14 @@ void read_union(Reader from, member_identity sender, Variant& msg, F read) {
 
 // -- texts --------------------------------------------------------------------
 
+inline capnp::Data::Reader data_of(bytes_view x) {
+  return {reinterpret_cast<const kj::byte*>(x.data()), x.size()};
+}
+
+inline bytes_view view_of(capnp::Data::Reader x) {
+  return {reinterpret_cast<const std::byte*>(x.begin()), x.size()};
+}
+
 /// Unlike the implicit conversion, this does not stop at a zero byte.
 inline capnp::Text::Reader text_of(const std::string& text) {
   return {text.data(), text.size()};

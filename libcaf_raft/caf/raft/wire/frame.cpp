@@ -62,7 +62,8 @@ uint32_t checksum(const std::byte* header, bytes_view body) {
 }
 
 /// What is wrong with a header; empty if nothing.
-std::string complaint(const frame_header& header, size_t max_body_size) {
+std::string complaint(const frame_header& header, size_t max_body_size,
+                      frame_type last_type) {
   if (header.magic != frame_magic)
     return "the peer does not speak this protocol";
   if (header.version != frame_version)
@@ -70,9 +71,10 @@ std::string complaint(const frame_header& header, size_t max_body_size) {
   if (header.check != check_of(header))
     return "the header of a frame is damaged";
   auto type = static_cast<frame_type>(header.type);
-  if (type < frame_type::node || type > frame_type::mark)
+  if (type < frame_type::node || type > last_type)
     return fmt::format("a frame is of the unknown type {}", header.type);
-  if (type >= frame_type::part && header.size == 0)
+  if ((type == frame_type::part || type == frame_type::mark)
+      && header.size == 0)
     return "a part or a mark is empty";
   if (header.size % sizeof(uint64_t) != 0)
     return fmt::format("a frame announces {} bytes, not whole words",
@@ -137,7 +139,8 @@ result_of<std::optional<received_frame>> frame_reader::next() {
   if (available < frame_header_size)
     return std::optional<received_frame>{};
   auto header = read_header(at(first_));
-  if (auto reason = complaint(header, max_body_size_); !reason.empty())
+  if (auto reason = complaint(header, max_body_size_, last_type_);
+      !reason.empty())
     return break_off(std::move(reason));
   if (available - frame_header_size < header.size)
     return std::optional<received_frame>{};
@@ -162,7 +165,7 @@ size_t frame_reader::wanted_capacity(bytes_view arrived) const {
   std::copy_n(at(first_), split, joined.data());
   std::memcpy(joined.data() + split, arrived.data(), frame_header_size - split);
   auto header = read_header(joined.data());
-  if (!complaint(header, max_body_size_).empty())
+  if (!complaint(header, max_body_size_, last_type_).empty())
     return total;
   auto wanted = frame_header_size + header.size;
   // The caller has not taken the complete frames. Grow by a factor, so that

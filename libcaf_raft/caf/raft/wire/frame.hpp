@@ -42,6 +42,8 @@ enum class frame_type : uint8_t {
   part = 3,
   /// A position among the bytes of a connection. The receiver sends it back.
   mark = 4,
+  /// A `client_message`. Connections between members refuse it.
+  client = 5,
 };
 
 /// A frame with header and body, immutable and shared by all its senders.
@@ -108,7 +110,11 @@ class frame_reader {
 public:
   /// @param max_body_size A larger frame is an error. Use a small limit until
   ///                      the handshake is done, see `limit`.
-  explicit frame_reader(size_t max_body_size) : max_body_size_(max_body_size) {
+  /// @param last_type     A frame of a later type is an error.
+  explicit frame_reader(size_t max_body_size,
+                        frame_type last_type = frame_type::mark)
+    : max_body_size_(max_body_size),
+      last_type_(last_type) {
     // nop
   }
 
@@ -141,6 +147,7 @@ private:
   received_frame take(frame_type type, size_t body_size);
 
   size_t max_body_size_;
+  frame_type last_type_;
   /// Shared with the frames that were returned from it; their bytes are never
   /// written again.
   std::shared_ptr<uint64_t[]> block_;

@@ -80,14 +80,6 @@ constexpr size_t words_of_bytes(size_t n) {
   return (n + sizeof(uint64_t) - 1) / sizeof(uint64_t);
 }
 
-capnp::Data::Reader data_of(bytes_view x) {
-  return {reinterpret_cast<const kj::byte*>(x.data()), x.size()};
-}
-
-bytes_view view_of(capnp::Data::Reader x) {
-  return {reinterpret_cast<const std::byte*>(x.begin()), x.size()};
-}
-
 // -- elections ----------------------------------------------------------------
 
 void write(schema::VoteResult::Builder to, const vote_result& msg) {

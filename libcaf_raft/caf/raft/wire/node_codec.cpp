@@ -206,13 +206,17 @@ void read(schema::NodeHeartbeat::Reader from, node_heartbeat& msg) {
 void write(schema::RelayedText::Builder to, const relayed_text& msg) {
   to.setHandle(msg.handle);
   to.setIsAnswer(msg.is_answer);
+  to.setIsBatch(msg.is_batch);
   to.setContent(data_of(as_bytes(msg.text)));
 }
 
 void read(schema::RelayedText::Reader from, relayed_text& msg) {
   require(from.hasContent(), "a relayed message without content");
   auto text = from.getContent().asChars();
-  msg = {from.getHandle(), from.getIsAnswer(), {text.begin(), text.size()}};
+  msg = {from.getHandle(),
+         from.getIsAnswer(),
+         {text.begin(), text.size()},
+         from.getIsBatch()};
 }
 
 } // namespace

@@ -17,10 +17,28 @@ public:
   /// The least time between two rounds.
   static constexpr timespan least_interval = std::chrono::milliseconds(100);
 
+  /// Only probes tell of new members, so even a confirmed leader gets one after this time.
+  static constexpr timespan longest_interval = std::chrono::seconds(5);
+
   /// Returns when the next round is due; `time_point::max()` if none is.
   /// @param is_used Whether a request or a subscriber waits.
   time_point due(bool is_used) const {
     return is_used || is_wanted_ ? next_ : time_point::max();
+  }
+
+  /// A command was committed in the term of the leader.
+  void confirm_leader() {
+    is_confirmed_ = true;
+  }
+
+  /// Leaves out the round that is due, if commands have shown what it would.
+  /// @returns The address of the leader if so; otherwise an empty one.
+  std::string skip(time_point now) {
+    if (!std::exchange(is_confirmed_, false) || leader_.empty() || is_wanted_
+        || is_outdated(now) || now >= last_ + longest_interval)
+      return {};
+    next_ = now + interval;
+    return leader_;
   }
 
   /// Begins a round.
@@ -53,6 +71,11 @@ public:
       doubt_leader();
   }
 
+  /// A new term has begun.
+  void forget_leader() {
+    leader_.clear();
+  }
+
   void doubt_leader() {
     leader_.clear();
     next_ = std::min(next_, last_ + least_interval);
@@ -63,6 +86,7 @@ private:
   std::string leader_;
   std::string asked_;
   bool is_wanted_ = false;
+  bool is_confirmed_ = false;
   time_point last_ = time_point::min();
   time_point next_ = time_point::min();
 };

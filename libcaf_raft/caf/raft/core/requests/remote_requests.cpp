@@ -1,5 +1,7 @@
 #include "caf/raft/core/requests/remote_requests.hpp"
 
+#include "caf/raft/settings.hpp"
+
 #include <algorithm>
 #include <tuple>
 
@@ -21,7 +23,7 @@ bool is_repeated(errc code) {
 }
 
 bool is_write(const remote_request& x) {
-  return x.kind == remote_kind::command || x.kind == remote_kind::operation;
+  return raft::is_write(x.kind);
 }
 
 } // namespace
@@ -73,20 +75,28 @@ bool remote_requests::is_silent(const std::string& member,
 void remote_requests::add(size_t client, remote_request content,
                           time_point deadline) {
   auto id = ++last_;
-  bytes_ += content.payload.size();
+  auto size = content.payload.size();
+  bytes_ += size;
   open_[id] = {client, std::move(content), deadline};
   waiting_.insert(id);
   next_deadline_ = std::min(next_deadline_, deadline);
-  if (open_.size() > max_open || (open_.size() > 1 && bytes_ > max_open_bytes))
+  if (size > largest_command)
+    finish(id, errc::too_large,
+           "the request is larger than any member accepts");
+  else if (open_.size() > max_open
+           || (open_.size() > 1 && bytes_ > max_open_bytes))
     finish(id, errc::overloaded,
            "too many requests are waiting in this process");
 }
 
-std::vector<remote_requests::order> remote_requests::take(time_point now) {
-  std::vector<order> result;
-  auto* best = best_member(now);
-  auto applies_nothing = best != nullptr && members_.at(*best).applies_nothing;
-  for (auto i = waiting_.begin(); best != nullptr && i != waiting_.end();) {
+remote_requests::orders remote_requests::take(time_point now) {
+  auto* best = waiting_.empty() ? nullptr : best_member(now);
+  if (best == nullptr)
+    return {};
+  orders result{*best, {}};
+  result.all.reserve(waiting_.size());
+  auto applies_nothing = members_.at(*best).applies_nothing;
+  for (auto i = waiting_.begin(); i != waiting_.end();) {
     auto id = *i++;
     auto& x = open_.at(id);
     if (applies_nothing && awaits_other_members(x, now))
@@ -101,7 +111,7 @@ std::vector<remote_requests::order> remote_requests::take(time_point now) {
       // The member should answer first, since it knows more.
       auto time_left = (x.deadline - now) * 7 / 8;
       x.content.time_left = std::max(time_left, timespan{1}).count();
-      result.push_back({*best, x.content});
+      result.all.push_back(x.content);
     }
   }
   return result;
@@ -184,8 +194,23 @@ void remote_requests::expire(time_point now) {
 }
 
 void remote_requests::refuse_all(errc code, const std::string& text) {
-  while (!open_.empty())
-    finish(open_.begin()->first, code, text);
+  while (!waiting_.empty())
+    finish(*waiting_.begin(), code, text);
+}
+
+std::vector<std::pair<size_t, remote_request>> remote_requests::take_back(
+  const std::function<bool(size_t, remote_kind)>& is_wanted) {
+  std::vector<std::pair<size_t, remote_request>> result;
+  for (auto i = open_.begin(); i != open_.end();) {
+    auto& [id, x] = *i++;
+    auto may_be_done = is_write(x.content) && !x.sent_to.empty();
+    if (!may_be_done && is_wanted(x.client, x.content.kind)) {
+      result.emplace_back(x.client, x.content);
+      finish(id, errc::none, {});
+      ended_.pop_back();
+    }
+  }
+  return result;
 }
 
 /// Ends a request for which there is no answer.

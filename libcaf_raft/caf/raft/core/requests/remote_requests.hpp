@@ -4,6 +4,7 @@
 #include "caf/raft/data/remote_protocol.hpp"
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -42,11 +43,11 @@ public:
   static constexpr size_t max_open = 16384;
   static constexpr size_t max_open_bytes = 64 << 20;
 
-  /// A request to send to the member at this address. `content.id` is the
-  /// value of an `attempt_id`; the answer repeats it.
-  struct order {
+  /// Requests to send to the member at this address, in this order. The `id` of each is
+  /// the value of an `attempt_id`; the answer repeats it.
+  struct orders {
     std::string to;
-    remote_request content;
+    std::vector<remote_request> all;
   };
 
   // -- members, by their addresses --------------------------------------------
@@ -74,7 +75,7 @@ public:
   }
 
   /// Takes the requests that can be sent now.
-  std::vector<order> take(time_point now);
+  orders take(time_point now);
 
   /// A member has answered. An answer to any attempt ends a request, since that
   /// to an earlier one may have been long on its way; a refusal only counts if
@@ -85,8 +86,14 @@ public:
   /// members.
   void expire(time_point now);
 
-  /// Ends all requests for this reason.
+  /// Ends all requests that no member has, for this reason.
   void refuse_all(errc code, const std::string& text);
+
+  /// Removes requests that have had no effect and never will, without ending them.
+  /// @param is_wanted Gets the client and the kind of each.
+  /// @returns Their clients and contents, in order.
+  std::vector<std::pair<size_t, remote_request>>
+  take_back(const std::function<bool(size_t, remote_kind)>& is_wanted);
 
   /// When to call `expire` and `take` at the latest; `time_point::max()` if there is
   /// no need. Members must be probed more often than once in `max_silence`.

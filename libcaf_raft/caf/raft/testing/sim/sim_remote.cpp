@@ -1,9 +1,10 @@
 #include "caf/raft/testing/sim_remote.hpp"
 
+#include "caf/raft/remote/group_router.hpp"
+#include "caf/raft/remote/member_link.hpp"
+#include "caf/raft/remote/port_connection.hpp"
 #include "caf/raft/remote/remote_client.hpp"
-#include "caf/raft/remote/remote_gateway.hpp"
 
-#include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
 
 #include <algorithm>
@@ -40,12 +41,50 @@ private:
   std::function<void(const outcome&)> receive_;
 };
 
-/// Spawns an actor that stands in for one at the other end of a connection.
-actor stand_in(actor_system& sys, const std::function<void(std::string)>& f) {
-  return sys.spawn([f](event_based_actor*) -> behavior {
-    return {[f](const std::string& text) { f(text); }};
-  });
-}
+/// Hosts one end of a connection, as `tcp_host` does.
+template <class Connection>
+class remote_socket : byte_stream {
+public:
+  using handle = typename Connection::template handle_with<std::string>;
+  static constexpr const char* name = Connection::name;
+
+  /// @param send Gets the bytes for the other end; an empty text closes the connection.
+  remote_socket(scheduled_actor* self,
+                std::function<void(std::string_view)> send,
+                const typename Connection::setup& env)
+    : send_(std::move(send)),
+      connection_(self, *this, env) {
+    connection_.begin();
+  }
+
+  template <class T>
+  void take(T& msg) {
+    if constexpr (std::is_same_v<T, std::string>)
+      connection_.receive(as_bytes(msg));
+    else
+      connection_.on(msg);
+  }
+
+private:
+  void out(const wire::frame_ptr& frame) override {
+    send_(as_text(frame->view()));
+  }
+
+  void out_sealed(bytes_view sealed, const wire::frame_ptr&) override {
+    send_(as_text(sealed));
+  }
+
+  size_t outstanding() const override {
+    return 0;
+  }
+
+  void close() override {
+    send_({});
+  }
+
+  std::function<void(std::string_view)> send_;
+  Connection connection_;
+};
 
 } // namespace
 
@@ -58,7 +97,6 @@ sim_remote::~sim_remote() {
   sim_ = nullptr;
   connections_.clear();
   client_ = nullptr;
-  answers_to_ = nullptr;
   receiver_ = nullptr;
   sys_ = nullptr;
 }
@@ -69,7 +107,9 @@ application_start sim_remote::publisher() {
   return [this](server_id member, group_id group, const group_actor& handle) {
     if (group != remote_group_id)
       return std::shared_ptr<void>{};
-    gateways_[member] = spawn_remote_gateway(handle, placement::scheduled);
+    auto router = spawn_group_router(handle.home_system());
+    post_from_outside(router, group_published{group_id{}, handle});
+    routers_[member] = actor_cast<actor>(router);
     return std::shared_ptr<void>{this, [this, member](void*) {
                                    member_ended(member);
                                  }};
@@ -77,18 +117,18 @@ application_start sim_remote::publisher() {
 }
 
 void sim_remote::member_ended(server_id member) {
-  gateways_.erase(member);
+  routers_.erase(member);
   if (silent_.count(member) == 0)
     return break_connections(member);
   // The client does not hear of it.
   for (auto& [unused, x] : connections_)
     if (x.member == member)
-      x.client = actor{};
+      x.at_member.host = nullptr;
 }
 
 std::optional<server_id>
 sim_remote::member_at(const std::string& address) const {
-  for (auto& [id, unused] : gateways_)
+  for (auto& [id, unused] : routers_)
     if (host_of(sim_->present_address(id)) == host_of(address))
       return id;
   return std::nullopt;
@@ -115,10 +155,8 @@ void sim_remote::start(sim_cluster& sim, const std::vector<server_id>& members,
   auto& sys = sys_->system();
   receiver_ = spawn_at<outcome_receiver>(sys, placement::scheduled,
                                          std::move(on_outcome));
-  auto client = spawn_remote_client(sys, placement::scheduled, on_dial,
-                                    std::move(addresses));
-  client_ = client;
-  answers_to_ = client;
+  client_ = spawn_remote_client(sys, placement::scheduled, on_dial,
+                                std::move(addresses));
   tick();
 }
 
@@ -176,54 +214,47 @@ void sim_remote::dial(const dial_remote& msg) {
     auto number = ++last_connection_;
     auto& x = connections_[number];
     x.member = *member;
-    x.gateway = stand_in(sys_->system(), [this, number](std::string text) {
-      send_to_member(number, std::move(text));
+    auto towards = [&](end_of_connection end) {
+      return std::bind_front(&sim_remote::send, this, number, end);
+    };
+    auto router = actor_cast<group_router_actor>(routers_.at(*member));
+    x.at_member.host = spawn_at<remote_socket<port_connection>>(
+      router.home_system(), placement::scheduled,
+      towards(&connection::at_client), port_connection::setup{router});
+    x.at_client.host = spawn_at<remote_socket<member_link>>(
+      sys_->system(), placement::scheduled, towards(&connection::at_member),
+      member_link::setup{msg});
+  });
+}
+
+void sim_remote::send(uint64_t number, end_of_connection to,
+                      std::string_view text) {
+  auto i = connections_.find(number);
+  if (sim_ == nullptr || i == connections_.end()
+      || silent_.count(i->second.member) > 0)
+    return;
+  auto& due = (i->second.*to).due;
+  do {
+    // Some frames arrive in pieces, between which the connection may break.
+    auto is_cut = text.size() > 1 && rng_() % 8 == 0;
+    std::string piece{
+      text.substr(0, is_cut ? 1 + rng_() % text.size() : text.size())};
+    text.remove_prefix(piece.size());
+    due = std::max(due + timespan{1}, sim_->now() + latency());
+    sim_->at(due, [this, number, to, piece] {
+      auto x = connections_.find(number);
+      if (x != connections_.end() && piece.empty())
+        close(number);
+      else if (x != connections_.end())
+        post_from_outside((x->second.*to).host, piece);
     });
-    x.client = stand_in(gateways_.at(*member).home_system(),
-                        [this, number](std::string text) {
-                          send_to_client(number, std::move(text));
-                        });
-    post_from_outside(msg.reply_to, remote_found{msg.address, x.gateway, {}});
-  });
-}
-
-void sim_remote::send_to_member(uint64_t number, std::string text) {
-  auto i = connections_.find(number);
-  if (sim_ == nullptr || i == connections_.end()
-      || silent_.count(i->second.member) > 0)
-    return;
-  auto& due = i->second.to_member;
-  due = std::max(due, sim_->now() + latency());
-  sim_->at(due, [this, number, text = std::move(text)] {
-    auto x = connections_.find(number);
-    if (x == connections_.end())
-      return;
-    auto gateway = gateways_.find(x->second.member);
-    if (gateway != gateways_.end())
-      gateway->second->enqueue(raft::detail::parcel_from(
-                                 actor_cast<strong_actor_ptr>(x->second.client),
-                                 make_message_id(), text),
-                               nullptr);
-  });
-}
-
-void sim_remote::send_to_client(uint64_t number, std::string text) {
-  auto i = connections_.find(number);
-  if (sim_ == nullptr || i == connections_.end()
-      || silent_.count(i->second.member) > 0)
-    return;
-  auto& due = i->second.to_client;
-  due = std::max(due, sim_->now() + latency());
-  sim_->at(due, [this, number, text = std::move(text)] {
-    if (connections_.count(number) > 0)
-      post_from_outside(answers_to_, text);
-  });
+  } while (!text.empty());
 }
 
 void sim_remote::close(uint64_t number) {
   auto found = connections_.extract(number);
-  anon_send_exit(found.mapped().gateway, exit_reason::remote_link_unreachable);
-  anon_send_exit(found.mapped().client, exit_reason::remote_link_unreachable);
+  for (auto* end : {&found.mapped().at_client, &found.mapped().at_member})
+    anon_send_exit(end->host, exit_reason::remote_link_unreachable);
 }
 
 void sim_remote::break_connections(server_id member) {
