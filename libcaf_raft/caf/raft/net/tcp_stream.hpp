@@ -65,6 +65,7 @@ public:
   /// Takes over an accepted connection.
   void accept(const io::scribe_ptr& connection) {
     broker_->move_scribe(connection);
+    accepted_ = connection;
     start(connection->hdl());
     watch_liveness(fd());
     is_established_ = true;
@@ -89,6 +90,11 @@ public:
 
   /// The connection has ended.
   void on_closed() {
+    // If the other side has only stopped sending, CAF would keep the socket, and the process,
+    // until all is read.
+    if (accepted_ && outstanding_ > 0)
+      shut_down();
+    accepted_ = nullptr;
     handle_ = io::invalid_connection_handle;
   }
 
@@ -198,6 +204,8 @@ private:
   scheduled_actor* self_;
   io::abstract_broker* broker_ = dynamic_cast<io::abstract_broker*>(self_);
   io::connection_handle handle_;
+  /// Keeps the descriptor valid until `on_closed`.
+  io::scribe_ptr accepted_;
   size_t outstanding_ = 0;
   /// Frames that wait for the end of the turn. They count as sent only then.
   bytes gathered_;
