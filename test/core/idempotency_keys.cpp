@@ -113,7 +113,7 @@ TEST_CASE_FIXTURE(with_keys, "a ledger without keys is saved as by 0.3.0") {
 
 TEST_CASE("keys do not age between two terms") {
   using std::chrono::seconds;
-  core::key_clock clock;
+  core::key_time clock;
   auto first = clock.read(term_t{1}, wall_time{seconds(100)});
   CHECK(clock.read(term_t{1}, wall_time{seconds(103)}) == first + seconds(3));
   CHECK(clock.read(term_t{2}, wall_time{seconds(900)}) == first + seconds(3));

@@ -151,9 +151,8 @@ action prepare_recover_group(const arguments& args) {
     "recover?name=" + encoded_value(args, "NAME") + (is_meant ? "&yes" : ""),
     is_meant ? effect_t::each : effect_t::none, [is_meant](const json& x) {
       return printable_lines(x.at("evidence"))
-             + (is_meant
-                  ? "The group is recovered. Clients have to open it again."
-                  : "Nothing was changed. Add --yes to recover.");
+             + (is_meant ? "The group is recovered."
+                         : "Nothing was changed. Add --yes to recover.");
     });
 }
 

@@ -272,7 +272,7 @@ private:
                                  .id = group_id{UINT64_MAX - result.all.size()},
                                  .problem
                                  = "it is not restored yet; see kvctl catalog"},
-          nullptr);
+          group_actor{});
     for (auto& [group, x] : state.records) {
       auto saved = saved_group_of(state, x);
       // The table may not know yet that a late member has started.

@@ -17,7 +17,7 @@ namespace caf::raft::core {
 
 /// The time by which keys expire. It stands still from the last key of a term to the first
 /// of the next: an entry may wait out an outage in the log, while its client repeats it.
-struct key_clock {
+struct key_time {
   wall_time read(term_t of_entry, wall_time now) {
     if (std::exchange(term, of_entry) != of_entry)
       skipped += now - last;

@@ -80,7 +80,7 @@ struct ledger {
   /// that a snapshot does not contain their commands.
   std::set<entry_id> skipped{};
   idempotency_keys keys{};
-  key_clock time_of_keys{};
+  key_time time_of_keys{};
   group_messages messages{};
 };
 
