@@ -537,6 +537,17 @@ TEST_CASE_FIXTURE(offices, "a restore by a clock that is behind does not end") {
   CHECK(of("b").got["a"] == numbers{1, 2, 2});
 }
 
+TEST_CASE_FIXTURE(offices, "a newer backup after an older one leaves a doubt") {
+  deliver({"a", "b"});
+  all.save(node_1, backup).value();
+  deliver({"a", "b", 4});
+  all.save(node_1, backup + "2").value();
+  all.restore(node_1, backup, {.replace = true}).value();
+  deliver({"a", "b"});
+  CHECK(contains(all.restore(node_1, backup + "2", {"a", true})->in_doubt,
+                 "up to number 5 "));
+}
+
 TEST_CASE_FIXTURE(offices, "a message that is too large holds up no other") {
   write large{"a", "b", 1, true, std::string(largest_command, 'x')};
   while (!ask("a", large))

@@ -146,3 +146,18 @@ TEST_CASE("the copy of a catalog applies the commands of version 2 as that "
   CHECK(copy.details_of("a").wanted == ids({1, 2, 4}));
   CHECK(to_fields(copy.inherited()) == to_fields(old));
 }
+
+TEST_CASE("a restore ends only for the groups that were checked") {
+  in_catalog::table state;
+  state.apply(index_t{1}, in_catalog::begin_restore{{"a", "b", "c"}});
+  state.records["a"].id = group_id{7};
+  state.records["b"].id = group_id{8};
+  state.apply(index_t{2},
+              in_catalog::end_restore{
+                .checked = {{"a", group_id{7}}, {"b", {}}, {"c", {}}}});
+  CHECK(!state.awaits_restore("a"));
+  CHECK(state.awaits_restore("b"));
+  CHECK(state.awaits_restore("c"));
+  state.records["c"].id = group_id{9};
+  CHECK(!state.awaits_restore("c"));
+}

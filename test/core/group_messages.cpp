@@ -185,3 +185,17 @@ TEST_CASE("messages are in doubt if only one of their groups has them") {
     CHECK((found.empty() || found[0].find(x.words) != std::string::npos));
   }
 }
+
+TEST_CASE_FIXTURE(sender_fixture,
+                  "a receiver notices where its sender was restored") {
+  auto id = send(1);
+  sent.add(life + 1, index_t{100}, "north", {});
+  auto batch = sent.next_batch(life + 1, id).value();
+  inbox got;
+  for (auto& x : batch.messages) {
+    op::deliver next{life, x.position, {}};
+    REQUIRE(!got.look_up(next));
+    got.take(next, life + 1, {});
+  }
+  CHECK(got.all().at(life).progress.without_gap_from.entry == index_t{100});
+}

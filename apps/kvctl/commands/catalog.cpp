@@ -141,7 +141,9 @@ action prepare_resume(const arguments& args) {
   return catalog_change(
     args.is_set("--without-missing") ? "resume?without-missing" : "resume",
     effect_t::each, [](const json& x) {
-      return printable_lines(x.at("in_doubt")) + "No restore is under way.";
+      return printable_lines(x.at("in_doubt"))
+             + "Done. Each restore also writes its doubts to the log of its "
+               "node.";
     });
 }
 

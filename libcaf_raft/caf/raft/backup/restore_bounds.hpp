@@ -1,5 +1,8 @@
 #pragma once
 
+#include "caf/raft/types.hpp"
+
+#include <map>
 #include <set>
 #include <string>
 
@@ -25,6 +28,11 @@ struct end_restore {
   bool has_failed = false;
   /// Messages to the groups that do not exist come back, instead of waiting for them.
   bool gives_up_missing = false;
+  /// As in `begin_restore`. Other groups that exist belong to other restores.
+  std::string only{};
+  /// Set by the node: the groups whose messages it has checked. One that has been replaced
+  /// since then goes on waiting.
+  std::map<std::string, group_id> checked{};
 };
 
 } // namespace caf::raft::in_catalog

@@ -23,7 +23,8 @@ result_of<restore_report> send_each(backup_reader& from, contents groups,
   restore_report result;
   for (auto& x : groups) {
     if (x.name.empty() && x.problem.empty())
-      x.problem = "it is in no catalog, so it needs in_backup::found_cluster";
+      x.problem = "it is in no catalog, so it needs in_backup::found_cluster, "
+                  "unless the cluster has begun that way";
     if (!x.problem.empty())
       result.left_out.push_back(x);
     else if (auto is_taken = send_group(from, x, send))
@@ -63,9 +64,13 @@ result_of<restore_report> restore_groups(const std::string& path,
   if (auto ok = to.begin(all); !ok)
     return ok.error();
   auto result = send_each(*file, wanted, to.send);
-  auto doubts = to.end({.names = all.names, .has_failed = !result});
+  auto doubts
+    = to.end({.names = all.names, .has_failed = !result, .only = cfg.only});
   if (result && !doubts)
-    return doubts.error();
+    return failure{doubts.error().code,
+                   doubts.error().text
+                     + ". The groups are restored. Run kvctl catalog resume; "
+                       "the log of the node names any messages in doubt"};
   if (result)
     result->in_doubt = *doubts;
   return result;

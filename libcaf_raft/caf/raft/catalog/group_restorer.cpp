@@ -240,8 +240,8 @@ task<result_of<done>> group_restorer::publish() {
     co_return done{};
   if (!routing_.may_restore(next_.command.name))
     co_return failure{errc::rejected,
-                      "the catalog does not hold back the messages of this "
-                      "group. Repeat the restore, with kvctl 0.4.0 or later"};
+                      "another command has ended this restore, or kvctl is "
+                      "older than 0.4.0. Repeat the restore"};
   auto listed = co_await catalog_.commit(next_.command);
   if (!listed)
     co_return listed.error();

@@ -434,6 +434,8 @@ void local_members::note_machine(group_id id, const server_actor& member,
 
 result_of<caf::message> local_members::open(const std::string& name) {
   auto x = catalog_.state.at(name);
+  if (!x.id && catalog_.state.awaits_restore(name))
+    return failure{errc::no_leader, "the group is not restored yet"};
   if (!x.id)
     return failure{errc::rejected, "there is no group of this name"};
   // Nodes with 0.2.0 take no relayed requests.

@@ -81,13 +81,16 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
   if (!ok)
     co_return ok.error();
   auto& state = catalog_.state;
-  std::set<std::string> wanted;
+  auto& wanted = request.checked = {};
   std::set<std::string> restored;
   for (auto& [name, x] : state.restoring) {
     if (!request.names.empty() && !request.names.contains(name))
       continue;
-    wanted.insert(name);
-    if (auto id = state.at(name).id; id && id != x.former && !x.is_missing)
+    auto id = state.at(name).id;
+    if (id && !request.only.empty() && name != request.only)
+      continue;
+    wanted[name] = id;
+    if (id && id != x.former && !x.is_missing)
       restored.insert(name);
   }
   if (wanted.empty() || (request.has_failed && !restored.empty()))
@@ -103,11 +106,11 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
     catalog_.node.actors.say.warning(x);
     result += x + "\n";
   }
-  request.names = wanted;
+  request.names.clear();
   auto ended = co_await catalog_.commit(request);
   if (!ended)
     co_return ended.error();
-  for (auto& name : wanted)
+  for (auto& [name, id] : wanted)
     if (!state.records.contains(name) && !request.gives_up_missing)
       result += fmt::format("Group {:?} is in the backup, but does not exist. "
                             "Messages to it wait; see kvctl catalog.\n",

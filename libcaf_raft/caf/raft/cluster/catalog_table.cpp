@@ -200,11 +200,14 @@ verdict table::apply(index_t index, const begin_restore& x) {
 
 verdict table::apply(index_t index, const end_restore& x) {
   last = index;
-  for (auto& name : x.names)
-    if (records.contains(name) || x.gives_up_missing)
+  for (auto& [name, id] : x.checked) {
+    if (at(name).id != id || !restoring.contains(name))
+      continue;
+    if (id || x.gives_up_missing)
       restoring.erase(name);
-    else if (restoring.contains(name))
+    else
       restoring.at(name).is_missing = true;
+  }
   return {};
 }
 

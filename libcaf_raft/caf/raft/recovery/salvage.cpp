@@ -198,6 +198,8 @@ private:
       "acknowledged.\n{}\n"
       "1. Keep the old directories aside, and start a new cluster with empty "
       "ones.\n"
+      "   If some groups are in no catalog, begin it with "
+      "in_backup::found_cluster.\n"
       "2. Restore the groups there:\n"
       "       kvctl catalog restore {:?}\n",
       groups, whole_, groups - whole_ - lost_, lost_,

@@ -21,6 +21,11 @@ constexpr timespan longest_retry_pause = std::chrono::seconds(1);
 /// Messages count as stalled when their trips have failed for this many election timeouts.
 constexpr int timeouts_until_stalled = 3;
 
+/// Each step answers within the timeout, unless its actor ends at that moment.
+timespan time_for_trip(const settings& cfg) {
+  return 4 * std::min(cfg.request_timeout, longest_wait / 4);
+}
+
 std::string reason_in(const outcome& x) {
   return x.text.empty() ? std::string{to_string(x.code)} : x.text;
 }
@@ -62,11 +67,10 @@ void courier::on(batches_due& msg) {
 
 void courier::begin(core::message_batch batch) {
   auto id = take_ids();
-  // Each step answers within the timeout, unless its actor ends at that moment.
-  auto limit = 4 * std::min(env_.cfg.request_timeout, longest_wait / 4);
   auto& x = trips_
               .emplace_hint(trips_.end(), id,
-                            trip{id, std::move(batch), now_ + limit})
+                            trip{id, std::move(batch),
+                                 now_ + time_for_trip(env_.cfg)})
               ->second;
   if (x.batch.is_overflow)
     return settle(x, settle_returned(x.batch, delivery_failure::backlog_full));
@@ -298,7 +302,8 @@ void courier::note_commit(trip& x, const outcome& result) {
 // -- for operators ------------------------------------------------------------
 
 courier::trouble& courier::trouble_of(const trip& x) {
-  return troubles_.try_emplace(x.batch.channel, trouble{{}, now_})
+  auto begun = x.deadline - time_for_trip(env_.cfg);
+  return troubles_.try_emplace(x.batch.channel, trouble{{}, begun})
     .first->second;
 }
 

@@ -43,8 +43,11 @@ channel_id channels::add(group_life life, index_t entry,
   }
   auto& queue = all_.at(id);
   auto& sent = queue.progress.sent;
-  if (std::exchange(queue.sent_in, life) != life)
+  if (std::exchange(queue.sent_in, life) != life && sent.entry) {
     queue.progress.inherited = sent;
+    // Shows the receiver a gap: a newer backup may have other messages from here on.
+    ++sent.number;
+  }
   sent = {entry, sent.number + 1};
   queue.size_in_bytes += x.command.size();
   total_.size_in_bytes += x.command.size();

@@ -39,7 +39,8 @@ std::optional<receipt> inbox::look_up(const op::deliver& x) {
 void inbox::take(const op::deliver& x, group_life of_sender,
                  const receipt& result) {
   auto& [progress, receipts] = all_.at(x.sender);
-  if (x.position.number == 1 || x.position.number != progress.taken.number + 1)
+  if (of_sender != progress.life
+      || x.position.number != progress.taken.number + 1)
     progress.without_gap_from = x.position;
   progress.taken = x.position;
   progress.life = of_sender;

@@ -45,6 +45,10 @@ void add_doubts(const addressed_group& from, const addressed_group& to,
       add(id == sender.messages.sender ? sent.inherited : channel_position{},
           x.taken,
           "have arrived, but the sender no longer knows that it has sent them");
+  if (got.life != sender.messages.life && got.without_gap_from > sent.inherited)
+    add({}, sent.inherited,
+        "cannot be checked: if an older backup was restored before this one, "
+        "those that it lacked may be lost");
   // The receiver answers "applied" for all messages up to its last one.
   auto first = value_or_empty(sender.messages.waiting, to.first);
   auto last = std::max(got.forgotten_refusal, got.without_gap_from);
