@@ -452,12 +452,18 @@ TEST_CASE_FIXTURE(offices, "a message waits for the version of its receiver") {
   CHECK(!contains(findings(), "backup_needs_version"));
 }
 
-TEST_CASE_FIXTURE(offices, "the restore of one group names what is in doubt") {
+TEST_CASE_FIXTURE(offices, "a restore that undoes no message names none") {
   deliver({"a", "b", 2});
   deliver({"b", "c", 1});
   all.save(node_1, backup).value();
   deliver({"a", "c"});
   CHECK(all.restore(node_1, backup, {"b", true})->in_doubt == "");
+}
+
+TEST_CASE_FIXTURE(offices, "the restore of one group names what is in doubt") {
+  deliver({"a", "b", 2});
+  deliver({"b", "c", 1});
+  all.save(node_1, backup).value();
   deliver({"a", "b", 3});
   deliver({"b", "c", 2});
   auto text = all.restore(node_1, backup, {"b", true})->in_doubt;

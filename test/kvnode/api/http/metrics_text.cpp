@@ -108,6 +108,7 @@ TEST_CASE("the documentation, the alerts and the dashboard know the metrics") {
   auto member = sample_member();
   member.snapshot = {1000, 60s, 1, 0, 2s};
   member.certificate = raft::certificate_status{};
+  member.symptoms.outbox.has_sent = true;
   raft::stage_status times;
   times.request = "log";
   times.stage = "store";
