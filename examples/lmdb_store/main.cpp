@@ -1,7 +1,7 @@
 // Restarts a member whose state machine (store.hpp) keeps its state in LMDB. It
-// loads no snapshot, and applies only the commands since its last commit.
+// has no snapshot, and applies only the commands since its last commit.
 //
-//     lmdb_store [COMMANDS_IN_THE_SNAPSHOT COMMANDS_AFTER_IT]
+//     lmdb_store [COMMANDS_BEFORE_THE_CHECKPOINT COMMANDS_AFTER_IT]
 
 #include "../three_nodes.hpp"
 #include "store.hpp"
@@ -37,7 +37,7 @@ using handle = caf::raft::group_of<counted_store>;
 
 handle spawn_store(three_nodes& nodes, size_t i) {
   caf::raft::settings cfg;
-  cfg.snapshot_entries = 0; // This example takes its snapshot itself.
+  cfg.snapshot_entries = 0; // This example takes its checkpoint itself.
   auto make = [&] { return counted_store{nodes.directory(i) / "state", {}}; };
   return *nodes[i].spawn_group(make, cfg);
 }
@@ -70,7 +70,9 @@ int main(int argc, char** argv) {
                     spawn_store(nodes, 2)};
   fill(groups[2], 0, before);
   check(*ask(groups[2], caf::raft::make_snapshot{}) > before,
-        "a snapshot is taken");
+        "a checkpoint is taken");
+  check(ask(groups[2], caf::raft::get_state{})->snapshot.size < 1000,
+        "it is no copy of the state");
   fill(groups[2], before, before + after);
   example::get newest{fmt::format("{:09}", before + after - 1)};
   for (auto& x : groups)

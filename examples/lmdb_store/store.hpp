@@ -37,7 +37,7 @@ struct get {
 };
 
 /// The state on disk is always that after one entry, and has the index of that
-/// entry. It may be old: the log and the snapshots of the library have the rest.
+/// entry. It may be old: the log of the library has the rest.
 /// So changes wait in memory, and many share one transaction and its flush.
 class store {
 public:
@@ -88,8 +88,13 @@ public:
     return applied_;
   }
 
-  /// Commits first. Then the state on disk is as new as the snapshot, and the next
-  /// start need not load that.
+  /// With this function, the library keeps no snapshots. It calls it before it shortens its log.
+  caf::raft::index_t make_durable() {
+    commit();
+    return applied_;
+  }
+
+  /// For another member or a backup.
   std::unique_ptr<caf::raft::state_view> view() {
     commit();
     return std::make_unique<reader>(*this);

@@ -227,3 +227,24 @@ TEST_CASE("a snapshot waits while it would only repeat the log as history") {
     CHECK(self.is_due());
   }
 }
+
+TEST_CASE("checkpoints come sooner than snapshots, unless they are as large") {
+  struct row {
+    uint64_t bytes;
+    uint64_t last_size;
+    bool due;
+  };
+  for (auto& x : {row{checkpoint_bytes - 1, 1000, false},
+                  row{checkpoint_bytes, 1000, true},
+                  row{checkpoint_bytes, checkpoint_bytes, false},
+                  row{2 * checkpoint_bytes, checkpoint_bytes, true}}) {
+    CAPTURE(x.bytes);
+    settings cfg;
+    retention self{0, cfg};
+    self.taken(x.last_size);
+    self.applied(1, x.bytes);
+    CHECK_FALSE(self.is_due());
+    self.use_checkpoints();
+    CHECK(self.is_due() == x.due);
+  }
+}

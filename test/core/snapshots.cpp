@@ -18,6 +18,12 @@ snapshot_head_ptr snapshot(entry_id last) {
   return std::make_shared<const snapshot_head>(result);
 }
 
+snapshot_head_ptr checkpoint(entry_id last) {
+  auto result = *snapshot(last);
+  result.is_checkpoint = true;
+  return std::make_shared<const snapshot_head>(result);
+}
+
 follower make_follower(std::initializer_list<uint64_t> terms,
                        uint64_t commit = 0) {
   auto state = state_of(1, 5, log_of(terms));
@@ -107,6 +113,34 @@ TEST_CASE("a leader keeps the entries after the previous snapshot for slow "
   large->size = 100'000 * self.log.usual_record_size();
   snapshot_available(self, large);
   CHECK(most_entries_held(self, cfg) == 100'000);
+}
+
+TEST_CASE("a checkpoint is never sent, nor a snapshot that the log has left") {
+  auto self = long_log(100);
+  snapshot_available(self, checkpoint(at(50, 1)));
+  CHECK_FALSE(snapshot_to_send(self));
+  auto whole = snapshot(at(60, 1));
+  snapshot_available(self, whole);
+  snapshot_available(self, checkpoint(at(90, 1)));
+  CHECK(snapshot_to_send(self) == whole);
+  next_compaction(self, index_t{100}, keeping(0));
+  CHECK_FALSE(snapshot_to_send(self));
+}
+
+TEST_CASE("only checkpoints keep entries for a follower that is down") {
+  auto self = long_log(100);
+  self.log.append({entry::make(index_t{101}, term_t{1}, entry_kind::noop, {})},
+                  self.log.next_write());
+  settings cfg;
+  cfg.snapshot_bytes = 50 * self.log.usual_record_size();
+  snapshot_available(self, snapshot(at(80, 1)));
+  CHECK_FALSE(keeps_entries_for_absent(self, index_t{51}, cfg));
+  snapshot_available(self, checkpoint(at(90, 1)));
+  CHECK(keeps_entries_for_absent(self, index_t{51}, cfg));
+  CHECK_FALSE(keeps_entries_for_absent(self, index_t{50}, cfg));
+  cfg.snapshot_entries = 10;
+  CHECK(keeps_entries_for_absent(self, index_t{91}, cfg));
+  CHECK_FALSE(keeps_entries_for_absent(self, index_t{90}, cfg));
 }
 
 TEST_CASE("compaction removes one slice per write, one write at a time") {

@@ -1,3 +1,4 @@
+#include "caf/raft/detail/whole_state.hpp"
 #include "caf/raft/testing/machine_probe.hpp"
 #include "caf/raft/testing/same_everywhere.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
@@ -12,13 +13,15 @@
 
 #include <chrono>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <string>
 
-// The state machine of examples/lmdb_store, with real files. Its commits are durable,
-// so a crash and a power failure both take all that it has not committed.
+// Machines that are durable by themselves: that of examples/lmdb_store with real files, whose
+// commits are atomic, and one with a journal whose writes are torn.
 
 using namespace caf::raft;
 using namespace caf::raft::testing;
@@ -45,6 +48,81 @@ struct store_files {
   std::filesystem::path base = std::filesystem::temp_directory_path()
                                / fmt::format("caf_raft_own_disk_{}", getpid());
 };
+
+struct journal {
+  std::string lines;
+  size_t flushed = 0;
+};
+
+/// Has the commands of the example, and appends a line to its journal for each.
+class journal_store {
+public:
+  using commands = example::store::commands;
+  using queries = example::store::queries;
+
+  explicit journal_store(journal& file) : file_(&file) {
+    // Without the line that was torn.
+    file.lines.resize(file.lines.rfind('\n') + 1);
+    read();
+  }
+
+  std::optional<uint64_t> apply(index_t index, const example::append& x) {
+    file_->lines += fmt::format("{} {} {}\n", index.value, x.key, x.text);
+    applied_ = index;
+    return (values_[x.key] += x.text).size();
+  }
+
+  bool apply(index_t index, const example::erase& x) {
+    file_->lines += fmt::format("{} {} -\n", index.value, x.key);
+    applied_ = index;
+    return values_.erase(x.key) > 0;
+  }
+
+  std::optional<std::string> query(const example::get& x) const {
+    auto found = values_.find(x.key);
+    return found != values_.end() ? std::optional{found->second} : std::nullopt;
+  }
+
+  index_t applied_index() const {
+    return applied_;
+  }
+
+  index_t make_durable() {
+    file_->flushed = file_->lines.size();
+    return applied_;
+  }
+
+  std::unique_ptr<state_view> view() {
+    return std::make_unique<whole_view>(to_bytes(file_->lines));
+  }
+
+  std::unique_ptr<state_loader> loader() {
+    return std::make_unique<whole_loader>([this](bytes_view from) {
+      *file_ = {std::string{as_text(from)}, from.size()};
+      read();
+    });
+  }
+
+private:
+  void read() {
+    values_.clear();
+    std::istringstream in{file_->lines};
+    for (std::string key, text; in >> applied_.value >> key >> text;)
+      if (text == "-")
+        values_.erase(key);
+      else
+        values_[key] += text;
+  }
+
+  journal* file_;
+  index_t applied_;
+  std::map<std::string, std::string> values_;
+};
+
+std::unique_ptr<state_machine> open_journal(journal& file) {
+  return std::make_unique<typed_machine<journal_store>>(
+    [&file] { return journal_store{file}; });
+}
 
 /// What the runs have exercised.
 struct coverage {
@@ -101,17 +179,19 @@ private:
   std::map<std::string, errc> fates_;
 };
 
-void run_with_faults(uint64_t seed, coverage& seen) {
-  store_files files;
+using disk_opener = std::function<std::unique_ptr<state_machine>(
+  const std::string& name, random_source& rng)>;
+
+void run_with_faults(uint64_t seed, const disk_opener& open, coverage& seen) {
   word_clients clients;
   sim_cluster* running = nullptr;
   cluster_settings cfg;
   cfg.seed = seed;
   cfg.make_machine_of = [&](server_id id, group_id) {
     // The files are in the member's directory, and are lost with it.
-    auto result = files.open(fmt::format("{}-{}", id.value,
-                                         running->disk(id).incarnation().value),
-                             1 + seed * seed);
+    auto result = open(fmt::format("{}-{}", id.value,
+                                   running->disk(id).incarnation().value),
+                       running->rng());
     seen.starts_with_state += result->applied_index() ? 1 : 0;
     return result;
   };
@@ -139,8 +219,12 @@ void run_with_faults(uint64_t seed, coverage& seen) {
   }
   faults.stop();
   sim.run_for(15s);
-  if (faults.can_recover())
+  if (faults.can_recover()) {
     clients.check(sim, faults.sound(), seen);
+    for (auto id : faults.sound())
+      if (auto* kept = sim.disk(id).snapshots().newest(group_id{1}))
+        CHECK(kept->is_checkpoint);
+  }
   seen.wipes += faults.count(wipe);
   seen.power_failures += faults.count(power) + faults.count(power_of_all);
 }
@@ -151,7 +235,11 @@ TEST_CASE("a store on its own disk applies each command once, whatever fails") {
   coverage seen;
   for (uint64_t seed = 1; seed <= 8; ++seed) {
     CAPTURE(seed);
-    run_with_faults(seed, seen);
+    store_files files;
+    run_with_faults(
+      seed,
+      [&](auto& name, auto&) { return files.open(name, 1 + seed * seed); },
+      seen);
   }
   MESSAGE(seen.done, " done, ", seen.starts_with_state,
           " starts with a state, ", seen.chunks_sent, " chunks, ", seen.wipes,
@@ -161,6 +249,104 @@ TEST_CASE("a store on its own disk applies each command once, whatever fails") {
   CHECK(seen.chunks_sent > 0);
   CHECK(seen.wipes > 0);
   CHECK(seen.power_failures > 0);
+}
+
+TEST_CASE("a machine may lose or tear all that it has not made durable") {
+  coverage seen;
+  size_t torn = 0;
+  for (uint64_t seed = 1; seed <= 8; ++seed) {
+    CAPTURE(seed);
+    std::map<std::string, journal> files;
+    auto open = [&](const std::string& name, random_source& rng) {
+      auto& [lines, flushed] = files[name];
+      lines.resize(flushed + rng() % (lines.size() - flushed + 1));
+      torn += !lines.empty() && lines.back() != '\n' ? 1 : 0;
+      return open_journal(files[name]);
+    };
+    run_with_faults(seed, open, seen);
+  }
+  CHECK(seen.done > 300);
+  CHECK(seen.chunks_sent > 0);
+  CHECK(torn > 10);
+}
+
+TEST_CASE("a member whose machine has lost a durable state does not start") {
+  journal file;
+  std::string failure;
+  word_clients clients;
+  cluster_settings cfg;
+  cfg.members = 1;
+  cfg.make_machine_of = [&](server_id, group_id) { return open_journal(file); };
+  cfg.events = [&](const run_event& x) {
+    if (auto* failed = std::get_if<member_failed>(&x.what))
+      failure = failed->why;
+  };
+  sim_cluster sim{cfg};
+  sim.start_all();
+  while (file.flushed == 0
+         || !sim.disk(server_id{1}).snapshots().newest(group_id{1})) {
+    clients.send(sim, server_id{1});
+    sim.run_for(100ms);
+  }
+  sim.crash(server_id{1}, crash_kind::process);
+  file = {};
+  sim.start(server_id{1});
+  sim.run_for(1s);
+  CHECK(failure.find("Put the database back") != failure.npos);
+}
+
+TEST_CASE("only what needs the machine's disk waits for it") {
+  /// Has to read the value of the key "cold" from its disk.
+  struct slow_store : sample_store {
+    explicit slow_store(const bool& is_read) : has_it(is_read) {
+      // nop
+    }
+
+    bool lacks(bytes_view request, in_machine::disk_wait& wait) const {
+      if (!has_it && as_text(request).find("cold") != std::string::npos)
+        wait = [this] { return has_it; };
+      return wait != nullptr;
+    }
+
+    bytes try_apply(const entry_info& entry, bytes_view command,
+                    in_machine::disk_wait& wait) override {
+      return lacks(command, wait) ? bytes{} : apply_entry(entry, command);
+    }
+
+    bytes try_query(bytes_view request, in_machine::disk_wait& wait) override {
+      return lacks(request, wait) ? bytes{} : query(request);
+    }
+
+    const bool& has_it;
+  };
+  auto is_read = false;
+  cluster_settings cfg;
+  cfg.members = 1;
+  cfg.make_machine_of = [&](server_id, group_id) {
+    return std::make_unique<slow_store>(is_read);
+  };
+  sim_cluster sim{cfg};
+  sim.start_all();
+  sim.run_for(3s);
+  std::string answered;
+  auto send = [&](request_kind kind, const std::string& text) {
+    sim.submit(server_id{1}, group_id{1}, kind, to_bytes(text), 10s,
+               [&answered, text](const outcome& x) {
+                 answered += x.code == errc::none ? text + ", " : "failure, ";
+               });
+    sim.run_for(100ms);
+  };
+  send(request_kind::query, "get cold");
+  send(request_kind::command, "put a 1");
+  send(request_kind::query, "get a");
+  CHECK(std::exchange(answered, {}) == "put a 1, get a, ");
+  send(request_kind::command, "put cold 1");
+  send(request_kind::command, "put b 1");
+  send(request_kind::local_query, "get b");
+  CHECK(std::exchange(answered, {}) == "get b, ");
+  is_read = true;
+  sim.run_for(100ms);
+  CHECK(answered == "get cold, put cold 1, put b 1, ");
 }
 
 TEST_CASE("the view of a store does not see later commands") {

@@ -132,6 +132,22 @@ TEST_CASE("only a snapshot with a ledger has the format that 0.1.0 refuses") {
   }
 }
 
+TEST_CASE("a checkpoint has a format that no release takes for a snapshot") {
+  temp_dir dir;
+  auto content = made_up_content(1, some_bytes);
+  auto head = head_of(9, content);
+  head.is_checkpoint = true;
+  auto store = open_snapshots(dir);
+  receive_chunks(*store, head, content);
+  REQUIRE(store->finish(group));
+  store.reset();
+  auto head_record = values_in(dir / "snapshots/1-3-9.snapshot").at(0);
+  CHECK(std::to_integer<int>(head_record.at(8)) == 3);
+  store = open_snapshots(dir);
+  CHECK((*store->newest(group))->head().is_checkpoint);
+  CHECK(*newest_content(*store) == content);
+}
+
 TEST_CASE("a snapshot of 35a3175 is read whole, wherever it was split") {
   for (size_t split : {size_t{1}, chunk_bytes - 1, chunk_bytes, chunk_bytes + 1,
                        2 * chunk_bytes, some_bytes - 1, some_bytes}) {

@@ -104,8 +104,11 @@ struct request_snapshot {
   /// For a disk with damage: writes the snapshot even if there is one of the same
   /// entry, and then removes all entries that it covers from the log.
   bool replaces_log = false;
+  /// A machine that is durable by itself takes only a checkpoint, unless this is set. The
+  /// library sets it for other members and for backups.
+  bool is_whole = false;
 
-  CAF_RAFT_ALL_MEMBERS(id, time_left, reply_to, replaces_log)
+  CAF_RAFT_ALL_MEMBERS(id, time_left, reply_to, replaces_log, is_whole)
 };
 
 /// An event that is sent to subscribers.

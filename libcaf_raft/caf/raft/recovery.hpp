@@ -25,6 +25,14 @@ struct examination {
 result_of<examination> examine(const std::vector<std::string>& directories,
                                const std::set<server_id>& lost = {});
 
+/// The same for a state machine with files of its own.
+/// @param inspect Gets each directory first, and adds to `stored_group::damage` what would keep
+///                its member from starting.
+result_of<examination>
+examine(const std::vector<std::string>& directories,
+        const std::set<server_id>& lost,
+        const std::function<void(stopped_member&)>& inspect);
+
 /// How the application runs a group.
 struct group_program {
   /// Makes an empty state machine that has snapshots.

@@ -7,8 +7,10 @@
 #include "caf/raft/types.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <string>
 
 namespace caf::raft {
@@ -17,6 +19,26 @@ namespace in_machine {
 
 class outbox_port;
 class timer_table;
+
+/// Tells whether the data that a call has lacked has arrived from the disk. The library asks
+/// regularly on the machine's thread, and keeps the function until it has repeated the call.
+using disk_wait = std::function<bool()>;
+
+/// A view throws this if it cannot go on at present, as on a full disk. The snapshot fails and
+/// is tried again later. Any other exception stops the member.
+struct snapshot_postponed : std::runtime_error {
+  explicit snapshot_postponed(const std::string& why, bool lacks_space = false)
+    : std::runtime_error(why),
+      is_disk_full(lacks_space) {
+    // nop
+  }
+
+  bool is_disk_full;
+};
+
+/// A folder in the data directory for the files of state machines. A repair or a recovery sets
+/// it aside together with the log. The library does not create it.
+inline constexpr const char* state_folder = "machine-state";
 
 } // namespace in_machine
 
@@ -78,7 +100,49 @@ public:
   /// Replaces the whole state of the machine with the bytes that were written.
   /// @throws Any exception if bytes are missing.
   virtual void finish() = 0;
+
+  /// Returns false while too many bytes wait for the machine's disk. The loader then gets at
+  /// most another megabyte.
+  virtual bool has_room() const {
+    return true;
+  }
 };
+
+namespace in_machine {
+
+/// The part of a state machine that makes its state durable on a disk of its own
+/// (docs/library/own_disk.md).
+///
+/// In place of its regular snapshots, the library then stores *checkpoints*: bytes from which
+/// this member's machine finds its state again. A snapshot of the whole state is taken only
+/// for another member or a backup, and is not kept.
+class checkpoints {
+public:
+  virtual ~checkpoints() = default;
+
+  /// Returns the version of the machine from which on there are checkpoints. Before it, the
+  /// library keeps whole snapshots, so that a member can go back to a program without them.
+  virtual uint64_t first_version() const {
+    return 1;
+  }
+
+  /// Begins to make the present state durable. The view must not end before that is done, and
+  /// may give no bytes meanwhile. Its bytes may differ between members. There is only one view
+  /// at a time, be it this one or that of `state_machine::view`.
+  virtual std::unique_ptr<state_view> take_checkpoint() = 0;
+
+  /// The checkpoint that was taken last is durable. No start needs an earlier one any more.
+  virtual void checkpoint_stored() {
+    // nop
+  }
+
+  /// Creates a loader for the bytes of a checkpoint. Called only at the start, and not if
+  /// `state_machine::applied_index` has reached the checkpoint. The loader must throw if the
+  /// machine's disk lacks that state. This counts as damage.
+  virtual std::unique_ptr<state_loader> checkpoint_loader() = 0;
+};
+
+} // namespace in_machine
 
 /// What a group replicates: a deterministic state machine. It receives the
 /// committed commands of the log in order, each exactly once in the lifetime of
@@ -154,6 +218,28 @@ public:
   /// size if the last snapshot is smaller. Asked after each batch, so it must be cheap.
   virtual uint64_t bytes_of_kept_history() const {
     return 0;
+  }
+
+  // -- a disk of its own (docs/library/own_disk.md) ---------------------------
+
+  /// Returns null unless the machine is durable by itself. It needs `view` and `loader`, too.
+  /// The result must be the same for the lifetime of the machine.
+  virtual in_machine::checkpoints* own_checkpoints() {
+    return nullptr;
+  }
+
+  /// As `apply_entry`, and called instead of it unless the command is part of a session, a
+  /// timer or a message. If the machine would have to wait for its disk, it may change nothing
+  /// and set `wait` instead. Queries go on until the call is repeated.
+  virtual bytes try_apply(const entry_info& entry, bytes_view command,
+                          [[maybe_unused]] in_machine::disk_wait& wait) {
+    return apply_entry(entry, command);
+  }
+
+  /// The same for `query`. Commands and other queries go on.
+  virtual bytes try_query(bytes_view request,
+                          [[maybe_unused]] in_machine::disk_wait& wait) {
+    return query(request);
   }
 
   // -- messages between groups (docs/library/messages.md) ---------------------

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/detail/checkpoints_by_index.hpp"
 #include "caf/raft/detail/decoding.hpp"
 #include "caf/raft/detail/machine_rules.hpp"
 #include "caf/raft/detail/machine_timers.hpp"
@@ -97,7 +98,7 @@ bytes with_prefix(size_t prefix, bytes rest);
 /// the end. If all functions return within microseconds, declare
 /// `static constexpr bool quick = true`. For snapshots, see `has_save`,
 /// `has_view` and `has_state_fields`. A machine that keeps its state on a disk
-/// of its own has a function `index_t applied_index() const`. For versions, see
+/// of its own has a function `index_t applied_index() const`, and may have `index_t make_durable()`. For versions, see
 /// `in_machine::version`.
 /// @see state_machine for what `apply` must not do.
 /// @see machine_rules for what is checked at compile time.
@@ -108,6 +109,9 @@ class typed_machine : public state_machine {
 public:
   using commands = typename Machine::commands;
   using queries = typename Machine::queries;
+
+  /// Whether this version and all earlier ones have `make_durable`.
+  static constexpr bool is_durable = detail::has_durable_versions<Machine>();
 
   typed_machine() : typed_machine(&detail::make_default<Machine>) {
     // nop
@@ -235,6 +239,26 @@ public:
       result = std::max<index_t>(
         result, const_cast<Machine&>(machine_).applied_index());
     return result;
+  }
+
+  in_machine::checkpoints* own_checkpoints() override {
+    if constexpr (is_durable) {
+      if (!checkpoints_)
+        checkpoints_
+          = detail::checkpoints_by_index([this] { return make_durable(); },
+                                         [this] { return applied_index(); });
+      return checkpoints_.get();
+    } else {
+      return nullptr;
+    }
+  }
+
+  /// Calls that function of the version that runs.
+  index_t make_durable() requires is_durable {
+    if constexpr (has_previous)
+      if (previous_)
+        return previous_->make_durable();
+    return machine_.make_durable();
   }
 
   in_machine::versions runnable_versions() const override {
@@ -428,6 +452,10 @@ private:
   std::conditional_t<has_previous, std::optional<previous_type>,
                      detail::no_previous>
     previous_;
+  /// Other machines can still be copied.
+  std::conditional_t<is_durable, std::unique_ptr<in_machine::checkpoints>,
+                     std::nullptr_t>
+    checkpoints_{};
 };
 
 /// Replaces a class that cannot be a state machine, so that the compiler

@@ -44,6 +44,9 @@ struct raft_state {
   snapshot_head_ptr snapshot;
   /// How many entries it covers beyond the previous snapshot; zero if unknown.
   uint64_t snapshot_distance = 0;
+  /// The newest one that is no checkpoint, and so can be sent. If a checkpoint has replaced
+  /// it, it lasts only while it is being read.
+  snapshot_head_ptr whole_snapshot;
   /// The write of the last compaction. The next one waits until it is stored.
   write_id compacting;
   /// The write that replaced the log by `snapshot`. None once it is stored and

@@ -52,7 +52,9 @@ void retention::set_limits() {
   auto last = static_cast<double>(growth_.snapshot_bytes);
   ratio_ = snapshot_ratio(cfg_) * share;
   least_bytes_ = ratio_ * last;
-  if (auto bytes = static_cast<double>(cfg_.snapshot_bytes); bytes > 0)
+  auto most = has_checkpoints_ ? checkpoint_bytes : UINT64_MAX;
+  if (auto bytes = static_cast<double>(std::min(cfg_.snapshot_bytes, most));
+      bytes > 0)
     large_log_ = std::max({bytes * share, last, least_bytes_});
 }
 

@@ -15,6 +15,10 @@ namespace caf::raft::core {
 /// all of it.
 double snapshot_ratio(const settings& cfg);
 
+/// For checkpoints, this replaces a larger `settings::snapshot_bytes`. A start applies about
+/// as much of the log at most.
+constexpr uint64_t checkpoint_bytes = 64 << 20;
+
 /// Decides when a snapshot is due (§5.1). That is asked after every batch of
 /// entries, so the limits are computed ahead, once for each snapshot.
 class retention {
@@ -23,6 +27,12 @@ public:
   ///             their snapshots after the same entry.
   /// @param cfg  Must outlive this object.
   retention(uint64_t draw, const settings& cfg);
+
+  /// From now on, the snapshots are checkpoints.
+  void use_checkpoints() {
+    has_checkpoints_ = true;
+    set_limits();
+  }
 
   /// Entries were applied.
   /// @param history As `state_machine::bytes_of_kept_history`, afterwards.
@@ -62,6 +72,7 @@ private:
   void set_limits();
 
   const settings& cfg_;
+  bool has_checkpoints_ = false;
   log_growth growth_;
   /// By how many entries the first snapshot after a common one comes earlier.
   uint64_t offset_ = 0;

@@ -1,6 +1,7 @@
 #include "caf/raft/core/snapshots.hpp"
 
 #include "caf/raft/assert.hpp"
+#include "caf/raft/core/retention.hpp"
 
 #include <algorithm>
 
@@ -27,6 +28,7 @@ log_write replace_log(raft_state& self, const snapshot_head_ptr& head) {
   self.log.reset(*result.base, result.number);
   advance_commit(self, head->last.index);
   self.snapshot = head;
+  self.whole_snapshot = head->is_checkpoint ? nullptr : head;
   self.snapshot_distance = 0;
   self.installing = result.number;
   return result;
@@ -45,6 +47,13 @@ void snapshot_available(raft_state& self, const snapshot_head_ptr& head) {
   if (before && head->last.index > before->last.index)
     self.snapshot_distance = head->last.index - before->last.index;
   self.snapshot = head;
+  if (!head->is_checkpoint)
+    self.whole_snapshot = head;
+}
+
+snapshot_head_ptr snapshot_to_send(const raft_state& self) {
+  auto& x = self.whole_snapshot;
+  return x && x->last.index >= self.log.base().index ? x : nullptr;
 }
 
 uint64_t most_entries_held(const raft_state& self, const settings& cfg) {
@@ -52,9 +61,22 @@ uint64_t most_entries_held(const raft_state& self, const settings& cfg) {
   auto result = std::max(held_snapshots * usual, self.snapshot_distance);
   // Otherwise, over a slow link, a snapshot would be replaced by a newer one
   // before it has arrived, again and again.
-  if (auto size = self.log.usual_record_size(); size > 0 && self.snapshot)
-    result = std::max(result, self.snapshot->size / size);
+  if (auto size = self.log.usual_record_size(); size > 0 && self.whole_snapshot)
+    result = std::max(result, self.whole_snapshot->size / size);
   return result;
+}
+
+bool keeps_entries_for_absent(const raft_state& self, index_t match,
+                              const settings& cfg) {
+  if (!self.snapshot || !self.snapshot->is_checkpoint
+      || match < self.log.base().index || match >= self.log.last_index())
+    return false;
+  auto missed = self.log.last_index() - match;
+  // Without a ratio, the number of entries alone would make a snapshot due.
+  if (snapshot_ratio(cfg) == 0 && cfg.snapshot_entries > 0
+      && missed > cfg.snapshot_entries)
+    return false;
+  return missed * self.log.usual_record_size() <= cfg.snapshot_bytes;
 }
 
 std::optional<log_write> next_compaction(raft_state& self, index_t needed,

@@ -24,10 +24,20 @@ constexpr uint64_t compaction_slice = 4096;
 /// newer one is known.
 void snapshot_available(raft_state& self, const snapshot_head_ptr& head);
 
+/// Returns the snapshot for a follower that needs compacted entries; null if there is only a
+/// checkpoint, and a whole snapshot has to be taken first.
+snapshot_head_ptr snapshot_to_send(const raft_state& self);
+
 /// Returns how many entries before the snapshot a leader keeps at most for
 /// followers that are slow but alive. A follower that is receiving the previous
 /// snapshot needs all entries after that one.
 uint64_t most_entries_held(const raft_state& self, const settings& cfg);
+
+/// Returns whether a leader keeps the entries after `match` for a follower that is down.
+/// Checkpoints are frequent, and a restart of that follower must not cost a whole snapshot. So
+/// the log may grow as long as `settings::snapshot_bytes` allows with snapshots.
+bool keeps_entries_for_absent(const raft_state& self, index_t match,
+                              const settings& cfg);
 
 /// Removes the next slice of the entries that the snapshot covers, except those
 /// that are kept for followers that are slightly behind. Only one such write is

@@ -44,6 +44,9 @@ struct snapshot_head {
   /// How many of the first bytes of the content are the `ledger`. The bytes of
   /// the state machine follow.
   uint64_t ledger_size = 0;
+  /// Those bytes are a checkpoint (`in_machine::checkpoints`). They are of use only to this
+  /// member, and are never sent.
+  bool is_checkpoint = false;
 
   /// Returns the number of chunks of the content.
   uint64_t chunks() const {

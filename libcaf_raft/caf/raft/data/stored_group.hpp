@@ -9,6 +9,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -78,6 +79,10 @@ public:
   std::vector<std::string> damage;
   /// Findings that keep no member from starting, such as an interrupted write.
   std::vector<std::string> remarks;
+  /// The groups for which `read_snapshot` gives a checkpoint (`in_machine::checkpoints`).
+  std::set<group_id> with_checkpoint;
+  /// The argument of `open`.
+  std::string path;
 };
 
 } // namespace caf::raft::offline

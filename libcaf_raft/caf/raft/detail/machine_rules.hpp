@@ -234,6 +234,21 @@ concept has_own_disk = requires(T& x) {
   x.applied_index();
 };
 
+template <class T>
+concept is_durable_by_itself = has_own_disk<T> && requires(T& x) {
+  index_t{x.make_durable()};
+};
+
+/// Whether that holds for a machine and for all of its previous versions.
+template <class Machine>
+constexpr bool has_durable_versions() {
+  if constexpr (has_previous<Machine>)
+    return is_durable_by_itself<
+             Machine> && has_durable_versions<previous_of<Machine>>();
+  else
+    return is_durable_by_itself<Machine>;
+}
+
 template <class Function, class Class>
 std::type_identity<Class> class_of(Function Class::*);
 

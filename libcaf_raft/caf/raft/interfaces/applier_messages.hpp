@@ -63,7 +63,17 @@ struct load_snapshot {
 
 /// Begins a snapshot of the present state. The server is told of the result by
 /// `snapshot_taken`.
-struct take_snapshot {};
+struct take_snapshot {
+  bool is_checkpoint = false;
+  /// As in `begin_snapshot`.
+  bool is_transient = false;
+};
+
+/// From the server: the checkpoint that was taken last is durable.
+struct checkpoint_stored {};
+
+/// To itself: look whether the machine's disk has done what a call waits for.
+struct look_at_disk {};
 
 /// From the server to itself: a request for a snapshot may have reached its
 /// deadline, or a failed snapshot is to be tried again.

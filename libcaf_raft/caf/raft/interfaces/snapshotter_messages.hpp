@@ -94,6 +94,8 @@ struct begin_snapshot {
   /// `size` and `checksum` are not known yet.
   snapshot_head head;
   view_client applier;
+  /// A checkpoint will replace it at once. It stays readable until it is not used for a while.
+  bool is_transient = false;
 };
 
 /// The next chunk of the view. Only the last one may be smaller.
@@ -109,6 +111,8 @@ struct write_chunk {
 struct abandon_snapshot {
   group_id group;
   uint64_t attempt = 0;
+  /// Set if the view has failed; otherwise its state was replaced.
+  std::optional<failure> why{};
 };
 
 /// A chunk of another member's snapshot. If `number` is the number of chunks of
@@ -124,7 +128,7 @@ struct receive_chunk {
 };
 
 /// Reads a chunk of exactly this snapshot. Without a head, it asks only for that of the
-/// newest one, which is null in the answer if there is none.
+/// newest whole one, which is null in the answer if there is none.
 struct read_chunk {
   group_id group;
   snapshot_head_ptr head;

@@ -38,7 +38,9 @@ enum snapshotter_timer : uint64_t {
 };
 
 std::string describe(const snapshot_head& x) {
-  return fmt::format("snapshot {} of {} bytes", to_string(x.last), x.size);
+  return fmt::format("{} {} of {} bytes",
+                     x.is_checkpoint ? "checkpoint" : "snapshot",
+                     to_string(x.last), x.size);
 }
 
 class snapshotter_state {
@@ -117,17 +119,27 @@ public:
     auto head = store_->finish(msg.group);
     if (!head)
       return give_up_taking(state, head.error());
-    say_.of_group(msg.group).info("took " + describe(*head));
+    // Under load, checkpoints come every few seconds.
+    if (auto say = say_.of_group(msg.group); head->is_checkpoint)
+      say.debug("took " + describe(*head));
+    else
+      say.info("took " + describe(*head));
     // The file that it has replaced may be damaged.
     state.readers.remove_if(
       [&](auto& x) { return x.from->head().is_same(*head); });
     forget_old_readers(state);
+    if (state.taking->is_transient)
+      (void) reader(msg.group, *head);
     end_taking(state, std::move(head));
   }
 
   void on(const abandon_snapshot& msg) {
     auto& state = groups_[msg.group];
-    if (state.taking && state.taking->attempt == msg.attempt)
+    if (!state.taking || state.taking->attempt != msg.attempt)
+      return;
+    if (msg.why)
+      give_up_taking(state, *msg.why);
+    else
       end_taking(state, failure{errc::rejected,
                                 "another member's snapshot, or a switch of the "
                                 "version, has replaced the state"});
@@ -278,10 +290,16 @@ private:
 
   void tell_newest(const read_chunk& msg) {
     chunk_read result;
-    if (auto newest = store_->newest(msg.group); newest && *newest) {
-      result.head = std::make_shared<snapshot_head>((*newest)->head());
+    if (auto newest = store_->newest(msg.group);
+        newest && *newest && !(*newest)->head().is_checkpoint)
+      (void) reader(msg.group, (*newest)->head());
+    for (auto& x : groups_[msg.group].readers)
+      if (auto& head = x.from->head();
+          !head.is_checkpoint
+          && (!result.head || head.last.index > result.head->last.index))
+        result.head = std::make_shared<snapshot_head>(head);
+    if (result.head)
       (void) reader(msg.group, *result.head);
-    }
     post(self_, msg.reply_to, std::move(result));
   }
 

@@ -35,6 +35,7 @@ public:
     if (!is_free || storage::is_open_elsewhere(path_))
       throw storage::unusable("it is in use: stop its member first");
     found_ = storage::examine(path_, stored_codec);
+    path = path_;
     id = found_.owner.id;
     incarnation = found_.owner.incarnation;
     cluster = found_.owner.cluster;
@@ -98,8 +99,7 @@ private:
     }
   }
 
-  static void read_ledger(const storage::examined_group& group,
-                          stored_group& to) {
+  void read_ledger(const storage::examined_group& group, stored_group& to) {
     storage::snapshot_file from{group.snapshot_path, stored_codec};
     read_range(from, 0, from.head().ledger_size, [&](bytes_view x) {
       to.ledger.insert(to.ledger.end(), x.begin(), x.end());
@@ -109,6 +109,8 @@ private:
       throw storage::unusable(group.snapshot_path + " has a newer format");
     to.version = ledger->version;
     to.time = from.head().time;
+    if (from.head().is_checkpoint)
+      with_checkpoint.insert(to.group);
   }
 
   std::string path_;

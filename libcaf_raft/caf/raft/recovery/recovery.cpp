@@ -55,6 +55,13 @@ std::string doubts_among(const std::vector<first_state>& states) {
 
 result_of<examination> examine(const std::vector<std::string>& directories,
                                const std::set<server_id>& lost) {
+  return examine(directories, lost, [](stopped_member&) {});
+}
+
+result_of<examination>
+examine(const std::vector<std::string>& directories,
+        const std::set<server_id>& lost,
+        const std::function<void(stopped_member&)>& inspect) {
   survivor_list survivors;
   for (auto& x : directories) {
     auto settled = storage::guarded([&] {
@@ -66,6 +73,7 @@ result_of<examination> examine(const std::vector<std::string>& directories,
     auto opened = stopped_member::open(x);
     if (!opened)
       return opened.error();
+    inspect(**opened);
     survivors.push_back(std::move(*opened));
   }
   auto found = compare_survivors(survivors);

@@ -30,6 +30,10 @@ constexpr auto pause_between_queries = std::chrono::microseconds(200);
 
 constexpr size_t max_early_queries = 16384;
 
+/// The pauses between two looks at the machine's disk, while something waits for it.
+constexpr timespan shortest_disk_pause = std::chrono::microseconds(100);
+constexpr timespan longest_disk_pause = std::chrono::milliseconds(10);
+
 } // namespace
 
 applier_state::applier_state(scheduled_actor* self, server_setup_ptr setup,
@@ -78,38 +82,102 @@ void applier_state::on(run_queries& msg) {
     may_read_locally_ = core::has_group_state(applied_.index, *members_.value,
                                               env_.me)
                         && core::holds_all_committed(applied_, log_end_);
-  // The disk of the machine may have passed a switch that is not replayed yet.
-  auto may_be_upgraded
-    = applied_.index < known_to_machine_
-      && (!problem_.empty()
-          || std::max(ledger_.version, versions_.oldest) < versions_.newest);
   size_t size = 0;
   run_queries later;
   for (auto& x : msg.queries)
     if (size >= max_query_bytes_per_turn)
       later.queries.push_back(std::move(x));
-    else if (is_halted_ || may_be_upgraded || (x.local && !may_read_locally_))
-      result.answers.push_back(query_answer{.id = x.id, .too_early = true});
     else
-      size += result.answers.emplace_back(answer(x)).answer.size();
+      size += serve(x, result);
   if (!later.queries.empty())
     wake_at(self_, now(self_) + pause_between_queries, std::move(later));
   post(self_, server_, std::move(result));
 }
 
+/// Answers a query, or takes it if it has to wait for the machine's disk.
+/// @returns The size of the answer.
+size_t applier_state::serve(query_request& query, queries_answered& to) {
+  // The disk of the machine may have passed a switch that is not replayed yet.
+  auto may_be_upgraded
+    = applied_.index < known_to_machine_
+      && (!problem_.empty()
+          || std::max(ledger_.version, versions_.oldest) < versions_.newest);
+  if (is_halted_ || may_be_upgraded || (query.local && !may_read_locally_)) {
+    to.answers.push_back(query_answer{.id = query.id, .too_early = true});
+    return 0;
+  }
+  in_machine::disk_wait wait;
+  auto result = answer(query, wait);
+  if (!wait || !result.error.empty())
+    return to.answers.emplace_back(std::move(result)).answer.size();
+  waiting_queries_.emplace_back(std::move(query), std::move(wait));
+  disk_pause_ = {};
+  look_at_disk_soon();
+  return 0;
+}
+
 /// A query that throws does no harm, since queries do not change the state.
-query_answer applier_state::answer(const query_request& query) {
+query_answer applier_state::answer(const query_request& query,
+                                   in_machine::disk_wait& wait) {
   query_answer result{.id = query.id,
                       .index = std::max(applied_.index, known_to_machine_)};
   auto version = std::max(ledger_.version, versions_.oldest);
   if (versions_.of_query != nullptr
       && versions_.of_query(query.payload) > version)
     result.needs_update = true;
-  else if (auto error
-           = thrown_by([&] { result.answer = machine_->query(query.payload); }))
+  else if (auto error = thrown_by(
+             [&] { result.answer = machine_->try_query(query.payload, wait); }))
     result.error = "the state machine failed: " + *error;
-  progress_->step();
+  note_side_work();
   return result;
+}
+
+/// Queries and views are no progress while the log waits: the member would seem healthy.
+void applier_state::note_side_work() {
+  if (!command_wait_)
+    progress_->step();
+}
+
+// The machine cannot wake this actor, so a timer decides when to ask it.
+
+void applier_state::look_at_disk_soon() {
+  if (std::exchange(looks_at_disk_, true))
+    return;
+  disk_pause_ = std::clamp(disk_pause_ + disk_pause_ / 4, shortest_disk_pause,
+                           longest_disk_pause);
+  wake_at(self_, now(self_) + disk_pause_, look_at_disk{});
+}
+
+void applier_state::on(look_at_disk) {
+  looks_at_disk_ = false;
+  if (go_on_with_queries())
+    disk_pause_ = {};
+  if (loading_.to)
+    ask_for_chunks();
+  if (command_wait_)
+    work();
+  if (command_wait_ || !waiting_queries_.empty())
+    look_at_disk_soon();
+}
+
+/// @returns Whether the wait of a query has ended.
+bool applier_state::go_on_with_queries() {
+  queries_answered result;
+  size_t size = 0;
+  auto xs = std::exchange(waiting_queries_, {});
+  for (auto i = xs.begin(); i != xs.end() && size < max_query_bytes_per_turn;) {
+    if (i->second()) {
+      size += serve(i->first, result);
+      i = xs.erase(i);
+    } else {
+      ++i;
+    }
+  }
+  waiting_queries_.splice(waiting_queries_.begin(), xs);
+  if (result.answers.empty())
+    return false;
+  post(self_, server_, std::move(result));
+  return true;
 }
 
 void applier_state::on(log_read& msg) {
@@ -151,7 +219,8 @@ void applier_state::work() {
     return;
   entries_applied report;
   report.released = std::exchange(released_, {});
-  auto is_ready = started_ && !loading_.head && problem_.empty();
+  auto is_ready = started_ && !loading_.head && problem_.empty()
+                  && (!command_wait_ || command_wait_());
   size_t answer_bytes = 0;
   if (is_ready)
     report.answers.reserve(std::min(backlog_.size(), max_entries_per_turn));
@@ -159,7 +228,7 @@ void applier_state::work() {
          && backlog_.front().index() == applied_.index + 1
          && can_apply(backlog_.front())) {
     apply(backlog_.front(), report);
-    if (is_halted_)
+    if (is_halted_ || command_wait_)
       break;
     drop_applied();
     answer_bytes += report.answers.back().answer.size();
@@ -182,15 +251,15 @@ void applier_state::work() {
   hand_out_batches();
   if (is_interrupted_) {
     post_self(self_, wake{});
-  } else if (is_ready && problem_.empty() && applied_.index < target_
-             && !reading_) {
+  } else if (is_ready && problem_.empty() && !command_wait_
+             && applied_.index < target_ && !reading_) {
     reading_ = true;
     auto end = backlog_.empty() ? target_ + 1 : backlog_.front().index();
     post(self_, env_.reader,
          read_log{log_read_id{}, env_.group, applied_.index + 1, end,
                   max_read_bytes, actor_cast<applier_actor>(self_)});
   }
-  if (wants_snapshot_)
+  if (wanted_snapshot_)
     begin_view_if_possible();
 }
 
@@ -199,11 +268,11 @@ void applier_state::apply(const entry& entry, entries_applied& report) {
   sending_entry_ = entry.index();
   if (entry.kind() == entry_kind::command)
     result.answer = run_command({entry.index(), entry.term(), time_},
-                                entry.payload());
+                                entry.payload(), self_ != nullptr);
   else if (entry.kind() == entry_kind::operation)
     apply_operation(entry, result);
   sending_entry_ = {};
-  if (is_halted_)
+  if (is_halted_ || command_wait_)
     return;
   if (!env_.skipped.empty())
     note_skipped(entry, result);
@@ -219,7 +288,8 @@ void applier_state::apply(const entry& entry, entries_applied& report) {
 }
 
 /// Gives the state machine a command, unless it has kept it on its own disk.
-bytes applier_state::run_command(entry_info entry, bytes_view command) {
+bytes applier_state::run_command(entry_info entry, bytes_view command,
+                                 bool may_wait) {
   bytes answer;
   entry_id id{entry.term, entry.index};
   if (env_.skipped.contains(id))
@@ -228,10 +298,18 @@ bytes applier_state::run_command(entry_info entry, bytes_view command) {
   if (entry.index <= known_to_machine_)
     return answer;
   entry.version = ledger_.version;
-  if (auto error
-      = thrown_by([&] { answer = machine_->apply_entry(entry, command); }))
+  in_machine::disk_wait wait;
+  if (auto error = thrown_by([&] {
+        answer = may_wait ? machine_->try_apply(entry, command, wait)
+                          : machine_->apply_entry(entry, command);
+      })) {
     fail("the state machine failed at entry " + to_string(entry.index), *error,
          id);
+  } else if (wait || command_wait_) [[unlikely]] {
+    command_wait_ = std::move(wait);
+    disk_pause_ = {};
+    look_at_disk_soon();
+  }
   return answer;
 }
 
@@ -259,6 +337,7 @@ void applier_state::fail(const std::string& problem, const std::string& reason,
   is_halted_ = true;
   problem_ = text;
   loading_ = {};
+  command_wait_ = nullptr;
   abandon_view();
   env_.say.error("this member is halted: " + text);
   post(self_, server_,

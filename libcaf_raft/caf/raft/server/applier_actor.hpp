@@ -41,12 +41,15 @@ public:
   void on(const collect_due& msg);
   void on(const collect_batches& msg);
 
+  void on(look_at_disk);
+
   // -- snapshots (applier_snapshots.cpp) --------------------------------------
 
   void on(const start_applying& msg);
   void on(const load_snapshot& msg);
   void on(const chunk_read& msg);
-  void on(take_snapshot);
+  void on(take_snapshot msg);
+  void on(checkpoint_stored);
   void on(const chunk_written& msg);
   void on(view_more);
 
@@ -56,10 +59,16 @@ public:
                               const offline::stored_group& stored);
 
 private:
-  query_answer answer(const query_request& query);
+  size_t serve(query_request& query, queries_answered& to);
+  query_answer answer(const query_request& query, in_machine::disk_wait& wait);
+  bool go_on_with_queries();
+  void note_side_work();
+  void look_at_disk_soon();
   void work();
   void apply(const entry& entry, entries_applied& report);
-  bytes run_command(entry_info entry, bytes_view command);
+  /// @param may_wait The machine may set `command_wait_` instead of applying it.
+  bytes run_command(entry_info entry, bytes_view command,
+                    bool may_wait = false);
   void drop_applied();
   /// Stops the process with `machine_failed`, or halts this member.
   /// @param command The entry whose command has failed, if it was one.
@@ -127,12 +136,16 @@ private:
 
   void load(const snapshot_head_ptr& head, bool with_machine);
   bool begin_with_ledger();
+  std::unique_ptr<state_loader> make_loader();
   void go_on_loading(bytes_view chunk);
+  void ask_for_chunks();
+  void cannot_load(const std::string& reason);
   void end_loading();
   void start();
   void begin_view_if_possible();
   void abandon_view();
   void view_piece();
+  void read_view(size_t wanted);
   void view_more_soon();
 
   scheduled_actor* self_;
@@ -184,6 +197,14 @@ private:
   std::vector<run_queries> early_queries_;
   bool started_ = false;
 
+  /// Set while the next command waits for the machine's disk.
+  in_machine::disk_wait command_wait_;
+  /// The queries that do.
+  std::list<std::pair<query_request, in_machine::disk_wait>> waiting_queries_;
+  /// The time until the next `look_at_disk`; it grows while nothing happens.
+  timespan disk_pause_{};
+  bool looks_at_disk_ = false;
+
   cluster_id cluster_;
   group_life life_;
   /// The entry that is being applied; none between entries.
@@ -211,6 +232,8 @@ private:
     std::unique_ptr<state_loader> to{};
     uint64_t asked = 0;
     uint64_t next = 0;
+    /// How many chunks are to be read.
+    uint64_t needed = 0;
   };
 
   loading loading_;
@@ -228,7 +251,7 @@ private:
 
   viewing viewing_;
   /// A snapshot that was requested and cannot begin yet.
-  bool wants_snapshot_ = false;
+  std::optional<take_snapshot> wanted_snapshot_;
   /// Numbers the views: messages about earlier ones are ignored.
   uint64_t attempt_ = 0;
 };

@@ -42,7 +42,6 @@ std::optional<std::string> thrown_by_view(machine_progress& progress, F f) {
   progress.is_in_view = true;
   auto result = thrown_by(f);
   progress.is_in_view = false;
-  progress.step();
   return result;
 }
 
@@ -75,7 +74,10 @@ void applier_state::load(const snapshot_head_ptr& head, bool with_machine) {
   abandon_view();
   if (loading_.to)
     post(self_, env_.snapshotter, dispose{std::move(loading_.to)});
+  command_wait_ = nullptr;
   loading_ = {head, with_machine};
+  loading_.needed = with_machine ? head->chunks()
+                                 : chunks_for(head->ledger_size);
   go_on_loading({});
 }
 
@@ -104,9 +106,7 @@ void applier_state::go_on_loading(bytes_view chunk) {
     if (own.size() == missing && !begin_with_ledger())
       return;
   }
-  auto needed = x.with_machine ? x.head->chunks()
-                               : chunks_for(x.head->ledger_size);
-  auto is_last = x.next == needed;
+  auto is_last = x.next == x.needed;
   auto error = thrown_by([&] {
     if (x.to && !chunk.empty())
       x.to->write(chunk);
@@ -114,16 +114,45 @@ void applier_state::go_on_loading(bytes_view chunk) {
       x.to->finish();
   });
   if (error)
-    return fail("the state machine cannot load snapshot "
-                  + to_string(x.head->last),
-                *error);
-  auto end = std::min(needed, x.next + max_asked_chunks);
+    return cannot_load(*error);
+  if (is_last)
+    end_loading();
+  else
+    ask_for_chunks();
+}
+
+void applier_state::ask_for_chunks() {
+  auto& x = loading_;
+  if (x.to && !x.to->has_room())
+    return look_at_disk_soon();
+  disk_pause_ = {};
+  auto end = std::min(x.needed, x.next + max_asked_chunks);
   for (; x.asked < end; ++x.asked)
     post(self_, env_.snapshotter,
          read_chunk{env_.group, x.head, x.asked,
                     actor_cast<applier_actor>(self_), server_id{}});
-  if (is_last)
-    end_loading();
+}
+
+void applier_state::cannot_load(const std::string& reason) {
+  auto head = loading_.head;
+  if (!head->is_checkpoint)
+    return fail("the state machine cannot load snapshot "
+                  + to_string(head->last),
+                reason);
+  auto problem = "the files of the state machine do not have checkpoint "
+                 + to_string(head->last);
+  if (env_.halts)
+    return fail(problem, reason);
+  env_.fatal({.code = errc::storage_failed,
+              .text = problem + ": " + reason,
+              .cause = failure_cause::damage});
+}
+
+std::unique_ptr<state_loader> applier_state::make_loader() {
+  if (!loading_.head->is_checkpoint)
+    return machine_->loader_of_version(loading_.ledger.value().version);
+  auto* own = machine_->own_checkpoints();
+  return own != nullptr ? own->checkpoint_loader() : nullptr;
 }
 
 /// Creates the loader for the version that the ledger names.
@@ -137,12 +166,15 @@ bool applier_state::begin_with_ledger() {
   }
   if (!x.with_machine)
     return true;
-  x.to = machine_->loader_of_version(x.ledger->version);
-  if (!x.to)
-    fail("cannot load a snapshot",
-         "this state machine has no loader, so this member cannot catch up; "
-         "add a loader that reads what its view writes");
-  return x.to != nullptr;
+  x.to = make_loader();
+  if (x.to)
+    return true;
+  fail("cannot load a snapshot",
+       x.head->is_checkpoint
+         ? "it is a checkpoint, but this state machine is not durable by itself"
+         : "this state machine has no loader, so this member cannot catch up; "
+           "add a loader that reads what its view writes");
+  return false;
 }
 
 /// The state machine has all that the snapshot covers.
@@ -177,11 +209,13 @@ void applier_state::start() {
 offline::first_state
 applier_state::replay(offline::stopped_member& from,
                       const offline::stored_group& stored) {
-  if (known_to_machine_)
+  auto is_checkpoint = from.with_checkpoint.contains(env_.group);
+  if (known_to_machine_ && !is_checkpoint)
     fail("cannot recover", "the state machine is not empty");
   cluster_ = from.cluster;
   life_ = core::life_of(from.cluster, env_.group);
   snapshot_head head{stored.snapshot, nullptr, index_t{}};
+  head.is_checkpoint = is_checkpoint;
   loading_ = {std::make_shared<snapshot_head>(head), true, stored.ledger};
   if (head.last.index && begin_with_ledger()) {
     *from.read_snapshot(env_.group, [&](auto x) { loading_.to->write(x); });
@@ -210,10 +244,15 @@ applier_state::replay(offline::stopped_member& from,
 
 // -- saving -------------------------------------------------------------------
 
-void applier_state::on(take_snapshot) {
+void applier_state::on(take_snapshot msg) {
   CAF_RAFT_ASSERT(!viewing_.from);
-  wants_snapshot_ = true;
+  wanted_snapshot_ = msg;
   begin_view_if_possible();
+}
+
+void applier_state::on(checkpoint_stored) {
+  if (!is_halted_)
+    machine_->own_checkpoints()->checkpoint_stored();
 }
 
 void applier_state::begin_view_if_possible() {
@@ -224,11 +263,16 @@ void applier_state::begin_view_if_possible() {
   // earlier entry.
   if (applied_.index < known_to_machine_ || !versions_.has(ledger_.version))
     return;
-  wants_snapshot_ = false;
+  auto wanted = std::exchange(wanted_snapshot_, {}).value();
+  auto is_checkpoint = wanted.is_checkpoint;
+  auto* own = machine_->own_checkpoints();
   viewing_ = {};
-  if (auto error = thrown_by_view(*progress_,
-                                  [&] { viewing_.from = machine_->view(); }))
+  if (auto error = thrown_by_view(*progress_, [&] {
+        viewing_.from = is_checkpoint ? own->take_checkpoint()
+                                      : machine_->view();
+      }))
     return fail("the state machine cannot be saved", *error);
+  note_side_work();
   if (!viewing_.from)
     return post(self_, server_,
                 snapshot_taken{failure{errc::rejected,
@@ -239,10 +283,11 @@ void applier_state::begin_view_if_possible() {
                      .members = members_.value,
                      .members_index = members_.index,
                      .time = time_,
-                     .ledger_size = viewing_.content.size()};
+                     .ledger_size = viewing_.content.size(),
+                     .is_checkpoint = is_checkpoint};
   post(self_, env_.snapshotter,
        begin_snapshot{env_.group, ++attempt_, std::move(head),
-                      actor_cast<applier_actor>(self_)});
+                      actor_cast<applier_actor>(self_), wanted.is_transient});
   view_more_soon();
 }
 
@@ -279,16 +324,9 @@ void applier_state::on(view_more) {
 void applier_state::view_piece() {
   auto& x = viewing_;
   auto& content = x.content;
-  if (x.more && content.size() < snapshot_chunk_bytes) {
-    auto wanted = std::min(piece_bytes, snapshot_chunk_bytes - content.size());
-    if (auto error = thrown_by_view(*progress_, [&] {
-          x.more = x.from->read(content, wanted);
-        })) {
-      viewing_ = {};
-      return fail("the state machine cannot be saved", *error);
-    }
-  }
   if (x.more && content.size() < snapshot_chunk_bytes)
+    read_view(std::min(piece_bytes, snapshot_chunk_bytes - content.size()));
+  if (!x.from || (x.more && content.size() < snapshot_chunk_bytes))
     return;
   --x.allowed;
   auto chunk = take_chunk(content);
@@ -297,6 +335,27 @@ void applier_state::view_piece() {
        write_chunk{env_.group, attempt_, std::move(chunk), is_last});
   if (is_last)
     viewing_ = {};
+}
+
+/// Ends the view if it fails.
+void applier_state::read_view(size_t wanted) {
+  std::optional<failure> postponed;
+  auto error = thrown_by_view(*progress_, [&] {
+    try {
+      viewing_.more = viewing_.from->read(viewing_.content, wanted);
+    } catch (const in_machine::snapshot_postponed& x) {
+      postponed = {x.is_disk_full ? errc::no_space : errc::storage_failed,
+                   x.what()};
+    }
+  });
+  note_side_work();
+  if (error || postponed)
+    viewing_ = {};
+  if (error)
+    fail("the state machine cannot be saved", *error);
+  else if (postponed)
+    post(self_, env_.snapshotter,
+         abandon_snapshot{env_.group, attempt_, postponed});
 }
 
 void applier_state::view_more_soon() {

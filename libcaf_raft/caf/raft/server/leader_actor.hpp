@@ -115,6 +115,7 @@ private:
 
   // -- leader_snapshots.cpp ---------------------------------------------------
 
+  void ask_for_whole_snapshot(const core::peer_record& peer, time_point time);
   void send_snapshot(core::peer_record& peer);
   void send_chunk(server_id peer, const snapshot_head& head, uint64_t number,
                   const chunk_ptr& chunk, uint64_t question = 0);
@@ -176,6 +177,7 @@ private:
   /// If the disk is full or stuck, do not try to transfer leadership again
   /// before this time.
   time_point next_step_aside_;
+  time_point may_ask_for_snapshot_at_{};
 
   /// The last run of `tell_catalog_of_lag`.
   struct lag_check {

@@ -15,17 +15,34 @@ namespace {
 /// does not keep entries in the log any more.
 constexpr int max_stalled_timeouts = 10;
 
+/// After this many, a leader that still has no whole snapshot asks for one again.
+constexpr int timeouts_between_requests = 10;
+
 } // namespace
 
-void leader_state::send_snapshot(core::peer_record& peer) {
-  auto& newest = leader_.state.snapshot;
-  if (!newest)
+/// Writing the whole state is costly, so it is done only for a follower that answers.
+void leader_state::ask_for_whole_snapshot(const core::peer_record& peer,
+                                          time_point time) {
+  if (!leader_.state.snapshot || time < may_ask_for_snapshot_at_
+      || !core::was_heard(leader_, peer.id, time, cfg()))
     return;
+  auto patience = timeouts_between_requests * cfg().election_timeout;
+  may_ask_for_snapshot_at_ = time + patience;
+  notify_server(request_snapshot{.time_left = patience, .is_whole = true});
+}
+
+void leader_state::send_snapshot(core::peer_record& peer) {
   auto time = now();
   // A snapshot that was begun goes on as long as the entries after it are in the
   // log.
   if (!peer.snapshot
       || peer.snapshot->head()->last.index < leader_.state.log.base().index) {
+    auto newest = core::snapshot_to_send(leader_.state);
+    if (!newest) {
+      peer.snapshot.reset();
+      return ask_for_whole_snapshot(peer, time);
+    }
+    may_ask_for_snapshot_at_ = {};
     setup_.say.info("member " + to_string(peer.id)
                     + " needs entries that were compacted: sending snapshot "
                     + to_string(newest->last));
@@ -63,6 +80,11 @@ void leader_state::on(const chunk_read& msg) {
     return;
   if (!msg.chunk && msg.chunk.error().cause == failure_cause::damage)
     notify_server(damage_found{msg.chunk.error()});
+  // A snapshot that a checkpoint has replaced is gone for good.
+  if (auto& own = leader_.state; !msg.chunk && own.snapshot->is_checkpoint
+                                 && own.whole_snapshot
+                                 && own.whole_snapshot->is_same(*msg.head))
+    own.whole_snapshot = nullptr;
   // Without a chunk, a newer snapshot replaces this one. It is sent after the next
   // heartbeat.
   if (!msg.chunk)
@@ -107,8 +129,12 @@ index_t leader_state::needed_by_followers() {
         && (is_there
             || time - sender->last_progress() < max_stalled_timeouts * limit))
       result = std::min(result, sender->head()->last.index);
-    else if (!sender && is_there)
-      result = std::min(result, peer.progress.match_index());
+    else if (auto match = peer.progress.match_index();
+             !sender
+             && (is_there
+                 || core::keeps_entries_for_absent(leader_.state, match,
+                                                   cfg())))
+      result = std::min(result, match);
   }
   auto covered = leader_.state.snapshot->last.index;
   auto most = core::most_entries_held(leader_.state, cfg());

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -85,6 +86,10 @@ bool member_snapshots::begin(role_handoff& first, cluster_id cluster,
     have_snapshot(*head);
   }
   first.released = std::max(first.released, state.commit_index);
+  // The machine has only committed entries. A snapshot of it needs the replay up to there, and a
+  // leader may need that snapshot for a follower before it can commit anything.
+  if (env_.checkpoints_from != 0 && !machine_needs_snapshot_)
+    core::advance_commit(state, env_.applied_by_machine);
   post(self_, applier_, std::move(order));
   return true;
 }
@@ -103,13 +108,22 @@ void member_snapshots::refuse_machine(index_t log_end) const {
 
 // -- taking a snapshot --------------------------------------------------------
 
+void member_snapshots::enter_version(uint64_t version) {
+  if (env_.checkpoints_from == 0 || version < env_.checkpoints_from)
+    return;
+  has_checkpoints_ = true;
+  retention_.use_checkpoints();
+}
+
 void member_snapshots::on(const request_snapshot& msg, time_point now) {
   auto deadline = deadline_of(now, msg.time_left, env_.cfg.request_timeout);
   waiting_.emplace_back(msg, deadline);
   wake_at(self_, deadline, snapshot_wake{});
   if (msg.replaces_log)
     replaces_log_ = true;
-  else if (newest_ && !begun_at_ && newest_->last.index == applied_)
+  // A checkpoint also lets the machine free space, so it is of use at the same entry.
+  else if (newest_ && !begun_at_ && newest_->last.index == applied_
+           && !has_checkpoints_)
     have_snapshot(*newest_);
   take_if_due(now);
 }
@@ -143,16 +157,24 @@ void member_snapshots::on(const entries_applied& msg, time_point now) {
   if (problem_ == cannot_receive_text)
     problem_.clear();
   retention_.applied(msg.count, msg.bytes, msg.history_bytes);
-  if (retention_.is_due() || is_disk_short_)
+  if (retention_.is_due() || is_disk_short_ || lacks_checkpoint())
     take_if_due(now);
   // A snapshot may have arrived before the entries that it covers were applied.
   if (is_untold_)
     tell_role();
 }
 
+/// A machine that is durable by itself keeps no whole snapshot: it takes space, and a start
+/// would load all of it.
+bool member_snapshots::lacks_checkpoint() const {
+  return has_checkpoints_ && newest_ && !newest_->is_checkpoint && !is_loading_
+         && newest_->last.index <= applied_;
+}
+
 /// All clients that wait are answered when this snapshot ends.
 void member_snapshots::take_if_due(time_point now) {
-  auto is_urgent = damage_ || (is_disk_short_ && retention_.would_free_space());
+  auto is_urgent = damage_ || owes_checkpoint_ || lacks_checkpoint()
+                   || (is_disk_short_ && retention_.would_free_space());
   auto is_due = retry_at_ ? now >= *retry_at_
                           : is_urgent || retention_.is_due();
   if (begun_at_ || (waiting_.empty() && !is_due))
@@ -160,17 +182,28 @@ void member_snapshots::take_if_due(time_point now) {
   begun_at_ = now;
   retry_at_.reset();
   retention_.begun();
-  post(self_, applier_, take_snapshot{});
+  auto is_whole = std::ranges::any_of(waiting_,
+                                      [](auto& x) { return x.first.is_whole; });
+  is_transient_ = has_checkpoints_ && is_whole;
+  post(self_, applier_,
+       take_snapshot{.is_checkpoint = has_checkpoints_ && !is_whole,
+                     .is_transient = is_transient_});
 }
 
 void member_snapshots::on(const snapshot_taken& msg, time_point now) {
   auto begun_at = std::exchange(begun_at_, std::nullopt);
+  auto follows_failure = std::exchange(owes_checkpoint_,
+                                       is_transient_ && !msg.head);
   if (msg.head) {
+    auto problem = follows_failure && !is_transient_ ? problem_ : "";
     if (std::exchange(damage_, std::nullopt))
       ignores_damage_until_ = now + 5 * env_.cfg.election_timeout;
+    if (msg.head->is_checkpoint)
+      post(self_, applier_, checkpoint_stored{});
     ++history_.taken;
     history_.last_duration = now - begun_at.value_or(now);
     have_snapshot(*msg.head);
+    problem_ = problem;
     retention_.taken(msg.head->size);
     if (note_stored(*msg.head, now))
       tell_role();
@@ -184,13 +217,18 @@ void member_snapshots::on(const snapshot_taken& msg, time_point now) {
   if (reason.code != errc::rejected) {
     ++history_.failed;
     problem_ = reason.text;
-    retry_at_ = now + snapshot_retry_interval;
+    retry_at_ = owes_checkpoint_ ? now : now + snapshot_retry_interval;
     wake_at(self_, *retry_at_, snapshot_wake{});
   } else if (auto damage = std::exchange(damage_, std::nullopt);
              damage && !newest_) {
     env_.fail(damage->why); // The state machine has no snapshots.
   }
   answer({.id = {}, .code = reason.code, .text = reason.text});
+  // Otherwise a refusal would be repeated at once, without end.
+  if (!retry_at_ && lacks_checkpoint()) {
+    retry_at_ = now + snapshot_retry_interval;
+    wake_at(self_, *retry_at_, snapshot_wake{});
+  }
   take_if_due(now);
 }
 
@@ -200,7 +238,8 @@ void member_snapshots::on(const snapshot_taken& msg, time_point now) {
 void member_snapshots::have_snapshot(const snapshot_head& head) {
   problem_.clear();
   if (!head.is_of_first_release)
-    answer({.id = {}, .entry = head.last});
+    answer({.id = {}, .entry = head.last}, time_point::max(),
+           head.is_checkpoint);
 }
 
 /// A snapshot is on disk, our own or that of another member.
@@ -214,13 +253,16 @@ bool member_snapshots::note_stored(const snapshot_head& head, time_point now) {
 }
 
 /// Answers the clients whose deadline is at or before `up_to`.
-void member_snapshots::answer(outcome result, time_point up_to) {
+/// @param is_checkpoint Those who need a whole snapshot go on waiting.
+void member_snapshots::answer(outcome result, time_point up_to,
+                              bool is_checkpoint) {
   std::erase_if(waiting_, [&](const auto& x) {
     auto& [request, deadline] = x;
     result.id = request.id;
-    if (deadline <= up_to)
+    auto is_due = deadline <= up_to && !(is_checkpoint && request.is_whole);
+    if (is_due)
       post(self_, request.reply_to, result);
-    return deadline <= up_to;
+    return is_due;
   });
 }
 
@@ -256,12 +298,14 @@ void member_snapshots::installed(const snapshot_head& head) {
   is_loading_ = head.last.index > applied_;
 }
 
-void member_snapshots::loaded(const snapshot_head& head) {
+void member_snapshots::loaded(const snapshot_head& head, time_point now) {
   is_loading_ = false;
   applied_ = std::max(applied_, head.last.index);
   have_snapshot(head);
   retention_.begun_after(head.size);
   tell_role();
+  if (lacks_checkpoint())
+    take_if_due(now);
 }
 
 } // namespace caf::raft

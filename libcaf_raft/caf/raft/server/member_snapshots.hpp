@@ -25,7 +25,7 @@ public:
       roles_(roles),
       applier_(std::move(applier)),
       retention_(draw, env.cfg) {
-    // nop
+    enter_version(env.versions.oldest);
   }
 
   /// The newest snapshot on the disk; null if there is none.
@@ -71,6 +71,9 @@ public:
 
   // -- taking a snapshot ------------------------------------------------------
 
+  /// The state machine runs this version, which may bring checkpoints.
+  void enter_version(uint64_t version);
+
   void on(const request_snapshot& msg, time_point now);
   void on(snapshot_wake, time_point now);
   void on(const snapshot_taken& msg, time_point now);
@@ -96,13 +99,15 @@ public:
   void installed(const snapshot_head& head);
 
   /// The state machine has the state of this snapshot.
-  void loaded(const snapshot_head& head);
+  void loaded(const snapshot_head& head, time_point now);
 
 private:
   void take_if_due(time_point now);
+  bool lacks_checkpoint() const;
   void have_snapshot(const snapshot_head& head);
   bool note_stored(const snapshot_head& head, time_point now);
-  void answer(outcome result, time_point up_to = time_point::max());
+  void answer(outcome result, time_point up_to = time_point::max(),
+              bool is_checkpoint = false);
 
   scheduled_actor* self_;
   const server_setup& env_;
@@ -110,6 +115,7 @@ private:
   applier_actor applier_;
   core::retention retention_;
   index_t applied_;
+  bool has_checkpoints_ = false;
   bool is_disk_short_ = false;
   bool is_recovered_ = false;
   bool is_loading_ = false;
@@ -120,6 +126,10 @@ private:
   bool is_untold_ = false;
   /// Set while a snapshot is being taken.
   std::optional<time_point> begun_at_;
+  /// The last one that was begun is a whole snapshot between checkpoints.
+  bool is_transient_ = false;
+  /// Such a snapshot has failed. A checkpoint comes first, or the log would grow while it fails.
+  bool owes_checkpoint_ = false;
   /// Why the last attempt has failed, and when it is repeated.
   std::string problem_;
   std::optional<time_point> retry_at_;

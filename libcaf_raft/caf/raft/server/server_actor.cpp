@@ -370,7 +370,7 @@ void server_state::on(const snapshot_loaded& msg) {
   subscriptions_.applied(applied_index_, msg.voids);
   open_.applied(msg.head->last.index, {});
   outbox_ = msg.outbox;
-  snapshots_.loaded(*msg.head);
+  snapshots_.loaded(*msg.head, now_);
 }
 
 void server_state::on(const damage_found& msg) {
@@ -381,6 +381,7 @@ void server_state::on(const damage_found& msg) {
 }
 
 void server_state::on(version_changed& msg) {
+  snapshots_.enter_version(msg.value.running);
   versions_.changed(msg);
   post(self_, env_.catalog, machine_changed{env_.group});
 }

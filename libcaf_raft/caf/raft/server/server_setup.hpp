@@ -52,6 +52,8 @@ struct server_setup : catalog_setup {
   machine_factory make_machine;
   /// What that machine has returned as its `applied_index`.
   index_t applied_by_machine;
+  /// Its `checkpoints::first_version`; zero if it has no checkpoints.
+  uint64_t checkpoints_from = 0;
   /// The description of its types; empty if they are not checked.
   std::string types;
   in_machine::versions versions{};

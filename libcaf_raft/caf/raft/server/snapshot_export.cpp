@@ -80,14 +80,22 @@ private:
       co_return failure{errc::rejected, version.problem};
     if (*at_least)
       result.at_least = std::max(*at_least, version.since);
-    if (state->snapshot_index < result.at_least) {
+    snapshot_head_ptr x;
+    auto stored = state->snapshot_index;
+    if (env_->checkpoints_from != 0) {
+      auto whole = co_await read(x, 0);
+      stored = whole && whole->head ? whole->head->last.index : index_t{};
+    }
+    if (stored < result.at_least) {
       awaited_reply<outcome> reply{self};
-      post(self, member_, request_snapshot{{}, time_left(), reply.address()});
+      post(self, member_,
+           request_snapshot{.time_left = time_left(),
+                            .reply_to = reply.address(),
+                            .is_whole = true});
       auto taken = co_await success_of(self, reply);
       if (!taken && taken.error().code != errc::outcome_unknown)
         co_return taken.error();
     }
-    snapshot_head_ptr x;
     auto newest = co_await read(x, 0);
     if (!newest)
       co_return newest.error();

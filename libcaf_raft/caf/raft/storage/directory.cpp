@@ -2,6 +2,7 @@
 
 #include "caf/raft/bytes.hpp"
 #include "caf/raft/detail/type_tree.hpp"
+#include "caf/raft/state_machine.hpp"
 #include "caf/raft/storage/member_note.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
@@ -72,7 +73,8 @@ std::vector<std::string> data_files(const std::string& directory) {
     if (x.path().extension() == ".types"
         || x.path().filename() == member_note_name)
       result.push_back(x.path().filename());
-  for (auto* name : {distrust_file, "snapshots", "journal", "log"})
+  for (auto* name :
+       {distrust_file, in_machine::state_folder, "snapshots", "journal", "log"})
     if (fs::exists(fs::path{directory} / name))
       result.emplace_back(name);
   return result;
@@ -186,10 +188,13 @@ std::string settle_unfinished_cluster(const std::string& directory) {
 }
 
 bool has_member_data(const std::string& directory) {
-  auto snapshots = directory + "/snapshots";
+  auto has_files = [&](const char* name) {
+    auto folder = fs::path{directory} / name;
+    return fs::exists(folder) && !fs::is_empty(folder);
+  };
   return fs::exists(directory + "/log") || fs::exists(directory + "/journal")
          || fs::exists(fs::path{directory} / member_note_name)
-         || (fs::exists(snapshots) && !fs::is_empty(snapshots));
+         || has_files("snapshots") || has_files(in_machine::state_folder);
 }
 
 void write_distrust(const std::string& directory, const std::string& reason) {

@@ -31,6 +31,9 @@ namespace {
 constexpr uint32_t format_without_ledger = 1;
 constexpr uint32_t format_with_ledger = 2;
 
+/// As the second one. Earlier releases must not take a checkpoint for a whole state.
+constexpr uint32_t format_of_checkpoint = 3;
+
 constexpr std::string_view head_key = "head";
 constexpr std::string_view time_key = "time";
 constexpr std::string_view whole_key = "whole";
@@ -61,8 +64,9 @@ void put_record(transaction& txn, const snapshot_record& x,
     txn.put(txn.main_table(), key, seal(key, body, tail));
   };
   auto& head = x.head;
-  auto format = head.ledger_size > 0 ? format_with_ledger
-                                     : format_without_ledger;
+  auto format = head.is_checkpoint     ? format_of_checkpoint
+                : head.ledger_size > 0 ? format_with_ledger
+                                       : format_without_ledger;
   put(head_key,
       head_body{format, x.group.value, head.last.term.value,
                 head.last.index.value, head.members_index.value, head.size,
@@ -70,7 +74,7 @@ void put_record(transaction& txn, const snapshot_record& x,
       head.members ? codec.encode(*head.members) : bytes{});
   if (!head.is_of_first_release)
     put(whole_key, whole_body{head.size, head.checksum}, {});
-  if (head.ledger_size > 0)
+  if (format != format_without_ledger)
     put(ledger_key, head.ledger_size, {});
   if (head.time != wall_time{})
     put(time_key, int64_t{head.time.time_since_epoch().count()}, {});
@@ -186,18 +190,20 @@ snapshot_record decode_snapshot_record(
   if (!found)
     throw damage("it has no head record");
   auto [body, tail] = unseal<head_body>(head_key, *found);
-  if (body.version < format_without_ledger || body.version > format_with_ledger)
+  if (body.version < format_without_ledger
+      || body.version > format_of_checkpoint)
     throw unusable(fmt::format(
       "it has format {}, but this version supports only formats up to {}",
-      body.version, format_with_ledger));
+      body.version, format_of_checkpoint));
   snapshot_head head;
+  head.is_checkpoint = body.version == format_of_checkpoint;
   head.last = {term_t{body.term}, index_t{body.index}};
   head.members_index = index_t{body.members_index};
   head.size = body.size;
   head.checksum = static_cast<uint32_t>(body.checksum);
   if (auto time = find(time_key))
     head.time = wall_time{timespan{unseal<int64_t>(time_key, *time).body}};
-  if (body.version == format_with_ledger) {
+  if (body.version != format_without_ledger) {
     auto ledger = find(ledger_key);
     if (!ledger)
       throw damage("it has no record for its ledger");

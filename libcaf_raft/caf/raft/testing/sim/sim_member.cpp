@@ -122,6 +122,10 @@ public:
     onlooker_.on_loaded();
   }
 
+  bool has_room() const override {
+    return loader_->has_room();
+  }
+
 private:
   std::unique_ptr<state_loader> loader_;
   onlooker onlooker_;
@@ -150,7 +154,7 @@ private:
 };
 
 /// Wraps a state machine: observes it and gives it its own clock.
-class watched_machine : public state_machine {
+class watched_machine : public state_machine, private in_machine::checkpoints {
 public:
   watched_machine(const node::machine_factory& make, onlooker observer,
                   uint64_t seed, bool shows_states)
@@ -162,21 +166,12 @@ public:
   }
 
   bytes apply_entry(const entry_info& entry, bytes_view command) override {
-    if (onlooker_.has_crashed())
-      return {};
-    if (!onlooker_.may_throw)
-      onlooker_.on_applied(entry, command);
-    bytes result;
-    auto apply = [&] { return machine_->apply_entry(entry, command); };
-    if (onlooker_.may_throw) {
-      result = watch(apply);
-      onlooker_.on_applied(entry, command);
-    } else if (auto why = thrown_by([&] { result = watch(apply); })) {
-      onlooker_.on_thrown(entry.index, *why);
-      throw std::runtime_error(*why);
-    }
-    onlooker_.on_answered(entry.index, result);
-    return result;
+    return run_command(entry, command, nullptr);
+  }
+
+  bytes try_apply(const entry_info& entry, bytes_view command,
+                  in_machine::disk_wait& wait) override {
+    return run_command(entry, command, &wait);
   }
 
   bytes apply(index_t index, bytes_view command) override {
@@ -184,30 +179,24 @@ public:
   }
 
   bytes query(bytes_view request) override {
-    auto run = [&] { return machine_->query(request); };
-    if (!shows_states_)
-      return watch(run);
-    auto before = state();
-    bytes result;
-    auto why = thrown_by([&] { result = watch(run); });
-    onlooker_.on_queried({request, std::move(before), state()});
-    if (why)
-      throw std::runtime_error(*why);
-    return result;
+    return run_query(request, [&] { return machine_->query(request); });
+  }
+
+  bytes try_query(bytes_view request, in_machine::disk_wait& wait) override {
+    return run_query(request,
+                     [&] { return machine_->try_query(request, wait); });
   }
 
   std::unique_ptr<state_view> view() override {
-    auto result = machine_->view();
-    if (result)
-      result = std::make_unique<watched_view>(std::move(result), has_view_);
-    return result;
+    return watched(machine_->view());
+  }
+
+  in_machine::checkpoints* own_checkpoints() override {
+    return machine_->own_checkpoints() != nullptr ? this : nullptr;
   }
 
   std::unique_ptr<state_loader> loader_of_version(uint64_t version) override {
-    auto result = machine_->loader_of_version(version);
-    if (result)
-      result = std::make_unique<watched_loader>(std::move(result), onlooker_);
-    return result;
+    return watched(machine_->loader_of_version(version));
   }
 
   in_machine::versions runnable_versions() const override {
@@ -260,6 +249,82 @@ public:
   }
 
 private:
+  uint64_t first_version() const override {
+    return machine_->own_checkpoints()->first_version();
+  }
+
+  // After a crash, the machine must not touch its disk any more.
+
+  std::unique_ptr<state_view> take_checkpoint() override {
+    if (onlooker_.has_crashed())
+      return nullptr;
+    return watched(machine_->own_checkpoints()->take_checkpoint());
+  }
+
+  void checkpoint_stored() override {
+    if (!onlooker_.has_crashed())
+      machine_->own_checkpoints()->checkpoint_stored();
+  }
+
+  std::unique_ptr<state_loader> checkpoint_loader() override {
+    return watched(machine_->own_checkpoints()->checkpoint_loader());
+  }
+
+  std::unique_ptr<state_view> watched(std::unique_ptr<state_view> x) {
+    if (x)
+      x = std::make_unique<watched_view>(std::move(x), has_view_);
+    return x;
+  }
+
+  std::unique_ptr<state_loader> watched(std::unique_ptr<state_loader> x) {
+    if (x)
+      x = std::make_unique<watched_loader>(std::move(x), onlooker_);
+    return x;
+  }
+
+  /// @param wait Null if the command must be applied at once.
+  bytes run_command(const entry_info& entry, bytes_view command,
+                    in_machine::disk_wait* wait) {
+    if (onlooker_.has_crashed())
+      return {};
+    // The observer hears of each entry once.
+    if (!onlooker_.may_throw
+        && std::exchange(waiting_entry_, {}) != entry.index)
+      onlooker_.on_applied(entry, command);
+    bytes result;
+    auto apply = [&] {
+      return wait != nullptr ? machine_->try_apply(entry, command, *wait)
+                             : machine_->apply_entry(entry, command);
+    };
+    if (onlooker_.may_throw) {
+      result = watch(apply);
+    } else if (auto why = thrown_by([&] { result = watch(apply); })) {
+      onlooker_.on_thrown(entry.index, *why);
+      throw std::runtime_error(*why);
+    }
+    if (wait != nullptr && *wait) {
+      waiting_entry_ = entry.index;
+      return result;
+    }
+    if (onlooker_.may_throw)
+      onlooker_.on_applied(entry, command);
+    onlooker_.on_answered(entry.index, result);
+    return result;
+  }
+
+  template <class F>
+  bytes run_query(bytes_view request, F run) {
+    if (!shows_states_)
+      return watch(run);
+    auto before = state();
+    bytes result;
+    auto why = thrown_by([&] { result = watch(run); });
+    onlooker_.on_queried({request, std::move(before), state()});
+    if (why)
+      throw std::runtime_error(*why);
+    return result;
+  }
+
   /// There can only be one view at a time.
   std::optional<bytes> state() {
     return has_view_ ? std::nullopt : state_of(*machine_);
@@ -280,6 +345,8 @@ private:
   onlooker onlooker_;
   bool shows_states_;
   bool has_view_ = false;
+  /// The command that waits for the machine's disk.
+  index_t waiting_entry_;
 };
 
 } // namespace
