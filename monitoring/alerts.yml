@@ -104,6 +104,7 @@ groups:
         expr: >-
           max by (job) (
             kvnode_store_data_bytes / kvnode_store_limit_bytes > 0.8
+            or kvnode_store_key_memory_bytes / kvnode_store_key_memory_limit_bytes > 0.8
             or (predict_linear(kvnode_store_data_bytes[1h], 6 * 3600) > kvnode_store_limit_bytes
               and kvnode_store_data_bytes / kvnode_store_limit_bytes > 0.5))
         for: 2m
@@ -158,6 +159,7 @@ groups:
       - alert: KvnodeDamage
         expr: >-
           kvnode_damaged == 1 or increase(kvnode_damage_found_total[1h]) > 0
+            or increase(kvnode_repaired_values_total[1h]) > 0
             or changes(kvnode_last_repair_timestamp_seconds[1h]) > 0
         labels:
           severity: warning

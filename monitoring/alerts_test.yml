@@ -282,6 +282,23 @@ tests:
             exp_annotations:
               summary: 'The store of kvnode will soon reach its limit.'
 
+  - name: KvnodeStoreNearlyFull by its keys
+    interval: 1m
+    input_series:
+      - series: 'kvnode_store_key_memory_bytes{job="kvnode",instance="a:1"}'
+        values: '90+0x5'
+      - series: 'kvnode_store_key_memory_limit_bytes{job="kvnode",instance="a:1"}'
+        values: '100+0x5'
+    alert_rule_test:
+      - alertname: KvnodeStoreNearlyFull
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels:
+              job: kvnode
+              severity: warning
+            exp_annotations:
+              summary: 'The store of kvnode will soon reach its limit.'
+
   - name: KvnodeStoreFull
     interval: 1m
     input_series:

@@ -87,6 +87,7 @@ struct Answer {
     noSpace @7 :Void;
     busy @8 :Void;
     userNeeded @9 :Void;
+    valueDamaged @10 :Void;
   }
 }
 
@@ -117,10 +118,14 @@ struct Request {
     }
     comparing @13 :Comparing;
     users @15 :UserChange;
+    upkeep @16 :Void;
+    repair @17 :Item;
   }
 
   sender @14 :Sender;
   # A command may have one only after the switch to version 3.
+
+  hashesChecksums @18 :Bool;
 }
 
 struct Sender {
@@ -221,6 +226,9 @@ struct MemberRecord {
   leaseAges @6 :List(LeaseAge);
   timedIn @7 :UInt64;
   # Releases up to 0.3.0 ignore these three, which change no replicated state.
+
+  maxByMemory @8 :UInt64;
+  # Zero until the switch to version 4.
 }
 
 struct LeaseAge {

@@ -27,7 +27,7 @@ string(JOIN | threaded_tests
        "catalog/(catalog|client_ports)"
        "storage/(log|log_base|log_with_journal|log_base_with_journal)"
        "http/event_loop"
-       "kvnode/(server/.*|store/change_log|store/kv_content|process/program_output)"
+       "kvnode/(server/.*|store/change_log|store/kv_content|values/.*|process/program_output)"
        "process/(admin|backups|comparing|coordination|damage|dialects|encryption)"
        "process/(json_requests|restore|.*_on_threads|hostile|shutdown)")
 
@@ -215,6 +215,7 @@ add_library(kvnode_route_text STATIC kvnode/support/route_text.cpp)
 target_include_directories(kvnode_route_text PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(kvnode_route_text PUBLIC kvnode_api_http doctest::doctest)
 target_compile_options(kvnode_route_text PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0>)
+caf_raft_add_test_program(kvnode/values HEADERS test_headers LINK kvnode_values)
 caf_raft_add_test_program(kvnode/store HEADERS test_headers LINK kvnode_store backup_file)
 caf_raft_add_test_program(kvnode/watch HEADERS test_headers LINK kvnode_watch)
 caf_raft_add_test_program(kvnode/service HEADERS test_headers LINK kvnode_service)

@@ -35,7 +35,10 @@ target_compile_definitions(kvnode_text PUBLIC CAF_RAFT_VERSION="${PROJECT_VERSIO
 target_link_libraries(kvnode_text PUBLIC caf_raft_base Boost::headers CapnProto::kj)
 caf_raft_kvnode_headers(kvnode_text)
 
-caf_raft_add_kvnode_folder(store CapnProto::capnp)
+caf_raft_add_kvnode_folder(values)
+find_path(CAF_RAFT_XXHASH_DIR xxhash.h REQUIRED)
+target_include_directories(kvnode_values SYSTEM PRIVATE ${CAF_RAFT_XXHASH_DIR})
+caf_raft_add_kvnode_folder(store kvnode_values CapnProto::capnp)
 caf_raft_target_schema(kvnode_store kv)
 caf_raft_add_kvnode_folder(watch kvnode_store)
 caf_raft_add_kvnode_folder(capacity kvnode_store caf_raft)

@@ -40,7 +40,7 @@ test('the first page has the keys, the fill level and the newest backup', async 
   cluster.members[0].backup = {problem: 'no space', newest: {age_ms: 9e6, bytes: 10}};
   cluster.members[2].backup = {problem: null, newest: {age_ms: 300_000, bytes: 20}};
   await visit();
-  await browser.sees(/Keys\s+1\s.*25 %\s+256 MiB of 1 GiB/s);
+  await browser.sees(/Keys\s+1\s.*25 %\s+256 MiB of 1 GiB; keys in memory: 1 MiB of 128 MiB/s);
   await browser.sees(/5 min ago\s+by member 3.*member 1 has failed/s);
 });
 

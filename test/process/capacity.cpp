@@ -122,8 +122,9 @@ TEST_CASE("a client that writes without end does not exhaust the memory") {
   std::ofstream{program} << fmt::format(
     "#!/bin/sh\nulimit -d {}\nexec '{}' \"$@\"\n", memory >> 10, KVNODE_PATH);
   std::filesystem::permissions(program, std::filesystem::perms::owner_all);
-  cluster servers{
-    {.members = short_run() ? 1u : 3u, .args = {"--http-threads", "2"}}};
+  // Large values are limited by this, and small ones by the memory for their keys.
+  cluster servers{{.members = short_run() ? 1u : 3u,
+                   .args = {"--http-threads", "2", "--max-data", "100MB"}}};
   for (size_t id = 1; id <= servers.size(); ++id)
     servers.use_program(id, program);
   servers.start_all();

@@ -101,7 +101,7 @@ void await_newest_version(const cluster& servers) {
   for (size_t id = 1; id <= servers.size(); ++id)
     await("the store's newest version", [&] {
       auto status = servers.status(id);
-      return status && status->at("machine_version").at("running") == 3;
+      return status && status->at("machine_version").at("running") == 4;
     });
 }
 
@@ -219,6 +219,8 @@ TEST_CASE(
   write_until_done(servers, "a", "precious");
   auto directory = servers.data_dir(1);
   await_newest_version(servers);
+  // A checkpoint has the keys, but not their values.
+  write_until_done(servers, "precious", "1");
   await("a snapshot",
         [&] { return servers.client(1).post("/snapshot").status == 200; });
   spoil(snapshot_in(directory), "precious");
@@ -310,34 +312,6 @@ TEST_CASE("a file that cannot be read raises the alert, and is not given up") {
   fs::remove(unreadable);
   await("its end", [&] { return says_damaged('0'); });
   CHECK(!has(servers.log_of(1), "gets its data anew"));
-}
-
-TEST_CASE("a leader that reads damage for a follower mends it, and leads on") {
-  cluster servers{
-    {.args = arguments({"--scrub-every", "0", "--snapshot-entries", "4"})}};
-  servers.start_all();
-  await_newest_version(servers);
-  write_until_done(servers, "a", "precious");
-  servers.await_equal();
-  servers.kill(3);
-  write_until_done(servers, "b", "1");
-  auto id = servers.await_leader();
-  auto missed = servers.status(id).value().at("commit_index");
-  await("a shorter log", [&] {
-    write_until_done(servers, "b", "2");
-    auto status = servers.status(id);
-    return status && status->at("first_index") > missed;
-  });
-  await("a snapshot",
-        [&] { return servers.client(id).post("/snapshot").status == 200; });
-  auto pid = servers.process(id).pid();
-  spoil(snapshot_in(servers.data_dir(id)), "precious");
-  servers.start(3);
-  servers.await_equal();
-  CHECK(has(servers.log_of(id), "to replace damaged data"));
-  CHECK(!fs::exists(servers.data_dir(id) + "/damaged-1"));
-  CHECK(servers.process(id).pid() == pid);
-  CHECK(read_until_answered(servers, 3, "a").body == "precious");
 }
 
 TEST_CASE(
@@ -454,6 +428,11 @@ TEST_CASE("a directory that only looks empty begins no store") {
     for (const auto* name : {"/log", "/journal", "/snapshots"})
       fs::remove_all(directory + name);
     reason = "Nothing was changed";
+  }
+  SUBCASE("only values are left") {
+    fs::create_directories(directory + "/machine-state");
+    std::ofstream{directory + "/machine-state/1.values"} << "precious";
+    reason = "is missing";
   }
   SUBCASE("it belongs to etcd") {
     fs::create_directories(directory + "/member/wal");

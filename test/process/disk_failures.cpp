@@ -149,20 +149,22 @@ TEST_CASE("a follower whose disk hangs does not disturb the others") {
 TEST_CASE("no write is lost when a file reaches its size limit") {
   cluster servers{{.members = 1}};
   auto kvnode = servers.command_of(1);
-  kvnode.max_file_bytes = 96 << 20;
+  kvnode.max_file_bytes = 48 << 20;
   process child{kvnode};
   auto client = servers.client(1);
   await("health", [&] { return client.get("/health").status == 200; });
   REQUIRE(client.put("/kv/a", "kept").status == 204);
-  auto refused = fill(servers, 1);
-  CAPTURE(to_string(refused));
-  // EFBIG is not ENOSPC: the member may exit, but must not lose a write.
-  CHECK(
-    (refused.status == 503 || refused.status == 504 || refused.status == 0));
+  // The member may refuse, exit, or make room in its log, but must not lose a write.
+  std::string value(512 << 10, 'v');
+  auto last = 0;
+  while (last < 250
+         && client.put("/kv/" + std::to_string(last + 1), value).status == 204)
+    ++last;
   child.kill();
   servers.start(1);
   servers.await_leader();
   CHECK(read_until_answered(servers, 1, "a").body == "kept");
+  CHECK((read_until_answered(servers, 1, std::to_string(last)).body == value));
 }
 
 TEST_CASE("certificates and tokens are flushed before anyone relies on them") {

@@ -201,6 +201,18 @@ TEST_CASE("a cluster is updated member by member while it serves") {
     CHECK(servers.stop(id).code == 0);
     servers.use_program(id, {});
     servers.start(id);
+    // There is a way back until the last member is updated, even after a snapshot.
+    if (id < servers.size())
+      for (const auto* program : {older, ""}) {
+        some_writes();
+        await("a snapshot", [&] {
+          return servers.client(id).post("/snapshot").status == 200;
+        });
+        CHECK(servers.stop(id).code == 0);
+        servers.use_program(id, program);
+        servers.start(id);
+        servers.await_leader();
+      }
     // Let members of both versions lead.
     auto leader = servers.await_leader();
     some_writes();

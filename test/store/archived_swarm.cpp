@@ -35,6 +35,9 @@ struct sim_archiver {
 struct base_export {
   std::shared_ptr<kv_content> content;
   kv_export pieces{content->exports};
+  /// That of the first query.
+  raft::index_t index{};
+  raft::bytes bytes{};
 };
 
 class sim_archives {
@@ -108,20 +111,30 @@ private:
   }
 
   void take_base(raft::server_id id, const std::filesystem::path& path) {
+    ask_for_piece(id, path,
+                  std::shared_ptr<base_export>{
+                    new base_export{cluster_.process(id)->content}});
+  }
+
+  void ask_for_piece(raft::server_id id, const std::filesystem::path& path,
+                     const std::shared_ptr<base_export>& base) {
     auto& x = running_[id];
-    std::shared_ptr<base_export> base{
-      new base_export{cluster_.process(id)->content}};
-    auto then = [this, base, path,
+    auto then = [this, id, base, path,
                  weak = std::weak_ptr{x}](const raft::outcome& answer) {
       auto to = weak.lock();
       if (!to)
         return;
       auto piece = base->pieces.take();
       auto now = cluster_.sim.wall_clock();
-      if (answer.code != raft::errc::none || !piece || !piece->is_last)
+      if (answer.code != raft::errc::none || !piece)
         return to->writer.end_base(raft::failure{answer.code, "failed"}, now);
-      write_base(path, to->cluster, answer.entry.index, piece->content);
-      to->writer.end_base(answer.entry.index, now);
+      base->index = base->index ? base->index : answer.entry.index;
+      base->bytes.insert(base->bytes.end(), piece->content.begin(),
+                         piece->content.end());
+      if (!piece->is_last)
+        return ask_for_piece(id, path, base);
+      write_base(path, to->cluster, base->index, base->bytes);
+      to->writer.end_base(base->index, now);
     };
     cluster_.sim.submit(id, only_group, raft::request_kind::query,
                         base->pieces.query(), 2s, then,
@@ -137,7 +150,8 @@ private:
 std::vector<std::string> keys_of(const saved_state& x) {
   std::vector<std::string> result;
   for (auto at = x.store.state().live().from(""); at.get(); at.next())
-    result.push_back(text_of(at.get()->newest->record(at.get()->name())));
+    result.push_back(text_of(value_reader{}.load(
+      x.store.state(), at.get()->newest->record(at.get()->name()))));
   return result;
 }
 

@@ -43,8 +43,8 @@ public:
     // nop
   }
 
-  raft::bytes apply_entry(const raft::entry_info& entry,
-                          raft::bytes_view payload) override {
+  raft::bytes try_apply(const raft::entry_info& entry, raft::bytes_view payload,
+                        raft::in_machine::disk_wait&) override {
     auto before = true_size();
     auto limit = true_limit();
     auto result = kv_store::apply_entry(entry, payload);

@@ -3,6 +3,7 @@
 #include "caf/raft/testing/swarm_faults.hpp"
 #include "seeds.hpp"
 #include "store/support/comparing_cluster.hpp"
+#include "store/support/incidents.hpp"
 #include "store/support/store_clients.hpp"
 
 #include <doctest/doctest.h>
@@ -179,6 +180,13 @@ TEST_CASE("the snapshot of a disputed member gives it no majority") {
     CHECK(conclusion_of(x.news_at(right).verdict) == comparison_result::split);
     x.sim.crash(third, crash_kind::process);
   }
+  CHECK(x.rebuilt.empty());
+}
+
+TEST_CASE("a value that has rotted is repaired, and no member is rebuilt") {
+  comparing_cluster x{three_members, 1s};
+  go_through(incident::rotten_value, x);
+  CHECK(x.seen["value repaired"] > 0);
   CHECK(x.rebuilt.empty());
 }
 

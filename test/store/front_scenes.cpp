@@ -370,7 +370,7 @@ TEST_CASE("the store takes no snapshot while it has the whole log as history") {
   };
   auto write = [&](int times) {
     for (; times > 0; --times)
-      REQUIRE(x.ask(at, "PUT /kv/a", std::string(5000, 'v')).starts_with("20"));
+      REQUIRE(x.ask(at, "PUT /kv/a", "v").starts_with("20"));
   };
   // At first, the entries of the start are most of the log.
   write(20);

@@ -121,7 +121,6 @@ TEST_CASE("locks, watches and lists keep their promises to real clients") {
                            "all disks full",
                            "all disks stalled",
                            "blackout",
-                           "snapshots stalled",
                            "restore"})
     CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);
   // These need a cluster that the earlier faults have left in the right shape.
@@ -129,6 +128,6 @@ TEST_CASE("locks, watches and lists keep their promises to real clients") {
     for (std::string what :
          {"damage that the leader meets", "disputed state copied",
           "rebuild by the scrubber", "rot among other faults",
-          "end of a journal repaired"})
+          "end of a journal repaired", "value repaired"})
       CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);
 }

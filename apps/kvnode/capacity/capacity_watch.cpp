@@ -33,10 +33,10 @@ growth_rates growth_between(const capacity_report& old,
 
 } // namespace
 
-capacity_watch::capacity_watch(uint64_t max_data, uint64_t usable_memory,
+capacity_watch::capacity_watch(member_limits own, uint64_t usable_memory,
                                std::function<store_usage()> store)
   : store_(std::move(store)),
-    last_{.own = {.max_data = max_data}, .usable_memory = usable_memory} {
+    last_{.own = own, .usable_memory = usable_memory} {
   // nop
 }
 

@@ -21,7 +21,8 @@ public:
   /// How often `note` should be called.
   static constexpr auto interval = std::chrono::seconds(1);
 
-  capacity_watch(uint64_t max_data, uint64_t usable_memory,
+  /// @param own Without `by_disk`.
+  capacity_watch(member_limits own, uint64_t usable_memory,
                  std::function<store_usage()> store);
 
   /// Takes new measurements.

@@ -1,5 +1,6 @@
 #include "kvnode/capacity/machine.hpp"
 
+#include <caf/raft/state_machine.hpp>
 #include <caf/raft/support/control_groups.hpp>
 
 #include <sys/resource.h>
@@ -58,7 +59,7 @@ uint64_t memory_of_control_groups(const text_source& read) {
   return result;
 }
 
-machine_memory measure_memory() {
+machine_memory measure_memory(uint64_t most) {
   auto limit_of = [](auto resource) -> uint64_t {
     rlimit x{};
     return getrlimit(resource, &x) == 0 && x.rlim_cur != RLIM_INFINITY
@@ -68,8 +69,9 @@ machine_memory measure_memory() {
   auto ram = static_cast<uint64_t>(sysconf(_SC_PHYS_PAGES))
              * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
   // RLIMIT_DATA also counts the unused parts of stacks and of the heap.
-  return {.usable = std::min({ram, limit_of(RLIMIT_DATA) / 2,
-                              memory_of_control_groups(read_system_file)}),
+  return {.usable
+          = std::min({most > 0 ? most : ram, ram, limit_of(RLIMIT_DATA) / 2,
+                      memory_of_control_groups(read_system_file)}),
           .address_space = limit_of(RLIMIT_AS)};
 }
 
@@ -98,7 +100,9 @@ disk_usage measure_disk(const std::string& data_dir, uint64_t journal_bytes) {
   return {.size = (found.f_blocks - found.f_bfree + found.f_bavail) * unit,
           .free = free,
           .log = blocks_of_files(directory / "log"),
-          .snapshots = blocks_of_files(directory / "snapshots")};
+          .snapshots = blocks_of_files(directory / "snapshots"),
+          .values
+          = blocks_of_files(directory / caf::raft::in_machine::state_folder)};
 }
 
 } // namespace kvnode

@@ -24,6 +24,7 @@ struct disk_usage {
   /// The blocks of this member's files.
   uint64_t log = 0;
   uint64_t snapshots = 0;
+  uint64_t values = 0;
 };
 
 /// Returns the content of a file; nothing if it cannot be read.
@@ -33,7 +34,8 @@ using text_source = std::function<std::string(const std::string& path)>;
 /// version 1 or 2, and their ancestors; `UINT64_MAX` if there is none.
 uint64_t memory_of_control_groups(const text_source& read);
 
-machine_memory measure_memory();
+/// @param most `--max-memory`; zero if it is not set.
+machine_memory measure_memory(uint64_t most = 0);
 
 /// Returns the memory of this process that the kernel cannot drop, in bytes.
 uint64_t measure_used_memory();

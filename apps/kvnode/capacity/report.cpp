@@ -4,6 +4,7 @@
 
 #include <cmath>
 #include <string_view>
+#include <utility>
 
 namespace kvnode {
 
@@ -32,8 +33,12 @@ std::string forecast_of(const capacity_report& x) {
 } // namespace
 
 bool capacity_report::is_full() const {
-  return store.data_bytes >= store.limit - store.limit / 100
-         || (store.is_refusing && is_near_limit(store.data_bytes, store.limit));
+  auto reaches = [this](uint64_t size, uint64_t most) {
+    return size >= most - most / 100
+           || (store.is_refusing && is_near_limit(size, most));
+  };
+  return reaches(store.data_bytes, store.limit)
+         || reaches(store.memory_bytes, store.memory_limit);
 }
 
 std::string size_for_people(uint64_t bytes) {
@@ -53,23 +58,39 @@ std::vector<raft::finding> findings_of(const capacity_report& x) {
   std::string advice = "Delete keys, or raise the limit. It is the smallest "
                        "--max-data of all members, or less if their disks are "
                        "short of space.";
+  auto is_near = is_near_limit(x.store.data_bytes, x.limit());
+  auto forecast = forecast_of(x);
+  if (is_near_limit(x.store.memory_bytes, x.key_memory_limit())) {
+    auto of_memory = fmt::format(
+      "without their values, its {} keys and {} leases take {} of the {} that "
+      "the memory has for them",
+      x.store.keys, x.store.leases, size_for_people(x.store.memory_bytes),
+      size_for_people(x.key_memory_limit()));
+    std::string more_memory = "The member with the least memory, or the "
+                              "smallest --max-memory, sets the limit of keys.";
+    sizes = is_near ? sizes + "; " + of_memory : of_memory;
+    advice = (is_near ? advice
+                      : "Delete keys, or give the members more memory.")
+             + " " + more_memory;
+    forecast = std::exchange(is_near, true) ? forecast : "";
+  }
   if (x.is_full())
     result.push_back({"store_full", raft::log_level::error,
                       fmt::format("The store is full: {}. Writes that add "
                                   "data are refused; reads and deletes work.",
                                   sizes),
                       advice});
-  else if (is_near_limit(x.store.data_bytes, x.limit()))
+  else if (is_near)
     result.push_back(
       {"store_nearly_full", raft::log_level::warning,
-       fmt::format("The store is nearly full: {}.{}", sizes, forecast_of(x)),
+       fmt::format("The store is nearly full: {}.{}", sizes, forecast),
        advice});
   if (x.own.by_disk < x.own.max_data
       && is_near_limit(x.store.data_bytes, x.own.by_disk))
     result.push_back(
       {"disk_space_low", raft::log_level::warning,
-       fmt::format("The disk of this member has {} free, and room for the "
-                   "snapshots of {} of data. The store has {}.",
+       fmt::format("The disk of this member has {} free, and room for "
+                   "{} of data. The store has {}.",
                    size_for_people(x.disk.free), size_for_people(x.own.by_disk),
                    size_for_people(x.store.data_bytes)),
        "Free some space on it, enlarge it, or delete keys."});
@@ -89,6 +110,11 @@ void add_metrics(std::vector<raft::metric>& to, const capacity_report& x) {
       x.store.history_bytes);
   add("kvnode_store_limit_bytes", "The cluster's limit of keys and leases.",
       x.limit());
+  add("kvnode_store_key_memory_bytes",
+      "Size of the keys and leases without their values.",
+      x.store.memory_bytes);
+  add("kvnode_store_key_memory_limit_bytes",
+      "The cluster's limit of that size.", x.key_memory_limit());
   add("kvnode_store_max_data_bytes", "The --max-data of this member.",
       x.own.max_data);
   add("kvnode_store_full", "1 if writes that add data are refused.",
@@ -110,8 +136,11 @@ void add_metrics(std::vector<raft::metric>& to, const capacity_report& x) {
     return;
   add("kvnode_disk_size_bytes", "Size of the file system.", x.disk.size);
   add("kvnode_disk_free_bytes", "Free space of the file system.", x.disk.free);
-  add("kvnode_disk_used_bytes", "Space of the log and the snapshots.",
-      x.disk.log + x.disk.snapshots);
+  add("kvnode_disk_used_bytes",
+      "Space of the log, the snapshots and the values.",
+      x.disk.log + x.disk.snapshots + x.disk.values);
+  add("kvnode_disk_values_bytes",
+      "Space of the values, with history and garbage.", x.disk.values);
   add("kvnode_disk_limit_bytes",
       "The size of keys and leases that this disk has room for.",
       x.own.by_disk);

@@ -36,6 +36,12 @@ struct capacity_report {
     return store.limit == UINT64_MAX ? own.max_data : store.limit;
   }
 
+  /// The same for `store_usage::memory_bytes`; zero if there is none.
+  uint64_t key_memory_limit() const {
+    return store.memory_limit == UINT64_MAX ? own.by_memory
+                                            : store.memory_limit;
+  }
+
   /// Returns whether the store refuses writes of the size that clients send.
   bool is_full() const;
 };

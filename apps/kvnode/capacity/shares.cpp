@@ -12,18 +12,19 @@ namespace {
 /// The memory of the program, its threads and the newest entries.
 constexpr uint64_t memory_of_program = 64 << 20;
 
-/// A state needs up to 1.4 times its size, with history and what the allocator rounds
-/// up, and there are two while a snapshot is loaded. The rest is for buffers.
-constexpr uint64_t memory_per_data = 4;
+/// The keys get so many fifths of the other memory. The rest is for the history, the newest
+/// values, the buffers and the page cache.
+constexpr uint64_t fifths_for_keys = 3;
 
-/// Two snapshots with history, and some margin.
+/// The files of the values with their garbage, and a snapshot for another member. A member that
+/// loads one needs more for a moment, which it takes from the share of the log.
 constexpr uint64_t snapshot_space_per_data = 3;
 
 /// With less, the log would have no room for a large value.
 constexpr uint64_t least_log_share = 12 << 20;
 
 uint64_t space_of_member(const disk_usage& x) {
-  return x.free + x.log + x.snapshots;
+  return x.free + x.log + x.snapshots + x.values;
 }
 
 bool has_puts(const transaction& x) {
@@ -43,9 +44,18 @@ uint64_t memory_to_share(const machine_memory& memory) {
   return std::min(memory.usable, memory.address_space / 4);
 }
 
-uint64_t usual_max_data(const machine_memory& memory, const disk_usage& disk) {
+uint64_t key_memory_share(const machine_memory& memory) {
   auto all = memory_to_share(memory);
-  auto result = (all - std::min(memory_of_program, all / 2)) / memory_per_data;
+  return (all - std::min(memory_of_program, all / 2)) / 5 * fifths_for_keys;
+}
+
+uint64_t recent_values_share(const machine_memory& memory) {
+  return std::clamp<uint64_t>(memory_to_share(memory) / 32, 4 << 20, 64 << 20);
+}
+
+uint64_t usual_max_data(const disk_usage& disk, uint64_t snapshot_limit) {
+  // A snapshot also has the history.
+  auto result = snapshot_limit / 2;
   if (disk.size == 0)
     return result;
   return std::min(result, data_share({.size = disk.size, .free = disk.size}));
@@ -85,7 +95,7 @@ bool adds_no_data(raft::bytes_view command) {
          || std::holds_alternative<expire_lease>(request)
          || std::holds_alternative<renew_lease>(request)
          || std::holds_alternative<compact_history>(request)
-         || std::holds_alternative<member_record>(request);
+         || is_any_of<member_record, value_repair>(request);
 }
 
 } // namespace kvnode

@@ -14,14 +14,21 @@ namespace kvnode {
 /// Returns the memory for the state and the buffers.
 uint64_t memory_to_share(const machine_memory& memory);
 
+/// Returns the memory for keys and leases, as `member_limits::by_memory`.
+uint64_t key_memory_share(const machine_memory& memory);
+
+/// Returns `value_settings::recent_bytes`.
+uint64_t recent_values_share(const machine_memory& memory);
+
 /// Returns the default of `--max-data`. It depends only on sizes that stay the same
 /// from one start to the next.
-uint64_t usual_max_data(const machine_memory& memory, const disk_usage& disk);
+/// @param snapshot_limit The largest snapshot that the member can write.
+uint64_t usual_max_data(const disk_usage& disk, uint64_t snapshot_limit);
 
 /// Returns the size up to which the log's file may grow.
 uint64_t log_share(const disk_usage& disk);
 
-/// Returns the most data for which two snapshots fit beside the log; at least 1, or
+/// Returns the most data whose files and snapshot fit beside the log; at least 1, or
 /// zero if the disk is not known.
 uint64_t data_share(const disk_usage& disk);
 

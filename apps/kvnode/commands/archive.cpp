@@ -84,7 +84,7 @@ struct archive_tour {
     uint64_t deletes = 0;
     uint64_t puts = 0;
     std::string first;
-    auto count = [&](const key_change& y) {
+    auto count = [&](const stored_key_change& y) {
       if (prefix ? !y.now.key.starts_with(*prefix) : !y.is_delete())
         return;
       if (deletes + puts == 0)

@@ -2,6 +2,7 @@
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/commands/private_output.hpp"
 #include "kvnode/commands/source_options.hpp"
+#include "kvnode/offline/damaged_values.hpp"
 #include "kvnode/offline/new_cluster.hpp"
 #include "kvnode/offline/restored_start.hpp"
 #include "kvnode/offline/saved_state.hpp"
@@ -38,8 +39,18 @@ saved_state load_stopped_member(const std::string& path,
   for (auto& x : member->damage)
     fmt::print(stderr, "Damaged: {}\n", on_one_line(x));
   is_damaged = !member->damage.empty();
-  result.store.load(*member).value();
+  auto loaded = result.store.load(*member);
   auto& state = result.store.state();
+  if (loaded || state.damage.size() == 0)
+    loaded.value();
+  else
+    fmt::print(stderr, "Damaged, and left out with all later entries: {}\n",
+               on_one_line(loaded.error().text));
+  auto lost = find_damaged_values(state, false);
+  for (auto& x : lost)
+    fmt::print(stderr, "Damaged, and left out: {}\n", describe_value(x));
+  is_damaged = is_damaged || !loaded || !lost.empty();
+  result.store.leave_out(lost);
   result.findings = {fmt::format(
     "{}, last written at {}: revision {}, {} keys.",
     member->cluster ? fmt::format("Member {} of cluster {}", member->id.value,
@@ -48,7 +59,7 @@ saved_state load_stopped_member(const std::string& path,
     exact_time(member->last_write), state.history.bounds().newest.value,
     state.live().size())};
   for (auto& x : member->groups)
-    if (x.last.index > x.snapshot.index && x.members
+    if (loaded && x.last.index > x.snapshot.index && x.members
         && x.members->members.size() > 1)
       result.findings.push_back(fmt::format(
         "Entries {} to {} are included, but are not known to be committed: the "
@@ -64,7 +75,8 @@ bool print_keys(const kv_state& from, const std::string& prefix) {
   auto only_ascii = isatty(STDOUT_FILENO) != 0;
   for (auto at = from.live().from(prefix);
        at.get() != nullptr && at.get()->name().starts_with(prefix); at.next()) {
-    auto record = at.get()->newest->record(at.get()->name());
+    value_reader reader;
+    auto record = reader.load(from, at.get()->newest->record(at.get()->name()));
     json fields;
     set_text(fields, "key", record.key);
     set_text(fields, "value", record.value);

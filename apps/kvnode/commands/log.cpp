@@ -1,6 +1,7 @@
 #include "kvnode/api/http/command_view.hpp"
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/commands/private_output.hpp"
+#include "kvnode/offline/damaged_values.hpp"
 #include "kvnode/offline/restored_start.hpp"
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/text.hpp"
@@ -43,7 +44,8 @@ void print_extent(const stored_group& x) {
                x.snapshot.index.value);
 }
 
-void print_findings(const stopped_member& member) {
+/// @param is_only_values The log and the snapshot are intact.
+void print_findings(const stopped_member& member, bool is_only_values) {
   if (!member.incarnation)
     fmt::print("damage hides whose directory this is\n");
   else
@@ -56,8 +58,11 @@ void print_findings(const stopped_member& member) {
     fmt::print("note: {}\n", on_one_line(x));
   for (auto& x : member.damage)
     fmt::print("{}\n", on_one_line(x));
-  fmt::print("{}\n", member.damage.empty()
-                       ? "no damage"
+  fmt::print("{}\n", member.damage.empty() ? "no damage"
+                     : is_only_values
+                       ? "If other members run, start this one: it gets the "
+                         "values from them.\n"
+                         "Otherwise kvnode export prints all other keys."
                        : "If the other members are a majority, start this one: "
                          "it gets the data from them.\n"
                          "Otherwise use kvnode recover, or restore a backup.");
@@ -109,10 +114,15 @@ int run_log(const argument_list& args) {
     return member.error().code == raft::errc::storage_failed ? exit_damaged
                                                              : EXIT_FAILURE;
   }
-  if (!dumps)
-    print_findings(**member);
-  else if (auto ok = print_entries(**member, from, limit); !ok)
+  if (!dumps) {
+    auto& damage = (*member)->damage;
+    auto of_values = verify_values(**member);
+    auto is_only_values = damage.empty();
+    damage.insert(damage.end(), of_values.begin(), of_values.end());
+    print_findings(**member, is_only_values);
+  } else if (auto ok = print_entries(**member, from, limit); !ok) {
     return complain(ok.error().text);
+  }
   if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
     return complain("cannot write the output");
   return (*member)->damage.empty() ? EXIT_SUCCESS : exit_damaged;

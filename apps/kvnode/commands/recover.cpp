@@ -1,4 +1,5 @@
 #include "kvnode/commands/commands.hpp"
+#include "kvnode/offline/damaged_values.hpp"
 #include "kvnode/offline/recovery_text.hpp"
 #include "kvnode/offline/restored_start.hpp"
 #include "kvnode/process/log_output.hpp"
@@ -233,6 +234,28 @@ void refuse_to_drop_users(const std::vector<std::string>& directories) {
         mark)};
 }
 
+/// Loads the member that knows most. Its damaged values come from the other directories.
+replayed_store load_best(const raft::offline::examination& from,
+                         const new_cluster_settings& cfg) {
+  auto best = from.found.groups.front().best;
+  replayed_store result{cfg.skipped, cfg.data_dir};
+  result.load(*from.survivors[best]).value();
+  auto damaged = find_damaged_values(result.state(), false);
+  for (size_t i = 0; i < from.survivors.size() && !damaged.empty(); ++i)
+    if (replayed_store other{cfg.skipped, cfg.data_dir};
+        i != best && other.load(*from.survivors[i]))
+      damaged = mend_values(result.state(), damaged, other.state());
+  if (!damaged.empty())
+    throw std::runtime_error{
+      fmt::format("no directory has a good copy of {} of the values: {}. "
+                  "Nothing was changed. Add another directory, or restore a "
+                  "backup. To go on without these keys, restore the result of "
+                  "`kvnode export --format etcd {}`",
+                  damaged.size(), describe_value(damaged.front()),
+                  shell_word(from.directories[best]))};
+  return result;
+}
+
 bool operator_agrees() {
   if (isatty(STDIN_FILENO) == 0 || isatty(STDOUT_FILENO) == 0)
     return false;
@@ -244,7 +267,7 @@ bool operator_agrees() {
 
 int recover_from(const recover_options& xs) {
   auto from = raft::offline::examine(with_repair_folders(xs.directories),
-                                     xs.lost)
+                                     xs.lost, note_missing_values)
                 .value();
   auto& first = xs.directories.front();
   if (auto home = home_of(first); !equivalent(home, first))
@@ -266,8 +289,7 @@ int recover_from(const recover_options& xs) {
     return EXIT_SUCCESS;
   }
   std::fflush(stdout);
-  replayed_store store{cfg.skipped};
-  store.load(*from.survivors[found.best]).value();
+  auto store = load_best(from, cfg);
   if (!store.state().users.is_enabled() && !found.is_complete)
     refuse_to_drop_users(xs.directories);
   if (xs.dry_run)

@@ -89,7 +89,8 @@ std::string restore(const restore_options& asked) {
     throw std::runtime_error(fmt::format(
       "{} is not empty. Name another directory, or move this one aside",
       data_dir));
-  auto saved = load_saved_state(asked.source, asked.until, !asked.skips_hash);
+  auto saved = load_saved_state(asked.source, asked.until, !asked.skips_hash,
+                                data_dir);
   auto keeps_revisions = asked.keeps_revisions || saved.of_etcd;
   auto made
     = create_cluster(

@@ -18,6 +18,8 @@ export function commandView(x) {
     return `a command of another version, ${byteSize(x.size ?? 0)}`;
   if (x.op === 'hidden')
     return `a command that only users may see, ${byteSize(x.size ?? 0)}`;
+  if (x.op === 'repair')
+    return [h('b', {}, x.op), ` a damaged value of revision ${number(x.revision ?? 0)}`];
   if (x.op === 'compare' || x.op === 'report' || x.op === 'verdict')
     return [h('b', {}, x.op), x.result ? ` of the comparison: ${x.result}`
       : x.member ? ` the hash of member ${x.member}` : ' the states of the members'];

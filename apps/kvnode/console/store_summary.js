@@ -27,10 +27,13 @@ function keysCard({keys, revision}) {
 function fillCard({capacity}) {
   if (!capacity?.limit)
     return null;
-  const {data_bytes, limit, full} = capacity;
-  const share = data_bytes / limit;
+  const {data_bytes, limit, key_memory = 0, key_memory_limit, full} = capacity;
+  // The limit that is nearer decides. Members of 0.3.0 have none for the memory.
+  const share = Math.max(data_bytes / limit, key_memory_limit ? key_memory / key_memory_limit : 0);
   return card('Fill level', `${Math.floor(100 * share)} %${full ? ', full' : ''}`,
     `${byteSize(data_bytes)} of ${byteSize(limit)}`,
+    key_memory_limit
+      ? `; keys in memory: ${byteSize(key_memory)} of ${byteSize(key_memory_limit)}` : null,
     h('meter', {value: share, high: nearlyFull, 'aria-label': 'Fill level'}));
 }
 

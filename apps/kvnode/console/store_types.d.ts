@@ -6,14 +6,15 @@ import type {Command, Status} from './types.d.ts';
 export interface StoreStatus extends Status {
   keys?: number;
   revision?: number | null;
-  capacity?: {data_bytes: number; limit: number; full: boolean};
+  capacity?: {data_bytes: number; limit: number; full: boolean;
+              key_memory?: number; key_memory_limit?: number};
   backup?: {problem: string | null; newest: {age_ms: number; bytes: number} | null} | null;
 }
 
 /** A command in the log. */
 export interface StoreCommand extends Command {
   op?: 'put' | 'delete' | 'txn' | 'grant' | 'renew' | 'revoke' | 'expire' | 'compact'
-    | 'announce' | 'compare' | 'report' | 'verdict' | 'hidden' | 'unknown';
+    | 'announce' | 'compare' | 'report' | 'verdict' | 'repair' | 'hidden' | 'unknown';
   key?: string;
   key_base64?: string;
   value?: string;

@@ -175,7 +175,14 @@ public:
 
 private:
   member_limits own_limits() const {
-    return ctx_.cfg.limits ? ctx_.cfg.limits() : member_limits{};
+    auto result = ctx_.cfg.limits ? ctx_.cfg.limits() : member_limits{};
+    // A member of 0.3.0 would ignore that limit, and accept writes that others refuse. So until
+    // all are updated, the values count for the memory, too.
+    if (result.by_memory != 0
+        && !ctx_.cfg.changes->present().expects_values_on_disk)
+      result.max_data = std::min(result.max_data,
+                                 std::exchange(result.by_memory, 0));
+    return result;
   }
 
   bool is_stored_ = false;
@@ -368,7 +375,7 @@ public:
            all.reserve(x.members.size());
            for (auto& y : x.members)
              all.push_back(y.limits);
-           most_bytes_ = limits_of_cluster(all).history;
+           limits_ = limits_of_cluster(all);
            // After a client's compaction meanwhile, the size is too large.
            if (x.compacted == ctx_.cfg.changes->present().compacted)
              compact();
@@ -378,13 +385,13 @@ public:
 private:
   void compact() {
     // The entry causes the next run.
-    if (auto revision = rule_.wanted(*ctx_.cfg.changes, bytes_, most_bytes_))
+    if (auto revision = rule_.wanted(*ctx_.cfg.changes, bytes_, limits_))
       send(raft::request_kind::command, compact_history{revision});
   }
 
   history_rule rule_{ctx_.cfg.history};
   uint64_t bytes_ = 0;
-  uint64_t most_bytes_ = UINT64_MAX;
+  cluster_limits limits_;
 };
 
 /// Follows the group, and runs the jobs that fit the role of its member.

@@ -12,11 +12,40 @@
 
 namespace kvnode {
 
-replayed_store::replayed_store(std::set<raft::entry_id> skipped)
+replayed_store::replayed_store(std::set<raft::entry_id> skipped,
+                               std::string scratch)
   : skipped_(std::move(skipped)),
-    content_(std::make_shared<kv_content>()),
-    store_(std::make_unique<kv_store>(content_)) {
-  // nop
+    scratch_(std::move(scratch)) {
+  begin_empty({});
+}
+
+void replayed_store::begin_empty(const std::string& data_dir) {
+  content_ = std::make_shared<kv_content>(
+    0, std::make_shared<value_folder>(scratch_disk(scratch_, data_dir)));
+  store_ = std::make_unique<kv_store>(content_);
+}
+
+raft::result_of<raft::done>
+replayed_store::load_snapshot(raft::offline::stopped_member& member) {
+  if (member.groups.empty() || !member.groups.front().snapshot.index)
+    return raft::done{};
+  auto& group = member.groups.front();
+  try {
+    auto is_checkpoint = member.with_checkpoint.contains(group.group);
+    begin_empty(is_checkpoint ? member.path : "");
+    auto loader = is_checkpoint ? store_->checkpoint_loader()
+                                : store_->loader();
+    auto read = member.read_snapshot(group.group, [&](raft::bytes_view x) {
+      loader->write(x);
+    });
+    if (!read)
+      return read;
+    loader->finish();
+    store_->enter_version(group.version);
+  } catch (const std::exception& ex) {
+    return raft::failure{raft::errc::storage_failed, ex.what()};
+  }
+  return raft::done{};
 }
 
 raft::result_of<raft::done>
@@ -30,20 +59,8 @@ replayed_store::load(raft::offline::stopped_member& member) {
       fmt::format("the log begins after entry {}, and no intact snapshot has "
                   "the entries up to there",
                   group.base.index.value)};
-  if (group.snapshot.index) {
-    try {
-      auto loader = store_->loader();
-      auto read = member.read_snapshot(group.group, [&](raft::bytes_view x) {
-        loader->write(x);
-      });
-      if (!read)
-        return read;
-      loader->finish();
-      store_->enter_version(group.version);
-    } catch (const std::exception& ex) {
-      return raft::failure{raft::errc::storage_failed, ex.what()};
-    }
-  }
+  if (auto ok = load_snapshot(member); !ok)
+    return ok;
   if (group.last.index <= group.snapshot.index)
     return raft::done{};
   raft::result_of<raft::done> applied = raft::done{};
@@ -88,6 +105,14 @@ void replayed_store::apply_operation(const raft::entry& x) {
   store_->enter_version(to->version);
 }
 
+void replayed_store::leave_out(const std::vector<value_name>& keys) {
+  kv_writer writer{*content_, state().history.bounds().newest,
+                   kv_writer::extent::many_keys};
+  for (auto& x : keys)
+    writer.erase(*state().find(hashed_name{x.key}));
+  writer.commit();
+}
+
 void replayed_store::begin_anew(version_t revision, bool keeps_revisions) {
   // They may have been revoked since, or still be in use at the original.
   state().users.end_all_sessions();
@@ -98,14 +123,9 @@ void replayed_store::begin_at(version_t revision, bool keeps_revisions) {
   auto& now = *content_->state();
   now.history.compact(revision);
   content_->collect_garbage(SIZE_MAX);
-  // In place, so that the keys are not in memory twice.
   for (auto at = now.live().from(""); !keeps_revisions && at.get() != nullptr;
-       at.next()) {
-    auto* key = at.get();
-    auto record = key->newest->record(key->name());
-    record.modified = revision - 1;
-    kv_state::release(now.write(*key, record));
-  }
+       at.next())
+    at.get()->newest->set_modified(revision - 1);
   for (auto& [id, lease] : now.leases.all())
     now.leases.renew(id, revision - 1, std::chrono::steady_clock::now());
   now.member_records.clear();

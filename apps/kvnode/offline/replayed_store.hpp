@@ -9,6 +9,8 @@
 
 #include <memory>
 #include <set>
+#include <string>
+#include <vector>
 
 namespace kvnode {
 
@@ -16,7 +18,14 @@ namespace kvnode {
 class replayed_store {
 public:
   /// @param skipped The entries of `--skip-entries`.
-  explicit replayed_store(std::set<raft::entry_id> skipped = {});
+  /// @param scratch Where its values go, as in `scratch_disk`.
+  explicit replayed_store(std::set<raft::entry_id> skipped = {},
+                          std::string scratch = {});
+
+  /// Replaces the state by the snapshot or the checkpoint of a stopped member. It goes on reading
+  /// the values of a checkpoint in that member's files.
+  raft::result_of<raft::done>
+  load_snapshot(raft::offline::stopped_member& member);
 
   /// Loads the snapshot of a stopped member, and applies its whole log.
   raft::result_of<raft::done> load(raft::offline::stopped_member& member);
@@ -24,6 +33,10 @@ public:
   /// Applies the next entry as a member would.
   /// @returns The reason if a member would stop at it.
   raft::result_of<raft::done> apply(const raft::entry& x);
+
+  /// Deletes keys without a new revision.
+  /// @pre They exist.
+  void leave_out(const std::vector<value_name>& keys);
 
   /// Turns the state into the first one of a new cluster, in version 2, without member
   /// records and sessions. `revision` becomes the newest revision, and the history begins
@@ -63,7 +76,10 @@ private:
   void begin_at(version_t revision, bool keeps_revisions);
   void apply_operation(const raft::entry& x);
 
+  void begin_empty(const std::string& data_dir);
+
   std::set<raft::entry_id> skipped_;
+  std::string scratch_;
   std::shared_ptr<kv_content> content_;
   std::unique_ptr<kv_store> store_;
 };

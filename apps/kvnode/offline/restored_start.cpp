@@ -222,9 +222,10 @@ raft::restored_state open_restored(const raft::node_settings& cfg,
       "the "
       "list of the restore, or move it aside and restore again with this list",
       data_dir, count, cfg.members.size())};
-  auto load = [source](raft::entry_id first)
+  auto load = [source, data_dir](raft::entry_id first)
     -> raft::result_of<std::vector<raft::offline::first_state>> {
-    auto store = std::make_shared<replayed_store>();
+    auto store = std::make_shared<replayed_store>(std::set<raft::entry_id>{},
+                                                  data_dir);
     if (auto ok = store->load(*source); !ok)
       return ok.error();
     store->move_beginning(first.index);

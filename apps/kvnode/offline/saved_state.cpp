@@ -94,13 +94,14 @@ raft::index_t revision_at(const archived_cluster& from, raft::wall_time until,
 
 /// Replays from the newest intact base that is not after `until`.
 replayed_store replay(const archived_cluster& from, raft::index_t until,
-                      std::vector<std::string>& findings) {
+                      std::vector<std::string>& findings,
+                      const std::string& scratch) {
   auto& bases = from.files.bases;
   std::string damage;
   for (auto base = bases.rbegin(); base != bases.rend(); ++base) {
     if (base->index > until)
       continue;
-    auto result = load_base(from, *base);
+    auto result = load_base(from, *base, scratch);
     if (!result) {
       damage += result.error().text + ". ";
       findings.push_back("Passed over " + result.error().text + ".");
@@ -124,7 +125,8 @@ replayed_store replay(const archived_cluster& from, raft::index_t until,
 }
 
 saved_state load_archive(const archived_cluster& from,
-                         const std::optional<moment>& until) {
+                         const std::optional<moment>& until,
+                         const std::string& scratch) {
   saved_state result;
   result.source = from.id;
   result.known_index = std::max(archive::last_index(from.files, from.id),
@@ -141,7 +143,7 @@ saved_state load_archive(const archived_cluster& from,
   if (last > result.known_index)
     not_covered(from, fmt::format("the archive ends with entry {}",
                                   result.known_index.value));
-  result.store = replay(from, last, result.findings);
+  result.store = replay(from, last, result.findings, scratch);
   auto& state = result.store.state();
   result.findings.insert(
     result.findings.begin(),
@@ -154,8 +156,9 @@ saved_state load_archive(const archived_cluster& from,
   return result;
 }
 
-saved_state load_backup(const std::filesystem::path& path) {
-  saved_state result;
+saved_state load_backup(const std::filesystem::path& path,
+                        const std::string& scratch) {
+  saved_state result{replayed_store{{}, scratch}, {}, {}};
   auto about = read_backup(path, result.store);
   result.source = raft::cluster_id{about.cluster};
   result.known_index = raft::index_t{std::max(about.index, about.revision)};
@@ -177,10 +180,10 @@ bool is_snapshot_of_etcd(const std::filesystem::path& path) {
 }
 
 saved_state load_snapshot_of_etcd(const std::filesystem::path& path,
-                                  bool needs_hash) {
+                                  bool needs_hash, const std::string& scratch) {
   using namespace boost::interprocess;
   mapped_region file{file_mapping{path.c_str(), read_only}, read_only};
-  saved_state result;
+  saved_state result{replayed_store{{}, scratch}, {}, {}};
   auto& state = result.store.state();
   auto& about = result.of_etcd.emplace(etcd::read_snapshot(
     {static_cast<const char*>(file.get_address()), file.get_size()}, needs_hash,
@@ -218,13 +221,16 @@ std::vector<archived_cluster> find_archives(const std::filesystem::path& path) {
 }
 
 raft::result_of<replayed_store> load_base(const archived_cluster& from,
-                                          const archive::file& base) {
+                                          const archive::file& base,
+                                          const std::string& scratch) {
   try {
-    replayed_store result;
+    replayed_store result{{}, scratch};
     auto about = read_backup(base.path, result);
     if (about.cluster != from.id.value || about.index != base.index.value)
       throw std::runtime_error{"it is of another cluster or entry"};
     return result;
+  } catch (const cannot_store_values&) {
+    throw;
   } catch (const std::runtime_error& ex) {
     return raft::failure{raft::errc::storage_failed,
                          fmt::format("the base at entry {}: {}",
@@ -242,15 +248,16 @@ std::string describe_unread_end(const archived_cluster& of) {
 
 saved_state load_saved_state(const std::filesystem::path& path,
                              const std::optional<moment>& until,
-                             bool needs_hash) {
+                             bool needs_hash, const std::string& scratch) {
   if (!is_directory(path)) {
     if (until)
       throw std::runtime_error{fmt::format(
         "--until needs the directory of an archive, which {} is not",
         path.string())};
     try {
-      return is_snapshot_of_etcd(path) ? load_snapshot_of_etcd(path, needs_hash)
-                                       : load_backup(path);
+      return is_snapshot_of_etcd(path)
+               ? load_snapshot_of_etcd(path, needs_hash, scratch)
+               : load_backup(path, scratch);
     } catch (const std::runtime_error& ex) {
       throw std::runtime_error{path.string() + ": " + ex.what()};
     }
@@ -262,7 +269,7 @@ saved_state load_saved_state(const std::filesystem::path& path,
       "directory of a member, see 'kvnode recover --help'",
       path.string())};
   if (found.size() == 1)
-    return load_archive(found.front(), until);
+    return load_archive(found.front(), until, scratch);
   std::string choice;
   for (auto& x : found)
     choice += fmt::format("{} {} (from {})", choice.empty() ? ":" : ",",

@@ -29,7 +29,8 @@ std::vector<archived_cluster> find_archives(const std::filesystem::path& path);
 /// Loads one of the bases of a cluster.
 /// @returns The reason if it is damaged.
 raft::result_of<replayed_store> load_base(const archived_cluster& from,
-                                          const archive::file& base);
+                                          const archive::file& base,
+                                          const std::string& scratch = {});
 
 /// Returns a line for the operator if the log does not end with an intact entry.
 std::string describe_unread_end(const archived_cluster& of);
@@ -50,8 +51,10 @@ struct saved_state {
 /// @param until The last revision or time to include; the end of the archive if empty.
 ///              It is refused unless the archive has every entry up to there.
 /// @param needs_hash As in `etcd::read_snapshot`.
+/// @param scratch As in `replayed_store`.
 saved_state load_saved_state(const std::filesystem::path& path,
                              const std::optional<moment>& until,
-                             bool needs_hash = true);
+                             bool needs_hash = true,
+                             const std::string& scratch = {});
 
 } // namespace kvnode

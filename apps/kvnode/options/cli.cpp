@@ -122,13 +122,15 @@ option_rows store_rows(options& to) {
   return {
     {"--max-data", size_between(to.max_data, 1, most_bytes),
      "Refuse writes that let keys and leases grow beyond this size; the "
-     "smallest of all members holds [about a quarter of the memory, at most a "
-     "sixth of the disk]"},
+     "smallest of all members holds [a sixth of the disk, at most 32GiB]"},
+    {"--max-memory", size_between(to.max_memory, 32 << 20, most_bytes),
+     "The memory that this member may plan with; it limits the number of keys "
+     "and the buffers [all that the machine or container allows]"},
     {"--history-age", retention_up_to(to.history.age, 365 * one_day),
      "How long old values and changes can be read and watched"},
     {"--history-bytes",
      size_between(to.history.bytes, 1, history_limits{}.bytes),
-     "Memory for them; the last 30 seconds may take twice as much [at most an "
+     "Space for them; the last 30 seconds may take twice as much [at most an "
      "eighth of --max-data]"},
     {"--watch-progress", time_between(to.watch_progress, 1ms, one_day),
      "How often a quiet watch with progress_notify is told its revision"},

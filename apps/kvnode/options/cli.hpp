@@ -80,6 +80,8 @@ struct options {
   option_list given{};
   /// Zero: see `usual_max_data`.
   uint64_t max_data = 0;
+  /// Zero: all that the machine lets the process have.
+  uint64_t max_memory = 0;
   /// How often the members compare their states; zero: only on request.
   std::chrono::milliseconds compare_every{600'000};
   /// If there are any, the first one replaces `http_host` and `http_port`.

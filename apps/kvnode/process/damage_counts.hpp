@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 
 namespace kvnode {
 
@@ -20,7 +21,17 @@ struct damage_counts {
 /// Returns those of this process.
 damage_counts& damage_so_far();
 
-/// Reports them.
-caf::raft::admin::reporter damage_reporter();
+/// As in `damage_table`.
+struct value_damage {
+  uint64_t damaged = 0;
+  bool has_overflowed = false;
+  uint64_t repaired = 0;
+};
+
+/// Reports them, and the damaged values of the store.
+caf::raft::admin::reporter
+damage_reporter(const std::function<value_damage()>& values = [] {
+  return value_damage{};
+});
 
 } // namespace kvnode

@@ -1,6 +1,7 @@
 #include "kvnode/process/disk_search.hpp"
 
 #include "kvnode/process/damage_counts.hpp"
+#include "kvnode/store/upkeep_table.hpp"
 
 #include <caf/raft/offline/found_cluster.hpp>
 #include <caf/raft/offline/stopped_member.hpp>
@@ -39,8 +40,9 @@ int64_t time_of_last_repair(const std::string& directory) {
 
 } // namespace
 
-disk_search::disk_search(std::string directory)
-  : directory_(std::move(directory)) {
+disk_search::disk_search(std::string directory, upkeep_table& upkeep)
+  : directory_(std::move(directory)),
+    upkeep_(upkeep) {
   damage_so_far().last_repair = time_of_last_repair(directory_);
 }
 
@@ -79,12 +81,22 @@ void disk_search::stop() {
 
 raft::result_of<std::string> disk_search::search() {
   size_t bytes = 0;
-  return raft::offline::find_damage(directory_, [&](size_t count) {
+  auto found = raft::offline::find_damage(directory_, [&](size_t count) {
     bytes += count;
     auto steps = static_cast<int>(bytes / scrub_step);
     bytes %= scrub_step;
     return steps == 0 || !stopped_.wait_for(steps * scrub_step_pause);
   });
+  // Other damage must not wait for this long part. Damaged values have a repair of their own.
+  if (found ? found->empty()
+            : found.error().code == raft::errc::outcome_unknown) {
+    auto order = upkeep_.scrubs.give();
+    while (!upkeep_.scrubs.is_done(order)
+           && !stopped_.wait_for(scrub_step_pause)) {
+      // nop
+    }
+  }
+  return found;
 }
 
 } // namespace kvnode

@@ -10,11 +10,14 @@
 
 namespace kvnode {
 
+class upkeep_table;
+
 /// Searches the directory of the running member for damage, slowly and on a thread of its
 /// own, and keeps `damage_so_far` up to date.
 class disk_search {
 public:
-  explicit disk_search(std::string directory);
+  /// @param upkeep Checks the values. Must outlive this object.
+  disk_search(std::string directory, upkeep_table& upkeep);
 
   /// Waits for the end of the thread.
   ~disk_search();
@@ -36,6 +39,7 @@ private:
   caf::raft::result_of<std::string> search();
 
   std::string directory_;
+  upkeep_table& upkeep_;
   caf::raft::countdown stopped_{1};
   std::atomic<bool> is_stopped_ = false;
   std::future<caf::raft::result_of<std::string>> running_;

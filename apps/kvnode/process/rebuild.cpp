@@ -134,6 +134,15 @@ void rebuild_member(const std::string& reason) {
   execute_again(restart_variable, {});
 }
 
+void start_again(const std::string& reason) {
+  auto& plan = plan_of_restart();
+  if (plan.is_forbidden)
+    return;
+  plan.ending.lock();
+  tell(STDERR_FILENO, raft::log_level::warning, "starting again: " + reason);
+  execute_again(restart_variable, {});
+}
+
 void start_again_as(raft::server_id id) {
   auto& plan = plan_of_restart();
   if (plan.is_forbidden)

@@ -27,6 +27,10 @@ void forbid_restart();
 /// `--repair off` the process ends instead. For any thread.
 [[noreturn]] void rebuild_member(const std::string& reason);
 
+/// Starts the member again with its directory as it is. Returns only if the process is shutting
+/// down.
+void start_again(const std::string& reason);
+
 /// Starts a member that belongs to no cluster yet again, with the id that a running cluster
 /// expects at its address. Returns only if the process is shutting down.
 void start_again_as(caf::raft::server_id id);

@@ -20,6 +20,9 @@ namespace {
 /// The log and each snapshot may map this part of a limited address space.
 constexpr uint64_t address_space_per_map = 8;
 
+/// A process cannot map much more than twice this.
+constexpr uint64_t largest_mapped_data = uint64_t{1} << 43;
+
 /// Each kind of buffer may take this part of the memory.
 constexpr uint64_t memory_per_buffer = 16;
 
@@ -36,8 +39,6 @@ void scale_down(size_t& setting, uint64_t share, uint64_t least = 1) {
 
 void fit_to_machine(options& to, const machine_memory& memory,
                     const disk_usage& disk) {
-  if (to.max_data == 0)
-    to.max_data = usual_max_data(memory, disk);
   auto& group = to.group;
   group.frees_space = adds_no_data;
   scale_down(group.max_open_bytes, memory_to_share(memory) / memory_per_buffer,
@@ -47,7 +48,11 @@ void fit_to_machine(options& to, const machine_memory& memory,
              memory_to_share(memory) / 8 / answer_budget::large);
   auto map = memory.address_space / address_space_per_map;
   scale_down(to.node.map_bytes, map);
+  to.node.snapshot_map_bytes = std::max<uint64_t>(
+    to.node.snapshot_map_bytes, 2 * std::min(to.max_data, largest_mapped_data));
   scale_down(to.node.snapshot_map_bytes, map);
+  if (to.max_data == 0)
+    to.max_data = usual_max_data(disk, to.node.snapshot_map_bytes);
   // The log also holds kept entries, and those that come while a snapshot is written.
   auto bytes = std::min<uint64_t>(log_share(disk), to.node.map_bytes) / 4;
   if (bytes >= group.snapshot_bytes)
@@ -75,22 +80,25 @@ void fit_to_machine(http_settings& to, const machine_memory& memory,
 capacity_guard::capacity_guard(options& opts, http_settings& http,
                                std::shared_ptr<const kv_content> content,
                                const raft::log_line_sink& say) {
-  auto memory = measure_memory();
-  if (auto safe = usual_max_data(memory, {}); opts.max_data > safe)
-    say({raft::log_level::warning,
-         {},
-         fmt::format(
-           "--max-data {} is more than the {} that is safe with {} of "
-           "memory: this member may be killed before it refuses writes",
-           opts.max_data, safe, size_for_people(memory_to_share(memory)))});
+  auto memory = measure_memory(opts.max_memory);
   auto disk = [directory = opts.node.data_dir,
                journal = opts.node.journal_bytes] {
     return measure_disk(directory, journal);
   };
   fit_to_machine(opts, memory, disk());
+  if (auto safe = usual_max_data({}, opts.node.snapshot_map_bytes);
+      opts.max_data > safe)
+    say({raft::log_level::warning,
+         {},
+         fmt::format("--max-data {} is more than the {} whose snapshot fits "
+                     "into the address space: "
+                     "this member may be unable to send or receive the store",
+                     opts.max_data, safe)});
   fit_to_machine(http, memory, opts.client_tls != raft::tls_mode::off);
   watch_ = std::make_shared<capacity_watch>(
-    opts.max_data, memory_to_share(memory),
+    member_limits{.max_data = opts.max_data,
+                  .by_memory = key_memory_share(memory)},
+    memory_to_share(memory),
     [content = std::move(content)] { return content->usage(); });
   opts.node.max_log_bytes = [watch = watch_] { return watch->max_log_bytes(); };
   auto measure = [watch = watch_, say, disk] {

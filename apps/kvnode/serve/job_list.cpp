@@ -7,12 +7,15 @@
 #include "kvnode/jobs/comparer.hpp"
 #include "kvnode/jobs/scrubber.hpp"
 #include "kvnode/jobs/store_jobs.hpp"
+#include "kvnode/jobs/upkeep.hpp"
 #include "kvnode/process/damage_counts.hpp"
 #include "kvnode/process/disk_search.hpp"
 #include "kvnode/process/origin_note.hpp"
 #include "kvnode/process/rebuild.hpp"
 
 #include <caf/raft/support/repeated_task.hpp>
+
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <filesystem>
@@ -145,7 +148,8 @@ job take_backups(const member_parts& member) {
 
 job scrub_disk(const member_parts& member) {
   auto& opts = member.opts;
-  auto search = std::make_shared<disk_search>(opts.node.data_dir);
+  auto search = std::make_shared<disk_search>(opts.node.data_dir,
+                                              member.content->upkeep());
   auto rebuild = [search](const std::string& damage) {
     if (!search->is_stopped())
       rebuild_member(damage);
@@ -156,14 +160,50 @@ job scrub_disk(const member_parts& member) {
                                 .tell = &disk_search::note,
                                 .log = {opts.node.log_lines, ""},
                                 .rebuild = rebuild});
-  return {.reports = damage_reporter(),
+  start_upkeep(member.group,
+               {.content = member.content,
+                .repairs = opts.node.repair,
+                .log = {opts.node.log_lines, ""},
+                .rebuild = rebuild,
+                .show_key = [](std::string_view x) { return on_one_line(x); }});
+  auto values = [content = member.content] {
+    auto state = content->shared_state();
+    return value_damage{state->damage.size(), state->damage.has_overflowed(),
+                        state->damage.repaired()};
+  };
+  return {.reports = damage_reporter(values),
           .wind_down = [search] { search->stop(); }};
+}
+
+/// The library knows only whether the log has room.
+job report_unwritten_values(const member_parts& member) {
+  auto problem = [content = member.content] {
+    return content->shared_state()->values->trouble().writing;
+  };
+  job result;
+  result.reports.status = [problem](const raft::status& x, auto& to) {
+    if (auto why = problem(); !why.empty() && x.trouble.empty())
+      to["trouble"] = why;
+  };
+  result.reports.findings = [problem](const raft::status& x, auto& to) {
+    if (auto why = problem(); !why.empty() && x.trouble.empty())
+      to.push_back({"disk_full", raft::log_level::error,
+                    "This member cannot store new values: " + why + ".",
+                    "Free space on the disk of the data directory. The member "
+                    "then continues by itself."});
+  };
+  result.reports.health = [problem](const raft::status&, auto& verdict) {
+    if (auto why = problem(); !why.empty() && !verdict)
+      verdict = {"trouble", why};
+  };
+  return result;
 }
 
 constexpr std::pair<job_start, job (*)(const member_parts&)> all_jobs[] = {
   {job_start::with_group, keep_leases_and_history},
   {job_start::with_group, compare_states},
   {job_start::with_group, report_capacity},
+  {job_start::with_group, report_unwritten_values},
   {job_start::with_group, remember_users},
   {job_start::when_log_is_read, take_backups},
   {job_start::when_log_is_read, scrub_disk},

@@ -25,16 +25,6 @@ size_t raise_file_limit() {
 
 } // namespace
 
-raft::node::machine_factory
-store_factory(const options& opts, const std::shared_ptr<kv_content>& content,
-              const std::shared_ptr<answer_budget>& answers) {
-  return [content, answers, has_own_thread = opts.http_threads > 1] {
-    auto result = std::make_unique<kv_store>(content, has_own_thread);
-    result->limit_answers(answers);
-    return result;
-  };
-}
-
 std::shared_ptr<server_facts>
 make_facts(const options& opts, const client_files& files,
            const std::shared_ptr<kv_content>& content,
@@ -44,6 +34,7 @@ make_facts(const options& opts, const client_files& files,
   result->tokens = files.tokens;
   result->progress_interval = opts.watch_progress;
   result->changes = content;
+  result->content = content;
   result->comparisons = {content, &content->comparisons()};
   result->max_value = opts.max_value;
   result->name = opts.name;

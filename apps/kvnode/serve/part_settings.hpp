@@ -17,11 +17,6 @@
 
 namespace kvnode {
 
-/// If several threads serve clients, the state machine has one, too.
-raft::node::machine_factory
-store_factory(const options& opts, const std::shared_ptr<kv_content>& content,
-              const std::shared_ptr<answer_budget>& answers);
-
 /// @param bound Where clients are served.
 std::shared_ptr<server_facts>
 make_facts(const options& opts, const client_files& files,

@@ -20,6 +20,7 @@
 #include "kvnode/serve/client_ports.hpp"
 #include "kvnode/serve/job_list.hpp"
 #include "kvnode/serve/part_settings.hpp"
+#include "kvnode/serve/store_setup.hpp"
 #include "kvnode/text.hpp"
 
 #include <caf/raft/actor.hpp>
@@ -327,7 +328,8 @@ int serve_clients(const process_parts& process, raft::node& node,
 /// Starts the node and the store, and waits until the log is read.
 int run_member(const process_parts& process) {
   auto& opts = process.opts;
-  auto content = std::make_shared<kv_content>(kept_for_watches);
+  disk_threads threads;
+  auto content = make_content(opts, threads.runner());
   auto facts = make_facts(opts, process.files, content,
                           process.ports.main_address());
   auto http_cfg = make_http_settings(opts, facts);
@@ -344,12 +346,15 @@ int run_member(const process_parts& process) {
     cfg.set("raft.poll-time", raft::timespan{});
   caf::actor_system sys{cfg};
   auto patience = ask_for_time(process.manager);
+  if (auto ok = prepare_values(opts, *content); !ok)
+    return complain(ok.error().text);
   auto node_cfg = opts.node;
   offer_restored_state(node_cfg);
   auto node = raft::node::start(sys, std::move(node_cfg));
   if (!node)
     return complain(node.error().text);
   refuse_unsettled_restore(opts.node.data_dir);
+  mark_as_migrated(opts);
   (*node)->report_certificate(process.files.certificate);
   auto group = (*node)->spawn_group(
     store_factory(opts, content, service.answers), opts.group);

@@ -1,5 +1,6 @@
 #include "kvnode/service/admission.hpp"
 
+#include "kvnode/store/kv_content.hpp"
 #include "kvnode/store/short_forms.hpp"
 
 #include <algorithm>
@@ -25,13 +26,21 @@ size_t largest_value(const transaction& x) {
 /// An invalid request needs no entry in the log.
 store_error refusal_of(const server_facts& facts, const store_rights& client,
                        const store_request& request) {
+  size_t largest = 0;
   if (auto* x = std::get_if<transaction>(&request)) {
     if (auto error = check(*x, facts.max_parts); error != store_error::none)
       return error;
-    if (largest_value(*x) > facts.max_value)
+    largest = largest_value(*x);
+    if (largest > facts.max_value)
       return store_error::value_too_large;
   }
-  return may_send(client, request) ? store_error::none : store_error::denied;
+  if (!may_send(client, request))
+    return store_error::denied;
+  // The log may still have room, but a value that cannot be applied would hold up the deletes.
+  if (largest > 0 && facts.content
+      && !facts.content->shared_state()->values->trouble().writing.empty())
+    return store_error::no_space;
+  return store_error::none;
 }
 
 /// @returns False if the transaction has no short form.

@@ -23,6 +23,7 @@ namespace kvnode {
 class backup_service;
 class capacity_watch;
 class comparison_table;
+class kv_content;
 
 /// The member that serves the calls of both APIs. Shared by all threads.
 struct server_facts final : user_source {
@@ -52,6 +53,8 @@ struct server_facts final : user_source {
   std::shared_ptr<const capacity_watch> capacity{};
   /// Null: this member compares no states.
   std::shared_ptr<const comparison_table> comparisons{};
+  /// Null: its space cannot be freed.
+  std::shared_ptr<kv_content> content{};
   /// Returns the body of the answer to `POST /support`; null: there is none.
   std::function<std::string()> support{};
   /// The open calls of gRPC's Health/Watch.

@@ -82,8 +82,8 @@ const store_reply* store_service::look_up(std::string_view key,
     return &found_;
   if (value_.capacity() > max_kept_value)
     value_ = raft::bytes{};
-  auto [record, revision] = cfg_.look_up(key, value_);
-  if (cfg_.changes && cfg_.changes->needs_users())
+  auto [record, revision, needs_store] = cfg_.look_up(key, value_);
+  if (needs_store || (cfg_.changes && cfg_.changes->needs_users()))
     return nullptr;
   if (record.modified) {
     if (value_.size() >= answer_budget::large && cfg_.answers

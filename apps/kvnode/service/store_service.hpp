@@ -78,7 +78,7 @@ public:
 
   /// The result is valid until the next call.
   /// @returns Null if the store has to answer: users have been enabled meanwhile, or the read
-  ///          has to wait for memory.
+  ///          has to wait for memory or the disk.
   const store_reply* look_up(std::string_view key,
                              const raft::outcome& barrier);
 

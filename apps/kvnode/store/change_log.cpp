@@ -9,21 +9,23 @@ namespace kvnode {
 namespace {
 
 uint64_t bytes_of_change(const stored_change& x) {
+  constexpr uint64_t of_version = 32;
   auto result = sizeof(stored_change);
   if (auto* old = x.version->older; is_live(old))
-    result += sizeof(stored_version) + old->value().size();
+    result += of_version + old->value().size;
   // The mark, the key, and its places in the indexes.
   if (x.version->is_delete())
-    result += 2 * sizeof(stored_version) + sizeof(stored_key)
-              + x.key->name().size();
+    result += 2 * of_version + sizeof(stored_key) + x.key->name().size();
   return result;
 }
 
-key_change describe_change(const stored_change& x) {
+stored_key_change describe_change(const stored_change& x,
+                                  const kv_state& owner) {
   auto name = x.key->name();
   auto* old = x.version->older;
   return {x.version->record(name),
-          is_live(old) ? old->record(name) : key_record{.key = name}};
+          is_live(old) ? old->record(name) : stored_record{.key = name},
+          &owner};
 }
 
 } // namespace
@@ -98,8 +100,8 @@ change_source::bounds change_log::present() const {
 }
 
 change_source::progress
-change_log::read(version_t first,
-                 const std::function<void(const key_change&)>& each,
+change_log::read(const kv_state& owner, version_t first,
+                 const std::function<void(const stored_key_change&)>& each,
                  const std::function<bool()>& go_on) const {
   std::unique_lock guard{mutex_};
   if (!bounds_.has_history || first > bounds_.newest)
@@ -127,7 +129,7 @@ change_log::read(version_t first,
       if (given && x.version->modified() != given && !go_on())
         return {.next = version_t{given.value + 1}};
       given = x.version->modified();
-      each(describe_change(x));
+      each(describe_change(x, owner));
     }
   }
   if (given)

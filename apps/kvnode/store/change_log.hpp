@@ -56,8 +56,8 @@ public:
   /// Returns the position of the first change of this or a later revision.
   uint64_t position_of(version_t revision) const;
 
-  /// Returns about how much memory a compaction of all changes would free. The same
-  /// at all members.
+  /// Returns the size of the replaced values and deleted keys, and some more for each change.
+  /// The same at all members.
   uint64_t bytes() const {
     return bytes_;
   }
@@ -88,8 +88,10 @@ public:
   }
 
   /// As `change_source::read`. Calls the functions without a lock.
+  /// @param owner The state that this is the history of.
   change_source::progress
-  read(version_t first, const std::function<void(const key_change&)>& each,
+  read(const kv_state& owner, version_t first,
+       const std::function<void(const stored_key_change&)>& each,
        const std::function<bool()>& go_on) const;
 
 private:

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "kvnode/store/kv_requests.hpp"
+#include "kvnode/values/value_ref.hpp"
 
 #include <cstddef>
 #include <functional>
@@ -8,7 +9,22 @@
 
 namespace kvnode {
 
+class kv_state;
 class user_table;
+
+/// A `key_record` whose value has not been read (`value_reader`).
+struct stored_record {
+  std::string_view key{};
+  value_ref value{};
+  version_t created{};
+  version_t modified{};
+  uint64_t writes = 0;
+  lease_id lease = 0;
+
+  key_record with(std::string_view its_value) const {
+    return {key, its_value, created, modified, writes, lease};
+  }
+};
 
 /// One key that an entry has written or deleted.
 struct key_change {
@@ -22,11 +38,25 @@ struct key_change {
   }
 };
 
+/// The same before its values are read.
+struct stored_key_change {
+  stored_record now{};
+  stored_record before{};
+  /// Has the values.
+  const kv_state* state = nullptr;
+
+  bool is_delete() const {
+    return now.writes == 0;
+  }
+};
+
 /// A key as it is at one revision of the store.
 struct found_key {
   /// Empty if there is no such key.
   key_record record{};
   version_t revision{};
+  /// The value is in no cache, or damaged. Only the store can answer.
+  bool needs_store = false;
 };
 
 /// The history of a member's store, for any thread. It shows whole entries only,
@@ -44,6 +74,10 @@ public:
     size_t keys = 0;
     /// False until the store runs version 3.
     bool takes_senders = false;
+    /// False until it runs version 4.
+    bool expects_values_on_disk = false;
+    /// About the memory that a compaction of all changes would free. Members differ in this.
+    uint64_t history_memory = 0;
   };
 
   struct progress {
@@ -73,9 +107,10 @@ public:
   /// `bounds::compacted`.
   /// @param each   Its argument is valid until `read` returns.
   /// @param go_on  Is asked after the last change of each entry.
-  virtual progress read(version_t first,
-                        const std::function<void(const key_change&)>& each,
-                        const std::function<bool()>& go_on) const = 0;
+  virtual progress
+  read(version_t first,
+       const std::function<void(const stored_key_change&)>& each,
+       const std::function<bool()>& go_on) const = 0;
 
   /// Calls `wake` once, on any thread, as soon as `present().newest` is above
   /// `seen`; at once if it is. Replaces an earlier function of the same owner. With

@@ -23,7 +23,14 @@ void comparison_table::hash_more() {
   if (!view_)
     return;
   // Members skip different garbage, so their reads end at different places.
-  auto has_more = view_->read(unhashed_, piece_size - unhashed_.size());
+  auto has_more = false;
+  try {
+    has_more = view_->read(unhashed_, piece_size - unhashed_.size());
+  } catch (const raft::in_machine::snapshot_postponed&) {
+    // A damaged value has its own report, and this member makes none of its hash.
+    std::lock_guard guard{mutex_};
+    return stop_hashing();
+  }
   auto rest = raft::as_text(unhashed_);
   while (rest.size() >= piece_size || (!has_more && !rest.empty())) {
     auto piece = rest.substr(0, piece_size);

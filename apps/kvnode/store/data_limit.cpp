@@ -10,9 +10,11 @@ cluster_limits limits_of_cluster(std::span<const member_limits> members) {
   constexpr uint64_t least_result = 16 << 20;
   auto or_endless = [](uint64_t x) { return x == 0 ? UINT64_MAX : x; };
   auto smallest = UINT64_MAX;
+  auto memory = UINT64_MAX;
   std::vector<uint64_t> disks;
   for (auto& x : members) {
     smallest = std::min(smallest, or_endless(x.max_data));
+    memory = std::min(memory, or_endless(x.by_memory));
     disks.push_back(or_endless(x.by_disk));
   }
   std::sort(disks.begin(), disks.end());
@@ -20,13 +22,17 @@ cluster_limits limits_of_cluster(std::span<const member_limits> members) {
                             : std::min(smallest, disks[(disks.size() - 1) / 2]);
   // A result is copied several times on its way to the client.
   return {.data = data,
+          .memory = memory,
           .history = std::max(data / 8, least_history),
-          .result = std::max(smallest / 8, least_result)};
+          .history_memory = std::max(memory / 16, least_history),
+          .result = std::max(std::min(smallest / 8, memory / 16),
+                             least_result)};
 }
 
 bool is_up_to_date(const member_limits& told, const member_limits& present) {
   auto [less, more] = std::minmax(told.by_disk, present.by_disk);
-  return told.max_data == present.max_data && more - less <= less / 8;
+  return told.max_data == present.max_data
+         && told.by_memory == present.by_memory && more - less <= less / 8;
 }
 
 } // namespace kvnode

@@ -23,6 +23,8 @@ struct member_limits {
   uint64_t max_data = 0;
   /// By the space that its disk has at present.
   uint64_t by_disk = 0;
+  /// The same without the values, by its memory. Needs version 4.
+  uint64_t by_memory = 0;
 
   bool operator==(const member_limits&) const = default;
 };
@@ -31,13 +33,17 @@ struct member_limits {
 struct cluster_limits {
   /// Keys and leases do not grow beyond this size.
   uint64_t data = UINT64_MAX;
+  /// The same without their values, which are on the disk.
+  uint64_t memory = UINT64_MAX;
   /// The leader's `--history-bytes` counts up to this size.
   uint64_t history = UINT64_MAX;
+  /// The same for the memory of the history.
+  uint64_t history_memory = UINT64_MAX;
   /// The records in the result of one request.
   uint64_t result = UINT64_MAX;
 };
 
-/// The smallest `max_data` holds, since a member that lacks memory is killed. But
+/// The smallest `max_data` and `by_memory` hold, since a member that lacks memory is killed. But
 /// the disks of a minority do not count: these members merely fall behind.
 cluster_limits limits_of_cluster(std::span<const member_limits> members);
 
@@ -48,6 +54,31 @@ bool is_up_to_date(const member_limits& told, const member_limits& present);
 /// Returns whether a change of the size is refused. One that adds nothing never is.
 constexpr bool exceeds_limit(uint64_t before, uint64_t after, uint64_t limit) {
   return after > limit && after > before;
+}
+
+/// What counts for the limits, in bytes.
+struct store_size {
+  uint64_t data = 0;
+  uint64_t memory = 0;
+
+  friend store_size operator+(store_size x, store_size y) {
+    return {x.data + y.data, x.memory + y.memory};
+  }
+
+  friend store_size operator-(store_size x, store_size y) {
+    return {x.data - y.data, x.memory - y.memory};
+  }
+};
+
+/// Returns the size of something that takes this much memory, and has a value.
+constexpr store_size size_with_value(uint64_t memory, uint64_t value = 0) {
+  return {memory + value, memory};
+}
+
+constexpr bool exceeds_limits(store_size before, store_size after,
+                              const cluster_limits& limits) {
+  return exceeds_limit(before.data, after.data, limits.data)
+         || exceeds_limit(before.memory, after.memory, limits.memory);
 }
 
 /// The store at one moment, for people.
@@ -65,6 +96,9 @@ struct store_usage {
   /// The keys that this process has written and deleted, also while it replayed its log.
   uint64_t puts = 0;
   uint64_t deletes = 0;
+  /// As `store_size::memory`, and `cluster_limits::memory`.
+  uint64_t memory_bytes = 0;
+  uint64_t memory_limit = UINT64_MAX;
 };
 
 } // namespace kvnode

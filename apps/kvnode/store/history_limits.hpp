@@ -15,7 +15,7 @@ struct history_limits {
   uint64_t bytes = uint64_t{1} << 40;
 };
 
-/// The memory for compacted changes that running watches can still get.
+/// The size of the compacted changes that running watches can still get.
 constexpr uint64_t kept_for_watches = 8 << 20;
 
 /// The time that a client has to go on from a revision that it has read.

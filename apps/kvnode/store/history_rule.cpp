@@ -15,7 +15,7 @@ constexpr uint64_t spare_part = 64;
 /// One compaction by size frees no more, since the store does nothing else meanwhile.
 constexpr size_t most_freed_changes = 500'000;
 
-/// About the memory of a change beside the value that it has replaced.
+/// About the size of a change beside the value that it has replaced.
 constexpr uint64_t change_overhead = 48;
 
 /// Returns the revision from which on the history fits into a limit, but none after
@@ -28,9 +28,9 @@ version_t revision_to_fit(const change_source& changes, uint64_t bytes,
   auto excess = bytes - limit + limit / spare_part;
   uint64_t freed = 0;
   size_t count = 0;
-  auto each = [&](const key_change& x) {
+  auto each = [&](const stored_key_change& x) {
     at = x.now.modified;
-    freed += change_overhead + x.before.value.size()
+    freed += change_overhead + x.before.value.size
              + (x.is_delete() ? x.now.key.size() : 0);
     ++count;
   };
@@ -66,11 +66,18 @@ void history_rule::note(raft::time_point now, version_t newest) {
 }
 
 version_t history_rule::wanted(const change_source& changes, uint64_t bytes,
-                               uint64_t most) const {
+                               const cluster_limits& limits) const {
   if (bytes == 0)
     return {};
   auto present = changes.present();
-  auto limit = std::min(bytes_, most);
+  auto limit = std::min(bytes_, limits.history);
+  // A part of the history takes about the same part of its memory.
+  if (present.history_memory > limits.history_memory) {
+    auto part = static_cast<double>(limits.history_memory)
+                / static_cast<double>(present.history_memory);
+    limit = std::min(limit,
+                     static_cast<uint64_t>(part * static_cast<double>(bytes)));
+  }
   auto result = std::max({
     old_.get(),
     revision_to_fit(changes, bytes, limit, settled_.get()),

@@ -51,9 +51,9 @@ public:
   /// Returns the revision to compact to; zero if there is nothing to do. Reads about
   /// as many changes as that would free.
   /// @param bytes The present size of the history.
-  /// @param most  Takes the place of `history_limits::bytes` if it is less.
+  /// @param limits Take the place of `history_limits::bytes` if they allow less.
   version_t wanted(const change_source& changes, uint64_t bytes,
-                   uint64_t most = UINT64_MAX) const;
+                   const cluster_limits& limits = {}) const;
 
 private:
   uint64_t bytes_;

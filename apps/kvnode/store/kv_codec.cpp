@@ -86,6 +86,8 @@ raft::result_of<answer> read_answer(schema::Answer::Reader from) {
       return answer{.kind = kind::busy};
     case schema::Answer::USER_NEEDED:
       return answer{.kind = kind::user_needed};
+    case schema::Answer::VALUE_DAMAGED:
+      return answer{.kind = kind::value_damaged};
   }
   return kv_wire::unreadable("unknown answer");
 }
@@ -213,6 +215,9 @@ raft::bytes encode(const answer& from) {
         break;
       case kind::user_needed:
         to.setUserNeeded();
+        break;
+      case kind::value_damaged:
+        to.setValueDamaged();
         break;
     }
   });

@@ -85,6 +85,7 @@ struct answer {
     no_space,
     busy,
     user_needed,
+    value_damaged,
   };
 
   kind_t kind = kind_t::done;

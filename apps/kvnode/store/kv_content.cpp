@@ -45,28 +45,38 @@ std::shared_ptr<const user_table> kv_content::users() const {
   return {state_, &state_->users};
 }
 
-void kv_content::collect_garbage(size_t limit) {
+std::shared_ptr<const kv_state> kv_content::shared_state() const {
+  std::lock_guard guard{state_mutex_};
+  return state_;
+}
+
+bool kv_content::collect_garbage(size_t limit, bool spares_watches) {
   for (; limit > 0; --limit) {
-    auto x = state_->history.take_garbage(kept_garbage_);
+    auto x = state_->history.take_garbage(spares_watches ? kept_garbage_ : 0);
     if (!x)
-      return;
-    if (!kv_state::release(*x))
+      return false;
+    if (!state_->release(*x))
       continue;
     hashed_name name{x->key->name()};
     std::lock_guard guard{locks_[name.part].mutex};
     state_->remove(name, *x->key);
   }
+  return true;
 }
 
 void kv_content::publish_usage(bool has_refused) {
   constexpr auto relaxed = std::memory_order_relaxed;
   leases_.store(state_->leases.all().size(), relaxed);
-  data_bytes_.store(state_->data_bytes(), relaxed);
+  auto size = state_->size();
+  data_bytes_.store(size.data, relaxed);
+  memory_bytes_.store(size.memory, relaxed);
+  history_memory_.store(state_->history_memory(), relaxed);
+  memory_limit_.store(state_->limits().memory, relaxed);
   history_bytes_.store(state_->history.bytes(), relaxed);
   limit_.store(state_->limits().data, relaxed);
   if (!has_refused)
     return;
-  refused_room_ = limit_ - data_bytes_;
+  refused_room_ = limit_ - data_bytes_ + memory_limit_;
   ++refusals_;
 }
 
@@ -75,34 +85,38 @@ store_usage kv_content::usage() const {
                      history_bytes_, limit_,  refusals_};
   result.puts = puts_;
   result.deletes = deletes_;
+  result.memory_bytes = memory_bytes_;
+  result.memory_limit = memory_limit_;
   result.is_refusing = result.refusals > 0
-                       && refused_room_ == result.limit - result.data_bytes;
+                       && refused_room_
+                            == result.limit - result.data_bytes
+                                 + result.memory_limit;
   return result;
-}
-
-raft::bytes kv_content::get(std::string_view key) const {
-  hashed_name name{key};
-  std::lock_guard guard{locks_[name.part].mutex};
-  auto* found = state_->find(name);
-  if (found == nullptr || found->newest->is_delete())
-    return encode(answer{.kind = answer::kind_t::not_found});
-  return encode(answer{.kind = answer::kind_t::found,
-                       .version = found->newest->modified(),
-                       .value = raft::as_bytes(found->newest->value())});
 }
 
 found_key kv_content::find(std::string_view key, raft::bytes& value) const {
   hashed_name name{key};
   // A writer of this key keeps the lock until the history has its revision.
-  std::lock_guard guard{locks_[name.part].mutex};
+  std::unique_lock guard{locks_[name.part].mutex};
   found_key result{.revision = state_->history.newest()};
   auto* found = state_->find(name);
   if (found == nullptr || found->newest->is_delete())
     return result;
-  result.record = found->newest->record(key);
-  auto from = raft::as_bytes(result.record.value);
-  value.assign(from.begin(), from.end());
-  result.record.value = raft::as_text(value);
+  auto record = found->newest->record(key);
+  auto place = record.value.size > 0 ? state_->values->locate(record.value)
+                                     : value_place{};
+  guard.unlock();
+  if (place.memory) {
+    value.assign(place.memory.get(), place.memory.get() + record.value.size);
+  } else {
+    value.resize(record.value.size);
+    auto& [file, offset, size] = place.on_disk;
+    result.needs_store
+      = file && !file->read(offset, value, value_file::source::cache);
+  }
+  result.needs_store = result.needs_store || !is_intact(record.value, value);
+  if (!result.needs_store)
+    result.record = record.with(raft::as_text(value));
   return result;
 }
 
@@ -111,17 +125,17 @@ change_source::bounds kv_content::present() const {
   auto result = state_->history.present();
   result.keys = keys_;
   result.takes_senders = version_ > 2;
+  result.expects_values_on_disk = version_ > 3;
+  result.history_memory = history_memory_;
   return result;
 }
 
 change_source::progress
 kv_content::read(version_t first,
-                 const std::function<void(const key_change&)>& each,
+                 const std::function<void(const stored_key_change&)>& each,
                  const std::function<bool()>& go_on) const {
-  std::unique_lock guard{state_mutex_};
-  auto kept = state_;
-  guard.unlock();
-  return kept->history.read(first, each, go_on);
+  auto kept = shared_state();
+  return kept->history.read(*kept, first, each, go_on);
 }
 
 void kv_content::wake_after(const void* owner, version_t seen,
@@ -183,13 +197,11 @@ void kv_writer::put(const hashed_name& name, stored_key* known,
   lock(name.part);
   auto* key = known != nullptr ? known : state_.add(name);
   content_.pending_.push_back(state_.write(*key, next));
-  count_one(content_.puts_);
 }
 
 void kv_writer::erase(stored_key& key) {
   lock(keys_ == extent::one_key ? hashed_name{key.name()}.part : 0);
   content_.pending_.push_back(state_.write(key, {.modified = revision_}));
-  count_one(content_.deletes_);
 }
 
 void kv_writer::commit() {
@@ -203,10 +215,12 @@ void kv_writer::commit() {
   unlock();
   if (!state_.leases.all().empty())
     move_keys_between_leases();
-  // A large value needs the memory of many small ones.
+  // A large value needs the space of many small ones.
   auto count = changes.size();
-  for (auto& x : changes)
-    count += x.version->value().size() / cost_of_key;
+  for (auto& x : changes) {
+    count += x.version->value().size / cost_of_key;
+    count_one(x.version->is_delete() ? content_.deletes_ : content_.puts_);
+  }
   changes.clear();
   content_.wake_waiters();
   content_.collect_garbage(count + extra_garbage);

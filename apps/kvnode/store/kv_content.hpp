@@ -4,6 +4,7 @@
 #include "kvnode/store/comparison_table.hpp"
 #include "kvnode/store/kv_export.hpp"
 #include "kvnode/store/kv_state.hpp"
+#include "kvnode/store/upkeep_table.hpp"
 
 #include <array>
 #include <atomic>
@@ -26,7 +27,12 @@ class kv_content final : public change_source {
 public:
   /// @param kept_garbage How many bytes of compacted changes stay for watches that have
   ///                     not got them yet.
-  explicit kv_content(uint64_t kept_garbage = 0) : kept_garbage_(kept_garbage) {
+  /// @param folder Where its states keep their values; by default in temporary files.
+  explicit kv_content(uint64_t kept_garbage = 0,
+                      std::shared_ptr<value_folder> folder
+                      = std::make_shared<value_folder>())
+    : kept_garbage_(kept_garbage),
+      folder_(std::move(folder)) {
     // nop
   }
 
@@ -43,10 +49,16 @@ public:
     version_ = version;
   }
 
+  uint64_t version() const {
+    return version_;
+  }
+
   store_error change_users(const user_change& x, raft::index_t entry);
 
-  /// Frees the memory of at most so many compacted changes.
-  void collect_garbage(size_t limit);
+  /// Frees the memory and the values of at most so many compacted changes.
+  /// @param spares_watches False: those that are kept for watches go, too.
+  /// @returns Whether it has reached the limit.
+  bool collect_garbage(size_t limit, bool spares_watches = true);
 
   /// Calls those who wait for a revision that the state now has.
   void wake_waiters();
@@ -64,10 +76,19 @@ public:
     return comparisons_;
   }
 
-  /// Returns the encoded answer to a `get`.
-  raft::bytes get(std::string_view key) const;
+  upkeep_table& upkeep() {
+    return upkeep_;
+  }
 
-  /// Copies the value of a key. The result points into both arguments.
+  const std::shared_ptr<value_folder>& folder() const {
+    return folder_;
+  }
+
+  /// Returns the state, of which other threads may use only `values` and `damage`.
+  std::shared_ptr<const kv_state> shared_state() const;
+
+  /// Copies the value of a key, but never waits for the disk. The result points into both
+  /// arguments.
   found_key find(std::string_view key, raft::bytes& value) const;
 
   bounds present() const override;
@@ -79,7 +100,7 @@ public:
   }
 
   progress read(version_t first,
-                const std::function<void(const key_change&)>& each,
+                const std::function<void(const stored_key_change&)>& each,
                 const std::function<bool()>& go_on) const override;
 
   void wake_after(const void* owner, version_t seen,
@@ -102,10 +123,11 @@ private:
   };
 
   uint64_t kept_garbage_;
+  std::shared_ptr<value_folder> folder_;
   mutable std::array<part_lock, num_key_parts> locks_;
   /// Either this or the lock of any part keeps `state_` from being exchanged.
   mutable std::mutex state_mutex_;
-  std::shared_ptr<kv_state> state_ = std::make_shared<kv_state>();
+  std::shared_ptr<kv_state> state_ = std::make_shared<kv_state>(folder_);
   /// The changes of the present `kv_writer`; here, so that it allocates nothing.
   std::vector<stored_change> pending_;
   /// Held while a waiter is called, which may wait again.
@@ -119,14 +141,18 @@ private:
   /// More copies, as in `store_usage`.
   std::atomic<uint64_t> leases_{0};
   std::atomic<uint64_t> data_bytes_{0};
+  std::atomic<uint64_t> memory_bytes_{0};
   std::atomic<uint64_t> history_bytes_{0};
+  std::atomic<uint64_t> history_memory_{0};
+  std::atomic<uint64_t> memory_limit_{UINT64_MAX};
   std::atomic<uint64_t> limit_{UINT64_MAX};
   std::atomic<uint64_t> refusals_{0};
   std::atomic<uint64_t> puts_{0};
   std::atomic<uint64_t> deletes_{0};
-  /// The room below the limit at the last refusal, modulo 2^64.
+  /// The room below both limits at the last refusal, modulo 2^64.
   std::atomic<uint64_t> refused_room_{0};
   comparison_table comparisons_;
+  upkeep_table upkeep_;
 };
 
 /// Changes keys for one entry. Other threads see all of its changes at `commit`,

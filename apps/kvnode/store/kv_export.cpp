@@ -10,20 +10,18 @@ namespace kvnode {
 
 // -- export_table -------------------------------------------------------------
 
-raft::bytes export_table::serve(raft::bytes_view query,
-                                const std::shared_ptr<kv_state>& state,
-                                bool has_diverged) {
+value_fetch_ptr export_table::serve(raft::bytes_view query,
+                                    const std::shared_ptr<kv_state>& state,
+                                    bool has_diverged) {
   uint64_t id = 0;
   std::memcpy(&id, query.data(), sizeof(id));
   std::lock_guard guard{mutex_};
   auto found = open_.find(id);
   if (found == open_.end())
     return {};
-  if (has_diverged)
-    found->second->fail(
-      "this member's state differs from that of the majority");
-  else
-    found->second->go_on(state);
+  if (!has_diverged)
+    return found->second->go_on(state);
+  found->second->fail("this member's state differs from that of the majority");
   return {};
 }
 
@@ -75,40 +73,53 @@ raft::result_of<kv_export::piece> kv_export::take() {
   return result;
 }
 
-void kv_export::go_on(const std::shared_ptr<kv_state>& state) {
-  if (!state_) {
+value_fetch_ptr kv_export::go_on(const std::shared_ptr<kv_state>& state) {
+  auto is_first = !state_;
+  if (is_first) {
     state_ = state;
     view_ = std::make_unique<kv_view>(state);
     counted_ = state->history.begin();
-    limits_.pinned_bytes = std::max(limits_.pinned_bytes, state->live_bytes());
-    // The history is in memory already, but may be compacted all at once.
-    limits_.pinned_bytes += state->history.bytes();
+    // The history is there already, but may be compacted all at once.
+    most_pinned_ = {std::max(limits_.pinned_bytes, state->live_bytes())
+                      + state->history.bytes(),
+                    state->spare_memory(limits_.pinned_bytes / 2)
+                      + state->history_memory()};
     next_.revision = state->history.bounds().newest;
     next_.keys = state->live().size();
   }
   if (!view_ || !next_.content.empty())
-    return;
-  // The export would keep a whole second state in memory.
-  if (state_ != state)
-    return fail("this member has loaded a snapshot of the leader meanwhile");
-  next_.is_last = !view_->read(next_.content, limits_.piece_bytes);
+    return nullptr;
+  // The export would keep a whole second state.
+  if (state_ != state) {
+    fail("this member has loaded a snapshot of the leader meanwhile");
+    return nullptr;
+  }
+  try {
+    next_.is_last = !view_->read(next_.content, limits_.piece_bytes);
+  } catch (const raft::in_machine::snapshot_postponed& x) {
+    fail(x.what());
+  }
   if (next_.is_last)
     view_.reset();
+  // The outcome of the first query has to name the index of the view.
+  return view_ && !is_first && next_.content.empty() ? view_->fetch() : nullptr;
 }
 
 void kv_export::count_pinned() {
   auto& history = state_->history;
   for (; counted_ < history.begin(); ++counted_) {
     auto& x = history.at(counted_);
-    pinned_bytes_ += sizeof(x);
-    if (auto* old = x.version->older)
-      pinned_bytes_ += sizeof(*old) + old->value().size();
-    if (x.version->is_delete())
-      pinned_bytes_ += sizeof(stored_key) + x.key->name().size();
+    auto* old = x.version->older;
+    auto of_key
+      = x.version->is_delete() ? sizeof(stored_key) + x.key->name().size() : 0;
+    pinned_ = pinned_
+              + (old != nullptr ? size_with_value(
+                   sizeof(x) + sizeof(*old) + of_key, old->value().size)
+                                : size_with_value(sizeof(x)));
   }
-  if (pinned_bytes_ > limits_.pinned_bytes)
+  if (pinned_.data > most_pinned_.data || pinned_.memory > most_pinned_.memory)
     fail("it was too slow: the values that were replaced meanwhile take too "
-         "much memory");
+         "much space");
 }
 
 void kv_export::fail(std::string reason) {

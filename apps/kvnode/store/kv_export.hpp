@@ -3,7 +3,9 @@
 // Takes a snapshot out of a running store. Only the store's thread may read the
 // keys in order, so it copies one piece for each query that it gets from the reader.
 
+#include "kvnode/store/data_limit.hpp"
 #include "kvnode/store/kv_codec.hpp"
+#include "kvnode/values/value_fetch.hpp"
 
 #include <atomic>
 #include <cstddef>
@@ -30,8 +32,10 @@ public:
 
   /// Begins the export if it is new, and copies its next piece.
   /// @param has_diverged Ends the export instead: its backup would replace good ones.
-  raft::bytes serve(raft::bytes_view query,
-                    const std::shared_ptr<kv_state>& state, bool has_diverged);
+  /// @returns What the export waits for if it has no bytes for that reason, and else null.
+  value_fetch_ptr serve(raft::bytes_view query,
+                        const std::shared_ptr<kv_state>& state,
+                        bool has_diverged);
 
   /// Ends the exports that keep too many old values in memory.
   void limit_memory(const kv_state& state) {
@@ -64,8 +68,9 @@ struct export_limits {
 /// The bytes of one `kv_view`, for a reader on any thread. The reader sends `query`
 /// to this member, calls `take` after the outcome, and repeats that until the end.
 ///
-/// Values that are replaced meanwhile stay in memory. The export fails once they
-/// exceed both the size of the store at its beginning and `pinned_bytes`.
+/// Versions that are replaced meanwhile stay in memory, and their values on the disk. The export
+/// fails once they exceed both the size of the store at its beginning and `pinned_bytes`, or
+/// `kv_state::spare_memory`.
 class kv_export {
 public:
   struct piece {
@@ -93,7 +98,7 @@ public:
 private:
   friend class export_table;
 
-  void go_on(const std::shared_ptr<kv_state>& state);
+  value_fetch_ptr go_on(const std::shared_ptr<kv_state>& state);
   void count_pinned();
   void fail(std::string reason);
 
@@ -107,7 +112,8 @@ private:
   std::optional<raft::failure> failure_;
   /// The view alone keeps the changes of the history before this position.
   uint64_t counted_ = 0;
-  uint64_t pinned_bytes_ = 0;
+  store_size pinned_;
+  store_size most_pinned_;
   export_limits limits_;
 };
 

@@ -1,6 +1,6 @@
 #include "kvnode/store/kv_loader.hpp"
 
-#include "kvnode/store/kv_view.hpp"
+#include "kvnode/store/checkpoint_view.hpp"
 
 #include <boost/endian/conversion.hpp>
 
@@ -8,6 +8,7 @@
 #include <span>
 #include <stdexcept>
 #include <string>
+#include <system_error>
 #include <utility>
 
 namespace kvnode {
@@ -22,14 +23,19 @@ constexpr size_t number_size = 8;
 
 } // namespace
 
-kv_loader::kv_loader(kv_content& of, store_clock clock)
+kv_loader::kv_loader(kv_content& of, store_clock clock, value_form form,
+                     store_listener listener)
   : of_(of),
     clock_(std::move(clock)),
-    fresh_(std::make_shared<kv_state>()) {
+    is_checkpoint_(form == value_form::reference),
+    listener_(std::move(listener)),
+    fresh_(std::make_shared<kv_state>(of.folder())) {
   // nop
 }
 
 void kv_loader::write(raft::bytes_view from) {
+  if (listener_.on_loading && !is_checkpoint_)
+    listener_.on_loading(*fresh_);
   for (raft::bytes_view whole; next_ != item::end; begun_.clear()) {
     auto has_texts = next_ == item::member || next_ == item::user
                      || next_ == item::record
@@ -44,14 +50,17 @@ void kv_loader::write(raft::bytes_view from) {
       else if (std::max(numbers_[0], numbers_[1]) > INT32_MAX)
         refuse("a key or value is too large");
     } else {
-      if (!gather(from, numbers_[0] + numbers_[1], whole))
+      auto lacks_value = is_checkpoint_ && next_ == item::record;
+      if (!gather(from, numbers_[0] + (lacks_value ? 0 : numbers_[1]), whole))
         return;
       has_numbers_ = false;
       auto texts = raft::as_text(whole);
       take_item(texts.substr(0, numbers_[0]), texts.substr(numbers_[0]));
     }
   }
-  if (!from.empty())
+  if (is_checkpoint_)
+    file_list_.insert(file_list_.end(), from.begin(), from.end());
+  else if (!from.empty())
     refuse("it continues after its last key");
 }
 
@@ -65,10 +74,27 @@ void kv_loader::finish() {
     bounds_.newest = std::max(bounds_.newest, of_.present().newest);
     fresh_->history.set_bounds(bounds_);
   }
+  if (is_checkpoint_)
+    open_files();
   fresh_->leases.restart_all(clock_());
   fresh_->leases.is_loaded = true;
   fresh_->update_limits();
   of_.swap(fresh_);
+}
+
+void kv_loader::open_files() {
+  auto list = read_file_list(std::exchange(file_list_, {}));
+  try {
+    fresh_->values->open(list.end, list.files, std::move(living_));
+  } catch (const std::runtime_error& x) {
+    // Missing permissions, for example, are no damage.
+    auto* of_system = dynamic_cast<const std::system_error*>(&x);
+    if (listener_.on_lost
+        && (of_system == nullptr
+            || of_system->code() == std::errc::no_such_file_or_directory))
+      listener_.on_lost(x.what());
+    throw;
+  }
 }
 
 size_t kv_loader::numbers_of_next() const {
@@ -78,10 +104,11 @@ size_t kv_loader::numbers_of_next() const {
     case item::lease:
       return has_owners_ ? 6 : 4;
     case item::member:
-      return has_limits_ ? 5 : 3;
+      return has_memory_ ? 6 : has_limits_ ? 5 : 3;
     case item::user:
+      return 6;
     case item::record:
-      return bounds_.has_history ? 6 : 3;
+      return (bounds_.has_history ? 6 : 3) + (is_checkpoint_ ? 2 : 0);
     default:
       return 1;
   }
@@ -124,7 +151,8 @@ void kv_loader::take_item(std::string_view first, std::string_view second) {
       refuse("its members are not in order");
     member_records[id] = {std::string{first}, std::string{second}};
     if (has_limits_)
-      member_records[id].limits = {numbers_[3], numbers_[4]};
+      member_records[id].limits = {numbers_[3], numbers_[4],
+                                   has_memory_ ? numbers_[5] : 0};
     --member_records_left_;
   } else if (next_ == item::user) {
     take_user_change(first, second);
@@ -143,14 +171,15 @@ void kv_loader::take_item(std::string_view first, std::string_view second) {
 
 void kv_loader::take_format() {
   auto format = numbers_[0];
-  if (format < format_without_history || format > format_with_users)
+  if (format < format_without_history || format > format_with_memory)
     refuse("it has format " + std::to_string(format)
-           + ", but this version of kvnode reads formats 1 to 5. Update this "
+           + ", but this version of kvnode reads formats 1 to 6. Update this "
              "member");
   bounds_.has_history = format >= format_with_history;
   has_limits_ = format >= format_with_limits;
   has_owners_ = format >= format_with_owners;
   has_users_left_ = format >= format_with_users;
+  has_memory_ = format >= format_with_memory;
   next_ = item::head;
 }
 
@@ -195,14 +224,18 @@ void kv_loader::take_user_change(std::string_view name, std::string_view rest) {
   user_change x{static_cast<op_t>(numbers_[3]), name,
                 rest.substr(0, numbers_[2]), rest.substr(numbers_[2]),
                 numbers_[4]};
-  if (fresh_->users.apply(x, raft::index_t{numbers_[5]}) != store_error::none)
+  // Entry zero says that there have never been users.
+  auto is_only_end = has_memory_ && x.op == op_t::disable && numbers_[5] == 0;
+  if (!is_only_end
+      && fresh_->users.apply(x, raft::index_t{numbers_[5]})
+           != store_error::none)
     refuse("its users and roles do not fit together");
   has_users_left_ = x.op != op_t::enable && x.op != op_t::disable;
 }
 
 void kv_loader::take_record(std::string_view key, std::string_view value) {
   version_t modified{numbers_[2]};
-  key_record x{key, value, modified, modified, 1};
+  stored_record x{key, stored_value(value), modified, modified, 1};
   if (!bounds_.has_history) {
     bounds_.newest = std::max(bounds_.newest, modified);
     --records_left_;
@@ -222,8 +255,8 @@ void kv_loader::take_record(std::string_view key, std::string_view value) {
   else if (last_change_ || x.writes == 0
            || (fresh_->live().size() > 0 && key <= fresh_->live().last()))
     refuse("its keys are not in order");
-  auto change = fresh_->write(known != nullptr ? *known : *fresh_->add(name),
-                              x);
+  auto change = fresh_->attach(known != nullptr ? *known : *fresh_->add(name),
+                               x);
   if (is_change) {
     fresh_->history.append({&change, 1});
     last_change_ = modified;
@@ -231,15 +264,29 @@ void kv_loader::take_record(std::string_view key, std::string_view value) {
   move_between_leases(change);
 }
 
+/// @param value Empty in a checkpoint, whose last two numbers say where it is.
+value_ref kv_loader::stored_value(std::string_view value) {
+  if (!is_checkpoint_)
+    return fresh_->values->add(value);
+  auto last = std::span{numbers_}.first(numbers_of_next()).last(2);
+  value_ref result{last[1], static_cast<uint32_t>(numbers_[1]),
+                   static_cast<uint32_t>(last[0])};
+  if (!living_.empty() && living_.back().end() == result.position)
+    living_.back().size += result.size;
+  else if (result.size > 0)
+    living_.push_back({result.position, result.size});
+  return result;
+}
+
 /// Refuses a change that cannot follow those before it.
-void kv_loader::check_change(const key_record& x,
+void kv_loader::check_change(const stored_record& x,
                              const stored_key* known) const {
   if (!x.modified || x.modified < last_change_ || x.modified > bounds_.newest)
     refuse("its revisions are not in order");
   auto exists = known != nullptr && is_live(known->newest);
-  auto old = exists ? known->newest->record(x.key) : key_record{};
+  auto old = exists ? known->newest->record(x.key) : stored_record{};
   auto fits = x.writes == 0
-                ? exists && !x.created && x.value.empty() && x.lease == 0
+                ? exists && !x.created && x.value.size == 0 && x.lease == 0
                 : x.writes == old.writes + 1
                     && x.created == (exists ? old.created : x.modified);
   if (!fits)

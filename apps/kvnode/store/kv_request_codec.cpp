@@ -190,6 +190,9 @@ size_t words_of_request(const store_request& x) {
   if (auto* y = std::get_if<user_change>(&x))
     return result + capnp::sizeInWords<schema::UserChange>() + words_of(y->name)
            + words_of(y->text) + words_of(y->end);
+  if (auto* y = std::get_if<value_repair>(&x))
+    return result + capnp::sizeInWords<schema::Item>() + words_of(y->key)
+           + words_of(y->value);
   if (auto* revoke = std::get_if<revoke_lease>(&x))
     result += words_of(revoke->only_prefix);
   return result
@@ -212,6 +215,7 @@ void fill(schema::MemberRecord::Builder to, const member_record& x) {
   to.setClientUrls(blob(x.client_urls));
   to.setMaxData(x.limits.max_data);
   to.setMaxDataByDisk(x.limits.by_disk);
+  to.setMaxByMemory(x.limits.by_memory);
   to.setWantsLeaseAges(x.wants_lease_ages);
   if (!x.lease_ages.empty())
     fill_each(to.initLeaseAges(length(x.lease_ages)), x.lease_ages, fill_age);
@@ -219,9 +223,12 @@ void fill(schema::MemberRecord::Builder to, const member_record& x) {
 }
 
 member_record read_member_record(schema::MemberRecord::Reader x) {
-  return {raft::server_id{x.getId()},  text(x.getName()),
-          text(x.getClientUrls()),     {x.getMaxData(), x.getMaxDataByDisk()},
-          x.getWantsLeaseAges(),       read_each(x.getLeaseAges(), read_age),
+  return {raft::server_id{x.getId()},
+          text(x.getName()),
+          text(x.getClientUrls()),
+          {x.getMaxData(), x.getMaxDataByDisk(), x.getMaxByMemory()},
+          x.getWantsLeaseAges(),
+          read_each(x.getLeaseAges(), read_age),
           raft::term_t{x.getTimedIn()}};
 }
 
@@ -286,6 +293,18 @@ struct request_filler {
 
   void operator()(const hash_store& x) {
     to.setHashStore(x.revision.value);
+    to.setHashesChecksums(x.by_checksums);
+  }
+
+  void operator()(upkeep_piece) {
+    to.setUpkeep();
+  }
+
+  void operator()(const value_repair& x) {
+    auto repair = to.initRepair();
+    repair.setKey(blob(x.key));
+    repair.setVersion(x.revision.value);
+    repair.setValue(blob(x.value));
   }
 
   void operator()(const due_leases& x) {
@@ -345,7 +364,14 @@ store_request read_request(schema::Request::Reader x) {
     case schema::Request::DESCRIBE_STORE:
       return describe_store{};
     case schema::Request::HASH_STORE:
-      return hash_store{version_t{x.getHashStore()}};
+      return hash_store{version_t{x.getHashStore()}, x.getHashesChecksums()};
+    case schema::Request::UPKEEP:
+      return upkeep_piece{};
+    case schema::Request::REPAIR: {
+      auto repair = x.getRepair();
+      return value_repair{text(repair.getKey()), version_t{repair.getVersion()},
+                          text(repair.getValue())};
+    }
     case schema::Request::USERS:
       return read_user_change(x.getUsers());
     case schema::Request::COMPARING:
@@ -569,6 +595,10 @@ uint64_t version_of_command(raft::bytes_view payload) {
       if (!x.getOp().isRequest())
         return 1;
       auto request = x.getOp().getRequest();
+      if (request.isRepair()
+          || (request.isMemberRecord()
+              && request.getMemberRecord().getMaxByMemory() != 0))
+        return 4;
       return request.hasSender() || request.isUsers() ? 3 : 2;
     });
   return result ? *result : 1;

@@ -176,13 +176,13 @@ std::string_view to_string(store_error x) {
       return "the token may not use this lease or these keys";
     case store_error::no_space:
       return "the store is full: delete keys, or raise --max-data; nothing "
-             "was done";
+             "was done. /explain says if it is the disk that lacks space";
     case store_error::busy:
       return "the answers to other requests take too much memory; nothing was "
              "done";
     case store_error::result_dropped:
       return "the transaction has run, but its result is lost: the answers to "
-             "other requests take too much memory";
+             "other requests take too much memory, or a value is damaged";
     case store_error::value_too_large:
       return "the value is too large";
     case store_error::user_needed:
@@ -212,6 +212,8 @@ std::string_view to_string(store_error x) {
       return "invalid auth management";
     case store_error::too_many_users:
       return "a name may have 256 bytes, and all users and roles 4 MiB";
+    case store_error::value_damaged:
+      return "a value is damaged on the disk of this member; ask another one";
   }
   return "unknown error";
 }
@@ -263,7 +265,7 @@ raft::request_kind kind_of(const store_request& x) {
                     : std::holds_alternative<describe_lease>(x)
                         || std::holds_alternative<list_leases>(x)
                         || std::holds_alternative<describe_store>(x)
-                        || std::holds_alternative<hash_piece>(x)
+                        || is_any_of<hash_piece, upkeep_piece>(x)
                         || std::holds_alternative<hash_store>(x)
                         || std::holds_alternative<due_leases>(x);
   return is_query ? raft::request_kind::query : raft::request_kind::command;

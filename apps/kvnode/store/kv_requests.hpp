@@ -223,6 +223,21 @@ struct comparison_verdict {
 /// A query that has this member hash the next piece of its state.
 struct hash_piece {};
 
+// -- values on the disk (docs/internals/values.md) ----------------------------
+
+/// A query that has this member do the next piece of its upkeep (`upkeep_table`).
+struct upkeep_piece {};
+
+/// Asks the other members for a value that is damaged at the sender, or gives it to the member
+/// that has asked. Changes no replicated state. Needs version 4.
+struct value_repair {
+  std::string_view key{};
+  /// The entry that has written the value.
+  version_t revision{};
+  /// Empty in the question. An empty value is on no disk.
+  std::string_view value{};
+};
+
 // -- users (docs/store/users.md) ----------------------------------------------
 
 /// A change of the users, their roles or their sessions. Needs version 3.
@@ -279,6 +294,8 @@ struct describe_store {};
 /// Asks for a checksum of the keys at a revision; zero: the newest.
 struct hash_store {
   version_t revision{};
+  /// Hashes the checksums of the values instead of reading them. Members of 0.3.0 cannot.
+  bool by_checksums = false;
 };
 
 /// Asks for the leases whose time is over by this member's clock, the earliest
@@ -294,7 +311,7 @@ using store_request
                  expire_lease, compact_history, member_record, describe_lease,
                  list_leases, describe_store, hash_store, due_leases,
                  compare_states, report_hash, comparison_verdict, hash_piece,
-                 user_change>;
+                 user_change, upkeep_piece, value_repair>;
 
 template <class... Ts>
 bool is_any_of(const store_request& x) {
@@ -369,6 +386,8 @@ enum class store_error : uint8_t {
   /// While users are enabled, root has to stay, and keep its role.
   root_needed,
   too_many_users,
+  /// A query needs a value that is damaged at this member.
+  value_damaged,
 };
 
 /// Returns a sentence for people.

@@ -1,5 +1,6 @@
 #include "kvnode/store/kv_store.hpp"
 
+#include "kvnode/store/checkpoint_view.hpp"
 #include "kvnode/store/kv_loader.hpp"
 #include "kvnode/store/kv_transaction.hpp"
 #include "kvnode/store/kv_view.hpp"
@@ -16,6 +17,9 @@ namespace {
 /// How many changes a compaction frees itself, in a few milliseconds. Later writes
 /// free the others.
 constexpr size_t freed_by_compaction = 16'384;
+
+/// A piece of upkeep frees so many, which takes about a millisecond.
+constexpr size_t freed_by_upkeep = 2048;
 
 /// The memory that a lease, or one of its keys, takes while a list is written as JSON.
 constexpr uint64_t cost_of_listed = 256;
@@ -44,6 +48,10 @@ bool holds(const condition& only, version_t current) {
   return false;
 }
 
+raft::in_machine::disk_wait wait_for(value_fetch_ptr fetch) {
+  return [fetch = std::move(fetch)] { return fetch->is_finished(); };
+}
+
 } // namespace
 
 kv_store::kv_store(std::shared_ptr<kv_content> content, bool has_own_thread,
@@ -51,68 +59,142 @@ kv_store::kv_store(std::shared_ptr<kv_content> content, bool has_own_thread,
   : content_(std::move(content)),
     has_own_thread_(has_own_thread),
     clock_(clock ? std::move(clock) : std::chrono::steady_clock::now) {
-  auto empty = std::make_shared<kv_state>();
+  auto empty = std::make_shared<kv_state>(content_->folder());
   content_->swap(empty);
 }
 
 raft::bytes kv_store::apply_entry(const raft::entry_info& entry,
                                   raft::bytes_view payload) {
-  auto any = decode_any_command(payload);
+  value_reader reader;
+  return run_command({entry, payload, reader}).value();
+}
+
+raft::bytes kv_store::try_apply(const raft::entry_info& entry,
+                                raft::bytes_view payload,
+                                raft::in_machine::disk_wait& wait) {
+  if (!state().values->has_room()) [[unlikely]] {
+    wait = [values = state().values] { return values->has_room(); };
+    return {};
+  }
+  value_reader reader{value_reader::patience::gives_up};
+  try {
+    auto result = run_command({entry, payload, reader});
+    state().damage.blocks_log.store(false, std::memory_order_relaxed);
+    if (!result)
+      wait = wait_for(reader.fetch(fetch_kind::at_once));
+    return std::move(result).value_or(raft::bytes{});
+  } catch (const damaged_value&) {
+    // The member goes on voting and storing entries until the others can do without it.
+    state().damage.blocks_log = true;
+    wait = [of = content_->state(), before = state().damage.repaired()] {
+      return of->damage.repaired() != before;
+    };
+    return {};
+  }
+}
+
+std::optional<raft::bytes> kv_store::run_command(origin entry) {
+  auto any = decode_any_command(entry.payload);
   if (!any)
     throw std::runtime_error{"invalid kvnode command: " + any.error().text};
   see_term(entry.term);
   content_->exports.limit_memory(state());
-  content_->comparisons().keep_pace(payload.size());
-  if (auto snapshot = snapshot_.lock()) [[unlikely]]
-    snapshot->keep_pace(payload.size());
-  auto* cmd = std::get_if<command>(&*any);
-  auto result
-    = cmd != nullptr
-        ? encode(write(*cmd, entry.index))
-        : serve(std::get<store_request>(*any), payload,
-                {entry, sender_of(payload, raft::request_kind::command)});
+  content_->comparisons().keep_pace(entry.payload.size());
+  std::optional<raft::bytes> result;
+  if (auto* cmd = std::get_if<command>(&*any)) {
+    result = encode(write(*cmd, entry.index));
+  } else {
+    entry.by = sender_of(entry.payload, raft::request_kind::command);
+    result = serve(std::get<store_request>(*any), entry);
+  }
   content_->publish_usage();
   return result;
 }
 
 raft::bytes kv_store::query(raft::bytes_view payload) {
-  if (export_table::is_query(payload))
-    return content_->exports.serve(payload, content_->state(),
-                                   content_->comparisons().is_wrong());
-  auto any = decode_any_query(payload);
-  if (!any)
+  if (export_table::is_query(payload)) {
+    content_->exports.serve(payload, content_->state(),
+                            content_->comparisons().is_wrong());
     return {};
-  if (auto* asked = std::get_if<kvnode::query>(&*any)) {
-    if (state().users.is_enabled())
-      return encode(answer{.kind = answer::kind_t::user_needed});
-    auto result = asked->op == query::op_t::get ? content_->get(asked->key)
-                                                : encode(list(*asked));
-    if (!may_give(result, payload, raft::request_kind::query))
-      return encode(answer{.kind = answer::kind_t::busy});
-    return result;
   }
-  auto& request = std::get<store_request>(*any);
-  if (kind_of(request) == raft::request_kind::command)
-    return {};
-  return serve(request, payload,
-               {{}, sender_of(payload, raft::request_kind::query)});
+  value_reader reader;
+  return run_query({{}, payload, reader}).value();
 }
 
+raft::bytes kv_store::try_query(raft::bytes_view payload,
+                                raft::in_machine::disk_wait& wait) {
+  if (export_table::is_query(payload)) {
+    if (auto fetch = content_->exports.serve(
+          payload, content_->state(), content_->comparisons().is_wrong()))
+      wait = wait_for(std::move(fetch));
+    return {};
+  }
+  value_reader reader{value_reader::patience::gives_up};
+  auto result = run_query({{}, payload, reader});
+  if (!result)
+    wait = wait_for(reader.fetch(fetch_kind::in_turn));
+  return std::move(result).value_or(raft::bytes{});
+}
+
+std::optional<raft::bytes> kv_store::run_query(origin query) {
+  auto any = decode_any_query(query.payload);
+  if (!any)
+    return raft::bytes{};
+  if (auto* request = std::get_if<store_request>(&*any)) {
+    if (kind_of(*request) == raft::request_kind::command)
+      return raft::bytes{};
+    query.by = sender_of(query.payload, raft::request_kind::query);
+    return serve(*request, query);
+  }
+  if (state().users.is_enabled())
+    return encode(answer{.kind = answer::kind_t::user_needed});
+  auto& asked = std::get<kvnode::query>(*any);
+  answer found;
+  try {
+    found = asked.op == kvnode::query::op_t::get ? get(asked.key, query.reader)
+                                                 : list(asked, query.reader);
+  } catch (const damaged_value&) {
+    return encode(answer{.kind = answer::kind_t::value_damaged});
+  }
+  if (query.reader.missed() > 0)
+    return std::nullopt;
+  auto result = encode(found);
+  if (!may_give(result, query.payload, raft::request_kind::query))
+    return encode(answer{.kind = answer::kind_t::busy});
+  return result;
+}
+
+// -- snapshots and checkpoints ------------------------------------------------
+
 std::unique_ptr<raft::state_view> kv_store::view() {
-  return paced_view::wrap(std::make_unique<kv_view>(content_->state()),
-                          snapshot_);
+  return std::make_unique<kv_view>(content_->state());
 }
 
 std::unique_ptr<raft::state_loader> kv_store::loader() {
   content_->comparisons().forget_state();
-  return std::make_unique<kv_loader>(*content_, clock_);
+  return std::make_unique<kv_loader>(*content_, clock_, value_form::whole,
+                                     listener_);
+}
+
+std::unique_ptr<raft::state_view> kv_store::take_checkpoint() {
+  return std::make_unique<checkpoint_view>(content_->state(), listed_files_);
+}
+
+void kv_store::checkpoint_stored() {
+  content_->folder()->keep_only(listed_files_);
+}
+
+std::unique_ptr<raft::state_loader> kv_store::checkpoint_loader() {
+  content_->comparisons().forget_state();
+  return std::make_unique<kv_loader>(*content_, clock_, value_form::reference,
+                                     listener_);
 }
 
 // -- limits -------------------------------------------------------------------
 
-bool kv_store::refuses_growth(uint64_t added, uint64_t removed) {
-  auto size = state().data_bytes();
-  if (!exceeds_limit(size, size - removed + added, state().limits().data))
+bool kv_store::refuses_growth(store_size added, store_size removed) {
+  auto size = state().size();
+  if (!exceeds_limits(size, size - removed + added, state().limits()))
     return false;
   content_->publish_usage(true);
   return true;
@@ -143,8 +225,9 @@ answer kv_store::write(const command& cmd, raft::index_t index) {
   if (!is_put && !exists)
     return {.kind = answer::kind_t::not_found};
   if (is_put
-      && refuses_growth(cost_of_key + cmd.key.size() + cmd.value.size(),
-                        exists ? kv_state::cost_of(*key) : 0))
+      && refuses_growth(size_with_value(cost_of_key + cmd.key.size(),
+                                        cmd.value.size()),
+                        exists ? kv_state::cost_of(*key) : store_size{}))
     return {.kind = answer::kind_t::no_space};
   kv_writer writer{*content_, index, kv_writer::extent::one_key};
   if (is_put)
@@ -156,7 +239,17 @@ answer kv_store::write(const command& cmd, raft::index_t index) {
           .version = is_put ? index : version_t{}};
 }
 
-answer kv_store::list(const kvnode::query& wanted) const {
+answer kv_store::get(std::string_view key, value_reader& reader) const {
+  auto* found = state().find(hashed_name{key});
+  if (found == nullptr || found->newest->is_delete())
+    return {.kind = answer::kind_t::not_found};
+  auto record = reader.load(state(), found->newest->record(key));
+  return {.kind = answer::kind_t::found,
+          .version = record.modified,
+          .value = raft::as_bytes(record.value)};
+}
+
+answer kv_store::list(const kvnode::query& wanted, value_reader& reader) const {
   answer result;
   result.kind = answer::kind_t::page;
   size_t taken = 0;
@@ -164,14 +257,14 @@ answer kv_store::list(const kvnode::query& wanted) const {
        at.get() != nullptr && at.get()->name().starts_with(wanted.prefix);
        at.next()) {
     auto found = at.get()->newest->record(at.get()->name());
-    taken += found.key.size() + found.value.size();
+    taken += found.key.size() + found.value.size;
     if (result.items.size() == wanted.limit
         || (taken > max_page_bytes && !result.items.empty())) {
       result.next = found.key;
       break;
     }
-    result.items.push_back(
-      {found.key, found.modified, raft::as_bytes(found.value)});
+    result.items.push_back({found.key, found.modified,
+                            raft::as_bytes(reader.load(state(), found).value)});
   }
   return result;
 }
@@ -179,7 +272,7 @@ answer kv_store::list(const kvnode::query& wanted) const {
 // -- the switch ---------------------------------------------------------------
 
 void kv_store::upgrade_state(const raft::entry_info& entry) {
-  // Version 3 only adds to the state.
+  // Later versions only add to the state.
   if (entry.version > 2)
     return;
   content_->exports.end_all();
@@ -202,20 +295,30 @@ void kv_store::enter_version(uint64_t version) {
 
 // -- version 2 ----------------------------------------------------------------
 
-raft::bytes kv_store::serve(const store_request& x, raft::bytes_view payload,
-                            const origin& entry) {
+std::optional<raft::bytes> kv_store::serve(const store_request& x,
+                                           const origin& entry) {
   auto& bounds = state().history.bounds();
-  auto refusal = bounds.has_history
-                   ? state().users.judge(entry.by, x, state().leases)
-                   : store_error::not_switched;
-  auto result = refusal == store_error::none
-                  ? std::visit([&](auto& y) { return on(y, entry); }, x)
-                  : store_result{.error = refusal};
-  result.revision = bounds.newest;
-  result.compacted = bounds.compacted;
-  auto encoded = encode_result(result);
   auto is_command = static_cast<bool>(entry.index);
-  if (may_give(encoded, payload,
+  std::optional result
+    = store_result{.error = bounds.has_history
+                              ? state().users.judge(entry.by, x, state().leases)
+                              : store_error::not_switched};
+  try {
+    if (result->error == store_error::none)
+      result = std::visit(
+        [&](auto& y) -> std::optional<store_result> { return on(y, entry); },
+        x);
+  } catch (const damaged_value&) {
+    if (is_command)
+      throw;
+    result = {.error = store_error::value_damaged};
+  }
+  if (!result)
+    return std::nullopt;
+  result->revision = bounds.newest;
+  result->compacted = bounds.compacted;
+  auto encoded = encode_result(*result);
+  if (may_give(encoded, entry.payload,
                is_command ? raft::request_kind::command
                           : raft::request_kind::query))
     return encoded;
@@ -225,14 +328,21 @@ raft::bytes kv_store::serve(const store_request& x, raft::bytes_view payload,
      .compacted = bounds.compacted});
 }
 
-store_result kv_store::on(const transaction& x, const origin& entry) {
+std::optional<store_result> kv_store::on(const transaction& x,
+                                         const origin& entry) {
   auto limits = limits_of(x);
   limits.result_bytes = std::min(limits.result_bytes, state().limits().result);
+  limits.sorted_bytes = state().limits().memory / 4;
+  value_access values{entry.reader};
   if (answers_)
     limits.page_bytes = answers_->limit();
-  auto result = run_transaction(*content_, x, entry.index, clock_, limits,
-                                entry.by);
-  if (result.error == store_error::no_space)
+  if (answers_ && entry.index)
+    values.is_awaited = [this, &entry] {
+      return answers_->is_awaited(entry.payload);
+    };
+  auto result = run_transaction(*content_, values, x, entry.index, clock_,
+                                limits, entry.by);
+  if (result && result->error == store_error::no_space)
     content_->publish_usage(true);
   return result;
 }
@@ -280,10 +390,11 @@ store_result kv_store::on(describe_store, const raft::entry_info&) const {
   return result;
 }
 
-store_result kv_store::on(const hash_store& x, const raft::entry_info&) const {
+std::optional<store_result> kv_store::on(const hash_store& x,
+                                         const origin& query) const {
   if (auto error = check_revision(state(), x.revision);
       error != store_error::none)
-    return {.error = error};
+    return store_result{.error = error};
   auto revision = x.revision ? x.revision : state().history.bounds().newest;
   uint64_t hash = 0;
   uint64_t steps = 0;
@@ -291,18 +402,29 @@ store_result kv_store::on(const hash_store& x, const raft::entry_info&) const {
     if (auto* version = version_at(*key, revision, steps)) {
       auto y = version->record(key->name());
       hash = sip_hash({hash ^ y.writes, y.modified.value}, y.key);
+      auto value = x.by_checksums ? ""
+                                  : query.reader.peek(state(), y).value_or("");
+      hash ^= x.by_checksums ? uint64_t{y.value.size} << 32 | y.value.checksum
+                             : 0;
       hash = sip_hash({hash ^ static_cast<uint64_t>(y.lease), y.created.value},
-                      y.value);
+                      value);
     }
+  if (query.reader.missed() > 0)
+    return std::nullopt;
   // Never zero, which JSON would leave out.
-  return {.hash = std::max(static_cast<uint32_t>(hash), uint32_t{1})};
+  return store_result{
+    .hash = std::max(static_cast<uint32_t>(hash), uint32_t{1})};
 }
 
 // -- comparisons --------------------------------------------------------------
 
 store_result kv_store::on(compare_states, const raft::entry_info& entry) {
+  // Members of 0.3.0 hash the values themselves.
+  auto form = content_->version() > 3 ? value_form::checksum
+                                      : value_form::whole;
   content_->comparisons().begin(entry.index, state().history.bounds().newest,
-                                std::make_unique<kv_view>(content_->state()));
+                                std::make_unique<kv_view>(content_->state(),
+                                                          form));
   return {};
 }
 
@@ -319,6 +441,21 @@ store_result kv_store::on(const comparison_verdict& x,
 
 store_result kv_store::on(hash_piece, const raft::entry_info&) {
   content_->comparisons().hash_more();
+  return {};
+}
+
+// -- upkeep -------------------------------------------------------------------
+
+store_result kv_store::on(upkeep_piece, const raft::entry_info&) {
+  content_->upkeep().do_piece(state(), [this](bool takes_all) {
+    return content_->collect_garbage(freed_by_upkeep, !takes_all);
+  });
+  content_->publish_usage();
+  return {};
+}
+
+store_result kv_store::on(const value_repair& x, const raft::entry_info&) {
+  content_->upkeep().take(x, state());
   return {};
 }
 
@@ -346,7 +483,7 @@ store_result kv_store::on(const grant_lease& x, const origin& entry) {
     return {.error = store_error::lease_too_long};
   if (leases.find(x.id) != nullptr)
     return {.error = store_error::lease_exists};
-  if (refuses_growth(cost_of_lease))
+  if (refuses_growth(size_with_value(cost_of_lease)))
     return {.error = store_error::no_space};
   auto id = leases.grant(x.id,
                          {.seconds = x.seconds,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <compare>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -16,7 +17,7 @@ constexpr uint64_t record_overhead = 64;
 /// Comparing so many bytes of a value is one step.
 constexpr uint64_t bytes_of_step = 256;
 
-int64_t number_in(const key_record& x, key_field field) {
+int64_t number_in(const stored_record& x, key_field field) {
   switch (field) {
     case key_field::writes:
       return static_cast<int64_t>(x.writes);
@@ -31,13 +32,8 @@ int64_t number_in(const key_record& x, key_field field) {
   }
 }
 
-/// @param x Empty for a missing key.
-bool satisfies(const key_record& x, const key_comparison& wanted) {
-  auto is_value = wanted.field == key_field::value;
-  if (is_value && x.writes == 0)
-    return false;
-  auto order = is_value ? x.value <=> wanted.value
-                        : number_in(x, wanted.field) <=> wanted.number;
+/// @param order That of a key's field and the wanted one.
+bool satisfies(std::strong_ordering order, const key_comparison& wanted) {
   switch (wanted.relation) {
     case key_comparison::relation_t::equal:
       return std::is_eq(order);
@@ -51,7 +47,7 @@ bool satisfies(const key_record& x, const key_comparison& wanted) {
   return false;
 }
 
-bool passes_filters(const key_record& x, const read_keys& asked) {
+bool passes_filters(const stored_record& x, const read_keys& asked) {
   auto within = [](version_t y, version_t min, version_t max) {
     return y >= min && (!max || y <= max);
   };
@@ -59,13 +55,19 @@ bool passes_filters(const key_record& x, const read_keys& asked) {
          && within(x.created, asked.min_created, asked.max_created);
 }
 
+/// A record that a read may return.
+struct candidate : stored_record {
+  /// Only if the read sorts by it.
+  std::string sorted_value{};
+};
+
 /// Returns the order of a read's result. Keys break ties, always ascending.
 auto order_of_read(const read_keys& asked) {
   return [field = asked.sort_by, descending = asked.descending](
-           const key_record& x, const key_record& y) {
+           const candidate& x, const candidate& y) {
     auto order = field == key_field::key ? x.key <=> y.key
                  : field == key_field::value
-                   ? x.value <=> y.value
+                   ? x.sorted_value <=> y.sorted_value
                    : number_in(x, field) <=> number_in(y, field);
     return std::is_eq(order) ? x.key < y.key : std::is_gt(order) == descending;
   };
@@ -76,30 +78,36 @@ bool is_in_key_order(const read_keys& asked) {
 }
 
 /// Keeps the first records up to the limit: as a heap, unless they come in order.
-void collect_record(const key_record& x, const read_keys& asked,
+/// @param sorted_bytes The size of their `sorted_value`.
+void collect_record(candidate x, const read_keys& asked,
+                    std::vector<candidate>& records, uint64_t& sorted_bytes,
                     part_result& to) {
-  auto& records = to.records;
-  records.push_back(x);
+  sorted_bytes += x.sorted_value.size();
+  records.push_back(std::move(x));
   if (!is_in_key_order(asked))
     std::push_heap(records.begin(), records.end(), order_of_read(asked));
   if (asked.limit == 0 || records.size() <= asked.limit)
     return;
   if (!is_in_key_order(asked))
     std::pop_heap(records.begin(), records.end(), order_of_read(asked));
+  sorted_bytes -= records.back().sorted_value.size();
   records.pop_back();
   to.more = true;
 }
 
 /// Runs a transaction in two passes. `plan` chooses the branches and makes all
 /// checks, on the state before. `run` reads and writes. It fails only by exceeding a
-/// limit, and the writer then takes everything back.
+/// limit or by lacking a value, and everything is then taken back.
+///
+/// After a missed value it goes on as well as it can, so that one fetch gets all of them.
 class transaction_run {
 public:
-  transaction_run(kv_content& content, version_t entry,
-                  const store_clock& clock, transaction_limits limits,
-                  request_sender by)
+  transaction_run(kv_content& content, const value_access& values,
+                  version_t entry, const store_clock& clock,
+                  transaction_limits limits, request_sender by)
     : content_(content),
       state_(*content.state()),
+      values_(values),
       entry_(entry),
       clock_(clock),
       limits_(limits),
@@ -107,33 +115,48 @@ public:
     // nop
   }
 
-  store_result operator()(const transaction& x) {
+  /// Takes back the leases of a transaction that has not ended. The writer does the same for keys.
+  ~transaction_run() {
+    for (auto& lease : granted_)
+      state_.leases.erase(lease.id);
+  }
+
+  transaction_run(const transaction_run&) = delete;
+  transaction_run& operator=(const transaction_run&) = delete;
+
+  std::optional<store_result> operator()(const transaction& x) {
     store_result result;
-    if (auto error = plan(x, result.transaction); error != store_error::none)
-      return {.error = error};
+    auto error = plan(x, result.transaction);
+    if (must_wait())
+      return std::nullopt;
+    if (error != store_error::none)
+      return store_result{.error = error};
     if (writes_ > 0)
       writer_.emplace(content_, entry_,
                       writes_ == 1 ? kv_writer::extent::one_key
                                    : kv_writer::extent::many_keys);
-    auto before = state_.data_bytes();
+    auto before = state_.size();
     run(x, result.transaction);
-    auto after = state_.data_bytes() - ending_leases_ * cost_of_lease;
-    if (is_exhausted() || exceeds_limit(before, after, state_.limits().data)) {
-      for (auto& lease : granted_)
-        state_.leases.erase(lease.id);
-      return {.error = is_exhausted() ? store_error::too_much
-                                      : store_error::no_space};
-    }
+    if (must_wait())
+      return std::nullopt;
+    if (is_exhausted())
+      return store_result{.error = store_error::too_much};
+    auto after = state_.size()
+                 - size_with_value(ending_leases_ * cost_of_lease);
+    if (exceeds_limits(before, after, state_.limits()))
+      return store_result{.error = store_error::no_space};
     if (writer_)
       writer_->commit();
-    result.leases = std::move(granted_);
-    return result;
+    result.leases = std::exchange(granted_, {});
+    return is_result_lost_ ? store_result{.error = store_error::result_dropped}
+                           : std::move(result);
   }
 
 private:
   bool is_exhausted() const {
     return used_.steps > limits_.steps || used_.deletes > limits_.deletes
-           || used_.result_bytes > limits_.result_bytes;
+           || used_.result_bytes > limits_.result_bytes
+           || used_.sorted_bytes > limits_.sorted_bytes;
   }
 
   version_t newest() const {
@@ -190,12 +213,34 @@ private:
 
   bool holds(const key_comparison& x) {
     std::optional<bool> result;
-    scan(x.keys, {}, [&](stored_key&, const key_record& found) {
+    scan(x.keys, {}, [&](stored_key&, const stored_record& found) {
       used_.steps += x.value.size() / bytes_of_step;
-      result = satisfies(found, x);
+      result = holds(x, found);
       return *result;
     });
-    return result ? *result : satisfies({}, x);
+    return result ? *result : holds(x, {});
+  }
+
+  /// @param found Empty for a missing key.
+  bool holds(const key_comparison& x, const stored_record& found) {
+    using enum key_comparison::relation_t;
+    if (x.field != key_field::value)
+      return satisfies(number_in(found, x.field) <=> x.number, x);
+    if (found.writes == 0)
+      return false;
+    // Most values that differ need not be read for that.
+    auto asks_equality = x.relation == equal || x.relation == not_equal;
+    if (asks_equality && !is_intact(found.value, raft::as_bytes(x.value)))
+      return x.relation == not_equal;
+    try {
+      auto value = peek(found);
+      return !value || satisfies(*value <=> x.value, x);
+    } catch (const damaged_value&) {
+      if (!asks_equality || !entry_)
+        throw;
+      // Its size and checksum match, which is also all that a repair can check.
+      return x.relation == equal;
+    }
   }
 
   store_error plan(const read_keys& x, part_result&) const {
@@ -246,7 +291,9 @@ private:
     // A query with a limit goes on at `more`, so its page may be shorter.
     auto may_cut = !entry_ && x.limit > 0 && is_in_key_order(x);
     auto needed = used_.result_bytes;
-    scan(x.keys, past, [&](stored_key&, const key_record& found) {
+    std::vector<candidate> records;
+    uint64_t sorted_bytes = 0;
+    scan(x.keys, past, [&](stored_key&, const stored_record& found) {
       ++result.count;
       if (x.count_only || (is_in_key_order(x) && result.more)) {
         has_stopped = may_stop;
@@ -255,34 +302,46 @@ private:
       if (!passes_filters(found, x))
         return true;
       if (x.sort_by == key_field::value)
-        used_.steps += found.value.size() / bytes_of_step;
+        used_.steps += found.value.size / bytes_of_step;
       needed += record_overhead + found.key.size()
-                + (x.keys_only ? 0 : found.value.size());
+                + (x.keys_only ? 0 : found.value.size);
       if (may_cut && needed > std::min(limits_.page_bytes, limits_.result_bytes)
-          && !result.records.empty()) {
+          && !records.empty()) {
         result.more = true;
         return true;
       }
-      collect_record(found, x, result);
+      candidate next{found};
+      if (x.sort_by == key_field::value)
+        next.sorted_value = peek(found).value_or("");
+      collect_record(std::move(next), x, records, sorted_bytes, result);
+      used_.sorted_bytes = std::max(used_.sorted_bytes, sorted_bytes);
       if (!result.more)
         before_last_record = result.count - 1;
-      taken += found.key.size() + found.value.size();
-      auto size = result.records.size();
+      taken += found.key.size() + found.value.size;
+      auto size = records.size();
       if (x.page_bytes > 0 && is_in_key_order(x)
           && (size == x.limit || (size > 1 && taken > x.page_bytes)))
         return false;
       return size * record_overhead <= limits_.result_bytes;
     });
+    give_records(records, x, result);
     if (has_stopped)
       count_range(x.keys, past ? past : newest(), before_last_record, result);
-    if (!is_in_key_order(x))
-      std::sort_heap(result.records.begin(), result.records.end(),
-                     order_of_read(x));
-    for (auto& record : result.records) {
-      if (x.keys_only)
+  }
+
+  void give_records(std::vector<candidate>& records, const read_keys& asked,
+                    part_result& to) {
+    if (!is_in_key_order(asked))
+      std::sort_heap(records.begin(), records.end(), order_of_read(asked));
+    // First the size, so that a result that is too large reads nothing.
+    for (auto& record : records) {
+      if (asked.keys_only)
         record.value = {};
       count_in_result(record);
     }
+    to.records.reserve(records.size());
+    for (auto& record : records)
+      to.records.push_back(load_for_result(record));
   }
 
   /// Sets the `count` of a read that has stopped before the end of its range.
@@ -304,11 +363,13 @@ private:
   void run(const put_key& x, part_result& result) {
     hashed_name name{x.key};
     auto* key = state_.find(name);
-    key_record old;
+    stored_record old;
     if (key != nullptr && is_live(key->newest))
       old = key->newest->record(key->name());
-    if (x.wants_previous && old.writes > 0)
-      count_in_result(result.records.emplace_back(old));
+    if (x.wants_previous && old.writes > 0) {
+      count_in_result(old);
+      result.records.push_back(load_for_result(old));
+    }
     // The copy takes memory that the size of the request does not bound.
     if (x.keeps_value)
       count_in_result(old);
@@ -324,22 +385,33 @@ private:
     }
     if (lease != old.lease)
       leave_lease(old.lease);
-    writer_->put(name, key, x.keeps_value ? old.value : x.value, lease);
+    try {
+      writer_->put(name, key, x.keeps_value ? peek(old).value_or("") : x.value,
+                   lease);
+    } catch (const damaged_value&) {
+      // The state is as at the other members, and has one more value to repair.
+      writer_->put(name, key, std::string(old.value.size, '\0'), lease);
+      key->newest->set_checksum(old.value.checksum);
+      state_.damage.add({std::string{x.key}, entry_});
+    }
   }
 
   void run(const delete_keys& x, part_result& result) {
     std::vector<stored_key*> keys;
-    scan(x.keys, {}, [&](stored_key& key, const key_record& found) {
+    scan(x.keys, {}, [&](stored_key& key, const stored_record& found) {
       ++used_.deletes;
       keys.push_back(&key);
       if (x.wants_previous)
-        count_in_result(result.records.emplace_back(found));
+        count_in_result(found);
       return true;
     });
     if (is_exhausted())
       return;
     result.count = keys.size();
     for (auto* key : keys) {
+      if (x.wants_previous)
+        result.records.push_back(
+          load_for_result(key->newest->record(key->name())));
       leave_lease(key->newest->lease());
       writer_->erase(*key);
     }
@@ -352,20 +424,59 @@ private:
       ++ending_leases_;
   }
 
-  void count_in_result(const key_record& x) {
-    used_.result_bytes += record_overhead + x.key.size() + x.value.size();
+  void count_in_result(const stored_record& x) {
+    used_.result_bytes += record_overhead + x.key.size() + x.value.size;
+  }
+
+  // -- values -----------------------------------------------------------------
+
+  /// Reads a value that the effect of the transaction depends on.
+  std::optional<std::string_view> peek(const stored_record& x) {
+    auto result = values_.reader.peek(state_, x);
+    lacks_input_ = lacks_input_ || !result;
+    return result;
+  }
+
+  key_record load_for_result(const stored_record& x) {
+    if (is_exhausted() || is_result_lost_)
+      return x.with({});
+    try {
+      auto missed = values_.reader.missed();
+      auto result = values_.reader.load(state_, x);
+      if (missed == 0 && values_.reader.missed() > 0 && values_.is_awaited)
+        is_result_lost_ = !values_.is_awaited();
+      return result;
+    } catch (const damaged_value&) {
+      if (!entry_)
+        throw;
+      // The command must take effect here as at all other members.
+      is_result_lost_ = true;
+      return x.with({});
+    }
+  }
+
+  bool must_wait() const {
+    return lacks_input_
+           || (values_.reader.missed() > 0 && !is_result_lost_
+               && !is_exhausted());
   }
 
   kv_content& content_;
   kv_state& state_;
+  const value_access& values_;
   version_t entry_;
   const store_clock& clock_;
   transaction_limits limits_;
   request_sender by_;
-  transaction_limits used_{.result_bytes = 0, .steps = 0, .deletes = 0};
+  transaction_limits used_{.result_bytes = 0,
+                           .steps = 0,
+                           .deletes = 0,
+                           .sorted_bytes = 0};
   /// Above one if it may write several keys.
   size_t writes_ = 0;
   uint64_t ending_leases_ = 0;
+  bool lacks_input_ = false;
+  bool is_result_lost_ = false;
   std::optional<kv_writer> writer_;
   std::vector<lease_record> granted_;
 };
@@ -380,15 +491,15 @@ store_error check_revision(const kv_state& state, version_t revision) {
                                                  : store_error::none;
 }
 
-store_result run_transaction(kv_content& content, const transaction& x,
-                             version_t entry, const store_clock& clock,
-                             transaction_limits limits,
-                             const request_sender& by) {
+std::optional<store_result>
+run_transaction(kv_content& content, const value_access& values,
+                const transaction& x, version_t entry, const store_clock& clock,
+                transaction_limits limits, const request_sender& by) {
   if (auto error = check(x, by.max_parts != 0 ? by.max_parts
                                               : max_transaction_parts);
       error != store_error::none)
-    return {.error = error};
-  return transaction_run{content, entry, clock, limits, by}(x);
+    return store_result{.error = error};
+  return transaction_run{content, values, entry, clock, limits, by}(x);
 }
 
 } // namespace kvnode

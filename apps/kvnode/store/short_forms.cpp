@@ -134,6 +134,8 @@ raft::result_of<store_result> decode_brief_result(raft::bytes_view from) {
     return store_result{.error = store_error::busy};
   if (decoded->kind == answer::kind_t::user_needed)
     return store_result{.error = store_error::user_needed};
+  if (decoded->kind == answer::kind_t::value_damaged)
+    return store_result{.error = store_error::value_damaged};
   store_result result;
   result.transaction.succeeded = decoded->kind
                                  != answer::kind_t::precondition_failed;

@@ -7,23 +7,24 @@
 
 namespace kvnode {
 
-stored_version* stored_version::make(const key_record& x,
+stored_version* stored_version::make(const stored_record& x,
                                      stored_version* older) {
-  CAF_RAFT_ASSERT(x.value.size() <= INT32_MAX);
+  CAF_RAFT_ASSERT(x.value.size <= INT32_MAX);
   auto has_extras = x.lease != 0 || x.writes > UINT32_MAX;
-  auto head = sizeof(stored_version) + (has_extras ? sizeof(rare_fields) : 0);
-  auto* memory = static_cast<char*>(::operator new(head + x.value.size()));
+  auto size = sizeof(stored_version) + (has_extras ? sizeof(rare_fields) : 0);
+  auto* memory = static_cast<char*>(::operator new(size));
   auto* result = new (memory) stored_version;
   result->older = older;
   result->modified_ = x.modified;
   result->created_ = x.created;
   result->writes_
     = static_cast<uint32_t>(std::min<uint64_t>(x.writes, UINT32_MAX));
-  result->size_ = static_cast<uint32_t>(x.value.size());
+  result->position_ = x.value.position;
+  result->checksum_ = x.value.checksum;
+  result->size_ = x.value.size;
   result->has_extras_ = has_extras;
   if (has_extras)
     new (memory + sizeof(stored_version)) rare_fields{x.lease, x.writes};
-  std::copy(x.value.begin(), x.value.end(), memory + head);
   return result;
 }
 

@@ -3,7 +3,7 @@
 // The two allocations of a key: its name, and its newest version. Their sizes
 // decide how much memory a store needs (docs/store/model.md).
 
-#include "kvnode/store/kv_requests.hpp"
+#include "kvnode/store/change_source.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -11,12 +11,11 @@
 
 namespace kvnode {
 
-/// A key as one entry has left it. Only `older` ever changes. The value follows
-/// in the same allocation.
+/// A key as one entry has left it. In a running store, only `older` ever changes.
 class stored_version {
 public:
   /// @param x Its `key` is ignored; zero `writes` make the mark of a delete.
-  static stored_version* make(const key_record& x, stored_version* older);
+  static stored_version* make(const stored_record& x, stored_version* older);
 
   static void destroy(stored_version* x);
 
@@ -32,13 +31,26 @@ public:
     return has_extras_ ? extras().lease : 0;
   }
 
-  std::string_view value() const {
-    return {reinterpret_cast<const char*>(this + 1)
-              + (has_extras_ ? sizeof(rare_fields) : 0),
-            size_};
+  value_ref value() const {
+    return {position_, size_, checksum_};
   }
 
-  key_record record(std::string_view key) const {
+  /// For the first state of a new cluster.
+  void set_modified(version_t x) {
+    modified_ = x;
+  }
+
+  /// For a recovery, which has stored a good copy of a damaged value.
+  void move_value(uint64_t position) {
+    position_ = position;
+  }
+
+  /// For the copy of a damaged value, which a repair fills later.
+  void set_checksum(uint32_t x) {
+    checksum_ = x;
+  }
+
+  stored_record record(std::string_view key) const {
     return {key,
             value(),
             created_,
@@ -51,7 +63,7 @@ public:
   stored_version* older = nullptr;
 
 private:
-  /// Precedes the value if there is a lease, or `writes_` is too narrow.
+  /// Follows in the same allocation if there is a lease, or `writes_` is too narrow.
   struct rare_fields {
     lease_id lease;
     uint64_t writes;
@@ -63,6 +75,8 @@ private:
 
   version_t modified_;
   version_t created_;
+  uint64_t position_ = 0;
+  uint32_t checksum_ = 0;
   uint32_t writes_ = 0;
   uint32_t size_ : 31 = 0;
   bool has_extras_ : 1 = false;

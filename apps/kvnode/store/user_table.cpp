@@ -62,7 +62,8 @@ bool is_of_job(const request_sender& by, const store_request& x) {
   return by == request_sender{}
          && is_any_of<expire_lease, compact_history, member_record,
                       describe_store, due_leases, compare_states, report_hash,
-                      comparison_verdict, hash_piece>(x);
+                      comparison_verdict, hash_piece, upkeep_piece,
+                      value_repair>(x);
 }
 
 } // namespace

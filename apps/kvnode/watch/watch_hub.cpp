@@ -44,6 +44,9 @@ constexpr size_t largest_batch_aside = 1 << 20;
 /// Nobody tells the hub when other threads have freed memory.
 constexpr auto pause_without_memory = std::chrono::milliseconds(20);
 
+/// Nor when the disk has answered.
+constexpr auto pause_for_disk = microseconds(500);
+
 /// Returns a prefix that all keys of the range have.
 std::string_view common_prefix(const watch_topic& x) {
   std::string_view key = x.key;
@@ -60,7 +63,7 @@ std::string_view common_prefix(const watch_topic& x) {
   return key.substr(0, size);
 }
 
-bool concerns(const watch_topic& x, const key_change& change) {
+bool concerns(const watch_topic& x, const stored_key_change& change) {
   return (change.is_delete() ? x.wants_deletes : x.wants_puts)
          && key_range{x.key, x.end}.contains(change.now.key);
 }
@@ -250,7 +253,7 @@ void watch_hub::report_progress() {
 void watch_hub::follow_history() {
   size_t steps = 0;
   auto read = changes_->read(
-    head_, [&](const key_change& x) { steps += note(x); },
+    head_, [&](const stored_key_change& x) { steps += note(x); },
     [&] { return steps < most_steps; });
   if (read.compacted != version_t{})
     skip_to(read.compacted);
@@ -259,7 +262,7 @@ void watch_hub::follow_history() {
 }
 
 /// @returns The number of steps that it took.
-size_t watch_hub::note(const key_change& change) {
+size_t watch_hub::note(const stored_key_change& change) {
   size_t steps = 1;
   auto revision = change.now.modified;
   for (auto [length, count] : prefix_lengths_) {
@@ -351,17 +354,26 @@ void watch_hub::serve(watch& x) {
   auto oldest = x.too_old_for_;
   if (first >= head_ && oldest == version_t{})
     return x.move_to(from.current);
-  if (!x.sink_.has_room())
+  if (!x.sink_.has_room()) {
+    // Its client may never read again.
+    if (from.fetched_for == first)
+      from.fetch = nullptr;
     return x.move_to(from.held);
+  }
   auto has_memory = !limits_.has_memory || limits_.has_memory();
   auto size = has_memory
                 ? batch_size{from.topic->batch_bytes, limits_.revision_bytes}
                 : batch_size{small_batch, small_batch};
   auto is_encoded = batch_.of == &from && batch_.first <= first
                     && first < batch_.next && batch_.bytes.size() <= size.most;
+  if (oldest == version_t{} && !is_encoded && from.fetch
+      && from.fetched_for == first && !from.fetch->is_finished())
+    return await_values(x);
   if (oldest == version_t{} && !is_encoded)
     oldest = encode_from(from, first, size);
   if (oldest == version_t{} && batch_.next == first) {
+    if (batch_.lacks_values)
+      return await_values(x);
     if (!has_memory)
       return postpone(x);
     x.next_ = first;
@@ -414,8 +426,17 @@ void watch_hub::postpone(watch& x) {
     x.postponed_at_ = postponed_.insert(postponed_.end(), &x);
 }
 
+void watch_hub::await_values(watch& x) {
+  // Without a fetch, it waits for a repair.
+  auto until = now_
+               + (x.feed_.fetch ? raft::timespan{pause_for_disk}
+                                : pause_without_memory);
+  retry_at_ = postponed_.empty() ? until : std::min(retry_at_, until);
+  postpone(x);
+}
+
 void watch_hub::resume_postponed() {
-  if (!limits_.has_memory())
+  if (limits_.has_memory && !limits_.has_memory())
     return;
   for (auto* x : std::exchange(postponed_, {})) {
     x->postponed_at_.reset();
@@ -424,12 +445,11 @@ void watch_hub::resume_postponed() {
   }
 }
 
-/// Fills `batch_`. It ends before a revision that would make it too large, which may be
-/// the first one.
+/// Fills `batch_`. It ends before a revision that would make it too large, or that lacks
+/// values. That may be the first one.
 /// @returns Zero, or the oldest revision if `first` is before it.
-version_t watch_hub::encode_from(const feed& x, version_t first,
-                                 batch_size size) {
-  auto& [of, begin, next, bytes, events, is_cut] = batch_;
+version_t watch_hub::encode_from(feed& x, version_t first, batch_size size) {
+  auto& [of, begin, next, bytes, events, is_cut, lacks_values] = batch_;
   of = nullptr;
   bytes.clear();
   events.clear();
@@ -437,19 +457,35 @@ version_t watch_hub::encode_from(const feed& x, version_t first,
   size_t steps = 0;
   size_t revisions = 0;
   version_t seen;
+  value_reader reader{value_reader::patience::gives_up};
+  // The first revision that lacks a value.
+  version_t lacking;
+  auto is_damaged = false;
+  auto bytes_so_far = [&] {
+    return batch_.bytes.size() + reader.missed_bytes();
+  };
   auto has_space = [&] {
     return steps < most_steps && revisions < most_revisions_in_batch
-           && batch_.bytes.size() < std::min(size.usual, size.most);
+           && !is_damaged && bytes_so_far() < std::min(size.usual, size.most);
   };
-  std::function each = [&](const key_change& change) {
+  std::function each = [&](const stored_key_change& change) {
     ++steps;
     seen = change.now.modified;
-    if (seen >= head_ || batch_.bytes.size() > size.most
+    if (seen >= head_ || is_damaged || bytes_so_far() > size.most
         || !concerns(*x.topic, change))
       return;
     if (ends.empty() || batch_.events.back().revision != seen)
       ++revisions;
-    x.topic->encode(batch_.bytes, change, *x.topic);
+    try {
+      x.topic->encode(batch_.bytes,
+                      reader.load(change, x.topic->wants_values,
+                                  x.topic->wants_previous),
+                      *x.topic);
+    } catch (const damaged_value&) {
+      is_damaged = true;
+    }
+    if (!lacking && (is_damaged || reader.missed() > 0))
+      lacking = seen;
     batch_.events.push_back({seen, {}});
     ends.push_back(batch_.bytes.size());
   };
@@ -465,12 +501,16 @@ version_t watch_hub::encode_from(const feed& x, version_t first,
   cost_ += cost_of_reading * static_cast<int64_t>(steps)
            + cost_of_encoding * std::ssize(events)
            + cost_of_byte * std::ssize(bytes);
-  if (bytes.size() > size.most) {
-    next = events.back().revision;
-    std::erase_if(events,
-                  [this](auto& y) { return y.revision == batch_.next; });
-    ends.resize(events.size());
-    bytes.resize(ends.empty() ? 0 : ends.back());
+  if (bytes_so_far() > size.most)
+    end_batch_before(events.back().revision, ends);
+  lacks_values = lacking && lacking < next;
+  if (lacks_values)
+    end_batch_before(lacking, ends);
+  if (!x.fetch || x.fetch->is_finished()) {
+    x.fetch = lacks_values && reader.missed() > 0
+                ? reader.fetch(fetch_kind::at_once)
+                : nullptr;
+    x.fetched_for = lacking;
   }
   for (size_t i = 0, start = 0; i < ends.size(); start = ends[i++])
     events[i].bytes = std::string_view{bytes}.substr(start, ends[i] - start);
@@ -478,6 +518,15 @@ version_t watch_hub::encode_from(const feed& x, version_t first,
   begin = first;
   is_cut = next < head_;
   return {};
+}
+
+/// @param ends Where each event ends in the bytes.
+void watch_hub::end_batch_before(version_t revision,
+                                 std::vector<size_t>& ends) {
+  batch_.next = revision;
+  std::erase_if(batch_.events, [&](auto& x) { return x.revision >= revision; });
+  ends.resize(batch_.events.size());
+  batch_.bytes.resize(ends.empty() ? 0 : ends.back());
 }
 
 // -- one watch ----------------------------------------------------------------

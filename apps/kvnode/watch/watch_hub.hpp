@@ -1,6 +1,7 @@
 #pragma once
 
 #include "kvnode/store/change_source.hpp"
+#include "kvnode/store/value_reader.hpp"
 #include "kvnode/watch/watch_counts.hpp"
 
 #include <caf/raft/time.hpp>
@@ -31,7 +32,7 @@ struct watch_topic {
     = nullptr;
   bool wants_puts = true;
   bool wants_deletes = true;
-  /// For `encode`.
+  /// For `encode`, which gets other values as empty ones.
   bool wants_previous = false;
   bool wants_values = true;
   /// A batch ends with the revision that brings it to this size.
@@ -149,6 +150,9 @@ private:
     version_t hits_from{};
     bool is_queued = false;
     bool has_rest = false;
+    /// The values for a batch that begins with `fetched_for`; may be null.
+    value_fetch_ptr fetch{};
+    version_t fetched_for{};
 
     size_t size() const {
       return current.size() + due.size() + resting.size() + held.size();
@@ -164,6 +168,8 @@ private:
     std::vector<watch_event> events{};
     /// It ends before what was then the head.
     bool is_cut = false;
+    /// It ends before a revision whose values are in no cache, or damaged.
+    bool lacks_values = false;
   };
 
   /// When a batch ends, and how large it may be with its last revision.
@@ -181,7 +187,7 @@ private:
   raft::time_point measure_lag();
 
   void follow_history();
-  size_t note(const key_change& change);
+  size_t note(const stored_key_change& change);
   void skip_to(version_t oldest);
   version_t skip_quiet(const feed& x, version_t from) const;
 
@@ -191,8 +197,10 @@ private:
   void rest(watch& x);
   void end_rests();
   void postpone(watch& x);
+  void await_values(watch& x);
   void resume_postponed();
-  version_t encode_from(const feed& x, version_t first, batch_size size);
+  version_t encode_from(feed& x, version_t first, batch_size size);
+  void end_batch_before(version_t revision, std::vector<size_t>& ends);
   void report_progress();
 
   std::shared_ptr<change_source> changes_;
@@ -209,7 +217,7 @@ private:
   /// The ends of the rests. It keeps their feeds alive, too.
   std::multimap<raft::time_point, feed*> rests_;
   std::list<watch*> reporting_;
-  /// The watches that wait for memory, and when they ask for it again.
+  /// The watches that wait for memory or the disk, and when they ask again.
   std::list<watch*> postponed_;
   raft::time_point retry_at_{};
 

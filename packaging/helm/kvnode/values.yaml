@@ -43,7 +43,7 @@ backups:
   # The name of a backup on the volume of pod 0, which restores it if it has no data.
   restore: ""
 
-# The memory limit determines the default of max-data.
+# The memory limit determines how many keys the store can have.
 resources:
   requests: {cpu: 100m, memory: 1Gi}
   limits: {memory: 1Gi}

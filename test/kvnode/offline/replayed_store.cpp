@@ -40,7 +40,7 @@ TEST_CASE("a replay switches versions once, and skips the named entries") {
 
 TEST_CASE("a replay stops where a member would") {
   replayed_store replay;
-  CHECK(!replay.apply(switch_at(1, 4)));
+  CHECK(!replay.apply(switch_at(1, 5)));
   auto result = replay.apply(
     entry_at(7, raft::entry_kind::command, raft::to_bytes("nonsense")));
   REQUIRE(!result);
@@ -111,5 +111,5 @@ TEST_CASE("a comparison in the log pins no history during a replay") {
   history.compact(version_t{3});
   auto garbage = history.take_garbage();
   REQUIRE(garbage);
-  kv_state::release(*garbage);
+  replay.state().release(*garbage);
 }

@@ -42,7 +42,9 @@ struct watched_member {
   store_usage store{.limit = 100 * mib};
   disk_usage disk = empty_disk(6000 * mib);
   raft::time_point now{};
-  capacity_watch watch{100 * mib, 400 * mib, [this] { return store; }};
+  capacity_watch watch{{.max_data = 100 * mib}, 400 * mib, [this] {
+                         return store;
+                       }};
 };
 
 } // namespace
@@ -78,13 +80,29 @@ TEST_CASE("control groups of version 1 count, also in a container") {
   CHECK(limit_in(files) == 800);
 }
 
-TEST_CASE("the default limit follows the memory or the disk") {
-  CHECK(usual_max_data({400 * mib}, {}) == 84 * mib);
-  CHECK(usual_max_data({64 * mib}, {}) == 8 * mib);
-  CHECK(usual_max_data({.address_space = 1600 * mib}, {}) == 84 * mib);
-  CHECK(usual_max_data({400 * mib}, empty_disk(60 * mib)) == 10 * mib);
+TEST_CASE("the limit of keys follows the memory, and that of data the disk") {
+  CHECK(key_memory_share({564 * mib}) == 300 * mib);
+  CHECK(key_memory_share({100 * mib}) == 30 * mib);
+  CHECK(key_memory_share({.address_space = 4 * 564 * mib}) == 300 * mib);
+  CHECK(usual_max_data(empty_disk(60 * mib), 8000 * mib) == 10 * mib);
+  CHECK(usual_max_data({}, 8000 * mib) == 4000 * mib);
   // Free space changes from one start to the next.
-  CHECK(usual_max_data({400 * mib}, {.size = 6000 * mib}) == 84 * mib);
+  CHECK(usual_max_data({.size = 6000 * mib}, 8000 * mib) == 1000 * mib);
+}
+
+TEST_CASE("a store whose keys fill the memory is full, and names that limit") {
+  capacity_report x{.store = {.keys = 7,
+                              .data_bytes = 20 * mib,
+                              .limit = 900 * mib,
+                              .memory_bytes = 10 * mib,
+                              .memory_limit = 10 * mib}};
+  CHECK(x.is_full());
+  auto found = findings_of(x);
+  REQUIRE(found.size() == 1);
+  CHECK(found[0].code == "store_full");
+  CHECK(found[0].text.find("7 keys") != std::string::npos);
+  CHECK(found[0].advice.find("--max-memory") != std::string::npos);
+  CHECK(found[0].advice.find("--max-data") == std::string::npos);
 }
 
 TEST_CASE("the log leaves room for two snapshots") {

@@ -75,7 +75,8 @@ TEST_CASE("each option for a time or a size takes a unit") {
     if (!before.starts_with("--") || (word != "TIME" && word != "SIZE"))
       continue;
     ++tried;
-    auto value = word == "SIZE"            ? "2MiB"
+    auto value = before == "--max-memory"  ? "1GiB"
+                 : word == "SIZE"          ? "2MiB"
                  : before == "--heartbeat" ? "0.5s"
                                            : "1s";
     CAPTURE(before);

@@ -195,9 +195,8 @@ TEST_CASE("the hash of keys is SipHash-2-4") {
 }
 
 TEST_CASE("a version counts more writes than 32 bits hold") {
-  auto* x = stored_version::make({.value = "v", .writes = uint64_t{1} << 32},
-                                 nullptr);
-  CHECK(show(x->record("k")) == "k=v(0,0,4294967296)");
+  auto* x = stored_version::make({.writes = uint64_t{1} << 32}, nullptr);
+  CHECK(show(x->record("k").with("v")) == "k=v(0,0,4294967296)");
   CHECK(is_live(x));
   stored_version::destroy(x);
 }
@@ -254,7 +253,7 @@ TEST_CASE("a reader stops only between entries, and keeps what it reads") {
   std::string seen;
   auto progress = kv.shared->read(
     version_t{1},
-    [&](const key_change& x) {
+    [&](const stored_key_change& x) {
       kv.one(delete_keys{all_keys});
       kv.put("c", "3");
       kv.ask(compact_history{kv.last});
@@ -306,7 +305,9 @@ TEST_CASE("other threads see whole entries while history is compacted") {
       std::string keys;
       auto progress = kv.shared->read(
         next,
-        [&](const key_change& x) {
+        [&](const stored_key_change& stored) {
+          value_reader values;
+          auto x = values.load(stored);
           keys += x.now.key;
           wrong += x.now.value != std::to_string(x.now.writes) ? 1 : 0;
           wrong += x.before.writes + 1 != x.now.writes ? 1 : 0;

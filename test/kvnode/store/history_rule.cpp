@@ -24,11 +24,11 @@ public:
   }
 
   progress read(version_t first,
-                const std::function<void(const key_change&)>& each,
+                const std::function<void(const stored_key_change&)>& each,
                 const std::function<bool()>& go_on) const override {
     for (auto i = first.value + first.value % 2; i <= newest; i += 2) {
       each({.now = {.modified = version_t{i}, .writes = 2},
-            .before = {.value = value_, .writes = 1}});
+            .before = {.value = {.size = size - 48}, .writes = 1}});
       if (!go_on())
         return {.next = version_t{i + 1}};
     }
@@ -41,9 +41,6 @@ public:
 
   uint64_t compacted = 1;
   uint64_t newest = 1;
-
-private:
-  std::string value_ = std::string(size - 48, 'v');
 };
 
 struct fixture {

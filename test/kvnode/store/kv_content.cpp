@@ -27,9 +27,9 @@ void put_index(kv_store& store, uint64_t index, const std::string& key) {
               encode(command{command::op_t::put, key, as_bytes(value), {}}));
 }
 
-bool is_whole(const answer& x) {
-  auto text = raft::as_text(x.value);
-  auto index = x.version.value;
+bool is_whole(const key_record& x) {
+  auto text = x.value;
+  auto index = x.modified.value;
   return text.size() == 100 + index % 900
          && std::count(text.begin(), text.end(),
                        static_cast<char>('a' + index % 26))
@@ -40,7 +40,14 @@ bool is_whole(const answer& x) {
 
 TEST_CASE("look-ups on other threads see whole values, and none returns") {
   constexpr uint64_t keys = 50;
-  auto content = std::make_shared<kv_content>();
+  // Meanwhile, the values are written, leave the memory, and move between files.
+  disk_threads threads;
+  auto content = std::make_shared<kv_content>(
+    0, std::make_shared<value_folder>(
+         scratch_disk(), value_settings{.runner = threads.runner(),
+                                        .recent_bytes = 8192,
+                                        .block_bytes = 2048,
+                                        .least_file_bytes = 8192}));
   kv_store store{content};
   std::atomic<bool> is_over{false};
   size_t torn = 0;
@@ -48,14 +55,14 @@ TEST_CASE("look-ups on other threads see whole values, and none returns") {
   std::thread reader{[&] {
     std::vector<version_t> seen(keys);
     for (uint64_t i = 0; !is_over; ++i) {
-      auto found = content->get(key_of(i % keys));
-      auto x = decode_answer(found);
-      if (!x || x->kind != answer::kind_t::found)
+      bytes value;
+      auto x = content->find(key_of(i % keys), value).record;
+      if (!x.modified)
         continue;
-      torn += is_whole(*x) ? 0 : 1;
+      torn += is_whole(x) ? 0 : 1;
       auto& last = seen[i % keys];
-      old += x->version < last ? 1 : 0;
-      last = x->version;
+      old += x.modified < last ? 1 : 0;
+      last = x.modified;
     }
   }};
   std::mt19937_64 rng{1};
@@ -87,6 +94,6 @@ TEST_CASE("a new store begins empty") {
   kv_store first{content};
   put_index(first, 1, "a");
   kv_store second{content};
-  auto found = content->get("a");
-  CHECK(decode_answer(found)->kind == answer::kind_t::not_found);
+  bytes value;
+  CHECK_FALSE(content->find("a", value).record.modified);
 }

@@ -89,8 +89,8 @@ TEST_CASE("data after the end of a snapshot is refused") {
 
 TEST_CASE("a snapshot of another format is refused") {
   sample x;
-  x.all[0] = std::byte{6};
-  CHECK(says(refused(x.all), "format 6"));
+  x.all[0] = std::byte{7};
+  CHECK(says(refused(x.all), "format 7"));
   x.all[0] = std::byte{1};
   x.all[7] = std::byte{1};
   CHECK(says(refused(x.all), "Update this member"));

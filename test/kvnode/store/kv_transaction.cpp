@@ -254,9 +254,8 @@ TEST_CASE("a transaction that exceeds a limit is taken back") {
     three_keys kv;
     auto before = bytes_of(kv.store);
     auto run = [&](transaction_limits bound) {
-      return run_transaction(
-               *kv.shared, x, version_t{8}, [&] { return kv.now; }, bound)
-        .error;
+      value_reader reader;
+      return run_with(reader, *kv.shared, x, version_t{8}, bound).error;
     };
     CHECK(run(limits) == store_error::too_much);
     CHECK(bytes_of(kv.store) == before);
@@ -270,9 +269,10 @@ TEST_CASE("a page that would be too large is cut short") {
   kvnode::testing::store_fixture x;
   for (const auto* key : {"a", "b", "c"})
     x.put(key, std::string(1000, 'v'));
+  value_reader reader;
   auto read = [&](read_keys asked) {
-    return run_transaction(*x.shared, {.success = {asked}}, {}, {},
-                           {.result_bytes = 2500});
+    return run_with(reader, *x.shared, {.success = {asked}}, {},
+                    {.result_bytes = 2500});
   };
   auto all = kvnode::testing::all_keys;
   auto page = read({.keys = all, .limit = 10}).transaction.parts.at(0);

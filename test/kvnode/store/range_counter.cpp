@@ -141,9 +141,10 @@ TEST_CASE("a page costs what it returns, however many keys are left") {
   for (auto first = stride; first < keys; first += stride) {
     kv.put(name_of(1));
     auto from = name_of(first);
-    auto page = run_transaction(
-      *kv.shared,
-      {.success = {read_keys{{from, all_keys.end}, revision, limit}}}, {}, {},
+    value_reader reader;
+    auto page = run_with(
+      reader, *kv.shared,
+      {.success = {read_keys{{from, all_keys.end}, revision, limit}}}, {},
       {.steps = 15 * limit});
     REQUIRE(page.error == store_error::none);
     REQUIRE(page.transaction.parts.at(0).count == keys - first);
@@ -159,8 +160,9 @@ TEST_CASE("the steps of a command do not depend on earlier queries") {
   auto fits = [&](version_t revision, uint64_t steps) {
     read_keys asked{all_keys, revision, 1};
     kv.one(asked);
-    return run_transaction(*kv.shared, {.success = {asked}}, kv.last + 1, {},
-                           {.steps = steps})
+    value_reader reader;
+    return run_with(reader, *kv.shared, {.success = {asked}}, kv.last + 1,
+                    {.steps = steps})
              .error
            == store_error::none;
   };

@@ -25,7 +25,8 @@ struct switch_only final : change_source {
             .takes_senders = takes_senders};
   }
 
-  progress read(version_t first, const std::function<void(const key_change&)>&,
+  progress read(version_t first,
+                const std::function<void(const stored_key_change&)>&,
                 const std::function<bool()>&) const override {
     return {.next = first};
   }

@@ -24,6 +24,20 @@ inline std::string show(const key_change& x) {
   return show(x.before) + ">" + show(x.now) + " ";
 }
 
+inline std::string show(const stored_key_change& x) {
+  return show(value_reader{}.load(x));
+}
+
+/// Runs a transaction as a store does, but with these limits.
+inline store_result run_with(value_reader& reader, kv_content& content,
+                             const transaction& x, version_t entry,
+                             transaction_limits limits) {
+  return run_transaction(
+           content, {reader}, x, entry, [] { return raft::time_point{}; },
+           limits)
+    .value();
+}
+
 /// Returns the keys of the records, one after the other.
 inline std::string keys_in(const part_result& x) {
   std::string result;
@@ -36,7 +50,10 @@ constexpr key_range all_keys{{"\0", 1}, {"\0", 1}};
 
 struct store_fixture {
   /// The switch is entry 1, unless `switches` is false.
-  explicit store_fixture(bool switches = true) {
+  explicit store_fixture(bool switches = true,
+                         std::shared_ptr<value_folder> values
+                         = std::make_shared<value_folder>())
+    : shared(std::make_shared<kv_content>(0, std::move(values))) {
     if (switches)
       upgrade();
   }
@@ -86,13 +103,14 @@ struct store_fixture {
   std::string changes_from(uint64_t revision) const {
     std::string result;
     shared->read(
-      version_t{revision}, [&](const key_change& x) { result += show(x); },
+      version_t{revision},
+      [&](const stored_key_change& x) { result += show(x); },
       [] { return true; });
     return result;
   }
 
   raft::time_point now{};
-  std::shared_ptr<kv_content> shared = std::make_shared<kv_content>();
+  std::shared_ptr<kv_content> shared;
   kv_store store{shared, false, [this] { return now; }};
   index_t last{};
   raft::term_t term{1};

@@ -38,7 +38,7 @@ struct listed_changes final : change_source {
   }
 
   progress read(version_t first,
-                const std::function<void(const key_change&)>& each,
+                const std::function<void(const stored_key_change&)>& each,
                 const std::function<bool()>& go_on) const override {
     if (first < compacted)
       return {.next = first, .compacted = compacted};

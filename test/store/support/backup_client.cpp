@@ -38,9 +38,6 @@ public:
 
   void begin() {
     auto id = cluster_.any_member();
-    // It would keep the large values in the history, which that incident must see freed.
-    if (cluster_.are_snapshots_stalled)
-      return;
     if (auto process = id ? cluster_.process(id) : nullptr)
       ask(std::shared_ptr<open_backup>{new open_backup{
         id, process, process->content, cluster_.truth.newest()}});
@@ -103,7 +100,9 @@ private:
     x.restored.begin_anew(x.index + 2);
     for (auto at = x.restored.state().live().from(""); auto* key = at.get();
          at.next(), --keys) {
-      auto found = key->newest->record(key->name());
+      value_reader reader;
+      auto found = reader.load(x.restored.state(),
+                               key->newest->record(key->name()));
       auto wanted = cluster_.truth.find(key->name(), revision);
       if (!wanted || found.value != wanted->value
           || found.lease != wanted->lease || found.created != wanted->created

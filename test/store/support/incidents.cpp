@@ -1,7 +1,6 @@
 #include "store/support/incidents.hpp"
 
 #include "kvnode/capacity/shares.hpp"
-#include "kvnode/store/paced_view.hpp"
 #include "store/support/rotting_disks.hpp"
 
 #include <doctest/doctest.h>
@@ -112,54 +111,29 @@ void copy_disputed_state(comparing_cluster& x) {
   x.seen["disputed state copied"] += x.has_stray_record(voters.back()) ? 1 : 0;
 }
 
-/// Returns the size of the values that a member has in its memory although they are compacted.
-uint64_t compacted_bytes(const kv_content& x) {
-  uint64_t result = 0;
-  auto end = x.present().compacted;
-  auto count = [&](const key_change& change) {
-    if (change.now.modified < end)
-      result += change.now.value.size();
-  };
-  auto go_on = [] { return true; };
-  // Only a read from the oldest revision that is kept gives anything.
-  for (version_t first{1}; x.read(first, count, go_on).compacted;)
-    ++first;
-  return result;
-}
-
-void stall_snapshots(store_cluster& cluster) {
+void rot_value(store_cluster& cluster) {
   auto& sim = cluster.sim;
-  auto leader = cluster.running_voters().front();
-  cluster.are_snapshots_stalled = true;
-  // One that began after the large values would need them, as its history.
-  for (auto i = 0; !cluster.with_stalled_snapshot.contains(leader); ++i) {
-    REQUIRE_MESSAGE(i < 600, "no snapshot begins");
-    sim.snapshot(leader, only_group, 1s, [](auto&) {});
-    sim.run_for(100ms);
+  auto voters = cluster.running_voters();
+  auto content = cluster.process(voters.back())->content;
+  if (voters.size() < 2 || !content->present().expects_values_on_disk)
+    return;
+  constexpr std::string_view value = "this value will rot";
+  auto& files = cluster.values_of(voters.back()).files;
+  for (auto i = 0; files.spoil(value) == 0; ++i) {
+    REQUIRE_MESSAGE(i < 100, "a value does not reach the disk");
+    cluster.ask(sim.leader(),
+                transaction{.success = {put_key{"filler", value}}});
+    sim.run_for(500ms);
   }
-  auto complete = [&](const store_request& request) {
-    auto is_done = std::make_shared<bool>(false);
-    cluster.ask(leader, request, [is_done](auto&) { *is_done = true; });
-    sim.run_until([&] { return *is_done; }, 2s);
-  };
-  std::string value(512 << 10, 'v');
-  for (size_t i = 0; i * value.size() < 3 * paced_view::slack / 2; ++i) {
-    value.replace(0, 4, fmt::format("{:4}", i));
-    complete(transaction{.success = {put_key{"filler", value}}});
-  }
-  complete(transaction{.success = {put_key{"filler", ""}}});
-  cluster.truth.allow_compaction(cluster.truth.newest());
-  complete(compact_history{cluster.truth.newest()});
-  // Commands free the garbage, and a backup that pins it is cut off by then.
-  for (auto i = 0; i < 30; ++i) {
-    cluster.ask(leader, transaction{.success = {put_key{"filler", ""}}});
-    sim.run_for(5ms);
-  }
-  CHECK_MESSAGE(compacted_bytes(*cluster.process(leader)->content)
-                  <= paced_view::slack * 5 / 4,
-                "a snapshot that stalls pins all that is written");
-  cluster.are_snapshots_stalled = false;
-  ++cluster.seen["snapshots stalled"];
+  auto order = content->upkeep().scrubs.give();
+  CHECK_MESSAGE(sim.run_until(
+                  [&] {
+                    return content->upkeep().scrubs.is_done(order)
+                           && content->shared_state()->damage.size() == 0;
+                  },
+                  60s),
+                "a damaged value is not repaired");
+  cluster.seen["value repaired"] += content->shared_state()->damage.repaired();
 }
 
 } // namespace
@@ -178,8 +152,7 @@ store_options options_for(incident x) {
   }
   return {.kept_garbage = kept_for_watches,
           .group = result,
-          .real_files = x == incident::rotten_journal,
-          .compares_states = x != incident::stalled_snapshots};
+          .real_files = x == incident::rotten_journal};
 }
 
 void go_through(incident x, comparing_cluster& in) {
@@ -199,8 +172,8 @@ void go_through(incident x, comparing_cluster& in) {
       return rot_all_disks(in);
     case incident::rotten_journal:
       return rot_end_of_journal(in.cluster);
-    case incident::stalled_snapshots:
-      return stall_snapshots(in.cluster);
+    case incident::rotten_value:
+      return rot_value(in.cluster);
   }
 }
 

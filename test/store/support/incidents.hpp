@@ -26,8 +26,8 @@ enum class incident : uint8_t {
   rotten_disks,
   /// See `rot_end_of_journal`.
   rotten_journal,
-  /// Snapshots stall while clients replace a large value. They must not pin all of that.
-  stalled_snapshots,
+  /// A value rots on a follower's disk. It must get that value from the others, and nothing else.
+  rotten_value,
 };
 
 inline constexpr uint64_t number_of_incidents = 9;

@@ -1,6 +1,7 @@
 #include "store/support/store_cluster.hpp"
 
 #include "kvnode/jobs/store_jobs.hpp"
+#include "kvnode/jobs/upkeep.hpp"
 #include "kvnode/store/kv_store.hpp"
 
 #include <caf/raft/node.hpp>
@@ -20,10 +21,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class stalling_view : public raft::state_view {
+/// The simulation reads whole views in a loop, during which no time passes for the disk.
+class hurried_view : public raft::state_view {
 public:
-  stalling_view(std::unique_ptr<raft::state_view> inner, store_cluster& cluster,
-                raft::server_id id)
+  hurried_view(std::unique_ptr<raft::state_view> inner, store_cluster& cluster,
+               raft::server_id id)
     : inner_(std::move(inner)),
       cluster_(cluster),
       id_(id) {
@@ -31,16 +33,16 @@ public:
   }
 
   bool read(raft::bytes& to, size_t wanted) override {
-    if (!cluster_.are_snapshots_stalled)
-      return inner_->read(to, wanted);
-    cluster_.with_stalled_snapshot.insert(id_);
-    return true;
+    if (std::exchange(last_read_, cluster_.sim.now()) == cluster_.sim.now())
+      cluster_.values_of(id_).finish_reads();
+    return inner_->read(to, wanted);
   }
 
 private:
   std::unique_ptr<raft::state_view> inner_;
   store_cluster& cluster_;
   raft::server_id id_;
+  raft::time_point last_read_{};
 };
 
 bool is_page(const transaction& x) {
@@ -62,9 +64,13 @@ public:
     // nop
   }
 
-  raft::bytes apply_entry(const raft::entry_info& entry,
-                          raft::bytes_view payload) override {
-    auto answer = kv_store::apply_entry(entry, payload);
+  raft::bytes try_apply(const raft::entry_info& entry, raft::bytes_view payload,
+                        raft::in_machine::disk_wait& wait) override {
+    auto answer = kv_store::try_apply(entry, payload, wait);
+    if (wait) {
+      ++cluster_.seen["command waits for the disk"];
+      return answer;
+    }
     auto decoded = decode_any_command(payload);
     auto* request = std::get_if<store_request>(&*decoded);
     note(entry, request, request ? result_in(answer) : store_result{});
@@ -77,12 +83,17 @@ public:
     note(entry, nullptr, {});
   }
 
-  raft::bytes query(raft::bytes_view payload) override {
+  raft::bytes try_query(raft::bytes_view payload,
+                        raft::in_machine::disk_wait& wait) override {
     // Not for commands, whose answers the simulation compares.
-    if (auto process = cluster_.process(id_); process && !is_inspected_)
+    if (auto process = cluster_.process(id_))
       limit_answers(process->answers);
-    auto answer = kv_store::query(payload);
+    auto answer = kv_store::try_query(payload, wait);
     limit_answers(nullptr);
+    if (wait) {
+      ++cluster_.seen["query waits for the disk"];
+      return answer;
+    }
     auto decoded = decode_any_query(payload);
     auto* request = decoded ? std::get_if<store_request>(&*decoded) : nullptr;
     auto* due = request ? std::get_if<due_leases>(request) : nullptr;
@@ -98,7 +109,7 @@ public:
   }
 
   std::unique_ptr<raft::state_view> view() override {
-    return std::make_unique<stalling_view>(kv_store::view(), cluster_, id_);
+    return std::make_unique<hurried_view>(kv_store::view(), cluster_, id_);
   }
 
   std::unique_ptr<raft::state_loader>
@@ -109,12 +120,15 @@ public:
     return kv_store::loader_of_version(version);
   }
 
+  std::unique_ptr<raft::state_loader> checkpoint_loader() override {
+    ++cluster_.seen["start from a checkpoint"];
+    return kv_store::checkpoint_loader();
+  }
+
 private:
   void note(const raft::entry_info& entry, const store_request* request,
             const store_result& result) {
-    is_inspected_ = true;
     cluster_.truth.applied(*this, entry, request, result, cluster_.sim.now());
-    is_inspected_ = false;
   }
 
   transaction_limits limits_of(const transaction& x) const override {
@@ -126,8 +140,6 @@ private:
 
   store_cluster& cluster_;
   raft::server_id id_;
-  /// The queries are those of the true history.
-  bool is_inspected_ = false;
 };
 
 raft::status status_of_leader(raft::testing::sim_cluster& sim) {
@@ -211,7 +223,8 @@ store_cluster::settings_for(uint64_t seed, history_limits limits,
   result.make_machine = [] { return std::make_unique<kv_store>(); };
   result.make_machine_of = [this, kept_garbage = options.kept_garbage](
                              raft::server_id id, raft::group_id) {
-    starting_ = std::make_shared<store_process>(kept_garbage);
+    starting_ = std::make_shared<store_process>(kept_garbage,
+                                                values_of(id).open());
     return std::make_unique<observed_store>(*this, id, starting_->content,
                                             draw(1000) * 1s);
   };
@@ -237,12 +250,25 @@ store_cluster::settings_for(uint64_t seed, history_limits limits,
                              .history = limits,
                              .changes = starting_->content,
                              .tell = tell});
+    start_upkeep(group,
+                 {.content = starting_->content,
+                  .rebuild = [this, id](const std::string& why) {
+                    on_rebuild
+                      ? on_rebuild(id)
+                      : complain(fmt::format("member {} gives up its files: {}",
+                                             id.value, why));
+                  }});
     processes_[id] = starting_;
     if (on_start)
       on_start(id, *starting_);
     return std::exchange(starting_, nullptr);
   };
   return result;
+}
+
+sim_values& store_cluster::values_of(raft::server_id id) {
+  return values_.try_emplace(sim.disk(id).incarnation(), sim, id, seen)
+    .first->second;
 }
 
 void store_cluster::repeat(raft::timespan longest, std::function<bool()> f) {

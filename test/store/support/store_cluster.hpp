@@ -7,12 +7,12 @@
 #include "kvnode/store/kv_content.hpp"
 #include "kvnode/store/kv_transaction.hpp"
 #include "kvnode/watch/watch_hub.hpp"
+#include "store/support/sim_values.hpp"
 #include "store/support/true_history.hpp"
 
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -28,8 +28,8 @@ std::string summary_of(const tally& seen);
 
 /// The parts of a running member that its clients use.
 struct store_process {
-  explicit store_process(uint64_t kept_garbage)
-    : content(std::make_shared<kv_content>(kept_garbage)) {
+  store_process(uint64_t kept_garbage, std::shared_ptr<value_folder> values)
+    : content(std::make_shared<kv_content>(kept_garbage, std::move(values))) {
     // nop
   }
 
@@ -60,13 +60,19 @@ struct store_options {
   bool compares_states = true;
 };
 
-/// A simulated cluster whose members run the real store, jobs and hub of watches.
+/// A simulated cluster whose members run the real store with its files, jobs and hub of watches.
 class store_cluster {
 public:
   using result_handler = std::function<void(const store_result&)>;
 
   store_cluster(uint64_t seed, history_limits limits, tally& counts,
                 const store_options& options = {});
+
+  /// The members end with the simulation, and must then post no tasks to it.
+  ~store_cluster() {
+    for (auto& [incarnation, x] : values_)
+      x.stop();
+  }
 
   /// Returns a number below `bound`.
   uint64_t draw(uint64_t bound) {
@@ -89,6 +95,9 @@ public:
     return processes_[id].lock();
   }
 
+  /// Returns the files of values in a member's present directory.
+  sim_values& values_of(raft::server_id id);
+
   /// Sends a request to a member if it is up. Calls `then` if there is a result.
   void ask(raft::server_id at, const store_request& request,
            result_handler then = {}, const raft::read_as::mode& mode = {});
@@ -105,10 +114,8 @@ public:
   std::function<void(raft::server_id, const expire_lease&)> on_due;
   /// Is called at each start of a member, to start further actors.
   std::function<void(raft::server_id, store_process&)> on_start;
-  /// While this is set, the views of snapshots give nothing. Not with `compares_states`.
-  bool are_snapshots_stalled = false;
-  /// The members that have read such a view.
-  std::set<raft::server_id> with_stalled_snapshot;
+  /// Is called when a member gives up its files for damaged values. By default, the run fails.
+  std::function<void(raft::server_id)> on_rebuild;
   /// The most that one read with a limit may find.
   uint64_t page_bytes = transaction_limits{}.result_bytes;
 
@@ -118,6 +125,7 @@ private:
                                                const store_options& options);
 
   std::map<raft::server_id, std::weak_ptr<store_process>> processes_;
+  std::map<raft::incarnation_t, sim_values> values_;
   /// Between the creation of a member's store and that of its jobs.
   std::shared_ptr<store_process> starting_;
   size_t starts_ = 0;

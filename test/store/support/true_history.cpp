@@ -53,10 +53,15 @@ void true_history::applied(raft::state_machine& store,
                            const raft::entry_info& entry,
                            const store_request* request,
                            const store_result& result, raft::time_point now) {
-  if (entry.index <= last_)
+  if (entry.index <= last_ && damaged_ == &store)
+    damaged_ = nullptr;
+  if (entry.index <= last_ || damaged_ == &store)
     return;
+  if (!note_keys(store, entry.index, now)) {
+    damaged_ = &store;
+    return;
+  }
   last_ = entry.index;
-  note_keys(store, entry.index, now);
   if (result.error != store_error::none && newest() == entry.index)
     complain_(fmt::format("entry {} fails, but changes keys", last_.value));
   if (auto* x = request_as<renew_lease>(request);
@@ -72,7 +77,8 @@ void true_history::elected(raft::term_t term, raft::time_point now) {
 
 // -- keys ---------------------------------------------------------------------
 
-void true_history::note_keys(raft::state_machine& store, version_t index,
+/// @returns False if the store has a damaged value.
+bool true_history::note_keys(raft::state_machine& store, version_t index,
                              raft::time_point now) {
   constexpr std::string_view zero{"\0", 1};
   state after{.since = now,
@@ -80,6 +86,8 @@ void true_history::note_keys(raft::state_machine& store, version_t index,
                 transaction{.success = {read_keys{.keys = {zero, zero}}}},
                 {.is_trusted = true}))};
   auto found = result_in(after.answer);
+  if (found.error == store_error::value_damaged)
+    return false;
   for (auto& x : found.transaction.parts.at(0).records)
     after.keys.emplace(x.key, x);
   check_sum(after);
@@ -91,6 +99,7 @@ void true_history::note_keys(raft::state_machine& store, version_t index,
   if (found.revision != newest())
     complain_(fmt::format("the newest revision is {}, but the last change {}",
                           found.revision.value, newest().value));
+  return true;
 }
 
 void true_history::compare(const state& before, state& after, version_t index) {

@@ -104,7 +104,7 @@ private:
     raft::timespan length;
   };
 
-  void note_keys(raft::state_machine& store, version_t index,
+  bool note_keys(raft::state_machine& store, version_t index,
                  raft::time_point now);
   void compare(const state& before, state& after, version_t index);
   void check_sum(const state& x);
@@ -117,6 +117,8 @@ private:
   history_limits limits_;
   tally& seen_;
   complaint complain_;
+  /// Until another member is ahead of this store, it is not asked.
+  const raft::state_machine* damaged_ = nullptr;
   raft::index_t last_{};
   std::map<version_t, state> states_;
   std::map<lease_id, lease_time> leases_;

@@ -131,7 +131,7 @@ constexpr method all_methods[] = {
   {"etcdserverpb.Cluster/MemberPromote", "cluster/member/promote", admin, of_cluster, served_by<serve_promote_member>},
   {"etcdserverpb.Maintenance/Status", "maintenance/status", reader, early, served_by<serve_status>},
   {"etcdserverpb.Maintenance/Alarm", "maintenance/alarm", reader, early, served_by<serve_alarms>},
-  {"etcdserverpb.Maintenance/Defragment", "maintenance/defragment", admin, early, served_by<serve_nothing>},
+  {"etcdserverpb.Maintenance/Defragment", "maintenance/defragment", admin, early, served_by<serve_defragment>},
   {"etcdserverpb.Maintenance/Hash", "maintenance/hash", reader, single, served_by<serve_hash>},
   {"etcdserverpb.Maintenance/HashKV", "maintenance/hashkv", reader, single, served_by<serve_hash_kv>},
   {"etcdserverpb.Maintenance/MoveLeader", "maintenance/transfer-leadership", admin, of_cluster, served_by<serve_move_leader>},

@@ -87,9 +87,10 @@ void add_member_series(const raft::status& x, metric_list& to) {
 void add_size_series(const capacity_report& x, metric_list& to) {
   add_number(to, "etcd_mvcc_db_total_size_in_bytes",
              "As kvnode_store_data_bytes.", x.store.data_bytes);
-  add_number(to, "etcd_mvcc_db_total_size_in_use_in_bytes",
-             "As kvnode_store_data_bytes, since nothing is fragmented.",
-             x.store.data_bytes);
+  add_number(
+    to, "etcd_mvcc_db_total_size_in_use_in_bytes",
+    "As kvnode_store_data_bytes; the garbage in the files does not count.",
+    x.store.data_bytes);
   add_number(to, "etcd_server_quota_backend_bytes",
              "As kvnode_store_limit_bytes.", x.limit());
   add_number(to, "etcd_mvcc_put_total", "Keys that this member has written.",

@@ -5,6 +5,7 @@
 #include "kvnode/api/etcd/bolt_writer.hpp"
 #include "kvnode/api/etcd/plain_methods.hpp"
 #include "kvnode/api/etcd/rpc.hpp"
+#include "kvnode/store/value_reader.hpp"
 
 #include <boost/endian/conversion.hpp>
 #include <fmt/format.h>
@@ -220,7 +221,8 @@ void write_keys(const kv_state& from, std::string_view prefix,
   version_t last;
   uint64_t position = 0;
   for (const auto* x : keys) {
-    auto record = x->newest->record(x->name());
+    value_reader reader;
+    auto record = reader.load(from, x->newest->record(x->name()));
     position = record.modified == last ? position + 1 : 0;
     last = record.modified;
     pb::KeyValue stored;
@@ -279,8 +281,10 @@ snapshot_summary read_snapshot(std::string_view file, bool needs_hash,
   auto result = summary_of(from);
   read_leases(from, to);
   read_users(from, to.users);
-  for (const auto& [key, change] : last_changes(from, result.revision))
-    take_key(stored_message<pb::KeyValue>(change), result, to);
+  // The list shrinks as the state grows.
+  for (auto all = last_changes(from, result.revision); !all.empty();
+       all.erase(all.begin()))
+    take_key(stored_message<pb::KeyValue>(all.begin()->second), result, to);
   to.history.set_bounds({.compacted = result.revision,
                          .newest = result.revision,
                          .has_history = true});

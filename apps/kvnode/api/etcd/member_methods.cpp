@@ -1,6 +1,7 @@
 #include "kvnode/api/etcd/plain_methods.hpp"
 
 #include "kvnode/capacity/capacity_watch.hpp"
+#include "kvnode/store/kv_content.hpp"
 #include "kvnode/text.hpp"
 #include "kvnode/urls.hpp"
 
@@ -282,8 +283,18 @@ void serve_alarms(rpc& call, pb::AlarmRequest& x) {
   call.reply(response);
 }
 
+namespace {
+
+/// People compare the hashes of members, so all hash alike while some run 0.3.0.
+hash_store hash_request(const rpc& call, version_t revision = {}) {
+  auto& changes = call.start().facts.changes;
+  return {revision, changes && changes->present().expects_values_on_disk};
+}
+
+} // namespace
+
 void serve_hash(rpc& call, pb::Empty&) {
-  call.reply_after<pb::HashResponse>(hash_store{},
+  call.reply_after<pb::HashResponse>(hash_request(call),
                                      [](pb::HashResponse& to,
                                         const store_result& from) {
                                        to.set_hash(from.hash);
@@ -295,7 +306,7 @@ void serve_hash_kv(rpc& call, pb::RevisionRequest& x) {
   if (x.revision() < 0)
     return call.fail(error_of(store_error::compacted));
   call.reply_after<pb::HashResponse>(
-    hash_store{version_t{static_cast<uint64_t>(x.revision())}},
+    hash_request(call, version_t{static_cast<uint64_t>(x.revision())}),
     [asked = x.revision()](pb::HashResponse& to, const store_result& from) {
       to.set_hash(from.hash);
       to.set_hash_revision(asked != 0 ? asked : to.header().revision());
@@ -323,8 +334,26 @@ void serve_move_leader(rpc& call, pb::MoveLeaderRequest& x) {
                            outcome_handler{then});
 }
 
-void serve_nothing(rpc& call, pb::Empty&) {
-  call.reply(pb::Empty{});
+namespace {
+
+void await_shrink(rpc& call, uint64_t order) {
+  constexpr auto pause = std::chrono::milliseconds(20);
+  auto& upkeep = call.start().facts.content->upkeep();
+  if (!upkeep.shrinks.is_done(order))
+    call.after(pause, [&call, order] { await_shrink(call, order); });
+  else if (auto why = upkeep.shrink_problem(); !why.empty())
+    call.fail({grpc_code::internal, "cannot free the space: " + why});
+  else
+    call.reply(pb::Empty{});
+}
+
+} // namespace
+
+void serve_defragment(rpc& call, pb::Empty&) {
+  if (auto& content = call.start().facts.content)
+    await_shrink(call, content->upkeep().shrinks.give());
+  else
+    call.reply(pb::Empty{});
 }
 
 } // namespace kvnode::etcd

@@ -44,7 +44,7 @@ void serve_alarms(rpc& call, pb::AlarmRequest& x);
 void serve_hash(rpc& call, pb::Empty& x);
 void serve_hash_kv(rpc& call, pb::RevisionRequest& x);
 void serve_move_leader(rpc& call, pb::MoveLeaderRequest& x);
-void serve_nothing(rpc& call, pb::Empty& x);
+void serve_defragment(rpc& call, pb::Empty& x);
 
 // user_methods.cpp
 void serve_enable(rpc& call, pb::Empty& x);

@@ -52,6 +52,7 @@ rpc_error error_of(store_error x) {
     case store_error::none:
       break;
     case store_error::not_switched:
+    case store_error::value_damaged:
       return {unavailable, std::string{to_string(x)}};
     case store_error::key_too_long:
     case store_error::name_missing:

@@ -80,6 +80,8 @@ json request_view(const store_request& from, size_t max_value) {
     return {{"op", "report"}, {"member", x->member.value}};
   if (auto* x = std::get_if<comparison_verdict>(&from))
     return {{"op", "verdict"}, {"result", to_string(conclusion_of(*x))}};
+  if (auto* x = std::get_if<value_repair>(&from))
+    return {{"op", "repair"}, {"revision", x->revision.value}};
   return {{"op", "unknown"}};
 }
 

@@ -44,6 +44,8 @@ http_answer store_refusal(store_error why) {
       return unauthorized(text);
     case store_error::no_space:
       return error_answer(503, "no_space", text);
+    case store_error::value_damaged:
+      return error_answer(503, "storage_failed", text);
     case store_error::busy:
       return error_answer(429, "overloaded", text);
     case store_error::result_dropped:

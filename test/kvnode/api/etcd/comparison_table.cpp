@@ -160,12 +160,15 @@ TEST_CASE("a flipped bit in memory changes the hash") {
   x.put("key7", "new");
   auto right = x.hash();
   auto* key = x.shared->state()->find(hashed_name{"key7"});
-  for (auto text :
-       {key->name(), key->newest->value(), key->newest->older->value()}) {
-    auto& byte = const_cast<char&>(text.back());
-    byte ^= 1;
+  auto& byte = const_cast<char&>(key->name().back());
+  byte ^= 1;
+  CHECK(x.hash() != right);
+  byte ^= 1;
+  for (auto* version : {key->newest, key->newest->older}) {
+    auto modified = version->modified();
+    version->set_modified(version_t{modified.value ^ 1});
     CHECK(x.hash() != right);
-    byte ^= 1;
+    version->set_modified(modified);
   }
   CHECK(x.hash() == right);
 }

@@ -19,7 +19,8 @@ namespace {
 std::string keys_and_leases(const kv_state& x) {
   std::string result;
   for (auto at = x.live().from(""); auto* key = at.get(); at.next())
-    result += show(key->newest->record(key->name())) + " ";
+    result += show(value_reader{}.load(x, key->newest->record(key->name())))
+              + " ";
   for (auto& [id, lease] : x.leases.all())
     result += std::to_string(id) + ":" + std::to_string(lease.seconds) + "s,"
               + std::to_string(lease.keys.size()) + " ";

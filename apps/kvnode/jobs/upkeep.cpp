@@ -1,0 +1,291 @@
+#include "kvnode/jobs/upkeep.hpp"
+
+#include "kvnode/jobs/rebuild_turn.hpp"
+#include "kvnode/jobs/store_jobs.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <utility>
+
+namespace kvnode {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// The pauses between two pieces. A scrub so reads 32 MiB/s at most.
+constexpr auto upkeep_pause_when_idle = 500ms;
+constexpr auto upkeep_pause_with_damage = 200ms;
+constexpr auto upkeep_pause_when_busy = 31ms;
+constexpr auto upkeep_pause_with_garbage = 1ms;
+
+/// Under load, the library's own checkpoints free the space sooner than this.
+constexpr auto pause_between_checkpoints = 5s;
+constexpr uint64_t least_gain_of_checkpoint = 8 << 20;
+constexpr auto checkpoint_limit = 30min;
+
+/// The first one may have begun before the cleaner was done.
+constexpr int checkpoints_for_shrink = 2;
+
+/// The pause between two questions for the same values doubles each time.
+constexpr raft::timespan first_pause_between_questions = 2s;
+constexpr raft::timespan longest_pause_between_questions = 10min;
+
+/// Has either one piece open, or one timer. A checkpoint may be open beside them.
+class value_upkeep {
+public:
+  using handle = raft::receiver_of<raft::outcome, raft::status_report,
+                                   raft::stopped, job_alarm>;
+  static constexpr const char* name = "kvnode.upkeep";
+
+  value_upkeep(caf::scheduled_actor* self, raft::group_actor group,
+               upkeep_settings settings)
+    : self_(self),
+      group_(std::move(group)),
+      cfg_(std::move(settings)) {
+    // This also keeps the actor alive as long as the group.
+    group_->attach_functor(
+      [to = me()] { raft::post_from_outside(to, raft::stopped{}); });
+    pause(upkeep_pause_when_idle);
+  }
+
+  void on(job_alarm) {
+    auto state = cfg_.content->shared_state();
+    free_space(*state->values);
+    report_trouble(*state->values);
+    mend(state->damage, state->values->cannot_heal());
+    has_damage_ = state->damage.size() > 0 || !cannot_mend_.empty();
+    piece_follows_checkpoint_ = !awaits_checkpoint_;
+    raft::post(self_, group_,
+               raft::submit{.id = id_of_piece,
+                            .kind = raft::request_kind::local_query,
+                            .payload = encode_request(upkeep_piece{}),
+                            .reply_to = me()});
+  }
+
+  void on(const raft::outcome& x) {
+    if (x.id == id_of_checkpoint)
+      return checkpoint_ended(x);
+    if (x.id != id_of_piece)
+      return;
+    // The store has heard of a checkpoint before it serves a later query.
+    store_knows_checkpoint_ = piece_follows_checkpoint_;
+    for (auto& [name_of_value, value] : upkeep_.take_copies())
+      send({name_of_value.key, name_of_value.revision, value});
+    if (x.code == raft::errc::none && upkeep_.has_garbage())
+      pause(upkeep_pause_with_garbage);
+    else if (x.code == raft::errc::none
+             && (upkeep_.is_busy() || is_shrinking()))
+      pause(upkeep_pause_when_busy);
+    else
+      pause(has_damage_ ? upkeep_pause_with_damage : upkeep_pause_when_idle);
+  }
+
+  void on(const raft::status_report& x) {
+    if (!cannot_mend_.empty()
+        && turn_.has_come(x.value, std::chrono::system_clock::now()))
+      std::exchange(cfg_.rebuild, [](auto&) {})(cannot_mend_);
+  }
+
+  void on(raft::stopped) {
+    self_->quit();
+  }
+
+private:
+  static constexpr raft::request_id id_of_piece{1};
+  static constexpr raft::request_id id_of_checkpoint{2};
+
+  // -- space ------------------------------------------------------------------
+
+  bool is_shrinking() const {
+    return !upkeep_.shrinks.is_done(upkeep_.cleaned_order());
+  }
+
+  void free_space(const value_store& values) {
+    auto& folder = values.folder();
+    if (awaits_checkpoint_ || !store_knows_checkpoint_)
+      return;
+    if (is_shrinking())
+      return go_on_shrinking(values);
+    // A checkpoint has about the size of what the store has in memory.
+    auto cost = cfg_.content->usage().memory_bytes
+                + cfg_.content->present().history_memory;
+    auto is_worth_it = folder.obsolete_bytes()
+                       >= std::max(least_gain_of_checkpoint, cost);
+    if (!has_version_4() || raft::now(self_) < next_checkpoint_)
+      return;
+    if (values.needs_checkpoint())
+      cfg_.log.warning(
+        "a file of values was removed or replaced, and is written anew");
+    if (is_worth_it || values.needs_checkpoint())
+      ask_for_checkpoint();
+  }
+
+  void go_on_shrinking(const value_store& values) {
+    if (shrink_checkpoints_ == 0) {
+      shrink_order_ = upkeep_.cleaned_order();
+      auto why = values.trouble();
+      shrink_problem_ = why.writing.empty() ? why.cleaning : why.writing;
+    }
+    // Before version 4 there are no checkpoints, and so none that keeps a file.
+    if (shrink_checkpoints_ < checkpoints_for_shrink && has_version_4()) {
+      ++shrink_checkpoints_;
+      ask_for_checkpoint();
+    } else if (!values.folder().is_sweeping()) {
+      shrink_checkpoints_ = 0;
+      upkeep_.end_shrink(shrink_order_, shrink_problem_);
+    }
+  }
+
+  void ask_for_checkpoint() {
+    awaits_checkpoint_ = true;
+    raft::post(self_, group_,
+               raft::request_snapshot{.id = id_of_checkpoint,
+                                      .time_left = checkpoint_limit,
+                                      .reply_to = me()});
+  }
+
+  void checkpoint_ended(const raft::outcome& x) {
+    awaits_checkpoint_ = piece_follows_checkpoint_ = store_knows_checkpoint_
+      = false;
+    next_checkpoint_ = raft::now(self_) + pause_between_checkpoints;
+    if (x.code != raft::errc::none)
+      shrink_problem_ = x.text.empty() ? std::string{to_string(x.code)}
+                                       : x.text;
+  }
+
+  void report_trouble(const value_store& values) {
+    auto why = values.trouble();
+    auto text = !why.writing.empty()
+                  ? "new values wait in memory: " + why.writing
+                : !why.cleaning.empty()
+                  ? "cannot free the space of old values: " + why.cleaning
+                  : "";
+    // Each attempt clears the trouble for a moment, and may name another file.
+    if (!text.empty() && raft::now(self_) >= next_complaint_) {
+      cfg_.log.error(text);
+      next_complaint_ = raft::now(self_) + 1min;
+    }
+  }
+
+  // -- damage -----------------------------------------------------------------
+
+  void mend(const damage_table& damage, bool cannot_heal) {
+    auto all = damage.all();
+    auto news = report_damage(damage, all);
+    auto before = std::exchange(cannot_mend_, {});
+    if (damage.has_overflowed())
+      cannot_mend_ = fmt::format("more than {} values are damaged",
+                                 damage_table::most_listed);
+    else if (all.empty())
+      return;
+    else if (damage.blocks_log)
+      cannot_mend_ = "the next command depends on a damaged value";
+    else if (cannot_heal)
+      cannot_mend_ = "the disk cannot overwrite a damaged value";
+    else if (!has_version_4())
+      cannot_mend_ = describe_damage(all.front())
+                     + ", and members of 0.3.0 cannot give single values";
+    if (before.empty() && !cannot_mend_.empty())
+      cfg_.log.error(cannot_mend_
+                     + ". This member needs all data anew, from a majority of "
+                       "other members or from a backup");
+    if (cfg_.repairs && !cannot_mend_.empty())
+      raft::post(self_, group_,
+                 raft::get_status{.reply_to = me(), .connections = true});
+    if (cfg_.repairs && has_version_4())
+      ask_for(all, news);
+  }
+
+  /// @returns The values that it has not named before.
+  std::vector<value_name> report_damage(const damage_table& damage,
+                                        const std::vector<value_name>& all) {
+    std::vector<value_name> news;
+    for (auto& x : all)
+      if (!known_.contains(x)) {
+        news.push_back(x);
+        cfg_.log.error(fmt::format("the value of key '{}' at revision {} is "
+                                   "damaged on this member's disk",
+                                   cfg_.show_key ? cfg_.show_key(x.key) : x.key,
+                                   x.revision.value));
+      }
+    if (all.empty() && !known_.empty() && !damage.has_overflowed())
+      cfg_.log.warning(
+        "the damaged values are repaired, or no longer part of the store");
+    known_ = {all.begin(), all.end()};
+    return news;
+  }
+
+  void ask_for(const std::vector<value_name>& all,
+               const std::vector<value_name>& news) {
+    auto now = raft::now(self_);
+    if (news.empty() && (all.empty() || now < next_question_))
+      return;
+    between_questions_ = news.empty()
+                           ? std::min(2 * between_questions_,
+                                      longest_pause_between_questions)
+                           : first_pause_between_questions;
+    next_question_ = now + between_questions_;
+    for (auto& x : news.empty() ? all : news)
+      send({x.key, x.revision});
+  }
+
+  /// If it is lost, the question is repeated.
+  void send(const value_repair& x) {
+    raft::post(self_, group_,
+               raft::submit{.id = ++last_repair_,
+                            .kind = raft::request_kind::command,
+                            .payload = encode_request(x),
+                            .reply_to = me()});
+  }
+
+  bool has_version_4() const {
+    return cfg_.content->present().expects_values_on_disk;
+  }
+
+  void pause(raft::timespan length) {
+    raft::wake_at(self_, raft::now(self_) + length, job_alarm{});
+  }
+
+  handle me() const {
+    return caf::actor_cast<handle>(self_);
+  }
+
+  caf::scheduled_actor* self_;
+  raft::group_actor group_;
+  upkeep_settings cfg_;
+  upkeep_table& upkeep_ = cfg_.content->upkeep();
+
+  bool awaits_checkpoint_ = false;
+  bool piece_follows_checkpoint_ = true;
+  bool store_knows_checkpoint_ = true;
+  raft::time_point next_checkpoint_{};
+  raft::time_point next_complaint_{};
+  /// The order that these checkpoints were requested for.
+  uint64_t shrink_order_ = 0;
+  int shrink_checkpoints_ = 0;
+  std::string shrink_problem_;
+
+  bool has_damage_ = false;
+  /// The damaged values that the log has named.
+  std::set<value_name> known_;
+  raft::timespan between_questions_ = first_pause_between_questions;
+  raft::time_point next_question_{};
+  raft::request_id last_repair_ = id_of_checkpoint;
+  /// Why only a rebuild helps; empty if single values can be repaired.
+  std::string cannot_mend_;
+  rebuild_turn turn_;
+};
+
+} // namespace
+
+void start_upkeep(const raft::group_actor& group, upkeep_settings settings) {
+  auto& sys = group.home_system();
+  raft::spawn_at<value_upkeep>(sys, raft::io_thread_if_any(sys), group,
+                               std::move(settings));
+}
+
+} // namespace kvnode

@@ -1,0 +1,36 @@
+#pragma once
+
+// Decides which files of values are copied to a new one. Pure functions.
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+namespace kvnode {
+
+/// In bytes.
+struct file_usage {
+  uint64_t size = 0;
+  uint64_t live = 0;
+  /// It has to be replaced, however full it is.
+  bool must_go = false;
+};
+
+/// Neighbors from `first` up to `end`, without it.
+struct file_run {
+  size_t first = 0;
+  size_t end = 0;
+
+  bool operator==(const file_run&) const = default;
+};
+
+/// Returns the size at which a file is full. It grows with the store, which so needs only a few
+/// hundred files.
+uint64_t full_file_size(uint64_t live_bytes, uint64_t least);
+
+/// Returns the files whose living values are to be copied next; none if all may stay. Garbage is
+/// left alone while it takes less than half as much space as the living values.
+/// @param files In the order of their values, without the one that still grows.
+file_run next_to_clean(std::span<const file_usage> files, uint64_t full_size);
+
+} // namespace kvnode

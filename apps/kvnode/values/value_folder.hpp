@@ -1,0 +1,108 @@
+#pragma once
+
+#include "kvnode/values/disk_tasks.hpp"
+#include "kvnode/values/value_disk.hpp"
+#include "kvnode/values/value_fetch.hpp"
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <stdexcept>
+#include <string>
+
+namespace kvnode {
+
+/// The fault is not in the values, but in the place for them.
+struct cannot_store_values : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+struct value_settings {
+  task_runner runner{};
+  /// The memory for the newest values, in bytes. If as many are not written yet, the store has
+  /// no room. Reads that wait for the disk may take as much again.
+  uint64_t recent_bytes = 32 << 20;
+  /// New values are collected and written in blocks of this size.
+  uint64_t block_bytes = 256 << 10;
+  /// See `full_file_size`.
+  uint64_t least_file_bytes = 4 << 20;
+  /// Gets the reason if values can never be made durable, and must end the member. It is called
+  /// on the thread that has failed. Without it, that thread gets `cannot_store_values`.
+  std::function<void(const std::string&)> on_failure{};
+};
+
+/// The files of a member's value stores, of which there are two while it loads a snapshot.
+///
+/// A file is removed when no store or reader has it open, and no checkpoint that a start might
+/// find lists it. There is no other rule, and no record but the checkpoint. For any thread.
+class value_folder : public std::enable_shared_from_this<value_folder> {
+public:
+  using number_set = std::set<uint64_t>;
+
+  explicit value_folder(std::unique_ptr<value_disk> disk = scratch_disk(),
+                        value_settings cfg = {});
+
+  const value_settings& cfg() const {
+    return cfg_;
+  }
+
+  value_disk& disk() const {
+    return *disk_;
+  }
+
+  const std::shared_ptr<fetch_table>& fetches() const {
+    return fetches_;
+  }
+
+  /// Opens a file of the checkpoint that is being loaded.
+  /// @throws std::system_error
+  value_file_ptr open(uint64_t number);
+
+  /// A store that needs a new file has loaded its checkpoint if there is one. So the other files
+  /// of earlier processes are removed then.
+  /// @throws std::system_error
+  value_file_ptr create();
+
+  /// Keeps the files of a checkpoint that is about to be stored, and may or may not be.
+  void keep_also(const number_set& numbers);
+
+  /// This checkpoint is durable, and has replaced all others.
+  void keep_only(const number_set& numbers);
+
+  /// Removes the files that are not needed, soon.
+  void sweep();
+
+  /// Whether the last `sweep` has not ended yet.
+  bool is_sweeping() const {
+    return sweeps_ > 0;
+  }
+
+  /// Returns the size of the files that only a checkpoint keeps, as of the last sweep.
+  uint64_t obsolete_bytes() const {
+    return obsolete_bytes_;
+  }
+
+private:
+  void list_once();
+  void remove_unneeded();
+
+  std::unique_ptr<value_disk> disk_;
+  value_settings cfg_;
+  std::shared_ptr<fetch_table> fetches_;
+  std::once_flag listed_;
+  /// Is never held while the disk works.
+  std::mutex mutex_;
+  /// Null for the files of earlier processes.
+  std::map<uint64_t, value_file_ptr> files_;
+  uint64_t last_number_ = 0;
+  number_set kept_;
+  /// Until then, it is unknown which files the stored checkpoint lists.
+  bool knows_checkpoint_ = false;
+  std::atomic<uint64_t> sweeps_ = 0;
+  std::atomic<uint64_t> obsolete_bytes_ = 0;
+};
+
+} // namespace kvnode

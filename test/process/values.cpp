@@ -1,0 +1,432 @@
+// The files of values: damage, space, crashes and full disks (docs/internals/values.md).
+
+#include "process/support/testing.hpp"
+
+#include <fmt/format.h>
+
+#include <atomic>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <random>
+#include <thread>
+
+using namespace harness;
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr size_t large_value = 100'000;
+
+std::vector<std::string> value_options(std::vector<std::string> more = {}) {
+  for (auto& x : quick_timing())
+    more.push_back(x);
+  // With this memory, all but the newest 4 MiB are read from the files.
+  more.insert(more.end(), {"--shutdown-delay", "0", "--max-memory", "128MiB"});
+  return more;
+}
+
+bool mentions(const std::string& text, std::string_view part) {
+  return text.find(part) != text.npos;
+}
+
+std::vector<fs::path> value_files(const cluster& servers, size_t id) {
+  return {fs::directory_iterator{servers.data_dir(id) + "/machine-state"}, {}};
+}
+
+uint64_t size_of_values(const cluster& servers, size_t id) {
+  uint64_t result = 0;
+  std::error_code is_gone;
+  for (auto& x : value_files(servers, id))
+    if (auto size = fs::file_size(x, is_gone); !is_gone)
+      result += size;
+  return result;
+}
+
+/// Flips a bit in each copy of a text.
+void spoil_value(const cluster& servers, size_t id, const std::string& text) {
+  size_t count = 0;
+  for (auto& path : value_files(servers, id)) {
+    auto all = contents_of(path);
+    std::fstream file{path, std::ios::in | std::ios::out | std::ios::binary};
+    for (auto i = all.find(text); i != all.npos; i = all.find(text, i + 1)) {
+      file.seekp(i).put(static_cast<char>(all[i] ^ 1));
+      ++count;
+    }
+  }
+  REQUIRE(count > 0);
+}
+
+/// Waits until the members take checkpoints, and has each take one of its present state.
+void checkpoint_all(cluster& servers) {
+  for (size_t id = 1; id <= servers.size(); ++id)
+    await("version 4", [&] {
+      auto status = servers.status(id);
+      return status && status->at("machine_version").at("running") >= 4;
+    });
+  servers.await_equal();
+  for (size_t id = 1; id <= servers.size(); ++id)
+    await("a checkpoint",
+          [&] { return servers.client(id).post("/snapshot").status == 200; });
+}
+
+/// Leaves "precious" under the key "a" and "other" under "b", both only in the files.
+void store_two_values(cluster& servers) {
+  servers.start_all();
+  write_until_done(servers, "a", "precious");
+  write_until_done(servers, "b", "other");
+  checkpoint_all(servers);
+  for (auto& x : value_files(servers, 1))
+    CHECK(fs::status(x).permissions()
+          == (fs::perms::owner_read | fs::perms::owner_write));
+}
+
+/// Returns the exit status and the output of kvnode.
+std::pair<int, std::string> offline_command(std::vector<std::string> args) {
+  temporary_directory home;
+  args.insert(args.begin(), KVNODE_PATH);
+  command run{args, {}, {}, home.path() + "/out"};
+  auto end = process{run}.wait(seconds(60));
+  return {end.value().code.value_or(-1), contents_of(run.log)};
+}
+
+/// A value that tells which write it is from, in each of its bytes.
+std::string numbered_value(uint64_t write) {
+  auto result = fmt::format("{:016}", write);
+  result.resize(1000 + write * 7919 % large_value,
+                static_cast<char>('a' + write % 26));
+  return result;
+}
+
+/// Overwrites some keys unevenly, so that the cleaner has to copy values.
+class overwriter {
+public:
+  static constexpr size_t keys = 120;
+
+  explicit overwriter(uint64_t seed) : random_(seed) {
+    // nop
+  }
+
+  /// @returns Whether the write was acknowledged.
+  bool write(http_client& to) {
+    auto key = random_() % (random_() % 4 == 0 ? keys : keys / 8);
+    auto status
+      = to.put(fmt::format("/kv/k{}", key), numbered_value(++last_)).status;
+    if (status == 204)
+      acknowledged_[key] = last_;
+    return status == 204;
+  }
+
+  void write_bytes(const cluster& servers, uint64_t bytes) {
+    auto client = servers.client(1);
+    for (uint64_t i = 0; i < bytes / (large_value / 2); ++i)
+      await("a write", [&] { return write(client); });
+  }
+
+  /// Each key has a whole value, of its last acknowledged write or of a later one.
+  void check(const cluster& servers, size_t id) const {
+    for (auto [key, number] : acknowledged_) {
+      auto found = read_until_answered(servers, id, fmt::format("k{}", key));
+      REQUIRE(found.status == 200);
+      auto stored = std::stoull(found.body.substr(0, 16));
+      REQUIRE(stored >= number);
+      REQUIRE((found.body == numbered_value(stored)));
+    }
+  }
+
+private:
+  std::mt19937_64 random_;
+  uint64_t last_ = 0;
+  std::map<size_t, uint64_t> acknowledged_;
+};
+
+} // namespace
+
+TEST_CASE("a damaged value is never served, and comes from another member") {
+  cluster servers{{.args = value_options()}};
+  store_two_values(servers);
+  servers.stop(3);
+  spoil_value(servers, 3, "precious");
+  auto [status, text] = offline_command({"log", "verify", servers.data_dir(3)});
+  CHECK(status == 2);
+  CHECK(mentions(text, "the value of key 'a'"));
+  SUBCASE("a read finds it") {
+    servers.start(3);
+    CHECK(read_until_answered(servers, 3, "a").body == "precious");
+  }
+  SUBCASE("the scrubber finds it") {
+    servers.give_arguments(3, {"--scrub-every", "100"});
+    servers.start(3);
+  }
+  await("the repair", [&] {
+    return mentions(servers.client(3).get("/metrics").body,
+                    "\nkvnode_repaired_values_total 1\n");
+  });
+  servers.stop(3);
+  CHECK(offline_command({"log", "verify", servers.data_dir(3)}).first == 0);
+  CHECK(!fs::exists(servers.data_dir(3) + "/damaged-1"));
+}
+
+TEST_CASE("a leader that reads damage for a follower mends it, and leads on") {
+  cluster servers{{.args = value_options()}};
+  store_two_values(servers);
+  servers.kill(3);
+  servers.wipe(3);
+  servers.kill_all();
+  // Either one may lead.
+  spoil_value(servers, 1, "precious");
+  spoil_value(servers, 2, "other");
+  for (size_t id : {1, 2}) {
+    servers.give_arguments(id, {"--snapshot-entries", "4"});
+    servers.start(id);
+  }
+  await("a shorter log", [&] {
+    write_until_done(servers, "c", "1");
+    auto status = servers.status(servers.await_leader());
+    return status && status->at("first_index") > 10;
+  });
+  servers.start(3);
+  await(
+    "the snapshot",
+    [&] { return servers.client(3).get("/kv/b").body == "other"; },
+    seconds(120));
+  CHECK(read_until_answered(servers, 3, "a").body == "precious");
+  for (size_t id : {1, 2})
+    CHECK(!fs::exists(servers.data_dir(id) + "/damaged-1"));
+}
+
+TEST_CASE("members that cannot apply a command are rebuilt one by one") {
+  cluster servers{{.args = value_options()}};
+  store_two_values(servers);
+  servers.kill_all();
+  spoil_value(servers, 1, "precious");
+  spoil_value(servers, 2, "other");
+  servers.start_all();
+  await("the command", [&] {
+    return servers.client(3)
+             .post("/v3/kv/txn", R"({"compare":[
+               {"key":"YQ==","target":"VALUE","result":"GREATER","value":"YQ=="},
+               {"key":"Yg==","target":"VALUE","result":"GREATER","value":"YQ=="}],
+               "success":[{"request_put":{"key":"Yw=="}}]})")
+             .status
+           == 200;
+  });
+  for (size_t id : {1, 2}) {
+    CHECK(read_until_answered(servers, id, "a", seconds(180)).body
+          == "precious");
+    CHECK(fs::exists(servers.data_dir(id) + "/damaged-1"));
+  }
+}
+
+TEST_CASE("a leader shortens its log while its snapshot for a follower fails") {
+  cluster servers{{.members = 2,
+                   .joining = 1,
+                   .args = value_options({"--snapshot-entries", "4"})}};
+  servers.start(1);
+  write_until_done(servers, "a", "precious");
+  auto reaches = [&](const char* field, uint64_t index) {
+    await(field, [&] {
+      write_until_done(servers, "b", "1");
+      return servers.status(1).value().at(field) > index;
+    });
+  };
+  reaches("first_index", 20);
+  servers.kill(1);
+  spoil_value(servers, 1, "precious");
+  servers.start_all();
+  await("a new member", [&] {
+    auto address = fmt::format("127.0.0.1:{}", servers.raft_port(2));
+    return servers.client(1)
+               .post("/members", json{{"id", 2}, {"address", address}}.dump())
+               .status
+             / 100
+           == 2;
+  });
+  await("the failure", [&] {
+    return mentions(servers.client(1).get("/explain").body, "values_damaged");
+  });
+  reaches("snapshot_index",
+          servers.status(1).value().at("applied_index").get<uint64_t>() + 20);
+}
+
+TEST_CASE("a member that has the only copy serves all but the damaged value") {
+  cluster servers{{.members = 1, .args = value_options()}};
+  store_two_values(servers);
+  servers.stop(1);
+  spoil_value(servers, 1, "precious");
+  auto [status, text] = offline_command({"export", servers.data_dir(1)});
+  CHECK(status == 2);
+  CHECK(mentions(text, R"("value":"other")"));
+  CHECK(!mentions(text, "recious"));
+  servers.start(1);
+  CHECK(read_until_answered(servers, 1, "b").body == "other");
+  auto client = servers.client(1);
+  CHECK(mentions(client.get("/kv/a").body, "storage_failed"));
+  CHECK(client.get("/kv").status == 503);
+  CHECK(mentions(client.get("/explain").body, "values_damaged"));
+  write_until_done(servers, "a", "new");
+  CHECK(client.get("/kv").status == 200);
+}
+
+TEST_CASE("a recovery takes each value from a directory that has it") {
+  cluster servers{{.members = 5, .args = value_options()}};
+  store_two_values(servers);
+  servers.kill_all();
+  spoil_value(servers, 1, "precious");
+  spoil_value(servers, 2, "other");
+  auto alone = offline_command(
+    {"recover", servers.data_dir(1), "--yes", "--lost", "2,3,4,5"});
+  CHECK(alone.first == 1);
+  CHECK(mentions(alone.second, "no directory has a good copy"));
+  auto both
+    = offline_command({"recover", servers.data_dir(1), servers.data_dir(2),
+                       "--yes", "--lost", "3,4,5"});
+  REQUIRE_MESSAGE(both.first == 0, both.second);
+  auto [status, text] = offline_command({"export", servers.data_dir(1)});
+  CHECK(status == 0);
+  CHECK(mentions(text, R"("value":"precious")"));
+  CHECK(mentions(text, R"("value":"other")"));
+}
+
+TEST_CASE("a member without a file of values is rebuilt, if others can do it") {
+  size_t members = 0;
+  SUBCASE("alone") {
+    members = 1;
+  }
+  SUBCASE("with two others") {
+    members = 3;
+  }
+  cluster servers{{.members = members, .args = value_options()}};
+  store_two_values(servers);
+  servers.stop(1);
+  for (auto& x : value_files(servers, 1))
+    fs::remove(x);
+  CHECK(offline_command({"log", "verify", servers.data_dir(1)}).first == 2);
+  servers.start(1);
+  if (members == 1) {
+    CHECK(servers.process(1).wait(seconds(30)).value().code == 1);
+    CHECK(mentions(servers.log_of(1), "Put its files back"));
+  } else {
+    CHECK(read_until_answered(servers, 1, "a").body == "precious");
+  }
+  CHECK(fs::exists(servers.data_dir(1) + "/damaged-1") == (members > 1));
+}
+
+TEST_CASE("a directory that lacks a file of values counts as lost") {
+  cluster servers{{.members = 2, .args = value_options()}};
+  store_two_values(servers);
+  servers.kill_all();
+  for (auto& x : value_files(servers, 1))
+    fs::remove(x);
+  auto recovery = offline_command(
+    {"recover", servers.data_dir(1), servers.data_dir(2), "--yes"});
+  REQUIRE_MESSAGE(recovery.first == 0, recovery.second);
+  CHECK(mentions(offline_command({"export", servers.data_dir(1)}).second,
+                 R"("value":"precious")"));
+}
+
+TEST_CASE("a running member writes a removed file of values anew") {
+  cluster servers{{.members = 1, .args = value_options()}};
+  store_two_values(servers);
+  auto checkpoints = [&] {
+    auto text = servers.client(1).get("/metrics").body;
+    auto at = text.find("\nraft_snapshots_total");
+    return text.substr(at, text.find('\n', at + 1) - at);
+  };
+  auto before = checkpoints();
+  for (auto& x : value_files(servers, 1))
+    fs::remove(x);
+  await("a checkpoint with the new file",
+        [&] { return checkpoints() != before; });
+  servers.kill(1);
+  servers.start(1);
+  CHECK(read_until_answered(servers, 1, "a").body == "precious");
+}
+
+TEST_CASE("space comes back by itself, and all of it with Defragment") {
+  cluster servers{
+    {.members = 1, .args = value_options({"--history-bytes", "1MiB"})}};
+  servers.start(1);
+  checkpoint_all(servers);
+  overwriter writer{1};
+  writer.write_bytes(servers, 60 << 20);
+  await(
+    "less garbage", [&] { return size_of_values(servers, 1) < 30 << 20; },
+    seconds(120));
+  writer.check(servers, 1);
+  auto client = servers.client(1, seconds(120));
+  client.post("/v3/kv/deleterange", R"({"key":"aw==","range_end":"bA=="})");
+  write_until_done(servers, "a", "kept");
+  client.post(
+    "/v3/kv/compaction",
+    json{{"revision", servers.status(1)->at("applied_index")}}.dump());
+  CHECK(client.post("/v3/maintenance/defragment").status == 200);
+  CHECK(size_of_values(servers, 1) < large_value);
+  servers.kill(1);
+  servers.start(1);
+  CHECK(read_until_answered(servers, 1, "a").body == "kept");
+}
+
+TEST_CASE("a full disk during cleaning loses nothing, and ends by itself") {
+  cluster servers{{.members = 1,
+                   .faulty_disks = true,
+                   .args = value_options({"--history-bytes", "1MiB"})}};
+  servers.start(1);
+  checkpoint_all(servers);
+  overwriter writer{2};
+  for (auto restarts : {false, true}) {
+    writer.write_bytes(servers, 12 << 20);
+    servers.disk(1).set(DISK_FULL);
+    auto client = servers.client(1, seconds(120));
+    await(
+      "a refusal", [&] { return !writer.write(client); }, seconds(120));
+    CHECK(client.remove("/kv/never-written").status == 404);
+    CHECK(client.post("/v3/maintenance/defragment").status != 200);
+    if (restarts) {
+      servers.lose_power(1, 4);
+      servers.start(1);
+    }
+    servers.disk(1).set(DISK_WELL);
+    writer.check(servers, 1);
+    await("free space", [&] {
+      return client.post("/v3/maintenance/defragment").status == 200;
+    });
+  }
+}
+
+TEST_CASE("no value is lost with the power, whenever that fails") {
+  cluster servers{{.members = 1,
+                   .faulty_disks = true,
+                   .args = value_options(
+                     {"--history-bytes", "1MiB", "--snapshot-entries", "50"})}};
+  auto seed = number_from("CAF_RAFT_SEED", 1);
+  std::mt19937_64 random{seed};
+  overwriter writer{seed};
+  for (auto left = number_from("CAF_RAFT_KILLS", short_run() ? 5 : 40);
+       left > 0; --left) {
+    servers.start(1);
+    if (random() % 4 != 0)
+      writer.check(servers, 1);
+    // The moment is a number of flushes, so that it may also be during the start.
+    auto end = servers.disk(1).syncs() + random() % 150;
+    std::atomic<bool> is_over = false;
+    std::thread load{[&, client = servers.client(1)]() mutable {
+      while (!is_over)
+        writer.write(client);
+    }};
+    auto has_come = wait_until([&] { return servers.disk(1).syncs() >= end; },
+                               seconds(60));
+    if (random() % 2 == 0)
+      servers.kill(1);
+    else
+      servers.lose_power(1, random());
+    is_over = true;
+    load.join();
+    REQUIRE_MESSAGE(has_come, servers.log_of(1));
+  }
+  servers.start(1);
+  writer.check(servers, 1);
+  servers.stop(1);
+  CHECK(offline_command({"log", "verify", servers.data_dir(1)}).first == 0);
+}
