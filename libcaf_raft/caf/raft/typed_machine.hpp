@@ -98,8 +98,8 @@ bytes with_prefix(size_t prefix, bytes rest);
 /// the end. If all functions return within microseconds, declare
 /// `static constexpr bool quick = true`. For snapshots, see `has_save`,
 /// `has_view` and `has_state_fields`. A machine that keeps its state on a disk
-/// of its own has a function `index_t applied_index() const`, and may have `index_t make_durable()`. For versions, see
-/// `in_machine::version`.
+/// of its own has a function `index_t applied_index() const`, and may have
+/// `index_t make_durable()`. For versions, see `in_machine::version`.
 /// @see state_machine for what `apply` must not do.
 /// @see machine_rules for what is checked at compile time.
 template <class Machine>
@@ -253,8 +253,10 @@ public:
     }
   }
 
-  /// Calls that function of the version that runs.
-  index_t make_durable() requires is_durable {
+  /// Calls that function of the version that runs. A template, since clang 14 would
+  /// otherwise instantiate it with the class, whatever its constraint.
+  template <bool IsDurable = is_durable>
+  index_t make_durable() requires IsDurable {
     if constexpr (has_previous)
       if (previous_)
         return previous_->make_durable();
