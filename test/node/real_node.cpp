@@ -440,7 +440,7 @@ TEST_CASE_FIXTURE(node_fixture, "groups run on as many threads as are set") {
   // The end of the actor system waits for all of these threads.
 }
 
-TEST_CASE_FIXTURE(node_fixture, "a leader of a group takes at most 20 KiB") {
+TEST_CASE_FIXTURE(node_fixture, "a leader of a group takes at most 20 KB") {
   constexpr uint64_t groups = 50;
   settings.bootstrap_wait = timespan{};
   auto self = start();
@@ -449,5 +449,5 @@ TEST_CASE_FIXTURE(node_fixture, "a leader of a group takes at most 20 KiB") {
   auto before = heap_bytes();
   for (uint64_t id = 1; id <= groups; ++id)
     REQUIRE(write(*spawn(*self, id)) == errc::none);
-  CHECK(heap_bytes() <= before + groups * (20 << 10));
+  CHECK(heap_bytes() <= before + groups * 20'000);
 }

@@ -110,8 +110,8 @@ size_t applier_state::serve(query_request& query, queries_answered& to) {
   auto result = answer(query, wait);
   if (!wait || !result.error.empty())
     return to.answers.emplace_back(std::move(result)).answer.size();
-  waiting_queries_.emplace_back(std::move(query), std::move(wait));
-  disk_pause_ = {};
+  waits().queries.emplace_back(std::move(query), std::move(wait));
+  waits_->pause = {};
   look_at_disk_soon();
   return 0;
 }
@@ -134,29 +134,36 @@ query_answer applier_state::answer(const query_request& query,
 
 /// Queries and views are no progress while the log waits: the member would seem healthy.
 void applier_state::note_side_work() {
-  if (!command_wait_)
+  if (!command_waits())
     progress_->step();
+}
+
+applier_state::disk_waits& applier_state::waits() {
+  if (!waits_)
+    waits_ = std::make_unique<disk_waits>();
+  return *waits_;
 }
 
 // The machine cannot wake this actor, so a timer decides when to ask it.
 
 void applier_state::look_at_disk_soon() {
-  if (std::exchange(looks_at_disk_, true))
+  auto& x = waits();
+  if (std::exchange(x.has_timer, true))
     return;
-  disk_pause_ = std::clamp(disk_pause_ + disk_pause_ / 4, shortest_disk_pause,
-                           longest_disk_pause);
-  wake_at(self_, now(self_) + disk_pause_, look_at_disk{});
+  x.pause = std::clamp(x.pause + x.pause / 4, shortest_disk_pause,
+                       longest_disk_pause);
+  wake_at(self_, now(self_) + x.pause, look_at_disk{});
 }
 
 void applier_state::on(look_at_disk) {
-  looks_at_disk_ = false;
+  waits_->has_timer = false;
   if (go_on_with_queries())
-    disk_pause_ = {};
+    waits_->pause = {};
   if (loading_.to)
     ask_for_chunks();
-  if (command_wait_)
+  if (command_waits())
     work();
-  if (command_wait_ || !waiting_queries_.empty())
+  if (command_waits() || !waits_->queries.empty())
     look_at_disk_soon();
 }
 
@@ -164,7 +171,7 @@ void applier_state::on(look_at_disk) {
 bool applier_state::go_on_with_queries() {
   queries_answered result;
   size_t size = 0;
-  auto xs = std::exchange(waiting_queries_, {});
+  auto xs = std::exchange(waits_->queries, {});
   for (auto i = xs.begin(); i != xs.end() && size < max_query_bytes_per_turn;) {
     if (i->second()) {
       size += serve(i->first, result);
@@ -173,7 +180,7 @@ bool applier_state::go_on_with_queries() {
       ++i;
     }
   }
-  waiting_queries_.splice(waiting_queries_.begin(), xs);
+  waits_->queries.splice(waits_->queries.begin(), xs);
   if (result.answers.empty())
     return false;
   post(self_, server_, std::move(result));
@@ -220,7 +227,7 @@ void applier_state::work() {
   entries_applied report;
   report.released = std::exchange(released_, {});
   auto is_ready = started_ && !loading_.head && problem_.empty()
-                  && (!command_wait_ || command_wait_());
+                  && (!command_waits() || waits_->command());
   size_t answer_bytes = 0;
   if (is_ready)
     report.answers.reserve(std::min(backlog_.size(), max_entries_per_turn));
@@ -228,7 +235,7 @@ void applier_state::work() {
          && backlog_.front().index() == applied_.index + 1
          && can_apply(backlog_.front())) {
     apply(backlog_.front(), report);
-    if (is_halted_ || command_wait_)
+    if (is_halted_ || command_waits())
       break;
     drop_applied();
     answer_bytes += report.answers.back().answer.size();
@@ -251,7 +258,7 @@ void applier_state::work() {
   hand_out_batches();
   if (is_interrupted_) {
     post_self(self_, wake{});
-  } else if (is_ready && problem_.empty() && !command_wait_
+  } else if (is_ready && problem_.empty() && !command_waits()
              && applied_.index < target_ && !reading_) {
     reading_ = true;
     auto end = backlog_.empty() ? target_ + 1 : backlog_.front().index();
@@ -272,7 +279,7 @@ void applier_state::apply(const entry& entry, entries_applied& report) {
   else if (entry.kind() == entry_kind::operation)
     apply_operation(entry, result);
   sending_entry_ = {};
-  if (is_halted_ || command_wait_)
+  if (is_halted_ || command_waits())
     return;
   if (!env_.skipped.empty())
     note_skipped(entry, result);
@@ -305,9 +312,9 @@ bytes applier_state::run_command(entry_info entry, bytes_view command,
       })) {
     fail("the state machine failed at entry " + to_string(entry.index), *error,
          id);
-  } else if (wait || command_wait_) [[unlikely]] {
-    command_wait_ = std::move(wait);
-    disk_pause_ = {};
+  } else if (wait || command_waits()) [[unlikely]] {
+    waits().command = std::move(wait);
+    waits_->pause = {};
     look_at_disk_soon();
   }
   return answer;
@@ -337,7 +344,8 @@ void applier_state::fail(const std::string& problem, const std::string& reason,
   is_halted_ = true;
   problem_ = text;
   loading_ = {};
-  command_wait_ = nullptr;
+  if (waits_)
+    waits_->command = nullptr;
   abandon_view();
   env_.say.error("this member is halted: " + text);
   post(self_, server_,

@@ -59,6 +59,22 @@ public:
                               const offline::stored_group& stored);
 
 private:
+  /// What waits for the machine's disk.
+  struct disk_waits {
+    /// Set if the next command does.
+    in_machine::disk_wait command{};
+    std::list<std::pair<query_request, in_machine::disk_wait>> queries{};
+    /// The time until the next `look_at_disk`; it grows while nothing happens.
+    timespan pause{};
+    bool has_timer = false;
+  };
+
+  disk_waits& waits();
+
+  bool command_waits() const {
+    return waits_ && waits_->command;
+  }
+
   size_t serve(query_request& query, queries_answered& to);
   query_answer answer(const query_request& query, in_machine::disk_wait& wait);
   bool go_on_with_queries();
@@ -66,7 +82,7 @@ private:
   void look_at_disk_soon();
   void work();
   void apply(const entry& entry, entries_applied& report);
-  /// @param may_wait The machine may set `command_wait_` instead of applying it.
+  /// @param may_wait The machine may put the command off (`command_waits`).
   bytes run_command(entry_info entry, bytes_view command,
                     bool may_wait = false);
   void drop_applied();
@@ -197,13 +213,8 @@ private:
   std::vector<run_queries> early_queries_;
   bool started_ = false;
 
-  /// Set while the next command waits for the machine's disk.
-  in_machine::disk_wait command_wait_;
-  /// The queries that do.
-  std::list<std::pair<query_request, in_machine::disk_wait>> waiting_queries_;
-  /// The time until the next `look_at_disk`; it grows while nothing happens.
-  timespan disk_pause_{};
-  bool looks_at_disk_ = false;
+  /// Null until something has waited; most machines have no disk.
+  std::unique_ptr<disk_waits> waits_;
 
   cluster_id cluster_;
   group_life life_;

@@ -74,7 +74,8 @@ void applier_state::load(const snapshot_head_ptr& head, bool with_machine) {
   abandon_view();
   if (loading_.to)
     post(self_, env_.snapshotter, dispose{std::move(loading_.to)});
-  command_wait_ = nullptr;
+  if (waits_)
+    waits_->command = nullptr;
   loading_ = {head, with_machine};
   loading_.needed = with_machine ? head->chunks()
                                  : chunks_for(head->ledger_size);
@@ -125,7 +126,8 @@ void applier_state::ask_for_chunks() {
   auto& x = loading_;
   if (x.to && !x.to->has_room())
     return look_at_disk_soon();
-  disk_pause_ = {};
+  if (waits_)
+    waits_->pause = {};
   auto end = std::min(x.needed, x.next + max_asked_chunks);
   for (; x.asked < end; ++x.asked)
     post(self_, env_.snapshotter,
