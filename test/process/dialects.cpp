@@ -204,9 +204,14 @@ TEST_CASE(
     auto log = shell(url(2) + "/rlog");
     CHECK(log.find("key1") != std::string::npos);
     CHECK(log.find("value1") != std::string::npos);
-    auto status = json::parse(shell(url(3) + "/status"));
-    CHECK(status.at("last_log").at("command")
-          == json{{"op", "put"}, {"key", "key1"}, {"value", "value1"}});
+    // This member may lag, and any member may renew its record after a write.
+    await("the write as the last entry", [&] {
+      write_until_done(servers, "key1", "value1");
+      read_until_answered(servers, 3, "key1");
+      auto status = json::parse(shell(url(3) + "/status"));
+      return status.at("last_log").value("command", json{})
+             == json{{"op", "put"}, {"key", "key1"}, {"value", "value1"}};
+    });
     CHECK(servers.client(1).post("/kv/key2/value2").status / 100 == 2);
     CHECK(servers.client(2).get("/kv/key2").body == "value2");
     CHECK(read_until_answered(servers, 3, "key2?local=true").end

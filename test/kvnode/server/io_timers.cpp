@@ -10,6 +10,7 @@
 
 #include <chrono>
 #include <future>
+#include <list>
 #include <thread>
 #include <vector>
 
@@ -93,7 +94,8 @@ private:
 
 using order = std::vector<uint64_t>;
 
-/// Records the order in which its timers fire.
+/// Records the order in which its timers fire. It gives an empty one if the first was due before
+/// the last was set.
 class recorder {
 public:
   using handle = timed_actor;
@@ -107,6 +109,7 @@ public:
       wake_at(self_, start + i * 1ms, static_cast<uint64_t>(i));
     wake_at(self_, time_point{}, uint64_t{0});
     wake_at(self_, start + 1ms, uint64_t{10});
+    is_in_time_ = now(self_) < start + 1ms;
   }
 
   handle::behavior_type make_behavior() {
@@ -115,7 +118,7 @@ public:
         seen_.push_back(x);
         if (seen_.size() < 6)
           return;
-        result_->set_value(seen_);
+        result_->set_value(is_in_time_ ? seen_ : order{});
         self_->quit();
       },
     };
@@ -125,6 +128,7 @@ private:
   caf::scheduled_actor* self_;
   std::promise<order>* result_;
   order seen_;
+  bool is_in_time_ = false;
 };
 
 } // namespace
@@ -148,10 +152,14 @@ TEST_CASE("thousands of timers do not block the I/O thread") {
 }
 
 TEST_CASE("timers fire in the order of their times") {
-  std::promise<order> result;
+  std::list<std::promise<order>> results;
   caf::actor_system_config cfg;
   configure(cfg);
   caf::actor_system sys{cfg};
-  spawn_at<recorder>(sys, placement::io_thread, &result);
-  CHECK(result.get_future().get() == order{0, 1, 10, 2, 3, 4});
+  order seen;
+  while (seen.empty()) {
+    spawn_at<recorder>(sys, placement::io_thread, &results.emplace_back());
+    seen = results.back().get_future().get();
+  }
+  CHECK(seen == order{0, 1, 10, 2, 3, 4});
 }

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <set>
 #include <sys/file.h>
 
 namespace harness {
@@ -151,6 +152,18 @@ void await_member_records(const cluster& servers) {
       return std::all_of(members.begin(), members.end(),
                          [](auto& x) { return x.contains("name"); });
     });
+  // A member that has announced itself before version 4 does it again, with its memory.
+  await("the limits of all members", [&] {
+    auto page = servers.client(1).get("/log?limit=1000");
+    if (page.status != 200)
+      return false;
+    auto log = json::parse(page.body);
+    std::set<json> members;
+    for (auto& x : log.at("entries"))
+      if (x["command"].contains("key_memory_limit"))
+        members.insert(x["command"]["member"]);
+    return members.size() == servers.size() || log.at("first_index") > 1;
+  });
 }
 
 void check_all(const cluster& servers, workload& clients) {

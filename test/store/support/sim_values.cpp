@@ -1,5 +1,7 @@
 #include "store/support/sim_values.hpp"
 
+#include <caf/raft/state_machine.hpp>
+
 #include <chrono>
 #include <string>
 #include <utility>
@@ -57,7 +59,9 @@ void sim_values::stop() {
 }
 
 void sim_values::finish_reads() {
-  while (tasks_ && tasks_->run_one(disk_lane::read)) {
+  if (!tasks_)
+    throw raft::in_machine::snapshot_postponed{"the process is ending"};
+  while (tasks_->run_one(disk_lane::read)) {
     // nop
   }
 }

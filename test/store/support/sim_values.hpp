@@ -22,6 +22,7 @@ public:
   void stop();
 
   /// Runs the waiting reads at once.
+  /// @throws snapshot_postponed after `stop`, since they would never end.
   void finish_reads();
 
   memory_values files;

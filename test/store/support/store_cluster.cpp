@@ -253,10 +253,8 @@ store_cluster::settings_for(uint64_t seed, history_limits limits,
     start_upkeep(group,
                  {.content = starting_->content,
                   .rebuild = [this, id](const std::string& why) {
-                    on_rebuild
-                      ? on_rebuild(id)
-                      : complain(fmt::format("member {} gives up its files: {}",
-                                             id.value, why));
+                    complain(fmt::format("member {} gives up its files: {}",
+                                         id.value, why));
                   }});
     processes_[id] = starting_;
     if (on_start)

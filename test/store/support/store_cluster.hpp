@@ -114,8 +114,6 @@ public:
   std::function<void(raft::server_id, const expire_lease&)> on_due;
   /// Is called at each start of a member, to start further actors.
   std::function<void(raft::server_id, store_process&)> on_start;
-  /// Is called when a member gives up its files for damaged values. By default, the run fails.
-  std::function<void(raft::server_id)> on_rebuild;
   /// The most that one read with a limit may find.
   uint64_t page_bytes = transaction_limits{}.result_bytes;
 

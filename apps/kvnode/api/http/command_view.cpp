@@ -57,6 +57,13 @@ json transaction_view(const transaction& from, size_t max_value) {
   return result;
 }
 
+json announcement_view(const member_record& from) {
+  json result{{"op", "announce"}, {"member", from.id.value}};
+  if (from.limits.by_memory != 0)
+    result["key_memory_limit"] = from.limits.by_memory;
+  return result;
+}
+
 json request_view(const store_request& from, size_t max_value) {
   if (auto* x = std::get_if<transaction>(&from))
     return transaction_view(*x, max_value);
@@ -71,7 +78,7 @@ json request_view(const store_request& from, size_t max_value) {
   if (auto* x = std::get_if<compact_history>(&from))
     return {{"op", "compact"}, {"revision", x->revision.value}};
   if (auto* x = std::get_if<member_record>(&from))
-    return {{"op", "announce"}, {"member", x->id.value}};
+    return announcement_view(*x);
   if (auto* x = std::get_if<user_change>(&from))
     return {{"op", x->is_about_session() ? "login" : "users"}};
   if (std::holds_alternative<compare_states>(from))
