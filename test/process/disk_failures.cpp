@@ -3,6 +3,8 @@
 
 #include "process/support/testing.hpp"
 
+#include <sys/resource.h>
+
 #include <csignal>
 
 using namespace harness;
@@ -147,6 +149,24 @@ TEST_CASE("a follower whose disk hangs does not disturb the others") {
 }
 
 TEST_CASE("no write is lost when a file reaches its size limit") {
+  cluster servers{{.members = 1}};
+  servers.start(1);
+  write_until_done(servers, "a", "kept");
+  // With a limit that is there from the start, checkpoints would keep all files below it.
+  rlimit size{1 << 20, 1 << 20};
+  REQUIRE(prlimit(servers.process(1).pid(), RLIMIT_FSIZE, &size, nullptr) == 0);
+  auto refused = fill(servers, 1);
+  CAPTURE(to_string(refused));
+  // EFBIG is not ENOSPC: the member may exit, but must not lose a write.
+  CHECK(
+    (refused.status == 503 || refused.status == 504 || refused.status == 0));
+  servers.kill(1);
+  servers.start(1);
+  servers.await_leader();
+  CHECK(read_until_answered(servers, 1, "a").body == "kept");
+}
+
+TEST_CASE("no write is lost with checkpoints and a limit for a file's size") {
   cluster servers{{.members = 1}};
   auto kvnode = servers.command_of(1);
   kvnode.max_file_bytes = 48 << 20;

@@ -169,6 +169,11 @@ TEST_CASE("a flipped bit in memory changes the hash") {
     version->set_modified(version_t{modified.value ^ 1});
     CHECK(x.hash() != right);
     version->set_modified(modified);
+    // It stands for the value, whose own bits each read checks.
+    auto checksum = version->value().checksum;
+    version->set_checksum(checksum ^ 1);
+    CHECK(x.hash() != right);
+    version->set_checksum(checksum);
   }
   CHECK(x.hash() == right);
 }
