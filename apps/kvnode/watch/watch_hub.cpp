@@ -503,21 +503,28 @@ version_t watch_hub::encode_from(feed& x, version_t first, batch_size size) {
            + cost_of_byte * std::ssize(bytes);
   if (bytes_so_far() > size.most)
     end_batch_before(events.back().revision, ends);
-  lacks_values = lacking && lacking < next;
-  if (lacks_values)
-    end_batch_before(lacking, ends);
-  if (!x.fetch || x.fetch->is_finished()) {
-    x.fetch = lacks_values && reader.missed() > 0
-                ? reader.fetch(fetch_kind::at_once)
-                : nullptr;
-    x.fetched_for = lacking;
-  }
+  fetch_lacking(x, reader, lacking, ends);
   for (size_t i = 0, start = 0; i < ends.size(); start = ends[i++])
     events[i].bytes = std::string_view{bytes}.substr(start, ends[i] - start);
   of = &x;
   begin = first;
   is_cut = next < head_;
   return {};
+}
+
+/// Ends the batch before the first revision that lacks a value, and begins to read what it lacks.
+/// @param lacking Zero if there is no such revision.
+void watch_hub::fetch_lacking(feed& x, value_reader& reader, version_t lacking,
+                              std::vector<size_t>& ends) {
+  batch_.lacks_values = lacking && lacking < batch_.next;
+  if (batch_.lacks_values)
+    end_batch_before(lacking, ends);
+  if (x.fetch && !x.fetch->is_finished())
+    return;
+  x.fetch = batch_.lacks_values && reader.missed() > 0
+              ? reader.fetch(fetch_kind::at_once)
+              : nullptr;
+  x.fetched_for = lacking;
 }
 
 /// @param ends Where each event ends in the bytes.

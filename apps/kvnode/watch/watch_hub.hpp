@@ -200,6 +200,8 @@ private:
   void await_values(watch& x);
   void resume_postponed();
   version_t encode_from(feed& x, version_t first, batch_size size);
+  void fetch_lacking(feed& x, value_reader& reader, version_t lacking,
+                     std::vector<size_t>& ends);
   void end_batch_before(version_t revision, std::vector<size_t>& ends);
   void report_progress();
 
