@@ -165,12 +165,29 @@ void measure_cold_reads(large_cluster& x, const large_options& opts,
                   random = std::mt19937_64{std::random_device{}()}]() mutable {
     return http_text("GET", path_of(random() % opts.keys));
   };
+  auto paced = readers;
+  paced.rate = 1000;
+  // Readers at full speed also take the CPU. These show how much that alone costs.
+  auto cached = readers;
+  cached.next = [] { return http_text("GET", path_of(0)); };
+  auto measure = [&](const std::string& name, const load& beside) {
+    auto both = run_loads({writer, beside});
+    got.add("beside_" + name + "_p99_ms", both[0].p99_ms);
+    got.add(name + "_per_s", both[1].rate());
+  };
   for (size_t run = 0; run < opts.runs; ++run) {
     got.add("alone_p99_ms", run_load(writer).p99_ms);
-    auto both = run_loads({writer, readers});
-    got.add("beside_reads_p99_ms", both[0].p99_ms);
-    got.add("cold_reads_per_s", both[1].rate());
+    measure("paced_reads", paced);
+    measure("cold_reads", readers);
+    measure("cached_reads", cached);
   }
+  for (std::string name : {"paced_reads", "cold_reads", "cached_reads"})
+    fmt::print("p99 of a writer beside {} {} a second: {} ms, {:.2f} times "
+               "that alone\n",
+               got.show(name + "_per_s", 0), name,
+               got.show("beside_" + name + "_p99_ms", 2),
+               got.ratio_of("beside_" + name + "_p99_ms", "alone_p99_ms"));
+  std::fflush(stdout);
 }
 
 void measure_files(large_cluster& x, const large_options& opts, figures& got) {
@@ -206,11 +223,9 @@ void measure_costs(const large_options& opts, figures& got) {
   for (const auto* name :
        {"kvnode_memory_mib", "older_memory_mib", "overwritten_memory_mib",
         "kvnode_restart_cpu_s", "older_restart_cpu_s", "alone_p99_ms",
-        "beside_reads_p99_ms", "cold_reads_per_s", "files_per_data"})
+        "files_per_data"})
     if (got.has(name))
       fmt::print("{}: {}\n", name, got.show(name, 2));
-  fmt::print("p99 of a writer beside cold reads, times alone: {:.2f}\n",
-             got.ratio_of("beside_reads_p99_ms", "alone_p99_ms"));
 }
 
 // -- puts ---------------------------------------------------------------------
